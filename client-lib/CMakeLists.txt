@@ -46,6 +46,7 @@ belfry_library(belfry_client_core
     src/network_loop.cc
     src/options_check.cc
     src/position_saver.cc
+    src/positions_json.cc
     src/publish_encoding.cc
     src/publish_queue.cc
     src/record.cc
@@ -58,6 +59,7 @@ belfry_library(belfry_client_core
     src/subscription_ledger.cc
     src/timer_thread.cc
     src/tls_files.cc
+    src/topic_position_store.cc
   DEPS belfry_common belfry_topic belfry_wire belfry_rpc belfry_client_proto)
 target_include_directories(belfry_client_core PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/include" "${client_headers}")
 

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <fstream>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -106,6 +107,35 @@ class ReplayClient : public testing::Test {
     EXPECT_TRUE(WaitFor([&] { return told->all == end - begin; }));
     EXPECT_EQ(told->ok, end - begin);
   }
+  std::shared_ptr<PositionStore> NewTopicStore(std::string topic) {
+    ClientOptions options;
+    options.endpoints = {broker_->address()};
+    options.client_id = "ledger";
+    return std::make_shared<TopicPositionStore>(std::move(topic), options);
+  }
+  void ExpectNextClientContinues(const std::function<std::shared_ptr<PositionStore>()>& new_store) {
+    const auto options = [&] {
+      ClientOptions options;
+      options.client_id = "ledger";
+      options.position_store = new_store();
+      // Only the end of the client saves.
+      options.position_save_interval = std::chrono::hours(1);
+      return options;
+    };
+    Ledger ledger;
+    {
+      auto client = NewClient(options());
+      const Subscription read = Read(*client, ledger, 0, "ledger");
+      Publish(*client, 0, 100);
+      EXPECT_TRUE(WaitFor([&] { return ledger.size() >= 100; }));
+    }
+    auto client = NewClient(options());
+    Publish(*client, 100, 200);
+    const Subscription read = Read(*client, ledger, 0, "ledger");
+    EXPECT_TRUE(WaitFor([&] { return ledger.size() >= 200; }));
+    EXPECT_EQ(ledger.wrong(), "");
+    EXPECT_EQ(ledger.payloads().size(), 200u);
+  }
 
   TempFolder config_folder_;
   std::unique_ptr<BelfrydProcess> broker_;
@@ -161,24 +191,32 @@ TEST_F(ReplayClient, BrokersThatAreKilledLoseNothingAndRepeatNothing) {
 }
 
 TEST_F(ReplayClient, ANamedSubscriptionGoesOnInTheNextProcess) {
-  const auto options = [this] {
-    ClientOptions options;
-    options.position_store = std::make_shared<FilePositionStore>(config_folder_.Path(""));
-    return options;
-  };
-  Ledger ledger;
-  {
-    auto client = NewClient(options());
-    const Subscription read = Read(*client, ledger, 0, "ledger");
-    Publish(*client, 0, 100);
-    EXPECT_TRUE(WaitFor([&] { return ledger.size() >= 100; }));
-  }
-  auto client = NewClient(options());
-  Publish(*client, 100, 200);
-  const Subscription read = Read(*client, ledger, 0, "ledger");
-  EXPECT_TRUE(WaitFor([&] { return ledger.size() >= 200; }));
-  EXPECT_EQ(ledger.wrong(), "");
-  EXPECT_EQ(ledger.payloads().size(), 200u);
+  ExpectNextClientContinues(
+      [this] { return std::make_shared<FilePositionStore>(config_folder_.Path("")); });
+}
+
+TEST_F(ReplayClient, ATopicKeepsPositionsForTheNextProcess) {
+  ExpectNextClientContinues([this] { return NewTopicStore("orders.readers"); });
+}
+
+TEST_F(ReplayClient, ATopicStoreRefusesWhatItCannotRead) {
+  std::optional<Positions> positions;
+  EXPECT_TRUE(NewClient()->Put("orders.readers", "ledger", "{}").get().ok());
+  const Error damaged = NewTopicStore("orders.readers")->Load("ledger", &positions);
+  EXPECT_EQ(damaged.code, Error::kPositionStore);
+  EXPECT_NE(damaged.text.find("ledger in topic orders.readers"), std::string::npos) << damaged.text;
+  EXPECT_FALSE(damaged.retryable);
+
+  const auto without_keys = NewTopicStore("chat.readers");
+  EXPECT_EQ(without_keys->Load("ledger", &positions).code, Error::kPositionStore);
+  EXPECT_EQ(without_keys->Save("ledger", {}).code, Error::kPositionStore);
+
+  ClientOptions wrong;
+  wrong.endpoints = {"no port"};
+  TopicPositionStore without_client("orders.readers", wrong);
+  EXPECT_EQ(without_client.Load("ledger", &positions).code, Error::kPositionStore);
+  EXPECT_EQ(without_client.Save("ledger", {}).code, Error::kPositionStore);
+  EXPECT_FALSE(positions);
 }
 
 TEST_F(ReplayClient, ASubscriptionToSomeKeysGetsNoOthers) {

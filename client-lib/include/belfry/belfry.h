@@ -13,4 +13,5 @@
 
 #include "belfry/await_publish.h"
 #include "belfry/client.h"
+#include "belfry/topic_position_store.h"
 #include "belfry/version.h"

@@ -127,6 +127,8 @@ export class Client implements AsyncDisposable {
     if (this.#saver === undefined) throw new InvalidOption('name: needs `positions` among the options of connect');
     const positions = await this.#saver.begin(name);
     checkSignal(options.signal);
+    // The library for C++ does not store this flag.
+    if (positions !== undefined && start === 'state') positions.state = true;
     const subscription = this.#subscribe(filter, handler, options, positions === undefined ? start : { positions });
     this.#saver.add(name, subscription);
     return subscription.ready;

@@ -91,6 +91,24 @@ test('without a disk: a topic keeps the positions', async () => {
   await assert.rejects(login({ positions: '' }), InvalidOption);
 });
 
+test('positions in a topic have the format of the library for C++', async () => {
+  const client = await login({ positions: 'state.readers' });
+  const room = `state.${topic}.room`;
+  await client.put(room, 'a', 'old');
+  await client.put(room, 'a', 'new');
+  // As C++ saves a subscription that has not had the values of this topic yet.
+  await client.put('state.readers', room, '{"topics":{},"othersFromEarliest":true,"after":[]}');
+  const received = [];
+  await client.subscribe(room, message => received.push(message), { name: room, start: 'state' });
+  await eventually('a value has arrived', () => received.length > 0);
+  await client.close();
+  assert.deepEqual(received.map(message => message.text()), ['new']);
+  const saved = (await (await login()).get('state.readers', room)).json();
+  assert.deepEqual(saved.topics, { [room]: { epoch: received[0].id.split('-')[0], offset: 2 } });
+  assert.equal(saved.othersFromEarliest, true);
+  assert.deepEqual(Object.keys(saved.after[0]), ['store', 'sequence']);
+});
+
 test('names become file names that nothing can leave the folder by', async () => {
   await publish('0');
   const client = await login();

@@ -249,6 +249,8 @@ TEST(Guide, History) {
   belfry::Subscription entries = ledger->Subscribe(
       belfry::Wildcard("orders.>"), [](const belfry::Message&) {}, named);
 
+  keeping.position_store = std::make_shared<belfry::TopicPositionStore>("state.readers", keeping);
+
   belfry::FetchOptions last;
   last.start = belfry::Start::Last(10);
   const belfry::FetchResult fetched = client->Fetch("orders.eu", last, [](const belfry::Message& message) {
@@ -319,7 +321,7 @@ TEST(Guide, ShowsOnlyCodeThatIsCompiledHere) {
       block += line + "\n";
     }
   }
-  EXPECT_EQ(blocks, 17);
+  EXPECT_EQ(blocks, 18);
 }
 
 }  // namespace
