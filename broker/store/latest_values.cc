@@ -6,7 +6,7 @@
 #include "broker/core/message/message_id.h"
 #include "broker/core/node/mutant.h"
 #include "common/check.h"
-#include "common/wire/wire_writer.h"
+#include "common/wire/header_block.h"
 
 namespace belfry::store {
 namespace {
@@ -21,33 +21,10 @@ wire::MessageView ViewOf(const Record& record) {
   return message;
 }
 
-// Headers as a message has them.
-class HeaderBlock {
- public:
-  void Add(std::string_view key, std::string_view value) {
-    const size_t size = wire::BytesFieldSize(wire::kHeaderKeyField, key.size()) +
-                        wire::BytesFieldSize(wire::kHeaderValueField, value.size());
-    const size_t at = block_.size();
-    block_.resize(at + wire::BytesFieldSize(wire::kHeadersField, size));
-    wire::WireWriter writer(block_.data() + at);
-    writer.BytesHead(wire::kHeadersField, size);
-    writer.BytesField(wire::kHeaderKeyField, key);
-    writer.BytesField(wire::kHeaderValueField, value);
-    ++count_;
-    bytes_ += size;
-  }
-  wire::HeadersView view() const { return {block_, count_, bytes_}; }
-
- private:
-  std::string block_;
-  uint32_t count_ = 0;
-  size_t bytes_ = 0;
-};
-
 // Without what it has asked for: published again, as by a restore, the message is stored as it is.
 Ref<Record> Decided(const wire::MessageView& message, std::string_view payload,
                     const Record& like) {
-  HeaderBlock headers;
+  wire::HeaderBlock headers;
   message.headers.ForEach([&](const wire::HeaderView& header) {
     const bool asks = header.key == core::kValueIfHeader || header.key == core::kValueAddHeader;
     if (!asks) headers.Add(header.key, header.value);
@@ -104,7 +81,7 @@ AppendPart LatestValues::Take(Ref<Record>& record, Offset offset) {
   }
   if (!before && count() >= keys_max_) return {.error = ErrorCode::kTooManyKeys};
   if (before && core::Mutated(core::Mutant::kStateIsTheFirst)) return done;
-  const int64_t ttl_us = std::chrono::duration_cast<std::chrono::microseconds>(change.ttl).count();
+  const int64_t ttl_us = std::chrono::ceil<std::chrono::microseconds>(change.ttl).count();
   Set(before, {.offset = offset, .expires_us = ttl_us == 0 ? 0 : now_us_ + ttl_us}, record);
   return done;
 }
@@ -120,7 +97,7 @@ AppendPart LatestValues::Repeat(const Record& message, Offset offset) {
 
 Ref<Record> RemovalOf(const core::ReplayTopic& topic, std::string_view key, Offset offset,
                       const Record::Stamp& stamp) {
-  HeaderBlock headers;
+  wire::HeaderBlock headers;
   headers.Add(core::kValueIfHeader, core::IdOf({topic.epoch(), offset}));
   headers.Add("belfry-removed", "expired");
   return Record::Encode(

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "broker/core/message/message_id.h"
-#include "common/wire/wire_writer.h"
+#include "common/wire/header_block.h"
 #include "tests/contract/log_harness.h"
 
 namespace belfry::store {
@@ -45,26 +45,12 @@ class ValuesContract : public testing::TestWithParam<LogKind> {
 
   static core::Append Message(const Ref<const core::ReplayTopic>& topic, std::string_view key,
                               std::string_view payload, const Headers& headers) {
-    std::string encoded;
-    size_t bytes = 0;
-    for (const auto& [name, value] : headers) {
-      const size_t size = wire::BytesFieldSize(wire::kHeaderKeyField, name.size()) +
-                          wire::BytesFieldSize(wire::kHeaderValueField, value.size());
-      const size_t at = encoded.size();
-      encoded.resize(at + wire::BytesFieldSize(wire::kHeadersField, size));
-      wire::WireWriter writer(encoded.data() + at);
-      writer.BytesHead(wire::kHeadersField, size);
-      writer.BytesField(wire::kHeaderKeyField, name);
-      writer.BytesField(wire::kHeaderValueField, value);
-      bytes += size;
-    }
+    wire::HeaderBlock block;
+    for (const auto& [name, value] : headers) block.Add(name, value);
     core::Append append{.topic = topic};
-    append.records.push_back(
-        core::Record::Encode({.topic = topic->name(),
-                              .payload = payload,
-                              .key = key,
-                              .headers = {encoded, static_cast<uint32_t>(headers.size()), bytes}},
-                             {.time_unix_us = 1}));
+    append.records.push_back(core::Record::Encode(
+        {.topic = topic->name(), .payload = payload, .key = key, .headers = block.view()},
+        {.time_unix_us = 1}));
     return append;
   }
   // "=0" or "!CONDITION_FAILED@0", with the sum.
@@ -224,6 +210,12 @@ TEST_P(ValuesContract, AValueExpiresAndReadersHearOfIt) {
   EXPECT_EQ(Put("a", "7", {{"belfry-if", "absent"}, {"mine", "x"}}), "=6");
   const core::ReadAnswer answer = harness_.Read({.topic = topic_, .from = 4});
   EXPECT_THAT(HeadersOf(*answer.chunk), ElementsAre("belfry-removed=expired ", "", "mine=x "));
+}
+
+TEST_P(ValuesContract, ATimeBelowAMicrosecondExpires) {
+  EXPECT_EQ(Put("a", "1", {{"belfry-ttl", "500ns"}}), "=0");
+  harness_.clock().Advance(std::chrono::microseconds(1));
+  EXPECT_THAT(Values(), IsEmpty());
 }
 
 TEST_P(ValuesContract, ValuesOutliveTheirMessages) {
