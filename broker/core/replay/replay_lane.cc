@@ -222,7 +222,8 @@ void ReplayLane::QueueValues(Cursor& cursor, const ReadAnswer& answer) {
   }
   if (answer.error == ErrorCode::kNoKeys) {
     cursor.values_end = 0;
-    cursor.next = cursor.without_values;
+    // Not back before values that were sent.
+    cursor.next = std::max(cursor.next, cursor.without_values);
   } else {
     cursor.next = std::min(answer.through, cursor.values_end);
   }

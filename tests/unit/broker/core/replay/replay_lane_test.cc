@@ -846,6 +846,18 @@ TEST_F(ReplayLaneTest, AReaderOfValuesHearsThatALogIsGone) {
                                                     "lane 4: attached log.b@0 reset"));
 }
 
+TEST_F(ReplayLaneTest, ALogThatIsDeletedAmongItsValuesIsLostFromWhereTheReaderIs) {
+  node_.catalog().settings().keys = 10;
+  // One read has room for one of them.
+  for (const char* key : {"a", "b"}) PublishKey("log.a", key, std::string(200'000, 'x'));
+  node_.Settle();
+  Subscribe(kA, Start(At::kState));
+  node_.node().Settle();
+  ASSERT_TRUE(node_.reads.RunOne());
+  node_.log().Delete("log.a", {});
+  EXPECT_THAT(Seen().back(), testing::StartsWith("lane 4: gap log.a:0@1-"));
+}
+
 TEST_F(ReplayLaneTest, ATopicWithoutKeysHasNoState) {
   PublishMany("log.a", 0, 2);
   Subscribe(kA, Start(At::kState), 1);
