@@ -49,7 +49,7 @@ inline constexpr char kSubHelp[] =
     "then name a replay topic. A pattern may also match other topics, and prints their new\n"
     "messages.\n"
     "--from state begins with the latest message of each key. Keys whose latest message is\n"
-    "empty are left out.\n"
+    "empty are left out. The topic needs the setting keys: belfry topic set TOPIC --keys N.\n"
     "If part of a topic's log is damaged, the topic stops there. --skip-damaged continues\n"
     "after that part and reports a gap.\n"
     "\n"

@@ -59,6 +59,9 @@ class Values(CommandCase):
         self.ok(*cure.split()[1:])
         self.ok("put", "chat.1", "a", "b")
 
+    def test_the_help_of_sub_names_the_setting(self) -> None:
+        self.assertIn("--keys N", self.ok("sub", "--help"))
+
     def start_mirror(self) -> subprocess.Popen[bytes]:
         with open(self.stage.folder / "mirror", "wb") as out:
             return self.stage.run("examples/shared_state", f"127.0.0.1:{self.port}", stdin=subprocess.PIPE,
