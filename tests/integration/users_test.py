@@ -48,6 +48,8 @@ class Users(RedisCase):
                            (["pub", "try.shop.1", "hi"], "chat may not publish try.shop.1"),
                            (["topic", "delete", "orders.eu", "--yes"], "chat may not administer"),
                            (["fetch", "orders.eu"], "chat may not read orders.eu"),
+                           (["put", "orders.eu", "a", "1"], "chat may not publish orders.eu"),
+                           (["get", "orders.eu", "a"], "chat may not read orders.eu"),
                            (["sub", "orders.>"], "refused orders.>"),
                            (["bench", "latency"], "refuses the topic belfry.bench."),
                            (["backup", "copy"], "chat may not administer")):

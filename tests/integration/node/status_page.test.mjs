@@ -130,6 +130,16 @@ test("a topic and a session have views of their own", async () => {
   await see(row("topics", TOPIC));
 });
 
+test("the view of a topic counts its values", async () => {
+  belfry("topic", "set", "rooms.1", "--replay", "memory", "--keys", "10");
+  belfry("put", "rooms.1", "topic", "tea");
+  const view = await open();
+  await view.locator("#topics input").fill("rooms.1");
+  await view.locator("#topics input").press("Enter");
+  await see(line(view, "Values").filter({ hasText: "1 of up to 10 keys" }));
+  await view.close();
+});
+
 test("it fits a phone, in the light and in the dark", async () => {
   const grounds = new Set();
   for (const colorScheme of ["light", "dark"]) {

@@ -412,6 +412,7 @@ function keepsOf({ settings, settings_from, settings_filter }) {
     if (settings.retain_age_ms > 0) keeps.push(`for ${age(settings.retain_age_ms)}`);
     if (settings.retain_bytes > 0) keeps.push(`up to ${bytes(settings.retain_bytes)}`);
     if (settings.retain_messages > 0) keeps.push(`up to ${plural(settings.retain_messages, "message")}`);
+    if (settings.keys > 0) keeps.push(`values of up to ${plural(settings.keys, "key")}`);
   }
   return [...keeps, source[settings_from] ?? "by default"].join(", ");
 }
@@ -428,6 +429,8 @@ function linesOfTopic(topic, now) {
   if (log) {
     const offsets = log.floor === log.head ? `empty, the next offset is ${count(log.head)}` : `offsets ${count(log.floor)} to ${count(log.head - 1)}`;
     lines.push(["Log", `id ${log.epoch}, ${offsets}, ${bytes(log.bytes)}`]);
+    const { keys } = topic.settings;
+    if (keys > 0) lines.push(["Values", `${count(log.values)} of up to ${plural(keys, "key")}`, log.values >= keys ? "warn" : undefined]);
   }
   if (log?.readers > 0) {
     const { slowest } = log;
