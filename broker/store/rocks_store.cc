@@ -148,6 +148,17 @@ rocksdb::ColumnFamilyOptions FamilyOptions(const std::shared_ptr<rocksdb::Cache>
   return options;
 }
 
+// Each change of a value looks up its key. A filter saves the search of memtables that lack the
+// key.
+//
+// Insert hints (memtable_insert_with_hint_prefix_extractor) must stay off: with them, RocksDB 7.8
+// aborts after the values of a topic were deleted as a range.
+rocksdb::ColumnFamilyOptions WithMemtableFilter(rocksdb::ColumnFamilyOptions options) {
+  options.memtable_whole_key_filtering = true;
+  options.memtable_prefix_bloom_size_ratio = 0.01;
+  return options;
+}
+
 }  // namespace
 
 RocksStore::~RocksStore() {
@@ -264,9 +275,10 @@ StatusOr<std::unique_ptr<RocksStore>> RocksStore::TryOpen(const std::string& pat
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, FamilyOptions(cache, sizes, false));
   families.emplace_back("batches", FamilyOptions(cache, sizes, true));
-  for (const char* name : {"topics", "producers", "state"}) {
+  for (const char* name : {"topics", "producers"}) {
     families.emplace_back(name, FamilyOptions(cache, sizes, false));
   }
+  families.emplace_back("state", WithMemtableFilter(FamilyOptions(cache, sizes, false)));
   std::unique_ptr<RocksStore> store(new RocksStore());
   store->cache_ = cache;
   store->merges_ = MergeRoom::Make();
