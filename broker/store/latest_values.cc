@@ -62,7 +62,7 @@ AppendPart LatestValues::Take(Ref<Record>& record, Offset offset) {
   AppendPart done;
   if (change.add) {
     int64_t sum = 0;
-    if (has_value) {
+    if (has_value || (expired && core::Mutated(core::Mutant::kAddsToExpired))) {
       const std::optional<std::string> payload = PayloadOf(message.key, *before);
       if (!payload) return {.error = ErrorCode::kStoreDamaged};
       const std::optional<int64_t> number = core::ParseSum(*payload);
@@ -76,7 +76,8 @@ AppendPart LatestValues::Take(Ref<Record>& record, Offset offset) {
     record = Decided(message, message.payload, *record);
   }
   if (removes) {
-    if (before) Remove(record->key(), *before);
+    const bool ignored = has_value && core::Mutated(core::Mutant::kRemovalIgnored);
+    if (before && !ignored) Remove(record->key(), *before);
     return done;
   }
   if (!before && count() >= keys_max_) return {.error = ErrorCode::kTooManyKeys};

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "broker/core/node/mutant.h"
 #include "common/wire/wire_writer.h"
 
 namespace belfry::store {
@@ -48,7 +49,8 @@ core::ReadAnswer MemoryValues::Read(const core::ReadRequest& request, int64_t no
   // False: it is for the next read.
   const auto take = [&](Offset offset, const Record& message) {
     const std::optional<Value> value = Find(message.key());
-    if (value->expires_us != 0 && value->expires_us <= now_us) return true;
+    const bool expired = value->expires_us != 0 && value->expires_us <= now_us;
+    if (expired && !core::Mutated(core::Mutant::kExpiredValueRead)) return true;
     const size_t size = wire::BytesFieldSize(core::kMessagesField, message.bytes().size());
     if (!found.empty() && bytes + size > request.bytes_max) {
       answer.through = offset;

@@ -61,7 +61,7 @@ target_compile_definitions(sim_test PRIVATE BELFRY_SIM_SEEDS=${seeds})
 
 math(EXPR seeds "${seeds} / 2")
 belfry_test(replay_sim_test
-  SOURCES replay_mutants_test.cc replay_reader.cc replay_sim_test.cc replay_world.cc
+  SOURCES replay_mirror.cc replay_mutants_test.cc replay_reader.cc replay_sim_test.cc replay_values.cc replay_world.cc
   DEPS belfry_store_memory_mutants
   LABELS sim TIMEOUT 900)
 belfry_test(cluster_sim_test

@@ -40,6 +40,20 @@ class ReplayMutants : public testing::Test {
     }
     FAIL() << "it lived through " << kSeedsMax << " seeds";
   }
+
+  // Other invariants may find the bug, too; but in some seed this one has to be the first.
+  static void ExpectValuesBreak(Mutant mutant, const std::string& invariant) {
+    for (uint64_t seed = 1; seed <= kSeedsMax; ++seed) {
+      core::planted_mutant = mutant;
+      const ReplayResult planted = RunReplaySeed(seed, ReplayTraffic::kValues);
+      if (!planted.violation || !planted.violation->starts_with(invariant + ":")) continue;
+      core::planted_mutant = Mutant::kNone;
+      EXPECT_EQ(RunReplaySeed(seed, ReplayTraffic::kValues).violation, std::nullopt);
+      RecordProperty("killing_seed", std::to_string(seed));
+      return;
+    }
+    FAIL() << invariant << " did not find it in " << kSeedsMax << " seeds";
+  }
 };
 
 TEST_F(ReplayMutants, HintUnchecked) { ExpectKilled(Mutant::kHintUnchecked, {"I6", "I7", "I3"}); }
@@ -69,6 +83,15 @@ TEST_F(ReplayMutants, DedupForgotten) { ExpectKilled(Mutant::kDedupForgotten, {"
 TEST_F(ReplayMutants, EpochReused) {
   ExpectKilled(Mutant::kEpochReused, {"I3", "I4", "I10", "I12", "I7", "I6"});
 }
+
+TEST_F(ReplayMutants, RetryAddsTwice) { ExpectValuesBreak(Mutant::kDedupForgotten, "V1"); }
+TEST_F(ReplayMutants, AddsToExpired) { ExpectValuesBreak(Mutant::kAddsToExpired, "V1"); }
+TEST_F(ReplayMutants, RemovalIgnored) { ExpectValuesBreak(Mutant::kRemovalIgnored, "V2"); }
+TEST_F(ReplayMutants, ExpiredValueRead) { ExpectValuesBreak(Mutant::kExpiredValueRead, "V2"); }
+TEST_F(ReplayMutants, OldValueReturns) { ExpectValuesBreak(Mutant::kStateIsTheFirst, "V3"); }
+TEST_F(ReplayMutants, ValuesSentEarly) { ExpectValuesBreak(Mutant::kValuesSentEarly, "V4"); }
+TEST_F(ReplayMutants, NoValuesAfterGap) { ExpectValuesBreak(Mutant::kNoValuesAfterGap, "V4"); }
+TEST_F(ReplayMutants, BackBeforeValues) { ExpectValuesBreak(Mutant::kBackBeforeValues, "I9"); }
 
 // A row of its own: whether an outcome comes before what it claims.
 TEST_F(ReplayMutants, ToldBeforeCommit) {

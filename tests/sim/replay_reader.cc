@@ -52,9 +52,13 @@ void ReplayReader::Open(core::Broker& broker) {
     start.others_from_earliest =
         at_ == ReplayStart::At::kEarliest || at_ == ReplayStart::At::kState;
     start.others_after = as_of_;
+    // Values that changed while they were read are still to come: such a topic begins again.
+    std::erase_if(topics_, [](const auto& each) {
+      return each.second.values_end != 0 && each.second.expected >= each.second.values_end;
+    });
     for (auto& [name, topic] : topics_) {
       topic.attached = topic.reset_told = false;
-      start.topics.push_back({name, {topic.epoch, topic.expected}});
+      start.topics.push_back({name, {topic.epoch, topic.expected}, topic.values_end});
     }
   } else {
     at_open_ = LogsNow();
@@ -119,11 +123,8 @@ void ReplayReader::SendNotice(ErrorCode code, uint32_t) {
 void ReplayReader::SendDeliver(uint32_t, std::span<const core::Parcel> parcels) {
   std::vector<core::Parcel> kept(parcels.begin(), parcels.end());
   frames_.push_back([this, kept = std::move(kept)] {
-    core::ForEachRecord(kept, [this](const core::Record& record) {
-      wire::MessageView view;
-      BELFRY_CHECK(wire::MessageView::Parse(record.bytes(), &view));
-      OnMessage(std::string(view.topic), record.position(), view.payload);
-    });
+    core::ForEachRecord(
+        kept, [this](const core::Record& record) { OnMessage(record.bytes(), record.position()); });
   });
 }
 
@@ -132,9 +133,7 @@ void ReplayReader::SendChunk(uint32_t, const Ref<const core::RecordBatch>& chunk
   frames_.push_back([this, chunk] {
     core::Position at{chunk->topic().epoch(), chunk->base()};
     core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view bytes) {
-      wire::MessageView view;
-      BELFRY_CHECK(wire::MessageView::Parse(bytes, &view));
-      OnMessage(std::string(view.topic), at, view.payload);
+      OnMessage(bytes, at);
       ++at.offset;
       return true;
     });
@@ -151,18 +150,21 @@ void ReplayReader::SendGap(uint32_t, const core::Gap& gap) {
 
 void ReplayReader::OnAttached(const core::TopicAttached& attached) {
   if (!confirmed_) return Fail("I8: attached before the result");
+  if (mirror_) mirror_->OnAttached(attached);
   const auto found = topics_.find(attached.topic);
   if (attached.passed) {
     if (found == topics_.end() || found->second.expected > attached.next.offset) {
       return Fail("I19: it is said to be where it has been");
     }
     found->second.expected = attached.next.offset;
+    if (attached.values_sent) found->second.values_end = 0;
     return;
   }
   const Topic fresh = {.epoch = attached.next.epoch,
                        .expected = attached.next.offset,
                        .attached = true,
-                       .begin = attached.next.offset};
+                       .begin = attached.next.offset,
+                       .values_end = at_ == ReplayStart::At::kState ? attached.head : 0};
   if (found == topics_.end()) {
     if (attached.verdict != Verdict::kNew) Fail("I8: a verdict of a topic that it never had");
     CheckBeginning(attached);
@@ -221,10 +223,14 @@ void ReplayReader::CheckBeginning(const core::TopicAttached& attached) {
        std::to_string(*promised));
 }
 
-void ReplayReader::OnMessage(const std::string& name, const core::Position& at,
-                             std::string_view payload) {
+void ReplayReader::OnMessage(std::string_view bytes, const core::Position& at) {
+  wire::MessageView message;
+  BELFRY_CHECK(wire::MessageView::Parse(bytes, &message));
+  const std::string name(message.topic);
+  const std::string label = ReplayTruth::LabelOf(message, at);
   ++delivered_;
-  truth_.Says(name, at, payload);
+  truth_.Says(name, at, label);
+  if (mirror_) mirror_->OnMessage(message, at);
   const auto found = topics_.find(name);
   if (found == topics_.end() || !found->second.attached) {
     return Fail("I8: " + ReplayTruth::Name(name, at) + " came before its topic was attached");
@@ -233,7 +239,7 @@ void ReplayReader::OnMessage(const std::string& name, const core::Position& at,
   if (at.epoch != topic.epoch)
     return Fail("I10: another epoch, untold: " + ReplayTruth::Name(name, at));
   if (at.offset < topic.expected) return Fail("I7: again " + ReplayTruth::Name(name, at));
-  const std::string key = ReplayTruth::KeyOf(payload);
+  const std::string key = ReplayTruth::KeyOf(label);
   if (!key_.empty() && key != key_) Fail("I19: another key: " + ReplayTruth::Name(name, at));
   if (selects()) {
     topic.expected = at.offset;
@@ -290,6 +296,10 @@ void ReplayReader::CheckComplete() {
   for (const std::string& name : names_) {
     const LogState now = look_up_(name);
     if (now.epoch == 0 || (filter_.kind == FilterKind::kLiteral && filter_.text != name)) continue;
+    if (mirror_) {
+      mirror_->CheckAtRest(name, {now.epoch, now.head});
+      continue;
+    }
     const auto found = topics_.find(name);
     if (found == topics_.end()) {
       const auto promised = Promised(name, now.epoch);

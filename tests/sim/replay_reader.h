@@ -21,6 +21,7 @@
 #include "broker/core/broker.h"
 #include "broker/core/session/session.h"
 #include "broker/core/session/session_sink.h"
+#include "tests/sim/replay_mirror.h"
 #include "tests/sim/replay_truth.h"
 
 namespace belfry::sim {
@@ -40,6 +41,8 @@ class ReplayReader final : public core::SessionSink {
                std::string key = "");
   ~ReplayReader() override;
 
+  // For a reader that begins with the state, before it opens.
+  void KeepMirror(const ReplayValues& values) { mirror_.emplace(truth_, values); }
   // A new session here; for the first time with its start, then from its positions.
   void Open(core::Broker& broker);
   // The connection breaks: what is on its way is lost.
@@ -64,6 +67,7 @@ class ReplayReader final : public core::SessionSink {
   uint64_t chunks() const { return chunks_; }
   uint64_t gaps() const { return gaps_; }
   uint64_t resets() const { return resets_; }
+  uint64_t comparisons() const { return mirror_ ? mirror_->comparisons() : 0; }
 
   // core::SessionSink
   bool writable() const override { return !stalled_ && frames_.size() < pipe_frames_; }
@@ -87,12 +91,14 @@ class ReplayReader final : public core::SessionSink {
     bool reset_told = false;
     // Where it began, and what it had of this log.
     core::Offset begin = 0;
+    // The values before this offset are still coming. 0: all have come.
+    core::Offset values_end = 0;
     std::set<core::Offset> had{};
     std::map<std::string, core::Offset> latest{};
   };
 
   void OnAttached(const core::TopicAttached& attached);
-  void OnMessage(const std::string& topic, const core::Position& at, std::string_view payload);
+  void OnMessage(std::string_view bytes, const core::Position& at);
   void OnGap(const core::Gap& gap);
   // It does not get all messages of a log.
   bool selects() const { return !key_.empty() || at_ == core::ReplayStart::At::kState; }
@@ -141,6 +147,7 @@ class ReplayReader final : public core::SessionSink {
   // Logs that were gone before it was confirmed.
   std::set<std::pair<std::string, core::Epoch>> replaced_early_;
   std::set<std::string> unknown_gaps_;
+  std::optional<ReplayMirror> mirror_;
   uint64_t delivered_ = 0;
   uint64_t chunks_ = 0;
   uint64_t gaps_ = 0;

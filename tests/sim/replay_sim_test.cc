@@ -8,10 +8,9 @@ namespace {
 
 constexpr uint64_t kSeeds = BELFRY_SIM_SEEDS;
 
-TEST(ReplaySimulation, KeepsItsPromises) {
-  ReplayResult all;
+void RunSeeds(ReplayTraffic traffic, ReplayResult& all) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    const ReplayResult result = RunReplaySeed(seed);
+    const ReplayResult result = RunReplaySeed(seed, traffic);
     ASSERT_FALSE(result.violation) << "seed " << seed << ": " << *result.violation;
     all.delivered += result.delivered;
     all.chunks += result.chunks;
@@ -20,6 +19,9 @@ TEST(ReplaySimulation, KeepsItsPromises) {
     all.resumes += result.resumes;
     all.reopened += result.reopened;
     all.retries += result.retries;
+    all.additions += result.additions;
+    all.expiries += result.expiries;
+    all.comparisons += result.comparisons;
   }
   // What did not happen was not tested.
   EXPECT_GT(all.delivered, kSeeds);
@@ -29,7 +31,20 @@ TEST(ReplaySimulation, KeepsItsPromises) {
   EXPECT_GT(all.resumes, 0u);
   EXPECT_GT(all.reopened, 0u);
   EXPECT_GT(all.retries, 0u);
-  RecordProperty("delivered", std::to_string(all.delivered));
+  testing::Test::RecordProperty("delivered", std::to_string(all.delivered));
+}
+
+TEST(ReplaySimulation, KeepsItsPromises) {
+  ReplayResult all;
+  RunSeeds(ReplayTraffic::kMessages, all);
+}
+
+TEST(ReplaySimulation, KeepsItsPromisesAboutValues) {
+  ReplayResult all;
+  RunSeeds(ReplayTraffic::kValues, all);
+  EXPECT_GT(all.additions, kSeeds);
+  EXPECT_GT(all.expiries, kSeeds);
+  EXPECT_GT(all.comparisons, kSeeds);
 }
 
 }  // namespace

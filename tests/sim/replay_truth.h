@@ -16,6 +16,7 @@
 #include <tuple>
 
 #include "broker/core/message/position.h"
+#include "common/wire/message_view.h"
 
 namespace belfry::sim {
 
@@ -26,7 +27,7 @@ class ReplayTruth {
   }
   const std::optional<std::string>& violation() const { return violation_; }
 
-  // The message with this payload (each is unique in the run) stands there.
+  // The message with this label (each is unique in the run) stands there.
   void Says(const std::string& topic, const core::Position& at, std::string_view bytes) {
     const std::string payload = Brief(bytes);
     const auto [place, is_new] = payloads_.emplace(std::tuple(topic, at.epoch, at.offset), payload);
@@ -50,7 +51,19 @@ class ReplayTruth {
       visit(offset, KeyOf(at->second));
     }
   }
-  // Each payload has the number of its publisher, a dot, and its own: "1.42".
+  static constexpr std::string_view kLabelHeader = "label";
+  static constexpr std::string_view kExpiryLabel = "expiry";
+  // What identifies a message: its payload, or a header if the payload is a sum or empty. The log's
+  // own removals of expired values have neither.
+  static std::string LabelOf(const wire::MessageView& message, const core::Position& at) {
+    std::string label(message.payload);
+    message.headers.ForEach([&](const wire::HeaderView& header) {
+      if (header.key == kLabelHeader) label = header.value;
+    });
+    if (!label.empty()) return label;
+    return std::string(kExpiryLabel) + std::to_string(at.offset) + "." + std::string(message.key);
+  }
+  // Each label has the number of its publisher, a dot, and its own: "1.42".
   static std::string KeyOf(std::string_view payload) {
     constexpr unsigned kKeys = 4;
     unsigned number = 0;

@@ -7,10 +7,13 @@
 #include <utility>
 #include <vector>
 
+#include "broker/core/message/value_change.h"
 #include "common/check.h"
+#include "common/wire/header_block.h"
 #include "tests/sim/prng.h"
 #include "tests/sim/replay_reader.h"
 #include "tests/sim/replay_truth.h"
+#include "tests/sim/replay_values.h"
 #include "tests/support/replay_node.h"
 
 namespace belfry::sim {
@@ -24,11 +27,13 @@ constexpr size_t kHealRounds = 20'000;
 // Publishes batches, some late, some again.
 class Publisher final : public core::AppendWaiter {
  public:
-  Publisher(size_t number, test::ReplayNode& node, ReplayTruth& truth, Prng& prng,
-            const std::vector<std::string>& topics)
+  // `values`: null if messages only set values.
+  Publisher(size_t number, test::ReplayNode& node, ReplayTruth& truth, ReplayValues* values,
+            Prng& prng, const std::vector<std::string>& topics)
       : number_(number),
         node_(node),
         truth_(truth),
+        values_(values),
         prng_(prng),
         topics_(topics),
         producer_(std::string(15, 'p') + std::to_string(number)) {}
@@ -39,7 +44,11 @@ class Publisher final : public core::AppendWaiter {
     batch.first_sequence = next_sequence_;
     for (size_t i = prng_.Between(1, 5); i > 0; --i) {
       std::string payload = std::to_string(number_) + "." + std::to_string(next_sequence_++);
-      payload.resize(std::max(payload.size(), payload_bytes), '.');
+      const ReplayValues::Change change = ChangeOf(payload);
+      // The label of a removal or an addition goes into a header, and those are short.
+      if (!change.removes && change.add == 0) {
+        payload.resize(std::max(payload.size(), payload_bytes), '.');
+      }
       batch.messages.emplace_back(topics_[prng_.Below(topics_.size())], std::move(payload));
     }
     batches_.push_back(std::move(batch));
@@ -69,9 +78,13 @@ class Publisher final : public core::AppendWaiter {
         const core::PublishOutcome outcome = core::OutcomeOf(settled, part, i);
         --unsettled_[outcome.sequence];
         const auto& [topic, payload] = Find(outcome.sequence);
+        // The sum of a repeated addition is unknown once retention has removed its message.
+        const bool may_be_unknown =
+            ChangeOf(payload).add != 0 && node_.catalog().settings().retain_age != Duration(0);
         if (outcome.ok()) {
           truth_.Says(topic, outcome.position, payload);
-        } else {
+          if (values_ != nullptr) values_->CheckOutcome(topic, outcome.position, part.sum);
+        } else if (outcome.error != ErrorCode::kSequenceTooOld || !may_be_unknown) {
           truth_.Fail("I13: " + std::string(ErrorCodeName(outcome.error)) + " for " + payload);
         }
       }
@@ -85,6 +98,9 @@ class Publisher final : public core::AppendWaiter {
     int sent = 0;
   };
 
+  ReplayValues::Change ChangeOf(const std::string& label) const {
+    return values_ == nullptr ? ReplayValues::Change() : values_->ChangeOf(label);
+  }
   void Send(Batch& batch) {
     ++batch.sent;
     // Another connection, perhaps on another reactor.
@@ -97,6 +113,16 @@ class Publisher final : public core::AppendWaiter {
       wire::PublishView message = test::Message(topic, payload);
       const std::string key = ReplayTruth::KeyOf(payload);
       message.key = key;
+      const ReplayValues::Change change = ChangeOf(payload);
+      wire::HeaderBlock headers;
+      if (change.removes || change.add != 0) {
+        headers.Add(ReplayTruth::kLabelHeader, std::exchange(message.payload, {}));
+      }
+      if (change.add != 0) headers.Add(core::kValueAddHeader, std::to_string(change.add));
+      if (change.ttl != Duration(0)) {
+        headers.Add(core::kValueTtlHeader, std::to_string(change.ttl.count()) + "ns");
+      }
+      message.headers = headers.view();
       const auto outcome = broker.Publish(message, "", sequence);
       if (!outcome.pending) truth_.Fail("I13: not taken for the log: " + payload);
       ++unsettled_[sequence++];
@@ -119,6 +145,7 @@ class Publisher final : public core::AppendWaiter {
   const size_t number_;
   test::ReplayNode& node_;
   ReplayTruth& truth_;
+  ReplayValues* const values_;
   Prng& prng_;
   const std::vector<std::string>& topics_;
   const std::string producer_;
@@ -130,17 +157,26 @@ class Publisher final : public core::AppendWaiter {
 
 class World {
  public:
-  explicit World(uint64_t seed)
+  World(uint64_t seed, ReplayTraffic traffic)
       : prng_(seed),
         node_({.reactors = prng_.Between(1, 3),
                .limits = {.grace = std::chrono::seconds(30), .resume_window_bytes = 64 << 10}}) {
     for (size_t i = prng_.Between(1, 4); i > 0; --i) topics_.push_back("log." + std::to_string(i));
-    if (prng_.OneIn(2)) node_.catalog().settings().retain_messages = prng_.Between(3, 60);
+    if (traffic == ReplayTraffic::kValues) {
+      values_ = std::make_unique<ReplayValues>(node_, truth_, prng_);
+      // By age, so that ReplayValues reads each message before it is removed.
+      if (!prng_.OneIn(4)) {
+        node_.catalog().settings().retain_age = std::chrono::milliseconds(prng_.Between(1, 60));
+      }
+    } else if (prng_.OneIn(2)) {
+      node_.catalog().settings().retain_messages = prng_.Between(3, 60);
+    }
     node_.catalog().settings().keys = 10;
     // A few runs fill queues.
     payload_bytes_ = prng_.OneIn(4) ? 60'000 : 0;
     for (size_t i = 0; i < 2; ++i) {
-      publishers_.push_back(std::make_unique<Publisher>(i, node_, truth_, prng_, topics_));
+      publishers_.push_back(
+          std::make_unique<Publisher>(i, node_, truth_, values_.get(), prng_, topics_));
     }
     const auto look_up = [this](const std::string& name) {
       const auto topic = node_.log().Find(name);
@@ -154,9 +190,10 @@ class World {
       const FilterView filter =
           literal ? FilterView{FilterKind::kLiteral, topics_[prng_.Below(topics_.size())]}
                   : FilterView{FilterKind::kWildcard, "log.>"};
-      readers_.push_back(std::make_unique<ReplayReader>(i, truth_, look_up, topics_, filter,
-                                                        kStarts[prng_.Below(3)],
+      const ReplayStart::At at = values_ ? ReplayStart::At::kState : kStarts[prng_.Below(3)];
+      readers_.push_back(std::make_unique<ReplayReader>(i, truth_, look_up, topics_, filter, at,
                                                         prng_.Between(1, 10), prng_.Between(1, 8)));
+      if (values_) readers_.back()->KeepMirror(*values_);
     }
     // One wants a key, the other begins with the latest of all.
     const FilterView one = {FilterKind::kLiteral, topics_.front()};
@@ -165,11 +202,15 @@ class World {
     readers_.push_back(std::make_unique<ReplayReader>(
         5, truth_, look_up, topics_, FilterView{FilterKind::kWildcard, "log.>"},
         ReplayStart::At::kState, 0, prng_.Between(1, 8)));
+    if (values_) readers_.back()->KeepMirror(*values_);
     replaces_ = prng_.OneIn(4);
   }
 
   ReplayResult Run() {
-    for (size_t step = 0; step < kSteps && !truth_.violation(); ++step) Step();
+    for (size_t step = 0; step < kSteps && !truth_.violation(); ++step) {
+      Step();
+      if (values_) PassTime(std::chrono::milliseconds(prng_.OneIn(8) ? prng_.Between(1, 10) : 0));
+    }
     if (!truth_.violation()) Heal();
     ReplayResult result = counts_;
     result.violation = truth_.violation();
@@ -178,6 +219,11 @@ class World {
       result.chunks += reader->chunks();
       result.gaps += reader->gaps();
       result.resets += reader->resets();
+      result.comparisons += reader->comparisons();
+    }
+    if (values_) {
+      result.additions = values_->additions();
+      result.expiries = values_->expiries();
     }
     return result;
   }
@@ -236,6 +282,16 @@ class World {
     }
   }
 
+  // Some expired values are removed at once, and others stay in the log for a while.
+  void PassTime(Duration time) {
+    for (const std::string& topic : topics_) values_->Follow(topic, /*trimmed=*/false);
+    if (time == Duration(0)) return;
+    node_.node().clock.Advance(time);
+    const bool trims = prng_.OneIn(2);
+    if (trims) node_.log().Trim({});
+    for (const std::string& topic : topics_) values_->Follow(topic, trims);
+  }
+
   void Reconnect(ReplayReader& reader) {
     if (!opened_[&reader]) {
       opened_[&reader] = true;
@@ -277,12 +333,14 @@ class World {
     uint64_t before = 0;
     size_t quiet = 0;
     for (size_t round = 0; round < kHealRounds; ++round) {
+      if (values_) PassTime(std::chrono::milliseconds(5));
       node_.Settle();
       uint64_t now = 0;
       for (const auto& reader : readers_) {
         reader->Take(1000);
         now += reader->delivered() + reader->gaps() + reader->resets();
       }
+      if (values_) now += values_->expiries();
       quiet = now == before ? quiet + 1 : 0;
       if (quiet > 10) return;
       before = now;
@@ -294,6 +352,8 @@ class World {
   ReplayTruth truth_;
   test::ReplayNode node_;
   std::vector<std::string> topics_;
+  // Null with ReplayTraffic::kMessages.
+  std::unique_ptr<ReplayValues> values_;
   size_t payload_bytes_ = 0;
   bool replaces_ = false;
   ReplayResult counts_;
@@ -305,6 +365,8 @@ class World {
 
 }  // namespace
 
-ReplayResult RunReplaySeed(uint64_t seed) { return World(seed).Run(); }
+ReplayResult RunReplaySeed(uint64_t seed, ReplayTraffic traffic) {
+  return World(seed, traffic).Run();
+}
 
 }  // namespace belfry::sim

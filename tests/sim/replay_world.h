@@ -24,8 +24,16 @@ struct ReplayResult {
   uint64_t resumes = 0;
   uint64_t reopened = 0;
   uint64_t retries = 0;
+  uint64_t additions = 0;
+  uint64_t expiries = 0;
+  // Of a mirror with the table.
+  uint64_t comparisons = 0;
 };
 
-ReplayResult RunReplaySeed(uint64_t seed);
+// kValues: messages also add, remove and expire, time passes, and most readers keep mirrors
+// (replay_values.h).
+enum class ReplayTraffic { kMessages, kValues };
+
+ReplayResult RunReplaySeed(uint64_t seed, ReplayTraffic traffic = ReplayTraffic::kMessages);
 
 }  // namespace belfry::sim

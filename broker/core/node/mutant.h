@@ -81,8 +81,15 @@ enum class Mutant : uint8_t {
   kNowFromTheHint,
   kNewTopicFromFloor,
   kSlowReplayReaderLoses,
+  kValuesSentEarly,
+  kNoValuesAfterGap,
+  kBackBeforeValues,
   // session_publishes.cc
   kToldBeforeCommit,
+  // broker/store: latest_values.cc, memory_values.cc
+  kAddsToExpired,
+  kRemovalIgnored,
+  kExpiredValueRead,
   // broker/store: producer_window.cc, memory_log.cc, disk_writer.cc
   kDedupByHighest,
   kDedupForgotten,

@@ -222,6 +222,7 @@ void ReplayLane::QueueValues(Cursor& cursor, const ReadAnswer& answer) {
   }
   if (answer.error == ErrorCode::kNoKeys) {
     cursor.values_end = 0;
+    if (Mutated(Mutant::kBackBeforeValues)) cursor.next = 0;
     // Not back before values that were sent.
     cursor.next = std::max(cursor.next, cursor.without_values);
   } else {
@@ -229,7 +230,7 @@ void ReplayLane::QueueValues(Cursor& cursor, const ReadAnswer& answer) {
   }
   if (cursor.reads_values()) return;
   cursor.head_seen = std::max(cursor.head_seen, answer.head);
-  cursor.values_complete_at = cursor.head_seen;
+  cursor.values_complete_at = Mutated(Mutant::kValuesSentEarly) ? cursor.next : cursor.head_seen;
   TellValuesSent(cursor);
 }
 
@@ -418,7 +419,7 @@ void ReplayLane::OnRead(const Ref<const ReplayTopic>& topic, Offset from,
       Gap gap = Gap::OfRetention(topic->name(), topic->epoch(), cursor->next, to);
       if (!Mutated(Mutant::kRetentionGapLost)) PushItem(std::move(gap));
       cursor->next = answer.floor;
-      if (start_.values) {
+      if (start_.values && !Mutated(Mutant::kNoValuesAfterGap)) {
         // The client hears where it goes on.
         cursor->attached = false;
         cursor->verdict = Verdict::kGapped;
