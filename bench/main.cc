@@ -50,6 +50,7 @@ struct Invocation {
   bool only_read = false;
   std::string topic;
   ReplayLoad replay_load;
+  ValuesLoad values;
   int replicas = 1;
 };
 
@@ -86,8 +87,13 @@ void AddReplayOptions(CLI::App& app, Invocation& invocation) {
   add("--readers", load.readers, "replay: reading connections (1)")->check(CLI::Range(0, 10000));
   add("--window", load.window, "replay: messages without an outcome (8192)")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 20));
-  add("--keys", load.keys, "replay: messages with so many keys, of which readers read the values")
-      ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 30));
+  CLI::Option* const keys =
+      add("--keys", load.keys,
+          "replay: messages with so many keys, of which readers read the values")
+          ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 30));
+  add("--get", invocation.values.get_batch, "replay: belfry: readers get so many values a request")
+      ->needs(keys);
+  add("--ttl", invocation.values.ttl, "replay: belfry: values expire after this time")->needs(keys);
   add("--replicas", invocation.replicas, "replay: nats: of its stream (1)")
       ->check(CLI::IsMember({1, 3, 5}));
   app.add_flag("--only-read", invocation.only_read,
@@ -247,7 +253,7 @@ std::unique_ptr<ReplaySystem> MakeReplaySystem(const Invocation& invocation) {
     return std::make_unique<NatsReplaySystem>(invocation.server, invocation.replicas,
                                               CpuOf(invocation));
   }
-  return std::make_unique<BelfryReplaySystem>(DoorOf(invocation));
+  return std::make_unique<BelfryReplaySystem>(DoorOf(invocation), invocation.values);
 }
 
 // JSON.

@@ -93,6 +93,12 @@ METRICS = {metric.name: metric for metric in (
     Metric("memory_mib", "memory at the end, MiB", lambda result: float(result["memory"][-1] / (1 << 20)), False),
     Metric("memory_growth", "memory at the end / halfway",
            lambda result: float(result["memory"][-1] / result["memory"][0]), False),
+    # ./dev bench state alone.
+    Metric("read_per_s", "values/s", told("read_per_s"), True),
+    Metric("read_per_core", "values per second of server CPU", told("read_per_core"), True),
+    Metric("change_cpu_us", "server CPU, µs per publish", told("change_cpu_us"), False),
+    Metric("key_bytes", "bytes per key, without the payload", told("key_bytes"), False),
+    Metric("idle_cpu_us", "server CPU, µs per second", told("idle_cpu_us"), False),
     # ./dev bench socketio alone.
     Metric("packets_per_s", "packets/s", told("packets_per_s"), True),
     Metric("socketio_cpu_us", "CPU of the Socket.IO servers, µs per packet",

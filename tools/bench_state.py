@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures values of keys: changes beside Redis (SET with PX and PUBLISH in one transaction), and beside plain messages
-of the same broker; and how long a subscription takes to get all values. On this machine, on loopback, in alternating
-rounds."""
+of the same broker; reads; what a value takes; and what the broker does while values wait to expire. On this machine, on
+loopback, in alternating rounds."""
+import pathlib
+import shutil
+import time
 from collections.abc import Iterable, Sequence
 from typing import Any
 
 from bench_common import add_seconds, bench_parser, read_options
 from bench_comparison import Comparison, compare
+from bench_idle import resident_bytes
 from bench_report import Results
 from bench_scenarios import PAYLOAD_BYTES, Goal, Result, Scenario
 from programs import answer_of
@@ -15,20 +19,35 @@ PROGRAMS = ("belfryd", "belfry_peer_bench")
 RUN_PATIENCE_SECONDS = 300
 LABELS = {"belfry": "Belfry", "plain": "Belfry, plain messages", "redis": "Redis"}
 KEYS = 100_000
+GET_BATCH = 1000
 # Of --seconds.
-CHANGES_PER_SECOND = {"memory": 100_000, "disk": 100_000}
+CHANGES_PER_SECOND = 100_000
+# No value expires during a run.
+TTL = ("--ttl", "1h")
 CHANGES = {"publishes_per_s": Goal("redis", True, 1.5, also=Goal("plain", True, 0.5))}
-METRICS = ("publishes_per_s", "p50_us", "p99_us")
+METRICS = ("publishes_per_s", "change_cpu_us", "p50_us", "p99_us")
+PLACES = {"memory": "in memory", "disk": "on disk"}
 
 SCENARIOS = {each.name: each for each in (
     Scenario("memory", f"changes of {KEYS:,} values in memory", 0, None, METRICS, CHANGES),
     Scenario("disk", f"changes of {KEYS:,} values, synced", 0, None, METRICS, CHANGES),
+    Scenario("expiring", "the same with a time to live", 0, None, METRICS, CHANGES),
     Scenario("snapshot", f"a subscription that begins with {KEYS:,} values", 1, None, ("ms",),
              {"ms": Goal("", False, 300)}),
+    *(Scenario(f"get-{replay}", f"values {place}, {GET_BATCH:,} a request", 4, None, ("read_per_s", "read_per_core"),
+               {"read_per_core": Goal("", True, 1e6)}) for replay, place in PLACES.items()),
+    *(Scenario(f"size-{replay}", f"a value {place}", 0, None, ("key_bytes",), {"key_bytes": Goal("", False, 60)})
+      for replay, place in PLACES.items()),
+    Scenario("idle", f"{2 * KEYS:,} values that expire in an hour", 0, None, ("idle_cpu_us",), {}),
 )}
 
 TOPICS = "".join(f'[[topics]]\nmatch = "{name}.{replay}.>"\nreplay = "{replay}"\n{keys}'
-                 for name, keys in (("belfry", "keys = 1000000\n"), ("plain", "")) for replay in ("memory", "disk"))
+                 for name, keys in (("belfry", "keys = 100000000\n"), ("plain", "")) for replay in PLACES)
+
+
+def cpu_microseconds(pid: int) -> float:
+    """Of all threads, from the scheduler: /proc/PID/stat counts in hundredths of a second."""
+    return sum(int(each.read_text().split()[0]) for each in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e3
 
 
 def parse_options(arguments: Sequence[str]) -> Any:
@@ -46,37 +65,90 @@ class StateBench(Comparison):
     servers_of: dict[str, Any] = {}  # by system, for one scenario
     turn = 0
 
-    def systems_of(self, _: Scenario) -> Iterable[str]:
-        return self.servers_of
+    def systems_of(self, scenario: Scenario) -> Iterable[str]:
+        if scenario.metrics == METRICS:
+            return LABELS
+        return ("belfry", "plain") if scenario.name == "idle" else ("belfry",)
 
-    def run(self, system: str, scenario: Scenario) -> Result:
-        self.turn += 1
-        server = self.servers_of[system]
-        replay = "memory" if scenario.name == "memory" else "disk"
-        reads = scenario.subscribers
-        changes = KEYS if reads else max(1, int(self.options.seconds * CHANGES_PER_SECOND[scenario.name]))
-        words = [self.options.bin / "belfry_peer_bench", "redis" if system == "redis" else "belfry", "--replay",
-                 "--server", server.address, "--server-pid", server.pid, "--publishers", 4, "--readers", reads,
-                 "--messages", changes, "--size", PAYLOAD_BYTES, "--topic", f"{system}.{replay}.{self.turn}",
-                 *([] if system == "plain" else ["--keys", KEYS])]
-        found = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
-                          f"{scenario.name} by {LABELS[system]}")
-        return {**found, "ms": found["read_seconds"] * 1000}
-
-    def measure(self, scenario: Scenario) -> Results:
+    def start_belfry(self) -> Any:
         configuration = self.folder / "state.toml"
         configuration.write_text(TOPICS)
-        belfry = self.servers.belfry("belfry", self.options.bin, [
-            "--config", configuration, "--set", f"node.data_dir={self.folder}/data-{scenario.name}", "--set",
-            "listen.peer="])
-        self.servers_of = {"belfry": belfry}
-        if not scenario.subscribers:
-            redis = self.servers.redis() if scenario.name == "memory" else self.servers.redis_streams("redis", "always")
-            self.servers_of |= {"plain": belfry, "redis": redis}
-        results = super().measure(scenario)
+        return self.servers.belfry("belfry", self.options.bin, [
+            "--config", configuration, "--set", f"node.data_dir={self.folder}/data", "--set", "listen.peer="])
+
+    def end_belfry(self, server: Any) -> None:
         self.servers.check()
-        for server in {id(each): each for each in self.servers_of.values()}.values():
-            self.servers.kill(server)
+        self.servers.kill(server)
+        shutil.rmtree(self.folder / "data", ignore_errors=True)
+
+    def load(self, server: Any, system: str, replay: str, messages: int, *more: Any, readers: int = 0) -> Result:
+        self.turn += 1
+        words = [self.options.bin / "belfry_peer_bench", "redis" if system == "redis" else "belfry", "--replay",
+                 "--server", server.address, "--server-pid", server.pid, "--publishers", 4, "--readers", readers,
+                 "--messages", messages, "--size", PAYLOAD_BYTES, "--topic", f"{system}.{replay}.{self.turn}", *more]
+        found: Result = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
+                                  f"the load on {LABELS[system]}")
+        return found
+
+    def size(self, replay: str, keys: int) -> Result:
+        """Two new brokers get the same messages, each with a key of its own. Only one keeps values."""
+        taken = {}
+        for system in ("plain", "belfry"):
+            server = self.start_belfry()
+            found = self.load(server, system, replay, keys, "--keys", keys)
+            if replay == "memory":
+                taken[system] = resident_bytes([server.pid])
+            else:
+                # A start moves what is in the write-ahead log into tables.
+                self.servers.kill(server)
+                server = self.start_belfry()
+                taken[system] = sum(table.stat().st_size for table in (self.folder / "data").rglob("*.sst"))
+            self.end_belfry(server)
+        return {**found, "key_bytes": (taken["belfry"] - taken["plain"]) / keys - PAYLOAD_BYTES}
+
+    def idle(self, system: str) -> Result:
+        server = self.start_belfry()
+        for replay in PLACES:
+            found = self.load(server, system, replay, KEYS, "--keys", KEYS, *(TTL if system == "belfry" else ()))
+        # The store finishes its work on what was written.
+        time.sleep(self.options.seconds)
+        before = cpu_microseconds(server.pid)
+        time.sleep(self.options.seconds)
+        used = cpu_microseconds(server.pid) - before
+        self.end_belfry(server)
+        return {**found, "idle_cpu_us": used / self.options.seconds}
+
+    def run(self, system: str, scenario: Scenario) -> Result:
+        replay = "memory" if scenario.name.endswith("memory") else "disk"
+        changes = max(1, int(self.options.seconds * CHANGES_PER_SECOND))
+        if scenario.name.startswith("size"):
+            return self.size(replay, changes)
+        if scenario.name == "idle":
+            return self.idle(system)
+        more = [] if system == "plain" else ["--keys", KEYS]
+        if scenario.name.startswith("get"):
+            more += ["--get", GET_BATCH]
+        if scenario.name == "expiring" and system == "belfry":
+            more += TTL
+        readers = scenario.subscribers
+        found = self.load(self.servers_of[system], system, replay, KEYS if readers else changes, *more, readers=readers)
+        read_cpu = found["read_broker_cpu_s"]
+        return {**found, "ms": found["read_seconds"] * 1000,
+                "change_cpu_us": found["publish_broker_cpu_s"] * 1e6 / max(1, found["published"]),
+                "read_per_core": found["delivered"] / read_cpu if read_cpu else None}
+
+    def measure(self, scenario: Scenario) -> Results:
+        if scenario.name.startswith(("size", "idle")):
+            return super().measure(scenario)
+        belfry = self.start_belfry()
+        self.servers_of = {"belfry": belfry, "plain": belfry}
+        if "redis" in self.systems_of(scenario):
+            self.servers_of["redis"] = (self.servers.redis() if scenario.name == "memory"
+                                        else self.servers.redis_streams("redis", "always"))
+        results = super().measure(scenario)
+        self.end_belfry(belfry)
+        if "redis" in self.servers_of:
+            self.servers.kill(self.servers_of["redis"])
         return results
 
     def versions(self) -> str:

@@ -28,10 +28,11 @@ std::string WhatToConfigure(const std::string& topic) {
 class BelfryReplaySystem::Wire final : public DurableWire {
  public:
   Wire(const ReplayPlan& plan, uint32_t index, std::unique_ptr<Client> client,
-       Settlements& settlements, Duration timeout)
+       Settlements& settlements, Duration timeout, const std::string& ttl)
       : plan_(plan), index_(index), settlements_(settlements), client_(std::move(client)) {
     options_.ack = plan.load().stored ? AckLevel::kStored : AckLevel::kAccepted;
     options_.timeout = Millis(timeout);
+    if (!ttl.empty()) options_.headers.emplace_back("belfry-ttl", ttl);
     first_ = options_;
     first_.ack = AckLevel::kStored;
     for (uint32_t topic = 0; topic < plan.load().topics; ++topic) {
@@ -77,12 +78,13 @@ class BelfryReplaySystem::Wire final : public DurableWire {
   std::unique_ptr<Client> client_;
 };
 
-BelfryReplaySystem::BelfryReplaySystem(BelfryDoor door) : door_(std::move(door)) {}
+BelfryReplaySystem::BelfryReplaySystem(BelfryDoor door, ValuesLoad values)
+    : door_(std::move(door)), values_(std::move(values)) {}
 BelfryReplaySystem::~BelfryReplaySystem() = default;
 
 Status BelfryReplaySystem::Connect(const ReplayPlan& plan, const AllSettlements& settlements,
                                    Duration patience) {
-  topic_ = plan.name();
+  plan_ = &plan;
   start_ = plan.load().keys == 0 ? Start::Earliest() : Start::State();
   const SystemClock clock;
   const Instant deadline = clock.Now() + patience;
@@ -93,8 +95,8 @@ Status BelfryReplaySystem::Connect(const ReplayPlan& plan, const AllSettlements&
         kInFlightBytes, 2 * plan.Window() * (plan.load().payload_bytes + kMessageBytes));
     auto client = MakeClient(door_, std::move(options));
     if (!client.ok()) return client.status();
-    wires_.push_back(
-        std::make_unique<Wire>(plan, i, *std::move(client), *settlements[i], patience));
+    wires_.push_back(std::make_unique<Wire>(plan, i, *std::move(client), *settlements[i], patience,
+                                            values_.ttl));
   }
   for (uint32_t i = 0; i < plan.load().readers; ++i) {
     auto client = MakeClient(door_, door_.options(wires_.size() + i));
@@ -113,17 +115,40 @@ DurableWire& BelfryReplaySystem::PublisherWire(uint32_t index) { return *wires_[
 Status BelfryReplaySystem::StartReading(const ReadTallies& tallies) {
   for (size_t i = 0; i < readers_.size(); ++i) {
     ReadTally* const tally = tallies[i].get();
+    if (values_.get_batch != 0) {
+      getters_.emplace_back([this, i, tally] { GetValues(*readers_[i], *tally); });
+      continue;
+    }
     SubscribeOptions options;
     options.start = start_;
     options.on_gap = [tally](const Gap&) { tally->NoteGap(); };
     subscriptions_.push_back(readers_[i]->Subscribe(
-        Literal(topic_), [tally](const Message& message) { tally->Take(message.payload()); },
+        Literal(plan_->name()), [tally](const Message& message) { tally->Take(message.payload()); },
         std::move(options)));
   }
   return Status();
 }
 
+void BelfryReplaySystem::GetValues(Client& client, ReadTally& tally) const {
+  FetchOptions options;
+  options.start = Start::State();
+  const uint32_t publishers = std::max(1U, plan_->load().publishers);
+  for (uint64_t next = 0; next < tally.wanted();) {
+    std::vector<std::string> keys;
+    for (; keys.size() < values_.get_batch && next < tally.wanted(); ++next) {
+      keys.push_back(plan_->KeyOf(static_cast<uint32_t>(next % publishers), next / publishers));
+    }
+    const FetchResult result =
+        client.FetchKeys(plan_->name(), keys, options, [&](const Message& message) {
+          tally.Take(message.payload());
+          return true;
+        });
+    if (!result.ok()) return tally.NoteGap();
+  }
+}
+
 void BelfryReplaySystem::Disconnect() {
+  getters_.clear();
   for (Subscription& subscription : subscriptions_) subscription.Unsubscribe();
   subscriptions_.clear();
   readers_.clear();

@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "belfry/client.h"
@@ -20,10 +21,18 @@
 
 namespace belfry::bench {
 
+// For a load with keys.
+struct ValuesLoad {
+  // Readers get the values in requests of so many keys. 0: they subscribe.
+  uint64_t get_batch = 0;
+  // The header belfry-ttl of each message. Empty: values do not expire.
+  std::string ttl;
+};
+
 // Clients are numbered: the publishers, then the readers.
 class BelfryReplaySystem final : public ReplaySystem {
  public:
-  explicit BelfryReplaySystem(BelfryDoor door);
+  explicit BelfryReplaySystem(BelfryDoor door, ValuesLoad values = {});
   ~BelfryReplaySystem() override;
 
   Status Connect(const ReplayPlan& plan, const AllSettlements& settlements,
@@ -36,12 +45,16 @@ class BelfryReplaySystem final : public ReplaySystem {
  private:
   class Wire;
 
+  void GetValues(Client& client, ReadTally& tally) const;
+
   const BelfryDoor door_;
-  std::string topic_;
+  const ValuesLoad values_;
+  const ReplayPlan* plan_ = nullptr;
   Start start_ = Start::Earliest();
   std::vector<std::unique_ptr<Wire>> wires_;
   std::vector<std::unique_ptr<Client>> readers_;
   std::vector<Subscription> subscriptions_;
+  std::vector<std::jthread> getters_;
 };
 
 }  // namespace belfry::bench
