@@ -26,14 +26,15 @@ export class BelfryAdapter extends Adapter implements Respondent {
   protected readonly codec: PacketCodec;
   protected readonly outbox: Outbox;
   protected readonly roomTopics: RoomTopics;
-  /** The last message that this server has received from each sender. */
-  protected readonly place = new Place();
+  // The last message of each sender that has arrived. Only an arrival moves it: what the log or another server knows of a sender says
+  // nothing about the messages that are still on their way here.
+  readonly #arrived = new Place();
   readonly #forgetting: NodeJS.Timeout;
 
   /** `memory`: how long, in ms, the last number of a sender is kept after the sender has gone. */
   constructor(namespace: Namespace, client: Client, topics: Topics, cluster: Cluster, recorder?: Recorder, memory = 60_000) {
     super(namespace);
-    this.#forgetting = setInterval(() => this.place.forget(Date.now() - memory, id => cluster.includes(id)), memory).unref();
+    this.#forgetting = setInterval(() => this.forget(Date.now() - memory), memory).unref();
     this.cluster = cluster;
     this.codec = new PacketCodec(namespace);
     // The base class encodes each packet with these two.
@@ -57,6 +58,10 @@ export class BelfryAdapter extends Adapter implements Respondent {
   override addAll(socket: SocketId, rooms: Set<Room>): Promise<void> {
     void super.addAll(socket, rooms);
     return this.roomTopics.join(socket, rooms);
+  }
+  /** Forgets the senders that have gone, and whose last message came before a time in ms. */
+  protected forget(before: number): void {
+    this.#arrived.forget(before, id => this.cluster.includes(id));
   }
   get #name(): string {
     return (this.nsp as Namespace).name;
@@ -103,7 +108,7 @@ export class BelfryAdapter extends Adapter implements Respondent {
   }
   receive(frame: Frame<Header>): void {
     const { from, header } = frame;
-    if (!this.place.advance(from, header.number)) return;
+    if (!this.#arrived.advance(from, header.number)) return;
     if (header.order === undefined) this.passOn(frame);
     else if (header.order === 'repair') this.onLoss?.(from, header.after);
     else this.#obey(readOptions(header), header as Order);

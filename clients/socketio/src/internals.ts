@@ -2,7 +2,7 @@
 //
 // Internals of Socket.IO that the adapter uses, and that its types do not declare. Socket.IO 4.6 and later have all of them.
 import type { Namespace, Socket } from 'socket.io';
-import type { Adapter, PrivateSessionId, SocketId } from 'socket.io-adapter';
+import type { Adapter, BroadcastOptions, PrivateSessionId, SocketId } from 'socket.io-adapter';
 import type { Part } from './frames.js';
 import type { Connection } from './heartbeats.js';
 import type { Packet } from './packets.js';
@@ -40,14 +40,20 @@ export function insideNamespace(namespace: Namespace): InsideNamespace {
 
 /** Encodes a packet for all sockets, and adds to the options what is the same for all WebSockets. */
 export type Encode = (packet: object, options: { wsPreEncodedFrame?: Buffer[] }) => Part[];
-export function insideAdapter(adapter: Adapter): { _encode: Encode } {
-  return adapter as unknown as { _encode: Encode };
+interface InsideAdapter {
+  _encode: Encode;
+  /** Calls back for each connected socket that the options select. */
+  apply(options: BroadcastOptions, callback: (socket: Socket) => void): void;
+}
+export function insideAdapter(adapter: Adapter): InsideAdapter {
+  return adapter as unknown as InsideAdapter;
 }
 
 interface InsideSocket {
   pid: PrivateSessionId;
   conn: Connection;
   client: { close(): void; writeToEngine(parts: Part[], options: object): void };
+  notifyOutgoingListeners(packet: Packet): void;
   _onclose(reason: string): void;
 }
 export function insideSocket(socket: Socket): InsideSocket {

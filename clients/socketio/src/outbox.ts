@@ -34,8 +34,8 @@ export type Header = Partial<Order> & {
 const ROOMS_MAX = 8;
 // In ms: how long servers may take to subscribe to a room after an order to join it.
 const JOINING = 5000;
-// In ms: how long a packet may wait for a broker. After a longer outage, a repair could not recover all that browsers have missed.
-const REPAIR_PATIENCE = 60_000;
+/** In ms: how long a packet may wait for a broker. After a longer outage, a repair could not recover all that browsers have missed. */
+export const REPAIR_PATIENCE = 60_000;
 /** In ms: how long after a recorded packet its sender announces its last number to all servers, whatever their rooms. */
 export const NOTE_AFTER = 1000;
 

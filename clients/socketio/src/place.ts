@@ -25,6 +25,9 @@ export class Place {
     this.#time = time;
   }
 
+  static from(numbers: Iterable<[sender: string, number: number]>): Place {
+    return new Place([...numbers].map(([id, number]) => [id, { number, at: 0 }]));
+  }
   /** Returns undefined for a text that no Place has written. */
   static parse(text: string): Place | undefined {
     const [time, ...senders] = text.split(SEPARATOR);
@@ -34,11 +37,15 @@ export class Place {
     return numbers.every(([, { number }]) => number >= 0) ? new Place(numbers, parseInt(time, 36)) : undefined;
   }
   toString(): string {
-    if (this.#text === undefined) {
-      this.#text = this.#time.toString(36) + SEPARATOR;
-      for (const [id, { number }] of this.#senders) this.#text += id + number.toString(36) + SEPARATOR;
+    return (this.#text ??= this.#time.toString(36) + SEPARATOR + this.textBeyond());
+  }
+  /** The senders of which this place has later messages than the other. Appended to the text of the other, it stands for both places. */
+  textBeyond(other?: Place): string {
+    let text = '';
+    for (const [id, { number }] of this.#senders) {
+      if (other === undefined || number > other.of(id)) text += id + number.toString(36) + SEPARATOR;
     }
-    return this.#text;
+    return text;
   }
 
   get time(): number {
@@ -82,6 +89,10 @@ export class Place {
     const both = this.copy();
     both.merge(other);
     return both;
+  }
+  /** Has only the senders of which this place has later messages than the other. */
+  beyond(other: Place): Place {
+    return new Place([...this.copy().#senders].filter(([id, { number }]) => number > other.of(id)));
   }
   lower(sender: string, number: number): void {
     const known = this.#senders.get(sender);

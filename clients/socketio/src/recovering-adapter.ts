@@ -3,14 +3,16 @@
 // The adapter of servers with the option `connectionStateRecovery`. Each packet carries an offset, and is recorded for browsers that come
 // back later.
 import type { Client } from 'belfry';
-import type { Namespace } from 'socket.io';
+import type { Namespace, Socket } from 'socket.io';
 import type { BroadcastOptions, PrivateSessionId, Room, Session, SocketId } from 'socket.io-adapter';
 import { BelfryAdapter } from './adapter.js';
 import type { Cluster, Reply } from './cluster.js';
-import type { Frame } from './frames.js';
-import { insideNamespace, insideSocket } from './internals.js';
+import type { Frame, Part } from './frames.js';
+import { HeadStarts } from './head-starts.js';
+import { insideAdapter, insideNamespace, insideSocket } from './internals.js';
 import type { Header } from './outbox.js';
 import type { EncodedPacket } from './packets.js';
+import { Place } from './place.js';
 import { Recorder } from './recorder.js';
 import { Recovery } from './recovery.js';
 import { Repair } from './repair.js';
@@ -22,6 +24,9 @@ import type { Topics } from './topics.js';
 const HEARTBEATS = 60_000;
 
 export class RecoveringAdapter extends BelfryAdapter {
+  // Up to where the sockets of this server have missed nothing.
+  readonly #place = new Place();
+  readonly #headStarts = new HeadStarts(this.#place);
   readonly #recorder: Recorder;
   readonly #sessions: Sessions;
   readonly #recovery: Recovery;
@@ -35,10 +40,10 @@ export class RecoveringAdapter extends BelfryAdapter {
     this.#recorder = recorder;
     this.#inside = insideNamespace(namespace);
     const sessionLog = new SessionLog(client, topics, namespace.name, recorder, window);
-    this.#sessions = new Sessions(namespace, cluster.id, this.place, sessionLog);
-    this.#repair = new Repair(cluster.id, this.place, this);
+    this.#sessions = new Sessions(namespace, cluster.id, this.#place, sessionLog);
+    this.#repair = new Repair(cluster.id, this.#place, this);
     this.#recovery = new Recovery({
-      name: namespace.name, client, cluster, codec: this.codec, outbox: this.outbox, place: this.place,
+      name: namespace.name, client, cluster, codec: this.codec, outbox: this.outbox, place: this.#place, headStarts: this.#headStarts,
       packetsTopic: topics.packets(namespace.name), recorder,
       rooms: this.rooms, roomTopics: this.roomTopics, sessions: this.#sessions, sessionLog, repair: this.#repair, window,
     });
@@ -53,6 +58,11 @@ export class RecoveringAdapter extends BelfryAdapter {
     await this.#recorder.settled;
     await super.close();
   }
+  protected override forget(before: number): void {
+    super.forget(before);
+    this.#place.forget(before, id => this.cluster.includes(id));
+    this.#repair.forget(before);
+  }
 
   // ---- packets
 
@@ -61,27 +71,44 @@ export class RecoveringAdapter extends BelfryAdapter {
     this.#recovery.work();
   }
   override receive(frame: Frame<Header>): void {
-    if (this.#repair.begin === undefined) super.receive(frame);
-    else this.#repair.hold(frame);
+    if (this.#repair.begin !== undefined) return this.#repair.hold(frame);
+    this.#place.advance(frame.from, frame.header.number);
+    if (!this.#repair.hasPassed(frame)) super.receive(frame);
   }
 
   protected override pass(packet: EncodedPacket, options: BroadcastOptions): void {
     const { origin } = packet;
     if (origin === undefined) return super.pass(packet, options);
-    if (origin.from === this.cluster.id) this.place.advance(origin.from, origin.header.number);
-    else this.#repair.remember(origin.from, origin.header.number);
-    this.place.touch();
-    if (origin.header.previous !== undefined) this.#recovery.pass({ ...origin, body: packet.parts });
-    const withOffset = packet.with(this.place.toString());
-    super.pass(withOffset, options);
-    this.#passToWaiting(withOffset, options);
+    const { from, header: { number, previous } } = origin;
+    if (from === this.cluster.id) this.#place.advance(from, number);
+    else this.#repair.remember(from, number);
+    this.#place.touch();
+    if (previous !== undefined) this.#recovery.pass({ ...origin, body: packet.parts });
+
+    // The packet is encoded once for all sockets with the same offset.
+    const byLead = new Map<string, [Part[], object]>();
+    const write = (socket: Socket): void => {
+      const headStart = this.#headStarts.of(socket.id);
+      if (previous !== undefined && headStart !== undefined && number <= headStart.has.of(from)) return;
+      const lead = headStart?.lead.textBeyond(this.#place) ?? '';
+      let encoded = byLead.get(lead);
+      if (encoded === undefined) byLead.set(lead, (encoded = this.#encode(packet, this.#place.toString() + lead, options)));
+      insideSocket(socket).notifyOutgoingListeners(packet);
+      insideSocket(socket).client.writeToEngine(...encoded);
+    };
+    insideAdapter(this).apply(options, write);
+    this.#forWaiting(options, write);
+  }
+  #encode(packet: EncodedPacket, offset: string, { flags }: BroadcastOptions): [Part[], object] {
+    const options = { volatile: flags?.volatile, compress: flags?.compress, wsPreEncodedFrame: undefined };
+    return [insideAdapter(this)._encode(packet.with(offset), options), options];
   }
   // Recovered sockets whose middlewares are still running. Their missed packets are on their way already, without this one.
-  #passToWaiting({ parts }: EncodedPacket, { rooms, except, flags }: BroadcastOptions): void {
+  #forWaiting({ rooms, except }: BroadcastOptions, write: (socket: Socket) => void): void {
     for (const socket of this.#inside._preConnectSockets?.values() ?? []) {
       const joined = [...(this.sids.get(socket.id) ?? [])];
       const isFor = (rooms.size === 0 || joined.some(room => rooms.has(room))) && !joined.some(room => except?.has(room));
-      if (socket.recovered && isFor) insideSocket(socket).client.writeToEngine(parts, { ...flags });
+      if (socket.recovered && isFor) write(socket);
     }
   }
 
@@ -99,6 +126,7 @@ export class RecoveringAdapter extends BelfryAdapter {
   override delAll(socket: SocketId): void {
     super.delAll(socket);
     this.#sessions.end(socket);
+    this.#headStarts.remove(socket);
   }
   override persistSession({ sid }: { sid: SocketId }): void {
     this.#sessions.keep(sid);
@@ -125,7 +153,7 @@ export class RecoveringAdapter extends BelfryAdapter {
       const { number } = this.outbox;
       void this.#recorder.settled.then(() => reply?.([[this.cluster.id, number]]));
     } else if (question === 'place') {
-      reply?.([this.place.toString()]);
+      reply?.([this.#place.toString()]);
     } else {
       super.respond(question, content, reply);
     }

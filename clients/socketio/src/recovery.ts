@@ -5,12 +5,13 @@
 //     1. Servers that still have a connection of these browsers close it.            ask: release
 //     2. This server reads the sessions, and subscribes to their rooms.
 //     3. It waits until all packets that were sent before are in the log.            ask: settled
-//     4. It reads the log. A browser has missed a packet there if this server has passed the packet on already, or never will
-//        because the sender has gone. All other packets arrive live, because the rooms are subscribed to.
+//     4. It reads the log. A browser has missed the packets there up to the number in each server's answer, and all those of senders
+//        that cannot be asked. Later packets arrive live, because the rooms are subscribed to.
 import type { Client } from 'belfry';
-import type { PrivateSessionId, Room, Session } from 'socket.io-adapter';
+import type { PrivateSessionId, Room, Session, SocketId } from 'socket.io-adapter';
 import type { Cluster } from './cluster.js';
 import { readFrame, writeFrame, type Frame } from './frames.js';
+import type { HeadStarts } from './head-starts.js';
 import { LogReader } from './log-reader.js';
 import { NOTE_AFTER, type Header, type Outbox } from './outbox.js';
 import { PacketLog } from './packet-log.js';
@@ -43,6 +44,7 @@ interface Parts {
   codec: PacketCodec;
   /** Of this server. */
   place: Place;
+  headStarts: HeadStarts;
   outbox: Outbox;
   packetsTopic: string;
   recorder: Recorder;
@@ -84,7 +86,7 @@ export class Recovery {
     await cluster.ask(name, 'place', null, ANSWER_TIMEOUT, text => before.push(Place.parse(text as string) ?? new Place()), true);
     if (before.length === 0) {
       const log = await this.#log.read(Date.now() - this.#parts.window);
-      before.push(new Place([...log.last].map(([from, number]) => [from, { number, at: 0 }])));
+      before.push(Place.from(log.last));
     }
     for (const each of before) place.merge(each);
     sessions.begin();
@@ -150,7 +152,7 @@ export class Recovery {
   }
 
   async #restore(requests: Request[]): Promise<void> {
-    const { name, cluster, codec, place, recorder, repair, roomTopics, sessions, sessionLog } = this.#parts;
+    const { name, cluster, codec, headStarts, place, recorder, repair, roomTopics, sessions, sessionLog } = this.#parts;
     const pids = requests.map(({ pid }) => pid);
     await this.begun;
     for (const pid of pids) sessions.release(pid);
@@ -162,16 +164,23 @@ export class Recovery {
     try {
       await Promise.all([...found.values()].map(({ sid, rooms }) => roomTopics.reserve(sid, rooms.map(([room]) => room))));
       const settled = await this.#settle();
-      const known = requests.filter(({ pid }) => found.has(pid));
+      // A browser that has asked twice has given up its first connection.
+      const known = [...new Map(requests.map(request => [request.pid, request])).values()].filter(({ pid }) => found.has(pid));
       for (const request of known) request.place = request.place.and(Place.parse(found.get(request.pid)!.place) ?? new Place());
       const log = await this.#read(known.map(({ place }) => place));
       // The repair comes first, and then these requests again.
       if (repair.begin !== undefined) return void this.#requests.push(...requests);
       // An answer arrives after everything that its server sent before. Packets that have not arrived by now went to other rooms.
       for (const [from, number] of settled) place.advance(from, number);
-      // Socket.IO creates the sockets before the next message can arrive.
-      for (const request of known) request.resolve(this.#sessionOf(found.get(request.pid)!, request.place, log, settled));
-      this.#catchUp(log);
+      const given = Place.from([...log.last, ...settled]);
+      const recovered: [SocketId, Place][] = [];
+      for (const request of known.filter(({ place }) => log.continues(place))) {
+        const record = found.get(request.pid)!;
+        recovered.push([record.sid, request.place]);
+        // Socket.IO creates the socket before the next message can arrive.
+        request.resolve(this.#sessionOf(record, request.place, log, given));
+      }
+      headStarts.add(recovered, given);
     } finally {
       // By then, the recovered sockets have joined their rooms.
       setImmediate(() => roomTopics.release(this.#parts.rooms));
@@ -185,22 +194,12 @@ export class Recovery {
     return places.every(place => log.continues(place)) ? log : this.#log.read(Date.now() - this.#parts.window);
   }
 
-  #sessionOf(record: SessionRecord, place: Place, log: PacketLog, settled: ReadonlyMap<string, number>): Session | null {
-    if (!log.continues(place)) return null;
-    const { cluster, repair, sessions } = this.#parts;
-    // Of each sender, the last packet that the log has for certain.
-    const lastOf = (from: string): number => settled.get(from) ?? (cluster.includes(from) ? 0 : (log.last.get(from) ?? 0));
-    const missed = log.missed(record, place, (from, number) => number <= lastOf(from));
-    const passed = this.#passed!.missed(record, place, (from, number) => number > lastOf(from));
-    sessions.recover({ ...record, place: place.toString() });
-    // A repair must not send these packets to the browser again.
-    for (const { from, number } of missed) repair.remember(from, number);
+  /** `given`: of each sender, the last packet that the log has for certain. */
+  #sessionOf(record: SessionRecord, place: Place, log: PacketLog, given: Place): Session {
+    const missed = log.missed(record, place, (from, number) => number <= given.of(from));
+    const passed = this.#passed!.missed(record, place, (from, number) => number > given.of(from));
+    this.#parts.sessions.recover({ ...record, place: place.toString() });
     const { sid, pid, rooms, data } = record;
     return { sid, pid, rooms: rooms.map(([room]) => room), data, missedPackets: [...missed, ...passed].map(({ event }) => event) };
-  }
-  // Nothing more arrives from senders that have gone.
-  #catchUp(log: PacketLog): void {
-    const { cluster, place } = this.#parts;
-    for (const [from, number] of log.last) if (!cluster.includes(from)) place.advance(from, number);
   }
 }

@@ -5,7 +5,7 @@
 import type { Frame } from './frames.js';
 import type { Header } from './outbox.js';
 import type { PacketLog } from './packet-log.js';
-import type { Place } from './place.js';
+import { Place } from './place.js';
 
 // The adapter remembers at least this number of packets.
 const REMEMBERED = 20_000;
@@ -24,6 +24,8 @@ export class Repair {
   // The packets that were passed on last. A repair may start before them, because a sender does not know which packets arrived.
   #passed = new Set<string>();
   #passedBefore = new Set<string>();
+  // The last packets that were passed on from the log. Their own messages may still arrive.
+  readonly #repaired = new Place();
   /** Messages after this place are missing. undefined: there is nothing to repair. */
   begin: Place | undefined;
 
@@ -45,20 +47,36 @@ export class Repair {
     if (this.#passed.size >= REMEMBERED) [this.#passedBefore, this.#passed] = [this.#passed, new Set()];
     this.#passed.add(from + number);
   }
+  /** Whether a repair has passed this message on. Orders and volatile packets are not in the log. */
+  hasPassed({ from, header }: Frame<Header>): boolean {
+    return header.previous !== undefined && header.number <= this.#repaired.of(from);
+  }
+  forget(before: number): void {
+    this.#repaired.forget(before, () => false);
+  }
 
   finish(log: PacketLog): void {
     const reached = this.begin!;
     this.begin = undefined;
+    const held = this.#held.splice(0);
+    // The messages of each sender that waited, the earliest last.
+    const stacks = new Map<string, Frame<Header>[]>(held.map(({ from }) => [from, []]));
+    for (const frame of [...held].reverse()) stacks.get(frame.from)!.push(frame);
     for (const { from, header, packet } of log.entries) {
       if (from === this.#server || !reached.advance(from, header.number)) continue;
+      // An order to join a room takes effect before the packets that were sent after it.
+      const stack = stacks.get(from) ?? [];
+      while (stack.length > 0 && stack.at(-1)!.header.number < header.number) this.#receiver.receive(stack.pop()!);
       this.#place.advance(from, header.number);
+      this.#repaired.advance(from, header.number);
       const key = from + header.number;
       if (header.flags?.local || this.#passed.has(key) || this.#passedBefore.has(key)) continue;
       this.#receiver.passOn({ from, header, body: packet.parts });
     }
-    this.release();
+    // The adapter ignores those that it has received by now.
+    for (const frame of held) this.#receiver.receive(frame);
   }
-  /** Passes on the messages that waited, whether or not the missing packets were found. */
+  /** Passes on the messages that waited, although the missing packets were not found. */
   release(): void {
     this.begin = undefined;
     for (const frame of this.#held.splice(0)) this.#receiver.receive(frame);

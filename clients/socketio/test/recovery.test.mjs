@@ -5,6 +5,7 @@ import { after, before, beforeEach, test } from 'node:test';
 import { Emitter } from 'belfry-socketio';
 import { Proxy } from '../../node/test/proxy.mjs';
 import { belfry } from '../../node/test/stage.mjs';
+import { LogReader } from '../dist/log-reader.js';
 import { eventually, route, soon, Stage } from './stage.mjs';
 
 const RECOVERY = { connectionStateRecovery: { maxDisconnectionDuration: 60_000 } };
@@ -169,6 +170,92 @@ test('packets of a process that ends at once', async () => {
   await eventually('she has heard all', () => kim.heard.length >= 20);
   assert.deepEqual(numbersOf(kim), upTo(20));
   kim.disconnect();
+});
+
+// An emitter whose packets reach the log at once, and the servers only when `arrive` is called.
+function slowEmitter(client) {
+  const waiting = [];
+  const publish = (topic, ...rest) =>
+    topic.startsWith('socketio.log.') ? client.publish(topic, ...rest) : new Promise(resolve => waiting.push(() => resolve(client.publish(topic, ...rest))));
+  return Object.assign(new Emitter({ publish }), { arrive: () => waiting.splice(0).forEach(send => send()) });
+}
+function moved(browser, server) {
+  route(browser, server);
+  browser.io.engine.close();
+  return reconnected(browser);
+}
+
+test('what an emitter has sent is still on its way to a server where a browser recovers', async () => {
+  const emitter = slowEmitter(first.client);
+  const [stays, moves] = await Promise.all([stage.browser(second, 'stays', [room]), stage.browser(first, 'moves', [room])]);
+  emitter.in(stays.id).socketsJoin(`${room} too`);
+  emitter.volatile.to(stays.id).emit('news', 'volatile');
+  emitter.to(room).emit('news', 0);
+  await first.client.flush();
+  await moved(moves, second);
+  emitter.to(room).emit('news', 1);
+  emitter.arrive();
+  await eventually('both have heard the last one', () => [stays, moves].every(browser => numbersOf(browser).includes(1)));
+  assert.deepEqual([numbersOf(stays), numbersOf(moves)], [['volatile', 0, 1], [0, 1]]);
+  assert.ok(socketOf(second, stays).rooms.has(`${room} too`));
+  for (const browser of [stays, moves]) browser.disconnect();
+});
+
+test('a packet that is only in the log counts as received for the browsers that have recovered it, and for no others', async () => {
+  const emitter = slowEmitter(first.client);
+  const browsers = await Promise.all([stage.browser(first, 'early', [room]), stage.browser(second, 'late', [room])]);
+  emitter.to(room).emit('news', 'logged');
+  await first.client.flush();
+  await moved(browsers[0], second);
+  for (const news of ['before', 'after']) {
+    second.to(room).emit('news', news);
+    await eventually('both have heard it', () => browsers.every(browser => numbersOf(browser).includes(news)));
+    if (news === 'before') await Promise.all(browsers.map(browser => moved(browser, first)));
+  }
+  assert.deepEqual(browsers.map(numbersOf), [['logged', 'before', 'after'], ['before', 'logged', 'after']]);
+  for (const browser of browsers) browser.disconnect();
+});
+
+test('an order that arrives while a server reads a lost packet from the log', async () => {
+  const joe = await stage.browser(second, 'joe', [room]);
+  const emitter = new Emitter({
+    publish(topic, frame, options) {
+      if (topic.startsWith('socketio.room.') && frame.includes('"lost"')) return Promise.reject(new Error('the connection broke'));
+      const published = first.client.publish(topic, frame, options);
+      if (frame.includes('"repair"')) {
+        emitter.in(room).socketsJoin(`${room} too`);
+        emitter.to(`${room} too`).emit('news', 'joined');
+        emitter.to(room).emit('news', 'last');
+      }
+      return published;
+    },
+  });
+  emitter.to(room).emit('news', 'lost');
+  await eventually('he has heard the last one', () => numbersOf(joe).includes('last'));
+  assert.deepEqual(numbersOf(joe), ['lost', 'joined', 'last']);
+  joe.disconnect();
+});
+
+test('of two connections that ask for a session together, the later one gets it', async () => {
+  const liz = await stage.browser(first, 'liz', [room], { reconnection: false });
+  const { id, _pid: pid } = liz;
+  // The server is busy with the first question when the others come.
+  const sessions = await Promise.all(['somebody', pid, pid].map(each => second.of('/').adapter.restoreSession(each, '')));
+  assert.deepEqual(sessions.map(session => session?.sid), [undefined, undefined, id]);
+});
+
+test('a server where browsers come back all the time does not keep old packets in memory', async t => {
+  const topic = 'log.reader';
+  const reader = new LogReader(first.client, topic, () => [], (payloads, payload) => payloads.push(payload));
+  await first.client.publish(topic, 'old', { ack: 'stored' });
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+  let payloads = await reader.read(Date.now() - 60_000);
+  assert.equal(payloads.length, 1);
+  for (let seconds = 0; seconds < 120; seconds += 5) {
+    t.mock.timers.tick(5000);
+    payloads = await reader.read(Date.now());
+  }
+  assert.deepEqual(payloads, []);
 });
 
 test('middlewares that take their time', async () => {
