@@ -7,8 +7,8 @@ import type { Namespace } from 'socket.io';
 import { Adapter, type BroadcastOptions, type Room, type SocketId } from 'socket.io-adapter';
 import type { Cluster, Reply, Respondent } from './cluster.js';
 import { isFrom, readFrame, type Frame } from './frames.js';
-import { insideAdapter, type Encode } from './internals.js';
-import { joinWrites } from './joined-writes.js';
+import type { WriteOptions } from './internals.js';
+import { frameOf, joinWrites } from './joined-writes.js';
 import { Outbox, type Header, type Order } from './outbox.js';
 import { EncodedPacket, EVENT, PacketCodec, type Packet } from './packets.js';
 import { Place } from './place.js';
@@ -38,8 +38,11 @@ export class BelfryAdapter extends Adapter implements Respondent {
     this.cluster = cluster;
     this.codec = new PacketCodec(namespace);
     // The base class encodes each packet with these two.
-    const { _encode: encode } = insideAdapter(this);
-    Object.assign(this, { encoder: this.codec, _encode: inOnePiece(encode.bind(this)) });
+    Object.assign(this, { encoder: this.codec, _encode: (packet: object, options: WriteOptions) => {
+      const parts = this.codec.encode(packet);
+      options.wsPreEncodedFrame = frameOf(parts);
+      return parts;
+    } });
     this.outbox = new Outbox(client, topics, cluster.id, namespace.name, socket => this.sids.has(socket), recorder);
     this.roomTopics = new RoomTopics(client, topics, namespace.name, message => this.#read(message), this.onLoss && (() => this.onLoss!()));
     this.on('delete-room', (room: Room) => this.roomTopics.leave(room));
@@ -199,15 +202,6 @@ export class BelfryAdapter extends Adapter implements Respondent {
     };
     (this.nsp as Namespace)._onServerSideEmit(reply === undefined ? event : [...event, acknowledge]);
   }
-}
-
-/** Joins header and payload of the frame that all WebSockets get, so that each WebSocket takes one write. */
-function inOnePiece(encode: Encode): Encode {
-  return (packet, options) => {
-    const parts = encode(packet, options);
-    if (options.wsPreEncodedFrame !== undefined) options.wsPreEncodedFrame = [Buffer.concat(options.wsPreEncodedFrame)];
-    return parts;
-  };
 }
 
 function writeOptions({ rooms, except, flags }: BroadcastOptions): WrittenOptions {

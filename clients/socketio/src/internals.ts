@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Internals of Socket.IO that the adapter uses, and that its types do not declare. Socket.IO 4.6 and later have all of them.
+import type { EventEmitter } from 'node:events';
 import type { Namespace, Socket } from 'socket.io';
 import type { Adapter, BroadcastOptions, PrivateSessionId, SocketId } from 'socket.io-adapter';
 import type { Part } from './frames.js';
@@ -16,11 +17,25 @@ export interface Decoder {
 }
 
 /** A browser's connection, which all its namespaces share. */
-export interface EngineConnection {
-  /** The connection is about to write these packets. */
-  on(event: 'flush', listener: (packets: unknown[]) => void): void;
-  /** Long polling has no socket, and sends all packets in one response. */
-  transport: { socket?: { _socket?: { cork(): void; uncork(): void } | null } };
+export interface EngineConnection extends EventEmitter {
+  readyState: string;
+  /** Packets that wait for the transport. */
+  writeBuffer: unknown[];
+  server: EventEmitter & { opts: { perMessageDeflate?: unknown } };
+  /** Only a WebSocket of the package ws has a stream. */
+  transport: { writable: boolean; socket?: { _socket?: unknown } };
+}
+export interface WriteOptions {
+  volatile?: boolean | undefined;
+  compress?: boolean | undefined;
+  /** The frame that is the same for all WebSockets. */
+  wsPreEncodedFrame?: Buffer[] | undefined;
+}
+/** Socket.IO's side of a connection. */
+export interface EngineClient {
+  conn: EngineConnection;
+  close(): void;
+  writeToEngine(parts: Part[], options: WriteOptions): unknown;
 }
 
 interface InsideNamespace {
@@ -30,7 +45,7 @@ interface InsideNamespace {
     opts: { connectionStateRecovery?: { maxDisconnectionDuration: number } };
   };
   /** Creates the socket of a browser that connects. */
-  _add(client: { conn: EngineConnection }, authentication: { pid?: unknown; offset?: unknown }, done: unknown): Promise<void>;
+  _add(client: EngineClient, authentication: { pid?: unknown; offset?: unknown }, done: unknown): Promise<void>;
   /** Sockets whose middlewares are still running. */
   _preConnectSockets?: Map<SocketId, Socket>;
 }
@@ -38,10 +53,9 @@ export function insideNamespace(namespace: Namespace): InsideNamespace {
   return namespace as unknown as InsideNamespace;
 }
 
-/** Encodes a packet for all sockets, and adds to the options what is the same for all WebSockets. */
-export type Encode = (packet: object, options: { wsPreEncodedFrame?: Buffer[] }) => Part[];
 interface InsideAdapter {
-  _encode: Encode;
+  /** Encodes a packet for all sockets, and adds their WebSocket frame to the options. */
+  _encode(packet: object, options: WriteOptions): Part[];
   /** Calls back for each connected socket that the options select. */
   apply(options: BroadcastOptions, callback: (socket: Socket) => void): void;
 }
@@ -52,7 +66,7 @@ export function insideAdapter(adapter: Adapter): InsideAdapter {
 interface InsideSocket {
   pid: PrivateSessionId;
   conn: Connection;
-  client: { close(): void; writeToEngine(parts: Part[], options: object): void };
+  client: EngineClient;
   notifyOutgoingListeners(packet: Packet): void;
   _onclose(reason: string): void;
 }

@@ -1,29 +1,82 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Packets that gather while a WebSocket is busy go out with one system call. Engine.IO alone makes one for each packet, which is much of
-// the work when a browser gets all that it has missed.
+// All packets that a WebSocket gets in one turn of the event loop go out with one system call. Engine.IO alone makes one for each packet,
+// which is most of the work of a busy server.
+//
+// The frames are written to the corked stream of the WebSocket, past Engine.IO. Engine.IO and ws write their own frames to the same
+// stream, so the order holds as long as no packet waits in Engine.IO.
+import { Duplex } from 'node:stream';
 import type { Namespace } from 'socket.io';
-import { insideNamespace, type EngineConnection } from './internals.js';
+import type { Part } from './frames.js';
+import { insideNamespace, type EngineClient, type EngineConnection, type WriteOptions } from './internals.js';
 
-// Several namespaces may share a connection.
-const known = new WeakSet<EngineConnection>();
+const FINAL_TEXT = 0x81;
+// Engine.IO's type of packet, "4".
+const MESSAGE = 0x34;
+
+// Several namespaces may share a client.
+const known = new WeakSet<EngineClient>();
+const corked = new Set<Duplex>();
 
 /** Applies to the browsers that connect to the namespace from now on. */
 export function joinWrites(namespace: Namespace): void {
   const inside = insideNamespace(namespace);
   const add = inside._add.bind(namespace);
   inside._add = (client, ...rest) => {
-    if (!known.has(client.conn)) {
-      known.add(client.conn);
-      client.conn.on('flush', packets => joinNext(client.conn, packets.length));
+    if (!known.has(client)) {
+      known.add(client);
+      const throughEngine = client.writeToEngine.bind(client);
+      client.writeToEngine = (parts, options) => write(client.conn, parts, options) || throughEngine(parts, options);
     }
     return add(client, ...rest);
   };
 }
 
-function joinNext({ transport }: EngineConnection, packets: number): void {
-  const stream = packets > 1 ? transport.socket?._socket : undefined;
-  if (stream == null) return;
-  stream.cork();
-  process.nextTick(() => stream.uncork());
+/** The WebSocket frame of a packet, in one piece. A packet with bytes has several frames, which are left to Engine.IO. */
+export function frameOf(parts: Part[]): [Buffer] | undefined {
+  const text = parts[0];
+  if (!Array.isArray(parts) || parts.length !== 1 || typeof text !== 'string') return undefined;
+  const length = 1 + Buffer.byteLength(text);
+  const head = length < 126 ? 2 : length < 65_536 ? 4 : 10;
+  const frame = Buffer.allocUnsafe(head + length);
+  frame[0] = FINAL_TEXT;
+  frame[1] = head === 2 ? length : head === 4 ? 126 : 127;
+  if (head === 4) frame.writeUInt16BE(length, 2);
+  if (head === 10) frame.writeBigUInt64BE(BigInt(length), 2);
+  frame[head] = MESSAGE;
+  frame.write(text, head + 1);
+  return [frame];
+}
+
+/** Returns false if Engine.IO has to write the packet. */
+function write(connection: EngineConnection, parts: Part[], options: WriteOptions): boolean {
+  const { transport } = connection;
+  const stream = transport.socket?._socket;
+  if (!(stream instanceof Duplex) || connection.readyState !== 'open' || connection.writeBuffer.length > 0) return false;
+  if (options.volatile && !transport.writable) return false;
+  const first = !corked.has(stream);
+  if (first && !mayPassBy(connection, stream)) return false;
+  const frame = options.wsPreEncodedFrame ?? frameOf(parts);
+  if (frame === undefined) return false;
+  if (first) {
+    if (corked.size === 0) setImmediate(uncork);
+    corked.add(stream);
+    stream.cork();
+  }
+  for (const piece of frame) stream.write(piece);
+  return true;
+}
+
+// Engine.IO is needed to compress, to drop volatile packets for a browser that is behind, and to call those who listen to its writes.
+function mayPassBy(connection: EngineConnection, stream: Duplex): boolean {
+  const { server } = connection;
+  return stream.writable && stream.writableLength === 0 && !server.opts.perMessageDeflate &&
+    connection.listenerCount('packetCreate') + connection.listenerCount('flush') + connection.listenerCount('drain') === 0 &&
+    server.listenerCount('flush') + server.listenerCount('drain') === 0;
+}
+
+function uncork(): void {
+  const streams = [...corked];
+  corked.clear();
+  for (const stream of streams) stream.uncork();
 }

@@ -9,7 +9,7 @@ import { BelfryAdapter } from './adapter.js';
 import type { Cluster, Reply } from './cluster.js';
 import type { Frame, Part } from './frames.js';
 import { HeadStarts } from './head-starts.js';
-import { insideAdapter, insideNamespace, insideSocket } from './internals.js';
+import { insideAdapter, insideNamespace, insideSocket, type WriteOptions } from './internals.js';
 import type { Header } from './outbox.js';
 import type { EncodedPacket } from './packets.js';
 import { Place } from './place.js';
@@ -86,7 +86,7 @@ export class RecoveringAdapter extends BelfryAdapter {
     if (previous !== undefined) this.#recovery.pass({ ...origin, body: packet.parts });
 
     // The packet is encoded once for all sockets with the same offset.
-    const byLead = new Map<string, [Part[], object]>();
+    const byLead = new Map<string, [Part[], WriteOptions]>();
     const write = (socket: Socket): void => {
       const headStart = this.#headStarts.of(socket.id);
       if (previous !== undefined && headStart !== undefined && number <= headStart.has.of(from)) return;
@@ -99,8 +99,8 @@ export class RecoveringAdapter extends BelfryAdapter {
     insideAdapter(this).apply(options, write);
     this.#forWaiting(options, write);
   }
-  #encode(packet: EncodedPacket, offset: string, { flags }: BroadcastOptions): [Part[], object] {
-    const options = { volatile: flags?.volatile, compress: flags?.compress, wsPreEncodedFrame: undefined };
+  #encode(packet: EncodedPacket, offset: string, { flags }: BroadcastOptions): [Part[], WriteOptions] {
+    const options = { volatile: flags?.volatile, compress: flags?.compress };
     return [insideAdapter(this)._encode(packet.with(offset), options), options];
   }
   // Recovered sockets whose middlewares are still running. Their missed packets are on their way already, without this one.

@@ -70,23 +70,54 @@ test('a socket in the private room of another', async () => {
   assert.equal(await hear(first, first.to(ann.id), 'alone'), 'ann');
 });
 
-test('in one write to each WebSocket', async t => {
-  const { socket } = servers[0].sockets.sockets.get(ann.id).conn.transport;
-  const { mock } = t.mock.method(socket._socket, 'write');
-  assert.equal(await hear(servers[1], servers[1].to('red'), 'once'), 'ann cat');
-  // This packet, and the one that ends the hearing.
-  assert.equal(mock.callCount(), 2);
-});
-
-test('the first packet at once, and those that gather behind it in one write', async t => {
-  const { transport } = servers[0].sockets.sockets.get(ann.id).conn;
-  await eventually('nothing waits to be written', () => transport.writable);
-  const writes = ['_write', '_writev'].map(method => t.mock.method(transport.socket._socket, method).mock);
+test('all packets of one turn in one write to each WebSocket', async t => {
+  const socket = servers[0].sockets.sockets.get(ann.id);
+  const writes = ['_write', '_writev'].map(method => t.mock.method(socket.conn.transport.socket._socket, method).mock);
   const numbers = Array.from({ length: 20 }, (_, number) => number);
-  for (const number of numbers) servers[0].local.to(ann.id).emit('news', number);
+  for (const number of numbers) (number % 2 === 0 ? socket : servers[0].local.to(ann.id)).emit('news', number);
   await eventually('ann has heard all', () => ann.heard.length === numbers.length);
   assert.deepEqual(ann.heard.splice(0).flat(), numbers);
-  assert.deepEqual(writes.map(write => write.callCount()), [1, 1]);
+  assert.deepEqual(writes.map(write => write.callCount()), [0, 1]);
+});
+
+test('texts of each size that WebSocket frames tell apart, in order with bytes', async () => {
+  // With `42["news",""]`, the frames have 125, 126, 65,535 and 65,536 bytes.
+  const news = ['', 'é€😀', 'x'.repeat(112), 'x'.repeat(113), Buffer.from([1]), 'x'.repeat(65_522), Buffer.from([2]), 'x'.repeat(65_523)];
+  for (const each of [...news.filter(text => typeof text === 'string'), ...news]) servers[0].to('red').emit('news', each);
+  for (const { heard } of [ann, cat]) {
+    await eventually('all has arrived', () => heard.length === 14);
+    assert.deepEqual(heard.splice(0).flat(), [...news.filter(text => typeof text === 'string'), ...news]);
+  }
+});
+
+test('listeners of Engine.IO hear of each packet', async () => {
+  const { conn } = servers[0].sockets.sockets.get(ann.id);
+  const created = soon(conn, 'packetCreate');
+  assert.equal(await hear(servers[1], servers[1].to('red'), 'watched'), 'ann cat');
+  assert.equal((await created)[0].data, '2["news","watched"]');
+});
+
+test('long polling, compression, and a browser that is behind', async () => {
+  const server = await stage.server(await stage.broker({ name: 'alone', data: 'alone' }), { perMessageDeflate: { threshold: 0 } });
+  const others = [await stage.browser(server, 'polls', [], { transports: ['polling'] }), await stage.browser(server, 'inflates')];
+  const { socket } = server.sockets.sockets.get(others[1].id).conn.transport;
+  server.emit('news', 'x'.repeat(100_000));
+  server.emit('news', 'end');
+  await eventually('both have heard both', () => others.every(({ heard }) => heard.length === 2 && heard[1][0] === 'end'));
+  assert.ok(socket._socket.bytesWritten < 10_000);
+
+  const stream = servers[0].sockets.sockets.get(ann.id).conn.transport.socket._socket;
+  ann.io.engine.transport.ws.pause();
+  await eventually('the connection is full', () => {
+    if (stream.writableLength > 0) return true;
+    servers[0].local.to(ann.id).emit('filler', 'x'.repeat(1 << 20));
+  });
+  servers[0].local.to(ann.id).emit('news', 'kept');
+  servers[0].local.volatile.to(ann.id).emit('news', 'dropped');
+  ann.io.engine.transport.ws.resume();
+  servers[0].local.to(ann.id).emit('news', 'end');
+  await eventually('ann has heard the end', () => ann.heard.at(-1)?.[0] === 'end');
+  assert.deepEqual(ann.heard.splice(0).flat(), ['kept', 'end']);
 });
 
 test('in the order of the calls, though each room has a topic of its own', async () => {
