@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Client } from 'belfry';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { BelfryError, type Client } from 'belfry';
 
 // In ms: how long the messages stay in memory for the next read. The browsers of a killed server come back one after the other.
 const KEPT = 10_000;
 // In ms: how long they stay at most. On a busy server, some browser comes back all the time.
 const KEPT_MAX = 60_000;
+// In ms: how long to try again while the brokers cannot reach the log, and how often. A browser waits 20 s for its connection.
+const PATIENCE = 15_000;
+const RETRY = 200;
 
 /** Reads the log of a topic. A read within ten seconds of the previous one fetches only the new messages. */
 export class LogReader<Content> {
@@ -31,18 +35,28 @@ export class LogReader<Content> {
     clearTimeout(this.#timer);
     const now = Date.now();
     if (since < this.#since || now - this.#begunAt > KEPT_MAX) this.#forget();
-    const start = this.#last === '' ? { age: Math.max(0, now - since) } : { after: this.#last };
     if (this.#last === '') [this.#since, this.#begunAt] = [since, now];
     const content = (this.#content ??= this.#begin());
+    try {
+      while (!await this.#fetch(content, now + PATIENCE)) await sleep(RETRY);
+    } finally {
+      this.#timer = setTimeout(() => this.#forget(), KEPT).unref();
+    }
+    return content;
+  }
+  /** Returns false if it is worth trying again. */
+  async #fetch(content: Content, deadline: number): Promise<boolean> {
+    const start = this.#last === '' ? { age: Math.max(0, Date.now() - this.#since) } : { after: this.#last };
     try {
       for await (const { payload, id } of this.#client.fetch(this.#topic, { start, onGap: () => {} })) {
         this.#add(content, payload);
         this.#last = id;
       }
-    } finally {
-      this.#timer = setTimeout(() => this.#forget(), KEPT).unref();
+      return true;
+    } catch (error) {
+      if (error instanceof BelfryError && error.retryable && Date.now() < deadline) return false;
+      throw error;
     }
-    return content;
   }
   #forget(): void {
     this.#content = undefined;

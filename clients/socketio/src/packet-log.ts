@@ -54,9 +54,11 @@ export class PacketLog {
   get last(): ReadonlyMap<string, number> {
     return this.#last;
   }
-  /** Whether the log has all packets after this place. */
-  continues(place: Place): boolean {
-    return [...this.#whole].every(([from, { header }]) => Math.min(header.previous ?? 0, header.number) <= place.of(from));
+  /** Whether the log has all packets after this place. `recorded`: the last packet of each sender that could be asked. */
+  continues(place: Place, recorded: ReadonlyMap<string, number>): boolean {
+    for (const [from, { header }] of this.#whole) if (Math.min(header.previous ?? 0, header.number) > place.of(from)) return false;
+    for (const [from, number] of recorded) if (number > Math.max(place.of(from), this.#last.get(from) ?? 0)) return false;
+    return true;
   }
 
   /**

@@ -44,12 +44,15 @@ export class Recorder {
   get settled(): Promise<unknown> {
     return Promise.all([...this.#open].map(({ stored }) => stored));
   }
+  /** The number of the last recorded packet, or 0 if that is too old for any browser to have missed it. */
+  get last(): number {
+    return performance.now() - this.#last.at > this.#window ? 0 : this.#last.number;
+  }
   /** Returns the number of the recorded packet before this one, so that a reader notices missing packets. */
   link(number: number): number {
-    const { number: previous, at } = this.#last;
-    const now = performance.now();
-    this.#last = { number, at: now };
-    return now - at > this.#window ? 0 : previous;
+    const previous = this.last;
+    this.#last = { number, at: performance.now() };
+    return previous;
   }
   write(topic: string, frame: string | Uint8Array): void {
     if (Date.now() < this.#missingUntil) return;

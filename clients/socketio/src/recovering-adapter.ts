@@ -54,6 +54,7 @@ export class RecoveringAdapter extends BelfryAdapter {
     return this.#recovery.begun;
   }
   override async close(): Promise<void> {
+    this.#recovery.close();
     this.#sessions.close();
     await this.#recorder.settled;
     await super.close();
@@ -150,10 +151,11 @@ export class RecoveringAdapter extends BelfryAdapter {
       for (const pid of content as PrivateSessionId[]) this.#sessions.release(pid);
       void this.#recorder.settled.then(() => reply?.([]));
     } else if (question === 'settled') {
-      const { number } = this.outbox;
-      void this.#recorder.settled.then(() => reply?.([[this.cluster.id, number]]));
+      const sent = this.#recovery.sent;
+      void this.#recorder.settled.then(() => reply?.([sent]));
     } else if (question === 'place') {
-      reply?.([this.#place.toString()]);
+      // A server that is starting, too, does not know what was sent before.
+      reply?.(this.#sessions.begun ? [this.#place.toString()] : []);
     } else {
       super.respond(question, content, reply);
     }

@@ -29,6 +29,12 @@ import type { Sessions } from './sessions.js';
 const ANSWER_TIMEOUT = 25_000;
 // In ms. The clocks of servers differ, and the other servers may learn the last number of a sender only from its next note.
 const MARGIN = NOTE_AFTER + 2000;
+// In ms: how often a server that has started without the log tries to reach it.
+const RETRY = 2000;
+
+/** What a server has sent: the number of its last message, and that of its last recorded packet. */
+type Sent = [server: string, number: number, recorded?: number];
+type Settled = Record<'numbers' | 'recorded', Map<string, number>>;
 
 interface Request {
   pid: PrivateSessionId;
@@ -61,23 +67,42 @@ export class Recovery {
   readonly #parts: Parts;
   #requests: Request[] = [];
   #busy = false;
+  #closed = false;
   readonly #log: LogReader<PacketLog>;
   // Packets that were passed on since this server subscribed to the rooms of the browsers that come back.
   #passed: PacketLog | undefined;
 
-  /** Resolves when sessions of this server can be recovered. */
+  /** Resolves when sessions of this server can be recovered, or the first attempt at that has failed. */
   readonly begun: Promise<void>;
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    const { client, codec, packetsTopic } = parts;
-    this.#log = new LogReader(client, packetsTopic, () => new PacketLog(codec), (log, payload) => log.add(readFrame<Header>(payload)));
-    this.begun = this.#begin().catch(error => report(`browsers cannot recover what they miss without ${packetsTopic}`, error));
+    this.#log = this.#newReader();
+    this.begun = this.#tryToBegin();
+  }
+  close(): void {
+    this.#closed = true;
+  }
+  get sent(): Sent {
+    const { cluster, outbox, recorder } = this.#parts;
+    return [cluster.id, outbox.number, recorder.last];
   }
 
+  #newReader(): LogReader<PacketLog> {
+    const { client, codec, packetsTopic } = this.#parts;
+    return new LogReader(client, packetsTopic, () => new PacketLog(codec), (log, payload) => log.add(readFrame<Header>(payload)));
+  }
+  async #tryToBegin(): Promise<void> {
+    const { client, packetsTopic } = this.#parts;
+    if (this.#closed || client.state === 'closed') return;
+    await this.#begin().catch(error => {
+      report(`browsers cannot recover what they miss without ${packetsTopic}`, error);
+      setTimeout(() => void this.#tryToBegin(), RETRY).unref();
+    });
+  }
   /**
    * The sockets of this server have not missed packets that were sent before it started. The other servers know the place where that
-   * was. Without other servers, the log has it.
+   * was. If none of them does, the log has it.
    */
   async #begin(): Promise<void> {
     const { name, cluster, roomTopics, place, sessions } = this.#parts;
@@ -85,7 +110,7 @@ export class Recovery {
     const before: Place[] = [];
     await cluster.ask(name, 'place', null, ANSWER_TIMEOUT, text => before.push(Place.parse(text as string) ?? new Place()), true);
     if (before.length === 0) {
-      const log = await this.#log.read(Date.now() - this.#parts.window);
+      const log = await this.#newReader().read(Date.now() - this.#parts.window);
       before.push(Place.from(log.last));
     }
     for (const each of before) place.merge(each);
@@ -134,21 +159,24 @@ export class Recovery {
   async #repair(): Promise<void> {
     const { repair, roomTopics } = this.#parts;
     await roomTopics.renewed();
-    await this.#settle();
-    const log = await this.#read([repair.begin!]);
-    if (!log.continues(repair.begin!)) report('browsers have missed packets', new Error('the log does not have them'));
+    const { recorded } = await this.#settle();
+    const log = await this.#read([repair.begin!], recorded);
+    if (!log.continues(repair.begin!, recorded)) report('browsers have missed packets', new Error('the log does not have them'));
     repair.finish(log);
   }
-  /** Resolves when the log has all packets that were sent before, with the last number of each server. */
-  async #settle(): Promise<Map<string, number>> {
-    const { name, cluster, outbox, packetsTopic, recorder } = this.#parts;
-    const settled = new Map([[cluster.id, outbox.number]]);
-    const missing = await cluster.ask(name, 'settled', null, ANSWER_TIMEOUT, last => settled.set(...(last as [string, number])), true);
+  /** Resolves when the log has all packets that were sent before, with what each server has sent. */
+  async #settle(): Promise<Settled> {
+    const { name, cluster, packetsTopic, recorder } = this.#parts;
+    const answers = [this.sent];
+    const missing = await cluster.ask(name, 'settled', null, ANSWER_TIMEOUT, sent => answers.push(sent as Sent), true);
     if (missing > 0) throw new Error(`${missing} servers do not answer`);
     // Emitters send packets, too, but cannot be asked. What they sent before this mark is stored when the mark is.
     recorder.write(packetsTopic, writeFrame(cluster.id, { order: 'note' }, ['']));
     await recorder.settled;
-    return settled;
+    return {
+      numbers: new Map(answers.map(([server, number]) => [server, number])),
+      recorded: new Map(answers.map(([server, , recorded = 0]) => [server, recorded])),
+    };
   }
 
   async #restore(requests: Request[]): Promise<void> {
@@ -163,18 +191,18 @@ export class Recovery {
     this.#passed = new PacketLog(codec);
     try {
       await Promise.all([...found.values()].map(({ sid, rooms }) => roomTopics.reserve(sid, rooms.map(([room]) => room))));
-      const settled = await this.#settle();
+      const { numbers, recorded } = await this.#settle();
       // A browser that has asked twice has given up its first connection.
       const known = [...new Map(requests.map(request => [request.pid, request])).values()].filter(({ pid }) => found.has(pid));
       for (const request of known) request.place = request.place.and(Place.parse(found.get(request.pid)!.place) ?? new Place());
-      const log = await this.#read(known.map(({ place }) => place));
+      const log = await this.#read(known.map(({ place }) => place), recorded);
       // The repair comes first, and then these requests again.
       if (repair.begin !== undefined) return void this.#requests.push(...requests);
       // An answer arrives after everything that its server sent before. Packets that have not arrived by now went to other rooms.
-      for (const [from, number] of settled) place.advance(from, number);
-      const given = Place.from([...log.last, ...settled]);
+      for (const [from, number] of numbers) place.advance(from, number);
+      const given = Place.from([...log.last, ...numbers]);
       const recovered: [SocketId, Place][] = [];
-      for (const request of known.filter(({ place }) => log.continues(place))) {
+      for (const request of known.filter(({ place }) => log.continues(place, recorded))) {
         const record = found.get(request.pid)!;
         recovered.push([record.sid, request.place]);
         // Socket.IO creates the socket before the next message can arrive.
@@ -187,11 +215,11 @@ export class Recovery {
     }
   }
 
-  async #read(places: Place[]): Promise<PacketLog> {
+  async #read(places: Place[], recorded: Settled['recorded']): Promise<PacketLog> {
     const oldest = places.reduce((time, place) => Math.min(time, place.time), Infinity);
     const log = await this.#log.read(Math.max(oldest * 1000 - MARGIN, Date.now() - this.#parts.window));
     // Packets may be missing because a sender was silent for long, or because clocks differ.
-    return places.every(place => log.continues(place)) ? log : this.#log.read(Date.now() - this.#parts.window);
+    return places.every(place => log.continues(place, recorded)) ? log : this.#log.read(Date.now() - this.#parts.window);
   }
 
   /** `given`: of each sender, the last packet that the log has for certain. */

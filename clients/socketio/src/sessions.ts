@@ -44,6 +44,9 @@ export class Sessions {
     this.#log = log;
   }
 
+  get begun(): boolean {
+    return this.#begun;
+  }
   recover(record: SessionRecord): void {
     this.#recovered.set(record.sid, { ...record, generation: record.generation + 1, server: this.#server });
   }

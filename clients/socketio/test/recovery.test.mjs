@@ -2,6 +2,7 @@
 // Browsers that come back have their id, rooms and data, and get exactly what they missed, whatever happened to their server.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
+import { BelfryError } from 'belfry';
 import { Emitter } from 'belfry-socketio';
 import { Proxy } from '../../node/test/proxy.mjs';
 import { belfry } from '../../node/test/stage.mjs';
@@ -258,6 +259,29 @@ test('a server where browsers come back all the time does not keep old packets i
   assert.deepEqual(payloads, []);
 });
 
+test('the log cannot be read for a moment', async t => {
+  const max = await stage.browser(first, 'max', [room]);
+  t.mock.method(second.client, 'fetch').mock.mockImplementationOnce(() => {
+    throw new BelfryError('OWNER_AWAY', 'no majority', { retryable: true });
+  });
+  await moved(max, second);
+  max.disconnect();
+});
+
+test('the last packet of a server is missing in the log', async t => {
+  const [sender, ned] = await Promise.all([stage.server(broker, RECOVERY), stage.browser(first, 'ned', [room], { reconnection: false })]);
+  const lost = soon(socketOf(first, ned), 'disconnect');
+  ned.io.engine.close();
+  await lost;
+  const publish = sender.client.publish.bind(sender.client);
+  t.mock.method(sender.client, 'publish', (topic, ...rest) => (topic === 'socketio.log./' ? Promise.resolve() : publish(topic, ...rest)));
+  sender.to(room).emit('news', 0);
+  ned.connect();
+  await reconnected(ned, false);
+  ned.disconnect();
+  await sender.close();
+});
+
 test('middlewares that take their time', async () => {
   const slow = await stage.server(broker, { connectionStateRecovery: { ...RECOVERY.connectionStateRecovery, skipMiddlewares: false } });
   const fay = await stage.browser(slow, 'fay', [room]);
@@ -286,6 +310,21 @@ test('what a closed server had is recovered by the next one', async () => {
   await reconnected(gus);
   assert.deepEqual([gus.id, socketOf(first, gus).data.score], [id, 7]);
   gus.disconnect();
+});
+
+test('servers that start together do not take what was sent before for missed', async () => {
+  const other = await stage.broker({ name: 'again', data: 'again' });
+  const client = await stage.connect(other);
+  new Emitter(client).to(room).emit('news', 'before');
+  await client.close();
+  const clients = await Promise.all([stage.connect(other), stage.connect(other)]);
+  const servers = await Promise.all(clients.map(each => stage.serverOn(each, RECOVERY)));
+  for (const server of servers) {
+    const pia = await stage.browser(server, 'pia', [room]);
+    await moved(pia, server);
+    assert.deepEqual(pia.heard, []);
+    pia.disconnect();
+  }
 });
 
 test('the broker restarts', async () => {
@@ -347,4 +386,14 @@ test('without a log, packets arrive all the same, and a warning says what is mis
   ian.io.engine.close();
   await reconnected(ian, false);
   ian.disconnect();
+});
+
+test('a server notices that the broker has got a log', async () => {
+  const other = await stage.broker({ name: 'later', data: 'later', config: '' });
+  const server = await stage.server(other, RECOVERY);
+  const ola = await stage.browser(server, 'ola', [room], { quiet: true });
+  await belfry(other, 'topic', 'set', '--wildcard', 'socketio.log.>', '--replay', 'disk');
+  await eventually('her session is in the log', async () => /socketio\.log\.\/\.\d/.test(await belfry(other, 'topics')));
+  await moved(ola, server);
+  ola.disconnect();
 });

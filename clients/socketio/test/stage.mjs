@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import { createAdapter } from 'belfry-socketio';
 import { Server } from 'socket.io';
 import { io } from 'socket.io-client';
-import { eventually, Stage as Brokers } from '../../node/test/stage.mjs';
+import { belfry, eventually, Stage as Brokers } from '../../node/test/stage.mjs';
 
 export { eventually };
 
@@ -25,7 +25,9 @@ export class Stage extends Brokers {
 
   /** A Socket.IO server in this process. A browser says in which rooms it wants to be. */
   async server(broker, options = {}) {
-    const client = await this.connect(broker);
+    return this.serverOn(await this.connect(broker), options);
+  }
+  async serverOn(client, options) {
     const web = createServer().listen(0, '127.0.0.1');
     await soon(web, 'listening');
     const server = new Server(web, { adapter: createAdapter(client), ...options });
@@ -70,9 +72,11 @@ export class Stage extends Brokers {
     return this.broker();
   }
   /** Three nodes, each with a copy of that. */
-  clusterWithLog() {
+  async clusterWithLog() {
     this.#log = `${LOG}replicas = 3\n`;
-    return this.cluster(['cluster.nodes=["a", "b", "c"]']);
+    const nodes = await this.cluster(['cluster.nodes=["a", "b", "c"]']);
+    await belfry(nodes[0], 'wait', '--copies', '--timeout', '60s');
+    return nodes;
   }
   broker(options) {
     return super.broker({ config: this.#log, ...options });
