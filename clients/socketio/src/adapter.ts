@@ -7,7 +7,7 @@ import type { Namespace } from 'socket.io';
 import { Adapter, type BroadcastOptions, type Room, type SocketId } from 'socket.io-adapter';
 import type { Cluster, Reply, Respondent } from './cluster.js';
 import { isFrom, readFrame, type Frame } from './frames.js';
-import type { WriteOptions } from './internals.js';
+import { insideAdapter, type WriteOptions } from './internals.js';
 import { frameOf, joinWrites } from './joined-writes.js';
 import { Outbox, type Header, type Order } from './outbox.js';
 import { EncodedPacket, EVENT, PacketCodec, type Packet } from './packets.js';
@@ -17,6 +17,7 @@ import { RoomTopics } from './room-topics.js';
 import type { Topics } from './topics.js';
 
 const ANSWER_TIMEOUT = 5000;
+const NO_ROOMS = new Set<Room>();
 
 type Acknowledge = (...values: unknown[]) => void;
 type WrittenOptions = Pick<Header, 'rooms' | 'except' | 'flags'>;
@@ -43,6 +44,7 @@ export class BelfryAdapter extends Adapter implements Respondent {
       options.wsPreEncodedFrame = frameOf(parts);
       return parts;
     } });
+    selectQuickly(this);
     this.outbox = new Outbox(client, topics, cluster.id, namespace.name, socket => this.sids.has(socket), recorder);
     this.roomTopics = new RoomTopics(client, topics, namespace.name, message => this.#read(message), this.onLoss && (() => this.onLoss!()));
     this.on('delete-room', (room: Room) => this.roomTopics.leave(room));
@@ -204,11 +206,26 @@ export class BelfryAdapter extends Adapter implements Respondent {
   }
 }
 
+/** Most packets are for one room. The base class builds two sets to find its sockets. */
+function selectQuickly(adapter: Adapter): void {
+  const { sockets } = adapter.nsp as Namespace;
+  const inside = insideAdapter(adapter);
+  const apply = inside.apply.bind(adapter);
+  inside.apply = (options, callback) => {
+    if (options.rooms.size !== 1 || options.except?.size) return apply(options, callback);
+    const [room] = options.rooms;
+    for (const id of [...(adapter.rooms.get(room) ?? [])]) {
+      const socket = sockets.get(id);
+      if (socket !== undefined) callback(socket);
+    }
+  };
+}
+
 function writeOptions({ rooms, except, flags }: BroadcastOptions): WrittenOptions {
   return { rooms: [...rooms], except: [...(except ?? [])], flags };
 }
 function readOptions({ rooms, except, flags }: WrittenOptions): BroadcastOptions {
-  return { rooms: new Set(rooms), except: new Set(except), flags: flags ?? {} };
+  return { rooms: new Set(rooms), except: except === undefined ? NO_ROOMS : new Set(except), flags: flags ?? {} };
 }
 
 function describeSocket({ id, handshake, rooms, data }: { id: SocketId; handshake: object; rooms: Set<Room>; data: unknown }): object {

@@ -26,13 +26,15 @@ export function writeFrame(from: string, header: object, body: readonly Part[]):
 }
 
 export function isFrom(id: string, payload: Buffer): boolean {
-  return payload.toString('latin1', 0, ID_LENGTH) === id;
+  for (let at = 0; at < ID_LENGTH; at++) if (payload[at] !== id.charCodeAt(at)) return false;
+  return true;
 }
 
 export function readFrame<Header extends object>(payload: Buffer): Frame<Header> {
   let at = payload.indexOf(LINE_BREAK);
-  const from = payload.toString('latin1', 0, ID_LENGTH);
-  const header = JSON.parse(payload.toString('utf8', ID_LENGTH, at++)) as Header & Sizes;
+  const line = payload.toString('utf8', 0, at++);
+  const from = line.slice(0, ID_LENGTH);
+  const header = JSON.parse(line.slice(ID_LENGTH)) as Header & Sizes;
   if (header.parts === undefined) return { from, header, body: [payload.toString('utf8', at)] };
   const body = header.parts.map(size => {
     const part = payload.subarray(at, (at += Math.abs(size)));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BelfryError, type Client } from 'belfry';
+import { BelfryError, type Client, type Message } from 'belfry';
 
 // In ms: how long the messages stay in memory for the next read. The browsers of a killed server come back one after the other.
 const KEPT = 10_000;
@@ -47,15 +47,15 @@ export class LogReader<Content> {
   /** Returns false if it is worth trying again. */
   async #fetch(content: Content, deadline: number): Promise<boolean> {
     const start = this.#last === '' ? { age: Math.max(0, Date.now() - this.#since) } : { after: this.#last };
+    let last: Message | undefined;
     try {
-      for await (const { payload, id } of this.#client.fetch(this.#topic, { start, onGap: () => {} })) {
-        this.#add(content, payload);
-        this.#last = id;
-      }
+      for await (last of this.#client.fetch(this.#topic, { start, onGap: () => {} })) this.#add(content, last.payload);
       return true;
     } catch (error) {
       if (error instanceof BelfryError && error.retryable && Date.now() < deadline) return false;
       throw error;
+    } finally {
+      this.#last = last?.id ?? this.#last;
     }
   }
   #forget(): void {

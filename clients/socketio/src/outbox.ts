@@ -32,6 +32,8 @@ export type Header = Partial<Order> & {
 
 // With more rooms, one message to all servers is cheaper.
 const ROOMS_MAX = 8;
+// Of how many rooms the topics are remembered.
+const TOPICS_KEPT = 4096;
 // In ms: how long servers may take to subscribe to a room after an order to join it.
 const JOINING = 5000;
 /** In ms: how long a packet may wait for a broker. After a longer outage, a repair could not recover all that browsers have missed. */
@@ -56,6 +58,8 @@ export class Outbox {
   readonly #recorder: Recorder | undefined;
   // Rooms that sockets were ordered to join, and until when servers may still be subscribing to them; the oldest order first.
   readonly #joining = new Map<Room, number>();
+  readonly #roomTopics = new Map<Room, string>();
+  readonly #logTopic: string;
   #number = 0;
   #noting = false;
   #repairing = false;
@@ -68,6 +72,7 @@ export class Outbox {
     this.#namespace = namespace;
     this.#isHere = isHere;
     this.#recorder = recorder;
+    this.#logTopic = topics.packets(namespace);
   }
 
   /** The number of the last message. */
@@ -76,20 +81,21 @@ export class Outbox {
   }
   /** Sends an order, or without one the packet in `body`. Returns the header of the message. */
   send({ rooms, except, flags }: BroadcastOptions, order?: Order, body: Part[] = ['']): Header {
-    const header: Header = { number: ++this.#number, ...order };
+    const header: Header = { number: ++this.#number };
+    if (order !== undefined) Object.assign(header, order);
     if (rooms.size > 0) header.rooms = [...rooms];
     if (except !== undefined && except.size > 0) header.except = [...except];
-    if (flags !== undefined) header.flags = flags;
+    if (flags !== undefined && Object.keys(flags).length > 0) header.flags = flags;
     const recorder = order === undefined && !flags?.volatile ? this.#recorder : undefined;
     if (recorder !== undefined) header.previous = recorder.link(this.#number);
     const frame = writeFrame(this.#from, header, body);
     if (recorder !== undefined) {
-      recorder.write(this.#topics.packets(this.#namespace), frame);
+      recorder.write(this.#logTopic, frame);
       if (!this.#noting) setTimeout(() => this.#sendNote(), NOTE_AFTER).unref();
       this.#noting = true;
     }
     // A rejection needs no handler here: the client reports what was not published.
-    if (!flags?.local) for (const topic of this.#topicsOf(rooms, order)) this.#publish(topic, frame, recorder !== undefined, header.number);
+    if (!flags?.local) for (const topic of this.#topicsOf(header)) this.#publish(topic, frame, recorder !== undefined, header.number);
     if (order?.order === 'join') this.#expectJoins(order.names);
     return header;
   }
@@ -115,12 +121,19 @@ export class Outbox {
     });
   }
 
-  #topicsOf(rooms: Set<Room>, order: Order | undefined): string[] {
+  #topicsOf({ rooms, order }: Header): string[] {
     // Orders are rare, and must not miss a server that is just subscribing to a room.
-    const toAll = order !== undefined || rooms.size === 0 || rooms.size > ROOMS_MAX ||
-      [...rooms].some(room => (isSocketId(room) && !this.#isHere(room)) || this.#isJoining(room));
-    if (toAll) return [this.#topics.all(this.#namespace)];
-    return [...rooms].map(room => this.#topics.room(this.#namespace, room));
+    const toAll = order !== undefined || rooms === undefined || rooms.length > ROOMS_MAX ||
+      rooms.some(room => (isSocketId(room) && !this.#isHere(room)) || this.#isJoining(room));
+    return toAll ? [this.#topics.all(this.#namespace)] : rooms.map(room => this.#topicOf(room));
+  }
+  #topicOf(room: Room): string {
+    let topic = this.#roomTopics.get(room);
+    if (topic === undefined) {
+      if (this.#roomTopics.size >= TOPICS_KEPT) this.#roomTopics.clear();
+      this.#roomTopics.set(room, (topic = this.#topics.room(this.#namespace, room)));
+    }
+    return topic;
   }
   #expectJoins(rooms: Room[]): void {
     const now = performance.now();

@@ -15,12 +15,6 @@ interface Entry {
   packet: EncodedPacket;
 }
 
-interface Missed {
-  from: string;
-  number: number;
-  event: unknown[];
-}
-
 export class PacketLog {
   readonly #codec: PacketCodec;
   readonly entries: Entry[] = [];
@@ -62,10 +56,10 @@ export class PacketLog {
   }
 
   /**
-   * The events that a browser at `place` has missed, each with its offset as the last value. `isDue`: whether the browser is to get a
-   * packet now.
+   * The packets that a browser at `place` has missed, each with its offset. `isDue`: whether the browser is to get a packet now.
    */
-  missed(session: SessionRecord, place: Place, isDue: (from: string, number: number) => boolean): Missed[] {
+  missed(session: SessionRecord, place: Place, isDue: (from: string, number: number) => boolean): EncodedPacket[] {
+    if (this.entries.length === 0) return [];
     const joined = new Map<Room, Place>();
     const parsed = new Map<string, Place>();
     for (const [room, text] of session.rooms) {
@@ -82,7 +76,7 @@ export class PacketLog {
     const reached = place.copy();
     return [...entries].sort((one, other) => one.index - other.index).map(({ from, header, packet }) => {
       reached.advance(from, header.number);
-      return { from, number: header.number, event: [...packet.data, reached.toString()] };
+      return packet.with(reached.toString());
     });
   }
 }

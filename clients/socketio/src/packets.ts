@@ -63,7 +63,7 @@ export class PacketCodec {
     return packet instanceof EncodedPacket ? packet.parts : this.#encoder.encode(packet);
   }
   prepare(packet: Packet): EncodedPacket {
-    return new EncodedPacket(this, this.#encoder.encode({ ...packet, nsp: this.#namespace.name }), packet.data);
+    return new EncodedPacket(this, this.#encoder.encode(Object.assign(packet, { nsp: this.#namespace.name })), packet.data);
   }
   /** `value` must not need escapes in JSON. */
   append(packet: EncodedPacket, value: string): Part[] {

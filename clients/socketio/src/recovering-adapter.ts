@@ -9,7 +9,7 @@ import { BelfryAdapter } from './adapter.js';
 import type { Cluster, Reply } from './cluster.js';
 import type { Frame, Part } from './frames.js';
 import { HeadStarts } from './head-starts.js';
-import { insideAdapter, insideNamespace, insideSocket, type WriteOptions } from './internals.js';
+import { insideAdapter, insideNamespace, insideSocket, type EngineClient, type WriteOptions } from './internals.js';
 import type { Header } from './outbox.js';
 import type { EncodedPacket } from './packets.js';
 import { Place } from './place.js';
@@ -31,6 +31,8 @@ export class RecoveringAdapter extends BelfryAdapter {
   readonly #sessions: Sessions;
   readonly #recovery: Recovery;
   readonly #repair: Repair;
+  // The connection for which Socket.IO is calling restoreSession().
+  #connecting: EngineClient | undefined;
   readonly #inside: ReturnType<typeof insideNamespace>;
 
   constructor(namespace: Namespace, client: Client, topics: Topics, cluster: Cluster) {
@@ -47,7 +49,7 @@ export class RecoveringAdapter extends BelfryAdapter {
       packetsTopic: topics.packets(namespace.name), recorder,
       rooms: this.rooms, roomTopics: this.roomTopics, sessions: this.#sessions, sessionLog, repair: this.#repair, window,
     });
-    this.#askWithoutOffset();
+    this.#watchConnects();
   }
 
   override init(): Promise<void> {
@@ -133,14 +135,17 @@ export class RecoveringAdapter extends BelfryAdapter {
     this.#sessions.keep(sid);
   }
   override restoreSession(pid: PrivateSessionId, offset: string): Promise<Session> {
-    return this.#recovery.restore(pid, offset) as Promise<Session>;
+    return this.#recovery.restore(pid, offset, this.#connecting) as Promise<Session>;
   }
-  // A browser that has received no packet has no offset, and Socket.IO would not ask the adapter for its session.
-  #askWithoutOffset(): void {
+  #watchConnects(): void {
     const add = this.#inside._add.bind(this.nsp);
     this.#inside._add = (client, authentication, done) => {
       const { pid, offset } = authentication;
-      return add(client, typeof pid === 'string' && offset === undefined ? { ...authentication, offset: '' } : authentication, done);
+      this.#connecting = client;
+      // A browser that has received no packet has no offset, and Socket.IO would not ask the adapter for its session.
+      const added = add(client, typeof pid === 'string' && offset === undefined ? { ...authentication, offset: '' } : authentication, done);
+      this.#connecting = undefined;
+      return added;
     };
   }
 

@@ -12,6 +12,7 @@ import type { PrivateSessionId, Room, Session, SocketId } from 'socket.io-adapte
 import type { Cluster } from './cluster.js';
 import { readFrame, writeFrame, type Frame } from './frames.js';
 import type { HeadStarts } from './head-starts.js';
+import type { EngineClient } from './internals.js';
 import { LogReader } from './log-reader.js';
 import { NOTE_AFTER, type Header, type Outbox } from './outbox.js';
 import { PacketLog } from './packet-log.js';
@@ -39,6 +40,7 @@ type Settled = Record<'numbers' | 'recorded', Map<string, number>>;
 interface Request {
   pid: PrivateSessionId;
   place: Place;
+  connection: EngineClient | undefined;
   resolve(session: Session | null): void;
 }
 
@@ -117,12 +119,12 @@ export class Recovery {
     sessions.begin();
   }
 
-  /** The offset is empty if the browser has received no packet. */
-  restore(pid: PrivateSessionId, offset: string): Promise<Session | null> {
+  /** The offset is empty if the browser has received no packet. The missed packets are written to `connection`. */
+  restore(pid: PrivateSessionId, offset: string, connection: EngineClient | undefined): Promise<Session | null> {
     const place = offset === '' ? new Place() : Place.parse(offset);
     if (place === undefined) return Promise.resolve(null);
     return new Promise(resolve => {
-      this.#requests.push({ pid, place, resolve });
+      this.#requests.push({ pid, place, connection, resolve });
       this.work();
     });
   }
@@ -206,7 +208,7 @@ export class Recovery {
         const record = found.get(request.pid)!;
         recovered.push([record.sid, request.place]);
         // Socket.IO creates the socket before the next message can arrive.
-        request.resolve(this.#sessionOf(record, request.place, log, given));
+        request.resolve(this.#recover(request, record, log, given));
       }
       headStarts.add(recovered, given);
     } finally {
@@ -223,11 +225,13 @@ export class Recovery {
   }
 
   /** `given`: of each sender, the last packet that the log has for certain. */
-  #sessionOf(record: SessionRecord, place: Place, log: PacketLog, given: Place): Session {
+  #recover({ place, connection }: Request, record: SessionRecord, log: PacketLog, given: Place): Session {
     const missed = log.missed(record, place, (from, number) => number <= given.of(from));
     const passed = this.#passed!.missed(record, place, (from, number) => number > given.of(from));
+    // Socket.IO would encode each of the `missedPackets` again.
+    for (const { parts } of [...missed, ...passed]) connection?.writeToEngine(parts, {});
     this.#parts.sessions.recover({ ...record, place: place.toString() });
     const { sid, pid, rooms, data } = record;
-    return { sid, pid, rooms: rooms.map(([room]) => room), data, missedPackets: [...missed, ...passed].map(({ event }) => event) };
+    return { sid, pid, rooms: rooms.map(([room]) => room), data, missedPackets: [] };
   }
 }
