@@ -36,7 +36,7 @@ SCENARIOS = {each.name: each for each in (
 def parse_options(arguments: Sequence[str]) -> Any:
     names = {name: each.about for name, each in SCENARIOS.items()}
     parser = bench_parser("socketio", __doc__, names, "\nExample:\n  ./dev bench socketio rooms --rounds 3", PROGRAMS)
-    add_seconds(parser, 3, ", after a warm-up of at most 2")
+    add_seconds(parser, 3, ", after a warm-up of at most 12")
     parser.add_argument("--clients", type=number(int, 10, 10_000), default=SOCKETS, metavar="N",
                         help="number of browsers (%(default)s)")
     return read_options(parser, names, arguments)

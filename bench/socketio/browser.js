@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { WebSocket } from 'ws';
+import { WebSocket } from './websocket.js';
 
 /** As much of a Socket.IO client as the load needs, so that a thousand of them leave time for the servers. */
 export class Browser {
@@ -22,13 +22,17 @@ export class Browser {
 
   /** Resolves when the server has put this browser into its room, or has recovered its session. */
   connect(port) {
-    this.#socket = new WebSocket(`ws://127.0.0.1:${port}/socket.io/?EIO=4&transport=websocket`, { perMessageDeflate: false });
-    this.#socket.on('message', data => this.#receive(data.toString('latin1')));
-    this.#socket.on('error', () => {});
+    this.#socket = new WebSocket(port, '/socket.io/?EIO=4&transport=websocket', text => this.#receive(text));
     return new Promise(resolve => (this.#ready = resolve));
   }
+  /** Ends the session and the connection. */
+  leave() {
+    this.#session = {};
+    this.#socket.send('41');
+    return this.#socket.close();
+  }
   get lost() {
-    return new Promise(resolve => this.#socket.once('close', resolve));
+    return this.#socket.closed;
   }
 
   #receive(text) {
@@ -47,8 +51,9 @@ export class Browser {
   }
   #news(text) {
     if (this.#numbers === undefined) {
-      const [server, , due] = text.slice(10, 60).split(',', 3);
-      return this.onNews(Number(server), Number(due));
+      // 42["news",SERVER,NUMBER,DUE,...
+      const due = text.indexOf(',', 12) + 1;
+      return this.onNews(Number(text[10]), Number(text.slice(due, text.indexOf(',', due))));
     }
     const [, server, number, due, , offset] = JSON.parse(text.slice(2));
     const last = this.#numbers.get(server) ?? number - 1;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// All browsers. Reports every few milliseconds how many packets they have received from each server.
+// All browsers. While the servers send at full speed, reports every few milliseconds how many packets have arrived from each.
 import { Browser } from './browser.js';
 import { micros, placeSockets, roomOf, SERVERS } from './layout.js';
 
@@ -16,10 +16,18 @@ function onNews(server, due) {
 }
 
 const browsers = Array.from({ length: sockets }, (_, socket) => new Browser(roomOf(socket), recovery, onNews));
-// With recovery, the last server has all of them, and is going to be killed.
-const portOf = socket => (recovery ? ports.at(-1) : ports[serverOf[socket]]);
-for (let at = 0; at < sockets; at += 50) {
-  await Promise.all(browsers.slice(at, at + 50).map((browser, index) => browser.connect(portOf(at + index))));
+async function connect(portOf) {
+  for (let at = 0; at < sockets; at += 50) {
+    await Promise.all(browsers.slice(at, at + 50).map((browser, index) => browser.connect(portOf(at + index))));
+  }
+}
+await connect(socket => ports[serverOf[socket]]);
+
+// All browsers begin new sessions at the last server, which is going to be killed.
+async function move() {
+  await Promise.all(browsers.map(browser => browser.leave()));
+  await connect(() => ports.at(-1));
+  process.send({ moved: true });
 }
 
 // Measures the time from the first broken connection until all browsers are back. Like Socket.IO's own client, each waits for a random
@@ -36,8 +44,10 @@ async function comeBack() {
 }
 
 // The parent may have gone.
-setInterval(() => process.send({ received }, () => {}), 5);
+const reports = setInterval(() => process.send({ received }, () => {}), 5);
 process.on('message', question => {
+  if (question === 'stop reporting') return clearInterval(reports);
+  if (question === 'move') return move();
   if (question === 'come back') return comeBack();
   delays.sort((one, other) => one - other);
   const [p50, p99] = [0.5, 0.99].map(part => delays[Math.floor(delays.length * part)]);

@@ -14,7 +14,10 @@ const { values, positionals: [scenario, system] } = parseArgs({ allowPositionals
   size: { type: 'string', default: '128' }, sockets: { type: 'string', default: '1000' } } });
 const seconds = Number(values.seconds);
 const sockets = Number(values.sockets);
-const WARMUP_SECONDS = Math.min(2, seconds);
+// The warm-up runs at full speed. Until V8 has compiled the code of a server, its compiler takes as much CPU time as the server.
+const WARMUP_SECONDS = Math.min(8, 3 * seconds);
+// After the warm-up, the servers send at the rate of the scenario for this time.
+const SETTLE_SECONDS = Math.min(4, 2 * seconds);
 // Packets count as lost after this time without any arrival.
 const PATIENCE_SECONDS = 10;
 const TICKS_PER_SECOND = 100;
@@ -65,31 +68,42 @@ async function begin(recovery = false) {
   const browsers = new Worker('browsers', { ports, sockets, recovery });
   browsers.onReceived = received => servers.forEach((server, at) => server.tell({ received: received[at] }));
   await browsers.answer();
+  for (const server of servers) server.tell({ fill: true });
+  await sleep(WARMUP_SECONDS * 1e3);
   return { servers, browsers };
 }
 const numbersOf = async browsers => (await browsers.ask('numbers')).numbers;
 
-// Waits until all emitted packets have arrived, or no more do, and ends all processes.
-async function account(servers, browsers) {
+// Stops the servers, and waits until all emitted packets have arrived, or no more do.
+async function drain(servers, browsers) {
   const emitted = (await Promise.all(servers.map(server => server.ask({ stop: true })))).map(answer => answer.emitted);
   const expected = sum(emitted) * SOCKETS_PER_ROOM;
+  browsers.tell('stop reporting');
   let delivered = 0;
   for (let waited = 0; waited < PATIENCE_SECONDS; waited += 0.05) {
-    const now = sum((await numbersOf(browsers)).received);
+    const now = sum((await numbersOf(browsers)).received.slice(0, servers.length));
     if (now > delivered) waited = 0;
     delivered = now;
     if (delivered >= expected) break;
     await sleep(50);
   }
+  return { expected, delivered };
+}
+async function account(servers, browsers) {
+  const counts = await drain(servers, browsers);
   const { wrong } = await numbersOf(browsers);
   await Promise.all([browsers, ...servers].map(worker => worker.end()));
-  return { expected, delivered, gaps: wrong };
+  return { ...counts, gaps: wrong };
+}
+async function slowDown(servers, browsers, rate) {
+  await drain(servers, browsers);
+  for (const server of servers) server.tell({ rate: rate / servers.length });
+  await sleep(SETTLE_SECONDS * 1e3);
 }
 
-const measure = start => async () => {
+const measure = rate => async () => {
   const { servers, browsers } = await begin();
-  for (const server of servers) server.tell(start);
-  await sleep(WARMUP_SECONDS * 1e3);
+  if (rate !== undefined) await slowDown(servers, browsers, rate);
   const look = () => Promise.all([numbersOf(browsers), brokerCpu(), ...servers.map(server => server.ask({}))]);
   const [earlier, brokerEarlier, ...first] = await look();
   await sleep(seconds * 1e3);
@@ -103,14 +117,15 @@ const measure = start => async () => {
 };
 
 const scenarios = {
-  rooms: measure({ fill: true }),
-  'rate-1000': measure({ rate: 1000 / SERVERS }),
+  rooms: measure(),
+  'rate-1000': measure(1000),
 
   async recovery() {
     const { servers, browsers } = await begin(true);
+    await drain(servers, browsers);
+    await browsers.ask('move');
     const victim = servers.pop();
-    for (const server of servers) server.tell({ rate: RECOVERY_RATE / servers.length });
-    await sleep(WARMUP_SECONDS * 1e3);
+    await slowDown(servers, browsers, RECOVERY_RATE);
     const back = browsers.ask('come back');
     await sleep(100);
     victim.kill();
