@@ -43,6 +43,7 @@ LAYERS = {
     "broker/frontend/http": 6,
     "broker/frontend/web": 6,
     "broker/replicas": 6,
+    "broker/replicas/moves": 6,
     "broker/replicas/settings": 6,
     "broker/peers": 6,
     "broker/daemon": 7,

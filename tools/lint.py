@@ -109,7 +109,8 @@ def lint_cpp(files: list[pathlib.Path], flags: tuple[str, ...]) -> str:
         main_file = pathlib.Path(folder) / "main.cc"
         main_file.write_text("".join(f'#include "{name}"\n' for name in names))
         said += complaints(CLANG_TIDY, "--quiet", f"--config-file={ROOT}/.clang-tidy",
-                           f"--header-filter=({'|'.join(map(re.escape, names))})$", str(main_file), "--", *flags)
+                           f"--header-filter=({'|'.join(map(re.escape, names))})$", str(main_file), "--", *flags,
+                           f"-I{ROOT}/client-lib/include")  # a header may get the flags of a source without it
     if not said:
         PASSED.mkdir(parents=True, exist_ok=True)
         for mark in marks:

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "broker/replicas/remote/shard_map.h"
-#include "broker/replicas/wanted_copies.h"
+#include "broker/replicas/remote/wanted_copies.h"
 #include "broker/store/backup.h"
 #include "common/fnv1a.h"
 

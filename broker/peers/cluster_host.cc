@@ -15,7 +15,7 @@
 #include "broker/peers/clock_problems.h"
 #include "broker/peers/peer_limits.h"
 #include "broker/replicas/known_groups.h"
-#include "broker/replicas/wanted_copies.h"
+#include "broker/replicas/remote/wanted_copies.h"
 #include "common/fnv1a.h"
 #include "common/random_id.h"
 
@@ -202,11 +202,7 @@ Status ClusterHost::ShareLogs(core::Node& node, store::TopicCatalog& own,
               [this](uint32_t group, const auto& request, auto done) {
                 return replicas_ != nullptr && replicas_->ReadCopy(group, request, std::move(done));
               }});
-  if (replicas_ != nullptr) {
-    replicas_->SendOnBy([logs = logs_.get()](std::string_view topic, uint64_t replicas) {
-      return logs->HandleOf(topic, replicas);
-    });
-  }
+  if (replicas_ != nullptr) replicas_->ForwardThrough(*logs_);
   node.replay = logs_.get();
   dispatcher_ = &dispatcher;
   return {};
@@ -289,27 +285,23 @@ void ClusterHost::UseKeepers() {
 void ClusterHost::OpenReplicas(core::Node& node, store::TopicCatalog& own,
                                core::CommitDispatcher& dispatcher) {
   const std::string directory = config_.node.data_dir + "/replicas";
-  auto opened = replicas::ReplicaHost::Open(
-      {.node_id = config_.node.id,
-       .homes = settings_->homes(),
-       .keepers = settings_->changed_nodes(),
-       .here = CopiesIn(directory),
-       .copies = ReplicasOf(file_topics_),
-       .directory = directory,
-       .disk = {.free_min = config_.store.free_min,
-                .ballast = 0,
-                .queue_bytes = config_.store.queue_bytes,
-                .readers = 1,
-                .budget = &node.memory},
-       .topics = own,
-       .listener = dispatcher,
-       .clock = clock_,
-       .log = log_,
-       .post = [&reactor =
-                    reactors_.front()->reactor()](auto work) { reactor.Post(std::move(work)); },
-       .agreed = [this] { return settings_->agreed(); },
-       .copies_when_formed =
-           [this](std::string_view topic) { return settings_->CopiesWhenFormed(topic); }});
+  auto opened = replicas::ReplicaHost::Open({.node_id = config_.node.id,
+                                             .homes = settings_->homes(),
+                                             .keepers = settings_->changed_nodes(),
+                                             .here = CopiesIn(directory),
+                                             .copies = ReplicasOf(file_topics_),
+                                             .directory = directory,
+                                             .disk = {.free_min = config_.store.free_min,
+                                                      .ballast = 0,
+                                                      .queue_bytes = config_.store.queue_bytes,
+                                                      .readers = 1,
+                                                      .budget = &node.memory},
+                                             .topics = own,
+                                             .listener = dispatcher,
+                                             .clock = clock_,
+                                             .log = log_,
+                                             .settings = *settings_,
+                                             .reactor = reactors_.front()->reactor()});
   if (opened.ok()) {
     replicas_ = *std::move(opened);
     replicas_->SetCopyRate(config_.cluster.copy_rate);

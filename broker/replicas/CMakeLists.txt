@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_library(belfry_replicas
-  SOURCES arriving_logs.cc group_recovery.cc known_groups.cc leaving_logs.cc led_topics.cc lost_groups.cc member_marks.cc node_members.cc replica_host.cc
-          waiting_appends.cc wanted_copies.cc
+  SOURCES group_recovery.cc known_groups.cc led_topics.cc lost_groups.cc member_marks.cc node_members.cc replica_host.cc
+          remote/wanted_copies.cc moves/arriving_logs.cc moves/leaving_logs.cc moves/waiting_appends.cc
           settings/file_rules.cc settings/founding.cc settings/keeper_rules.cc settings/participants.cc
           settings/settings_changes.cc settings/settings_exchange.cc settings/shared_settings.cc
-  DEPS belfry_cluster belfry_config belfry_frontend_admin belfry_observability belfry_replicas_disk belfry_store_catalog)
+  DEPS belfry_cluster belfry_config belfry_frontend_admin belfry_observability belfry_reactor belfry_replicas_disk belfry_store_catalog)

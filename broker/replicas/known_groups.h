@@ -13,7 +13,7 @@
 #include "broker/cluster/membership.h"
 #include "broker/cluster/peer_status.h"
 #include "broker/replicas/remote/shard_map.h"
-#include "broker/replicas/wanted_copies.h"
+#include "broker/replicas/remote/wanted_copies.h"
 
 namespace belfry::replicas {
 

@@ -5,14 +5,13 @@
 
 #include <utility>
 
+#include "broker/core/node/mutant.h"
 #include "broker/replicas/remote/shard_map.h"
 
 namespace belfry::replicas {
-namespace {}  // namespace
 
 GroupLog* LedTopics::LedLog(uint32_t group) const {
-  GroupDriver* const groups = groups_;
-  GroupLog* const log = groups == nullptr ? nullptr : groups->Find(group);
+  GroupLog* const log = cluster_.CopyOf(group);
   return log != nullptr && log->leads() ? log : nullptr;
 }
 
@@ -110,8 +109,8 @@ core::ReplayCatalog::Entry LedTopics::OpenFor(std::string_view topic, const Rout
     if (entry.topic) entry.error = ErrorCode::kNone;
   }
   if (entry.error == ErrorCode::kOwnerAway) {
-    entry.topic =
-        settings.replicas == 1 ? waiting_.HandleOf(topic) : send_on_(topic, settings.replicas);
+    entry.topic = settings.replicas == 1 ? waiting_.HandleOf(topic)
+                                         : cluster_.HandleAtLeader(topic, settings.replicas);
     entry.error = ErrorCode::kNone;
   }
   return entry;
@@ -129,12 +128,13 @@ core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic, const Copy
     entry.in_memory = true;
     // Afterwards: it may have stopped to lead just before.
     uses_memory_.at(group) = true;
-    if (doubts_.at(group) || !groups_.load()->sure()) return away;
+    if (doubts_.at(group) || !cluster_.sure_of_leadership()) return away;
     // The log of the last leader is gone. Stored here, it would come twice to readers that had it.
     if (route.again) entry = {.error = ErrorCode::kOwnerLost, .replay = true};
   } else {
     entry.topic = log->Find(topic);
-    if (!entry.topic && arriving_.HasAll(group, rules)) {
+    if (!entry.topic &&
+        (arriving_.HasAll(group, rules) || core::Mutated(core::Mutant::kLogMadeInGroupTooEarly))) {
       entry.topic = log->Create(topic, SettingsOfCopy(settings));
     }
     entry.error = entry.topic ? ErrorCode::kNone : WhyNot(group);
@@ -149,11 +149,13 @@ core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic, const Copy
 core::ReplayCatalog::Entry LedTopics::OpenAlone(std::string_view topic,
                                                 const CopyRules::Rules& rules,
                                                 const TopicSettings& settings) {
-  const bool is_sure =
-      settings.replay != ReplayKind::kDisk || arriving_.HasAll(ShardMap::PlaceOf(topic, 1), rules);
+  const bool is_sure = settings.replay != ReplayKind::kDisk ||
+                       arriving_.HasAll(ShardMap::PlaceOf(topic, 1), rules) ||
+                       core::Mutated(core::Mutant::kLogMadeAtHomeTooEarly);
   Entry alone = is_sure ? Entry() : FindAlone(topic, own_.Find(topic));
   if (alone.error != ErrorCode::kNone) return alone;
-  if (copies_when_formed_(topic) != 1) return {.error = ErrorCode::kOwnerAway, .replay = true};
+  if (cluster_.CopiesWhenFormed(topic) != 1)
+    return {.error = ErrorCode::kOwnerAway, .replay = true};
   return own_.Open(topic);
 }
 
@@ -162,8 +164,9 @@ core::ReplayCatalog::Entry LedTopics::OpenWaited(std::string_view topic) {
   const TopicSettings settings = rules->For(topic).settings;
   if (settings.replicas == 1) return OpenAlone(topic, rules, settings);
   // It has copies by now.
-  return {
-      .topic = send_on_(topic, settings.replicas), .replay = true, .replicas = settings.replicas};
+  return {.topic = cluster_.HandleAtLeader(topic, settings.replicas),
+          .replay = true,
+          .replicas = settings.replicas};
 }
 
 ErrorCode LedTopics::WhyNot(uint32_t place) const {
@@ -183,7 +186,7 @@ core::ReplayCatalog::Entry LedTopics::FindAlone(std::string_view topic, Entry en
 
 core::ReplayCatalog::Entry LedTopics::Find(std::string_view topic) const {
   Entry entry = own_.Find(topic);
-  if (entry.replicas == 1 && entry.replay) entry.replicas = copies_when_formed_(topic);
+  if (entry.replicas == 1 && entry.replay) entry.replicas = cluster_.CopiesWhenFormed(topic);
   if (entry.replicas == 1) return FindAlone(topic, std::move(entry));
   const uint32_t group = ShardMap::GroupOf(topic, entry.replicas);
   const GroupLog* const log = LogOf(group);

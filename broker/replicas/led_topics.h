@@ -18,33 +18,23 @@
 #include <vector>
 
 #include "broker/core/replay/replay_catalog.h"
-#include "broker/replicas/arriving_logs.h"
-#include "broker/replicas/disk/group_driver.h"
-#include "broker/replicas/waiting_appends.h"
+#include "broker/replicas/moves/arriving_logs.h"
+#include "broker/replicas/moves/places.h"
+#include "broker/replicas/moves/waiting_appends.h"
 #include "broker/store/topic_catalog.h"
 
 namespace belfry::replicas {
 
 class LedTopics final : public core::ReplayCatalog {
  public:
-  // `groups`: null until this node is a member of any.
-  LedTopics(store::TopicCatalog& own, const std::atomic<GroupDriver*>& groups,
-            const ArrivingLogs& arriving,
-            std::function<uint64_t(std::string_view topic)> copies_when_formed,
+  LedTopics(Places& cluster, store::TopicCatalog& own, const ArrivingLogs& arriving,
             core::CommitListener& listener, const Clock& clock, observability::Log& lines)
       : ReplayCatalog(&own),
+        cluster_(cluster),
         own_(own),
-        groups_(groups),
         arriving_(arriving),
-        copies_when_formed_(std::move(copies_when_formed)),
         lines_(lines),
         waiting_([this](std::string_view topic) { return OpenWaited(topic); }, listener, clock) {}
-
-  // Gives the log of a topic with so many copies, wherever its leader is: for publishes that came
-  // here because somebody did not know the settings yet. Before the first of them.
-  using SendOn =
-      std::function<Ref<const core::ReplayTopic>(std::string_view topic, uint64_t replicas)>;
-  void SendOnBy(SendOn send_on) { send_on_ = std::move(send_on); }
 
   // None: this node does not lead the group.
   GroupLog* LedLog(uint32_t group) const;
@@ -104,16 +94,12 @@ class LedTopics final : public core::ReplayCatalog {
   // Why a topic of the place cannot be used.
   ErrorCode WhyNot(uint32_t place) const;
 
+  Places& cluster_;
   store::TopicCatalog& own_;
-  const std::atomic<GroupDriver*>& groups_;
   const ArrivingLogs& arriving_;
-  // See SettingsExchange.
-  const std::function<uint64_t(std::string_view topic)> copies_when_formed_;
   observability::Log& lines_;
   std::array<std::atomic<bool>, ShardMap::kGroups + 1> uses_memory_{};
   std::array<std::atomic<bool>, ShardMap::kGroups + 1> doubts_{};
-  CopyRules rules_;
-  SendOn send_on_;
   WaitingAppends waiting_;
 };
 

@@ -43,11 +43,12 @@ ReplicaHost::ReplicaHost(Options options)
       keepers_(std::make_shared<const ShardMap>(options_.keepers.empty() ? options_.homes
                                                                          : options_.keepers)),
       keepers_changed_(!options_.keepers.empty()),
-      leaving_(options_.topics, [this](uint32_t group) { return LedLog(group); }),
+      leaving_(*this, options_.topics),
       arriving_(*this, options_.topics, options_.clock, options_.log),
-      led_(options_.topics, groups_, arriving_, options_.copies_when_formed, options_.listener,
-           options_.clock, options_.log),
-      marks_(options_.log) {}
+      led_(*this, options_.topics, arriving_, options_.listener, options_.clock, options_.log),
+      marks_(options_.log) {
+  arriving_.Start();
+}
 
 StatusOr<std::unique_ptr<ReplicaHost>> ReplicaHost::Open(Options options) {
   std::unique_ptr<ReplicaHost> host(new ReplicaHost(std::move(options)));
@@ -70,13 +71,8 @@ Status ReplicaHost::OpenDriver() {
 }
 
 void ReplicaHost::Stop() {
-  std::unique_ptr<store::Workers> forming;
-  {
-    MutexLock lock(mutex_);
-    forming.swap(worker_);
-  }
-  forming.reset();
-  leaving_.Stop();
+  forming_worker_.Stop();
+  leaving_worker_.Stop();
   arriving_.BeginStop();
   if (driver_ != nullptr) driver_->Stop();
   arriving_.Stop();
@@ -434,7 +430,7 @@ void ReplicaHost::LookAtGroups() {
         std::find(members.begin(), members.end(), driver_->self()) != members.end();
     if (!members.empty() && !belongs) driver_->Drop(group);
   }
-  const bool agreed = options_.agreed();
+  const bool agreed = options_.settings.agreed();
   const std::tuple now(keepers, agreed, groups);
   if (std::exchange(keepers_told_, now) == now) return;
   std::map<GroupId, std::vector<std::string>> by_group;
@@ -507,13 +503,10 @@ void ReplicaHost::Form() {
   if (lacking.empty()) return;
   if (!open_) {
     forming_ = true;
-    MutexLock lock(mutex_);
-    // It is stopping.
-    if (worker_ == nullptr) return;
-    return worker_->Post([this] {
+    return forming_worker_.Post([this] {
       const Status opened = OpenDriver();
       if (!opened.ok()) return NoCopies(opened);
-      options_.post([this] {
+      options_.reactor.Post([this] {
         forming_ = false;
         on_service_();
       });
@@ -525,7 +518,7 @@ void ReplicaHost::Form() {
     if (auto members = FindMembers(replicas)) formed.emplace(replicas, *std::move(members));
   }
   // Another node may know of others that are to keep them.
-  if (formed.empty() || !options_.agreed()) return;
+  if (formed.empty() || !agreed()) return;
   forming_ = true;
   {
     MutexLock lock(mutex_);
@@ -533,10 +526,7 @@ void ReplicaHost::Form() {
   }
   // Before others hear of later settings of this node.
   on_service_();
-  MutexLock lock(mutex_);
-  // It is stopping.
-  if (worker_ == nullptr) return;
-  worker_->Post([this, formed] {
+  forming_worker_.Post([this, formed] {
     for (const auto& [replicas, members] : formed) {
       GroupMembers made;
       for (const auto& [node_id, member] : members) made.push_back({.node = node_id, .id = member});
@@ -547,7 +537,7 @@ void ReplicaHost::Form() {
       options_.log.Info("keeps copies of replicated topics",
                         {{"copies", replicas}, {"nodes", members.size()}});
     }
-    options_.post([this] {
+    options_.reactor.Post([this] {
       forming_ = false;
       on_service_();
     });
@@ -565,7 +555,7 @@ void ReplicaHost::NoCopies(const Status& why) {
     if (!has_others) failure_ = why;
   }
   if (!has_others) return;
-  options_.post([this] {
+  options_.reactor.Post([this] {
     forming_ = false;
     form_after_ = options_.clock.Now() + kFormAgain;
   });
@@ -632,7 +622,7 @@ void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
   }
   if (term != 0) {
     arriving_.Lead(group);
-    options_.post(on_service_);
+    options_.reactor.Post(on_service_);
   } else {
     arriving_.Depose(group);
     led_.ForgetMemory(group);
@@ -648,28 +638,17 @@ void ReplicaHost::OnSure(GroupId group, bool sure) {
   if (sure) arriving_.Lead(group);
 }
 
-std::vector<uint32_t> ReplicaHost::SourcesOf(uint32_t place) const {
-  std::vector<uint32_t> others;
-  const uint32_t shard = (place - 1) % ShardMap::kShards;
-  for (const uint32_t group : Groups()) {
-    if (group != place && (group - 1) % ShardMap::kShards == shard) others.push_back(group);
-  }
-  if (!ShardMap::IsHome(place)) others.push_back(ShardMap::kGroups + 1 + shard);
-  return others;
-}
-
 std::string ReplicaHost::NameOf(uint32_t place) const {
   if (ShardMap::IsHome(place)) return fmt::format("node {}", homes_.get()->OwnerOf(place));
   return fmt::format("the nodes with {} copies", ShardMap::ReplicasOf(place));
 }
 
-store::TopicStore* ReplicaHost::LogOf(uint32_t place) const {
-  return ShardMap::IsHome(place) ? options_.topics.disk() : driver_->Find(place);
+GroupLog* ReplicaHost::CopyOf(uint32_t group) const {
+  return open_ ? driver_->Find(group) : nullptr;
 }
 
 std::shared_ptr<store::TopicStore> ReplicaHost::LedLog(uint32_t group) const {
-  GroupDriver* const groups = groups_;
-  const GroupLog* const log = groups == nullptr ? nullptr : groups->Find(group);
+  const GroupLog* const log = CopyOf(group);
   return log == nullptr ? nullptr : log->led();
 }
 
@@ -686,7 +665,7 @@ void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, con
     }
     return AskNode(renamed.empty() ? home : renamed, question, done);
   }
-  options_.post([this, place, question, done] {
+  options_.reactor.Post([this, place, question, done] {
     peer::v1::Service own;
     FillService(own);
     const std::string leader = LeaderOf(place, mesh_->membership(), own);
@@ -705,9 +684,12 @@ void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, con
 void ReplicaHost::AskNode(const std::string& node_id, const peer::v1::LookLeaving& question,
                           const Answered& done) {
   if (node_id == options_.node_id) {
-    return leaving_.Answer(question, [done](const auto& logs) { done(&logs); });
+    return leaving_worker_.Post([this, question, done] {
+      const peer::v1::LeavingLogs logs = leaving_.Answer(question);
+      done(&logs);
+    });
   }
-  options_.post([this, node_id, question, done] {
+  options_.reactor.Post([this, node_id, question, done] {
     peer::v1::LookQuestion asked;
     *asked.mutable_leaving() = question;
     mesh_->Look(node_id, std::move(asked), [done](const peer::v1::LookAnswer* answer) {
@@ -716,21 +698,19 @@ void ReplicaHost::AskNode(const std::string& node_id, const peer::v1::LookLeavin
   });
 }
 
-void ReplicaHost::OnArrived(uint32_t place) {
+void ReplicaHost::OnServed(uint32_t place) {
   if (ShardMap::IsHome(place)) led_.OnArrived();
-  options_.post([this] {
+  options_.reactor.Post([this] {
     led_.LookAtWaiting();
     on_service_();
   });
 }
 
 void ReplicaHost::AnswerLeaving(const peer::v1::LookLeaving& question, cluster::Mesh::Reply reply) {
-  leaving_.Answer(question, [this, reply = std::move(reply)](peer::v1::LeavingLogs logs) {
-    options_.post([reply, logs = std::move(logs)] {
-      peer::v1::LookAnswer answer;
-      *answer.mutable_leaving() = logs;
-      reply(std::move(answer));
-    });
+  leaving_worker_.Post([this, question, reply = std::move(reply)] {
+    peer::v1::LookAnswer answer;
+    *answer.mutable_leaving() = leaving_.Answer(question);
+    options_.reactor.Post([reply, answer = std::move(answer)] { reply(answer); });
   });
 }
 
@@ -739,7 +719,7 @@ void ReplicaHost::OnMembers(GroupId group, const GroupDriver::Known& known) {
     MutexLock lock(mutex_);
     known_[group] = known;
   }
-  options_.post(on_service_);
+  options_.reactor.Post(on_service_);
 }
 
 GroupDriver::Known ReplicaHost::KnownOf(uint32_t group) const {
@@ -766,7 +746,7 @@ void ReplicaHost::Conform() {
   for (store::TopicStore* const log : LedLogs()) led_.Conform(*log, /*may_end=*/true);
   led_.ForgetMemory(
       [this](std::string_view topic) { return homes_.OwnerOf(topic) == options_.node_id; });
-  arriving_.Look();
+  arriving_.OnNewSettings();
 }
 
 bool ReplicaHost::settled() const {
@@ -887,7 +867,7 @@ void ReplicaHost::Send(GroupId group, MemberId to, std::string_view message) {
     waiting.messages.push_back(std::move(bytes));
   }
   // Its turn ends with EndTurn.
-  if (first) options_.post([] {});
+  if (first) options_.reactor.Post([] {});
 }
 
 void ReplicaHost::EndTurn() {

@@ -34,24 +34,27 @@
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/mesh.h"
 #include "broker/cluster/peer_status.h"
-#include "broker/replicas/arriving_logs.h"
 #include "broker/replicas/disk/group_driver.h"
 #include "broker/replicas/known_groups.h"
-#include "broker/replicas/leaving_logs.h"
 #include "broker/replicas/led_topics.h"
 #include "broker/replicas/member_marks.h"
+#include "broker/replicas/moves/arriving_logs.h"
+#include "broker/replicas/moves/leaving_logs.h"
 #include "broker/replicas/node_members.h"
 #include "broker/replicas/remote/homes.h"
 #include "broker/replicas/remote/shard_map.h"
-#include "broker/replicas/wanted_copies.h"
+#include "broker/replicas/remote/shared_logs.h"
+#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/settings/settings_exchange.h"
+#include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "net/reactor/reactor.h"
 
 namespace belfry::replicas {
 
-class ReplicaHost : private ArrivingLogs::Places, private GroupHost::Owner {
+class ReplicaHost final : private Places, private GroupHost::Owner {
  public:
   struct Options {
     std::string node_id;
@@ -69,19 +72,17 @@ class ReplicaHost : private ArrivingLogs::Places, private GroupHost::Owner {
     core::CommitListener& listener;
     const Clock& clock;
     observability::Log& log;
-    // Runs it on reactor 0.
-    std::function<void(std::function<void()>)> post;
-    // All nodes that are there have the settings of this one. Thread-safe.
-    std::function<bool()> agreed;
-    // See SettingsExchange.
-    std::function<uint64_t(std::string_view topic)> copies_when_formed;
+    const SettingsExchange& settings;
+    // Reactor 0.
+    reactor::Reactor& reactor;
   };
   static StatusOr<std::unique_ptr<ReplicaHost>> Open(Options options);
   // cluster.copy_rate. Thread-safe.
   void SetCopyRate(uint64_t rate) { copy_rate_ = rate; }
   // What can be asked of this node's logs.
   core::ReplayCatalog& topics() { return led_; }
-  void SendOnBy(LedTopics::SendOn send_on) { led_.SendOnBy(std::move(send_on)); }
+  // Publishes that arrive here by outdated settings go on through `logs`. Before Join.
+  void ForwardThrough(const SharedLogs& logs) { shared_logs_ = &logs; }
   // Another node leads a group that is to have them now; `reply` on reactor 0.
   void AnswerLeaving(const peer::v1::LookLeaving& question, cluster::Mesh::Reply reply);
 
@@ -147,8 +148,6 @@ class ReplicaHost : private ArrivingLogs::Places, private GroupHost::Owner {
   using Formed = std::map<uint64_t, Members>;
   Status Start(const Formed& formed);
   void NoCopies(const Status& why);
-  // All that nodes keep, as far as they are formed.
-  std::vector<uint32_t> Groups() const;
   // Numbers of copies, of those that are wanted or for which others have groups, for which this
   // node has none.
   std::set<uint64_t> Lacking(std::set<uint64_t> wanted) const;
@@ -175,15 +174,21 @@ class ReplicaHost : private ArrivingLogs::Places, private GroupHost::Owner {
   void Hear(std::string_view message);
   void OnLeading(GroupId group, Term term, bool unheard) override;
   void OnSure(GroupId group, bool sure) override;
-  // The other places of the same shard.
-  std::vector<uint32_t> SourcesOf(uint32_t place) const override;
+  std::vector<uint32_t> Groups() const override;
+  GroupLog* CopyOf(uint32_t group) const override;
+  bool sure_of_leadership() const override { return driver_->sure(); }
   std::string NameOf(uint32_t place) const override;
-  store::TopicStore* LogOf(uint32_t place) const override;
-  bool agreed() const override { return options_.agreed(); }
+  bool agreed() const override { return options_.settings.agreed(); }
+  uint64_t CopiesWhenFormed(std::string_view topic) const override {
+    return options_.settings.CopiesWhenFormed(topic);
+  }
+  Ref<const core::ReplayTopic> HandleAtLeader(std::string_view topic, uint64_t replicas) override {
+    return shared_logs_->HandleOf(topic, replicas);
+  }
   void Ask(uint32_t place, const peer::v1::LookLeaving& question, const Answered& done) override;
   void AskNode(const std::string& node_id, const peer::v1::LookLeaving& question,
                const Answered& done);
-  void OnArrived(uint32_t place) override;
+  void OnServed(uint32_t place) override;
   void OnMembers(GroupId group, const GroupDriver::Known& known) override;
   uint64_t copy_rate() const override { return copy_rate_; }
   // Of a group that this node leads.
@@ -222,6 +227,7 @@ class ReplicaHost : private ArrivingLogs::Places, private GroupHost::Owner {
   LeavingLogs leaving_;
   ArrivingLogs arriving_;
   LedTopics led_;
+  const SharedLogs* shared_logs_ = nullptr;
   cluster::Mesh* mesh_ = nullptr;
   std::function<void()> on_service_;
   // Of reactor 0.
@@ -269,9 +275,9 @@ class ReplicaHost : private ArrivingLogs::Places, private GroupHost::Owner {
     size_t bytes = 0;
   };
   std::map<std::string, Waiting> outgoing_ BELFRY_GUARDED_BY(mutex_);
-  // Forms the groups, for that has to be on the disk.
-  std::unique_ptr<store::Workers> worker_ BELFRY_GUARDED_BY(mutex_) =
-      std::make_unique<store::Workers>("replicas-form", 1);
+  // For what waits for the disk: forming groups, and the answers of `leaving_`.
+  store::OnDemandWorker forming_worker_{"replicas-form"};
+  store::OnDemandWorker leaving_worker_{"leaving-logs"};
 };
 
 }  // namespace belfry::replicas

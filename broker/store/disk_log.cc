@@ -7,6 +7,7 @@
 #include <future>
 #include <utility>
 
+#include "broker/core/node/mutant.h"
 #include "broker/store/disk_keeper.h"
 #include "broker/store/disk_reader.h"
 #include "broker/store/disk_values.h"
@@ -348,8 +349,7 @@ void RocksLog::DropArriving(const std::function<bool(std::string_view topic)>& w
     arriving_.Remove(name);
     writer_->Change(
         [this, id = entry.topic->id()](rocksdb::WriteBatch& batch) {
-          DropRows(*rocks_, id, batch);
-          batch.Delete(rocks_->state(), MovedKey(id));
+          DropArrivingRows(*rocks_, id, batch);
         },
         /*sync=*/false,
         [this, topic = entry.topic] {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/core/node/mutant.h"
 #include "broker/store/disk_values.h"
 #include "broker/store/store_bytes.h"
 #include "broker/store/store_format.h"
@@ -179,7 +180,7 @@ class Import {
   // On the writer's thread.
   void Put(Arrival& arrival, rocksdb::WriteBatch& batch) {
     for (const Ref<DiskTopic>& topic : std::exchange(dropped_, {})) {
-      DropRows(around_.store, topic->id(), batch);
+      DropArrivingRows(around_.store, topic->id(), batch);
     }
     DiskTopic& topic = *arrival.topic;
     const uint64_t id = topic.id();
@@ -194,6 +195,8 @@ class Import {
              .time_unix_us = head.time_unix_us,
              .commit = head.commit};
     }
+    if (core::Mutated(core::Mutant::kMovedWithoutProducers)) arrival.producers.clear();
+    if (core::Mutated(core::Mutant::kMovedWithoutValues)) arrival.values.clear();
     const std::string prefix = ProducerPrefix(id);
     const int64_t now_us = around_.times.NowMicros();
     for (auto& [rest, producer] : arrival.producers) {
@@ -265,6 +268,12 @@ class Import {
 };
 
 }  // namespace
+
+void DropArrivingRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch) {
+  DropRows(store, topic, batch);
+  DropValues(store, topic, batch);
+  batch.Delete(store.state(), MovedKey(topic));
+}
 
 void DropRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch) {
   batch.Delete(store.topics(), TopicKey(topic));

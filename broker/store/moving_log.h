@@ -51,6 +51,8 @@ struct MovingAround {
 
 // All rows of a topic but its own number.
 void DropRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch);
+// For a log that has only partly arrived. After a restart, another topic may get its id.
+void DropArrivingRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch);
 
 // See TopicStore for all of them.
 Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t bytes_max,

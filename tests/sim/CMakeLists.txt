@@ -34,6 +34,12 @@ belfry_library(belfry_replicas_mutants
   SOURCES ${replicas}/group_recovery.cc ${replicas}/lost_groups.cc "${PROJECT_SOURCE_DIR}/broker/cluster/looks.cc"
   DEPS belfry_replicas_disk_mutants belfry_proto belfry_rpc)
 
+get_target_property(sources belfry_store_catalog BELFRY_SOURCES)
+belfry_library(belfry_replicas_moves_mutants
+  SOURCES ${sources} ${replicas}/led_topics.cc ${replicas}/moves/arriving_logs.cc ${replicas}/moves/leaving_logs.cc
+          ${replicas}/moves/waiting_appends.cc ${replicas}/remote/shard_map.cc ${replicas}/remote/wanted_copies.cc
+  DEPS belfry_replicas_disk_mutants belfry_proto belfry_topic)
+
 # Sanitizers make a seed several times as expensive.
 if(BELFRY_SANITIZE)
   set(seeds 400)
@@ -49,7 +55,10 @@ belfry_library(belfry_agreement SOURCES agreement.cc DEPS belfry_replicas_raft_m
 belfry_library(belfry_copies
   SOURCES copies.cc copy_node.cc copy_truth.cc node_questions.cc sim_disk.cc
   DEPS belfry_replicas_mutants)
-belfry_executable(belfry_sim SOURCES main.cc DEPS belfry_simulation belfry_agreement belfry_copies)
+belfry_library(belfry_moves
+  SOURCES moves/move_node.cc moves/moves.cc moves/topic_truth.cc
+  DEPS belfry_replicas_moves_mutants)
+belfry_executable(belfry_sim SOURCES main.cc DEPS belfry_simulation belfry_agreement belfry_copies belfry_moves)
 if(TARGET belfry_raft)
   add_dependencies(belfry_sim belfry_raft)
 endif()
@@ -81,4 +90,13 @@ belfry_test(copies_sim_test
 if(TARGET copies_sim_test)
   target_compile_definitions(copies_sim_test PRIVATE BELFRY_SIM_SEEDS=${seeds})
   add_dependencies(copies_sim_test belfry_raft)
+endif()
+
+math(EXPR seeds "${seeds} / 4")
+belfry_test(moves_sim_test
+  SOURCES moves/moves_sim_test.cc
+  DEPS belfry_moves
+  LABELS sim TIMEOUT 300)
+if(TARGET moves_sim_test)
+  target_compile_definitions(moves_sim_test PRIVATE BELFRY_SIM_SEEDS=${seeds})
 endif()

@@ -2,10 +2,8 @@
 #include "tests/sim/copies.h"
 
 #include <fmt/format.h>
-#include <stdlib.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -16,6 +14,7 @@
 #include "broker/replicas/raft/raft_library.h"
 #include "common/check.h"
 #include "tests/sim/copy_node.h"
+#include "tests/sim/folder.h"
 #include "tests/sim/node_questions.h"
 
 namespace belfry::sim {
@@ -24,31 +23,6 @@ namespace {
 using replicas::GroupHost;
 using replicas::GroupId;
 using replicas::MemberId;
-
-// In memory if possible: it is written to all the time.
-class Folder {
- public:
-  Folder() {
-    const std::filesystem::path memory = "/dev/shm";
-    std::error_code unknown;
-    path_ =
-        (std::filesystem::is_directory(memory, unknown) ? memory
-                                                        : std::filesystem::temp_directory_path()) /
-        "belfry-sim-XXXXXX";
-    BELFRY_CHECK(mkdtemp(path_.data()) != nullptr);
-  }
-  ~Folder() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
-  }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
-
-  const std::string& path() const { return path_; }
-
- private:
-  std::string path_;
-};
 
 // One producer on one topic.
 struct Stream {

@@ -10,6 +10,7 @@
 #include "tests/sim/agreement.h"
 #include "tests/sim/copies.h"
 #include "tests/sim/failure_notice.h"
+#include "tests/sim/moves/moves.h"
 #include "tests/sim/simulation.h"
 
 namespace {
@@ -21,8 +22,9 @@ constexpr uint64_t kEventsMax = 1'000'000;
 
 constexpr char kUsage[] =
     "usage: belfry_sim [--seeds N] [--seed S] [--events N] [--coverage]\n"
-    "       belfry_sim --cluster [--seeds N] [--seed S]\n"
+    "       belfry_sim --cluster | --moves [--seeds N] [--seed S]\n"
     "  --cluster    three and five nodes that keep copies of topics, instead of one node\n"
+    "  --moves      three nodes whose topics get other numbers of copies\n"
     "  --seeds N    how many seeds (2000)\n"
     "  --seed S     the first one (1); --seeds 1 runs just that\n"
     "  --events N   how many of the last events a failure shows (40)\n"
@@ -63,6 +65,30 @@ int RunCluster(uint64_t first, uint64_t seeds) {
   return 0;
 }
 
+int RunMoves(uint64_t first, uint64_t seeds) {
+  const auto start = std::chrono::steady_clock::now();
+  belfry::sim::MovesResult all;
+  for (uint64_t seed = first; seed < first + seeds; ++seed) {
+    belfry::sim::NoteSeed(seed);
+    const belfry::sim::MovesResult result = belfry::sim::RunMoves(seed);
+    if (!result.problem.empty()) {
+      std::printf("sim: seed %llu of moves: %s\n", static_cast<unsigned long long>(seed),
+                  result.problem.c_str());
+      return 1;
+    }
+    all.acknowledged += result.acknowledged;
+    all.changes += result.changes;
+    all.faults += result.faults;
+  }
+  std::printf(
+      "sim: %llu seeds of moves from %llu passed, %zu messages acknowledged, %zu changes of "
+      "settings, %zu faults while logs moved, %.1f s\n",
+      static_cast<unsigned long long>(seeds), static_cast<unsigned long long>(first),
+      all.acknowledged, all.changes, all.faults,
+      std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
+  return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -71,6 +97,7 @@ int main(int argc, char** argv) {
   uint64_t kept = belfry::sim::Trace::kKeptUsually;
   bool show_coverage = false;
   bool cluster = false;
+  bool moves = false;
   for (int i = 1; i < argc; ++i) {
     const std::string_view option = argv[i];
     bool good = true;
@@ -82,18 +109,21 @@ int main(int argc, char** argv) {
       good = ParseNumber(argv[++i], &kept) && kept >= 1 && kept <= kEventsMax;
     } else if (option == "--cluster") {
       cluster = true;
+    } else if (option == "--moves") {
+      moves = true;
     } else if (option == "--coverage") {
       show_coverage = true;
     } else {
       good = false;
     }
-    if (!good) {
+    if (!good || (cluster && moves)) {
       std::fputs(kUsage, stderr);
       return 2;
     }
   }
   belfry::sim::InstallFailureNotice();
   if (cluster) return RunCluster(first, seeds);
+  if (moves) return RunMoves(first, seeds);
   using belfry::sim::SeedResult;
   belfry::sim::Coverage coverage;
   uint64_t events = 0;

@@ -113,6 +113,13 @@ enum class Mutant : uint8_t {
   // broker/replicas: lost_groups.cc, group_recovery.cc
   kRecoveredWithAnyCopy,
   kRecoveredTwice,
+  // broker/replicas/moves, led_topics.cc; broker/store: disk_log.cc, moving_log.cc
+  kSettledWithoutSource,
+  kOldLeaderHasNoLogs,
+  kLogMadeInGroupTooEarly,
+  kLogMadeAtHomeTooEarly,
+  kMovedWithoutProducers,
+  kMovedWithoutValues,
   // broker/replicas/raft: replicas.cc
   kSaidBeforeStored,
 };

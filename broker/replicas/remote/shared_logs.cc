@@ -153,6 +153,7 @@ core::ReplayCatalog::Entry SharedLogs::Find(std::string_view topic) const {
   if (!entry.replay || is_here) return entry;
   return {.replay = true,
           .elsewhere = true,
+          .in_memory = entry.in_memory,
           .keeps_values = entry.keeps_values,
           .replicas = entry.replicas};
 }

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "broker/replicas/wanted_copies.h"
+#include "broker/replicas/remote/wanted_copies.h"
 
 namespace belfry::replicas {
 namespace {

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "broker/frontend/admin/topic_settings.h"
+#include "broker/replicas/remote/wanted_copies.h"
 #include "broker/replicas/settings/keeper_rules.h"
-#include "broker/replicas/wanted_copies.h"
 
 namespace belfry::replicas {
 namespace {

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "broker/config/kept_node_id.h"
+#include "broker/replicas/remote/wanted_copies.h"
 #include "broker/replicas/settings/founding.h"
-#include "broker/replicas/wanted_copies.h"
 #include "broker/store/file_bytes.h"
 
 namespace belfry::replicas {

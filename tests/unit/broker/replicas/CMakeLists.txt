@@ -5,12 +5,12 @@ belfry_test(shared_settings_test
   DEPS belfry_frontend_admin belfry_places belfry_proto belfry_store_catalog
   LABELS unit)
 
+set(replicas ${PROJECT_SOURCE_DIR}/broker/replicas)
 belfry_test(arriving_logs_test
   SOURCES wanted_copies_test.cc
-  THREADS arriving_logs_test.cc led_topics_test.cc waiting_appends_test.cc ${PROJECT_SOURCE_DIR}/broker/replicas/arriving_logs.cc
-          ${PROJECT_SOURCE_DIR}/broker/replicas/led_topics.cc
-          ${PROJECT_SOURCE_DIR}/broker/replicas/leaving_logs.cc ${PROJECT_SOURCE_DIR}/broker/replicas/waiting_appends.cc
-          ${PROJECT_SOURCE_DIR}/broker/replicas/wanted_copies.cc
+  THREADS led_topics_test.cc moves/arriving_logs_test.cc moves/waiting_appends_test.cc
+          ${replicas}/led_topics.cc ${replicas}/moves/arriving_logs.cc ${replicas}/moves/leaving_logs.cc
+          ${replicas}/moves/waiting_appends.cc ${replicas}/remote/wanted_copies.cc
   DEPS belfry_belfryd_process belfry_cluster belfry_log_harness belfry_proto belfry_store_catalog belfry_replicas_disk
   LABELS unit)
 
@@ -18,7 +18,7 @@ set(settings ${PROJECT_SOURCE_DIR}/broker/replicas/settings)
 belfry_test(settings_changes_test
   SOURCES settings/settings_changes_test.cc ${settings}/file_rules.cc ${settings}/founding.cc
           ${settings}/keeper_rules.cc ${settings}/participants.cc ${settings}/settings_changes.cc ${settings}/settings_exchange.cc
-          ${settings}/shared_settings.cc ${PROJECT_SOURCE_DIR}/broker/replicas/wanted_copies.cc
+          ${settings}/shared_settings.cc ${PROJECT_SOURCE_DIR}/broker/replicas/remote/wanted_copies.cc
   DEPS belfry_cluster belfry_fake_peer_network belfry_frontend_admin belfry_places belfry_proto belfry_store_catalog
   LABELS unit)
 

@@ -195,6 +195,41 @@ TEST_P(MovingLogTest, WhatDoesNotMoveAfterAllGoes) {
   EXPECT_FALSE(New());
 }
 
+TEST_P(MovingLogTest, ValuesThatDoNotMoveAfterAllAreNotThoseOfALaterTopic) {
+  const core::TopicSettings settings = {.replay = core::ReplayKind::kDisk, .keys = 100};
+  const auto put = [](LogHarness& log, const Ref<const core::ReplayTopic>& topic, uint64_t key) {
+    core::Append append{.topic = topic, .sequences = {{1, 1}}, .owner = {0, key}};
+    append.records.push_back(core::Record::Encode({.topic = topic->name(),
+                                                   .payload = std::string(100, 'x'),
+                                                   .key = std::to_string(key),
+                                                   .headers = {}},
+                                                  {}));
+    log.log().Append(std::move(append));
+    log.listener().WaitFor(key);
+  };
+  const auto leaving = old_.log().Create(kTopic, settings);
+  for (uint64_t key = 1; key <= 30; ++key) put(old_, leaving, key);
+  // All messages, and then the first values.
+  EXPECT_FALSE(Move(1 << 20));
+  Seal();
+  EXPECT_FALSE(Move(1000));
+  new_.log().DropArriving([](std::string_view) { return true; });
+  ASSERT_EQ(new_.log().Keep("settled", 7), Status());
+  new_.Close();
+  ASSERT_TRUE(new_.Open());
+
+  const auto later = new_.log().Create("log.b", settings);
+  for (uint64_t key = 101; key <= 105; ++key) put(new_, later, key);
+  const core::ReadAnswer answer = new_.Read({.topic = later, .values = true});
+  ASSERT_TRUE(answer.chunk);
+  size_t values = 0;
+  core::ForEachFramedRecord(answer.chunk->bytes(), [&](std::string_view) { return ++values != 0; });
+  EXPECT_EQ(values, 5u);
+  // Finds no earlier value to replace.
+  put(new_, later, 1);
+  EXPECT_EQ(later->values(), 6u);
+}
+
 // The node that starts again, or the next leader, may have old settings and take it for its own.
 TEST_P(MovingLogTest, ItStaysSealedUntilItIsToStay) {
   Publish(1, 1);

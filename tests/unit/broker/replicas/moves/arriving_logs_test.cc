@@ -2,15 +2,12 @@
 //
 // When a node answers for topics that another place may have had. That the logs come as they were,
 // tests/unit/broker/store/moving_log_test.cc.
-#include "broker/replicas/arriving_logs.h"
+#include "broker/replicas/moves/arriving_logs.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "broker/replicas/disk/group_driver.h"
-#include "broker/replicas/leaving_logs.h"
-#include "tests/contract/log_harness.h"
-#include "tests/support/belfryd_process.h"
+#include "tests/unit/broker/replicas/moves/one_node_places.h"
 
 namespace belfry::replicas {
 namespace {
@@ -18,52 +15,25 @@ namespace {
 using test::WaitFor;
 using Served = ArrivingLogs::Served;
 
-constexpr uint32_t kGroup = 1;
-// Of the same topics, with a single copy.
-constexpr uint32_t kHome = ShardMap::kGroups + 1;
-
 TopicSettings OnDisk(uint64_t replicas) {
   return {.replay = ReplayKind::kDisk, .replicas = replicas};
 }
 
-class ArrivingLogsTest : public testing::Test,
-                         private ArrivingLogs::Places,
-                         private GroupHost::Owner {
+class ArrivingLogsTest : public OneNodePlaces {
  protected:
   ArrivingLogsTest() {
-    while (ShardMap::GroupOf(topic_, 3) != kGroup) topic_ += 'x';
     EXPECT_TRUE(topics_.Start({{">", OnDisk(1)}}, /*disk_exists=*/true).ok());
-    const auto log = old_.log().Create(topic_, OnDisk(1));
-    old_.PublishAndWait(log, "p", {{1, 3}});
-    auto opened = GroupDriver::Open(store::AloneIn(folder_.path(), *this, around_));
-    EXPECT_TRUE(opened.ok());
-    driver_ = *std::move(opened);
-  }
-  // Before this object goes, which the thread calls.
-  void TearDown() override {
-    arriving_.BeginStop();
-    driver_->Stop();
-    arriving_.Stop();
+    const auto log = own_.log().Create(topic_, OnDisk(1));
+    own_.PublishAndWait(log, "p", {{1, 3}});
   }
 
-  void Start() {
-    EXPECT_TRUE(
-        driver_->Start({{.id = kGroup, .members = {{.node = "a", .id = driver_->self()}}}}).ok());
-  }
   void Set(uint64_t replicas) {
     std::promise<Status> set;
     topics_.SetConfiguration({{">", OnDisk(replicas)}},
                              [&](const Status& status) { set.set_value(status); });
     EXPECT_EQ(set.get_future().get(), Status());
-    arriving_.Look();
+    arriving_.OnNewSettings();
   }
-  bool Becomes(Served how) {
-    return WaitFor([&] { return arriving_.served(kGroup) == how; });
-  }
-
-  void Send(GroupId, MemberId, std::string_view) override {}
-  void OnLeading(GroupId, Term, bool) override { arriving_.Lead(kGroup); }
-
   peer::v1::LookLeaving QuestionFor(uint32_t place, uint32_t from) {
     peer::v1::LookLeaving question;
     question.set_group(place);
@@ -71,38 +41,6 @@ class ArrivingLogsTest : public testing::Test,
     question.set_rules(WantedBy(*topics_.rules()).places.at(place));
     return question;
   }
-  peer::v1::LeavingLogs AskLeaving(const peer::v1::LookLeaving& question) {
-    std::promise<peer::v1::LeavingLogs> answer;
-    leaving_.Answer(question, [&](auto logs) { answer.set_value(std::move(logs)); });
-    return answer.get_future().get();
-  }
-
-  std::vector<uint32_t> SourcesOf(uint32_t place) const override {
-    return {place == kHome ? kGroup : kHome};
-  }
-  std::string NameOf(uint32_t) const override { return "node b"; }
-  store::TopicStore* LogOf(uint32_t place) const override {
-    return place == kHome ? topics_.disk() : driver_->Find(place);
-  }
-  bool agreed() const override { return agreed_; }
-  void Ask(uint32_t, const peer::v1::LookLeaving& question, const Answered& done) override {
-    if (!there_) return done(nullptr);
-    leaving_.Answer(question, [done](const auto& logs) { done(&logs); });
-  }
-  void OnArrived(uint32_t) override {}
-
-  std::string topic_ = "t";
-  store::LogHarness old_{store::DiskKind()};
-  store::LogSurroundings around_;
-  test::TempFolder folder_;
-  store::LogHarness memory_{store::LogKinds().front()};
-  store::TopicCatalog topics_{
-      {.memory = &memory_.log(), .open_disk = [this](auto) { return &old_.log(); }}};
-  LeavingLogs leaving_{topics_, [this](uint32_t group) { return driver_->Find(group)->led(); }};
-  std::atomic<bool> there_{true};
-  std::atomic<bool> agreed_{true};
-  std::unique_ptr<GroupDriver> driver_;
-  ArrivingLogs arriving_{*this, topics_, around_.clock, around_.log};
 };
 
 TEST_F(ArrivingLogsTest, AGroupAnswersWhenItHasWhatASettingGivesIt) {
@@ -112,13 +50,13 @@ TEST_F(ArrivingLogsTest, AGroupAnswersWhenItHasWhatASettingGivesIt) {
   agreed_ = false;
   Set(3);
   EXPECT_EQ(arriving_.served(kGroup), Served::kNot);
-  EXPECT_TRUE(old_.log().Find(topic_)) << "other nodes still publish to it";
+  EXPECT_TRUE(own_.log().Find(topic_)) << "other nodes still publish to it";
   agreed_ = true;
   ASSERT_TRUE(Becomes(Served::kAll));
   EXPECT_TRUE(arriving_.HasAll(kGroup, topics_.rules()));
   ASSERT_TRUE(driver_->Find(kGroup)->Find(topic_));
   EXPECT_EQ(driver_->Find(kGroup)->Find(topic_)->head(), 3u);
-  EXPECT_FALSE(old_.log().Find(topic_));
+  EXPECT_FALSE(own_.log().Find(topic_));
 }
 
 TEST_F(ArrivingLogsTest, OnceSettledItNeedsNobody) {
@@ -150,9 +88,9 @@ TEST_F(ArrivingLogsTest, WithoutTheOldNodeItGoesOnWithWhatItHas) {
 }
 
 TEST_F(ArrivingLogsTest, WhatIsLargeComesBeforeTheSetting) {
-  const auto log = old_.log().Find(topic_);
+  const auto log = own_.log().Find(topic_);
   for (uint64_t sequence = 4; sequence < 40; ++sequence) {
-    old_.PublishAndWait(log, "p", {{sequence, 1}}, 50'000);
+    own_.PublishAndWait(log, "p", {{sequence, 1}}, 50'000);
   }
   store::TopicRules next;
   next.SetConfiguration({{">", OnDisk(3)}});
@@ -170,7 +108,7 @@ TEST_F(ArrivingLogsTest, WhatIsLargeComesBeforeTheSetting) {
   ASSERT_EQ(arriving.size(), 1u);
   EXPECT_GT(arriving.front().next, 30u);
   EXPECT_EQ(arriving_.served(kGroup), Served::kAll);
-  EXPECT_EQ(old_.PublishAndWait(log, "p", {{40, 1}}).parts.front().error, ErrorCode::kNone);
+  EXPECT_EQ(own_.PublishAndWait(log, "p", {{40, 1}}).parts.front().error, ErrorCode::kNone);
   Set(3);
   ASSERT_TRUE(WaitFor([&] { return driver_->Find(kGroup)->Find(topic_).get() != nullptr; }));
   EXPECT_EQ(driver_->Find(kGroup)->Find(topic_)->head(), 40u);
@@ -190,8 +128,8 @@ TEST_F(ArrivingLogsTest, WithOneCopyAgainTheyComeBack) {
   EXPECT_TRUE(driver_->Find(kGroup)->Find(topic_)) << "other nodes still publish to it";
   agreed_ = true;
   ASSERT_TRUE(WaitFor(has_all));
-  ASSERT_TRUE(old_.log().Find(topic_));
-  EXPECT_EQ(old_.log().Find(topic_)->head(), 3u);
+  ASSERT_TRUE(own_.log().Find(topic_));
+  EXPECT_EQ(own_.log().Find(topic_)->head(), 3u);
   EXPECT_FALSE(driver_->Find(kGroup)->Find(topic_));
   // And there.
   Set(3);
@@ -205,7 +143,7 @@ TEST_F(ArrivingLogsTest, AGroupThatMayTakeItselfForCompleteGivesNothingAway) {
   ASSERT_TRUE(Becomes(Served::kAll));
   // Its leader has not seen the new settings yet.
   ASSERT_EQ(driver_->Find(kGroup)->Keep(SettledName(kGroup), 5), Status());
-  EXPECT_TRUE(AskLeaving(QuestionFor(kHome, kGroup)).wait());
+  EXPECT_TRUE(leaving_.Answer(QuestionFor(kHome, kGroup)).wait());
 }
 
 TEST_F(ArrivingLogsTest, APartOfAnotherLogIsNoBeginning) {
@@ -213,11 +151,11 @@ TEST_F(ArrivingLogsTest, APartOfAnotherLogIsNoBeginning) {
   peer::v1::LookLeaving question = QuestionFor(kGroup, 0);
   peer::v1::LeavingLog& begun = *question.add_begun();
   begun.set_topic(topic_);
-  begun.set_epoch(old_.log().Find(topic_)->epoch() + 1);
+  begun.set_epoch(own_.log().Find(topic_)->epoch() + 1);
   begun.set_next(2);
   store::LogHarness other(store::DiskKind());
   const auto whole =
-      other.log().Import(AskLeaving(question).rows(), [](auto) { return OnDisk(1); });
+      other.log().Import(leaving_.Answer(question).rows(), [](auto) { return OnDisk(1); });
   ASSERT_EQ(whole.status(), Status());
   EXPECT_EQ(whole->size(), 1u);
 }

@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Decides when this node answers for a place of topics (ShardMap::PlaceOf): a group that it leads,
-// or what it keeps alone. New settings may put topics there that another place has had until now.
-// Their logs have to be here first, or a topic would have two:
+// Fetches the logs that new settings give to a place (places.h) which this node leads, and decides
+// when the place is served. The logs have to be here first, or a topic would have two:
 //
-//     settings change ─▶ not served ─▶ all nodes know them ─▶ LeavingLogs there ─ rows ─▶ the store
-//                                                    └─ none is left ─▶ served ◀─────────────┘
+//     settings change ─▶ kNot ─▶ all nodes have them ─▶ LeavingLogs there ─ rows ─▶ the store
+//                                                 └─ no log is left ─▶ kAll ◀──────────┘
 //
-// While the other place does not answer, this one is served `partly`: topics that are here go on,
-// and others wait for it. Of what this node keeps alone, the topics that are here always go on.
-// What has been settled stands in the store, so that the next leader need not ask.
+// While the old place does not answer, the new one is served kPartly: topics that have arrived go
+// on, and others wait. In the node's own store, the topics that are here always go on. A place
+// stores the settings for which it is complete, so that its next leader need not ask again.
 //
-// Lifecycle: BeginStop, then the groups stop, then Stop. Threads: Thread-safe; its own is
-// arriving-logs. Ownership: what Options refers to outlives it.
+// Lifecycle: Start; BeginStop, then the groups stop, then Stop. Threads: Thread-safe. After Start,
+// the thread arriving-logs calls Turn while there is work; the simulation calls Turn itself.
+// Ownership: the arguments of the constructor outlive the object.
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/observability/logging.h"
-#include "broker/replicas/wanted_copies.h"
+#include "broker/replicas/moves/places.h"
+#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
 #include "broker/store/topic_store.h"
 #include "common/clock.h"
@@ -42,40 +42,25 @@ class ArrivingLogs {
  public:
   enum class Served : uint8_t { kNot, kPartly, kAll };
 
-  // What it knows of the cluster. Any thread.
-  class Places {
-   public:
-    using Answered = std::function<void(const peer::v1::LeavingLogs*)>;
-
-    virtual ~Places() = default;
-    // From which topics may come to this one.
-    virtual std::vector<uint32_t> SourcesOf(uint32_t place) const = 0;
-    // For people.
-    virtual std::string NameOf(uint32_t place) const = 0;
-    // Of this node. None: it has no store on disk, and no log will come.
-    virtual store::TopicStore* LogOf(uint32_t place) const = 0;
-    // All nodes that are there have the settings of this one.
-    virtual bool agreed() const = 0;
-    // `done` gets null if nobody there answers.
-    virtual void Ask(uint32_t place, const peer::v1::LookLeaving& question,
-                     const Answered& done) = 0;
-    // The place is served otherwise from now on.
-    virtual void OnArrived(uint32_t place) = 0;
-  };
+  // When the next turn is due.
+  enum class Next : uint8_t { kNow, kSoon, kAfterNews };
 
   ArrivingLogs(Places& cluster, const store::TopicCatalog& topics, const Clock& clock,
-               observability::Log& lines);
+               observability::Log& lines)
+      : cluster_(cluster), topics_(topics), clock_(clock), lines_(lines) {}
   ~ArrivingLogs() { Stop(); }
-  // Ends what it does; the groups may have to stop for that.
+  void Start();
+  // Ends the turns. One that waits for a group returns only when the group has stopped.
   void BeginStop();
   void Stop();
+  // One step for each place that this node leads. Blocks on stores and on other nodes.
+  Next Turn();
 
   // This node leads the group, or keeps these topics alone while there are groups; or does not any
   // more.
   void Lead(uint32_t place);
   void Depose(uint32_t place);
-  // The settings may be others.
-  void Look();
+  void OnNewSettings();
   // These settings may hold soon: copies what is large to the places that this node leads.
   // UNAVAILABLE: it is still at it.
   Status Prepare(const CopyRules::Rules& next);
@@ -111,9 +96,18 @@ class ArrivingLogs {
     std::optional<Instant> silent_since{};
   };
 
+  enum class Thread : uint8_t { kNotStarted, kIdle, kRunning, kEnding };
+
+  void Wake() BELFRY_REQUIRES(mutex_);
   void Run();
+  // Null: the node has no store on disk, so no log can arrive.
+  store::TopicStore* LogOf(uint32_t place) const;
+  // The other places of the same shard.
+  std::vector<uint32_t> SourcesOf(uint32_t place) const;
   // Returns whether it got further.
   bool Settle(uint32_t place);
+  // Copies large logs for settings that may hold soon.
+  void PreparePlace(uint32_t place, uint64_t wanted);
   // What was copied for settings that do not hold after all goes.
   void DropPrepared();
   // Logs that were to leave stay if the settings say so again.
@@ -139,8 +133,8 @@ class ArrivingLogs {
 
   mutable Mutex mutex_;
   Condition changed_;
-  bool ending_ BELFRY_GUARDED_BY(mutex_) = false;
-  // Something has changed since the thread looked.
+  Thread thread_ BELFRY_GUARDED_BY(mutex_) = Thread::kNotStarted;
+  // Something has changed since the last turn began.
   bool news_ BELFRY_GUARDED_BY(mutex_) = false;
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
   // See Prepare.
@@ -148,7 +142,7 @@ class ArrivingLogs {
   Instant next_until_ BELFRY_GUARDED_BY(mutex_);
   // Why that cannot be.
   Status refusal_ BELFRY_GUARDED_BY(mutex_);
-  std::thread thread_;
+  store::OnDemandWorker worker_{"arriving-logs"};
 };
 
 }  // namespace belfry::replicas

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/arriving_logs.h"
+#include "broker/replicas/moves/arriving_logs.h"
 
 #include <fmt/format.h>
-#include <pthread.h>
 
 #include <algorithm>
 #include <utility>
+
+#include "broker/core/node/mutant.h"
 
 namespace belfry::replicas {
 namespace {
 
 // After a step that led to nothing.
 constexpr Duration kAgain = std::chrono::milliseconds(20);
-// While somebody prepares a change, he asks more often than that.
+// The node that prepares a change repeats its request more often than this.
 constexpr Duration kPreparing = std::chrono::seconds(2);
 // What was appended since large logs came is small.
 constexpr Duration kFresh = std::chrono::seconds(1);
@@ -41,24 +42,35 @@ std::string SettledName(uint32_t place) {
   return ShardMap::IsHome(place) ? fmt::format("settled {}", place) : "settled";
 }
 
-ArrivingLogs::ArrivingLogs(Places& cluster, const store::TopicCatalog& topics, const Clock& clock,
-                           observability::Log& lines)
-    : cluster_(cluster), topics_(topics), clock_(clock), lines_(lines), thread_([this] { Run(); }) {
-  pthread_setname_np(thread_.native_handle(), "arriving-logs");
+void ArrivingLogs::Start() {
+  MutexLock lock(mutex_);
+  thread_ = Thread::kIdle;
+  if (news_) Wake();
 }
 
 void ArrivingLogs::BeginStop() {
-  {
-    MutexLock lock(mutex_);
-    ending_ = true;
-  }
+  MutexLock lock(mutex_);
+  thread_ = Thread::kEnding;
   changed_.notify_all();
 }
 
 void ArrivingLogs::Stop() {
-  if (!thread_.joinable()) return;
   BeginStop();
-  thread_.join();
+  worker_.Stop();
+}
+
+store::TopicStore* ArrivingLogs::LogOf(uint32_t place) const {
+  return ShardMap::IsHome(place) ? topics_.disk() : cluster_.CopyOf(place);
+}
+
+std::vector<uint32_t> ArrivingLogs::SourcesOf(uint32_t place) const {
+  std::vector<uint32_t> others;
+  const uint32_t shard = (place - 1) % ShardMap::kShards;
+  for (const uint32_t group : cluster_.Groups()) {
+    if (group != place && (group - 1) % ShardMap::kShards == shard) others.push_back(group);
+  }
+  if (!ShardMap::IsHome(place)) others.push_back(ShardMap::kGroups + 1 + shard);
+  return others;
 }
 
 uint64_t ArrivingLogs::Wanted(uint32_t place) const {
@@ -89,14 +101,13 @@ std::string ArrivingLogs::problem() const {
 
 void ArrivingLogs::Lead(uint32_t place) {
   Place& one = places_.at(place);
-  const store::TopicStore* const log = cluster_.LogOf(place);
+  const store::TopicStore* const log = LogOf(place);
   one.settled = log == nullptr ? 0 : log->Kept(SettledName(place));
   one.led = true;
   if (one.settled == Wanted(place) && !held(place)) Serve(place, Served::kAll);
   // Also then something may have to come, for settings that hold soon.
   MutexLock lock(mutex_);
-  news_ = true;
-  changed_.notify_all();
+  Wake();
 }
 
 void ArrivingLogs::Depose(uint32_t place) {
@@ -104,14 +115,13 @@ void ArrivingLogs::Depose(uint32_t place) {
   Serve(place, Served::kNot);
 }
 
-void ArrivingLogs::Look() {
+void ArrivingLogs::OnNewSettings() {
   for (uint32_t place = 1; place < places_.size(); ++place) {
     const Place& one = places_.at(place);
     if (one.served == Served::kAll && one.settled != Wanted(place)) Serve(place, Served::kNot);
   }
   MutexLock lock(mutex_);
-  news_ = true;
-  changed_.notify_all();
+  Wake();
 }
 
 Status ArrivingLogs::Prepare(const CopyRules::Rules& next) {
@@ -131,8 +141,7 @@ Status ArrivingLogs::Prepare(const CopyRules::Rules& next) {
   if (other && next_->places > wanted->places) return Unavailable("another change is in progress");
   next_ = wanted;
   next_until_ = now + kPreparing;
-  news_ = true;
-  changed_.notify_all();
+  Wake();
   if (!refusal_.ok()) return std::exchange(refusal_, Status());
   return prepared ? Status() : Unavailable("it is still working on the change");
 }
@@ -145,7 +154,7 @@ bool ArrivingLogs::Hold(const CopyRules::Rules& next) {
     if (!one.led || wanted.places.at(group) == Wanted(group)) continue;
     one.held_until = clock_.Now() + kHeld;
     Serve(group, Served::kNot);
-    stored = stored && cluster_.LogOf(group)->stats().under_way_bytes == 0;
+    stored = stored && LogOf(group)->stats().under_way_bytes == 0;
   }
   return stored;
 }
@@ -160,64 +169,77 @@ void ArrivingLogs::Serve(uint32_t place, Served how) {
     if (how != Served::kNot) ++one.times;
     one.served = how;
   }
-  cluster_.OnArrived(place);
+  cluster_.OnServed(place);
 }
 
-// ---- the thread
+// ---- turns
+
+void ArrivingLogs::Wake() {
+  news_ = true;
+  changed_.notify_all();
+  if (thread_ != Thread::kIdle) return;
+  thread_ = Thread::kRunning;
+  worker_.Post([this] { Run(); });
+}
 
 void ArrivingLogs::Run() {
   while (true) {
-    std::shared_ptr<const WantedCopies> next;
-    bool given_up = false;
-    {
-      MutexLock lock(mutex_);
-      if (ending_) return;
-      news_ = false;
-      if (clock_.Now() >= next_until_) {
-        given_up = std::exchange(next_, nullptr) != nullptr;
-        refusal_ = Status();
-      }
-      next = next_;
-    }
-    if (given_up) DropPrepared();
-    bool open = false;
-    bool further = false;
-    for (uint32_t place = 1; place < places_.size(); ++place) {
-      Place& one = places_.at(place);
-      if (!one.led) continue;
-      if (one.served == Served::kAll && one.settled == Wanted(place)) {
-        if (next == nullptr) continue;
-        const Instant now = clock_.Now();
-        const uint64_t wanted = next->places.at(place);
-        const bool fresh = one.prepared == wanted && now - one.prepared_at.load() < kFresh;
-        const Status came = fresh ? Status() : FetchAhead(place, wanted);
-        if (!fresh && came.ok()) {
-          one.prepared = wanted;
-          one.prepared_at = clock_.Now();
-        } else if (!came.ok() && came.code() != StatusCode::kUnavailable) {
-          MutexLock lock(mutex_);
-          refusal_ = came;
-        }
-      } else {
-        further = Settle(place) || further;
-      }
-      open = true;
-    }
+    const Next next = Turn();
     MutexLock lock(mutex_);
-    if (!open) problem_.clear();
-    if (further || news_ || ending_) continue;
-    if (open) {
+    if (thread_ == Thread::kRunning && next == Next::kSoon && !news_) {
       changed_.wait_for(lock, kAgain);
-    } else {
-      while (!news_ && !ending_) changed_.wait(lock);
     }
+    if (thread_ == Thread::kRunning && next == Next::kAfterNews && !news_) thread_ = Thread::kIdle;
+    if (thread_ != Thread::kRunning) return;
+  }
+}
+
+ArrivingLogs::Next ArrivingLogs::Turn() {
+  std::shared_ptr<const WantedCopies> next;
+  bool given_up = false;
+  {
+    MutexLock lock(mutex_);
+    news_ = false;
+    if (clock_.Now() >= next_until_) {
+      given_up = std::exchange(next_, nullptr) != nullptr;
+      refusal_ = Status();
+    }
+    next = next_;
+  }
+  if (given_up) DropPrepared();
+  Next due = Next::kAfterNews;
+  for (uint32_t place = 1; place < places_.size(); ++place) {
+    const Place& one = places_.at(place);
+    if (!one.led) continue;
+    if (one.served != Served::kAll || one.settled != Wanted(place)) {
+      due = std::min(due, Settle(place) ? Next::kNow : Next::kSoon);
+    } else if (next != nullptr) {
+      PreparePlace(place, next->places.at(place));
+      due = std::min(due, Next::kSoon);
+    }
+  }
+  MutexLock lock(mutex_);
+  if (due == Next::kAfterNews) problem_.clear();
+  return due;
+}
+
+void ArrivingLogs::PreparePlace(uint32_t place, uint64_t wanted) {
+  Place& one = places_.at(place);
+  if (one.prepared == wanted && clock_.Now() - one.prepared_at.load() < kFresh) return;
+  const Status fetched = FetchAhead(place, wanted);
+  if (fetched.ok()) {
+    one.prepared = wanted;
+    one.prepared_at = clock_.Now();
+  } else if (fetched.code() != StatusCode::kUnavailable) {
+    MutexLock lock(mutex_);
+    refusal_ = fetched;
   }
 }
 
 void ArrivingLogs::DropPrepared() {
   for (uint32_t place = 1; place < places_.size(); ++place) {
     Place& one = places_.at(place);
-    store::TopicStore* const log = one.led ? cluster_.LogOf(place) : nullptr;
+    store::TopicStore* const log = one.led ? LogOf(place) : nullptr;
     // What the settings that hold now put here, it needs.
     if (log == nullptr || one.settled != Wanted(place)) continue;
     one.prepared = 0;
@@ -245,15 +267,16 @@ bool ArrivingLogs::Settle(uint32_t place) {
     return true;
   }
   if (one.served == Served::kAll) Serve(place, Served::kNot);
-  store::TopicStore* const log = cluster_.LogOf(place);
+  store::TopicStore* const log = LogOf(place);
   if (log != nullptr) {
     // A leader that still has the old settings must not make a log that has left.
     const std::string name = SettledName(place);
     if (log->Kept(name) != 0 && !log->Keep(name, 0).ok()) return false;
     // A node with the old settings still publishes to where the log was.
     if (!cluster_.agreed()) return false;
-    for (const uint32_t from : cluster_.SourcesOf(place)) {
-      if (!Fetch(place, from, wanted)) return false;
+    for (const uint32_t from : SourcesOf(place)) {
+      if (Fetch(place, from, wanted)) continue;
+      if (!core::Mutated(core::Mutant::kSettledWithoutSource)) return false;
     }
     KeepOwn(place, *log);
     log->DropArriving(InShardOf(place));
@@ -271,7 +294,7 @@ peer::v1::LookLeaving ArrivingLogs::QuestionFor(uint32_t place, uint32_t from, u
   question.set_group(place);
   if (!ShardMap::IsHome(from)) question.set_from(from);
   question.set_rules(wanted);
-  for (const store::MovingLog& begun : cluster_.LogOf(place)->Arriving()) {
+  for (const store::MovingLog& begun : LogOf(place)->Arriving()) {
     peer::v1::LeavingLog& one = *question.add_begun();
     one.set_topic(begun.name);
     one.set_epoch(begun.epoch);
@@ -290,9 +313,9 @@ store::SettingsFor ArrivingLogs::SettingsNow() const {
 }
 
 Status ArrivingLogs::FetchAhead(uint32_t place, uint64_t wanted) {
-  store::TopicStore* const log = cluster_.LogOf(place);
+  store::TopicStore* const log = LogOf(place);
   if (log == nullptr) return {};
-  for (const uint32_t from : cluster_.SourcesOf(place)) {
+  for (const uint32_t from : SourcesOf(place)) {
     while (true) {
       peer::v1::LookLeaving question = QuestionFor(place, from, wanted, {});
       question.set_ahead(true);
@@ -308,7 +331,7 @@ Status ArrivingLogs::FetchAhead(uint32_t place, uint64_t wanted) {
 }
 
 bool ArrivingLogs::Fetch(uint32_t place, uint32_t from, uint64_t wanted) {
-  store::TopicStore& log = *cluster_.LogOf(place);
+  store::TopicStore& log = *LogOf(place);
   peer::v1::LeavingLog last;
   std::vector<store::MovingLog> whole;
   size_t moved = 0;
@@ -381,7 +404,7 @@ std::optional<peer::v1::LeavingLogs> ArrivingLogs::Ask(uint32_t from,
       if (waiting->done) return std::move(waiting->answer);
     }
     MutexLock lock(mutex_);
-    if (ending_) return std::nullopt;
+    if (thread_ == Thread::kEnding) return std::nullopt;
   }
 }
 

@@ -1,46 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/leaving_logs.h"
+#include "broker/replicas/moves/leaving_logs.h"
 
 #include <algorithm>
 #include <map>
 #include <string_view>
 
-#include "broker/replicas/arriving_logs.h"
+#include "broker/core/node/mutant.h"
+#include "broker/replicas/moves/arriving_logs.h"
 #include "broker/store/pending_changes.h"
 
 namespace belfry::replicas {
 namespace {
 
-// Of one answer: as much as one write of the group, about.
-constexpr size_t kRowsBytes = 1 << 20;
-
 // In a group's store: for whom it had no log, as its leader knew for certain.
 constexpr std::string_view kGivenName = "given";
-
-// What is less comes when the settings hold: it takes no time.
-constexpr size_t kSmallBytes = 256 << 10;
 
 }  // namespace
 
 void LeavingLogs::Prepare(CopyRules::Rules next) {
   MutexLock lock(mutex_);
   next_ = std::move(next);
-}
-
-void LeavingLogs::Answer(peer::v1::LookLeaving question, Reply reply) {
-  MutexLock lock(mutex_);
-  if (worker_ == nullptr) return;
-  worker_->Post([this, question = std::move(question), reply = std::move(reply)] {
-    reply(AnswerNow(question));
-  });
-}
-
-void LeavingLogs::Stop() {
-  std::unique_ptr<store::Workers> worker;
-  {
-    MutexLock lock(mutex_);
-    worker.swap(worker_);
-  }
 }
 
 std::vector<std::string> LeavingLogs::Of(uint32_t place, const store::TopicRules& rules,
@@ -56,7 +35,7 @@ std::vector<std::string> LeavingLogs::Of(uint32_t place, const store::TopicRules
   return names;
 }
 
-peer::v1::LeavingLogs LeavingLogs::AnswerNow(const peer::v1::LookLeaving& question) {
+peer::v1::LeavingLogs LeavingLogs::Answer(const peer::v1::LookLeaving& question) {
   peer::v1::LeavingLogs answer;
   const bool ahead = question.ahead();
   CopyRules::Rules rules = topics_.rules();
@@ -66,7 +45,8 @@ peer::v1::LeavingLogs LeavingLogs::AnswerNow(const peer::v1::LookLeaving& questi
   }
   const uint32_t place = question.group();
   const uint32_t group = question.from();
-  const std::shared_ptr<store::TopicStore> led = group == 0 ? nullptr : led_(group);
+  const GroupLog* const copy = group == 0 ? nullptr : cluster_.CopyOf(group);
+  const std::shared_ptr<store::TopicStore> led = copy == nullptr ? nullptr : copy->led();
   store::TopicStore* const store = group == 0 ? topics_.disk() : led.get();
   // A group gives nothing away while its next leader might take it for complete as it was.
   const auto may_give = [&] {
@@ -99,7 +79,8 @@ peer::v1::LeavingLogs LeavingLogs::AnswerNow(const peer::v1::LookLeaving& questi
   }
   pending.Wait();
   // Another node may lead by now, and still have them.
-  if (names.empty() && group != 0 && !store->Keep(kGivenName, question.rules()).ok()) {
+  const bool needs_majority = group != 0 && !core::Mutated(core::Mutant::kOldLeaderHasNoLogs);
+  if (names.empty() && needs_majority && !store->Keep(kGivenName, question.rules()).ok()) {
     answer.set_wait(true);
     return answer;
   }
@@ -109,7 +90,7 @@ peer::v1::LeavingLogs LeavingLogs::AnswerNow(const peer::v1::LookLeaving& questi
   std::string rows;
   for (const std::string& name : names) {
     const Ref<const core::ReplayTopic> log = store->Find(name);
-    if (ahead && (!log || log->moved_away() || log->bytes() < kSmallBytes)) continue;
+    if (ahead && (!log || log->moved_away() || log->bytes() < sizes_.ahead_bytes)) continue;
     store::MovingPlace place;
     const auto one = begun.find(name);
     if (one != begun.end() && log && one->second->epoch() == log->epoch()) {
@@ -117,14 +98,14 @@ peer::v1::LeavingLogs LeavingLogs::AnswerNow(const peer::v1::LookLeaving& questi
                .producer = one->second->producer(),
                .value = one->second->value()};
     }
-    const Status status = store->Export(name, kRowsBytes, place, rows);
+    const Status status = store->Export(name, sizes_.part_bytes, place, rows);
     if (!status.ok()) {
       answer.set_refusal(MessageOf(status));
       return answer;
     }
-    if (ahead && rows.size() < kSmallBytes) rows.clear();
+    if (ahead && rows.size() < sizes_.ahead_bytes) rows.clear();
     if (ahead && !rows.empty()) break;
-    if (rows.size() < kRowsBytes) continue;
+    if (rows.size() < sizes_.part_bytes) continue;
     answer.mutable_last()->set_topic(name);
     answer.mutable_last()->set_producer(place.producer);
     answer.mutable_last()->set_value(place.value);

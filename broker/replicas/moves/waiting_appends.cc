@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/waiting_appends.h"
+#include "broker/replicas/moves/waiting_appends.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/wanted_copies.h"
+#include "broker/replicas/remote/wanted_copies.h"
 
 #include <fmt/format.h>
 
