@@ -18,4 +18,6 @@ if(BELFRY_GRPC AND TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
   set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   belfry_executable(belfry_peer_bench SOURCES ${sources}
     DEPS belfry_load_client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
+  belfry_executable(belfry_presence_bench SOURCES nats_connect.cc presence_main.cc redis_connection.cc
+    DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
 endif()

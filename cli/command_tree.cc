@@ -282,6 +282,54 @@ void AddGet(CLI::App& app, Parsed& parsed) {
   options.AddFlag("--count", get.count, "print how many keys have a value");
 }
 
+void AddPresence(CLI::App& app, Parsed& parsed) {
+  const CommandOptions list(app, parsed, "members", "print who is in a topic", kMembersHelp);
+  auto& members = list.Fill<MembersCommand>();
+  list.AddTopic(members.topic, "the topic", OneTopic("name a single topic"));
+  list.AddFlag("--watch", members.watch, "go on with each join and leave, until Ctrl-C");
+  list.AddFlag("--count", members.count, "print only how many there are");
+
+  const CommandOptions options(app, parsed, "join", "be a member of a topic", kJoinHelp);
+  auto& join = options.Fill<JoinCommand>([](JoinCommand& given) {
+    const bool valid =
+        given.leave_after >= std::chrono::seconds(1) && given.leave_after <= std::chrono::hours(1);
+    return valid ? Status() : InvalidArgument("--leave-after is out of range; use 1s to 1h");
+  });
+  options.AddTopic(join.topic, "the topic", OneTopic("name a single topic"));
+  options.Add("MEMBER", "TEXT", join.member, AsItIs, "its name")->required();
+  options.Add("DATA", "TEXT", join.data, AsItIs, "what others see of it ({})");
+  options.Add("--leave-after", "DUR", join.leave_after, ParseDuration,
+              "leave so long after this command has lost its connection (10s)");
+}
+
+void AddRequests(CLI::App& app, Parsed& parsed) {
+  const CommandOptions ask(app, parsed, "request", "ask, and print the reply", kRequestHelp);
+  auto& request = ask.Fill<RequestCommand>([](RequestCommand& given) {
+    return given.all && given.options.replies != 1
+               ? InvalidArgument("--all and --replies exclude each other; leave out one")
+               : Status();
+  });
+  ask.AddTopic(request.topic, "the topic", OneTopic("name a single topic"));
+  ask.Add("PAYLOAD", "TEXT", request.payload, AsItIs, "the request; - reads standard input");
+  ask.Add("--key", "K", request.options.key, AsItIs, "ask the clients that hold this key");
+  ask.AddNumber("--replies", request.options.replies, {uint64_t{1}, kCountMax},
+                "wait for this many replies (1)");
+  ask.AddFlag("--all", request.all, "wait for a reply of each subscriber");
+  ask.Add<Words>("--header", "K=V", request.options.headers, ParseHeaders,
+                 "add a header; may be repeated")
+      ->allow_extra_args(false);
+
+  const CommandOptions options(app, parsed, "reply", "answer requests", kReplyHelp);
+  auto& reply = options.Fill<ReplyCommand>();
+  const auto parse = [](const std::string& text) -> StatusOr<std::string> {
+    const auto filters = ParseFilters({text}, FilterKind::kWildcard);
+    if (!filters.ok()) return filters.status();
+    return text;
+  };
+  options.Add("FILTER", "TEXT", reply.filter, parse, "a topic, or a wildcard")->required();
+  options.Add("PAYLOAD", "TEXT", reply.payload, AsItIs, "the reply; without it, the request's");
+}
+
 Status CheckTopicSet(const TopicSetCommand& set) {
   const bool any = set.replay || set.durability || set.retain_age || set.retain_bytes ||
                    set.retain_messages || set.replicas || set.keys;
@@ -600,6 +648,8 @@ CommandTree::CommandTree()
   AddFetch(*app_, parsed_);
   AddPut(*app_, parsed_);
   AddGet(*app_, parsed_);
+  AddPresence(*app_, parsed_);
+  AddRequests(*app_, parsed_);
   AddTopics(*app_, parsed_);
   AddSessions(*app_, parsed_);
   AddNodes(*app_, parsed_);

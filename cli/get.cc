@@ -8,7 +8,6 @@
 #include "cli/client_setup.h"
 #include "cli/commands.h"
 #include "cli/connect_problem.h"
-#include "cli/json_writer.h"
 #include "cli/message_fields.h"
 #include "cli/printer.h"
 #include "cli/text.h"
@@ -37,7 +36,6 @@ class GetRun {
 
 bool GetRun::Print(const Message& message) {
   ++count_;
-  if (command_.count) return true;
   const MessageFields value = FieldsOf(message);
   std::string line;
   if (global_.json) {
@@ -61,12 +59,14 @@ int GetRun::Run() {
   options.start = Start::State();
   options.patience = Millis(global_.timeout);
   const auto print = [this](const Message& message) { return Print(message); };
-  const FetchResult result =
-      command_.key ? client->FetchKeys(command_.topic, {*command_.key}, options, print)
-                   : client->Fetch(command_.topic, options, print);
-  if (command_.count && result.ok()) {
-    output_failed_ = !printer_.Buffer(global_.json ? JsonObject().Number("count", count_).Line()
-                                                   : fmt::format("{}", count_));
+  FetchResult result;
+  if (command_.count) {
+    const auto count = client->Count(command_.topic, &result.error, options.patience);
+    if (count) output_failed_ = !printer_.Buffer(CountLine(*count, global_.json));
+  } else if (command_.key) {
+    result = client->FetchKeys(command_.topic, {*command_.key}, options, print);
+  } else {
+    result = client->Fetch(command_.topic, options, print);
   }
   if (!printer_.Flush() || output_failed_) return Fail(kCannotWrite);
   if (!result.ok()) {

@@ -49,7 +49,7 @@ inline constexpr char kSubHelp[] =
     "then name a replay topic. A pattern may also match other topics, and prints their new\n"
     "messages.\n"
     "--from state begins with the latest message of each key. Keys whose latest message is\n"
-    "empty are left out. The topic needs the setting keys: belfry topic set TOPIC --keys N.\n"
+    "empty are left out. The topic needs the setting keys; see belfry help topic set.\n"
     "If part of a topic's log is damaged, the topic stops there. --skip-damaged continues\n"
     "after that part and reports a gap.\n"
     "\n"
@@ -97,6 +97,38 @@ inline constexpr char kGetHelp[] =
     "  belfry get rooms.1 topic\n"
     "  belfry get rooms.1\n"
     "  belfry get rooms.1 --count";
+inline constexpr char kMembersHelp[] =
+    "Prints MEMBER DATA for each member that a client has joined with. With --watch, each\n"
+    "line begins with joined, updated or left; a member is gone if its last client has lost\n"
+    "its connection for good. --count --watch asks once a second, and prints each new number.\n"
+    "Without a topic, shows the nodes, as belfry cluster does.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry members rooms.1\n"
+    "  belfry members rooms.1 --watch\n"
+    "  belfry members rooms.1 --count";
+inline constexpr char kJoinHelp[] =
+    "The member stays until Ctrl-C. If this command is killed, the broker removes the member\n"
+    "after --leave-after. The topic needs the setting keys.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry join rooms.1 ann\n"
+    "  belfry join rooms.1 ann '{\"status\": \"away\"}' --leave-after 2s";
+inline constexpr char kRequestHelp[] =
+    "Publishes a request and prints the payload of the reply, byte by byte unless on a\n"
+    "terminal. Fails at once if nobody subscribes to the topic, and after --timeout if\n"
+    "replies are missing.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry request price.quote EURUSD\n"
+    "  belfry request servers.load --all\n"
+    "  belfry request documents save --key 42";
+inline constexpr char kReplyHelp[] =
+    "Prints each request and replies to it, until Ctrl-C.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry reply price.quote 1.08\n"
+    "  belfry reply 'echo.>'";
 inline constexpr char kTopicsHelp[] =
     "Lists topics that have a literal subscription, keep messages, or were published to in\n"
     "the last ten minutes. RATE is messages a second, averaged over 10 s. For topics that\n"

@@ -23,6 +23,10 @@ struct Runner {
   int operator()(const FetchCommand& command) const { return RunFetch(global, command); }
   int operator()(const PutCommand& command) const { return RunPut(global, command); }
   int operator()(const GetCommand& command) const { return RunGet(global, command); }
+  int operator()(const MembersCommand& command) const { return RunMembers(global, command); }
+  int operator()(const JoinCommand& command) const { return RunJoin(global, command); }
+  int operator()(const RequestCommand& command) const { return RunRequest(global, command); }
+  int operator()(const ReplyCommand& command) const { return RunReply(global, command); }
   int operator()(const TopicsCommand& command) const { return RunTopics(global, command); }
   int operator()(const TopicShowCommand& command) const { return RunTopicShow(global, command); }
   int operator()(const TopicSetCommand& command) const { return RunTopicSet(global, command); }

@@ -32,6 +32,12 @@ std::string Loss(uint64_t count, std::string_view what, const Style& style) {
   return count > 0 ? style.Yellow(text) : text;
 }
 
+std::string HoldersText(const v1::StoreStatus& store) {
+  if (store.holders() == 0 && store.holders_gone() == 0) return "";
+  return fmt::format("holders       {} with members or leases here, {} gone since the start\n",
+                     Plural(store.holders(), "client"), store.holders_gone());
+}
+
 // `shared`: other nodes take the messages of some topics that it has, too.
 std::string StoreText(const v1::StoreStatus& store, bool shared, const Style& style) {
   if (store.state().empty() || store.state() == "none") return "store         not in use\n";
@@ -64,6 +70,8 @@ std::string StoreJson(const v1::StoreStatus& store) {
       .Number("bytes", store.bytes())
       .Number("topics", store.topics())
       .Number("queued_bytes", store.queued_bytes())
+      .Number("holders", store.holders())
+      .Number("holders_gone", store.holders_gone())
       .Line();
 }
 
@@ -112,7 +120,7 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
   text += fmt::format("memory        {}, {}\n",
                       UsedPart(node) >= kSheddingFrom ? style.Red(memory) : memory,
                       Loss(node.shed(), "messages shed", style));
-  text += StoreText(node.store(), copies != nullptr, style);
+  text += StoreText(node.store(), copies != nullptr, style) + HoldersText(node.store());
   if (copies != nullptr) {
     const std::string groups = CopiesText(*copies);
     text += fmt::format("copies        {} (groups of topics)\n",

@@ -16,6 +16,7 @@
 
 #include "belfry/overflow_policy.h"
 #include "belfry/publish.h"
+#include "belfry/request.h"
 #include "belfry/start.h"
 #include "belfry/values.h"
 #include "bench/load/load.h"
@@ -105,6 +106,35 @@ struct GetCommand {
   std::optional<std::string> key;
   // How many keys have a value, instead.
   bool count = false;
+};
+
+struct MembersCommand {
+  std::string topic;
+  bool watch = false;
+  bool count = false;
+};
+
+struct JoinCommand {
+  std::string topic;
+  std::string member;
+  std::string data;
+  Duration leave_after = std::chrono::seconds(10);
+};
+
+struct RequestCommand {
+  std::string topic;
+  // "-": what standard input has.
+  std::string payload;
+  // Instead of options.replies.
+  bool all = false;
+  RequestOptions options;
+};
+
+struct ReplyCommand {
+  // A wildcard.
+  std::string filter;
+  // Unset: that of the request.
+  std::optional<std::string> payload;
 };
 
 struct TopicsCommand {
@@ -260,7 +290,8 @@ using Command =
                  NodeShowCommand, NodeDrainCommand, WaitCommand, TopCommand, BenchCommand,
                  ReplayBenchCommand, BackupCommand, RestoreCommand, WhoAmICommand, CanCommand,
                  CompletionCommand, ClusterReplaceCommand, ClusterChangeCommand,
-                 ClusterCopiesCommand, ClusterBalanceCommand, ClusterRecoverCommand>;
+                 ClusterCopiesCommand, ClusterBalanceCommand, ClusterRecoverCommand, MembersCommand,
+                 JoinCommand, RequestCommand, ReplyCommand>;
 
 struct Invocation {
   GlobalOptions global;

@@ -166,8 +166,6 @@ constexpr Row kInstead[] = {
     {"client", "belfry sessions shows them"},
     {"monitor", "belfry sub '>' prints every message, belfry top shows the load"},
     {"unsubscribe", "Ctrl-C ends belfry sub"},
-    {"request", "publish, and subscribe to the topic where the answer comes"},
-    {"reply", "subscribe, and publish the answer to a topic of its own"},
     {"create", "a topic need not be created; belfry topic set TOPIC says what it keeps"},
     {"delete", kPurge},
     {"purge", kPurge},
@@ -306,8 +304,8 @@ void Replace(std::vector<std::string>& words, size_t place, const std::vector<st
 // A command that came as one word: belfry "topic delete" orders.eu, rabbitmqctl's list_queues.
 void TakeApart(std::vector<std::string>& words, const std::vector<size_t>& places) {
   const std::string first = words[places[0]];
-  if (places.size() > 1 && first != "topics" && !Find(kThings, first).empty() &&
-      words[places[1]].find(' ') != std::string::npos) {
+  if (places.size() > 1 && first != "topics" && first != "members" &&
+      !Find(kThings, first).empty() && words[places[1]].find(' ') != std::string::npos) {
     Replace(words, places[1], Split(words[places[1]]));
   }
   std::string spaced = first;
@@ -358,6 +356,10 @@ std::string_view OursFor(const std::vector<std::string>& words, std::vector<size
   const std::string first = Lower(words[places[0]]);
   // "get" is ours, too: of a topic that has the name of a thing.
   const bool literal = std::find(words.begin(), words.end(), "--literal") != words.end();
+  // So is "members": of a topic. Alone, and in "members list", it means the nodes.
+  const bool asks_help = std::find(words.begin(), words.end(), "--help") != words.end() ||
+                         std::find(words.begin(), words.end(), "--watch") != words.end();
+  if (first == "members" && (literal || asks_help)) return "";
   if (places.size() > 1 && !(first == "get" && literal)) {
     const std::string second = Lower(words[places[1]]);
     const bool alone = places.size() == 2;
@@ -370,7 +372,7 @@ std::string_view OursFor(const std::vector<std::string>& words, std::vector<size
       if (!ours.empty()) return ours;
     }
     // "list users" is no list of topics.
-    if (!InsteadOf(first + " " + second).empty()) return "";
+    if (first == "members" || !InsteadOf(first + " " + second).empty()) return "";
   }
   places.resize(1);
   return Find(kCommands, first);

@@ -19,6 +19,7 @@
 #include "cli/message_fields.h"
 #include "cli/printer.h"
 #include "cli/text.h"
+#include "common/headers.h"
 #include "common/topic/filter.h"
 
 namespace belfry::cli {
@@ -192,6 +193,9 @@ Status RestoredTopics::Publish(Topic& topic) {
   // still there.
   bool removed = floor.value_or(0) != 0 && !present.empty();
   const auto take = [&](const Message& message) {
+    // Members and leases belong to the clients that run now, which write them again by themselves.
+    const std::string_view why = message.Header(kRemovedHeader).value_or("");
+    if (message.Header(kHoldHeader) || why == "left" || why == "gone") return true;
     const std::string origin = OriginOf(message);
     if (present.contains(origin)) {
       ++topic.present;

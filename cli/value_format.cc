@@ -79,6 +79,10 @@ std::string ChangeProblem(const PutCommand& command, const PublishOutcome& outco
   return none.empty() ? OutcomeProblem(outcome) : none;
 }
 
+std::string CountLine(uint64_t count, bool json) {
+  return json ? JsonObject().Number("count", count).Line() : fmt::format("{}", count);
+}
+
 std::string NoValuesProblem(std::string_view topic, const Error& error) {
   const bool live = error.code == Error::kNoReplay;
   if (!live && error.code != Error::kNoKeys) return "";

@@ -26,6 +26,9 @@ std::string ChangeJson(const AddOutcome& outcome);
 // As OutcomeProblem.
 std::string ChangeProblem(const PutCommand& command, const PublishOutcome& outcome);
 
+// How many keys have a value.
+std::string CountLine(uint64_t count, bool json);
+
 // Empty unless the topic has no values because of its settings; then what to change.
 std::string NoValuesProblem(std::string_view topic, const Error& error);
 

@@ -22,9 +22,11 @@ configure_file(include/belfry/version.h.in "${client_headers}/belfry/version.h" 
 belfry_library(belfry_client_core
   SOURCES
     src/callback_runner.cc
+    src/claim.cc
     src/client.cc
     src/client_core.cc
     src/client_core_events.cc
+    src/client_core_parts.cc
     src/client_core_subscriptions.cc
     src/client_identity.cc
     src/connect_failure.cc
@@ -35,8 +37,10 @@ belfry_library(belfry_client_core
     src/file_position_store.cc
     src/frames.cc
     src/gap_merge.cc
+    src/held_values.cc
     src/history_call.cc
     src/history_reader.cc
+    src/library_part.cc
     src/local_subscription.cc
     src/login.cc
     src/login_caller.cc
@@ -51,6 +55,7 @@ belfry_library(belfry_client_core
     src/publish_queue.cc
     src/record.cc
     src/replay_progress.cc
+    src/requests.cc
     src/session_call.cc
     src/session_machine.cc
     src/step_timer.cc

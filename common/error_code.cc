@@ -23,10 +23,13 @@ constexpr Entry kEntries[] = {
      "whole segment, '>' only the last",
      false},
     {ErrorCode::kPayloadTooLarge, "PAYLOAD_TOO_LARGE",
-     "the payload is over limits.payload_bytes; send less or raise the limit", false},
+     "the payload is over limits.payload_bytes, or that of a held value over 16 KiB; send less or "
+     "raise the limit",
+     false},
     {ErrorCode::kBadHeader, "BAD_HEADER",
      "a header key is empty or not UTF-8 without control characters, key and headers are over 32 "
-     "KiB, or belfry-if, belfry-add or belfry-ttl has a value that it cannot have",
+     "KiB, belfry-if, belfry-add, belfry-ttl, belfry-hold or belfry-lease is malformed, or a "
+     "request to a topic with keys names no key",
      false},
     {ErrorCode::kTooManySubscriptions, "TOO_MANY_SUBSCRIPTIONS",
      "the session has limits.subscriptions subscriptions; use wildcards or raise the limit", false},
@@ -57,7 +60,8 @@ constexpr Entry kEntries[] = {
      "the log no longer knows whether it has this sequence of the producer; read the topic to see",
      false},
     {ErrorCode::kBadStart, "BAD_START",
-     "this start cannot be used with this filter: an offset, a resume of one topic, and keys need a "
+     "this start cannot be used with this filter: an offset, a resume of one topic, and keys need "
+     "a "
      "literal filter",
      false},
     {ErrorCode::kBadPosition, "BAD_POSITION",
@@ -112,7 +116,8 @@ constexpr Entry kEntries[] = {
     {ErrorCode::kConditionFailed, "CONDITION_FAILED",
      "the key has another value than the publisher expected; read it, and decide again", false},
     {ErrorCode::kTooManyKeys, "TOO_MANY_KEYS",
-     "as many keys of the topic have values as its setting keys allows; remove some, or raise it",
+     "as many keys of the topic have values as its setting keys allows, or the key has 100 "
+     "holders; remove some, or raise it",
      false},
     {ErrorCode::kNotANumber, "NOT_A_NUMBER",
      "the value of the key is not a whole number, or the sum is out of range, so nothing was added",
@@ -135,6 +140,13 @@ constexpr Entry kEntries[] = {
      "the positions of all topics of a subscription do not fit into one frame; split its filter, "
      "or raise limits.frame_bytes",
      false},
+    {ErrorCode::kNobodyThere, "NOBODY_THERE",
+     "no client subscribes to the topic of the request, or holds its key; start one that serves it",
+     true},
+    {ErrorCode::kRequestFailed, "REQUEST_FAILED",
+     "the handler of the request has failed; the text is that of its error", false},
+    {ErrorCode::kLeaseLost, "LEASE_LOST",
+     "another client may have the lease now; stop the work that it protects", true},
 };
 
 const Entry& Find(ErrorCode code) {

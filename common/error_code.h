@@ -69,6 +69,9 @@ enum class ErrorCode : uint32_t {
   kHandlerThrew = 105,
   kPositionStore = 106,
   kResumeTooLarge = 107,
+  kNobodyThere = 108,
+  kRequestFailed = 109,
+  kLeaseLost = 110,
 };
 
 // As it stands in docs/errors.md, for instance "BAD_TOPIC".

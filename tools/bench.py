@@ -13,6 +13,7 @@ import bench_cluster
 import bench_docs
 import bench_idle
 import bench_node
+import bench_presence
 import bench_redis
 import bench_report
 import bench_replay
@@ -37,7 +38,8 @@ CONNECT_PATIENCE_SECONDS = 0.05  # for each subscriber
 # Of idle clients there are many, and their heartbeats few.
 IDLE_FACTOR = 5
 OTHERS = {"replay": bench_replay, "cluster": bench_cluster, "redis": bench_redis, "node": bench_node,
-          "socketio": bench_socketio, "state": bench_state, "web": bench_web, "docs": bench_docs}
+          "socketio": bench_socketio, "state": bench_state, "presence": bench_presence, "web": bench_web,
+          "docs": bench_docs}
 
 
 def parse_options(arguments):
@@ -51,6 +53,7 @@ other benchmarks, each with its own --help:
   node         the client library for Node.js, compared with ioredis and nats.js
   socketio     the Socket.IO adapter, compared with the Redis adapter
   state        values of keys, compared with Redis
+  presence     members, compared with Redis; request and reply, compared with NATS
   web          the HTTP listener, beside nginx and gRPC
   docs         writes the output of --json into docs/, with plots
 """ + ABOUT_COMPARE + """

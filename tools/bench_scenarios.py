@@ -85,6 +85,9 @@ METRICS = {metric.name: metric for metric in (
     Metric("idle_client_kib", "client memory, KiB per client", each_client("client_bytes", 1024), False),
     Metric("idle_client_cpu_us", "client CPU, µs per client and second", each_client("client_cpu_s", 1e-6, "seconds"),
            False),
+    # ./dev bench presence alone.
+    Metric("join_ms", "until a watcher has seen all join, ms", told("ms"), False),
+    Metric("idle_percent", "server CPU while they are idle, % of a core", told("idle_percent"), False),
     # ./dev bench cluster alone.
     Metric("hop_us", "delay p50 added by the hop, µs", told("hop_us"), False),
     # ./dev bench node alone.

@@ -33,7 +33,8 @@ void History::Begin() {
   if (catalog != nullptr) entry = catalog->Find(request_.topic);
   if (entry.error != ErrorCode::kNone) return End(entry.error);
   if (!entry.topic && !entry.replay) return End(ErrorCode::kNoReplay);
-  if (reads_values() && !entry.keeps_values) return End(ErrorCode::kNoKeys);
+  if ((reads_values() || request_.count_values) && !entry.keeps_values)
+    return End(ErrorCode::kNoKeys);
   if (!entry.elsewhere) return BeginIn(entry.topic);
   catalog->List(
       {FilterKind::kLiteral, request_.topic}, ReplayCatalog::Want::kLogs,
@@ -47,6 +48,10 @@ void History::BeginIn(const Ref<const ReplayTopic>& topic) {
   if (!topic) {
     ended_ = true;
     return reader_.OnNoLog();
+  }
+  if (request_.count_values) {
+    reader_.OnCount(topic->values());
+    return End(ErrorCode::kNone);
   }
   topic_ = topic;
   // The floor first: see ReplayTopic.

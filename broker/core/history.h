@@ -39,6 +39,8 @@ class History {
     // Nothing is left before `through`; `gap` says what is lost there, unless its offsets show it.
     virtual void OnRemoved(const ReplayTopic& topic, Offset through,
                            const std::optional<Gap>& gap) = 0;
+    // All that a request with `count_values` gets.
+    virtual void OnCount(uint64_t /*values*/) {}
     // The topic has no message yet.
     virtual void OnNoLog() = 0;
     // The last call, unless it was OnNoLog.
@@ -58,6 +60,8 @@ class History {
     Offset to = 0;
     uint64_t messages_max = std::numeric_limits<uint64_t>::max();
     uint64_t bytes_max = std::numeric_limits<uint64_t>::max();
+    // Instead of messages, how many keys have a value.
+    bool count_values = false;
   };
 
   History(Broker& broker, Reader& reader, Request request)
@@ -66,6 +70,8 @@ class History {
   void Begin();
   // The reader is writable again.
   void ReadOn();
+  // The head of the log when reading began; epoch 0: there is no log.
+  Position first_head() const { return {topic_ ? topic_->epoch() : 0, head_}; }
 
  private:
   // `topic`: its log, which may be on another node; null if it has none yet.

@@ -120,7 +120,7 @@ Application::Application(CommandLine command_line, config::Config config)
             RandomSessionId()),
       dispatcher_(node_),
       logins_(log_, clock_),
-      stores_(config_, dispatcher_, clock_, log_, node_.memory, &store::DiskLog::Open),
+      stores_(config_, dispatcher_, clock_, log_, node_, &store::DiskLog::Open),
       meter_(clock_),
       memory_watch_(node_.memory),
       overview_(services_, &frontend::admin::GatherLists),
@@ -160,6 +160,7 @@ Application::Application(CommandLine command_line, config::Config config)
 }
 
 Application::~Application() {
+  stores_.holders().Stop();
   http_server_.reset();
   metrics_listener_.reset();
   if (grpc_server_ != nullptr) grpc_server_->Stop();
@@ -257,6 +258,7 @@ void Application::TellStatus() const {
 
 void Application::TellReady() {
   phase_ = Phase::kReady;
+  stores_.holders().Start();
   ChooseRelay();
   TellStatus();
   log_.Info("ready",
@@ -338,7 +340,8 @@ Status Application::StartCluster() {
   }
   cluster_ = std::make_unique<peers::ClusterHost>(config_, file_topics_, reactors_, clock_, log_);
   if (const Status status = cluster_->Listen(); !status.ok()) return status;
-  if (const Status status = cluster_->ShareLogs(node_, stores_.catalog(), dispatcher_);
+  if (const Status status =
+          cluster_->ShareLogs(node_, stores_.catalog(), stores_.holders(), dispatcher_);
       !status.ok()) {
     return status;
   }
@@ -711,6 +714,8 @@ bool Application::SetDrained(bool drained) {
 
 void Application::Drain() {
   phase_ = Phase::kDraining;
+  // Clients that cannot return to a node which stops are not gone.
+  stores_.holders().Stop();
   reload_socket_.Close();
   NotifySystemdStatus("draining: sessions are asked to leave");
   const Duration window = config_.session.drain_window;

@@ -35,7 +35,7 @@ bool IsOfTheDisk(const Status& status) {
 }  // namespace
 
 StoreHost::StoreHost(const config::Config& config, core::CommitListener& listener,
-                     const Clock& clock, observability::Log& log, core::MemoryBudget& budget,
+                     const Clock& clock, observability::Log& log, core::Node& node,
                      OpenDisk open_disk)
     : node_(config.node),
       store_(config.store),
@@ -43,8 +43,10 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
       listener_(listener),
       clock_(clock),
       log_(log),
-      budget_(budget),
+      budget_(node.memory),
       open_disk_(std::move(open_disk)),
+      // Clients give a silent node up after three heartbeats.
+      holders_(node.interest, clock, 3 * config.session.heartbeat),
       memory_dispatcher_(std::make_unique<store::Workers>("mem-dispatch", 1)),
       memory_readers_(std::make_unique<store::Workers>("mem-reader", 1)),
       backups_(std::make_unique<store::Workers>("store-backup", 1)) {
@@ -52,7 +54,8 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
       listener_, clock_,
       store::MemoryLog::Options{.dispatcher = memory_dispatcher_->executor(),
                                 .readers = memory_readers_->executor(),
-                                .budget = &budget_});
+                                .budget = &budget_,
+                                .holders = &holders_});
   catalog_ = std::make_unique<store::TopicCatalog>(
       store::TopicCatalog::Options{.memory = memory_.get(),
                                    .open_disk = [this](auto may) { return OpenStore(may); },
@@ -111,7 +114,8 @@ StatusOr<store::TopicStore*> StoreHost::OpenStore(store::MayGoOn may_go_on) {
                             .queue_bytes = store_.queue_bytes,
                             .readers = store_.readers,
                             .budget = &budget_,
-                            .may_go_on = std::move(may_go_on)},
+                            .may_go_on = std::move(may_go_on),
+                            .holders = &holders_},
                            listener_, clock_, log_);
   if (!opened.ok()) return opened.status();
   disk_ = *std::move(opened);
@@ -155,6 +159,7 @@ void StoreHost::LookAround() {
 
 void StoreHost::Stop() {
   // In the order of dependence: what was asked is done, what was appended is stored and handed on.
+  holders_.Stop();
   backups_.reset();
   catalog_.reset();
   const bool had_disk = disk_ != nullptr;
@@ -187,6 +192,8 @@ store::StoreStats StoreHost::CopiesStats() const {
 
 StoreTotals StoreHost::Totals() const {
   StoreTotals totals = TotalsAlone();
+  totals.holders = holders_.holders();
+  totals.holders_gone = holders_.gone_total();
   const std::optional<bool> full = copies_.full ? copies_.full() : std::nullopt;
   if (!full) return totals;
   const store::StoreStats copies = CopiesStats();

@@ -24,12 +24,14 @@
 
 #include "broker/config/config.h"
 #include "broker/core/message/memory_budget.h"
+#include "broker/core/node/node.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/daemon/copies_meter.h"
 #include "broker/frontend/admin/node_sources.h"
 #include "broker/observability/logging.h"
 #include "broker/store/backup.h"
 #include "broker/store/disk_log.h"
+#include "broker/store/holder_watch.h"
 #include "broker/store/memory_log.h"
 #include "broker/store/topic_catalog.h"
 #include "broker/store/workers.h"
@@ -50,7 +52,7 @@ class StoreHost {
   // All that is given outlives it. The listener gets the commits of both logs, each on a thread of
   // its log's own.
   StoreHost(const config::Config& config, core::CommitListener& listener, const Clock& clock,
-            observability::Log& log, core::MemoryBudget& budget, OpenDisk open_disk);
+            observability::Log& log, core::Node& node, OpenDisk open_disk);
   ~StoreHost();
 
   Status Start();
@@ -68,6 +70,9 @@ class StoreHost {
   void Stop();
 
   store::TopicCatalog& catalog() { return *catalog_; }
+  // Of the values in all stores, those of groups included. Start and stop it with the listeners.
+  store::HolderWatch& holders() { return holders_; }
+  const store::HolderWatch& holders() const { return holders_; }
   // For a backup, whose thread is that of `backups`; null: there is none.
   StatusOr<store::TopicStore*> DiskToCopy() const;
   store::Executor backups() { return backups_->executor(); }
@@ -102,6 +107,7 @@ class StoreHost {
   core::MemoryBudget& budget_;
   const OpenDisk open_disk_;
 
+  store::HolderWatch holders_;
   std::unique_ptr<store::MemoryLog> memory_;
   std::unique_ptr<store::Workers> memory_dispatcher_;
   std::unique_ptr<store::Workers> memory_readers_;

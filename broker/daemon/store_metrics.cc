@@ -81,6 +81,13 @@ void AddStoreMetrics(observability::MetricsPage& page, const StoreHost& host) {
               &StoreStats::trimmed_records);
   all.Gauge("belfry_store_topics", "Topics that have a log.", &StoreStats::topics);
   all.Gauge("belfry_store_values", "Keys of topics that have a value.", &StoreStats::values);
+  const store::HolderWatch& holders = host.holders();
+  page.AddGauge("belfry_holders",
+                "Client processes with members or leases in topics that this node leads.",
+                [&holders] { return static_cast<double>(holders.holders()); });
+  page.AddCounter("belfry_holders_gone_total",
+                  "Client processes whose members and leases were removed after leave_after.",
+                  [&holders] { return static_cast<double>(holders.gone_total()); });
   AddDiskMetrics(page, host);
 }
 

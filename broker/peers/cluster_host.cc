@@ -185,10 +185,10 @@ Status ClusterHost::Listen() {
 }
 
 Status ClusterHost::ShareLogs(core::Node& node, store::TopicCatalog& own,
-                              core::CommitDispatcher& dispatcher) {
+                              store::HolderWatch& holders, core::CommitDispatcher& dispatcher) {
   if (!config_.cluster.any()) return {};
   if (Status shared = ShareSettings(own); !shared.ok()) return shared;
-  OpenReplicas(node, own, dispatcher);
+  OpenReplicas(node, own, holders, dispatcher);
   core::ReplayCatalog* const here = replicas_ == nullptr ? &own : &replicas_->topics();
   logs_ = std::make_unique<replicas::SharedLogs>(
       node, *here, clock_,
@@ -283,7 +283,7 @@ void ClusterHost::UseKeepers() {
 }
 
 void ClusterHost::OpenReplicas(core::Node& node, store::TopicCatalog& own,
-                               core::CommitDispatcher& dispatcher) {
+                               store::HolderWatch& holders, core::CommitDispatcher& dispatcher) {
   const std::string directory = config_.node.data_dir + "/replicas";
   auto opened = replicas::ReplicaHost::Open({.node_id = config_.node.id,
                                              .homes = settings_->homes(),
@@ -295,7 +295,8 @@ void ClusterHost::OpenReplicas(core::Node& node, store::TopicCatalog& own,
                                                       .ballast = 0,
                                                       .queue_bytes = config_.store.queue_bytes,
                                                       .readers = 1,
-                                                      .budget = &node.memory},
+                                                      .budget = &node.memory,
+                                                      .holders = &holders},
                                              .topics = own,
                                              .listener = dispatcher,
                                              .clock = clock_,

@@ -92,7 +92,8 @@ class ClusterHost final : private reactor::TurnEnd,
   // Topics with replay are of the whole cluster, if cluster.nodes says who keeps them: this node's
   // brokers ask `replay` of `node` for them. Before Join. `own` has this node's logs, whose commits
   // `dispatcher` hands on; all outlive it. Fails if logs here are another node's by now.
-  Status ShareLogs(core::Node& node, store::TopicCatalog& own, core::CommitDispatcher& dispatcher);
+  Status ShareLogs(core::Node& node, store::TopicCatalog& own, store::HolderWatch& holders,
+                   core::CommitDispatcher& dispatcher);
   // Where peers connect.
   const reactor::HostPort& address() const { return server_->local_address(); }
   // `own_endpoint`: where clients connect. `redis_address`: the same for those of Redis; empty:
@@ -185,7 +186,8 @@ class ClusterHost final : private reactor::TurnEnd,
   // Those that keep copies, as the settings have them.
   void UseKeepers();
   // ShareLogs' part for topics with copies.
-  void OpenReplicas(core::Node& node, store::TopicCatalog& own, core::CommitDispatcher& dispatcher);
+  void OpenReplicas(core::Node& node, store::TopicCatalog& own, store::HolderWatch& holders,
+                    core::CommitDispatcher& dispatcher);
   void GoWithoutCopies(const Status& why);
 
   std::vector<store::TopicStore*> led() const override;

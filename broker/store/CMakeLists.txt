@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Apart from the log on disk, so that the simulation need not link RocksDB.
 belfry_library(belfry_store_memory
-  SOURCES append_plan.cc chunk.cc latest_values.cc memory_log.cc memory_values.cc producer_cache.cc producer_window.cc
+  SOURCES append_plan.cc chunk.cc holder_watch.cc latest_values.cc memory_log.cc memory_values.cc producer_cache.cc producer_window.cc
           workers.cc
   DEPS belfry_core Threads::Threads)
 

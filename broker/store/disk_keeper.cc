@@ -154,6 +154,7 @@ void DiskKeeper::RemoveExpired() {
     }
     core::Append& append = removals[value.topic];
     append.topic = topic->handle;
+    append.removes_values = true;
     append.records.push_back(
         RemovalOf(*topic->handle, value.key, value.offset, {.time_unix_us = now_us}));
   }

@@ -7,11 +7,11 @@
 #include <future>
 #include <utility>
 
-#include "broker/core/node/mutant.h"
 #include "broker/store/disk_keeper.h"
 #include "broker/store/disk_reader.h"
 #include "broker/store/disk_values.h"
 #include "broker/store/disk_writer.h"
+#include "broker/store/holder_watch.h"
 #include "broker/store/moving_log.h"
 #include "broker/store/storage_times.h"
 #include "broker/store/store_opening.h"
@@ -28,7 +28,11 @@ class RocksLog final : public DiskLog {
  public:
   RocksLog(DiskLogOptions options, core::CommitListener& listener, const Clock& clock,
            observability::Log& log)
-      : options_(std::move(options)), listener_(listener), clock_(clock), log_(log) {
+      : options_(std::move(options)),
+        listener_(listener),
+        clock_(clock),
+        log_(log),
+        changed_(options_.holders) {
     if (!options_.random) options_.random = RandomId;
   }
   ~RocksLog() override;
@@ -62,6 +66,9 @@ class RocksLog final : public DiskLog {
   Status Keep(std::string_view name, uint64_t number) override;
   Status CopyTo(const std::string& path) override;
   StoreStats stats() const override;
+  void ReportHeldValues() override {
+    for (const DiskTopics::Entry& entry : topics_.All()) ReportHeldValues(*entry.topic);
+  }
   const rocksdb::WriteBatch* Plan() override { return writer_->Plan(); }
   void Finish() override { writer_->Finish(); }
   void StepDown() override { writer_->StepDown(); }
@@ -69,6 +76,7 @@ class RocksLog final : public DiskLog {
  private:
   void TakeOutArriving(const std::function<bool(const DiskTopics::Entry&)>& arrives);
   void Begin();
+  void ReportHeldValues(const DiskTopic& topic);
   void WriteRow(Ref<DiskTopic> topic, bool sync, Done done);
   // On the writer's thread.
   void ForgetValues(DiskTopic& topic, rocksdb::WriteBatch& batch);
@@ -118,6 +126,7 @@ Status RocksLog::Start() {
     return entry.topic->handle->moved().end == kStillArriving;
   });
   Begin();
+  ReportHeldValues();
   return absl::OkStatus();
 }
 
@@ -170,6 +179,11 @@ void RocksLog::Begin() {
     readers_ = std::make_unique<Workers>("store-reader", std::max<size_t>(options_.readers, 1));
   }
   read_ = group_ == nullptr ? readers_->executor() : group_->read;
+}
+
+void RocksLog::ReportHeldValues(const DiskTopic& topic) {
+  if (options_.holders == nullptr || topic.handle->values() == 0) return;
+  if (HasHeldValues(*rocks_, topic.id())) options_.holders->Discover(topic.handle);
 }
 
 RocksLog::~RocksLog() {
@@ -312,7 +326,11 @@ void RocksLog::Reopen(std::string_view name) {
         topic->sealed = false;
         batch.Delete(rocks_->state(), SealedKey(topic->id()));
       },
-      /*sync=*/true, [topic] { topic->handle->MoveAway(false); });
+      /*sync=*/true,
+      [this, topic] {
+        topic->handle->MoveAway(false);
+        ReportHeldValues(*topic);
+      });
 }
 
 Status RocksLog::Export(std::string_view name, size_t bytes_max, MovingPlace& place,
@@ -324,9 +342,16 @@ Status RocksLog::Export(std::string_view name, size_t bytes_max, MovingPlace& pl
 
 StatusOr<std::vector<MovingLog>> RocksLog::Import(std::string_view rows,
                                                   const SettingsFor& settings) {
-  if (!space_->full()) return ImportLogs(Moving(), rows, settings);
-  return ResourceExhausted(
-      fmt::format("the disk with {} is full; free some space there", options_.directory));
+  if (space_->full()) {
+    return ResourceExhausted(
+        fmt::format("the disk with {} is full; free some space there", options_.directory));
+  }
+  auto whole = ImportLogs(Moving(), rows, settings);
+  if (!whole.ok()) return whole;
+  for (const MovingLog& log : *whole) {
+    if (const Ref<DiskTopic> topic = topics_.Find(log.name)) ReportHeldValues(*topic);
+  }
+  return whole;
 }
 
 Status RocksLog::Keep(std::string_view name, uint64_t number) {
@@ -347,14 +372,12 @@ void RocksLog::DropArriving(const std::function<bool(std::string_view topic)>& w
     const std::string& name = entry.topic->handle->name();
     if (!which(name)) continue;
     arriving_.Remove(name);
-    writer_->Change(
-        [this, id = entry.topic->id()](rocksdb::WriteBatch& batch) {
-          DropArrivingRows(*rocks_, id, batch);
-        },
-        /*sync=*/false,
-        [this, topic = entry.topic] {
-          if (!writer_->stepped_down()) keeper_->Reclaim(topic);
-        });
+    writer_->Change([this, id = entry.topic->id()](
+                        rocksdb::WriteBatch& batch) { DropArrivingRows(*rocks_, id, batch); },
+                    /*sync=*/false,
+                    [this, topic = entry.topic] {
+                      if (!writer_->stepped_down()) keeper_->Reclaim(topic);
+                    });
   }
 }
 

@@ -57,6 +57,9 @@ class DiskLog : public TopicStore {
                                                        core::CommitListener& listener,
                                                        const Clock& clock, observability::Log& log);
 
+  // Reports the topics that have held values to DiskLogOptions::holders. Open does it; a shared log
+  // has to be asked, once its face answers reads.
+  virtual void ReportHeldValues() = 0;
   // Of a shared one: see DiskWriter.
   virtual const rocksdb::WriteBatch* Plan() = 0;
   virtual void Finish() = 0;

@@ -13,6 +13,8 @@
 
 namespace belfry::store {
 
+class HolderWatch;
+
 struct DiskLogOptions {
   std::string directory{};
   // On a tmpfs (node.runtime_dir): a file there proves after a crash of the process that the
@@ -32,6 +34,8 @@ struct DiskLogOptions {
   std::function<uint64_t()> random{};
   // Asked by Open alone. None: all may.
   MayGoOn may_go_on{};
+  // Learns of held values; outlives the log. None: they stay.
+  HolderWatch* holders = nullptr;
 };
 
 }  // namespace belfry::store

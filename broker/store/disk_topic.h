@@ -21,6 +21,8 @@
 
 namespace belfry::store {
 
+class HolderWatch;
+
 struct DiskTopic final : RefCounted {
   DiskTopic(Ref<const core::ReplayTopic> the_handle, core::Durability the_durability,
             std::vector<PastEpoch> the_past)
@@ -81,6 +83,10 @@ using DiskTopics = TopicTable<DiskTopic>;
 // and values that expire.
 class ChangedTopics {
  public:
+  explicit ChangedTopics(HolderWatch* holders = nullptr) : holders_(holders) {}
+  // Null: nobody removes held values.
+  HolderWatch* holders() const { return holders_; }
+
   void Add(const Ref<DiskTopic>& topic) {
     MutexLock lock(mutex_);
     if (std::exchange(topic->changed, true)) return;
@@ -118,6 +124,7 @@ class ChangedTopics {
  private:
   static constexpr int64_t kNever = std::numeric_limits<int64_t>::max();
 
+  HolderWatch* const holders_;
   std::atomic<uint64_t> values_{0};
   Mutex mutex_;
   std::vector<Ref<DiskTopic>> topics_ BELFRY_GUARDED_BY(mutex_);

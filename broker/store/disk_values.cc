@@ -35,10 +35,8 @@ std::optional<std::string> GetRow(RocksStore& store, const rocksdb::ReadOptions&
   return std::nullopt;
 }
 
-std::string PayloadOf(std::string_view message) {
-  wire::MessageView view;
-  BELFRY_CHECK(wire::MessageView::Parse(message, &view));
-  return std::string(view.payload);
+std::string HeldKey(uint64_t topic) {
+  return EncodeDueKey({.expires_us = LatestValues::kHeld, .topic = topic});
 }
 
 // Values that are read, in order of their offsets.
@@ -177,29 +175,29 @@ std::optional<LatestValues::Value> DiskValues::Find(std::string_view key) {
   return known->now;
 }
 
-std::optional<std::string> DiskValues::PayloadOf(std::string_view key, const Value& value) {
+std::optional<std::string> DiskValues::MessageOf(std::string_view key, const Value& value) {
   const ValueChanges::Known* const known = changes_.Find(topic_.id(), key);
-  if (known->message) return store::PayloadOf(known->message->bytes());
+  if (known->message) return std::string(known->message->bytes());
   const std::string value_key = ValueKey(topic_.id(), value.offset);
   bool damaged = false;
   const auto row = GetRow(store_, CheckedReads(), value_key, &damaged);
   const auto found = row ? DecodeValue(value_key, *row) : std::nullopt;
   if (!found) return std::nullopt;
-  return store::PayloadOf(found->message);
+  return std::string(found->message);
 }
 
-std::optional<std::string> DiskValues::PayloadAt(Offset offset) {
+std::optional<std::string> DiskValues::MessageAt(Offset offset) {
   TopicScan scan(store_, topic_, 0);
   const std::optional<StoredBatch> batch = scan.Find(offset);
   if (!batch) return std::nullopt;
   Offset next = batch->head.base;
-  std::optional<std::string> payload;
+  std::optional<std::string> message;
   core::ForEachFramedRecord(batch->records, [&](std::string_view record) {
     if (next++ != offset) return true;
-    payload = store::PayloadOf(record);
+    message = record;
     return false;
   });
-  return payload;
+  return message;
 }
 
 void DiskValues::Set(const std::optional<Value>& before, const Value& value,
@@ -215,6 +213,21 @@ void DiskValues::Remove(std::string_view key, const Value& /*before*/) {
   ValueChanges::Known& known = *changes_.Find(topic_.id(), key);
   known.now.reset();
   known.message = {};
+}
+
+int64_t DiskValues::NextLeaseNumber() {
+  // The topic's time is stored with its end, moves with its log, and never goes back.
+  return topic_.end.time_unix_us = std::max(topic_.end.time_unix_us + 1, wall_us_);
+}
+
+bool HasHeldValues(RocksStore& store, uint64_t topic) {
+  const std::string end = HeldKey(topic + 1);
+  const rocksdb::Slice bound(end);
+  rocksdb::ReadOptions options = CheckedReads();
+  options.iterate_upper_bound = &bound;
+  const std::unique_ptr<rocksdb::Iterator> at(store.db().NewIterator(options, store.state()));
+  at->Seek(HeldKey(topic));
+  return at->Valid();
 }
 
 void PutValue(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic, Offset offset,
@@ -233,6 +246,8 @@ void PutValue(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic, Off
 void DropValues(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch) {
   batch.DeleteRange(store.state(), ValueKey(topic, 0), ValueKey(topic + 1, 0));
   batch.DeleteRange(store.state(), PlaceKey(topic, ""), PlaceKey(topic + 1, ""));
+  // Other rows of expiry go when their time has come.
+  batch.DeleteRange(store.state(), HeldKey(topic), HeldKey(topic + 1));
 }
 
 // ---- reading

@@ -4,7 +4,7 @@
 //
 //     place  key ──▶ offset          to look one up
 //     value  offset ──▶ message      to read all, in the order in which they were published
-//     due    time ──▶ key            of those that expire
+//     due    time ──▶ key            of those that expire, or are held (LatestValues::kHeld)
 //
 // Threads: DiskValues is the writer's; the functions may block on the disk. Errors: rows that
 // cannot be read refuse the change, or the read, with kStoreDamaged.
@@ -62,8 +62,9 @@ class ValueChanges {
 class DiskValues final : public LatestValues {
  public:
   DiskValues(RocksStore& store, DiskTopic& topic, uint64_t keys_max, int64_t now_us,
-             ValueChanges& changes)
-      : LatestValues(topic.handle->epoch(), keys_max, now_us),
+             ValueChanges& changes, HolderWatch* holders)
+      : LatestValues(topic.handle, keys_max, now_us, holders),
+        wall_us_(now_us),
         store_(store),
         topic_(topic),
         changes_(changes) {}
@@ -71,12 +72,14 @@ class DiskValues final : public LatestValues {
  private:
   uint64_t count() const override { return topic_.end.values; }
   std::optional<Value> Find(std::string_view key) override;
-  std::optional<std::string> PayloadOf(std::string_view key, const Value& value) override;
-  std::optional<std::string> PayloadAt(core::Offset offset) override;
+  std::optional<std::string> MessageOf(std::string_view key, const Value& value) override;
+  std::optional<std::string> MessageAt(core::Offset offset) override;
   void Set(const std::optional<Value>& before, const Value& value,
            const Ref<core::Record>& message) override;
   void Remove(std::string_view key, const Value& before) override;
+  int64_t NextLeaseNumber() override;
 
+  const int64_t wall_us_;
   RocksStore& store_;
   DiskTopic& topic_;
   ValueChanges& changes_;
@@ -85,6 +88,7 @@ class DiskValues final : public LatestValues {
 // Writes a value that another store had.
 void PutValue(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic, core::Offset offset,
               int64_t expires_us, std::string_view message);
+bool HasHeldValues(RocksStore& store, uint64_t topic);
 // All values of a topic go.
 void DropValues(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch);
 

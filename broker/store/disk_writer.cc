@@ -57,7 +57,7 @@ void DiskWriter::Stop() {
 }
 
 void DiskWriter::Append(core::Append append) {
-  if (around_.space.full()) {
+  if (around_.space.full() && !append.removes_values) {
     DiskCounters::Add(around_.counters.refused_full);
     return RefuseAtOnce(append, ErrorCode::kStoreFull, around_.listener);
   }
@@ -170,7 +170,7 @@ void DiskWriter::PlanWorks(std::vector<Work> works) {
       group.Change(work.change);
       if (work.removes) group.TakeSequence();
       planned_->sync = planned_->sync || work.sync;
-    } else if (full) {
+    } else if (full && !work.append.removes_values) {
       DiskCounters::Add(around_.counters.refused_full);
       group.Refuse(std::move(work.append), ErrorCode::kStoreFull);
     } else {

@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "broker/core/message/record.h"
 #include "broker/core/message/value_change.h"
@@ -20,8 +21,14 @@
 
 namespace belfry::store {
 
+class HolderWatch;
+
 class LatestValues {
  public:
+  // Value::expires_us of held values. No clock gets there, and on disk their rows of expiry tell
+  // which topics have any.
+  static constexpr int64_t kHeld = int64_t{1} << 62;
+
   struct Value {
     core::Offset offset = 0;
     // µs of the log's clock; 0: it stays.
@@ -36,27 +43,36 @@ class LatestValues {
 
  protected:
   // `keys_max`: as many may have a value. `now_us`: by the log's clock.
-  LatestValues(core::Epoch epoch, uint64_t keys_max, int64_t now_us)
-      : epoch_(epoch), keys_max_(keys_max), now_us_(now_us) {}
+  // `holders`: null if nobody removes held values.
+  LatestValues(Ref<const core::ReplayTopic> topic, uint64_t keys_max, int64_t now_us,
+               HolderWatch* holders)
+      : handle_(std::move(topic)), keys_max_(keys_max), now_us_(now_us), holders_(holders) {}
   ~LatestValues() = default;
   // What Find was asked for cannot be read.
   void MarkDamaged() { damaged_ = true; }
 
  private:
+  // Take for a message with belfry-hold. `before`: a value that has not expired.
+  core::AppendPart TakeHold(const core::ValueChange& change, const Value* before,
+                            Ref<core::Record>& record);
+
   virtual uint64_t count() const = 0;
   // None: the key has no value. The log may still have one that has expired.
   virtual std::optional<Value> Find(std::string_view key) = 0;
-  // None: it cannot be read.
-  virtual std::optional<std::string> PayloadOf(std::string_view key, const Value& value) = 0;
+  // The encoded message. None: it cannot be read.
+  virtual std::optional<std::string> MessageOf(std::string_view key, const Value& value) = 0;
   // Of a message in the log.
-  virtual std::optional<std::string> PayloadAt(core::Offset offset) = 0;
+  virtual std::optional<std::string> MessageAt(core::Offset offset) = 0;
   virtual void Set(const std::optional<Value>& before, const Value& value,
                    const Ref<core::Record>& message) = 0;
   virtual void Remove(std::string_view key, const Value& before) = 0;
+  // Greater than all that the topic has given, also in an earlier log or under another leader.
+  virtual int64_t NextLeaseNumber() = 0;
 
-  const core::Epoch epoch_;
+  const Ref<const core::ReplayTopic> handle_;
   const uint64_t keys_max_;
   const int64_t now_us_;
+  HolderWatch* const holders_;
   bool damaged_ = false;
 };
 

@@ -44,36 +44,33 @@ MemoryLog::Options WithDefaults(MemoryLog::Options options) {
 
 class MemoryLog::ChangingValues final : public LatestValues {
  public:
-  ChangingValues(Topic& topic, int64_t now_us)
-      : LatestValues(topic.handle->epoch(), topic.settings.keys, now_us), topic_(topic) {
+  ChangingValues(const MemoryLog& log, Topic& topic)
+      : LatestValues(topic.handle, topic.settings.keys, log.NowMicros(), log.options_.holders),
+        clock_(log.clock_),
+        topic_(topic) {
     if (topic_.values == nullptr) topic_.values = std::make_unique<MemoryValues>();
   }
 
  private:
-  static std::string PayloadOf(std::string_view message) {
-    wire::MessageView view;
-    BELFRY_CHECK(wire::MessageView::Parse(message, &view));
-    return std::string(view.payload);
-  }
   uint64_t count() const override { return topic_.values->count(); }
   std::optional<Value> Find(std::string_view key) override { return topic_.values->Find(key); }
-  std::optional<std::string> PayloadOf(std::string_view /*key*/, const Value& value) override {
-    return PayloadOf(topic_.values->MessageAt(value.offset)->bytes());
+  std::optional<std::string> MessageOf(std::string_view /*key*/, const Value& value) override {
+    return std::string(topic_.values->MessageAt(value.offset)->bytes());
   }
-  std::optional<std::string> PayloadAt(Offset offset) override {
-    if (const auto value = topic_.values->MessageAt(offset)) return PayloadOf(value->bytes());
+  std::optional<std::string> MessageAt(Offset offset) override {
+    if (const auto value = topic_.values->MessageAt(offset)) return std::string(value->bytes());
     const auto& pieces = topic_.pieces;
     const size_t piece = FirstPlace(
         pieces.size(), [&](size_t place) { return pieces[place].batch->end() > offset; });
     if (piece == pieces.size() || pieces[piece].batch->base() > offset) return std::nullopt;
-    std::optional<std::string> payload;
+    std::optional<std::string> message;
     Offset next = pieces[piece].batch->base();
     core::ForEachFramedRecord(pieces[piece].batch->bytes(), [&](std::string_view record) {
       if (next++ != offset) return true;
-      payload = PayloadOf(record);
+      message = record;
       return false;
     });
-    return payload;
+    return message;
   }
   void Set(const std::optional<Value>& before, const Value& value,
            const Ref<core::Record>& message) override {
@@ -82,7 +79,11 @@ class MemoryLog::ChangingValues final : public LatestValues {
   void Remove(std::string_view key, const Value& before) override {
     topic_.values->Remove(key, before);
   }
+  int64_t NextLeaseNumber() override {
+    return topic_.time_unix_us = std::max(topic_.time_unix_us + 1, clock_.WallUnixMicros());
+  }
 
+  const Clock& clock_;
   Topic& topic_;
 };
 
@@ -161,7 +162,7 @@ void MemoryLog::Store(Topic& topic, core::Append append, Commit* commit) {
         &producers_.Use(append.topic->id(), append.producer_id, [] { return ProducerWindow(); });
   }
   std::optional<ChangingValues> values;
-  if (topic.settings.keys != 0) values.emplace(topic, NowMicros());
+  if (topic.settings.keys != 0) values.emplace(*this, topic);
   AppendPlan plan =
       PlanAppend(std::move(append), window, topic.head, values ? &*values : nullptr);
   commit->settled.push_back(std::move(plan.settled));
@@ -251,7 +252,7 @@ void MemoryLog::CountValues(const Topic& topic) {
 }
 
 void MemoryLog::WaitUntilDue(const Ref<Topic>& topic) {
-  if (topic->values != nullptr && topic->values->due_us() != DueTopics<Topic>::kNever) {
+  if (topic->values != nullptr && topic->values->due_us() < LatestValues::kHeld) {
     due_.Wait(topic, Duration(std::chrono::microseconds(topic->values->due_us())).count());
   }
   const Duration retain_age = topic->settings.retain_age;

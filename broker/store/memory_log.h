@@ -48,6 +48,8 @@ class MemoryLog final : public TopicStore {
     size_t queue_bytes = 64 << 20;
     // For epochs and the id of the store; none: the system's random numbers.
     std::function<uint64_t()> random{};
+    // Learns of held values; outlives the log. None: they stay.
+    HolderWatch* holders = nullptr;
   };
 
   MemoryLog(core::CommitListener& listener, const Clock& clock, Options options);

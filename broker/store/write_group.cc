@@ -112,7 +112,8 @@ void WriteGroup::Append(core::Append append) {
   std::optional<DiskValues> values;
   if (settings->keys != 0) {
     values_.Prefetch(topic->id(), append.records);
-    values.emplace(around_.store, *topic, settings->keys, around_.clock.WallUnixMicros(), values_);
+    values.emplace(around_.store, *topic, settings->keys, around_.clock.WallUnixMicros(), values_,
+                   around_.changed.holders());
   }
   AppendPlan plan =
       PlanAppend(std::move(append), window, topic->end.head, values ? &*values : nullptr);

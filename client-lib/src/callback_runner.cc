@@ -83,6 +83,14 @@ bool CallbackRunner::InsideExecutor() const {
   return false;
 }
 
+bool CallbackRunner::WaitUntilIdle(std::chrono::steady_clock::time_point deadline) {
+  MutexLock lock(mutex_);
+  while (outstanding_ != 0) {
+    if (idle_.wait_until(lock, deadline) == std::cv_status::timeout) break;
+  }
+  return outstanding_ == 0;
+}
+
 void CallbackRunner::WaitUntilIdle() {
   MutexLock lock(mutex_);
   while (outstanding_ > 0) idle_.wait(lock);

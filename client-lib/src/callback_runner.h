@@ -8,6 +8,7 @@
 // Threads: Thread-safe. A task that the executor destroys unrun counts as done.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <functional>
@@ -32,6 +33,8 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   // Until none is posted or running and the executor has returned from every Post. Not from inside
   // the executor.
   void WaitUntilIdle();
+  // False: the time was over first.
+  bool WaitUntilIdle(std::chrono::steady_clock::time_point deadline);
 
  private:
   class Count;

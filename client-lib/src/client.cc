@@ -11,12 +11,15 @@
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/connection_options.h"
+#include "client-lib/src/held_values.h"
 #include "client-lib/src/history_call.h"
 #include "client-lib/src/history_reader.h"
 #include "client-lib/src/make_error.h"
+#include "client-lib/src/member_events.h"
 #include "client-lib/src/mirror_table.h"
 #include "client-lib/src/network_loop.h"
 #include "client-lib/src/options_check.h"
+#include "client-lib/src/requests.h"
 #include "client-lib/src/session_call.h"
 #include "client-lib/src/thread_pool.h"
 #include "client-lib/src/value_change.h"
@@ -42,6 +45,14 @@ FetchResult FetchInChild() {
   FetchResult result;
   result.error = ForkedError();
   return result;
+}
+
+Hold Claim(const std::shared_ptr<client::ClientCore>& core, client::Claim::Wanted wanted,
+           std::string_view data) {
+  if (core->forked()) return Hold();
+  const auto claim = std::make_shared<client::Claim>(core, std::move(wanted));
+  core->held_values().Add(claim, std::string(data));
+  return Hold(claim);
 }
 
 }  // namespace
@@ -187,6 +198,72 @@ belfry::Mirror Client::Mirror(TopicFilter filter, ChangeHandler on_change) {
   return belfry::Mirror(table, core_->Follow(std::move(filter), table));
 }
 
+std::optional<uint64_t> Client::Count(std::string_view topic, Error* error,
+                                      std::chrono::milliseconds patience) {
+  const FetchResult result = core_->forked()
+                                 ? FetchInChild()
+                                 : history_->Count(topic, patience, core_->connected_endpoint());
+  if (error != nullptr) *error = result.error;
+  return result.ok() ? std::optional(result.messages) : std::nullopt;
+}
+
+Hold Client::Join(std::string_view topic, std::string_view member, std::string_view data,
+                  HoldOptions options) {
+  return Claim(
+      core_,
+      {client::Claim::Kind::kMember, std::string(topic), std::string(member), std::move(options)},
+      data);
+}
+
+Hold Client::Acquire(std::string_view topic, std::string_view key, LeaseHeldCallback on_held,
+                     LeaseLostCallback on_lost, HoldOptions options) {
+  return Claim(core_,
+               {client::Claim::Kind::kLease, std::string(topic), std::string(key),
+                std::move(options), std::move(on_held), std::move(on_lost)},
+               core_->client_id());
+}
+
+belfry::Mirror Client::Presence(TopicFilter filter, PresenceHandler on_event) {
+  if (!on_event) return Mirror(std::move(filter));
+  return Mirror(std::move(filter), client::MemberEvents(std::move(on_event)));
+}
+
+std::future<Replies> Client::Request(std::string_view topic, std::string_view payload,
+                                     const RequestOptions& options) {
+  const auto promise = std::make_shared<std::promise<Replies>>();
+  std::future<Replies> future = promise->get_future();
+  if (core_->forked()) {
+    promise->set_value({ForkedError(), {}});
+  } else {
+    core_->requests().Ask(topic, payload, options,
+                          [promise](Replies replies) { promise->set_value(std::move(replies)); });
+  }
+  return future;
+}
+
+void Client::Request(std::string_view topic, std::string_view payload,
+                     const RequestOptions& options, RepliesCallback done) {
+  if (core_->forked()) {
+    if (done) done({ForkedError(), {}});
+    return;
+  }
+  core_->requests().Ask(topic, payload, options,
+                        [&core = *core_, done = std::move(done)](Replies replies) {
+                          if (done)
+                            core.Call([done, replies = std::move(replies)] { done(replies); });
+                        });
+}
+
+Subscription Client::Serve(TopicFilter filter, RequestHandler handler, SubscribeOptions options) {
+  const std::string name = std::to_string(static_cast<int>(filter.kind)) + filter.text;
+  return Subscribe(std::move(filter), client::Serving(*core_, name, std::move(handler)),
+                   std::move(options));
+}
+
+void Client::Reply(const Message& request, std::string_view payload) {
+  if (!core_->forked()) client::Reply(*core_, request, payload);
+}
+
 FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,
                           const FetchVisitor& visit) {
   return Fetch(topic, options, visit, nullptr);
@@ -215,9 +292,10 @@ bool Client::WaitUntilConnected(std::chrono::milliseconds timeout) {
 bool Client::Flush(std::chrono::milliseconds timeout) {
   return !core_->forked() && core_->Flush(timeout);
 }
-bool Client::Drain(std::chrono::milliseconds timeout) {
+bool Client::Drain(std::chrono::milliseconds timeout) { return Drain(timeout, HandOver::kNo); }
+bool Client::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   if (core_->forked()) return false;
-  const bool drained = core_->Drain(timeout);
+  const bool drained = core_->Drain(timeout, hand_over);
   history_->Close();
   return drained;
 }

@@ -2,6 +2,7 @@
 #include "client-lib/src/client_core.h"
 
 #include <algorithm>
+#include <future>
 #include <iterator>
 #include <random>
 #include <string>
@@ -10,7 +11,9 @@
 #include "client-lib/src/call_guarded.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/deadline.h"
+#include "client-lib/src/held_values.h"
 #include "client-lib/src/make_error.h"
+#include "client-lib/src/requests.h"
 #include "common/topic/topic.h"
 
 namespace belfry::client {
@@ -67,8 +70,11 @@ ClientCore::ClientCore(ClientOptions options, std::unique_ptr<const Clock> clock
       clock_(std::move(clock)),
       connector_(std::move(connector)),
       runner_(std::make_shared<CallbackRunner>(options_.executor)),
+      in_place_(std::make_shared<CallbackRunner>(MakeInlineExecutor())),
       counts_(std::make_shared<DeliveryCounts>()),
       machine_(SettingsOf(options_, *clock_)) {}
+
+ClientCore::~ClientCore() = default;
 
 void ClientCore::UsePositionStore() {
   if (options_.position_store == nullptr) return;
@@ -94,17 +100,20 @@ void ClientCore::Start(std::shared_ptr<NetworkLoop> loop) {
 
 std::optional<Instant> ClientCore::Step() {
   Work work;
+  std::vector<Alarms::Task> due;
   {
     MutexLock lock(mutex_);
     machine_.Tick(clock_->Now(), &work.effects);
+    due = alarms_.TakeDue(clock_->Now());
     Collect(&work);
   }
   Perform(work);
+  for (const Alarms::Task& task : due) task();
   if (work.effects.connect) Connect(*work.effects.connect);
   if (work.effects.renew_login) RenewLogin();
   MutexLock lock(mutex_);
   if (machine_.over()) return std::nullopt;
-  armed_until_ = machine_.NextDue();
+  armed_until_ = std::min(machine_.NextDue(), alarms_.NextDue());
   return armed_until_;
 }
 
@@ -162,11 +171,11 @@ Error ClientCore::CheckOpen(std::string_view payload) const {
   return Error();
 }
 
-Error ClientCore::AwaitRoom(MutexLock& lock, size_t cost, Instant deadline) {
+Error ClientCore::AwaitRoom(MutexLock& lock, size_t cost, Instant deadline, bool may_wait) {
   PublishQueue& queue = machine_.publishes();
   if (queue.HasRoom(cost)) return Error();
   // Room may depend on the very callback that we are in.
-  if (options_.publish_when_full == WhenFull::kFail || runner_->Inside()) {
+  if (!may_wait || options_.publish_when_full == WhenFull::kFail || runner_->Inside()) {
     room_wanted_ = std::max(room_wanted_, cost);
     return MakeError(ErrorCode::kInFlightFull);
   }
@@ -180,7 +189,12 @@ Error ClientCore::AwaitRoom(MutexLock& lock, size_t cost, Instant deadline) {
 
 void ClientCore::Publish(std::string_view topic, std::string_view payload,
                          const PublishOptions& options, Completion done) {
-  Error error = CheckTopic(topic);
+  Publish(CheckTopic(topic), topic, payload, options, std::move(done));
+}
+
+void ClientCore::Publish(Error wrong, std::string_view topic, std::string_view payload,
+                         const PublishOptions& options, Completion done) {
+  Error error = std::move(wrong);
   const Instant now = clock_->Now();
   const Instant deadline = DeadlineAfter(now, options.timeout);
   // A callback must not run inside this call.
@@ -191,7 +205,8 @@ void ClientCore::Publish(std::string_view topic, std::string_view payload,
     MutexLock lock(mutex_);
     if (error.ok()) error = CheckOpen(payload);
     if (error.ok()) {
-      error = AwaitRoom(lock, PublishQueue::CostOf(topic, payload, options), deadline);
+      error = AwaitRoom(lock, PublishQueue::CostOf(topic, payload, options), deadline,
+                        !std::holds_alternative<InPlaceCallback>(done));
     }
     PublishQueue& queue = machine_.publishes();
     if (error.ok()) {
@@ -275,7 +290,9 @@ bool ClientCore::Flush(std::chrono::milliseconds timeout) {
                [&]() BELFRY_REQUIRES(mutex_) { return machine_.publishes().SettledThrough(last); });
 }
 
-bool ClientCore::Drain(std::chrono::milliseconds timeout) {
+bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
+  const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
+  const bool in_time = ReleaseHeldValues(until, hand_over);
   Work work;
   {
     MutexLock lock(mutex_);
@@ -284,12 +301,16 @@ bool ClientCore::Drain(std::chrono::milliseconds timeout) {
     changed_.notify_all();
   }
   Perform(work);
-  const bool flushed = Flush(timeout);
+  const bool flushed =
+      Flush(std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now()));
   Close();
-  return flushed;
+  return in_time && flushed;
 }
 
 void ClientCore::Close() {
+  // First: what they post to the executor is waited for by AwaitEnd.
+  requests().Close();
+  held_values().Close();
   Work work;
   {
     MutexLock lock(mutex_);
@@ -305,7 +326,8 @@ void ClientCore::Close() {
 void ClientCore::AwaitEnd() {
   // A task of another client on this executor may stand in the way of ours, and so may this very
   // thread.
-  if (runner_->InsideExecutor() || (login_ != nullptr && login_->Inside())) return;
+  if (runner_->InsideExecutor() || in_place_->Inside() || (login_ != nullptr && login_->Inside()))
+    return;
   if (timer_ != nullptr && timer_->InThread()) return;
   {
     MutexLock lock(mutex_);
@@ -313,6 +335,7 @@ void ClientCore::AwaitEnd() {
   }
   if (timer_ != nullptr) timer_->Join();
   if (login_ != nullptr) login_->WaitUntilIdle();
+  in_place_->WaitUntilIdle();
   runner_->WaitUntilIdle();
   // What the last handlers did counts, too.
   if (saver_ != nullptr) saver_->Finish();
@@ -394,7 +417,7 @@ void ClientCore::Collect(Work* work) {
     if (waiters_ > 0) changed_.notify_all();
   }
   // The steps end when all is over.
-  if (machine_.NextDue() < armed_until_ || machine_.over()) {
+  if (std::min(machine_.NextDue(), alarms_.NextDue()) < armed_until_ || machine_.over()) {
     work->timer = timer_;
     armed_until_ = Instant::min();
   }

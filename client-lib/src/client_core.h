@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "belfry/client.h"
+#include "client-lib/src/alarms.h"
 #include "client-lib/src/callback_runner.h"
 #include "client-lib/src/fanout_table.h"
 #include "client-lib/src/frames.h"
@@ -33,6 +34,7 @@
 #include "client-lib/src/position_saver.h"
 #include "client-lib/src/process_origin.h"
 #include "client-lib/src/publish_queue.h"
+#include "client-lib/src/serial_queue.h"
 #include "client-lib/src/session_machine.h"
 #include "client-lib/src/step_timer.h"
 #include "client-lib/src/transport.h"
@@ -41,11 +43,15 @@
 
 namespace belfry::client {
 
+class HeldValues;
+class Requests;
+
 class ClientCore : public std::enable_shared_from_this<ClientCore> {
  public:
   // `options` were checked, and filled in where they may be empty.
   ClientCore(ClientOptions options, std::unique_ptr<const Clock> clock,
              std::unique_ptr<Connector> connector);
+  ~ClientCore();
 
   // Once, before any other call, if the options have one.
   void UsePositionStore();
@@ -68,6 +74,34 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void Publish(std::string_view topic, std::string_view payload, const PublishOptions& options,
                Completion done);
 
+  // ---- for the parts that are built on the above (library_part.h)
+  Requests& requests();
+  HeldValues& held_values();
+  // These take the topics of common/topic/client_topics.h, too. Callbacks of the two "in place"
+  // run on the thread that has the news, and must not block; such a publish never waits for room.
+  Subscription SubscribeToClientTopic(std::string topic, MessageHandler handler,
+                                      SubscribeOptions options);
+  Subscription SubscribeInPlace(std::string topic, MessageHandler handler,
+                                SubscribeOptions options);
+  void PublishToClient(std::string_view topic, std::string_view payload,
+                       const PublishOptions& options);
+  void PublishInPlace(std::string_view topic, std::string_view payload,
+                      const PublishOptions& options, AddCallback done);
+  // The task runs on the thread that keeps the time, unless the client is closed before.
+  Alarms::Id SetAlarm(Duration after, Alarms::Task task);
+  void CancelAlarm(const Alarms::Id& alarm);
+  // The same for a task that runs as soon as a broker has welcomed this client for the first time.
+  void AfterWelcome(Alarms::Task task);
+  // As of the last welcome; none: an older broker.
+  std::optional<std::string> user() const;
+  // Since the last session broke; 0: there is one.
+  Duration offline_for() const;
+  // Runs code of the application on the executor; CallInOrder one callback after the other.
+  void Call(std::function<void()> callback);
+  void CallInOrder(std::function<void()> callback);
+  const std::string& client_id() const { return options_.client_id; }
+  bool InsideCallback() const { return runner_->Inside(); }
+
   // In a forked child nothing else may be called.
   bool forked() const { return origin_.forked(); }
   State state() const;
@@ -75,7 +109,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   std::string connected_endpoint() const;
   bool WaitUntilConnected(std::chrono::milliseconds timeout);
   bool Flush(std::chrono::milliseconds timeout);
-  bool Drain(std::chrono::milliseconds timeout);
+  bool Drain(std::chrono::milliseconds timeout, HandOver hand_over = HandOver::kNo);
   void Close();
   // After Close: waits for the transport, the timer and all callbacks, unless inside a task of the
   // executor.
@@ -83,6 +117,9 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   ClientStats stats() const;
 
  private:
+  // The first step of Drain. False: the time was over first.
+  bool ReleaseHeldValues(Instant until, HandOver hand_over);
+
   class Attempt;
   struct Work {
     SessionEffects effects;
@@ -106,6 +143,14 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void OnWriteDone(const Transport* here = nullptr);
   void OnTransportClosed(Error reason);
 
+  // After the topic or filter has been checked, with the result `wrong`.
+  Subscription Subscribe(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
+                         TopicFilter filter, MessageHandler handler, SubscribeOptions options,
+                         std::optional<std::vector<std::string>> keys = {},
+                         LocalSubscription::ValuesCall on_values = nullptr);
+  void Publish(Error wrong, std::string_view topic, std::string_view payload,
+               const PublishOptions& options, Completion done);
+
   // A replay subscription whose queue is full, and one that has room again.
   void GiveUpLane(const std::shared_ptr<LocalSubscription>& local);
   void TakeUpLane(const std::shared_ptr<LocalSubscription>& local);
@@ -128,7 +173,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // Why a publish cannot be taken; none if it can.
   Error CheckOpen(std::string_view payload) const BELFRY_REQUIRES(mutex_);
   // Waits for room as the policy says.
-  Error AwaitRoom(MutexLock& lock, size_t cost, Instant deadline) BELFRY_REQUIRES(mutex_);
+  Error AwaitRoom(MutexLock& lock, size_t cost, Instant deadline, bool may_wait)
+      BELFRY_REQUIRES(mutex_);
   // A refused publish is told by the thread that made it: an executor that does not get on would
   // gather such callbacks without a bound.
   void TellRefused(SettledPublish& refused) BELFRY_EXCLUDES(mutex_);
@@ -158,6 +204,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   const std::unique_ptr<const Clock> clock_;
   const std::unique_ptr<Connector> connector_;
   const std::shared_ptr<CallbackRunner> runner_;
+  const std::shared_ptr<CallbackRunner> in_place_;
+  SerialQueue calls_in_order_;
   const std::shared_ptr<DeliveryCounts> counts_;
   // Null without a position store.
   std::shared_ptr<PositionSaver> saver_;
@@ -187,6 +235,13 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   std::deque<SettledPublish> callbacks_ BELFRY_GUARDED_BY(mutex_);
   bool observing_ BELFRY_GUARDED_BY(mutex_) = false;
   bool calling_back_ BELFRY_GUARDED_BY(mutex_) = false;
+  Alarms alarms_ BELFRY_GUARDED_BY(mutex_);
+  std::vector<Alarms::Task> after_welcome_ BELFRY_GUARDED_BY(mutex_);
+  std::optional<std::string> user_ BELFRY_GUARDED_BY(mutex_);
+  std::optional<Instant> offline_since_ BELFRY_GUARDED_BY(mutex_);
+  // Made at their first use.
+  std::unique_ptr<Requests> requests_ BELFRY_GUARDED_BY(mutex_);
+  std::unique_ptr<HeldValues> held_values_ BELFRY_GUARDED_BY(mutex_);
   // Traffic; the rest of the numbers stands in the parts.
   ClientStats traffic_ BELFRY_GUARDED_BY(mutex_);
 };

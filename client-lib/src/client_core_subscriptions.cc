@@ -43,8 +43,6 @@ LocalSubscription::Calls ClientCore::CallsOf() {
 }
 
 Error ClientCore::CheckSubscribe(const TopicFilter& filter, SubscribeOptions* options) {
-  const Status valid = ValidateFilter(ViewOf(filter), kTopicBytesMax);
-  if (!valid.ok()) return MakeError(ErrorCode::kBadFilter, MessageOf(valid));
   if (options->parallel < 1 || options->parallel > kParallelMax) {
     options->parallel = 1;
     return Invalid("parallel: 1 to 1024");
@@ -73,19 +71,31 @@ Subscription ClientCore::Subscribe(TopicFilter filter, MessageHandler handler,
                                    SubscribeOptions options,
                                    std::optional<std::vector<std::string>> keys,
                                    LocalSubscription::ValuesCall on_values) {
+  const Status valid = ValidateFilter(ViewOf(filter), kTopicBytesMax);
+  return Subscribe(valid.ok() ? Error() : MakeError(ErrorCode::kBadFilter, MessageOf(valid)),
+                   runner_, std::move(filter), std::move(handler), std::move(options),
+                   std::move(keys), std::move(on_values));
+}
+
+Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
+                                   TopicFilter filter, MessageHandler handler,
+                                   SubscribeOptions options,
+                                   std::optional<std::vector<std::string>> keys,
+                                   LocalSubscription::ValuesCall on_values) {
   if (options.queue_messages_max == 0) {
     options.queue_messages_max = options_.subscription_queue_messages_max;
   }
   if (options.queue_bytes_max == 0) {
     options.queue_bytes_max = options_.subscription_queue_bytes_max;
   }
-  Error wrong = CheckSubscribe(filter, &options);
+  if (wrong.ok()) wrong = CheckSubscribe(filter, &options);
+  if (wrong) options.parallel = 1;
   const std::string name = options.name;
   LocalSubscription::Calls calls = CallsOf();
   calls.on_values = std::move(on_values);
   auto local =
       std::make_shared<LocalSubscription>(std::move(filter), std::move(handler), std::move(options),
-                                          std::move(keys), runner_, counts_, std::move(calls));
+                                          std::move(keys), runner, counts_, std::move(calls));
   if (wrong.ok() && !name.empty() && !saver_->Add(name, local)) {
     wrong = Invalid("name: another subscription of this client has it; end it first");
   }

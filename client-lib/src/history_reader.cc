@@ -20,11 +20,13 @@ bool TryElsewhere(const FetchResult& result) {
 }
 
 // A run without messages: nothing is left before it. With a gap it stands before the first message.
+// Or the answer to a count.
 void NoteRemoved(const DeliverBatch& batch, const FetchGapVisitor& on_gap, FetchResult& result) {
   v1::MessageBatch wire;
   const std::string_view bytes = batch.frame.bytes;
   if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
   for (const v1::Run& run : wire.runs()) result.next = Position{run.epoch(), run.base_offset()};
+  if (wire.has_values()) result.messages = wire.values();
   if (wire.has_gap() && on_gap) on_gap(GapFromWire(wire.gap()));
 }
 
@@ -37,10 +39,6 @@ FetchResult HistoryReader::Fetch(std::string_view topic, const std::vector<std::
                                  const FetchOptions& options,
                                  const Visitors& visitors, const std::string& first) {
   FetchResult result;
-  if (const Status valid = ValidateTopic(topic, kTopicBytesMax); !valid.ok()) {
-    result.error = MakeError(ErrorCode::kBadTopic, MessageOf(valid));
-    return result;
-  }
   if (options.start.kind() == Start::Kind::kResume) {
     result.error = MakeError(ErrorCode::kBadStart, "a fetch begins at an offset, not at a Resume");
     return result;
@@ -52,7 +50,26 @@ FetchResult HistoryReader::Fetch(std::string_view topic, const std::vector<std::
   request.set_max_messages(options.max_messages);
   request.set_max_bytes(options.max_bytes);
   for (const std::string& key : keys) request.add_keys(key);
+  return Ask(request, options.patience, visitors, first);
+}
 
+FetchResult HistoryReader::Count(std::string_view topic, std::chrono::milliseconds patience,
+                                 const std::string& first) {
+  v1::FetchRequest request;
+  request.set_topic(std::string(topic));
+  request.set_count_values(true);
+  // Brokers that cannot count either refuse this start, or send the values, which are counted here.
+  request.mutable_from()->set_state(true);
+  return Ask(request, patience, {[](const Message&) { return true; }, nullptr}, first);
+}
+
+FetchResult HistoryReader::Ask(const v1::FetchRequest& request, std::chrono::milliseconds patience,
+                               const Visitors& visitors, const std::string& first) {
+  FetchResult result;
+  if (const Status valid = ValidateTopic(request.topic(), kTopicBytesMax); !valid.ok()) {
+    result.error = MakeError(ErrorCode::kBadTopic, MessageOf(valid));
+    return result;
+  }
   std::vector<std::string> order;
   if (!first.empty()) order.push_back(first);
   for (const std::string& endpoint : endpoints_) {
@@ -66,7 +83,7 @@ FetchResult HistoryReader::Fetch(std::string_view topic, const std::vector<std::
       result.error = MakeError(ErrorCode::kClientClosed);
       return result;
     }
-    result = Read(*call, options.patience, visitors);
+    result = Read(*call, patience, visitors);
     Leave(call);
     if (!TryElsewhere(result)) break;
   }

@@ -33,9 +33,14 @@ class HistoryReader {
   FetchResult Fetch(std::string_view topic, const std::vector<std::string>& keys,
                     const FetchOptions& options, const Visitors& visitors,
                     const std::string& first);
+  // FetchResult::messages is the number of keys that have a value.
+  FetchResult Count(std::string_view topic, std::chrono::milliseconds patience,
+                    const std::string& first);
   void Close();
 
  private:
+  FetchResult Ask(const v1::FetchRequest& request, std::chrono::milliseconds patience,
+                  const Visitors& visitors, const std::string& first);
   // Until the end of one call.
   FetchResult Read(FetchCall& call, std::chrono::milliseconds patience, const Visitors& visitors);
   bool Enter(const std::shared_ptr<FetchCall>& call);

@@ -37,6 +37,8 @@ class PositionSaver : public std::enable_shared_from_this<PositionSaver> {
   bool Add(const std::string& name, const std::shared_ptr<LocalSubscription>& local);
   void Remove(const std::shared_ptr<LocalSubscription>& local);
 
+  // Now, on the calling thread.
+  void SaveAll();
   // Asks the thread to save all soon, and to end.
   void Stop();
   // After Stop, when no handler runs any more: all that was handled is saved when it returns.
@@ -51,7 +53,6 @@ class PositionSaver : public std::enable_shared_from_this<PositionSaver> {
   };
 
   std::optional<Instant> Step();
-  void SaveAll();
   // True if nothing is left to be saved.
   bool SaveOne(const std::string& name, Named& named) BELFRY_REQUIRES(saving_);
 

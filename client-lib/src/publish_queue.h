@@ -39,9 +39,15 @@
 
 namespace belfry::client {
 
+// A callback of the library itself. It runs on the thread that learns the outcome.
+struct InPlaceCallback {
+  void operator()(const AddOutcome& outcome) const { call(outcome); }
+  AddCallback call;
+};
+
 // Who is told. Nobody, a future, or a callback.
 using Completion = std::variant<std::monostate, std::promise<PublishOutcome>, PublishCallback,
-                                std::promise<AddOutcome>>;
+                                std::promise<AddOutcome>, InPlaceCallback>;
 
 struct SettledPublish {
   // Once.

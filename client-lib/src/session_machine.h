@@ -101,6 +101,9 @@ class SessionMachine {
   void OnReached(std::string address);
   // Anything was heard.
   void OnHeard(Instant now) { last_heard_ = now; }
+  // If nothing is heard any more, the broker may give the connection up this early: it waits for
+  // three heartbeats from the client's last one, which may be a whole interval older.
+  Instant given_up_from() const { return last_heard_ + 2 * heartbeat_; }
   // A numbered frame of `bytes` was taken in.
   void OnNumbered(size_t bytes);
   // Whether the session is resumed; nothing if no Welcome was waited for, and it is not taken.

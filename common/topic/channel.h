@@ -9,7 +9,8 @@
 //     shard channel x                                 $sx
 //
 // So a topic says by itself who can know it. One that begins with '$' is *hidden*: no session of
-// the gRPC door names it or gets its messages, wildcards and globs included.
+// the gRPC door names it or gets its messages, wildcards and globs included. client_topics.h has
+// the exceptions.
 //
 // Threads: Thread-safe, pure functions.
 #pragma once
@@ -46,7 +47,7 @@ inline std::string_view TopicOfShardChannel(std::string_view name, std::string* 
   return *room;
 }
 
-// None: it is a shard channel's.
+// None: it is a shard channel's, or a client's own.
 inline std::optional<std::string_view> ChannelOf(std::string_view topic) {
   if (!IsHidden(topic)) return topic;
   if (!topic.starts_with(kChannelMark)) return std::nullopt;

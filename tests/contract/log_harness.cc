@@ -23,7 +23,8 @@ class OpenMemoryLog final : public OpenLog {
       : log_(around.listener, around.clock,
              {.dispatcher = [this](auto work) { dispatcher_->Post(std::move(work)); },
               .readers = [this](auto work) { readers_->Post(std::move(work)); },
-              .queue_bytes = around.queue_bytes}) {}
+              .queue_bytes = around.queue_bytes,
+              .holders = around.holders}) {}
   // The threads end before the log, and have then run what was posted for it.
   ~OpenMemoryLog() override {
     readers_.reset();
@@ -45,7 +46,8 @@ class OpenDiskLog final : public OpenLog {
                                  .runtime_directory = around.runtime_directory,
                                  .free_min = 1 << 20,
                                  .ballast = 0,
-                                 .queue_bytes = around.queue_bytes},
+                                 .queue_bytes = around.queue_bytes,
+                                 .holders = around.holders},
                                 around.listener, around.clock, around.log);
     if (opened.ok()) {
       log_ = std::move(*opened);
@@ -102,7 +104,10 @@ replicas::GroupHost::Options AloneIn(const std::string& directory,
                                      replicas::GroupHost::Owner& owner, LogSurroundings& around) {
   return {.directory = directory,
           .tick = std::chrono::milliseconds(5),
-          .disk = {.free_min = 1 << 20, .ballast = 0, .queue_bytes = around.queue_bytes},
+          .disk = {.free_min = 1 << 20,
+                   .ballast = 0,
+                   .queue_bytes = around.queue_bytes,
+                   .holders = around.holders},
           .owner = owner,
           .listener = around.listener,
           .clock = around.clock,
@@ -117,7 +122,9 @@ void RecordingListener::OnCommits(std::vector<core::Commit> commits) {
   for (core::Commit& commit : commits) {
     for (const core::Settled& settled : commit.settled) {
       const bool first = settled_.try_emplace(settled.owner.waiter, settled, commit.stored).second;
-      EXPECT_TRUE(first) << "a second outcome of waiter " << settled.owner.waiter;
+      // Waiter 0 is the broker itself, which removes values.
+      EXPECT_TRUE(first || settled.owner.waiter == 0)
+          << "a second outcome of waiter " << settled.owner.waiter;
     }
     commits_.push_back(std::move(commit));
   }

@@ -58,6 +58,7 @@ struct LogSurroundings {
   std::string runtime_directory{};
   // Of what may wait.
   size_t queue_bytes = 64 << 20;
+  HolderWatch* holders = nullptr;
   // Of a log that could not be opened.
   std::string open_error{};
 };

@@ -20,6 +20,10 @@ belfry_test(client_users_test
   SOURCES client_users_test.cc
   DEPS belfry_belfryd_process belfry_token_key belfry::client
   LABELS integration)
+belfry_test(presence_client_test
+  SOURCES presence_client_test.cc
+  DEPS belfry_belfryd_process belfry_tcp_proxy belfry::client
+  LABELS integration)
 belfry_test(replay_client_test
   SOURCES replay_client_test.cc
   DEPS belfry_belfryd_process belfry::client
@@ -35,7 +39,8 @@ if(TARGET PkgConfig::HIREDIS)
     LABELS integration)
   add_dependencies(hiredis_test belfryd)
 endif()
-foreach(test grpcpp_smoke_test daemon_test client_library_test client_network_test client_users_test replay_client_test session_resume_test)
+foreach(test grpcpp_smoke_test daemon_test client_library_test client_network_test client_users_test presence_client_test
+             replay_client_test session_resume_test)
   add_dependencies(${test} belfryd belfry_cli)
 endforeach()
 # No broker of ours runs in these.
@@ -102,6 +107,7 @@ belfry_script_test(belfry_backup /usr/bin/python3 tests/integration/belfry_backu
 belfry_script_test(restored_topics /usr/bin/python3 tests/integration/restored_topics_test.py)
 belfry_script_test(bad_days /usr/bin/python3 tests/integration/bad_days_test.py)
 belfry_script_test(belfry_replay_command /usr/bin/python3 tests/integration/belfry_replay_command_test.py)
+belfry_script_test(presence_command /usr/bin/python3 tests/integration/presence_command_test.py)
 belfry_script_test(values /usr/bin/python3 tests/integration/values_test.py)
 belfry_script_test(belfry_sub_losses /usr/bin/python3 tests/integration/belfry_sub_losses_test.py)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
@@ -116,6 +122,7 @@ belfry_script_test(bench_docs /usr/bin/python3 tests/integration/bench_docs_test
 belfry_script_test(bench_replay /usr/bin/python3 tests/integration/bench_replay_test.py)
 belfry_script_test(bench_cluster /usr/bin/python3 tests/integration/bench_cluster_test.py)
 belfry_script_test(bench_state /usr/bin/python3 tests/integration/bench_state_test.py)
+belfry_script_test(bench_presence /usr/bin/python3 tests/integration/bench_presence_test.py)
 belfry_script_test(bench_web /usr/bin/python3 tests/integration/bench_web_test.py)
 belfry_script_test(metrics_listener /usr/bin/python3 tests/integration/metrics_listener_test.py)
 belfry_script_test(web_listener /usr/bin/python3 tests/integration/web_listener_test.py)
@@ -190,7 +197,8 @@ if(NODE)
   # The client library for Node.js, which `./dev test` has compiled.
   belfry_script_test(lint_node_client npm --prefix clients/node run lint)
   foreach(test close guide broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
-    careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys)
+    careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
+  )
     belfry_script_test(node_client_${test} ${NODE} --test clients/node/test/${test}.test.mjs)
   endforeach()
 

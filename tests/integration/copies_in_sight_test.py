@@ -82,7 +82,7 @@ class CopiesInSight(ClusterCase):
         self.nodes["c"].process.wait()
         server = self.nodes["a"].server
         eventually("they are missed", lambda: "node c lacks copies" in self.belfry(
-            "wait", "--copies", "--timeout", "1ms", "--server", server).stderr.decode())
+            "wait", "--copies", "--timeout", "1s", "--server", server).stderr.decode())
         self.ok("wait", "--server", server)
         # It has its own.
         self.assertEqual(self.page(self.nodes["a"], "readyz?copies")[0], 200)

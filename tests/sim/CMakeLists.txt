@@ -94,7 +94,7 @@ endif()
 
 math(EXPR seeds "${seeds} / 4")
 belfry_test(moves_sim_test
-  SOURCES moves/moves_sim_test.cc
+  SOURCES holders_sim_test.cc moves/moves_sim_test.cc
   DEPS belfry_moves
   LABELS sim TIMEOUT 300)
 if(TARGET moves_sim_test)

@@ -37,7 +37,7 @@ class GroupCopy {
  public:
   GroupCopy(AgreedLog& agreed, uint64_t store_id, const std::string& directory,
             core::CommitListener& listener, const Clock& clock, observability::Log& lines,
-            Prng& random)
+            Prng& random, store::HolderWatch* holders = nullptr)
       : agreed_(agreed),
         threads_{.wake = [this] { AwaitCommit(); },
                  .leads = RunAtOnce,
@@ -51,7 +51,8 @@ class GroupCopy {
                                   .store_id = store_id,
                                   .options = {.free_min = 1 << 20,
                                               .ballast = 0,
-                                              .random = [&random] { return random.Next() | 1; }},
+                                              .random = [&random] { return random.Next() | 1; },
+                                              .holders = holders},
                                   .listener = listener,
                                   .clock = clock,
                                   .log = lines,

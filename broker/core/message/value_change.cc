@@ -5,6 +5,7 @@
 
 #include "broker/core/message/message_id.h"
 #include "common/quantity.h"
+#include "common/topic/client_topics.h"
 
 namespace belfry::core {
 
@@ -16,6 +17,26 @@ std::optional<int64_t> ParseSum(std::string_view payload) {
   const auto [rest, error] = std::from_chars(payload.data(), end, number);
   if (error != std::errc() || rest != end) return std::nullopt;
   return number;
+}
+
+std::optional<Hold> Hold::Parse(std::string_view text) {
+  const size_t space = text.find(" $");
+  if (space == std::string_view::npos) return std::nullopt;
+  const std::optional<Duration> leave_after = ParseDuration(text.substr(0, space));
+  const std::string_view holder = text.substr(space + 1);
+  const bool valid = leave_after && *leave_after >= kLeaveAfterMin &&
+                     *leave_after <= kLeaveAfterMax &&
+                     ClientTopic::Is(ClientTopic::Kind::kHolder, holder);
+  return valid ? std::optional(Hold{text, *leave_after, holder}) : std::nullopt;
+}
+
+std::vector<Hold> HoldsOf(const wire::HeadersView& headers) {
+  std::vector<Hold> holds;
+  headers.ForEach([&](const wire::HeaderView& header) {
+    if (header.key != kHoldHeader) return;
+    if (const std::optional<Hold> hold = Hold::Parse(header.value)) holds.push_back(*hold);
+  });
+  return holds;
 }
 
 std::optional<ValueChange> ValueChange::Of(const wire::HeadersView& headers) {
@@ -38,8 +59,17 @@ std::optional<ValueChange> ValueChange::Of(const wire::HeadersView& headers) {
       const std::optional<Duration> ttl = ParseDuration(header.value);
       good = good && ttl && *ttl > Duration(0) && *ttl <= kTtlMax;
       change.ttl = ttl.value_or(Duration(0));
+    } else if (header.key == kHoldHeader) {
+      good = good && !change.hold;
+      change.hold = Hold::Parse(header.value);
+      good = good && change.hold;
+    } else if (header.key == kLeaseHeader) {
+      change.lease = true;
+      good = good && header.value == "new";
     }
   });
+  // A held value ends with its holders, not after a time.
+  if (change.hold ? change.add || change.ttl != Duration(0) : change.lease) return std::nullopt;
   if (!good) return std::nullopt;
   return change;
 }

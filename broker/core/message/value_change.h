@@ -6,6 +6,9 @@
 //     belfry-if: ID        only if the message with this id is still the value
 //     belfry-add: 5        adds to the value, a whole number; the sum becomes the payload
 //     belfry-ttl: 30s      removes the value after this time
+//     belfry-hold: 10s HOLDER   the value stays while a client subscribes to HOLDER, and so much
+//                               longer. With an empty payload: that client lets go of it
+//     belfry-lease: new    with belfry-hold: only if no other client has the key
 //
 // Threads: values. Errors: Of gives none for a header that says something else.
 #pragma once
@@ -13,9 +16,11 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "broker/core/message/position.h"
 #include "common/clock.h"
+#include "common/headers.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::core {
@@ -23,6 +28,24 @@ namespace belfry::core {
 inline constexpr std::string_view kValueIfHeader = "belfry-if";
 inline constexpr std::string_view kValueAddHeader = "belfry-add";
 inline constexpr std::string_view kValueTtlHeader = "belfry-ttl";
+
+// One header belfry-hold. The views are of that header.
+struct Hold {
+  static constexpr Duration kLeaveAfterMin = std::chrono::seconds(1);
+  static constexpr Duration kLeaveAfterMax = std::chrono::hours(1);
+  // Each join and each leave stores the whole value again, with all its holders.
+  static constexpr size_t kPayloadBytesMax = 16 << 10;
+  static constexpr size_t kHoldersMax = 100;
+
+  std::string_view text;
+  Duration leave_after{0};
+  // A topic of client_topics.h.
+  std::string_view holder;
+
+  static std::optional<Hold> Parse(std::string_view text);
+};
+// Those of a stored value.
+std::vector<Hold> HoldsOf(const wire::HeadersView& headers);
 
 struct ValueChange {
   // A number of years that no clock gets to the end of.
@@ -35,6 +58,8 @@ struct ValueChange {
   std::optional<int64_t> add{};
   // 0: the value stays.
   Duration ttl{0};
+  std::optional<Hold> hold{};
+  bool lease = false;
 
   static std::optional<ValueChange> Of(const wire::HeadersView& headers);
 };
@@ -42,7 +67,8 @@ struct ValueChange {
 // Whether a header of this name asks for something.
 inline bool ChangesValue(std::string_view header) {
   return header.starts_with("belfry-") &&
-         (header == kValueIfHeader || header == kValueAddHeader || header == kValueTtlHeader);
+         (header == kValueIfHeader || header == kValueAddHeader || header == kValueTtlHeader ||
+          header == kHoldHeader || header == kLeaseHeader);
 }
 
 // A whole number as a payload has it.

@@ -158,6 +158,19 @@ uint32_t InterestTable::ActiveOf(FilterView filter) const {
   return active(patterns_.Find(filter));
 }
 
+InterestTable::Subscribers InterestTable::SubscribersOf(std::string_view topic) const {
+  Subscribers subscribers;
+  const Stripe& stripe = stripes_[StripeOf(TopicHash(topic))];
+  MutexLock lock(stripe.mutex);
+  const InterestEntry* const entry = stripe.literals.Find(topic);
+  if (entry == nullptr) return subscribers;
+  entry->ForEach([&](const InterestEntry::Part& part) {
+    const bool is_away = away_[part.destination].load(std::memory_order_relaxed);
+    (is_away ? subscribers.away : subscribers.active) += part.counts.active;
+  });
+  return subscribers;
+}
+
 size_t InterestTable::CountActive(FilterKind kind) const {
   size_t count = 0;
   ReaderLock lock(patterns_mutex_);

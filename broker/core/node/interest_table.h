@@ -118,6 +118,13 @@ class InterestTable {
   }
   // Active subscriptions with this very filter, on all nodes that are there.
   uint32_t ActiveOf(FilterView filter) const;
+  // Active subscriptions to this very topic: on nodes that are there, and as last reported by nodes
+  // that are away.
+  struct Subscribers {
+    uint32_t active = 0;
+    uint32_t away = 0;
+  };
+  Subscribers SubscribersOf(std::string_view topic) const;
   // Filters of that kind, patterns all, that have one.
   size_t CountActive(FilterKind kind) const;
 

@@ -95,6 +95,11 @@ enum class Mutant : uint8_t {
   kDedupForgotten,
   kEpochReused,
   kAckBeforeSync,
+  // broker/store: holder_watch.cc, latest_values.cc
+  kHolderStaysGone,
+  kHoldersNotDiscovered,
+  kReleasedWithoutCondition,
+  kLeaseShared,
   // broker/replicas/disk: stored_replica_log.cc
   kPromiseNotSynced,
   kPromiseNotLogged,
@@ -113,7 +118,7 @@ enum class Mutant : uint8_t {
   // broker/replicas: lost_groups.cc, group_recovery.cc
   kRecoveredWithAnyCopy,
   kRecoveredTwice,
-  // broker/replicas/moves, led_topics.cc; broker/store: disk_log.cc, moving_log.cc
+  // broker/replicas/moves, led_topics.cc; broker/store/moving_log.cc
   kSettledWithoutSource,
   kOldLeaderHasNoLogs,
   kLogMadeInGroupTooEarly,

@@ -5,6 +5,7 @@
 
 #include "broker/core/message/value_change.h"
 #include "common/check.h"
+#include "common/topic/client_topics.h"
 #include "common/topic/topic.h"
 
 namespace belfry::core {
@@ -37,10 +38,16 @@ ErrorCode Ingress::CheckPublish(const wire::PublishView& publish,
   publish.headers.ForEach([&](const wire::HeaderView& header) {
     headers_ok = headers_ok && !header.key.empty() && IsPlainText(header.key);
     changes_value = changes_value || ChangesValue(header.key);
+    // A request would be stored as a value, and look like a member that never leaves.
+    if (topic != nullptr && topic->keeps_values && header.key == kReplyToHeader) headers_ok = false;
   });
   if (headers_ok && changes_value) {
     if (topic == nullptr || !topic->keeps_values) return ErrorCode::kNoKeys;
-    headers_ok = ValueChange::Of(publish.headers).has_value();
+    const std::optional<ValueChange> change = ValueChange::Of(publish.headers);
+    headers_ok = change.has_value();
+    if (change && change->hold && publish.payload.size() > Hold::kPayloadBytesMax) {
+      return ErrorCode::kPayloadTooLarge;
+    }
   }
   return headers_ok ? ErrorCode::kNone : ErrorCode::kBadHeader;
 }
@@ -65,14 +72,40 @@ void Ingress::NoteLast() {
 PublishOutcome Ingress::Publish(const wire::PublishView& publish, const Publisher& publisher,
                                 uint64_t sequence) {
   if (!last_.checked || publish.topic != last_.topic) {
-    if (!IsTopic(publish.topic)) {
-      context_.counters.publishes_refused.Add();
-      return {.error = ErrorCode::kBadTopic};
-    }
+    if (!IsTopic(publish.topic)) return PublishToClient(publish, publisher);
     TurnTo(publish.topic);
     last_.checked = true;
   }
   return Take(publish, publisher, sequence);
+}
+
+PublishOutcome Ingress::PublishToClient(const wire::PublishView& publish,
+                                        const Publisher& publisher) {
+  const std::optional<ClientTopic> to = ClientTopic::Parse(publish.topic);
+  PublishOutcome outcome;
+  if (!to || to->kind == ClientTopic::Kind::kHolder) {
+    outcome.error = ErrorCode::kBadTopic;
+  } else if (to->kind == ClientTopic::Kind::kKey &&
+             !publisher.MayPublish(to->owner, TopicHash(to->owner))) {
+    outcome.error = ErrorCode::kPermissionDenied;
+  } else {
+    outcome.error = CheckPublish(publish, nullptr);
+  }
+  if (outcome.ok() && !publisher.MaySend(publish.payload.size(), context_.clock)) {
+    outcome.error = ErrorCode::kRateLimited;
+  }
+  if (!outcome.ok()) {
+    context_.counters.publishes_refused.Add();
+    return outcome;
+  }
+  // The ledger is left out: these topics would fill `belfry topics` and limits.topics.
+  context_.counters.messages_in.Add();
+  const InterestTable::Match& match =
+      router_.Publish(publish, TopicHash(publish.topic), publisher.principal);
+  outcome.subscribers = match.subscribers;
+  outcome.nodes = match.nodes;
+  if (match.destinations.empty()) context_.counters.messages_without_interest.Add();
+  return outcome;
 }
 
 PublishOutcome Ingress::PublishNamed(const wire::PublishView& publish, const Publisher& publisher,

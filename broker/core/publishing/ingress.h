@@ -60,6 +60,8 @@ class Ingress {
   bool IsTopic(std::string_view topic) const {
     return topic.size() <= context_.limits.topic_bytes_max && IsDoorTopic(topic);
   }
+  // To a mailbox or to the address of a key (client_topics.h). Other topics are refused.
+  PublishOutcome PublishToClient(const wire::PublishView& publish, const Publisher& publisher);
   // Of one whose topic is one.
   ErrorCode CheckPublish(const wire::PublishView& publish, const ReplayCatalog::Entry* topic) const;
   // The next message is of this topic.

@@ -55,6 +55,9 @@ struct Append {
   // Not shared yet: the log gives each its position, if it is stored.
   std::vector<Ref<Record>> records{};
   AppendOwner owner{};
+  // The broker itself removes values that have expired or whose holder is gone. A full disk does
+  // not refuse that.
+  bool removes_values = false;
 
   // What it takes in memory.
   size_t bytes() const;
@@ -69,7 +72,7 @@ struct AppendPart {
   ErrorCode error = ErrorCode::kNone;
   // kConditionFailed: the value that is there, or kNoOffset.
   Offset base = 0;
-  // What an addition came to; then the part is of one message.
+  // What an addition came to, or the number of a lease; then the part is of one message.
   std::optional<int64_t> sum{};
 };
 

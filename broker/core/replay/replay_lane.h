@@ -164,6 +164,9 @@ class ReplayLane final : public Lane {
   // Answers of the log, by the broker.
   void OnBeginning(Listing listing);
   void OnListedAgain(Listing listing);
+  // A log in memory ends with its node, and no message may follow that would show it. Asks for each
+  // such log that is not among `listed`, and reports its end.
+  void CheckLogsInMemory(const Topics& listed);
   // `all`: no other logs match.
   void OnListed(Topics topics, bool all = true);
   // To a client that has their values: logs that it knows, and that are gone.

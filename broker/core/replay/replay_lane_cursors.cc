@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Which logs a ReplayLane reads, and where it begins in each.
+#include <absl/container/flat_hash_set.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -309,8 +311,31 @@ void ReplayLane::OnListedAgain(Listing listing) {
   asking_ = false;
   if (listing.error == ErrorCode::kNone) trouble_told_ = ErrorCode::kNone;
   const bool all = listing.error == ErrorCode::kNone;
+  if (all) CheckLogsInMemory(listing.topics);
   OnListed(std::move(listing.topics), all);
   if (ask_again_) OnHintsMissed();
+}
+
+void ReplayLane::CheckLogsInMemory(const Topics& listed) {
+  absl::flat_hash_set<Epoch> there;
+  for (const Ref<const ReplayTopic>& log : listed) there.insert(log->epoch());
+  for (const auto& [name, known] : cursors_) {
+    const Ref<const ReplayTopic> log = known.topic;
+    if (known.reset_told || there.contains(log->epoch())) continue;
+    if (!lanes_.catalog().Find(name).in_memory) continue;
+    // The listing may be older than the log, so it proves nothing.
+    lanes_.catalog().List(
+        {FilterKind::kLiteral, name}, ReplayCatalog::Want::kLogs,
+        lanes_.AtHome(key_, [log](ReplayLane& lane, const Listing& now) {
+          Cursor* const cursor = lane.Find(log->name());
+          if (now.error != ErrorCode::kNone || !now.topics.empty() || cursor == nullptr) return;
+          if (cursor->topic.get() != log.get() || !cursor->attached || cursor->reset_told) return;
+          lane.TellReset(*cursor);
+          if (!lane.start_.values) return;
+          lane.PushItem(
+              TopicAttached{.topic = log->name(), .verdict = Verdict::kReset, .values_sent = true});
+        }));
+  }
 }
 
 ReplayLane::Cursor* ReplayLane::Meet(std::string_view topic, const Position& at) {

@@ -6,6 +6,7 @@
 
 #include "broker/core/node/mutant.h"
 #include "broker/core/session/shown_subscribers.h"
+#include "common/topic/client_topics.h"
 
 namespace belfry::core {
 namespace {
@@ -16,6 +17,10 @@ constexpr size_t kShrinkFrom = 127;
 constexpr int kSilentHeartbeatsMax = 3;
 // For so long after a loss a session is shown as slow: long enough for a person to look.
 constexpr Duration kSlowAfterLoss = std::chrono::minutes(1);
+
+std::optional<ClientTopic> ClientTopicOf(FilterView filter) {
+  return filter.kind == FilterKind::kLiteral ? ClientTopic::Parse(filter.text) : std::nullopt;
+}
 
 }  // namespace
 
@@ -122,7 +127,8 @@ ErrorCode Session::CheckSubscribe(uint32_t id, FilterView filter, OverflowPolicy
   if (static_cast<size_t>(overflow) >= kLiveLanes) return ErrorCode::kUnsupportedPolicy;
   // What is stored can be read, though the limit may be lower by now.
   const size_t bytes_max = replay ? kTopicBytesMax : host_.context.limits.topic_bytes_max;
-  if (!options_.knows_hidden && !ValidateFilter(filter, bytes_max).ok()) {
+  const bool is_of_a_client = !replay && ClientTopicOf(filter);
+  if (!options_.knows_hidden && !is_of_a_client && !ValidateFilter(filter, bytes_max).ok()) {
     return ErrorCode::kBadFilter;
   }
   if (!MaySubscribe(filter, replay)) return ErrorCode::kPermissionDenied;
@@ -143,6 +149,12 @@ ErrorCode Session::CheckSubscribe(uint32_t id, FilterView filter, OverflowPolicy
 }
 
 bool Session::MaySubscribe(FilterView filter, bool replay) {
+  if (const std::optional<ClientTopic> own = ClientTopicOf(filter)) {
+    if (own->kind != ClientTopic::Kind::kKey) return own->owner == options_.principal;
+    // Requests to a key are for clients that can hold it.
+    const FilterView topic{FilterKind::kLiteral, own->owner};
+    return guard_.Authorize(Right::kSubscribe, topic) && guard_.Authorize(Right::kPublish, topic);
+  }
   return guard_.Authorize(Right::kSubscribe, filter) &&
          (!replay || guard_.Authorize(Right::kRead, filter));
 }
@@ -179,6 +191,8 @@ void Session::Refuse(uint32_t id, ErrorCode error) {
 const Subscription& Session::AddSubscription(uint32_t id, FilterView filter, Lane& lane) {
   Subscription& subscription = **subscriptions_.insert(Subscription::Make(id, filter, lane)).first;
   host_.router.Add(subscription);
+  const std::optional<ClientTopic> own = ClientTopicOf(filter);
+  if (own && own->kind == ClientTopic::Kind::kHolder) holders_.push_back(&subscription);
   return subscription;
 }
 
@@ -283,7 +297,8 @@ void Session::ForgetRefused() {
 void Session::EraseSubscription(const Subscription& subscription) {
   const Lane& lane = subscription.lane();
   const auto found = subscriptions_.find(subscription.id());
-  host_.router.Remove(**found, AreCountedActive(subscriptions_, parked_));
+  const bool is_holder = std::erase(holders_, &subscription) != 0;
+  host_.router.Remove(**found, is_holder ? !parked_ : AreCountedActive(subscriptions_, parked_));
   subscriptions_.erase(found);
   share_.Return();
   if (lane.is_replay()) replay_->Remove(lane.id());

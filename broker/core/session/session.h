@@ -232,6 +232,9 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   const Instant opened_at_;
   rights::Guard guard_;
   SubscriptionSet subscriptions_;
+  // Those of them that keep held values alive (client_topics.h). They count as active only while
+  // the session is attended, however many subscriptions it has.
+  std::vector<const Subscription*> holders_;
   // What they take of the user's limit.
   rights::Share share_{rights::Limit::kSubscriptions};
   LiveLanes lanes_;

@@ -38,6 +38,7 @@ void Session::LeaveDirectory() {
 }
 
 void Session::LeaveSubscriptions() {
+  while (!holders_.empty()) EraseSubscription(*holders_.back());
   const bool at_once = subscriptions_.size() <= kLeaveAtOnceMax;
   const bool active = AreCountedActive(subscriptions_, parked_);
   // Those with a start have lanes of their own, which go with the session.
@@ -68,6 +69,10 @@ void Session::SetParked(bool parked) {
   if (!AreCountedActive(subscriptions_, /*parked=*/true)) {
     for (const auto& subscription : subscriptions_) {
       host_.router.ChangeActive(subscription->filter(), parked ? -1 : +1);
+    }
+  } else {
+    for (const Subscription* const holder : holders_) {
+      host_.router.ChangeActive(holder->filter(), parked ? -1 : +1);
     }
   }
   host_.context.counters.sessions_parked.Add(parked ? 1 : static_cast<uint64_t>(-1));

@@ -2,7 +2,8 @@
 //
 // Whether the interest table counts a session's subscriptions as active: those of a parked one are
 // not shown as subscribers. To take very many out of the count would hold up all others on the
-// reactor when the client's connection breaks, and again when it is back; so these stay counted.
+// reactor when the client's connection breaks, and again when it is back; so these stay counted,
+// but for Session::holders_.
 //
 // Threads: a pure function.
 #pragma once

@@ -32,6 +32,9 @@ struct StoreTotals {
   std::string reason{};
   std::string data_dir{};
   store::StoreStats stats{};
+  // See store::HolderWatch.
+  uint64_t holders = 0;
+  uint64_t holders_gone = 0;
 };
 
 // One key of the configuration; values as they would stand in the file.

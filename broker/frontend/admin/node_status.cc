@@ -32,6 +32,8 @@ void FillStore(const StoreTotals& totals, v1::StoreStatus& out) {
   out.set_bytes(totals.stats.bytes);
   out.set_topics(totals.stats.topics);
   out.set_queued_bytes(totals.stats.queued_bytes);
+  out.set_holders(totals.holders);
+  out.set_holders_gone(totals.holders_gone);
 }
 
 }  // namespace

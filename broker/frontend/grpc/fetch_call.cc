@@ -34,6 +34,7 @@ void FetchCall::Begin(const ServiceContext& context, const v1::FetchRequest& req
     }
     wanted.start = *std::move(start);
   }
+  wanted.count_values = request.count_values();
   wanted.keys = {request.keys().begin(), request.keys().end()};
   history_.emplace(broker, static_cast<core::History::Reader&>(*this), std::move(wanted));
   history_->Begin();
@@ -56,6 +57,12 @@ void FetchCall::OnRemoved(const core::ReplayTopic& topic, core::Offset through,
   run.set_base_offset(through);
   if (gap) ToProto(0, *gap, nothing.mutable_gap());
   rpc::WriteMessage(call_, nothing);
+}
+
+void FetchCall::OnCount(uint64_t values) {
+  v1::MessageBatch count;
+  count.set_values(values);
+  rpc::WriteMessage(call_, count);
 }
 
 void FetchCall::OnNoLog() {

@@ -33,6 +33,7 @@ class FetchCall final : public rpc::CallHandler, private core::History::Reader {
   void OnRecords(std::span<const core::Parcel> records) override;
   void OnRemoved(const core::ReplayTopic& topic, core::Offset through,
                  const std::optional<core::Gap>& gap) override;
+  void OnCount(uint64_t values) override;
   void OnNoLog() override;
   void OnEnd(ErrorCode error) override;
 

@@ -3,6 +3,7 @@
 
 #include "broker/frontend/admin/ask_broker.h"
 #include "broker/frontend/admin/topic_status.h"
+#include "common/topic/client_topics.h"
 #include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
@@ -51,7 +52,7 @@ void TopicList::GatherLiterals() {
          looks < kLooksPerStep) {
     interest.ForEachLiteral(part_++, [&](std::string_view text) {
       ++looks;
-      if (batch_.range().Holds(text)) names_.emplace_back(text);
+      if (!ClientTopic::Parse(text) && batch_.range().Holds(text)) names_.emplace_back(text);
     });
   }
   for (size_t i = 0; i < kTopicsPerStep && !names_.empty(); ++i) {

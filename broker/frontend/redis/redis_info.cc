@@ -60,7 +60,7 @@ size_t CountChannels(const RedisContext& context, bool of_shards) {
   size_t channels = 0;
   for (size_t part = 0; part < core::InterestTable::kParts; ++part) {
     interest.ForEachActiveLiteral(part, [&](std::string_view topic) {
-      if (topic.starts_with(kShardMark) == of_shards) ++channels;
+      if (of_shards ? topic.starts_with(kShardMark) : ChannelOf(topic).has_value()) ++channels;
     });
   }
   return channels;

@@ -297,9 +297,13 @@ void GroupLog::Lead(Term term) {
       --logs_;
     });
   });
-  MutexLock lock(mutex_);
-  term_ = term;
-  inner_.swap(inner);
+  store::DiskLog& led = *inner;
+  {
+    MutexLock lock(mutex_);
+    term_ = term;
+    inner_.swap(inner);
+  }
+  led.ReportHeldValues();
 }
 
 void GroupLog::Yield() {

@@ -29,10 +29,13 @@
 #include "belfry/error.h"
 #include "belfry/export.h"
 #include "belfry/fetch.h"
+#include "belfry/hold.h"
 #include "belfry/login.h"
 #include "belfry/message.h"
 #include "belfry/mirror.h"
+#include "belfry/presence.h"
 #include "belfry/publish.h"
+#include "belfry/request.h"
 #include "belfry/state.h"
 #include "belfry/subscription.h"
 #include "belfry/topic_filter.h"
@@ -132,6 +135,34 @@ class BELFRY_API Client {
   // Follows all values of one topic, or of those that match: see mirror.h.
   [[nodiscard]] belfry::Mirror Mirror(TopicFilter filter, ChangeHandler on_change = nullptr);
 
+  // How many keys of the topic have a value, or how many members it has; the broker reads none of
+  // them. None: *error says what is wrong. Waits for the network, as Fetch.
+  std::optional<uint64_t> Count(std::string_view topic, Error* error = nullptr,
+                                std::chrono::milliseconds patience = std::chrono::seconds(10));
+
+  // Members and leases: see hold.h. Empty data is stored as {}.
+  [[nodiscard]] Hold Join(std::string_view topic, std::string_view member,
+                          std::string_view data = {}, HoldOptions options = {});
+  // Waits in the background until the key is free. The lease's data is the client_id.
+  [[nodiscard]] Hold Acquire(std::string_view topic, std::string_view key,
+                             LeaseHeldCallback on_held, LeaseLostCallback on_lost,
+                             HoldOptions options = {});
+  // A Mirror of the members, whose handler runs for the first in and the last out.
+  [[nodiscard]] belfry::Mirror Presence(TopicFilter filter, PresenceHandler on_event);
+
+  // See request.h. The future does not depend on the executor, so a handler may wait for it, unless
+  // handlers run inline.
+  std::future<Replies> Request(std::string_view topic, std::string_view payload,
+                               const RequestOptions& options = {});
+  // The callback runs on the executor.
+  void Request(std::string_view topic, std::string_view payload, const RequestOptions& options,
+               RepliesCallback done);
+  // Replies to each request with what the handler returns. Other messages are passed over.
+  [[nodiscard]] Subscription Serve(TopicFilter filter, RequestHandler handler,
+                                   SubscribeOptions options = {});
+  // For a request that came to Subscribe, whose reply takes longer.
+  void Reply(const Message& request, std::string_view payload);
+
   // Reads a replay topic's history and visits each message, on this thread, until the end, or until
   // `visit` returns false. Waits for the network; holds one batch at a time. It uses a connection
   // of its own to the node that the client is connected to, or any other. Close ends it. Not for an
@@ -154,7 +185,11 @@ class BELFRY_API Client {
   bool Flush(std::chrono::milliseconds timeout);
   // Takes no more publishes (they fail), waits for the outcomes of the others, says goodbye and
   // closes. False: the time was over first; what was open then ended as in Close.
+  // Before that, members leave and leases are released; after Close they end by leave_after. A
+  // client with leases first ends its subscriptions, waits for their handlers and saves their
+  // positions.
   bool Drain(std::chrono::milliseconds timeout);
+  bool Drain(std::chrono::milliseconds timeout, HandOver hand_over);
   // Ends everything now: publishes that were written and not answered end UNKNOWN, those never
   // written FAILED; subscriptions fall silent. Safe inside callbacks; again: nothing.
   void Close();

@@ -63,6 +63,9 @@ struct Error {
     kHandlerThrew = 105,
     kPositionStore = 106,
     kResumeTooLarge = 107,
+    kNobodyThere = 108,
+    kRequestFailed = 109,
+    kLeaseLost = 110,
   };
 
   uint32_t code = kNone;

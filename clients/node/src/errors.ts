@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // All errors of this package. The codes are those of docs/errors.md.
+import type { Message } from './message.js';
 import { Fields } from './protobuf.js';
 import * as wire from './wire.js';
 
@@ -9,7 +10,7 @@ const CODES: Record<number, [name: string, cure: string]> = {
   1: ['BAD_TOPIC', 'use another name: not empty, not beginning with "$", without control characters'],
   2: ['BAD_FILTER', 'correct the filter: "*" must be a whole segment, and ">" the last one'],
   3: ['PAYLOAD_TOO_LARGE', 'send less, or raise limits.payload_bytes of the broker'],
-  4: ['BAD_HEADER', 'give headers names without control characters, and at most 32 KiB together with the key'],
+  4: ['BAD_HEADER', 'give headers names without control characters, and at most 32 KiB together with the key; a request to a topic with keys needs a key'],
   5: ['TOO_MANY_SUBSCRIPTIONS', 'use wildcards, or raise limits.subscriptions of the broker'],
   6: ['SUBSCRIPTION_ID_IN_USE', 'report this as a bug of the client'],
   7: ['NO_REPLAY', 'leave out `start` or `ack`, or give the topic replay (belfry topic set)'],
@@ -54,6 +55,9 @@ const CODES: Record<number, [name: string, cure: string]> = {
   105: ['HANDLER_THREW', 'catch the error in the handler'],
   106: ['POSITION_STORE', 'check where the positions are kept'],
   107: ['RESUME_TOO_LARGE', 'split the filter, or raise limits.frame_bytes of the broker'],
+  108: ['NOBODY_THERE', 'start a client that serves the topic, or holds the key'],
+  109: ['REQUEST_FAILED', 'look at the handler of the request'],
+  110: ['LEASE_LOST', 'stop the work that the lease protects, and acquire it again'],
 };
 const NUMBERS = new Map(Object.entries(CODES).map(([number, [name]]) => [name, Number(number)]));
 
@@ -121,6 +125,18 @@ export class SubscribeError extends BelfryError {
   override name = 'SubscribeError';
 }
 
+/** A request has not got the replies that it wanted. For REQUEST_FAILED the message is that of the handler's error. */
+export class RequestError extends BelfryError {
+  override name = 'RequestError';
+  /** The successful replies that did come. */
+  readonly replies: Message[];
+
+  constructor(code: string, why: string, replies: Message[], details?: ErrorDetails) {
+    super(code, why, details);
+    this.replies = replies;
+  }
+}
+
 /** An argument is wrong. */
 export class InvalidOption extends BelfryError {
   override name = 'InvalidOption';
@@ -129,7 +145,7 @@ export class InvalidOption extends BelfryError {
   }
 }
 
-for (const type of [BelfryError, ConnectError, PublishError, SubscribeError, InvalidOption]) shareInstanceof(type);
+for (const type of [BelfryError, ConnectError, PublishError, RequestError, SubscribeError, InvalidOption]) shareInstanceof(type);
 
 /** A belfry.v1.Error. */
 export function errorFrom(error: Fields): BelfryError {

@@ -47,6 +47,8 @@ TEST(OtherWords, OnlyInThePlaceOfACommand) {
 TEST(OtherWords, NeverStandForACommandOfOurs) {
   const CommandTree tree;
   for (const std::string& ours : tree.Commands()) {
+    // Without a topic it lists the nodes, as it did before topics had members.
+    if (ours == "members") continue;
     EXPECT_EQ(OurCommand(ours), ours);
     for (const std::string& theirs : OtherWordsIn("")) EXPECT_NE(theirs, ours);
   }

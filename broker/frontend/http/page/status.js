@@ -211,6 +211,7 @@ const figures = {
   sessions: new Figure("Sessions"),
   cpu: new Figure("CPU", " %"),
   store: new Figure("Store"),
+  holders: new Figure("Holders"),
 };
 const sums = {
   in: new Figure("Messages in", " /s", "sums"),
@@ -333,6 +334,8 @@ function showNode(status, before) {
   const takes = status.nodes[0]?.copies ? "takes messages of " : "";
   figures.store.show(store.state, `${takes}${plural(store.topics, "topic")}, ${bytes(store.free_bytes)} free`,
                      store.state === "serving" ? "" : "bad");
+  figures.holders.box.hidden = !(store.holders > 0 || store.holders_gone > 0);
+  figures.holders.show(count(store.holders), `clients with members or leases, ${count(store.holders_gone)} gone`);
 }
 
 // What the nodes that answer say, together.

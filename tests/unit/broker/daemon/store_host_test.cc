@@ -75,7 +75,7 @@ class StoreHostTest : public testing::Test {
   }
   Status Start() {
     host_ = std::make_unique<StoreHost>(
-        config_, listener_, clock_, log_, budget_,
+        config_, listener_, clock_, log_, node_,
         [this](store::DiskLogOptions options, core::CommitListener&, const Clock&,
                observability::Log&) -> StatusOr<std::unique_ptr<store::TopicStore>> {
           opened_ = options;
@@ -94,7 +94,7 @@ class StoreHostTest : public testing::Test {
   std::vector<std::string> lines_;
   observability::Log log_{clock_, observability::LogLevel::kInfo, observability::LogFormat::kText,
                           [this](std::string_view line) { lines_.emplace_back(line); }};
-  core::MemoryBudget budget_{0};
+  core::Node node_{1, 0, 1};
   store::Workers workers_{"test", 1};
   store::MemoryLog disk_{
       listener_, clock_, {.dispatcher = workers_.executor(), .readers = workers_.executor()}};
@@ -123,7 +123,7 @@ TEST_F(StoreHostTest, TheDiskIsOpenedAsConfigured) {
   EXPECT_EQ(opened_.ballast, 2u);
   EXPECT_EQ(opened_.queue_bytes, 3u);
   EXPECT_EQ(opened_.readers, 4u);
-  EXPECT_EQ(opened_.budget, &budget_);
+  EXPECT_EQ(opened_.budget, &node_.memory);
   EXPECT_TRUE(host_->catalog().Open("a.b").topic);
   EXPECT_EQ(host_->Totals().state, StoreTotals::State::kServing);
 }

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The load of `./dev bench presence`. Prints one line of JSON.
+//
+//     members   belfry, redis: 20 application servers join 500 members each, and a watcher sees
+//               them all. Then they are idle, and the server's CPU time is read.
+//     requests  belfry, nats: one client asks, another replies, one request at a time.
+//
+// On Redis a member is what applications usually build: a key that expires after 30 s, an entry in
+// a sorted set of the room, and a message. Its server renews both every 10 s.
+#include <fmt/format.h>
+#include <poll.h>
+
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <thread>
+
+#include "belfry/belfry.h"
+#include "bench/load/result_json.h"
+#include "bench/nats_connect.h"
+#include "bench/redis_connection.h"
+
+namespace belfry::bench {
+namespace {
+
+using Steady = std::chrono::steady_clock;
+
+constexpr size_t kServers = 20;
+constexpr size_t kMembersEach = 500;
+constexpr size_t kMembers = kServers * kMembersEach;
+constexpr std::chrono::seconds kPatience{30};
+const std::string kData(64, 'x');
+
+struct PresenceOptions {
+  std::string load;
+  std::string system;
+  std::string server;
+  pid_t server_pid = 0;
+  std::string topic;
+  double seconds = 3;
+
+  Steady::time_point End() const {
+    return Steady::now() +
+           std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+  }
+};
+
+void Require(bool holds, std::string_view problem) {
+  if (holds) return;
+  fmt::print(stderr, "belfry: {}\n", problem);
+  std::_Exit(1);
+}
+
+double Since(Steady::time_point then) {
+  return std::chrono::duration<double>(Steady::now() - then).count();
+}
+
+// From the scheduler: /proc/PID/stat counts in hundredths of a second.
+double ScheduledSeconds(pid_t pid) {
+  double seconds = 0;
+  for (const auto& task : std::filesystem::directory_iterator(fmt::format("/proc/{}/task", pid))) {
+    uint64_t nanos = 0;
+    std::ifstream(task.path() / "schedstat") >> nanos;
+    seconds += static_cast<double>(nanos) / 1e9;
+  }
+  return seconds;
+}
+
+// `tick` runs ten times a second while the members are idle.
+void MeasureIdle(const PresenceOptions& options, const std::function<void()>& tick,
+                 ResultObject& result) {
+  const double before = ScheduledSeconds(options.server_pid);
+  const auto began = Steady::now();
+  const auto end = options.End();
+  for (auto next = began; next < end;) {
+    tick();
+    std::this_thread::sleep_until(next += std::chrono::milliseconds(100));
+  }
+  const double used = ScheduledSeconds(options.server_pid) - before;
+  result.Decimal("idle_percent", 100 * used / Since(began), 3);
+}
+
+void MeasureRequests(const PresenceOptions& options, const std::function<bool()>& ask,
+                     ResultObject& result) {
+  for (int warm_up = 0; warm_up < 1000; ++warm_up) Require(ask(), "a request failed");
+  Histogram delays;
+  for (const auto end = options.End(); Steady::now() < end;) {
+    const auto began = Steady::now();
+    Require(ask(), "a request failed");
+    delays.Record(static_cast<uint64_t>((Steady::now() - began).count()));
+  }
+  result.Count("requests", delays.Count());
+  result.Delays(delays);
+}
+
+// ---- Belfry
+
+std::unique_ptr<Client> Connect(const PresenceOptions& options) {
+  ClientOptions client_options;
+  client_options.endpoints = {options.server};
+  auto client = Client::Create(std::move(client_options));
+  Require(client != nullptr && client->WaitUntilConnected(kPatience), "cannot reach the broker");
+  return client;
+}
+
+void BelfryMembers(const PresenceOptions& options, ResultObject& result) {
+  std::vector<std::unique_ptr<Client>> servers;
+  while (servers.size() < kServers) servers.push_back(Connect(options));
+  const auto watcher = Connect(options);
+  size_t seen = 0;
+  std::promise<void> all_seen;
+  Mirror room = watcher->Presence(Literal(options.topic), [&](MemberEvent event, const Message&) {
+    Require(event == MemberEvent::kJoined, "a member has left");
+    if (++seen == kMembers) all_seen.set_value();
+  });
+  Require(room.WaitUntilComplete(kPatience), "cannot watch the room: " + room.error().text);
+  const auto began = Steady::now();
+  std::vector<Hold> members;
+  for (size_t member = 0; member < kMembers; ++member) {
+    members.push_back(
+        servers[member % kServers]->Join(options.topic, std::to_string(member), kData));
+  }
+  for (const Hold& member : members) Require(member.WaitUntilHeld(kPatience), "a join failed");
+  Require(all_seen.get_future().wait_for(kPatience) == std::future_status::ready,
+          "the watcher misses members");
+  result.Decimal("ms", 1000 * Since(began), 1);
+  // The servers still receive each other's joins.
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  MeasureIdle(
+      options, [] {}, result);
+  room = Mirror();
+}
+
+void BelfryRequests(const PresenceOptions& options, ResultObject& result) {
+  const auto asker = Connect(options);
+  const auto replier = Connect(options);
+  Subscription serving =
+      replier->Serve(Literal(options.topic), [](const Message&) { return kData; });
+  Require(serving.WaitUntilConfirmed(kPatience), "cannot serve");
+  MeasureRequests(
+      options, [&] { return asker->Request(options.topic, kData).get().ok(); }, result);
+}
+
+// ---- Redis
+
+std::unique_ptr<RedisConnection> ConnectRedis(const PresenceOptions& options) {
+  const size_t colon = options.server.rfind(':');
+  const auto port = static_cast<uint16_t>(std::atoi(options.server.c_str() + colon + 1));
+  auto connection = RedisConnection::Open({options.server.substr(0, colon), port}, kPatience);
+  Require(connection.ok(), MessageOf(connection.status()));
+  return *std::move(connection);
+}
+
+void AwaitReplies(RedisConnection& connection, size_t count) {
+  while (count > 0) {
+    if (connection.Next() != nullptr) {
+      --count;
+      continue;
+    }
+    pollfd ready{connection.fd(), static_cast<short>(connection.Send() ? POLLIN : POLLIN | POLLOUT),
+                 0};
+    Require(poll(&ready, 1, 30'000) == 1 && connection.alive(), "Redis does not answer");
+    connection.Receive();
+  }
+}
+
+void RedisMembers(const PresenceOptions& options, ResultObject& result) {
+  std::vector<std::unique_ptr<RedisConnection>> servers;
+  while (servers.size() < kServers) servers.push_back(ConnectRedis(options));
+  const auto watcher = ConnectRedis(options);
+  Require(watcher->Ask({"SUBSCRIBE", options.topic}).ok(), "cannot watch the room");
+  const auto key_of = [&](size_t member) { return fmt::format("{}:{}", options.topic, member); };
+  const auto began = Steady::now();
+  for (size_t member = 0; member < kMembers; ++member) {
+    RedisConnection& server = *servers[member % kServers];
+    server.Append({"SET", key_of(member), kData, "EX", "30"});
+    server.Append({"ZADD", options.topic, "0", std::to_string(member)});
+    server.Append({"PUBLISH", options.topic, kData});
+  }
+  for (const auto& server : servers) server->Send();
+  for (const auto& server : servers) AwaitReplies(*server, 3 * kMembersEach);
+  AwaitReplies(*watcher, kMembers);
+  result.Decimal("ms", 1000 * Since(began), 1);
+  // Each tick renews a hundredth of the members.
+  constexpr size_t kEachTick = kMembers / 100;
+  size_t tick = 0;
+  const auto renew = [&] {
+    RedisConnection& server = *servers[tick % kServers];
+    const size_t first = tick++ % 100 * kEachTick;
+    for (size_t member = first; member < first + kEachTick; ++member) {
+      server.Append({"EXPIRE", key_of(member), "30"});
+      server.Append({"ZADD", options.topic, std::to_string(tick), std::to_string(member)});
+    }
+    AwaitReplies(server, 2 * kEachTick);
+  };
+  MeasureIdle(options, renew, result);
+}
+
+// ---- NATS
+
+NatsConnection ConnectNats(const PresenceOptions& options) {
+  NatsOptions nats = NatsOptionsFor(options.server, kPatience);
+  // Otherwise the library gathers what is published for a millisecond.
+  if (nats != nullptr) natsOptions_SetSendAsap(nats.get(), true);
+  auto connection = OpenNats(options.server, std::move(nats));
+  Require(connection.ok(), MessageOf(connection.status()));
+  return *std::move(connection);
+}
+
+void NatsRequests(const PresenceOptions& options, ResultObject& result) {
+  const NatsConnection asker = ConnectNats(options);
+  const NatsConnection replier = ConnectNats(options);
+  const auto reply = [](natsConnection* connection, natsSubscription*, natsMsg* request, void*) {
+    natsConnection_PublishString(connection, natsMsg_GetReply(request), kData.c_str());
+    natsMsg_Destroy(request);
+  };
+  natsSubscription* serving = nullptr;
+  natsConnection_Subscribe(&serving, replier.get(), options.topic.c_str(), reply, nullptr);
+  Require(natsConnection_Flush(replier.get()) == NATS_OK, "cannot serve");
+  const auto ask = [&] {
+    natsMsg* answer = nullptr;
+    const natsStatus asked = natsConnection_RequestString(
+        &answer, asker.get(), options.topic.c_str(), kData.c_str(), NatsMillis(kPatience));
+    natsMsg_Destroy(answer);
+    return asked == NATS_OK;
+  };
+  MeasureRequests(options, ask, result);
+  natsSubscription_Destroy(serving);
+}
+
+}  // namespace
+}  // namespace belfry::bench
+
+int main(int argc, char** argv) {
+  namespace bench = belfry::bench;
+  bench::PresenceOptions options;
+  CLI::App app("The load of ./dev bench presence; one line of JSON", "belfry_presence_bench");
+  app.add_option("LOAD", options.load)->required()->check(CLI::IsMember({"members", "requests"}));
+  app.add_option("SYSTEM", options.system, "belfry; redis for members, nats for requests")
+      ->required();
+  app.add_option("--server", options.server, "HOST:PORT")->required();
+  app.add_option("--server-pid", options.server_pid, "whose CPU time is read")->required();
+  app.add_option("--topic", options.topic)->required();
+  app.add_option("--seconds", options.seconds, "how long to measure (3)");
+  CLI11_PARSE(app, argc, argv);
+  const bool members = options.load == "members";
+  const bool ours = options.system == "belfry";
+  bench::Require(ours || options.system == (members ? "redis" : "nats"),
+                 "no such system; see --help");
+  bench::ResultObject result;
+  if (members) {
+    (ours ? bench::BelfryMembers : bench::RedisMembers)(options, result);
+  } else {
+    (ours ? bench::BelfryRequests : bench::NatsRequests)(options, result);
+  }
+  std::puts(result.Text().c_str());
+  return 0;
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <memory>
+#include <string>
+
+#include "cli/advice.h"
+#include "cli/client_setup.h"
+#include "cli/commands.h"
+#include "cli/lasting_client.h"
+#include "cli/message_fields.h"
+#include "cli/printer.h"
+#include "cli/standard_input.h"
+#include "cli/text.h"
+#include "common/quantity.h"
+
+namespace belfry::cli {
+namespace {
+
+std::string RequestProblem(const GlobalOptions& global, const Replies& replies) {
+  const std::string why = TerminalText(replies.error.text);
+  switch (replies.error.code) {
+    case Error::kNobodyThere:
+      return why;
+    case Error::kRequestFailed:
+      return "the request failed: " + why;
+    case Error::kTimeout:
+      return fmt::format("{} within {}; a subscriber is slow, or does not reply, as belfry sub",
+                         replies.messages.empty()
+                             ? "no reply"
+                             : "only " + std::to_string(replies.messages.size()) + " replied",
+                         FormatDuration(global.timeout));
+    case Error::kPermissionDenied:
+      return "not asked: " + RightsProblem(why);
+    default:
+      return "not asked: " + why;
+  }
+}
+
+}  // namespace
+
+int RunRequest(const GlobalOptions& global, const RequestCommand& command) {
+  const StatusOr<std::string> payload =
+      command.payload == "-" ? ReadStandardInput() : StatusOr<std::string>(command.payload);
+  if (!payload.ok()) return Fail(MessageOf(payload.status()));
+  LastReason last_reason;
+  const std::unique_ptr<Client> client = PatientClient(global, last_reason);
+  if (client == nullptr) return 1;
+  if (!client->WaitUntilConnected(Millis(global.timeout))) return Fail(last_reason.Explain(global));
+  RequestOptions options = command.options;
+  options.timeout = Millis(global.timeout);
+  if (command.all) options.replies = 0;
+  const Replies replies = client->Request(command.topic, *payload, options).get();
+  Printer printer;
+  for (const Message& reply : replies.messages) {
+    MessageFields fields = FieldsOf(reply);
+    // Instead of the mailbox and the id.
+    fields.topic = command.topic;
+    fields.key = {};
+    // Scripts get the bytes as they are.
+    const std::string text =
+        isatty(STDOUT_FILENO) == 1 ? TerminalText(fields.payload) : std::string(fields.payload);
+    if (!printer.Line(global.json ? MessageJson(fields) : text)) return Fail(kCannotWrite);
+  }
+  return replies.ok() ? 0 : Fail(RequestProblem(global, replies));
+}
+
+int RunReply(const GlobalOptions& global, const ReplyCommand& command) {
+  LastingClient run(global);
+  if (!run.ok()) return 1;
+  const Subscription serving =
+      run.client().Serve(Wildcard(command.filter), [&](const Message& request) {
+        MessageFields fields = FieldsOf(request);
+        if (!global.json) fields.headers.clear();
+        run.Print(global.json ? MessageJson(fields) : MessageText(fields));
+        return command.payload.value_or(std::string(request.payload()));
+      });
+  return run.UntilInterrupted(
+      command.filter, [&] { return serving.confirmed(); }, [&] { return serving.error(); },
+      [&] { Remark("# answering " + TerminalText(command.filter)); });
+}
+
+}  // namespace belfry::cli

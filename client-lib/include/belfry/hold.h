@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Held values: keys that live as long as the client that has written them. They need a topic with
+// the setting `keys`.
+//
+//   belfry::Hold ann = client->Join("rooms.1", "ann", R"({"name": "Ann"})");
+//   belfry::Hold lease = client->Acquire("documents", "42", on_held, on_lost);
+//
+// Any number of clients can join with the same member, which leaves with the last of them. A lease
+// has one holder at a time. The library writes a value again if it was lost, for instance because
+// the client was cut off for longer than leave_after.
+//
+// Destroying a Hold, or Release, ends it: afterwards its callbacks do not run any more, and none is
+// running, unless it is ended inside a callback of its client. It may outlive its Client.
+// Threads: Thread-safe, but for the end and for moves. Callbacks run on the client's executor.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "belfry/error.h"
+#include "belfry/export.h"
+#include "belfry/request.h"
+
+namespace belfry {
+
+namespace client {
+class Claim;
+}  // namespace client
+
+struct HoldOptions {
+  // The value is removed when the client has had no connection for so long. 1 s to 1 h.
+  std::chrono::milliseconds leave_after = std::chrono::seconds(10);
+  // Answers requests with RequestOptions::key, while the key is held. Their topic() is a hidden
+  // one.
+  RequestHandler on_request{};
+  // The hold has ended, because the broker refuses it: kNoKeys, kTooManyKeys, kPermissionDenied.
+  std::function<void(const Error&)> on_refused{};
+};
+
+// The lease is this client's. Each new lease of a topic has a greater number. Write it with all
+// that the lease protects, and let the storage refuse lower numbers: a process that stood still may
+// go on working before it learns of a loss.
+using LeaseHeldCallback = std::function<void(uint64_t number)>;
+// Stop working: another client may have the lease. The library waits for it again, unless the error
+// says that the client was closed, or that the broker refuses the lease.
+using LeaseLostCallback = std::function<void(const Error& why)>;
+
+// What Client::Drain does with members.
+enum class HandOver {
+  // They leave at once.
+  kNo,
+  // They stay for leave_after, so that they can join through another server without leaving first.
+  kYes,
+};
+
+class BELFRY_API Hold {
+ public:
+  // An empty one, to be assigned to.
+  Hold();
+  // Made by Client::Join and Client::Acquire.
+  explicit Hold(std::shared_ptr<client::Claim> claim);
+  Hold(Hold&& other) noexcept;
+  Hold& operator=(Hold&& other) noexcept;
+  ~Hold();
+
+  // Waits until the member has joined, or the lease is this client's. False: it has ended (see
+  // error()), or the time is over.
+  bool WaitUntilHeld(std::chrono::milliseconds timeout) const;
+  // None: it is no lease, or not held now.
+  std::optional<uint64_t> lease_number() const;
+  Error error() const;
+
+  // Replaces the data of the value: at most 16 KiB.
+  void Update(std::string_view data);
+  // Leaves, or gives the lease up. Again, or on an empty one: nothing.
+  void Release();
+
+ private:
+  std::shared_ptr<client::Claim> claim_;
+};
+
+}  // namespace belfry

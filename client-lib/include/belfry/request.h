@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Request and reply:
+//
+//   auto serving = client->Serve("price.quote", [](const belfry::Message& request) {
+//     return Quote(request.payload());
+//   });
+//   belfry::Replies replies = client->Request("price.quote", "EURUSD").get();
+//
+// A request is a live message. Each subscriber of its topic gets it, at most once.
+//
+// Threads: Immutable values.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "belfry/error.h"
+#include "belfry/message.h"
+
+namespace belfry {
+
+struct RequestOptions {
+  std::chrono::milliseconds timeout = std::chrono::seconds(5);
+  // The request ends with so many replies, or when all its subscribers have replied. 0: with all.
+  size_t replies = 1;
+  // Asks the holders of this key (HoldOptions::on_request) instead of the topic's subscribers.
+  std::optional<std::string> key{};
+  std::vector<std::pair<std::string, std::string>> headers{};
+};
+
+struct Replies {
+  // kNobodyThere, at once: nobody subscribes. kTimeout: replies are missing. kRequestFailed: a
+  // handler threw; the text is that of its exception. Other errors are those of a publish.
+  Error error;
+  // The successful replies, also after an error, in the order of their arrival.
+  std::vector<Message> messages;
+
+  bool ok() const { return error.ok(); }
+};
+
+using RepliesCallback = std::function<void(const Replies&)>;
+// Returns the payload of the reply. The text of an exception goes to the client that asked.
+using RequestHandler = std::function<std::string(const Message& request)>;
+
+}  // namespace belfry

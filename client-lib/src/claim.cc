@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client-lib/src/claim.h"
+
+#include "client-lib/src/client_core.h"
+#include "client-lib/src/deadline.h"
+#include "client-lib/src/held_values.h"
+#include "client-lib/src/requests.h"
+
+namespace belfry {
+namespace client {
+
+bool Claim::WaitUntilHeld(std::chrono::milliseconds timeout) const {
+  if (origin_.forked()) return false;
+  const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
+  MutexLock lock(mutex_);
+  while (stage_ == Stage::kWaiting) {
+    if (changed_.wait_until(lock, until) == std::cv_status::timeout) break;
+  }
+  return stage_ == Stage::kHeld;
+}
+
+std::optional<uint64_t> Claim::lease_number() const {
+  if (origin_.forked() || wanted_.kind != Kind::kLease) return std::nullopt;
+  MutexLock lock(mutex_);
+  return stage_ == Stage::kHeld ? std::optional(number_) : std::nullopt;
+}
+
+Error Claim::error() const {
+  if (origin_.forked()) return Error();
+  MutexLock lock(mutex_);
+  return error_;
+}
+
+void Claim::Update(std::string data) {
+  const auto core = origin_.forked() ? nullptr : core_.lock();
+  if (core != nullptr) core->held_values().Update(shared_from_this(), std::move(data));
+}
+
+void Claim::Release() {
+  if (origin_.forked() || released_.exchange(true)) return;
+  OnEnded(Error());
+  const auto core = core_.lock();
+  if (core == nullptr) return;
+  // First, so that no callback works under a lease that another client has already.
+  if (!core->InsideCallback()) const std::lock_guard wait(calling_);
+  core->held_values().Remove(shared_from_this());
+}
+
+void Claim::OnHeld(uint64_t number) {
+  {
+    MutexLock lock(mutex_);
+    if (stage_ != Stage::kWaiting) return;
+    stage_ = Stage::kHeld;
+    number_ = number;
+    changed_.notify_all();
+  }
+  if (wanted_.on_held) Call([this, number] { wanted_.on_held(number); });
+}
+
+void Claim::OnLost(const Error& why) {
+  {
+    MutexLock lock(mutex_);
+    if (stage_ != Stage::kHeld) return;
+    stage_ = Stage::kWaiting;
+  }
+  if (wanted_.on_lost) Call([this, why] { wanted_.on_lost(why); });
+}
+
+void Claim::OnEnded(const Error& why) {
+  if (why) OnLost(why);
+  {
+    MutexLock lock(mutex_);
+    if (std::exchange(stage_, Stage::kEnded) == Stage::kEnded) return;
+    error_ = why;
+    changed_.notify_all();
+  }
+  if (why && why.code != Error::kClientClosed && wanted_.options.on_refused) {
+    Call([this, why] { wanted_.options.on_refused(why); });
+  }
+}
+
+void Claim::Call(std::function<void()> callback) {
+  const auto core = core_.lock();
+  if (core == nullptr) return;
+  core->CallInOrder([self = shared_from_this(), callback = std::move(callback)] {
+    const std::lock_guard lock(self->calling_);
+    if (!self->released_) callback();
+  });
+}
+
+MessageHandler Claim::ServingHandler(ClientCore& core) {
+  return
+      [self = shared_from_this(),
+       serve = Serving(core, /*filter=*/"", wanted_.options.on_request)](const Message& request) {
+        const std::lock_guard lock(self->calling_);
+        const bool has_lost = self->wanted_.kind == Kind::kLease && !self->lease_number();
+        if (!self->released_ && !has_lost) serve(request);
+      };
+}
+
+}  // namespace client
+
+Hold::Hold() = default;
+Hold::Hold(std::shared_ptr<client::Claim> claim) : claim_(std::move(claim)) {}
+Hold::Hold(Hold&& other) noexcept = default;
+Hold& Hold::operator=(Hold&& other) noexcept {
+  if (this != &other) {
+    Release();
+    claim_ = std::move(other.claim_);
+  }
+  return *this;
+}
+Hold::~Hold() { Release(); }
+
+bool Hold::WaitUntilHeld(std::chrono::milliseconds timeout) const {
+  return claim_ != nullptr && claim_->WaitUntilHeld(timeout);
+}
+std::optional<uint64_t> Hold::lease_number() const {
+  return claim_ != nullptr ? claim_->lease_number() : std::nullopt;
+}
+Error Hold::error() const { return claim_ != nullptr ? claim_->error() : Error(); }
+void Hold::Update(std::string_view data) {
+  if (claim_ != nullptr) claim_->Update(std::string(data));
+}
+void Hold::Release() {
+  if (claim_ != nullptr) claim_->Release();
+}
+
+}  // namespace belfry

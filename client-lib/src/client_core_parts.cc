@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the core offers to requests and held values (library_part.h).
+#include <future>
+#include <utility>
+
+#include "client-lib/src/call_guarded.h"
+#include "client-lib/src/client_core.h"
+#include "client-lib/src/deadline.h"
+#include "client-lib/src/held_values.h"
+#include "client-lib/src/requests.h"
+
+namespace belfry::client {
+
+Requests& ClientCore::requests() {
+  MutexLock lock(mutex_);
+  if (requests_ == nullptr) requests_ = std::make_unique<Requests>(*this);
+  return *requests_;
+}
+
+HeldValues& ClientCore::held_values() {
+  MutexLock lock(mutex_);
+  if (held_values_ == nullptr) held_values_ = std::make_unique<HeldValues>(*this);
+  return *held_values_;
+}
+
+bool ClientCore::ReleaseHeldValues(Instant until, HandOver hand_over) {
+  if (held_values().has_leases()) {
+    // The next owner begins when handlers have finished, and finds the positions that they reached.
+    fanout_.Close();
+    if (!runner_->InsideExecutor() && !runner_->WaitUntilIdle(until)) return false;
+    if (saver_ != nullptr) saver_->SaveAll();
+  }
+  const auto released = std::make_shared<std::promise<void>>();
+  const std::future<void> all_released = released->get_future();
+  held_values().Drain(hand_over, [released] { released->set_value(); });
+  return all_released.wait_until(until) == std::future_status::ready;
+}
+
+Subscription ClientCore::SubscribeToClientTopic(std::string topic, MessageHandler handler,
+                                                SubscribeOptions options) {
+  return Subscribe(Error(), runner_, Literal(std::move(topic)), std::move(handler),
+                   std::move(options));
+}
+
+Subscription ClientCore::SubscribeInPlace(std::string topic, MessageHandler handler,
+                                          SubscribeOptions options) {
+  return Subscribe(Error(), in_place_, Literal(std::move(topic)), std::move(handler),
+                   std::move(options));
+}
+
+void ClientCore::PublishToClient(std::string_view topic, std::string_view payload,
+                                 const PublishOptions& options) {
+  Publish(Error(), topic, payload, options, Completion());
+}
+
+void ClientCore::PublishInPlace(std::string_view topic, std::string_view payload,
+                                const PublishOptions& options, AddCallback done) {
+  Publish(Error(), topic, payload, options, InPlaceCallback{std::move(done)});
+}
+
+Alarms::Id ClientCore::SetAlarm(Duration after, Alarms::Task task) {
+  std::shared_ptr<StepTimer> timer;
+  Alarms::Id alarm;
+  {
+    MutexLock lock(mutex_);
+    alarm = alarms_.Set(DeadlineAfter(clock_->Now(), after), std::move(task));
+    if (alarm.first < armed_until_) {
+      armed_until_ = Instant::min();
+      timer = timer_;
+    }
+  }
+  if (timer != nullptr) timer->Wake();
+  return alarm;
+}
+
+void ClientCore::CancelAlarm(const Alarms::Id& alarm) {
+  MutexLock lock(mutex_);
+  alarms_.Cancel(alarm);
+}
+
+void ClientCore::AfterWelcome(Alarms::Task task) {
+  {
+    MutexLock lock(mutex_);
+    if (machine_.connects() == 0) return after_welcome_.push_back(std::move(task));
+  }
+  task();
+}
+
+std::optional<std::string> ClientCore::user() const {
+  MutexLock lock(mutex_);
+  return user_;
+}
+
+Duration ClientCore::offline_for() const {
+  MutexLock lock(mutex_);
+  return offline_since_ ? clock_->Now() - *offline_since_ : Duration(0);
+}
+
+void ClientCore::Call(std::function<void()> callback) {
+  runner_->Post([self = shared_from_this(), callback = std::move(callback)] {
+    CallGuarded(callback, [&](std::string_view what) { self->OnThrew(what); });
+  });
+}
+
+void ClientCore::CallInOrder(std::function<void()> callback) {
+  const bool first = calls_in_order_.Push([this, callback = std::move(callback)] {
+    CallGuarded(callback, [&](std::string_view what) { OnThrew(what); });
+  });
+  if (first) Call([this] { calls_in_order_.WorkOff(); });
+}
+
+}  // namespace belfry::client

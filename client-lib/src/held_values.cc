@@ -1,0 +1,401 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client-lib/src/held_values.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client-lib/src/client_core.h"
+#include "client-lib/src/make_error.h"
+#include "common/headers.h"
+
+namespace belfry::client {
+namespace {
+
+constexpr Duration kWriteAgain = std::chrono::milliseconds(250);
+constexpr Duration kWatchConnectionEvery = std::chrono::milliseconds(100);
+// By then the client's own write has come back in its subscription, unless the log was lost.
+constexpr Duration kCheckEpochAfter = std::chrono::seconds(1);
+constexpr size_t kDataBytesMax = 16 << 10;
+
+// An empty message would be a release.
+std::string DataOrNothing(std::string data) { return data.empty() ? "{}" : std::move(data); }
+
+Error CheckClaim(const Claim::Wanted& wanted, std::string_view data) {
+  if (const Status valid = ValidateTopic(wanted.topic, kTopicBytesMax); !valid.ok()) {
+    return MakeError(ErrorCode::kBadTopic, MessageOf(valid));
+  }
+  const auto leave_after = wanted.options.leave_after;
+  if (leave_after < std::chrono::seconds(1) || leave_after > std::chrono::hours(1)) {
+    return MakeError(ErrorCode::kInvalidOption, "leave_after: 1 s to 1 h");
+  }
+  if (data.size() <= kDataBytesMax) return Error();
+  return MakeError(ErrorCode::kPayloadTooLarge, "the data of a held value has at most 16 KiB");
+}
+
+// Another try may succeed.
+bool IsPassing(const PublishOutcome& outcome) {
+  return outcome.kind == PublishOutcome::Kind::kUnknown || outcome.error.retryable ||
+         outcome.error.code == Error::kTimeout;
+}
+
+}  // namespace
+
+// ---- claims
+
+void HeldValues::Add(ClaimPointer claim, std::string data) {
+  Run([this, claim = std::move(claim), data = DataOrNothing(std::move(data))] {
+    const Claim::Wanted& wanted = claim->wanted();
+    const Name name{wanted.topic, wanted.key};
+    if (draining_) return claim->OnEnded(MakeError(ErrorCode::kClientClosed));
+    if (const Error wrong = CheckClaim(wanted, data)) return claim->OnEnded(wrong);
+    if (!topics_.contains(name.topic)) Follow(name.topic);
+    const auto [place, is_new] = topics_[name.topic].keys.try_emplace(name.key, Key{wanted.kind});
+    Key& key = place->second;
+    if (key.kind != wanted.kind) {
+      return claim->OnEnded(
+          MakeError(ErrorCode::kConditionFailed, "a key cannot be both a member and a lease"));
+    }
+    if (is_new && key.kind == Claim::Kind::kLease) ++leases_;
+    const bool has_other_data = key.claimants.empty() || key.claimants.back().data != data;
+    key.claimants.push_back({claim, data});
+    if (key.kind == Claim::Kind::kMember && has_other_data) {
+      // Also instead of a release that has not been sent yet.
+      key.stage = Key::Stage::kToWrite;
+      ++key.version;
+    }
+    WatchConnection();
+    Reconcile(name);
+  });
+}
+
+void HeldValues::Update(ClaimPointer claim, std::string data) {
+  Run([this, claim = std::move(claim), data = DataOrNothing(std::move(data))] {
+    const Name name{claim->wanted().topic, claim->wanted().key};
+    Key* const key = Find(name);
+    if (key == nullptr) return;
+    auto& all = key->claimants;
+    const auto own = std::find_if(all.begin(), all.end(),
+                                  [&](const Claimant& each) { return each.claim == claim; });
+    if (own == all.end()) return;
+    if (const Error wrong = CheckClaim(claim->wanted(), data)) {
+      claim->OnEnded(wrong);
+      return Remove(claim);
+    }
+    own->data = data;
+    if (key->kind == Claim::Kind::kMember) all.splice(all.end(), all, own);
+    Doubt(*key);
+    Reconcile(name);
+  });
+}
+
+void HeldValues::Remove(ClaimPointer claim) {
+  Run([this, claim = std::move(claim)] {
+    const Name name{claim->wanted().topic, claim->wanted().key};
+    Key* const key = Find(name);
+    if (key == nullptr || key->claimants.empty()) return;
+    // The next claimant of this client gets a lease with a new number.
+    const bool ends_lease =
+        key->kind == Claim::Kind::kLease && key->claimants.front().claim == claim;
+    key->claimants.remove_if([&](Claimant& each) {
+      if (each.claim == claim) StopServing(each);
+      return each.claim == claim;
+    });
+    if (ends_lease || key->claimants.empty()) key->stage = Key::Stage::kToRelease;
+    Reconcile(name);
+  });
+}
+
+void HeldValues::Drain(HandOver hand_over, std::function<void()> done) {
+  Run([this, hand_over, done = std::move(done)] {
+    draining_ = true;
+    if (topics_.empty()) return done();
+    drained_.push_back(done);
+    std::vector<std::string> names;
+    for (const auto& [name, topic] : topics_) names.push_back(name);
+    for (const std::string& topic : names) {
+      ReconcileAll(topic, [&](Key& key) {
+        const bool stays = hand_over == HandOver::kYes && key.kind == Claim::Kind::kMember;
+        if (stays && !key.claimants.empty()) key.written = false;
+        EndClaims(key, MakeError(ErrorCode::kClientClosed));
+      });
+    }
+  });
+}
+
+void HeldValues::EndClaims(Key& key, const Error& why) {
+  for (Claimant& claimant : std::exchange(key.claimants, {})) {
+    StopServing(claimant);
+    claimant.claim->OnEnded(why);
+  }
+  key.stage = Key::Stage::kToRelease;
+}
+
+void HeldValues::OnOpen() {
+  std::vector<std::string> names;
+  for (const auto& [name, topic] : topics_) names.push_back(name);
+  for (const std::string& topic : names) ReconcileAll(topic);
+}
+
+void HeldValues::OnFailed(const Error& error) {
+  // Without the holder's subscription the broker removes the values by itself.
+  for (auto& [name, topic] : std::exchange(topics_, {})) {
+    for (auto& [key_name, key] : topic.keys) EndClaims(key, error);
+  }
+  leases_ = 0;
+  for (const auto& done : std::exchange(drained_, {})) done();
+}
+
+// ---- the log of a topic
+
+void HeldValues::Follow(const std::string& topic) {
+  SubscribeOptions options;
+  options.start = Start::Now();
+  options.on_confirmed = Queued([this, topic] {
+    // It may be that of an earlier subscription.
+    const auto found = topics_.find(topic);
+    if (found == topics_.end() || !found->second.log.confirmed()) return;
+    found->second.confirmed = true;
+    ReconcileAll(topic);
+  });
+  const auto doubt_all = [this, topic] {
+    if (const auto found = topics_.find(topic); found != topics_.end()) found->second.epoch = 0;
+    ReconcileAll(topic, Doubt);
+  };
+  options.on_gap = Queued([doubt_all](const Gap&) { doubt_all(); });
+  // After a reconnect to a broker that has lost the log, the gap comes only with a new message.
+  options.on_verdict = Queued([doubt_all](Verdict verdict) {
+    if (verdict == Verdict::kReset) doubt_all();
+  });
+  options.on_refused = Queued([this, topic](const Error& error) {
+    const Error why = error.code == Error::kNoReplay ? MakeError(ErrorCode::kNoKeys) : error;
+    ReconcileAll(topic, [&](Key& key) { EndClaims(key, why); });
+  });
+  topics_[topic].log = core_.SubscribeInPlace(
+      topic, Queued([this](const Message& message) { OnMessage(message); }), std::move(options));
+}
+
+void HeldValues::OnMessage(const Message& message) {
+  const auto topic = topics_.find(message.topic());
+  if (topic == topics_.end() || !message.position()) return;
+  const Position position = *message.position();
+  if (std::exchange(topic->second.epoch, position.epoch) != position.epoch) {
+    CheckEpochLater(topic->first);
+  }
+  const auto key = topic->second.keys.find(message.key());
+  if (key == topic->second.keys.end()) return;
+  Key::Seen seen{position, !message.payload().empty()};
+  message.ForEachHeader([&](std::string_view name, std::string_view value) {
+    if (name == kHoldHeader && value.substr(value.find(' ') + 1) == own_topic())
+      seen.is_mine = true;
+  });
+  key->second.seen = seen;
+  Reconcile({topic->first, key->first});
+}
+
+void HeldValues::CheckEpochLater(const std::string& topic) {
+  if (std::exchange(topics_.at(topic).epoch_check_due, true)) return;
+  core_.SetAlarm(kCheckEpochAfter, Queued([this, topic] { CheckEpoch(topic); }));
+}
+
+// A log that ends before the subscription has seen a message of it causes no gap.
+void HeldValues::CheckEpoch(const std::string& topic) {
+  const auto found = topics_.find(topic);
+  if (found == topics_.end()) return;
+  found->second.epoch_check_due = false;
+  ReconcileAll(topic, [epoch = found->second.epoch](Key& key) {
+    if (key.write == 0 && key.as_of.epoch != epoch) Doubt(key);
+  });
+}
+
+// ---- one key
+
+HeldValues::Key* HeldValues::Find(const Name& name) {
+  const auto topic = topics_.find(name.topic);
+  if (topic == topics_.end()) return nullptr;
+  const auto key = topic->second.keys.find(name.key);
+  return key == topic->second.keys.end() ? nullptr : &key->second;
+}
+
+void HeldValues::ReconcileAll(const std::string& topic, const std::function<void(Key&)>& change) {
+  const auto found = topics_.find(topic);
+  if (found == topics_.end()) return;
+  std::vector<Name> names;
+  for (auto& [name, key] : found->second.keys) {
+    if (change) change(key);
+    names.push_back({topic, name});
+  }
+  for (const Name& name : names) Reconcile(name);
+}
+
+void HeldValues::Doubt(Key& key) {
+  ++key.version;
+  if (key.stage != Key::Stage::kToRelease) key.stage = Key::Stage::kToWrite;
+}
+
+void HeldValues::Lose(Key& key, std::string_view why) {
+  if (key.kind != Claim::Kind::kLease || key.claimants.empty()) return;
+  StopServing(key.claimants.front());
+  key.claimants.front().claim->OnLost(MakeError(ErrorCode::kLeaseLost, why));
+}
+
+void HeldValues::TakeSeen(Key& key) {
+  const std::optional<Key::Seen> seen = std::exchange(key.seen, std::nullopt);
+  // Messages of other logs are left to CheckEpoch.
+  if (!seen || seen->position.epoch != key.as_of.epoch) return;
+  if (seen->position.offset <= key.as_of.offset) return;
+  if (key.stage == Key::Stage::kHeld && !seen->is_mine) {
+    Lose(key, "the broker has removed the lease, or given it to another client");
+    Doubt(key);
+  } else if (key.stage == Key::Stage::kTaken && (!seen->has_value || seen->is_mine)) {
+    Doubt(key);
+  }
+}
+
+void HeldValues::Reconcile(const Name& name) {
+  Key* const key = Find(name);
+  if (key == nullptr || key->write != 0) return;
+  TakeSeen(*key);
+  if (key->stage == Key::Stage::kToRelease && !key->written) {
+    if (key->claimants.empty()) return Forget(name);
+    key->stage = Key::Stage::kToWrite;
+  }
+  switch (key->stage) {
+    case Key::Stage::kToRelease:
+      return Write(name, *key);
+    case Key::Stage::kToWrite: {
+      bool ready = Open() && topics_.at(name.topic).confirmed;
+      // Clients that see a member can ask it at once.
+      if (ready && key->kind == Claim::Kind::kMember) {
+        for (Claimant& claimant : key->claimants) ready = Serve(name, claimant) && ready;
+      }
+      if (ready) Write(name, *key);
+      return;
+    }
+    case Key::Stage::kHeld:
+      for (Claimant& claimant : key->claimants) {
+        if (Serve(name, claimant)) claimant.claim->OnHeld(key->lease_number);
+        if (key->kind == Claim::Kind::kLease) return;
+      }
+      return;
+    case Key::Stage::kTaken:
+      return;
+  }
+}
+
+void HeldValues::Write(const Name& name, Key& key) {
+  const bool releases = key.stage == Key::Stage::kToRelease;
+  const bool is_lease = key.kind == Claim::Kind::kLease;
+  const Claimant* const by = releases   ? nullptr
+                             : is_lease ? &key.claimants.front()
+                                        : &key.claimants.back();
+  // A release goes by the holder alone.
+  const auto leave_after = (releases ? HoldOptions() : by->claim->wanted().options).leave_after;
+  PublishOptions options;
+  options.ack = AckLevel::kStored;
+  options.key = name.key;
+  options.headers.emplace_back(kHoldHeader,
+                               std::to_string(leave_after.count()) + "ms " + own_topic());
+  if (is_lease && !releases) options.headers.emplace_back(kLeaseHeader, "new");
+  key.written = true;
+  key.write = ++writes_;
+  const auto on_outcome = [this, name, releases, write = key.write,
+                           version = key.version](const AddOutcome& outcome) {
+    Key* const now = Find(name);
+    if (now == nullptr || now->write != write) return;
+    if (!outcome.ok() && IsPassing(outcome) && outcome.error.code != Error::kClientClosed) {
+      core_.SetAlarm(kWriteAgain, Queued([this, name, write] {
+                       Key* const later = Find(name);
+                       if (later != nullptr && later->write == write) later->write = 0;
+                       Reconcile(name);
+                     }));
+      return;
+    }
+    now->write = 0;
+    // After a refusal another release would be refused, too.
+    if (releases) now->written = false;
+    if (!releases) OnWritten(name, *now, version, outcome);
+    Reconcile(name);
+  };
+  core_.PublishInPlace(name.topic, releases ? "" : std::string_view(by->data), options,
+                       Queued(on_outcome));
+}
+
+void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
+                           const AddOutcome& outcome) {
+  const bool is_taken =
+      key.kind == Claim::Kind::kLease && outcome.error.code == Error::kConditionFailed;
+  if (!outcome.ok() && !is_taken) return EndClaims(key, outcome.error);
+  key.as_of = outcome.position.value_or(Position());
+  if (is_taken) key.written = false;
+  const auto number = static_cast<uint64_t>(outcome.sum.value_or(0));
+  if (std::exchange(key.lease_number, number) != number) {
+    Lose(key, "the broker has removed the lease, or given it to another client");
+  }
+  // A waiter may see no message for a long time, so only own writes have to come back.
+  Topic& topic = topics_.at(name.topic);
+  if (is_taken && topic.epoch == 0) topic.epoch = key.as_of.epoch;
+  if (key.as_of.epoch != topic.epoch) CheckEpochLater(name.topic);
+  if (key.stage == Key::Stage::kToWrite && key.version == version) {
+    key.stage = is_taken ? Key::Stage::kTaken : Key::Stage::kHeld;
+  }
+}
+
+void HeldValues::Forget(const Name& name) {
+  const auto topic = topics_.find(name.topic);
+  if (topic->second.keys.extract(name.key).mapped().kind == Claim::Kind::kLease) --leases_;
+  if (topic->second.keys.empty()) topics_.erase(topic);
+  if (!topics_.empty()) return;
+  for (const auto& done : std::exchange(drained_, {})) done();
+}
+
+// ---- requests for a key
+
+bool HeldValues::Serve(const Name& name, Claimant& claimant) {
+  if (!claimant.claim->wanted().options.on_request) return true;
+  if (claimant.requests == nullptr) {
+    SubscribeOptions options;
+    options.on_confirmed = Queued([this, name] { Reconcile(name); });
+    options.on_refused = Queued([this, claim = claimant.claim](const Error& error) {
+      claim->OnEnded(error);
+      Remove(claim);
+    });
+    claimant.requests = std::make_shared<Subscription>(core_.SubscribeToClientTopic(
+        ClientTopic{ClientTopic::Kind::kKey, name.topic}.Name(name.key),
+        claimant.claim->ServingHandler(core_), std::move(options)));
+  }
+  return claimant.requests->confirmed();
+}
+
+void HeldValues::StopServing(Claimant& claimant) {
+  if (claimant.requests == nullptr) return;
+  // On the executor, because anywhere else the end of a subscription waits for its handler.
+  core_.CallInOrder([requests = std::move(claimant.requests)] { requests->Unsubscribe(); });
+}
+
+// ---- leases without a connection
+
+void HeldValues::WatchConnection() {
+  if (leases_ == 0 || std::exchange(watches_connection_, true)) return;
+  core_.SetAlarm(kWatchConnectionEvery, Queued([this] {
+                   watches_connection_ = false;
+                   WatchConnection();
+                   if (const Duration offline = core_.offline_for(); offline != Duration(0)) {
+                     GiveUpLeases(offline);
+                   }
+                 }));
+}
+
+void HeldValues::GiveUpLeases(Duration offline) {
+  for (auto& [topic_name, topic] : topics_) {
+    for (auto& [key_name, key] : topic.keys) {
+      if (key.claimants.empty()) continue;
+      const Claim& claim = *key.claimants.front().claim;
+      if (!claim.lease_number() || offline < claim.wanted().options.leave_after * 3 / 4) continue;
+      Lose(key, "the client has had no connection for nearly leave_after");
+      Doubt(key);
+      Reconcile({topic_name, key_name});
+    }
+  }
+}
+
+}  // namespace belfry::client

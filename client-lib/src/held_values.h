@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Keeps the values in the broker as the client's claims want them. For each topic it follows the
+// log from now on, and so learns of every value that is removed, by whatever cause. Each key has at
+// most one write under way.
+//
+//     kToWrite ─ stored ─▶ kHeld ─ a later message without this holder, or a gap ─▶ kToWrite
+//         └─ CONDITION_FAILED ─▶ kTaken ─ a later removal, or a gap ─▶ kToWrite       (leases)
+//     the last claim ends ─▶ kToRelease ─ stored ─▶ the key is forgotten
+//
+// Threads: Thread-safe; see library_part.h.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "belfry/publish.h"
+#include "client-lib/src/claim.h"
+#include "client-lib/src/library_part.h"
+#include "common/clock.h"
+
+namespace belfry::client {
+
+class HeldValues final : public LibraryPart {
+ public:
+  using ClaimPointer = std::shared_ptr<Claim>;
+
+  explicit HeldValues(ClientCore& core) : LibraryPart(core, ClientTopic::Kind::kHolder) {}
+
+  void Add(ClaimPointer claim, std::string data);
+  void Update(ClaimPointer claim, std::string data);
+  void Remove(ClaimPointer claim);
+  // Ends all claims. `done`, on any thread, when the broker has stored their releases.
+  void Drain(HandOver hand_over, std::function<void()> done);
+  // The client has a lease, or waits for one.
+  bool has_leases() const { return leases_ != 0; }
+
+ private:
+  struct Claimant {
+    ClaimPointer claim;
+    std::string data;
+    // To requests for the key, if the claim answers them.
+    std::shared_ptr<Subscription> requests{};
+  };
+  struct Key {
+    enum class Stage : uint8_t { kToWrite, kHeld, kTaken, kToRelease };
+    // What a message says of the key.
+    struct Seen {
+      Position position;
+      bool has_value = false;
+      bool is_mine = false;
+    };
+
+    Claim::Kind kind = Claim::Kind::kMember;
+    // A lease is for the first. Of members the last has the latest data.
+    std::list<Claimant> claimants{};
+    Stage stage = Stage::kToWrite;
+    // Not 0: the write with this number is under way, or waits to be repeated.
+    uint64_t write = 0;
+    // Rises when the write under way is not enough any more.
+    uint64_t version = 0;
+    // The broker may count this client among the holders.
+    bool written = false;
+    // Of the last outcome; older messages are no news.
+    Position as_of{};
+    std::optional<Seen> seen{};
+    uint64_t lease_number = 0;
+  };
+  struct Topic {
+    Subscription log{};
+    bool confirmed = false;
+    // Of the last message; 0: none has come.
+    uint64_t epoch = 0;
+    bool epoch_check_due = false;
+    std::map<std::string, Key, std::less<>> keys{};
+  };
+  struct Name {
+    std::string topic;
+    std::string key;
+  };
+
+  void OnOpen() override;
+  void OnFailed(const Error& error) override;
+
+  Key* Find(const Name& name);
+  void Follow(const std::string& topic);
+  // Of all keys of the topic; `change` may set a key's stage.
+  void ReconcileAll(const std::string& topic, const std::function<void(Key&)>& change = {});
+  // Takes the next step for the key, if one is due.
+  void Reconcile(const Name& name);
+  void TakeSeen(Key& key);
+  // False: wait, the broker has not confirmed that requests for the key reach the claimant.
+  bool Serve(const Name& name, Claimant& claimant);
+  void StopServing(Claimant& claimant);
+  void Write(const Name& name, Key& key);
+  void OnWritten(const Name& name, Key& key, uint64_t version, const AddOutcome& outcome);
+  void OnMessage(const Message& message);
+  void CheckEpochLater(const std::string& topic);
+  void CheckEpoch(const std::string& topic);
+  // What is known of the key may be outdated; a write finds out.
+  static void Doubt(Key& key);
+  void Lose(Key& key, std::string_view why);
+  void EndClaims(Key& key, const Error& why);
+  void Forget(const Name& name);
+  void WatchConnection();
+  // Before the broker gives them to others. `offline`: so long the client has had no connection.
+  void GiveUpLeases(Duration offline);
+
+  std::map<std::string, Topic, std::less<>> topics_;
+  uint64_t writes_ = 0;
+  std::atomic<size_t> leases_ = 0;
+  bool watches_connection_ = false;
+  bool draining_ = false;
+  std::vector<std::function<void()>> drained_;
+};
+
+}  // namespace belfry::client

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A client's open requests, and how it replies to those of others.
+//
+//     Ask ─ publish, with the mailbox and an id ─▶ subscribers ─ replies, the id as key ─▶ mailbox
+//               └─ the outcome says how many subscribers there are
+//
+// Threads: Thread-safe; see library_part.h.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "belfry/publish.h"
+#include "belfry/request.h"
+#include "client-lib/src/alarms.h"
+#include "client-lib/src/library_part.h"
+#include "common/mutex.h"
+
+namespace belfry::client {
+
+class Requests final : public LibraryPart {
+ public:
+  // On any thread; must not block.
+  using Done = std::function<void(Replies)>;
+
+  explicit Requests(ClientCore& core) : LibraryPart(core, ClientTopic::Kind::kMailbox) {}
+  void Ask(std::string_view topic, std::string_view payload, const RequestOptions& options,
+           Done done);
+  // A client counts as one subscriber for each filter, so of its handlers with the same `filter`
+  // only the first to finish replies. Thread-safe.
+  bool IsFirstReply(std::string_view filter, const Message& request);
+
+ private:
+  struct Request {
+    std::string topic;
+    std::string payload;
+    RequestOptions options;
+    Done done;
+    Alarms::Id deadline{};
+    // None: the outcome of the publish has not come yet.
+    std::optional<uint32_t> subscribers{};
+    Replies replies{};
+    size_t failed = 0;
+  };
+
+  void OnOpen() override;
+  void OnOwnMessage(const Message& reply) override;
+  void OnFailed(const Error& error) override;
+  std::string NewId();
+  void Send(const std::string& id);
+  void OnPublished(const std::string& id, const PublishOutcome& outcome);
+  void FinishIfAnswered(const std::string& id);
+  void Finish(const std::string& id, Error error);
+
+  // By id.
+  std::unordered_map<std::string, Request> open_;
+  // Ids that wait for the mailbox, in their order.
+  std::vector<std::string> unsent_;
+  // Random bytes for the next ids: a client that has seen one request cannot answer others.
+  std::string random_;
+
+  Mutex mutex_;
+  // Hashes of the latest requests that got a reply, and their order.
+  std::unordered_set<size_t> replied_ BELFRY_GUARDED_BY(mutex_);
+  std::deque<size_t> replied_order_ BELFRY_GUARDED_BY(mutex_);
+};
+
+// Publishes the reply to a request; `error`: it has failed. Other messages get none.
+void Reply(ClientCore& core, const Message& request, std::string_view payload,
+           std::optional<std::string> error = {});
+// Calls the handler for requests, and replies with its result. `filter`: see IsFirstReply.
+MessageHandler Serving(ClientCore& core, std::string filter, RequestHandler handler);
+
+}  // namespace belfry::client

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Runs tasks one after the other, without a thread of its own: the caller of Run works the queue
+// off, unless another thread does so already. So tasks share state without a lock, and a task may
+// call code that calls Run again.
+//
+// Threads: Thread-safe. Tasks must not block or throw.
+#pragma once
+
+#include <functional>
+#include <utility>
+
+#include "common/mutex.h"
+#include "common/ring_queue.h"
+
+namespace belfry::client {
+
+class SerialQueue {
+ public:
+  void Run(std::function<void()> task) {
+    if (Push(std::move(task))) WorkOff();
+  }
+  // Run in two steps. True: the caller has to see to it that WorkOff is called, on any thread.
+  [[nodiscard]] bool Push(std::function<void()> task) {
+    MutexLock lock(mutex_);
+    tasks_.push_back(std::move(task));
+    return !std::exchange(working_, true);
+  }
+  void WorkOff() {
+    while (const std::function<void()> task = Take()) task();
+  }
+
+ private:
+  std::function<void()> Take() {
+    MutexLock lock(mutex_);
+    working_ = !tasks_.empty();
+    if (!working_) {
+      tasks_.ShrinkIfSparse();
+      return {};
+    }
+    std::function<void()> task = std::move(tasks_.front());
+    tasks_.pop_front();
+    return task;
+  }
+
+  Mutex mutex_;
+  RingQueue<std::function<void()>> tasks_ BELFRY_GUARDED_BY(mutex_);
+  bool working_ BELFRY_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace belfry::client

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Headers of held values and of requests, which the broker and the client library share.
+// Message in broker.proto describes them.
+#pragma once
+
+#include <string_view>
+
+namespace belfry {
+
+inline constexpr std::string_view kHoldHeader = "belfry-hold";
+inline constexpr std::string_view kLeaseHeader = "belfry-lease";
+// Why a value was removed: "expired", "left" or "gone".
+inline constexpr std::string_view kRemovedHeader = "belfry-removed";
+
+inline constexpr std::string_view kReplyToHeader = "belfry-reply-to";
+inline constexpr std::string_view kRequestIdHeader = "belfry-request-id";
+inline constexpr std::string_view kErrorHeader = "belfry-error";
+
+}  // namespace belfry

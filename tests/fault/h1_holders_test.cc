@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// 20 application servers with 500 members each, on a cluster with three copies. All want one lease.
+//
+// H1: servers are killed, frozen and replaced. Their members leave, those of the others
+// stay, and no lease number is given twice.
+// H3: nodes are killed and frozen, leaders among them. Nobody leaves, and the lease stays.
+#include <fcntl.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "tests/fault/town.h"
+#include "tests/fault/traffic.h"
+#include "tests/support/presence_log.h"
+
+extern char** environ;
+
+namespace belfry::test {
+namespace {
+
+constexpr size_t kServers = 20;
+constexpr size_t kMembers = 500;
+
+class MemberServers {
+ public:
+  MemberServers(std::chrono::seconds leave_after, const std::string& heartbeat)
+      : leave_after_(leave_after), town_(3, {"session.heartbeat=" + heartbeat}, true, 3) {
+    EXPECT_TRUE(town_.WaitUntilJoined() && town_.WaitUntilWhole());
+    const ProgramResult set = RunProgram(
+        {"belfry", "--server", town_.address(0), "topic", "set", "log.>", "--keys", "100000"});
+    EXPECT_EQ(set.exit_status, 0) << set.err;
+    watcher_ = Client::Create(QuickOptions(town_.address(0), {town_.address(1), town_.address(2)}));
+    room_.emplace(*watcher_, "log.room");
+    for (size_t server = 0; server < kServers; ++server) Add();
+    EXPECT_EQ(room_->Take(kServers * kMembers).size(), kServers * kMembers);
+  }
+  ~MemberServers() {
+    while (!pids_.empty()) Kill(pids_.begin()->first);
+  }
+
+  Town& town() { return town_; }
+
+  // Returns its name.
+  std::string Add() {
+    const std::string name = "s" + std::to_string(added_++);
+    std::vector<std::string> words = {"/usr/bin/setpriv",
+                                      "--pdeathsig",
+                                      "KILL",
+                                      ProgramPath("member_server"),
+                                      name,
+                                      std::to_string(kMembers),
+                                      std::to_string(leave_after_.count() * 1000)};
+    for (int node = 0; node < town_.size(); ++node) words.push_back(town_.address(node));
+    std::vector<char*> argv;
+    for (std::string& word : words) argv.push_back(word.data());
+    argv.push_back(nullptr);
+    posix_spawn_file_actions_t actions;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_addopen(&actions, 1, folder_.Path(name).c_str(), O_WRONLY | O_CREAT,
+                                     0600);
+    EXPECT_EQ(posix_spawn(&pids_[name], argv[0], &actions, nullptr, argv.data(), environ), 0);
+    posix_spawn_file_actions_destroy(&actions);
+    return name;
+  }
+  void Signal(const std::string& name, int signal) { kill(pids_.at(name), signal); }
+  void Kill(const std::string& name) {
+    const pid_t pid = pids_.extract(name).mapped();
+    kill(pid, SIGKILL);
+    waitpid(pid, nullptr, 0);
+  }
+
+  // By number, from what the servers have printed.
+  std::map<uint64_t, std::string> Leases() const {
+    std::map<uint64_t, std::string> leases;
+    for (size_t server = 0; server < added_; ++server) {
+      const std::string name = "s" + std::to_string(server);
+      std::istringstream numbers(ReadFile(folder_.Path(name)));
+      for (uint64_t number = 0; numbers >> number;) {
+        EXPECT_EQ(leases.emplace(number, name).first->second, name) << "two hold lease " << number;
+      }
+    }
+    return leases;
+  }
+  // Waits until the latest lease is that of a server other than `but`.
+  std::string Owner(const std::string& but = "") const {
+    std::string owner;
+    EXPECT_TRUE(WaitFor([&] {
+      const auto leases = Leases();
+      if (!leases.empty()) owner = leases.rbegin()->second;
+      return !owner.empty() && owner != but;
+    }));
+    return owner;
+  }
+
+  // The next events are these of all members of one server, and no others.
+  void Expect(const std::string& event, const std::string& name) {
+    std::multiset<std::string> expected;
+    for (size_t member = 0; member < kMembers; ++member) {
+      expected.insert(event + " " + name + "-" + std::to_string(member));
+    }
+    const std::vector<std::string> seen = room_->Take(kMembers);
+    EXPECT_TRUE(std::multiset(seen.begin(), seen.end()) == expected)
+        << seen.size() << " events instead of " << event << " " << name << ", the last "
+        << (seen.empty() ? "" : seen.back());
+  }
+  void ExpectAllThere() {
+    EXPECT_EQ(room_->mirror().size(), pids_.size() * kMembers);
+    EXPECT_TRUE(WaitFor([&] { return watcher_->Count("log.room") == pids_.size() * kMembers; }));
+  }
+
+ private:
+  const std::chrono::seconds leave_after_;
+  Town town_;
+  const TempFolder folder_;
+  std::map<std::string, pid_t> pids_;
+  size_t added_ = 0;
+  std::unique_ptr<Client> watcher_;
+  std::optional<PresenceLog> room_;
+};
+
+TEST(H1Servers, TheirMembersLeaveAndTheLeaseGoesOn) {
+  MemberServers servers(std::chrono::seconds(3), "1s");
+  for (int round = 0; round < Rounds(2, 40) && !HasFailure(); ++round) {
+    const std::string owner = servers.Owner();
+    const bool kills = round % 2 == 0;
+    const auto began = std::chrono::steady_clock::now();
+    // To its node, a frozen process is one that is cut off.
+    kills ? servers.Kill(owner) : servers.Signal(owner, SIGSTOP);
+    servers.Expect("gone", owner);
+    const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
+    std::cout << "H1: " << (kills ? "killed" : "frozen")
+              << ", leave_after 3 s, heartbeat 1 s: gone after " << took.count() << " s\n";
+    servers.Owner(/*but=*/owner);
+    if (!kills) servers.Signal(owner, SIGCONT);
+    servers.Expect("joined", kills ? servers.Add() : owner);
+    servers.ExpectAllThere();
+  }
+  servers.Leases();
+}
+
+TEST(H3Nodes, NobodyLeaves) {
+  MemberServers servers(std::chrono::seconds(10), "1s");
+  Town& town = servers.town();
+  const std::string owner = servers.Owner();
+  // Each node in turn, so also the leader of each topic.
+  for (int round = 0; round < Rounds(3, 30) && !HasFailure(); ++round) {
+    const int node = round % 3;
+    const bool kills = round % 4 != 1;
+    kills ? town.broker(node).Kill() : town.broker(node).Signal(SIGSTOP);
+    EXPECT_TRUE(town.WaitUntilMissed(node));
+    // Its members leave after leave_after; by then so would all that were taken for gone.
+    const std::string witness = servers.Add();
+    servers.Expect("joined", witness);
+    servers.Kill(witness);
+    servers.Expect("gone", witness);
+    kills ? town.broker(node).Start() : town.broker(node).Signal(SIGCONT);
+    ASSERT_TRUE(town.WaitUntilJoined() && town.WaitUntilWhole());
+    servers.ExpectAllThere();
+  }
+  EXPECT_EQ(servers.Leases().size(), 1u);
+  // A later leader has found the holders that wrote before its time.
+  servers.Kill(owner);
+  servers.Expect("gone", owner);
+  servers.Owner(/*but=*/owner);
+}
+
+TEST(H3Nodes, MembersInMemoryReturnWhenTheirNodeIsLost) {
+  Town town(3, {}, true, 3);
+  ASSERT_TRUE(town.WaitUntilJoined() && town.WaitUntilWhole());
+  ASSERT_EQ(
+      RunProgram({"belfry", "--server", town.address(0), "topic", "set", "mem.>", "--keys", "10"})
+          .exit_status,
+      0);
+  // Their node stays, so they keep their sessions.
+  const auto server = Client::Create(QuickOptions(town.address(0)));
+  auto closed = Client::Create(QuickOptions(town.address(0)));
+  Mirror rooms = server->Mirror(Wildcard("mem.>"));
+  constexpr size_t kRooms = 30;
+  std::vector<Hold> members;
+  for (size_t room = 0; room < 2 * kRooms; ++room) {
+    Client& client = room < kRooms ? *server : *closed;
+    members.push_back(client.Join("mem." + std::to_string(room), "ann", "",
+                                  {.leave_after = std::chrono::seconds(2)}));
+  }
+  ASSERT_TRUE(WaitFor([&] { return rooms.size() == 2 * kRooms; }));
+  town.broker(1).Kill();
+  closed.reset();
+  const auto are_exact = [&] {
+    for (size_t room = 0; room < 2 * kRooms; ++room) {
+      const std::string topic = "mem." + std::to_string(room);
+      const size_t expected = room < kRooms ? 1 : 0;
+      if (server->Count(topic) != expected || rooms.Values(topic).size() != expected) return false;
+    }
+    return true;
+  };
+  EXPECT_TRUE(WaitFor(are_exact)) << rooms.size();
+}
+
+}  // namespace
+}  // namespace belfry::test

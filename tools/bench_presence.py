@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Measures members beside Redis with keys that expire, and request and reply beside NATS. On this machine, on loopback,
+in alternating rounds."""
+import shutil
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from bench_common import add_seconds, bench_parser, read_options
+from bench_comparison import Comparison, compare
+from bench_scenarios import LABELS, Goal, Result, Scenario
+from programs import answer_of
+
+PROGRAMS = ("belfryd", "belfry_presence_bench")
+RUN_PATIENCE_SECONDS = 120
+MEMBERS = ("join_ms", "idle_percent")
+MEMBER_GOALS = {"join_ms": Goal("", False, 1000), "idle_percent": Goal("", False, 1)}
+
+SCENARIOS = {each.name: each for each in (
+    Scenario("memory", "10,000 members of 20 servers, in memory", 1, None, MEMBERS, MEMBER_GOALS),
+    Scenario("disk", "the same, synced", 1, None, MEMBERS, MEMBER_GOALS),
+    Scenario("requests", "request and reply, one at a time", 1, None, ("p50_us", "p99_us"),
+             {"p50_us": Goal("nats", False, 1.2)}),
+)}
+
+TOPICS = "".join(f'[[topics]]\nmatch = "{replay}"\nreplay = "{replay}"\nkeys = 100000\n'
+                 for replay in ("memory", "disk"))
+
+
+def parse_options(arguments: Sequence[str]) -> Any:
+    names = {name: each.about for name, each in SCENARIOS.items()}
+    parser = bench_parser("presence", __doc__, names, "\nExample:\n  ./dev bench presence requests", PROGRAMS)
+    add_seconds(parser, 5)
+    return read_options(parser, names, arguments)
+
+
+class PresenceBench(Comparison):
+    kind = "presence"
+    scenarios = SCENARIOS
+    labels = LABELS
+    programs = PROGRAMS
+
+    def systems_of(self, scenario: Scenario) -> Iterable[str]:
+        return "belfry", "nats" if scenario.name == "requests" else "redis"
+
+    def start(self, system: str, scenario: Scenario) -> Any:
+        if system == "nats":
+            return self.servers.nats()
+        if system == "redis":
+            return self.servers.redis() if scenario.name == "memory" else self.servers.redis_streams("redis", "always")
+        configuration = self.folder / "presence.toml"
+        configuration.write_text(TOPICS)
+        shutil.rmtree(self.folder / "data", ignore_errors=True)
+        return self.servers.belfry("belfry", self.options.bin, [
+            "--config", configuration, "--set", f"node.data_dir={self.folder}/data", "--set", "listen.peer="])
+
+    def run(self, system: str, scenario: Scenario) -> Result:
+        server = self.start(system, scenario)
+        words = [self.options.bin / "belfry_presence_bench", "requests" if scenario.name == "requests" else "members",
+                 system, "--server", server.address, "--server-pid", server.pid, "--topic", scenario.name,
+                 "--seconds", self.options.seconds]
+        found: Result = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
+                                  f"the load on {LABELS[system]}")
+        self.servers.check()
+        self.servers.kill(server)
+        return found
+
+    def versions(self) -> str:
+        return "data and requests of 64 bytes"
+
+
+def main(arguments: Sequence[str]) -> int:
+    return compare(PresenceBench, parse_options(arguments))
