@@ -198,7 +198,7 @@ if(NODE)
   belfry_script_test(lint_node_client npm --prefix clients/node run lint)
   foreach(test close guide broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
     careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
-  )
+    presence leases held-faults requests refused-holds)
     belfry_script_test(node_client_${test} ${NODE} --test clients/node/test/${test}.test.mjs)
   endforeach()
 

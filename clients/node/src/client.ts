@@ -2,24 +2,29 @@
 import { setMaxListeners } from 'node:events';
 import { isAnyArrayBuffer } from 'node:util/types';
 import { checkAboveZero, checkFunctions, checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
+import { Claim, type ClaimCall } from './claim.js';
+import type { Link } from './client-topics.js';
 import type { Connection, Observer } from './connection.js';
 import { BelfryError, InvalidOption, toError } from './errors.js';
 import { CheckedFilter, whyNoTopic, type Filter } from './filter.js';
 import { Gets } from './gets.js';
+import { HeldValues } from './held-values.js';
 import { fetchHistory, type FetchOptions } from './history.js';
+import type { AcquireOptions, JoinOptions, Lease, Member } from './holds.js';
 import { OVERFLOWS } from './item-queue.js';
 import type { Message } from './message.js';
 import { Mirror, type ChangeHandler, type MirrorOptions } from './mirror.js';
 import type { CheckedOptions, State } from './options.js';
+import { encodePayload, type Payload } from './payload.js';
 import { PositionSaver } from './position-saver.js';
 import { idOfPosition, type Position, type Positions, type PositionStore } from './positions.js';
+import { memberEvents, type PresenceHandler } from './presence.js';
 import { ACKS, type Published, type PublishOptions } from './publishes.js';
+import { Requests, type RequestAllOptions, type RequestOptions } from './requests.js';
+import { checkServe, Serving, type RequestHandler, type ServeOptions } from './serving.js';
 import { checkStart, type Start } from './start.js';
 import { Subscription, type Handler, type SubscribeOptions, type SubscriptionOwner } from './subscription.js';
 import { changeOf, checkKey, type AddOptions, type PutOptions, type RemoveOptions, type Stored } from './values.js';
-
-/** A text, bytes, or anything else as JSON. */
-export type Payload = string | Uint8Array | ArrayBuffer | object | number | boolean | null;
 
 const PUBLISH_OPTIONS = new Set(['ack', 'headers', 'key', 'timeout', 'counts']);
 const SUBSCRIBE_OPTIONS = new Set(['start', 'keys', 'skipDamaged', 'name', 'overflow', 'queueMessages', 'queueBytes', 'onGap', 'onStarted',
@@ -46,6 +51,9 @@ export class Client implements AsyncDisposable {
   readonly #saver: PositionSaver | undefined;
   readonly #ending = new AbortController();
   readonly #gets: Gets;
+  readonly #serving: Serving;
+  readonly #requests: Requests;
+  readonly #held: HeldValues;
   #closed: Promise<void> | undefined;
 
   /** @internal */
@@ -57,6 +65,10 @@ export class Client implements AsyncDisposable {
     connection.observers.add(options);
     setMaxListeners(0, this.#ending.signal);
     this.#gets = new Gets(connection, options, this.#ending.signal);
+    const link: Link = { connection, subscribe: (filter, handler, events, start) => this.#route(filter, handler, events, start) };
+    this.#serving = new Serving(connection);
+    this.#requests = new Requests(link);
+    this.#held = new HeldValues(link, this.#serving);
     const store = typeof options.positions === 'string' ? this.#positionsIn(options.positions) : options.positions;
     this.#saver = store && new PositionSaver(store, connection.named, error => connection.notices.report(error));
   }
@@ -91,8 +103,7 @@ export class Client implements AsyncDisposable {
     }
     try {
       if (options !== undefined && options !== null) checkPublish(options);
-      const bytes = typeof payload === 'string' || payload instanceof Uint8Array ? payload : bytesOf(payload);
-      return publishes.add(topic, bytes, options ?? undefined);
+      return publishes.add(topic, encodePayload(payload), options ?? undefined);
     } catch (thrown) {
       return publishes.reject(thrown instanceof BelfryError ? thrown : new InvalidOption(`publish: ${toError(thrown).message}`));
     }
@@ -135,9 +146,13 @@ export class Client implements AsyncDisposable {
   }
   #subscribe(filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions, start: Start | undefined): Subscription {
     if (this.#closed !== undefined) throw new BelfryError('CLIENT_CLOSED', 'the client was closed');
+    const subscription = this.#route(filter, handler, options, start);
+    this.#subscriptions.add(subscription);
+    return subscription;
+  }
+  #route(filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions, start: Start | undefined): Subscription {
     const begin = start === undefined ? undefined : checkStart(start, filter.text, filter.literal);
     const subscription = new Subscription(this.#owner, filter, options.overflow ?? 'drop-oldest', begin, handler, options);
-    this.#subscriptions.add(subscription);
     this.#connection.routes.add(subscription);
     return subscription;
   }
@@ -209,6 +224,70 @@ export class Client implements AsyncDisposable {
     }
   }
 
+  /**
+   * Makes `member` a member of a topic with the setting `keys`, until it leaves or this process is gone. Resolves when that is stored.
+   * Join once for each connection of a user.
+   */
+  join(topic: string, member: string | number, data?: Payload, options?: JoinOptions): Promise<Member> {
+    return this.#claim('join', topic, member, data, options ?? {}) as Promise<Member>;
+  }
+  /** Waits until no other client has the key, and takes it. The topic needs the setting `keys`. */
+  acquire(topic: string, key: string | number, options?: AcquireOptions): Promise<Lease> {
+    return this.#claim('acquire', topic, key, options?.data ?? this.#connection.name, options ?? {}) as Promise<Lease>;
+  }
+  /** As `acquire`, but resolves to undefined if the key is taken. */
+  tryAcquire(topic: string, key: string | number, options?: AcquireOptions): Promise<Lease | undefined> {
+    return this.#claim('tryAcquire', topic, key, options?.data ?? this.#connection.name, options ?? {}) as Promise<Lease | undefined>;
+  }
+  #claim(call: ClaimCall, topic: string, key: unknown, data: unknown, options: JoinOptions): Promise<unknown> {
+    return this.#whileOpen(() => this.#held.add(new Claim(call, topic, key, data, options)));
+  }
+
+  /** A mirror of the members of one topic, or of all that match a filter. `handler` gets 'joined' for each of them, and then each event. */
+  presence(filter: Filter, handler?: PresenceHandler, options?: MirrorOptions): Promise<Mirror> {
+    return this.#whileOpen(() => {
+      checkFunctions({ handler }, ['handler']);
+      return this.mirror(filter, handler && memberEvents(handler), options);
+    });
+  }
+  /** The members of a topic now: a message for each, whose `key` is the member. */
+  members(topic: string): Promise<Message[]> {
+    return this.#whileOpen(() => this.#gets.all(topic));
+  }
+  /** How many members, or other values, a topic has now. None of them is read. */
+  count(topic: string): Promise<number> {
+    return this.#whileOpen(() => this.#gets.count(topic));
+  }
+
+  /** Answers the requests that match a filter with what `handler` returns. Resolves when the broker has confirmed the subscription. */
+  serve(filter: Filter, handler: RequestHandler, options: ServeOptions = {}): Promise<Subscription> {
+    return this.#whileOpen(() => {
+      const checked = new CheckedFilter(filter);
+      checkServe(handler, options);
+      // A request that is lost ends with a timeout at its sender.
+      const events = { ...options, onGap() {} };
+      return this.#subscribe(checked, this.#serving.handlerFor(checked, handler, options.concurrency), events, undefined).ready;
+    });
+  }
+  /** Resolves to the first reply. Rejects with a RequestError whose code is NOBODY_THERE, REQUEST_FAILED or TIMEOUT. */
+  request(topic: string, payload: Payload = '', options?: RequestOptions): Promise<Message> {
+    return handled(this.#whileOpen(() => this.#requests.ask('request', topic, payload, options ?? {})).then(([reply]) => reply));
+  }
+  /** Resolves when each subscriber has replied. Otherwise the RequestError has the `replies` that did come. */
+  requestAll(topic: string, payload: Payload = '', options?: RequestAllOptions): Promise<Message[]> {
+    return handled(this.#whileOpen(() => this.#requests.ask('requestAll', topic, payload, options ?? {})));
+  }
+
+  // What `call` throws becomes a rejection.
+  #whileOpen<T>(call: () => Promise<T>): Promise<T> {
+    try {
+      this.#ending.signal.throwIfAborted();
+      return call();
+    } catch (error) {
+      return Promise.reject(toError(error));
+    }
+  }
+
   /** Resolves when all that was published so far has an outcome. */
   flush(): Promise<void> {
     return this.#connection.publishes.flush();
@@ -216,22 +295,26 @@ export class Client implements AsyncDisposable {
 
   /**
    * Ends the subscriptions, and leaves nothing behind. Waits for handlers that are at work, for outcomes of what was published,
-   * and until positions are saved, but at most `timeout` ms (5,000) in all.
+   * and until positions are saved, but at most `timeout` ms (5,000) in all. Then releases its leases. Its members leave at once; with
+   * `handOver` they stay for their `leaveAfter`, so that they can join through another server without leaving first.
    */
-  close({ timeout = 5000 }: { timeout?: number } = {}): Promise<void> {
-    return (this.#closed ??= this.#close(timeout));
+  close({ timeout = 5000, handOver = false }: { timeout?: number; handOver?: boolean } = {}): Promise<void> {
+    return (this.#closed ??= this.#close(timeout, handOver));
   }
-  async #close(timeout: number): Promise<void> {
-    this.#ending.abort(new BelfryError('CLIENT_CLOSED', 'the client was closed'));
+  async #close(timeout: number, handOver: boolean): Promise<void> {
+    const why = new BelfryError('CLIENT_CLOSED', 'the client was closed');
+    this.#ending.abort(why);
+    this.#requests.close(why);
     const subscriptions = [...this.#subscriptions];
     for (const subscription of subscriptions) subscription.end(undefined);
     const finish = async (): Promise<void> => {
-      await Promise.all([this.flush(), ...subscriptions.map(subscription => subscription.rest())]);
+      await Promise.all([this.flush(), ...subscriptions.map(subscription => subscription.rest()), this.#serving.rest().then(() => this.flush())]);
       await this.#saver?.finish();
     };
     let timer: NodeJS.Timeout | undefined;
-    await Promise.race([finish(), new Promise<void>(resolve => (timer = setTimeout(resolve, timeout)))]);
+    await Promise.race([this.#held.drain(why, handOver, finish()), new Promise<void>(resolve => (timer = setTimeout(resolve, timeout)))]);
     clearTimeout(timer);
+    this.#held.close();
     const released = this.#release();
     this.#connection.observers.delete(this.#observer);
     await released;
@@ -260,23 +343,12 @@ function checkSubscribe(options: SubscribeOptions): void {
   checkSignal(signal);
 }
 
-function isEmpty(payload: unknown): boolean {
-  return payload === '' || ((isAnyArrayBuffer(payload) || ArrayBuffer.isView(payload)) && payload.byteLength === 0);
+// As of publish(): a program that does not await the promise does not end by it.
+function handled<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => {});
+  return promise;
 }
 
-function bytesOf(payload: unknown): string | Uint8Array {
-  if (isAnyArrayBuffer(payload)) return new Uint8Array(payload);
-  if (ArrayBuffer.isView(payload)) return new Uint8Array(payload.buffer, payload.byteOffset, payload.byteLength);
-  let text: string | undefined;
-  try {
-    text = JSON.stringify(payload);
-  } catch (error) {
-    throw new InvalidOption(`payload: cannot be written as JSON: ${toError(error).message}`);
-  }
-  const kind = typeof payload === 'object' ? describe(payload) : typeof payload;
-  // JSON has nothing to say of a Promise, a Map, a Blob or an Error.
-  if (text === undefined || (text === '{}' && kind !== 'Object')) {
-    throw new InvalidOption(`payload: must be a string, bytes, or what JSON can hold, not ${kind}${kind === 'Promise' ? '; await it first' : ''}`);
-  }
-  return text;
+function isEmpty(payload: unknown): boolean {
+  return payload === '' || ((isAnyArrayBuffer(payload) || ArrayBuffer.isView(payload)) && payload.byteLength === 0);
 }

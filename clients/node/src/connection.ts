@@ -10,6 +10,7 @@ import { Backoff } from './backoff.js';
 import { Call, type Frame } from './call.js';
 import { Endpoints } from './endpoints.js';
 import { BelfryError, errorFrom, toError } from './errors.js';
+import type { Message } from './message.js';
 import { authorizationOf, targetOf, type CheckedOptions, type State } from './options.js';
 import { encode, Fields, ROOM, type Field } from './protobuf.js';
 import { Notices } from './notices.js';
@@ -49,6 +50,8 @@ export class Connection {
   readonly notices = new Notices(this.observers);
   /** Ends the subscription that continues under this name, and saves its position. */
   readonly named = new Map<string, () => Promise<void>>();
+  /** Of each request, the filters whose handlers have replied. */
+  readonly replied = new WeakMap<Message, string[]>();
   readonly publishes: Publishes;
   readonly routes: Routes;
   readonly #options: CheckedOptions;
@@ -66,6 +69,8 @@ export class Connection {
   #raise = 60_000_000n;
   /** Why there is no connection. */
   problem: BelfryError | undefined;
+  /** As the last Welcome has said; undefined: the broker is too old to say it. */
+  user: string | undefined;
 
   #call: Call | undefined;
   #endpoint = '';
@@ -83,6 +88,7 @@ export class Connection {
 
   #liveSince = 0;
   #heard = 0;
+  #awaySince = 0;
   #heartbeat = 5000;
   #pinged = 0;
   #loginEnds = Infinity;
@@ -102,9 +108,18 @@ export class Connection {
     if (this.#phase === 'live') return 'connected';
     return this.#connects > 0 ? 'reconnecting' : 'connecting';
   }
+  get name(): string {
+    return this.#options.name;
+  }
   /** Attempts since the last one that was welcomed. */
   get failures(): number {
     return this.#failures;
+  }
+  /** For how many ms the broker may have counted this client as not connected. */
+  get away(): number {
+    // The broker's last sign of life from this client is at most one interval older than this client's from the broker.
+    const since = this.#liveSince > 0 ? this.#heard + (SILENT_INTERVALS - 1) * this.#heartbeat : this.#awaySince;
+    return Math.max(0, performance.now() - since);
   }
   /** Where a plain call finds a node: first the one that it is connected to. */
   get addresses(): string[] {
@@ -183,6 +198,7 @@ export class Connection {
     this.#writing = 0;
     const lived = this.#phase === 'live' || this.#liveSince > 0 ? performance.now() - this.#liveSince : -1;
     const wasLive = this.#liveSince > 0;
+    this.#awaySince = performance.now() - this.away;
     this.#liveSince = 0;
     if (this.#closing) {
       this.#phase = 'closed';
@@ -307,6 +323,7 @@ export class Connection {
     }
     this.routes.onSession(resumed);
     this.#resumeToken = Buffer.from(welcome.bytes(Welcome.resumeToken));
+    this.user = welcome.has(Welcome.user) ? welcome.text(Welcome.user) : undefined;
     this.#nodeAddress = welcome.text(Welcome.endpoint);
     this.#endpoints.learn(welcome.texts(Welcome.endpoints));
     this.#noteLoginEnd(welcome.number(Welcome.loginEndsMs));

@@ -12,7 +12,7 @@ import { glob } from './glob.js';
  */
 export type Filter = string | { glob: string } | { topic: string };
 
-const TOPIC_BYTES_MAX = 4096;
+export const TOPIC_BYTES_MAX = 4096;
 // eslint-disable-next-line no-control-regex
 const CONTROL = /[\u0000-\u001f\u007f-\u009f]/;
 const WILD = /[*>]/;
@@ -35,17 +35,19 @@ export class CheckedFilter {
   readonly text: string;
   readonly matches: (this: CheckedFilter, topic: string) => boolean;
 
-  constructor(filter: Filter) {
+  /** `hidden`: a topic of client-topics.ts. No pattern matches those. */
+  constructor(filter: Filter, hidden = false) {
     if (typeof filter === 'object' && filter !== null && 'glob' in filter) {
       if (typeof filter.glob !== 'string') throw badFilter(`the pattern is ${describe(filter.glob)}, not a string`);
       this.kind = 2;
       this.text = filter.glob;
-      this.matches = glob(this.text);
+      const matches = glob(this.text);
+      this.matches = topic => !topic.startsWith('$') && matches(topic);
       return;
     }
     const plain = typeof filter === 'object' && filter !== null && 'topic' in filter;
     const text: unknown = plain ? filter.topic : filter;
-    const wrong = whyNoTopic(text);
+    const wrong = hidden ? undefined : whyNoTopic(text);
     if (wrong !== undefined) throw badFilter(`the filter ${wrong}`);
     this.text = text as string;
     if (plain || !WILD.test(this.text)) {
@@ -61,7 +63,7 @@ export class CheckedFilter {
           'use { topic }, for a pattern { glob }');
       }
     }
-    this.matches = topic => matchesWildcard(segments, topic);
+    this.matches = topic => !topic.startsWith('$') && matchesWildcard(segments, topic);
   }
 
   get literal(): boolean {

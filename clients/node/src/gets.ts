@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads single values. Those that are asked for in one turn of the event loop go into one request for each topic.
+// Reads values: single ones, all of a topic, or their number. Single ones that are asked for in one turn of the event loop go into
+// one request for each topic.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Backoff } from './backoff.js';
 import { SharedConnections } from './call.js';
@@ -50,26 +51,53 @@ export class Gets {
     return new Promise((resolve, reject) => waiting.push({ resolve, reject }));
   }
 
+  all(topic: string): Promise<Message[]> {
+    return this.#patiently(async () => {
+      const values = new Map<string, Message>();
+      for await (const message of this.#values(topic)) values.set(message.key, message);
+      return [...values.values()];
+    });
+  }
+
+  count(topic: string): Promise<number> {
+    return this.#patiently(async () => {
+      let count = 0;
+      const values = this.#values(topic, undefined, counted => (count = counted));
+      // An older broker sends the values instead.
+      while (!(await values.next()).done) ++count;
+      return count;
+    });
+  }
+
   async #read(topic: string, asked: Map<string, Waiting[]>): Promise<void> {
-    const deadline = performance.now() + PATIENCE;
-    const backoff = new Backoff(20, 1000);
-    for (;;) {
-      try {
-        const options = { start: 'state', keys: asked.keys() } as const;
-        for await (const message of fetchHistory(this.#connection, this.#options, topic, options, this.#closed, this.#connections)) {
+    try {
+      await this.#patiently(async () => {
+        for await (const message of this.#values(topic, asked.keys())) {
           // The application may keep it for long.
           message.leaveFrame();
           for (const { resolve } of asked.get(message.key) ?? []) resolve(message);
           asked.delete(message.key);
         }
-        for (const { resolve } of [...asked.values()].flat()) resolve(undefined);
-        return;
-      } catch (thrown) {
-        const error = toError(thrown);
-        if (this.#closed.aborted || !(error instanceof BelfryError) || !error.retryable || performance.now() > deadline) {
-          for (const { reject } of [...asked.values()].flat()) reject(this.#closed.aborted ? (this.#closed.reason as Error) : error);
-          return;
-        }
+      });
+      for (const { resolve } of [...asked.values()].flat()) resolve(undefined);
+    } catch (error) {
+      for (const { reject } of [...asked.values()].flat()) reject(toError(error));
+    }
+  }
+
+  #values(topic: string, keys?: Iterable<string>, onCount?: (values: number) => void): AsyncGenerator<Message, void> {
+    return fetchHistory(this.#connection, this.#options, topic, { start: 'state', keys }, this.#closed, this.#connections, onCount);
+  }
+
+  async #patiently<T>(read: () => Promise<T>): Promise<T> {
+    const deadline = performance.now() + PATIENCE;
+    const backoff = new Backoff(20, 1000);
+    for (;;) {
+      try {
+        return await read();
+      } catch (error) {
+        this.#closed.throwIfAborted();
+        if (!(error instanceof BelfryError) || !error.retryable || performance.now() > deadline) throw error;
         await sleep(backoff.next(), undefined, { signal: this.#closed }).catch(() => {});
       }
     }

@@ -36,8 +36,10 @@ const OPTIONS = new Set(['start', 'keys', 'to', 'limit', 'skipDamaged', 'onGap',
 // So long a node may take for the next messages.
 const PATIENCE = 10_000;
 
+/** `onCount`: asks for the number of values instead of messages. Older brokers send the messages anyway. */
 export async function* fetchHistory(
   connection: Connection, connect: CheckedOptions, topic: string, options: FetchOptions, closed: AbortSignal, shared?: SharedConnections,
+  onCount?: (values: number) => void,
 ): AsyncGenerator<Message, void> {
   const wrong = whyNoTopic(topic);
   if (wrong !== undefined) throw new BelfryError('BAD_TOPIC', `the topic ${wrong}`);
@@ -59,6 +61,7 @@ export async function* fetchHistory(
     return encode([
       [FetchRequest.topic, topic], [FetchRequest.from, skipDamaged ? [...from, [wire.Start.skipDamaged, 1]] : from],
       [FetchRequest.toOffset, to], [FetchRequest.maxMessages, left], ...[...keys ?? []].map((key): Field => [FetchRequest.keys, key]),
+      [FetchRequest.countValues, onCount === undefined ? 0 : 1],
     ]);
   };
   const replaced = (): AsyncGenerator<Message, void> => {
@@ -92,6 +95,7 @@ export async function* fetchHistory(
         }
         any = true;
         if (batch.gap !== undefined) options.onGap?.(batch.gap);
+        if (batch.values !== undefined) onCount?.(batch.values);
         for (const message of batch.messages) {
           const { epoch, offset } = message.position!;
           next = { epoch, offset: offset + 1 };
@@ -128,6 +132,7 @@ export async function* fetchHistory(
 interface Batch {
   messages: Message[];
   gap: Gap | undefined;
+  values: number | undefined;
 }
 
 class Reader {
@@ -183,6 +188,10 @@ function read(buffer: Buffer, start: number, end: number): Batch {
   const messages: Message[] = [];
   const listeners = [{ take: (message: Message) => void messages.push(message) }];
   readMessages(buffer, start, end, 1, new TopicCache(1, () => ({ live: listeners, logged: listeners })), false);
-  const gap = messages.length < 2 ? new Fields(buffer, start, end) : undefined;
-  return { messages, gap: gap?.has(wire.MessageBatch.gap) ? gapFrom(gap.message(wire.MessageBatch.gap)) : undefined };
+  const rest = messages.length < 2 ? new Fields(buffer, start, end) : undefined;
+  return {
+    messages,
+    gap: rest?.has(wire.MessageBatch.gap) ? gapFrom(rest.message(wire.MessageBatch.gap)) : undefined,
+    values: rest?.has(wire.MessageBatch.values) ? rest.number(wire.MessageBatch.values) : undefined,
+  };
 }

@@ -59,6 +59,15 @@ export class Message {
     return position === undefined ? '' : idOfPosition(position);
   }
 
+  /** Of all headers with this name. @internal */
+  headerValues(name: string): string[] {
+    const headers = this.#others().messages(wire.Message.headers);
+    return headers.filter(header => header.text(wire.Header.key) === name).map(header => header.text(wire.Header.value));
+  }
+  /** @internal */
+  withTopic(topic: string): Message {
+    return new Message(topic, this.delivery, this.index, this.payloadBegin, this.payloadEnd, this.end);
+  }
   /** @internal */
   get bytes(): number {
     return this.end - this.payloadBegin + this.topic.length;

@@ -17,6 +17,8 @@ export interface Change {
   message: Message | undefined;
   /** The value before; undefined: the key had none. */
   previous: Message | undefined;
+  /** The empty message that has removed the key, unless the mirror has missed it. @internal */
+  removal?: Message;
 }
 
 /** If it returns a promise, the next change does not wait for it. */
@@ -129,7 +131,7 @@ export class Mirror implements Iterable<Message>, AsyncDisposable {
     if (position === undefined) return;
     const missing = this.#missing.get(topic);
     missing?.delete(key);
-    if (message.payload.length === 0) return this.#remove(topic, key);
+    if (message.payload.length === 0) return this.#remove(topic, key, message);
     let messages = this.#topics.get(topic);
     if (messages === undefined) this.#topics.set(topic, (messages = new Map<string, Message>()));
     const previous = messages.get(key);
@@ -143,14 +145,14 @@ export class Mirror implements Iterable<Message>, AsyncDisposable {
   #removeAll(topic: string, keys: Iterable<string>): void {
     for (const key of [...keys]) this.#remove(topic, key);
   }
-  #remove(topic: string, key: string): void {
+  #remove(topic: string, key: string, removal?: Message): void {
     const messages = this.#topics.get(topic);
     const previous = messages?.get(key);
     if (messages === undefined || previous === undefined) return;
     messages.delete(key);
     if (messages.size === 0) this.#topics.delete(topic);
     --this.#size;
-    this.#tell({ topic, key, message: undefined, previous });
+    this.#tell({ topic, key, message: undefined, previous, removal });
   }
 
   #tell(change: Change): void {

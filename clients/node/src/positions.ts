@@ -17,6 +17,12 @@ export function idOfPosition({ epoch, offset }: Position): string {
   return `${epoch}-${offset}`;
 }
 
+/** Of an id that this library has made. */
+export function positionOfId(id: string): Position {
+  const [epoch, offset] = id.split('-');
+  return { epoch, offset: Number(offset) };
+}
+
 /** How far a subscription has come; plain data, for JSON. */
 export interface Positions {
   /** By topic: the next message that is wanted. */

@@ -13,7 +13,7 @@ export const Hello = {
   minVersion: 1, maxVersion: 2, clientId: 3, incarnation: 4, resumeToken: 5, receivedThrough: 6, library: 8, libraryVersion: 9,
 } as const;
 export const Welcome = {
-  resumeToken: 4, resumed: 5, publishesThrough: 6, limits: 7, heartbeatMs: 8, endpoints: 10, endpoint: 11, loginEndsMs: 12,
+  resumeToken: 4, resumed: 5, publishesThrough: 6, limits: 7, heartbeatMs: 8, endpoints: 10, endpoint: 11, loginEndsMs: 12, user: 13,
 } as const;
 export const Limits = { payloadBytes: 1, frameBytes: 4 } as const;
 export const Acknowledge = { framesThrough: 1 } as const;
@@ -53,5 +53,5 @@ export const PublishOutcome = {
   sequence: 1, outcome: 2, achieved: 3, position: 4, subscribers: 5, nodes: 6, error: 7, count: 8, sum: 9,
 } as const;
 
-export const MessageBatch = { gap: 3 } as const;
-export const FetchRequest = { topic: 1, from: 2, toOffset: 3, maxMessages: 4, keys: 6 } as const;
+export const MessageBatch = { gap: 3, values: 4 } as const;
+export const FetchRequest = { topic: 1, from: 2, toOffset: 3, maxMessages: 4, keys: 6, countValues: 7 } as const;

@@ -51,7 +51,7 @@ test('it has no dependencies, and no files that nobody needs', () => {
 
 test('its types fit both kinds of modules, without the types of anything else', () => {
   const text = `
-    import { connect, filePositions, type Message } from 'belfry';
+    import { connect, filePositions, RequestError, type Lease, type Member, type MemberEvent, type Message } from 'belfry';
     export async function main(): Promise<void> {
       await using client = await connect({ servers: ['a', 'b'], positions: filePositions('positions') });
       const take = (message: Message): void => void message.json<{ price: number }>().price;
@@ -66,6 +66,17 @@ test('its types fit both kinds of modules, without the types of anything else', 
       // @ts-expect-error
       await client.publish('log.a', 'x', { ack: 'sorted' });
       void offset;
+      await using ann: Member = await client.join('state.room', 'ann', { name: 'Ann' }, { leaveAfter: '5s', onRequest: request => request.text() });
+      await using room = await client.presence('state.room', ({ type, member, cause }: MemberEvent) => void [type, member.length, cause]);
+      await using lease: Lease = await client.acquire('state.jobs', 42, { signal: AbortSignal.timeout(await client.count('state.room')) });
+      void [ann.key, room.size, lease.number.toFixed(), lease.signal.aborted, (await client.members('state.room'))[0].key];
+      // @ts-expect-error
+      void (await client.tryAcquire('state.jobs', 42)).number;
+      await client.serve('price.*', async request => ({ price: request.text().length }), { concurrency: 1 });
+      const reply: Message = await client.request('price.tea', '', { key: 'ann' });
+      const replies: Message[] = await client.requestAll('price.tea', reply.payload, { replies: 2 })
+        .catch(error => (error instanceof RequestError ? error.replies : []));
+      await client.close({ handOver: replies.length > 0 });
     }
   `;
   for (const file of ['types.mts', 'types.cts']) writeFileSync(join(folder, file), text);

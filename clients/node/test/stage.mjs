@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What these tests share: brokers that keep the topics log.> on disk, and the values of state.>, and programs that use the package.
+import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -82,6 +84,24 @@ export async function freeze({ pid, signal }) {
   signal('SIGSTOP');
   const stands = thread => readFileSync(`/proc/${pid}/task/${thread}/stat`, 'utf8').split(' ')[2] === 'T';
   await eventually('the broker stands still', () => readdirSync(`/proc/${pid}/task`).every(stands));
+}
+
+/** Collects the events of members. `are` waits for as many as it expects, and compares them. */
+export async function watchMembers(client, filter) {
+  const events = [];
+  await client.presence(filter, ({ type, member, message, cause }) => events.push(`${type} ${member} ${message.text()}${cause ? ` (${cause})` : ''}`));
+  return {
+    async are(expected) {
+      await eventually('the events have come', () => events.length >= expected.length).catch(() => {});
+      assert.deepEqual(events, expected);
+    },
+  };
+}
+
+/** The code with which a lease ends. */
+export async function endOf({ signal }) {
+  if (!signal.aborted) await once(signal, 'abort');
+  return signal.reason.code;
 }
 
 /** The command line tool. */

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Follows the log of a topic in which a client holds values, and so learns of every value that is removed, by whatever cause.
+import type { Claim } from './claim.js';
+import { watch, type Link, type OwnTopic } from './client-topics.js';
+import { BelfryError } from './errors.js';
+import { CheckedFilter } from './filter.js';
+import { HeldKey, type KeyOwner } from './held-key.js';
+import type { Message } from './message.js';
+import type { Serving } from './serving.js';
+import type { Subscription } from './subscription.js';
+
+// In ms. By then the client's own write has come back in its subscription, unless the log was lost.
+const CHECK_EPOCH_AFTER = 1000;
+
+export class HeldTopic implements KeyOwner {
+  readonly link: Link;
+  readonly serving: Serving;
+  readonly keys = new Map<string, HeldKey>();
+  readonly #name: string;
+  readonly #holder: OwnTopic;
+  readonly #onEmpty: () => void;
+  #log: Subscription | undefined;
+  #confirmed = false;
+  // Of the log in which the subscription has a position.
+  #epoch: string | undefined;
+  #epochCheck: NodeJS.Timeout | undefined;
+
+  constructor(name: string, link: Link, serving: Serving, holder: OwnTopic, onEmpty: () => void) {
+    this.#name = name;
+    this.link = link;
+    this.serving = serving;
+    this.#holder = holder;
+    this.#onEmpty = onEmpty;
+  }
+
+  add(claim: Claim): void {
+    const key = this.keys.get(claim.key) ?? new HeldKey(this, claim);
+    if (key.kind !== claim.kind) throw new BelfryError('CONDITION_FAILED', `${claim.name} is a ${key.kind} of this client, and cannot be both`, { told: true });
+    this.#log ??= this.#follow();
+    this.keys.set(claim.key, key);
+    key.add(claim);
+  }
+
+  holder(): string {
+    return this.#holder.name;
+  }
+  isReady(): boolean {
+    return this.#confirmed && this.#holder.isOpen;
+  }
+  onOutcome(epoch: string): void {
+    if (epoch !== this.#epoch) this.#checkEpochLater();
+  }
+  forget(key: HeldKey): void {
+    if (this.keys.get(key.key) !== key) return;
+    this.keys.delete(key.key);
+    if (this.keys.size > 0) return;
+    clearTimeout(this.#epochCheck);
+    this.#log?.end(undefined);
+    this.#onEmpty();
+  }
+
+  #follow(): Subscription {
+    const log = this.link.subscribe(new CheckedFilter({ topic: this.#name }), message => this.#onMessage(message), {
+      onAttached: ({ next }) => this.#setEpoch(next.epoch),
+      // If the log is gone and no other has begun, a new session gets this verdict without a gap.
+      onStarted: verdict => verdict === 'reset' && this.#doubt(),
+      onGap: () => this.#doubt(),
+      onEnd() {},
+    }, 'now');
+    return watch(log, () => {
+      this.#confirmed = true;
+      this.keys.forEach(key => key.reconcile());
+    }, why => {
+      this.#log = undefined;
+      this.#confirmed = false;
+      const error = why.code === 'NO_REPLAY' ? new BelfryError('NO_KEYS', `${this.#name} keeps no values`) : why;
+      for (const key of [...this.keys.values()]) key.fail(error);
+    });
+  }
+  #doubt(): void {
+    this.keys.forEach(key => key.doubt());
+  }
+  #onMessage(message: Message): void {
+    const { position } = message;
+    if (position === undefined) return;
+    this.#setEpoch(position.epoch);
+    this.keys.get(message.key)?.onMessage(message, position);
+  }
+  #setEpoch(epoch: string): void {
+    if (epoch !== this.#epoch) this.#checkEpochLater();
+    this.#epoch = epoch;
+  }
+  // A log that ends before the subscription has a position in it causes no gap.
+  #checkEpochLater(): void {
+    this.#epochCheck ??= setTimeout(() => {
+      this.#epochCheck = undefined;
+      for (const key of this.keys.values()) if (!key.isWriting && key.epoch !== this.#epoch) key.doubt();
+    }, CHECK_EPOCH_AFTER).unref();
+  }
+}

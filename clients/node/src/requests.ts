@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A client's open requests.
+//
+//     ask -> publish, with the mailbox and an id -> subscribers -> replies, with the id as their key -> mailbox
+//               '-- the outcome says how many subscribers there are
+import { randomUUID } from 'node:crypto';
+import { checkAboveZero, checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
+import { addressOf, checkTopic, OwnTopic, type Link } from './client-topics.js';
+import { BelfryError, InvalidOption, PublishError, RequestError, toError } from './errors.js';
+import type { Message } from './message.js';
+import { encodePayload } from './payload.js';
+import type { PublishOptions } from './publishes.js';
+import { checkKey } from './values.js';
+import { limitWait } from './wait-limit.js';
+
+export interface RequestOptions {
+  /** How long to wait for replies, in ms: 5,000. */
+  timeout?: number;
+  /** Asks the holders of this member or lease (their `onRequest`) instead of the topic's subscribers. */
+  key?: string | number;
+  headers?: PublishOptions['headers'];
+  /** Gives up waiting. The request may still be handled. */
+  signal?: AbortSignal;
+}
+export interface RequestAllOptions extends RequestOptions {
+  /** So many replies are enough. */
+  replies?: number;
+}
+
+interface Request {
+  /** For error messages. */
+  to: string;
+  wanted: number;
+  /** Infinity: the outcome of the publish has not come. */
+  subscribers: number;
+  replies: Message[];
+  /** What the handlers that failed have said. */
+  failures: string[];
+  send(): void;
+  finish(error?: Error): void;
+}
+
+const OPTIONS = {
+  request: new Set(['timeout', 'key', 'headers', 'signal']),
+  requestAll: new Set(['timeout', 'key', 'headers', 'signal', 'replies']),
+};
+
+export class Requests {
+  readonly #link: Link;
+  readonly #mailbox: OwnTopic;
+  // By id. Until the mailbox is open, none of them has been sent.
+  readonly #open = new Map<string, Request>();
+
+  constructor(link: Link) {
+    this.#link = link;
+    this.#mailbox = new OwnTopic(link, '$m', {
+      onOpen: () => this.#open.forEach(request => request.send()),
+      onMessage: reply => this.#onReply(reply),
+      onFailed: why => this.#open.forEach(request => request.finish(why)),
+    });
+  }
+
+  ask(call: keyof typeof OPTIONS, topic: string, payload: unknown, options: RequestAllOptions): Promise<Message[]> {
+    checkTopic(topic);
+    checkNames(call, options, OPTIONS[call]);
+    const { timeout = 5000, signal } = options;
+    const headers = options.headers ?? {};
+    checkAboveZero('timeout', timeout);
+    checkSignal(signal);
+    if (describe(headers) !== 'Object') throw new InvalidOption(`headers: must be an object, not ${describe(headers)}`);
+    const wanted = call === 'request' ? 1 : isGiven(options.replies) ? checkWhole('replies', options.replies, 1) : Infinity;
+    // A key that is undefined by mistake must not turn the request into a broadcast.
+    const key = 'key' in options ? checkKey(options.key) : undefined;
+    const address = key === undefined ? topic : addressOf(topic, key);
+    const encoded = encodePayload(payload);
+    this.#mailbox.open();
+    // The caller may reuse its buffer while the request waits for the mailbox.
+    const bytes = this.#mailbox.isOpen ? encoded : Buffer.from(encoded);
+    const id = randomUUID();
+    return new Promise((resolve, reject) => {
+      const request: Request = {
+        to: key === undefined ? topic : `key ${key} of ${topic}`,
+        wanted,
+        subscribers: Infinity,
+        replies: [],
+        failures: [],
+        send: () => void this.#send(request, address, bytes, {
+          key, timeout, counts: true, headers: { ...headers, 'belfry-reply-to': this.#mailbox.name, 'belfry-request-id': id },
+        }),
+        finish: error => {
+          this.#open.delete(id);
+          endWait();
+          if (error === undefined) resolve(request.replies);
+          else reject(error);
+        },
+      };
+      const endWait = limitWait(timeout, signal, () => request.finish(failureOf(request) ?? this.#timeoutOf(request, timeout)),
+        reason => request.finish(reason));
+      this.#open.set(id, request);
+      if (this.#mailbox.isOpen) request.send();
+    });
+  }
+
+  close(why: BelfryError): void {
+    this.#open.forEach(request => request.finish(why));
+    this.#mailbox.close();
+  }
+
+  async #send(request: Request, address: string, payload: string | Uint8Array, options: PublishOptions): Promise<void> {
+    try {
+      request.subscribers = (await this.#link.connection.publishes.add(address, payload, options)).subscribers ?? Infinity;
+      finishIfAnswered(request);
+    } catch (error) {
+      // If the outcome is unknown, replies may still come. The request has a timer of its own.
+      const mayWait = error instanceof PublishError && (error.published === 'unknown' || error.code === 'TIMEOUT');
+      if (!mayWait) request.finish(toError(error));
+    }
+  }
+
+  #onReply(reply: Message): void {
+    const request = this.#open.get(reply.key);
+    if (request === undefined) return;
+    const [failure] = reply.headerValues('belfry-error');
+    if (failure === undefined) request.replies.push(reply);
+    else request.failures.push(failure);
+    finishIfAnswered(request);
+  }
+
+  #timeoutOf({ to, replies, subscribers }: Request, timeout: number): RequestError {
+    const { problem } = this.#link.connection;
+    const who = replies.length === 0 ? 'nobody has' : `only ${replies.length}${subscribers === Infinity ? '' : ` of ${subscribers}`} subscribers have`;
+    const why = `${who} replied to ${to} within ${timeout} ms${problem === undefined ? '' : `: ${problem.message}`}`;
+    return new RequestError('TIMEOUT', why, replies, { retryable: true, told: true, cause: problem });
+  }
+}
+
+function finishIfAnswered(request: Request): void {
+  const answers = request.replies.length + request.failures.length;
+  if (answers < Math.min(request.wanted, request.subscribers)) return;
+  request.finish(answers > 0 ? failureOf(request) : new RequestError('NOBODY_THERE', `nobody answers ${request.to}`, [], { retryable: true }));
+}
+
+function failureOf({ failures, replies }: Request): RequestError | undefined {
+  return failures.length === 0 ? undefined : new RequestError('REQUEST_FAILED', failures[0], replies, { told: true });
+}
