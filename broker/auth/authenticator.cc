@@ -216,6 +216,7 @@ Authenticator::Result Authenticator::LoginByToken(const Known& known, const std:
     if (!grants.ok()) return Refuse(MessageOf(grants.status()));
     identity.claims = *std::move(grants);
     identity.as_everybody = true;
+    identity.payloads = std::move(claims->mercure->payloads);
   }
   return LoginOf(std::move(identity));
 }

@@ -8,6 +8,7 @@
 
 #include "broker/auth/json_object.h"
 #include "broker/observability/escape.h"
+#include "common/topic/mercure_subscriptions.h"
 #include "common/topic/topic_pattern.h"
 #include "common/topic/url_pattern.h"
 
@@ -15,7 +16,7 @@ namespace belfry::auth {
 namespace {
 
 constexpr std::string_view kDetailType = "https://mercure.rocks/authorization-detail";
-// Topics about the subscriptions of a Mercure hub. Belfry has no such topics.
+// Topics of the hub itself. Belfry has only those of mercure_subscriptions.h.
 constexpr std::string_view kHubTopics = "/.well-known/mercure";
 constexpr size_t kMatchersMax = 1'000;
 
@@ -49,6 +50,20 @@ Status AddMatcher(std::string_view text, PatternParser parse, std::vector<std::s
   return {};
 }
 
+// For one topic of a detail that permits subscribing. `rules`: those that were made of it.
+void AddPresence(const std::string& payload, std::string_view match, bool is_pattern,
+                 const std::vector<std::string>& rules, MercureGrants& grants) {
+  if (const std::optional<Filter> topics = SubscriptionsAt(match, is_pattern)) {
+    const bool is_one = topics->kind == FilterKind::kLiteral;
+    grants.subscribe.push_back(
+        fmt::format("{}{}", kGlobMark, is_one ? GlobOf(topics->text) : topics->text));
+  }
+  if (payload.empty()) return;
+  for (const std::string& rule : rules) {
+    grants.payloads.emplace_back(rule.substr(kGlobMark.size()), payload);
+  }
+}
+
 Status AddDetail(const nlohmann::json& detail, MercureGrants& grants) {
   const nlohmann::json* const named = FieldOf(detail, "actions");
   const auto actions = named == nullptr ? std::nullopt : TextsOf(*named);
@@ -56,6 +71,8 @@ Status AddDetail(const nlohmann::json& detail, MercureGrants& grants) {
   if (!actions || actions->empty() || topics == nullptr || !topics->is_array() || topics->empty()) {
     return BadClaim("authorization_details has a detail without actions or topics");
   }
+  const nlohmann::json* const data = FieldOf(detail, "payload");
+  const std::string payload = data == nullptr ? std::string() : data->dump();
   for (const nlohmann::json& topic : *topics) {
     const std::string match = topic.is_object() ? TextOf(topic, "match") : std::string();
     if (match.empty()) return BadClaim("authorization_details has a topic without match");
@@ -68,7 +85,11 @@ Status AddDetail(const nlohmann::json& detail, MercureGrants& grants) {
     for (const auto& [action, rules] :
          {std::pair("publish", &grants.publish), std::pair("subscribe", &grants.subscribe)}) {
       if (std::find(actions->begin(), actions->end(), action) == actions->end()) continue;
+      const auto before = static_cast<ptrdiff_t>(rules->size());
       if (Status status = AddMatcher(match, parse, *rules); !status.ok()) return status;
+      if (rules != &grants.subscribe) continue;
+      AddPresence(payload, match, parse != nullptr, {rules->begin() + before, rules->end()},
+                  grants);
     }
   }
   return {};

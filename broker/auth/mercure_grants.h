@@ -16,6 +16,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/status.h"
@@ -25,6 +26,8 @@ namespace belfry::auth {
 struct MercureGrants {
   std::vector<std::string> publish{};
   std::vector<std::string> subscribe{};
+  // See rights::Identity.
+  std::vector<std::pair<std::string, std::string>> payloads{};
   // From a token of 0.x, which needs no issuer, audience, user or expiry.
   bool is_old = false;
 };

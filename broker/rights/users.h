@@ -35,6 +35,9 @@ struct Identity {
   // The user also has the rights of everybody: tokens of Mercure name only what is permitted
   // beyond those.
   bool as_everybody = false;
+  // What others see of the user in channels of Mercure: a Redis pattern of topics, and JSON. The
+  // first that matches counts.
+  std::vector<std::pair<std::string, std::string>> payloads{};
   // The name in its certificate; empty: it has shown none.
   std::string certificate{};
   // When its token ends; 0: never.

@@ -127,6 +127,7 @@ belfry_script_test(bench_web /usr/bin/python3 tests/integration/bench_web_test.p
 belfry_script_test(metrics_listener /usr/bin/python3 tests/integration/metrics_listener_test.py)
 belfry_script_test(web_listener /usr/bin/python3 tests/integration/web_listener_test.py)
 belfry_script_test(mercure /usr/bin/python3 tests/integration/mercure_test.py)
+belfry_script_test(mercure_presence /usr/bin/python3 tests/integration/mercure_presence_test.py)
 belfry_script_test(tls_page /usr/bin/python3 tests/integration/tls_page_test.py)
 belfry_script_test(redis_door /usr/bin/python3 tests/integration/redis_door_test.py)
 belfry_script_test(redis_tools /usr/bin/python3 tests/integration/redis_tools_test.py)

@@ -309,7 +309,8 @@ class Mercure(WebCase):
                 ("GET", f"{HUB}?" + "&".join(f"match={each}" for each in range(101)), None, 400, "at most 100"),
                 ("GET", f"{HUB}?match=a&last_event_id=a%0D%0Ab:c", None, 400, "control characters"),
                 ("GET", f"{HUB}?match=a", None, 401, "PERMISSION_DENIED"),
-                ("GET", f"{HUB}/subscriptions/exact/a", None, 501, "presence"),
+                ("GET", f"{HUB}/subscriptions/exact/a", None, 401, "may not"),
+                ("GET", f"{HUB}/subscriptions", None, 404, "/exact/TOPIC"),
                 ("PUT", HUB, None, 405, "POST"),
                 ("POST", HUB, "{}", 415, "x-www-form-urlencoded")]:
             with self.subTest(f"{method} {target[:60]}"):

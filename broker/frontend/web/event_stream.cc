@@ -33,12 +33,16 @@ int Retry() {
   return std::uniform_int_distribution<int>(kRetryMin, kRetryMax)(random);
 }
 
-class EventStream final : public Exchange, public core::SessionSink {
+class EventStream final : public Exchange,
+                          public core::SessionSink,
+                          private StreamMembers::Observer {
  public:
   EventStream(Asker& asker, StreamRequest request)
       : asker_(asker), request_(std::move(request)), position_(request_.Filters()) {
-    for (const StreamRequest::Subscription& each : request_.subscriptions) {
-      (each.start ? replays_ : live_too_) = true;
+    for (uint32_t id = 0; id < request_.subscriptions.size(); ++id) {
+      const std::optional<core::ReplayStart>& start = request_.subscriptions[id].start;
+      (start ? replays_ : live_too_) = true;
+      if (start) position_.OnStart(id, *start);
     }
   }
 
@@ -52,21 +56,19 @@ class EventStream final : public Exchange, public core::SessionSink {
     options.principal = asker_.user();
     options.login = asker_.login();
     options.address = asker_.address();
-    options.reconnected = request_.arrival != StreamRequest::Arrival::kNew;
+    options.reconnected = SessionReportsBreak();
     options.heartbeat = kSilence;
     ErrorCode refused = ErrorCode::kNone;
     session_ = broker.Open(*this, std::move(options), &refused);
     if (session_ == nullptr) return refused;
     session_->set_listening(false);  // the client sends nothing after its request
-    for (uint32_t id = 0; id < request_.subscriptions.size(); ++id) {
-      const auto& [filter, start] = request_.subscriptions[id];
-      if (start) {
-        position_.OnStart(id, *start);
-        session_->SubscribeReplay(id, filter, request_.overflow, *start, request_.keys);
-      } else {
-        session_->Subscribe(id, filter, request_.overflow);
-      }
+    if (request_.members.empty()) {
+      Subscribe();
+      return ErrorCode::kNone;
     }
+    members_.emplace(asker_, static_cast<StreamMembers::Observer&>(*this), request_.members);
+    session_->Subscribe(holder_id(), {FilterKind::kLiteral, members_->holder()}, request_.overflow);
+    members_->Join();
     return ErrorCode::kNone;
   }
 
@@ -80,26 +82,31 @@ class EventStream final : public Exchange, public core::SessionSink {
   // core::SessionSink
   bool writable() const override { return !ended_ && asker_.writable(); }
   void SendSubscribeResults(std::span<const core::SubscribeResult> results) override {
-    std::string text;
     for (const core::SubscribeResult& result : results) {
+      if (result.id == holder_id()) {
+        if (result.error != ErrorCode::kNone) return Close(result.error);
+        continue;
+      }
       request_.format->OnResult(result);
+      ++results_;
       if (result.error == ErrorCode::kNone) {
         position_.OnResult(result);
         live_too_ |= result.live_too;
-        if (!begun_) text += Open();
+        if (stage_ == Stage::kWaiting) stage_ = Stage::kAccepted;
+        if (!members_) Open();
         continue;
       }
-      if (session_->subscriptions() == 0) return Close(result.error);
-      const nlohmann::json refusal = {{"topic", request_.subscriptions[result.id].filter.text},
-                                      {"error", ErrorCodeName(result.error)},
-                                      {"text", ErrorCodeText(result.error)}};
-      refusals_ += fmt::format("event: refused\ndata: {}\n\n", ToText(refusal));
+      // A client that has lost a right must not stay a member.
+      const bool is_revoked = members_ && results_ > request_.subscriptions.size();
+      if (is_revoked || session_->subscriptions() == (members_ ? 1 : 0)) return Close(result.error);
+      AddRefusal(request_.subscriptions[result.id].filter.text, result.error);
     }
-    if (begun_) text += std::exchange(refusals_, {});
-    asker_.Stream(text);
+    if (results_ >= request_.subscriptions.size()) Open();
+    if (stage_ == Stage::kOpen && !refusals_.empty()) asker_.Stream(std::exchange(refusals_, {}));
   }
   void SendPublishResults(const core::PublishResults&) override {}
   void SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) override {
+    Open();
     std::string text;
     core::ForEachRecord(parcels, [&](const core::Record& record) {
       Append(lane, record.bytes(), record.position(), text);
@@ -107,6 +114,7 @@ class EventStream final : public Exchange, public core::SessionSink {
     asker_.Stream(text);
   }
   void SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) override {
+    Open();
     std::string text;
     core::Position position = {chunk->topic().epoch(), chunk->base()};
     core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view message) {
@@ -117,17 +125,25 @@ class EventStream final : public Exchange, public core::SessionSink {
     asker_.Stream(text);
   }
   void SendAttached(uint32_t lane, const core::TopicAttached& attached) override {
+    if (attached.passed) Open();
+    if (members_) members_->OnAttached(attached);
     position_.OnAttached(lane, attached);
     if (attached.passed) asker_.Stream(fmt::format("id: {}\n\n", Id()));
   }
   void SendGap(uint32_t lane, const core::Gap& gap) override {
     // Logs are read from where the client was, so only live topics lose something by a break.
     if (!live_too_ && gap.cause == core::GapCause::kReconnect) return;
+    // The holder's subscription is live, too, but has no messages to lose.
+    if (members_ && lane == 0 && (!live_too_ || stage_ == Stage::kWaiting)) return;
+    Open();
     position_.OnGap(lane, gap);
     asker_.Stream(EventOf(gap));
   }
   // Also where to continue, if that did not stand beside the last messages.
   void SendHeartbeat() override {
+    Open();
+    if (stage_ != Stage::kOpen) return;
+    if (members_) members_->Tick();
     asker_.Stream(position_.is_long() ? fmt::format("id: {}\n\n", Id()) : ":\n\n");
   }
   void SendNotice(ErrorCode, uint32_t) override {}
@@ -137,7 +153,7 @@ class EventStream final : public Exchange, public core::SessionSink {
     if (std::exchange(ended_, true)) return;
     if (session_ != nullptr) session_->Retire();
     connection_.Clear();
-    if (!begun_) {
+    if (stage_ != Stage::kOpen) {
       return asker_.Answer(
           Response::Of(reason, reason == ErrorCode::kPermissionDenied
                                    ? admin::DeniedText(asker_.user(), Right::kRead,
@@ -151,8 +167,49 @@ class EventStream final : public Exchange, public core::SessionSink {
   }
 
  private:
-  std::string Open() {
-    begun_ = true;
+  enum class Stage : uint8_t {
+    kWaiting,
+    kAccepted,  // a subscription is in force, but the response has not begun
+    kOpen,
+  };
+
+  // With members, the holder's subscription would get that gap, before the stream has begun.
+  bool SessionReportsBreak() const {
+    return request_.arrival != StreamRequest::Arrival::kNew && request_.members.empty();
+  }
+  uint32_t holder_id() const { return static_cast<uint32_t>(request_.subscriptions.size()); }
+  void Subscribe() {
+    for (uint32_t id = 0; id < request_.subscriptions.size(); ++id) {
+      const auto& [filter, start] = request_.subscriptions[id];
+      if (start) {
+        session_->SubscribeReplay(id, filter, request_.overflow, *start, request_.keys);
+      } else {
+        session_->Subscribe(id, filter, request_.overflow);
+      }
+    }
+  }
+  void AddRefusal(std::string_view topic, ErrorCode error) {
+    const nlohmann::json refusal = {
+        {"topic", topic}, {"error", ErrorCodeName(error)}, {"text", ErrorCodeText(error)}};
+    refusals_ += fmt::format("event: refused\ndata: {}\n\n", ToText(refusal));
+  }
+
+  // StreamMembers::Observer
+  void OnJoined() override {
+    if (!ended_) Subscribe();
+  }
+  void OnJoinRefused(std::string_view topic, ErrorCode error) override { AddRefusal(topic, error); }
+  void OnMembersLost(ErrorCode why) override {
+    if (ended_) return;
+    // Browsers come back after the end of a stream, but not after an error status.
+    if (stage_ == Stage::kWaiting) stage_ = Stage::kAccepted;
+    Open();
+    Close(why);
+  }
+
+  void Open() {
+    if (stage_ != Stage::kAccepted) return;
+    stage_ = Stage::kOpen;
     Response response = {.type = "text/event-stream",
                          .headers = {{"cache-control", "no-cache, no-transform"},
                                      // nginx would gather the events.
@@ -162,10 +219,11 @@ class EventStream final : public Exchange, public core::SessionSink {
     // With data: without it, a page does not learn the id.
     std::string text =
         fmt::format("retry: {}\nid: {}\nevent: subscribed\ndata: {{}}\n\n", Retry(), FirstId());
-    // The session reports the break of live topics itself.
-    if (request_.arrival == StreamRequest::Arrival::kLost && !live_too_)
-      text += EventOf(core::Gap::OfUnknownCount(core::GapCause::kReconnect));
-    return text;
+    const bool has_missed =
+        live_too_ ? request_.arrival != StreamRequest::Arrival::kNew && !SessionReportsBreak()
+                  : request_.arrival == StreamRequest::Arrival::kLost;
+    if (has_missed) text += EventOf(core::Gap::OfUnknownCount(core::GapCause::kReconnect));
+    asker_.Stream(text);
   }
   std::string Id() const { return position_.Id() + request_.id_end; }
   std::string FirstId() const {
@@ -185,6 +243,7 @@ class EventStream final : public Exchange, public core::SessionSink {
               std::string& out) {
     wire::MessageView message;
     if (!wire::MessageView::Parse(bytes, &message)) return;
+    if (members_) members_->OnMessage(message);
     const bool has_place = replays_ && position.epoch != 0;
     if (has_place) position_.OnMessage(lane, message.topic, position);
     if (!request_.format->Takes(lane, message, position)) return;
@@ -203,6 +262,9 @@ class EventStream final : public Exchange, public core::SessionSink {
   const StreamRequest request_;
   StreamPosition position_;
   std::unique_ptr<core::Session> session_;
+  std::optional<StreamMembers> members_;
+  // Of subscriptions, the holder's left out.
+  size_t results_ = 0;
   // What it takes of the user's limit.
   rights::Share connection_{rights::Limit::kConnections};
   // Of some of its topics, before the stream has begun.
@@ -212,7 +274,7 @@ class EventStream final : public Exchange, public core::SessionSink {
   bool replays_ = false;
   // Topics without replay may match.
   bool live_too_ = false;
-  bool begun_ = false;
+  Stage stage_ = Stage::kWaiting;
   bool ended_ = false;
 };
 

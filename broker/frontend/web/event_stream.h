@@ -26,6 +26,7 @@
 #include "broker/core/routing/overflow_policy.h"
 #include "broker/frontend/web/event_format.h"
 #include "broker/frontend/web/exchange.h"
+#include "broker/frontend/web/stream_members.h"
 #include "common/topic/filter.h"
 
 namespace belfry::frontend::web {
@@ -49,6 +50,9 @@ struct StreamRequest {
   // Appended to each position: together they are the id of an event.
   std::string id_end{};
   std::unique_ptr<EventFormat> format{};
+  // A stream with members begins when they have joined and all its subscriptions are in force. So a
+  // list that the client then reads has its own members, and it misses no later change.
+  std::vector<StreamMembers::Member> members{};
 
   std::vector<Filter> Filters() const;
 };

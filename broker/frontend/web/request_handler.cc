@@ -152,7 +152,7 @@ void RequestHandler::AddOrigin(Response& response) const {
   if (page_.trust == SenderPage::Trust::kFull) {
     response.headers.emplace_back("access-control-allow-credentials", "true");
   }
-  response.headers.emplace_back("access-control-expose-headers", "mercure-last-event-id");
+  response.headers.emplace_back("access-control-expose-headers", "link, mercure-last-event-id");
   response.headers.emplace_back("vary", "origin");
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/frontend/web/json.h"
+#include "broker/frontend/web/mercure/active_subscriptions.h"
 #include "broker/frontend/web/mercure/publication.h"
 #include "broker/frontend/web/mercure/subscription.h"
 #include "broker/frontend/web/token_cookie.h"
@@ -42,9 +43,8 @@ bool IsHubTopic(std::string_view topic) {
 
 std::unique_ptr<Exchange> Answer(Asker& asker, const Request& request, const Query& query) {
   if (request.path() != kPath) {
-    return Refuse(
-        asker, 501,
-        "this node does not know yet who is in a channel: presence channels have no members");
+    return request.method == "GET" ? ListSubscriptions(asker, request)
+                                   : Refuse(asker, 404, fmt::format("publish to {}", kPath));
   }
   if (request.method == "POST") return PublishUpdate(asker, request);
   if (request.method == "GET") return ListenToUpdates(asker, request, query);

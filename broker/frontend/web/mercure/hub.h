@@ -5,6 +5,7 @@
 //
 //     POST    an update (publication.h)
 //     GET     updates, as server-sent events (subscription.h)
+//     GET subscriptions/...    who subscribes to a topic (active_subscriptions.h)
 //     GET /.well-known/oauth-protected-resource/.well-known/mercure    how to log in
 //
 // Threads: Confined to the client's reactor. Source: draft-dunglas-mercure; RFC 9728.

@@ -14,11 +14,13 @@
 #include "broker/core/node/node.h"
 #include "broker/core/replay/replay_catalog.h"
 #include "broker/frontend/web/event_stream.h"
+#include "broker/frontend/web/mercure/active_subscriptions.h"
 #include "broker/frontend/web/mercure/hub.h"
 #include "broker/frontend/web/mercure/place.h"
 #include "broker/frontend/web/mercure/update.h"
 #include "broker/rights/guard.h"
 #include "common/fnv1a.h"
+#include "common/topic/mercure_subscriptions.h"
 #include "common/topic/topic.h"
 #include "common/topic/url_pattern.h"
 
@@ -50,7 +52,7 @@ StatusOr<Matcher> MatcherOf(std::string_view text, const StatusOr<UrlPattern>& p
 }
 
 // None: the parameter selects nothing.
-StatusOr<std::optional<Matcher>> Read(std::string_view name, std::string_view value) {
+StatusOr<std::optional<Matcher>> Read(std::string_view name, std::string_view value, Asker& asker) {
   const bool is_exact = name == "match" || name == "match_exact" || name == "matchExact";
   const bool is_pattern = name == "match_urlpattern" || name == "matchURLPattern";
   const bool is_template = name == "topic" && value.find('{') != std::string_view::npos;
@@ -59,8 +61,11 @@ StatusOr<std::optional<Matcher>> Read(std::string_view name, std::string_view va
     return InvalidArgument(
         fmt::format("{} is no matcher; there are match and match_urlpattern", name));
   }
-  // Laravel Echo asks for the members of a channel so. That selects no updates.
-  if (IsHubTopic(value)) return std::nullopt;
+  if (IsHubTopic(value)) {
+    const std::optional<Filter> subscriptions = SubscriptionsAt(value, is_pattern);
+    if (!subscriptions || !AreRecorded(*subscriptions, asker)) return std::nullopt;
+    return Matcher{*subscriptions};
+  }
   if (value != "*" && !is_pattern && !is_template) {
     return Matcher{.filter = {FilterKind::kLiteral, std::string(value)},
                    .hidden_name = HiddenName(value)};
@@ -107,6 +112,8 @@ class UpdateFormat final : public EventFormat {
   }
   void Append(const wire::MessageView& message, const core::Position& /*position*/,
               std::string& out) const override {
+    if (message.topic.starts_with(kSubscriptionsTopics))
+      return AppendSubscriptionEvent(message, out);
     message.headers.ForEach([&out](const wire::HeaderView& header) {
       if (header.value.find_first_of("\r\n") != std::string_view::npos) return;
       // Other clients can write any header.
@@ -192,7 +199,7 @@ std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request,
                                           const Query& query) {
   std::vector<Matcher> matchers;
   for (const auto& [name, value] : query.parameters()) {
-    auto matcher = Read(name, value);
+    auto matcher = Read(name, value, asker);
     if (!matcher.ok()) return Refuse(asker, 400, MessageOf(matcher.status()));
     if (!*matcher) continue;
     const Status valid =
@@ -217,6 +224,7 @@ std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request,
   if (!IsPlainText(last_id)) return Refuse(asker, 400, "the last event id has control characters");
   StreamRequest stream = RequestOf(matchers, last_id, asker);
   Resume(last_id, stream);
+  stream.members = MembersOf(stream.Filters(), asker);
   stream.format = std::make_unique<UpdateFormat>(std::move(matchers), std::move(last_id));
   return BeginEvents(asker, std::move(stream));
 }

@@ -11,6 +11,7 @@
 #include "broker/frontend/web/mercure/hub.h"
 #include "common/fnv1a.h"
 #include "common/random_id.h"
+#include "common/topic/mercure_subscriptions.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::web::mercure {
@@ -22,7 +23,7 @@ constexpr size_t kTopicBytesMax = 24 << 10;
 
 Status CheckTopic(std::string_view topic, size_t bytes_max) {
   if (topic == "*") return InvalidArgument("\"*\" stands for all topics; name one");
-  if (IsHubTopic(topic)) {
+  if (IsHubTopic(topic) || topic.starts_with(kSubscriptionsTopics)) {
     return InvalidArgument(
         fmt::format("{} belongs to the hub itself; choose another topic", topic));
   }

@@ -41,11 +41,11 @@ TEST(MercureGrants, AreNoneOfOtherTokens) {
   }
 }
 
-TEST(MercureGrants, LeaveOutTheTopicsOfAHub) {
+TEST(MercureGrants, PermitTheSubscriptionsOfATopic) {
   const auto grants = Read(Details(
       R"([{"match":"/.well-known/mercure/subscriptions/:type/a{/:who}?","match_type":"urlpattern"}])"));
   ASSERT_TRUE(grants.ok() && grants->has_value()) << grants.status();
-  EXPECT_THAT((*grants)->subscribe, ElementsAre());
+  EXPECT_THAT((*grants)->subscribe, ElementsAre("glob:mercure.subscriptions.a"));
 }
 
 TEST(MercureGrants, OfOlderTokensAreLists) {

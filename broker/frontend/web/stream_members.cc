@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/frontend/web/stream_members.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "broker/core/node/node.h"
+#include "common/headers.h"
+#include "common/random_id.h"
+#include "common/topic/client_topics.h"
+#include "common/wire/header_block.h"
+
+namespace belfry::frontend::web {
+namespace {
+
+// Longer than the time after which browsers reconnect (event_stream.cc).
+constexpr std::string_view kLeaveAfter = "5s";
+constexpr Duration kJoinAgainAfter = std::chrono::seconds(10);
+
+std::string NewHolder(std::string_view user) {
+  return fmt::format("${}{:016x}.{}", static_cast<char>(ClientTopic::Kind::kHolder), RandomId(),
+                     user);
+}
+
+}  // namespace
+
+StreamMembers::StreamMembers(Asker& asker, Observer& observer, std::vector<Member> members)
+    : asker_(asker),
+      observer_(observer),
+      members_(std::move(members)),
+      holder_(NewHolder(asker.user())) {}
+
+StreamMembers::~StreamMembers() {
+  if (waiter_ != 0) asker_.broker().RemoveWaiter(waiter_);
+}
+
+template <class Function>
+void StreamMembers::Later(Function function) {
+  core::Broker& broker = asker_.broker();
+  broker.node().control(broker.self(), [self = std::weak_ptr(self_), function](core::Broker&) {
+    if (const auto members = self.lock()) function(**members);
+  });
+}
+
+void StreamMembers::Join() {
+  core::Broker& broker = asker_.broker();
+  wire::HeaderBlock headers;
+  headers.Add(kHoldHeader, fmt::format("{} {}", kLeaveAfter, holder_));
+  for (const Member& member : members_) {
+    const wire::PublishView publish = {.topic = member.topic,
+                                       .payload = member.data,
+                                       .key = member.key,
+                                       .headers = headers.view()};
+    outcomes_.push_back(broker.Publish(publish, asker_.user(), outcomes_.size()));
+    if (outcomes_.back().pending) ++pending_;
+  }
+  if (pending_ == 0) return Later([](StreamMembers& members) { members.Finish(); });
+  waiter_ = broker.AddWaiter(*this);
+  broker.SendAppends(waiter_, {});
+}
+
+void StreamMembers::OnSettled(const core::SettledAppend& settled) {
+  for (const core::AppendPart& part : settled.parts) {
+    for (uint32_t i = 0; i < part.count; ++i) {
+      outcomes_[part.first_sequence + i] = core::OutcomeOf(settled, part, i);
+    }
+    pending_ -= part.count;
+  }
+  if (pending_ == 0) Later([](StreamMembers& members) { members.Finish(); });
+}
+
+void StreamMembers::Finish() {
+  for (size_t i = 0; i < members_.size(); ++i) {
+    const core::PublishOutcome& outcome = outcomes_[i];
+    if (outcome.unknown) return observer_.OnMembersLost(outcome.error);
+    if (outcome.ok()) continue;
+    observer_.OnJoinRefused(members_[i].topic, outcome.error);
+    if (IsRetryable(outcome.error)) retry_at_ = asker_.broker().now() + kJoinAgainAfter;
+  }
+  observer_.OnJoined();
+}
+
+void StreamMembers::ReportLost() {
+  Later([](StreamMembers& members) { members.observer_.OnMembersLost(ErrorCode::kOwnerLost); });
+}
+
+void StreamMembers::Tick() {
+  if (!retry_at_ || asker_.broker().now() < *retry_at_) return;
+  retry_at_.reset();
+  ReportLost();
+}
+
+void StreamMembers::OnMessage(const wire::MessageView& message) {
+  Tick();
+  if (!message.payload.empty()) return;
+  for (const Member& member : members_) {
+    if (member.key == message.key && member.topic == message.topic) ReportLost();
+  }
+}
+
+void StreamMembers::OnAttached(const core::TopicAttached& attached) {
+  if (attached.verdict != core::Verdict::kReset) return;
+  for (size_t i = 0; i < members_.size(); ++i) {
+    const bool is_lost = members_[i].topic == attached.topic && outcomes_[i].ok() &&
+                         outcomes_[i].position.epoch != attached.next.epoch;
+    if (is_lost) ReportLost();
+  }
+}
+
+}  // namespace belfry::frontend::web

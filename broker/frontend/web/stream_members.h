@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The members that a stream of events holds (docs/presence.md). The stream's session subscribes to
+// the holder, so the members leave kLeaveAfter after the stream has ended, for whatever reason. A
+// browser that reconnects is back by then.
+//
+// Members are written once. If one is lost, or was refused for now, the stream ends, and the
+// client's next one joins again.
+//
+// Threads: Confined to the stream's reactor. Ownership: by its stream.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/core/publishing/append_waiter.h"
+#include "broker/core/replay/replay_start.h"
+#include "broker/frontend/web/exchange.h"
+#include "common/wire/message_view.h"
+
+namespace belfry::frontend::web {
+
+class StreamMembers final : private core::AppendWaiter {
+ public:
+  struct Member {
+    std::string topic;
+    std::string key;
+    std::string data;
+  };
+  // Is called in a turn of its own, never from within a call of this class.
+  class Observer {
+   public:
+    // All are stored, or were refused.
+    virtual void OnJoined() = 0;
+    virtual void OnJoinRefused(std::string_view topic, ErrorCode error) = 0;
+    // Another attempt may succeed.
+    virtual void OnMembersLost(ErrorCode why) = 0;
+
+   protected:
+    ~Observer() = default;
+  };
+
+  // The caller has checked the rights.
+  StreamMembers(Asker& asker, Observer& observer, std::vector<Member> members);
+  ~StreamMembers() override;
+
+  const std::string& holder() const { return holder_; }
+  void Join();
+  // At least with each heartbeat.
+  void Tick();
+
+  // What the stream gets, if it follows the topics of its members.
+  void OnMessage(const wire::MessageView& message);
+  void OnAttached(const core::TopicAttached& attached);
+
+ private:
+  void OnSettled(const core::SettledAppend& settled) override;
+  void Finish();
+  void ReportLost();
+  template <class Function>
+  void Later(Function function);
+
+  Asker& asker_;
+  Observer& observer_;
+  const std::vector<Member> members_;
+  const std::string holder_;
+  // One for each member.
+  std::vector<core::PublishOutcome> outcomes_;
+  size_t pending_ = 0;
+  // Of a refusal that may pass. Until then the stream delivers without the member.
+  std::optional<Instant> retry_at_;
+  uint64_t waiter_ = 0;
+  // Expires with this object.
+  const std::shared_ptr<StreamMembers*> self_ = std::make_shared<StreamMembers*>(this);
+};
+
+}  // namespace belfry::frontend::web

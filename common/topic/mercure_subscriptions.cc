@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "common/topic/mercure_subscriptions.h"
+
+#include <absl/strings/ascii.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace belfry {
+namespace {
+
+bool Consume(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+// "/exact" of "/exact/rest", without the slash. Empty: there is none.
+std::string_view TakeSegment(std::string_view& path) {
+  if (!Consume(path, "/")) return {};
+  const std::string_view segment = path.substr(0, path.find_first_of("/{"));
+  path.remove_prefix(segment.size());
+  return segment;
+}
+
+// In a pattern: "*" or ":name".
+bool IsAny(std::string_view segment) {
+  if (segment == "*") return true;
+  return Consume(segment, ":") && !segment.empty() &&
+         std::all_of(segment.begin(), segment.end(),
+                     [](char each) { return absl::ascii_isalnum(each) || each == '_'; });
+}
+
+bool IsAnySubscriber(std::string_view rest) {
+  if (Consume(rest, "/")) return IsAny(rest);
+  return Consume(rest, "{/") && rest.ends_with("}?") && IsAny(rest.substr(0, rest.size() - 2));
+}
+
+}  // namespace
+
+std::optional<Filter> SubscriptionsAt(std::string_view path, bool is_pattern) {
+  if (!Consume(path, kSubscriptionsPath)) return std::nullopt;
+  const Filter all = {FilterKind::kGlob, std::string(kSubscriptionsTopics) + "*"};
+  if (is_pattern && (path == "/*" || path == "/exact/*")) return all;
+  const std::string_view type = TakeSegment(path);
+  const std::string_view match = TakeSegment(path);
+  const bool is_whole = path.empty() || (is_pattern && IsAnySubscriber(path));
+  if (!is_whole || match.empty() || !(type == "exact" || (is_pattern && IsAny(type)))) {
+    return std::nullopt;
+  }
+  if (is_pattern && IsAny(match)) return all;
+  if (is_pattern && match.find_first_of(":*(?+\\") != std::string_view::npos) return std::nullopt;
+  const std::optional<std::string> topic = DecodePathSegment(match);
+  if (!topic) return std::nullopt;
+  return Filter{FilterKind::kLiteral, std::string(kSubscriptionsTopics) + *topic};
+}
+
+std::string EncodePathSegment(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  constexpr std::string_view kMarks = "-._~";
+  std::string encoded;
+  for (const char each : text) {
+    const auto byte = static_cast<unsigned char>(each);
+    if (absl::ascii_isalnum(byte) || kMarks.find(each) != std::string_view::npos) {
+      encoded += each;
+    } else {
+      encoded.append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
+    }
+  }
+  return encoded;
+}
+
+std::optional<std::string> DecodePathSegment(std::string_view text) {
+  std::string decoded;
+  while (!text.empty()) {
+    if (!Consume(text, "%")) {
+      decoded += text.front();
+      text.remove_prefix(1);
+      continue;
+    }
+    unsigned char byte = 0;
+    const char* const digits = text.data();
+    if (text.size() < 2 || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) {
+      return std::nullopt;
+    }
+    decoded += static_cast<char>(byte);
+    text.remove_prefix(2);
+  }
+  return decoded;
+}
+
+}  // namespace belfry
