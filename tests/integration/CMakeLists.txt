@@ -205,7 +205,7 @@ if(NODE)
 
   # The adapter for Socket.IO, compiled likewise.
   belfry_script_test(lint_socketio_adapter npm --prefix clients/socketio run lint)
-  foreach(test rooms questions recovery traffic)
+  foreach(test rooms questions recovery traffic presence)
     belfry_script_test(socketio_adapter_${test} ${NODE} --test clients/socketio/test/${test}.test.mjs)
   endforeach()
 endif()

@@ -1,3 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
 export { createAdapter, type AdapterOptions } from './create-adapter.js';
 export { Emitter, type EmitterOptions } from './emitter.js';
+export { Presence, type PresenceOptions, type RoomEvent, type RoomMember } from './presence.js';

@@ -6,6 +6,7 @@
 //     socketio.server.ID               one of them
 //     socketio.all.NAMESPACE           every server with this namespace
 //     socketio.room.NAMESPACE.ROOM     servers with a socket in this room
+//     socketio.members.NAMESPACE.ROOM  servers with a member in this room (presence.ts)
 //     socketio.log.NAMESPACE           no subscribers: packets that a browser may miss
 //     socketio.log.NAMESPACE.NUMBER    no subscribers: sessions of browsers
 //
@@ -36,6 +37,9 @@ export class Topics {
   }
   room(namespace: string, room: string): string {
     return `${this.#prefix}.room.${segment(namespace)}.${segment(room)}`;
+  }
+  members(namespace: string, room: string): string {
+    return `${this.#prefix}.members.${segment(namespace)}.${segment(room)}`;
   }
   packets(namespace: string): string {
     return `${this.#prefix}.log.${segment(namespace)}`;
