@@ -311,7 +311,8 @@ void ReplayLane::OnListedAgain(Listing listing) {
   asking_ = false;
   if (listing.error == ErrorCode::kNone) trouble_told_ = ErrorCode::kNone;
   const bool all = listing.error == ErrorCode::kNone;
-  if (all) CheckLogsInMemory(listing.topics);
+  // Also of a partial listing: that of a pattern stays partial while any node is away.
+  CheckLogsInMemory(listing.topics);
   OnListed(std::move(listing.topics), all);
   if (ask_again_) OnHintsMissed();
 }
