@@ -2,7 +2,7 @@
 //
 // The expected values of a replay run, computed from the messages in its logs. The invariants:
 //
-//   V1 sums      each addition counts once, in the log and in what its publisher is told
+//   V1 sums      each addition counts once, in the log and in its publisher's outcome
 //   V2 removals  a removed or expired value does not return, and no value expires early
 //   V3 order     a reader never gets an older value of a key after a newer one (replay_mirror.h)
 //   V4 mirror    a complete mirror equals the table at its position (replay_mirror.h)

@@ -160,7 +160,7 @@ export class Claim {
     this.#endWait!();
     this.#reject(why);
     for (const { reject } of this.#updates.splice(0)) reject(why);
-    // The release is sent in a later tick, so the work under a lease is told first.
+    // The release is sent in a later tick, so the signal of a lease aborts first.
     this.#removed = this.#owner.remove(this);
     this.#leaseEnding?.abort(why);
   }

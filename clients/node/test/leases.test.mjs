@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Leases: one holder at a time, numbers that rise, and losers that are told.
+// Leases: one holder at a time, numbers that rise, and losses that are reported.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { belfry, endOf, eventually, Stage } from './stage.mjs';
@@ -86,7 +86,7 @@ test('the lease of a killed process is handed on', async () => {
   assert.ok((await next).number > Number(program.output));
 });
 
-test('a holder that is cut off is told, and can acquire the key again', async () => {
+test('a holder that is cut off reports the loss, and can acquire the key again', async () => {
   const proxy = await stage.proxy(broker);
   const client = await stage.connect(proxy);
   const lost = await client.acquire(topic, 'job', { leaveAfter: '1s' });
@@ -103,7 +103,7 @@ test('a holder that is cut off is told, and can acquire the key again', async ()
   assert.ok(lost.number < next.number && next.number < (await again).number);
 });
 
-test('a holder whose connection falls silent is told', async () => {
+test('a holder whose connection falls silent reports the loss', async () => {
   const quick = await stage.broker({ name: 'quick', data: 'quick', sets: ['session.heartbeat=200ms'] });
   const proxy = await stage.proxy(quick);
   const lost = await (await stage.connect(proxy)).acquire(topic, 'job', { leaveAfter: '1s' });
@@ -128,7 +128,7 @@ test('a lease whose value is removed is lost, and its listener can acquire it ag
   assert.equal(lost.signal.reason.code, 'LEASE_LOST');
 });
 
-test('a topic gets a new log: the holder is told, and a waiter gets the lease', async () => {
+test('a topic gets a new log: the holder reports the loss, and a waiter gets the lease', async () => {
   const lost = await one.acquire(topic, 'job');
   const next = other.acquire(topic, 'job');
   await other.tryAcquire(topic, 'another');

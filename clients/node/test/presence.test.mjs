@@ -171,7 +171,7 @@ test('what the broker refuses', async () => {
   for (const client of [watcher, await stage.connect(broker)]) await assert.rejects(client.join(topic, 'job'), { code: 'CONDITION_FAILED' });
 });
 
-test('a member that cannot join again is told', async () => {
+test('onEnd reports a member that cannot join again', async () => {
   const proxy = await stage.proxy(broker);
   const ends = [];
   const ann = await (await stage.connect(proxy)).join('small.hall', 'ann', {}, { leaveAfter: '1s', onEnd: error => ends.push(error.code) });
