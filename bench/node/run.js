@@ -119,7 +119,10 @@ const scenarios = {
 
   async publish() {
     const publisher = await begin('publisher');
-    const { result: { rate, ...result } } = await measure(publisher);
+    // Outcomes are counted in large groups, and on a busy machine a short measurement may see none of them.
+    let measured;
+    do measured = await measure(publisher); while (measured.result.rate === 0);
+    const { rate, ...result } = measured.result;
     await publisher.end();
     return { publishes_per_s: rate, ...result };
   },

@@ -60,7 +60,7 @@ class Values(CommandCase):
         self.ok("put", "chat.1", "a", "b")
 
     def test_the_help_of_sub_names_the_setting(self) -> None:
-        self.assertIn("--keys N", self.ok("sub", "--help"))
+        self.assertIn("needs the setting keys", self.ok("sub", "--help"))
 
     def start_mirror(self) -> subprocess.Popen[bytes]:
         with open(self.stage.folder / "mirror", "wb") as out:

@@ -119,7 +119,10 @@ TEST_F(KeySourceOfWeb, FetchesAtStart) {
   ASSERT_NE(source, nullptr);
   WaitUntil([&] { return Verify(*source, old_).ok(); });
   EXPECT_EQ(server_.asked(), 1);
-  EXPECT_EQ(lines_.Count("fetched the keys of an issuer issuer=https://login.example keys=1"), 1);
+  // The line is written after the keys are in force.
+  WaitUntil([&] {
+    return lines_.Count("fetched the keys of an issuer issuer=https://login.example keys=1") == 1;
+  });
 }
 
 TEST_F(KeySourceOfWeb, FetchesNewKeysWhenATokenNamesOne) {
