@@ -84,7 +84,7 @@ std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error
   if (login) core->UseLogin(std::move(login), MakeThreadPool(1));
   auto history = std::make_shared<client::HistoryReader>(
       endpoints, client::MakeFetcher(loop, connections, core->login()));
-  core->Start(steps);
+  core->Start(steps, loop);
   return std::unique_ptr<Client>(new Client(std::move(core), std::move(history)));
 }
 

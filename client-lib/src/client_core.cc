@@ -93,9 +93,10 @@ void ClientCore::UseLogin(Login login, const std::shared_ptr<Executor>& executor
                                          });
 }
 
-void ClientCore::Start(std::shared_ptr<NetworkLoop> loop) {
+void ClientCore::Start(std::shared_ptr<NetworkLoop> steps, std::shared_ptr<NetworkLoop> network) {
   MutexLock lock(mutex_);
-  timer_ = StepTimer::Start(std::move(loop), [self = shared_from_this()] { return self->Step(); });
+  loops_ = {steps, std::move(network)};
+  timer_ = StepTimer::Start(std::move(steps), [self = shared_from_this()] { return self->Step(); });
 }
 
 std::optional<Instant> ClientCore::Step() {
@@ -339,6 +340,9 @@ void ClientCore::AwaitEnd() {
   runner_->WaitUntilIdle();
   // What the last handlers did counts, too.
   if (saver_ != nullptr) saver_->Finish();
+  // A loop whose own thread drops the last reference is not joined. That thread would then free
+  // its OpenSSL state while the process exits.
+  for (const auto& loop : loops_) loop->AwaitTurn();
 }
 
 ClientStats ClientCore::stats() const {

@@ -59,9 +59,9 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void UseLogin(Login login, const std::shared_ptr<Executor>& executor);
   // Null: nobody logs in.
   const std::shared_ptr<LoginCaller>& login() const { return login_; }
-  // Steps run on this loop from now on, and the first one starts to connect. Tests call Step by hand
-  // instead.
-  void Start(std::shared_ptr<NetworkLoop> loop);
+  // Steps run on `steps` from now on, and the first one starts to connect. Connections are on
+  // `network`, which may be the same loop. Tests call Step by hand instead.
+  void Start(std::shared_ptr<NetworkLoop> steps, std::shared_ptr<NetworkLoop> network);
   // Does what is due; when to come back, or nothing once all is over.
   std::optional<Instant> Step();
 
@@ -214,6 +214,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   FanoutTable fanout_;
   // Null before Start.
   std::shared_ptr<StepTimer> timer_;
+  std::vector<std::shared_ptr<NetworkLoop>> loops_;
 
   mutable Mutex mutex_;
   // Anything that somebody may wait for: state, room, outcomes, the end.

@@ -101,6 +101,11 @@ NetworkLoop::~NetworkLoop() {
 }
 
 reactor::Reactor& NetworkLoop::reactor() { return inside_->reactor; }
+void NetworkLoop::AwaitTurn() {
+  // Tasks are destroyed at the end of their turn, and the second call runs in the next one.
+  reactor().Call([] {});
+  reactor().Call([] {});
+}
 std::span<char> NetworkLoop::read_buffer() { return {inside_->buffer.get(), kReadBufferBytes}; }
 
 void NetworkLoop::Write(std::shared_ptr<Writer> writer, bool here) {

@@ -30,6 +30,8 @@ class NetworkLoop {
   reactor::Reactor& reactor();
   // This is the loop's thread, which must not wait for itself.
   bool InThread() const { return thread_.get_id() == std::this_thread::get_id(); }
+  // Waits until all that was posted has run and is destroyed. Not on the loop's thread.
+  void AwaitTurn();
   // Of its connections (rpc::ClientOptions::read_buffer).
   std::span<char> read_buffer();
 

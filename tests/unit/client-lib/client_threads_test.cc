@@ -38,7 +38,8 @@ class ThreadedClient {
     core = std::make_shared<ClientCore>(std::move(options), std::make_unique<SystemClock>(),
                                         std::make_unique<LoopbackConnector>(frames_until_break));
     if (login) core->UseLogin(std::move(login), MakeThreadPool(1));
-    core->Start(std::make_shared<NetworkLoop>());
+    const auto loop = std::make_shared<NetworkLoop>();
+    core->Start(loop, loop);
   }
   ~ThreadedClient() {
     core->Close();
