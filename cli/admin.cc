@@ -429,6 +429,24 @@ StatusOr<v1::TopicSettings> Admin::SetTopic(const TopicSetCommand& command, Dura
                     "the nodes may still be working on it; repeat the command to wait for them");
 }
 
+StatusOr<v1::Overview> Admin::GetClusterOverview(Duration patience) {
+  v1::GetOverviewRequest request;
+  request.set_cluster(true);
+  return AskOnce(*servers_, &v1::Admin::Stub::GetOverview, request, patience);
+}
+
+StatusOr<v1::GroupStatus> Admin::GetGroup(const std::string& group, Duration patience) {
+  v1::GetGroupRequest request;
+  request.set_group(group);
+  return AskOnce(*servers_, &v1::Admin::Stub::GetGroup, request, patience);
+}
+
+StatusOr<v1::GroupStatus> Admin::ChangeGroup(const v1::ChangeGroupRequest& request,
+                                             Duration patience) {
+  return ChangeOnce(*servers_, &v1::Admin::Stub::ChangeGroup, request, patience, {},
+                    "it may have been changed: check with belfry group show");
+}
+
 Status Admin::DeleteTopic(const std::string& topic, Duration patience) {
   v1::DeleteTopicRequest request;
   request.set_topic(topic);

@@ -30,6 +30,7 @@ class Admin {
   // gets its address.
   StatusOr<v1::NodeStatus> GetNode(Duration patience, std::string* server = nullptr);
   StatusOr<v1::Overview> GetOverview(Duration patience, std::string* server = nullptr);
+  StatusOr<v1::Overview> GetClusterOverview(Duration patience);
   // The one that answers stands first.
   StatusOr<v1::ListNodesResponse> ListNodes(Duration patience, std::string* server = nullptr);
   // The ids of the nodes that keep topics with replay for all (cluster.nodes). Empty: none do.
@@ -48,6 +49,8 @@ class Admin {
   // the same. What holds afterwards; ABORTED: messages would go, and command.yes does not allow it.
   StatusOr<v1::TopicSettings> SetTopic(const TopicSetCommand& command, Duration patience);
   Status DeleteTopic(const std::string& topic, Duration patience);
+  StatusOr<v1::GroupStatus> GetGroup(const std::string& group, Duration patience);
+  StatusOr<v1::GroupStatus> ChangeGroup(const v1::ChangeGroupRequest& request, Duration patience);
   StatusOr<v1::WhoAmIResponse> WhoAmI(Duration patience);
   StatusOr<v1::CheckRightResponse> CheckRight(const CanCommand& command, Duration patience);
   StatusOr<v1::SessionStatus> GetSession(const std::string& session_id, Duration patience);

@@ -14,6 +14,7 @@
 #include "cli/start_text.h"
 #include "cli/text.h"
 #include "common/right.h"
+#include "common/topic/group_topics.h"
 #include "common/topic/mqtt_wildcard.h"
 
 namespace belfry::cli {
@@ -149,9 +150,56 @@ void AddKeys(const CommandOptions& options, Words& keys, const char* help) {
   options.Add<Words>("--key", "K", keys, as_they_are, help)->allow_extra_args(false);
 }
 
+StatusOr<std::string> ParseGroupName(const std::string& name) {
+  if (Status valid = ValidateGroupName(name); !valid.ok()) return valid;
+  return name;
+}
+
+Status NoGroupStart() {
+  return InvalidArgument(
+      "a group cannot begin there; use --from earliest, now, age:2h or time:2026-05-01T12:00:00Z");
+}
+
+Status CheckGroupStart(const std::optional<Start>& from) {
+  const Start::Kind kind = from.value_or(Start::Earliest()).kind();
+  const bool valid =
+      kind == Start::Kind::kEarliest || kind == Start::Kind::kNow || kind == Start::Kind::kTime;
+  return valid ? Status() : NoGroupStart();
+}
+
+StatusOr<Start> ParseGroupStart(const std::string& text) {
+  StatusOr<Start> start = ParseStart(text);
+  // The error of a wrong time or age says more.
+  if (!start.ok())
+    return text.starts_with("time:") || text.starts_with("age:") ? start : NoGroupStart();
+  if (Status valid = CheckGroupStart(*start); !valid.ok()) return valid;
+  return start;
+}
+
+// `never`: "none", "never" and 0 are allowed, too.
+auto Milliseconds(bool never) {
+  return [never](const std::string& text) -> StatusOr<std::chrono::milliseconds> {
+    if (never && (text == "none" || text == "never" || text == "0" || text == "0s")) {
+      return std::chrono::milliseconds(0);
+    }
+    const StatusOr<Duration> time = ParseDuration(text);
+    if (!time.ok()) return time.status();
+    return std::chrono::ceil<std::chrono::milliseconds>(*time);
+  };
+}
+
+CLI::Option* AddExpiry(const CommandOptions& options, GroupSettings& settings) {
+  return options.Add("--expire-after", "DUR", settings.expire_after, Milliseconds(true),
+                     "delete the group when it has had no worker for so long (never)");
+}
+
 // Only a topic has offsets.
 Status CheckSub(SubCommand& sub) {
-  if (sub.skip_damaged) sub.from = sub.from->SkipDamaged();
+  if (sub.skip_damaged && sub.from) sub.from = sub.from->SkipDamaged();
+  if (sub.group && sub.filters.size() > 1) {
+    return InvalidArgument("a group reads one filter; use a wildcard, or a group for each");
+  }
+  if (sub.group) return CheckGroupStart(sub.from);
   if (!sub.keys.empty() && !sub.filters.empty()) {
     if (sub.filters.size() > 1 || sub.filters.front().kind != FilterKind::kLiteral) {
       return InvalidArgument("--key selects messages of one topic; name one, without wildcards");
@@ -208,6 +256,10 @@ void AddSub(CLI::App& app, Parsed& parsed) {
        {"conflate", OverflowPolicy::kConflate},
        {"disconnect", OverflowPolicy::kDisconnect}},
       "when too slow: drop-oldest (the default), drop-newest, conflate, disconnect");
+  CLI::Option* group = options.Add("--group", "NAME", sub.group, ParseGroupName,
+                                   "share the messages with the other workers of this group");
+  group->excludes("--key", "--literal", "--glob", "--overflow");
+  AddExpiry(options, sub.group_settings)->needs(group);
 }
 
 Status CheckFetch(FetchCommand& fetch) {
@@ -251,12 +303,8 @@ void AddPut(CLI::App& app, Parsed& parsed) {
   options.Add("--add", "N", put.add, ParseAddend,
               "add to the value, a whole number, and print the sum");
   options.AddFlag("--remove", put.remove, "remove the value");
-  const auto parse_ttl = [](const std::string& text) -> StatusOr<std::chrono::milliseconds> {
-    const StatusOr<Duration> ttl = ParseDuration(text);
-    if (!ttl.ok()) return ttl.status();
-    return std::chrono::ceil<std::chrono::milliseconds>(*ttl);
-  };
-  options.Add("--ttl", "DUR", put.options.ttl, parse_ttl, "remove the value after this time");
+  options.Add("--ttl", "DUR", put.options.ttl, Milliseconds(false),
+              "remove the value after this time");
   CLI::Option* absent =
       options.AddFlag("--if-absent", put.options.if_absent, "only if the key has no value");
   options
@@ -328,6 +376,74 @@ void AddRequests(CLI::App& app, Parsed& parsed) {
   };
   options.Add("FILTER", "TEXT", reply.filter, parse, "a topic, or a wildcard")->required();
   options.Add("PAYLOAD", "TEXT", reply.payload, AsItIs, "the reply; without it, the request's");
+  options.Add("--group", "NAME", reply.group, ParseGroupName,
+              "each request goes to only one worker of this group");
+}
+
+Status CheckGroupSet(const GroupCommand& set) {
+  const GroupSettings& given = set.settings;
+  if (set.filter.empty() && !set.skip_damaged && !given.deadline && !given.tries &&
+      !given.backoff && !given.dead_letter && !given.order_by_key && !given.expire_after) {
+    return InvalidArgument("nothing to set; see belfry group set --help");
+  }
+  return Status();
+}
+
+void AddGroupSettings(const CommandOptions& options, GroupSettings& settings) {
+  options.Add("--deadline", "DUR", settings.deadline, Milliseconds(false),
+              "a message that is not done after this time comes again (30s)");
+  options.AddNumber("--tries", settings.tries, {uint32_t{0}, UINT32_MAX},
+                    "then a message goes to the dead letters (5); 0 for no limit");
+  options.Add("--backoff", "DUR", settings.backoff, Milliseconds(true),
+              "pause before the second try; doubles with each further one (1s)");
+  const auto parse_topic = [](const std::string& text) -> StatusOr<std::string> {
+    if (LooksLikeFilter(text))
+      return InvalidArgument("--dead-letter is a filter; name a single topic");
+    return ParseTopic(text, /*literal=*/true, "");
+  };
+  options.Add("--dead-letter", "TOPIC", settings.dead_letter, parse_topic,
+              "a topic with replay (belfry.dead.NAME)");
+  options.AddChoice<bool>("--order", "HOW", settings.order_by_key, {{"key", true}, {"none", false}},
+                          "key: one message of each topic and key at a time; none (the default)");
+  AddExpiry(options, settings);
+}
+
+void AddWorkerGroups(CLI::App& app, Parsed& parsed) {
+  using Action = GroupCommand::Action;
+  CommandOptions(app, parsed, "groups", "list groups of workers and their lag", kGroupsHelp)
+      .Fill<GroupsCommand>();
+  CLI::App* group = AddGroup(app, "group", "one group of workers", kGroupHelp);
+  const auto fill = [](const CommandOptions& options, Action action,
+                       const std::function<Status(GroupCommand&)>& check) -> GroupCommand& {
+    auto& command = options.Fill<GroupCommand>(check);
+    command.action = action;
+    options.Add("NAME", "TEXT", command.group, ParseGroupName, "the group")->required();
+    return command;
+  };
+  fill({*group, parsed, "show", "show its lag, settings and workers", kGroupShowHelp},
+       Action::kShow, nullptr);
+
+  const CommandOptions set(*group, parsed, "set", "change its settings, or create it",
+                           kGroupSetHelp);
+  GroupCommand& changed = fill(set, Action::kSet, CheckGroupSet);
+  CLI::Option* filter =
+      set.Add("--filter", "FILTER", changed.filter, ParseWildcard, "the topics of a new group");
+  set.Add("--from", "START", changed.from, ParseGroupStart,
+          "where a new group begins: earliest (the default), now, time:RFC3339, age:DUR")
+      ->needs(filter);
+  AddGroupSettings(set, changed.settings);
+  set.AddFlag("--skip-damaged", changed.skip_damaged, kSkipDamaged);
+
+  const CommandOptions replay(*group, parsed, "replay", "begin again, from a time",
+                              kGroupReplayHelp);
+  GroupCommand& again = fill(replay, Action::kReplay, nullptr);
+  replay
+      .Add("--from", "START", again.from, ParseGroupStart, "earliest, now, time:RFC3339, age:DUR")
+      ->required();
+  replay.AddFlag("--yes", again.yes, "do not ask");
+
+  const CommandOptions erase(*group, parsed, "delete", "delete it", kGroupDeleteHelp);
+  erase.AddFlag("--yes", fill(erase, Action::kDelete, nullptr).yes, "do not ask");
 }
 
 Status CheckTopicSet(const TopicSetCommand& set) {
@@ -650,6 +766,7 @@ CommandTree::CommandTree()
   AddGet(*app_, parsed_);
   AddPresence(*app_, parsed_);
   AddRequests(*app_, parsed_);
+  AddWorkerGroups(*app_, parsed_);
   AddTopics(*app_, parsed_);
   AddSessions(*app_, parsed_);
   AddNodes(*app_, parsed_);

@@ -20,6 +20,8 @@ int RunMembers(const GlobalOptions& global, const MembersCommand& command);
 int RunJoin(const GlobalOptions& global, const JoinCommand& command);
 int RunRequest(const GlobalOptions& global, const RequestCommand& command);
 int RunReply(const GlobalOptions& global, const ReplyCommand& command);
+int RunGroups(const GlobalOptions& global);
+int RunGroup(const GlobalOptions& global, const GroupCommand& command);
 int RunTopics(const GlobalOptions& global, const TopicsCommand& command);
 int RunTopicShow(const GlobalOptions& global, const TopicShowCommand& command);
 int RunTopicSet(const GlobalOptions& global, const TopicSetCommand& command);

@@ -166,6 +166,7 @@ std::string MessageText(const MessageFields& message, const Style& style) {
   if (!message.publisher.empty()) {
     line += fmt::format("  publisher={}", TerminalText(message.publisher));
   }
+  if (message.tries.value_or(1) > 1) line += fmt::format("  try={}", *message.tries);
   return line;
 }
 
@@ -188,6 +189,7 @@ std::string MessageJson(const MessageFields& message) {
   }
   AddPosition(json, message.position);
   if (!message.publisher.empty()) json.Text("publisher", message.publisher);
+  if (message.tries) json.Number("tries", *message.tries);
   return json.Text("time", Rfc3339(message.time_unix_us)).Line();
 }
 

@@ -32,6 +32,8 @@ struct MessageFields {
   std::vector<std::pair<std::string_view, std::string_view>> headers = {};
   std::optional<Position> position = {};
   int64_t time_unix_us = 0;
+  // For a worker of a group: which try this is.
+  std::optional<uint32_t> tries = {};
 };
 
 std::string MessageText(const MessageFields& message, const Style& style = Style());

@@ -53,8 +53,14 @@ inline constexpr char kSubHelp[] =
     "If part of a topic's log is damaged, the topic stops there. --skip-damaged continues\n"
     "after that part and reports a gap.\n"
     "\n"
+    "--group shares the messages with the other workers of that group, and creates it if\n"
+    "there is none. A message is done when it is printed. The broker keeps the position, so\n"
+    "--from only says where a new group begins: earliest (the default), now, time: or age:.\n"
+    "To take only a few, use --count: messages that go into a pipe such as head are done, too.\n"
+    "\n"
     "Examples:\n"
     "  belfry sub 'town.>'\n"
+    "  belfry sub 'orders.>' --group billing\n"
     "  belfry sub 'orders.>' --from earliest\n"
     "  belfry sub orders.eu --from age:15m\n"
     "  belfry sub 'orders.*.paid' 'orders.*.sent' --count 10 --json\n"
@@ -128,7 +134,51 @@ inline constexpr char kReplyHelp[] =
     "\n"
     "Examples:\n"
     "  belfry reply price.quote 1.08\n"
-    "  belfry reply 'echo.>'";
+    "  belfry reply 'echo.>'\n"
+    "  belfry reply price.quote 1.08 --group quotes";
+inline constexpr char kGroupsHelp[] =
+    "Lists the groups of workers of the cluster, as of a moment ago. LAG counts the messages\n"
+    "that are not done, OPEN those that workers have now. OLDEST is the age of the oldest.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry groups\n"
+    "  belfry groups --json";
+inline constexpr char kGroupHelp[] =
+    "The workers of a group share the messages of its topics. Each message is done by one of\n"
+    "them, and comes again if that one fails. The first worker creates the group.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry group show billing\n"
+    "  belfry group set billing --deadline 2m";
+inline constexpr char kGroupShowHelp[] =
+    "Shows the lag, the settings and the workers, first those that have had a message for the\n"
+    "longest time. Totals count from when the node began to run the group.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry group show billing\n"
+    "  belfry group show billing --json";
+inline constexpr char kGroupSetHelp[] =
+    "Settings that are not given stay as they are. A worker that names a setting changes it\n"
+    "again when it starts. With --filter, the group is created if there is none.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry group set billing --deadline 2m --tries 10\n"
+    "  belfry group set audit --filter 'orders.>' --from now --order key\n"
+    "  belfry group set cache-7 --expire-after 1m";
+inline constexpr char kGroupReplayHelp[] =
+    "The group forgets which messages are done, and begins again. Its workers go on.\n"
+    "--from now skips all messages that wait.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry group replay billing --from age:2h\n"
+    "  belfry group replay billing --from now --yes";
+inline constexpr char kGroupDeleteHelp[] =
+    "Deletes the settings and positions of a group without workers. Its topics and its dead\n"
+    "letters stay.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry group delete billing\n"
+    "  belfry group delete billing --yes";
 inline constexpr char kTopicsHelp[] =
     "Lists topics that have a literal subscription, keep messages, or were published to in\n"
     "the last ten minutes. RATE is messages a second, averaged over 10 s. For topics that\n"

@@ -27,6 +27,8 @@ struct Runner {
   int operator()(const JoinCommand& command) const { return RunJoin(global, command); }
   int operator()(const RequestCommand& command) const { return RunRequest(global, command); }
   int operator()(const ReplyCommand& command) const { return RunReply(global, command); }
+  int operator()(const GroupsCommand&) const { return RunGroups(global); }
+  int operator()(const GroupCommand& command) const { return RunGroup(global, command); }
   int operator()(const TopicsCommand& command) const { return RunTopics(global, command); }
   int operator()(const TopicShowCommand& command) const { return RunTopicShow(global, command); }
   int operator()(const TopicSetCommand& command) const { return RunTopicSet(global, command); }

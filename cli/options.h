@@ -19,6 +19,7 @@
 #include "belfry/request.h"
 #include "belfry/start.h"
 #include "belfry/values.h"
+#include "belfry/worker.h"
 #include "bench/load/load.h"
 #include "bench/load/replay_plan.h"
 #include "cli/option_values.h"
@@ -76,6 +77,9 @@ struct SubCommand {
   std::optional<uint64_t> count;
   // Ends after the global timeout, which was given for that.
   bool ends_by_time = false;
+  // As a worker of this group. Then there is one filter, a wildcard.
+  std::optional<std::string> group;
+  GroupSettings group_settings;
 };
 
 struct FetchCommand {
@@ -135,6 +139,22 @@ struct ReplyCommand {
   std::string filter;
   // Unset: that of the request.
   std::optional<std::string> payload;
+  std::optional<std::string> group;
+};
+
+struct GroupsCommand {};
+
+struct GroupCommand {
+  enum class Action : uint8_t { kShow, kSet, kReplay, kDelete };
+  Action action = Action::kShow;
+  std::string group;
+  // A wildcard; empty: not given.
+  std::string filter;
+  GroupSettings settings;
+  std::optional<Start> from;
+  bool skip_damaged = false;
+  // Nobody need be asked.
+  bool yes = false;
 };
 
 struct TopicsCommand {
@@ -291,7 +311,7 @@ using Command =
                  ReplayBenchCommand, BackupCommand, RestoreCommand, WhoAmICommand, CanCommand,
                  CompletionCommand, ClusterReplaceCommand, ClusterChangeCommand,
                  ClusterCopiesCommand, ClusterBalanceCommand, ClusterRecoverCommand, MembersCommand,
-                 JoinCommand, RequestCommand, ReplyCommand>;
+                 JoinCommand, RequestCommand, ReplyCommand, GroupsCommand, GroupCommand>;
 
 struct Invocation {
   GlobalOptions global;

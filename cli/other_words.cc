@@ -24,6 +24,11 @@ constexpr Row kCommands[] = {
     {"tail", "sub"},
     {"topic consume", "sub"},
     {"psubscribe", "sub --glob"},
+    {"group list", "groups"},
+    {"group ls", "groups"},
+    {"group create", "group set"},
+    {"group info", "group show"},
+    {"group rm", "group delete"},
     {"kv put", "put"},
     {"kv update", "put"},
     {"kv create", "put --if-absent"},
@@ -151,7 +156,8 @@ constexpr std::string_view kLog =
     "container";
 constexpr std::string_view kUsers =
     "belfry whoami shows your user; all of them are in the configuration file of the nodes";
-constexpr std::string_view kReaders = "belfry topic show TOPIC names the slowest reader";
+constexpr std::string_view kReaders =
+    "belfry groups lists groups of workers, belfry topic show TOPIC names the slowest reader";
 constexpr std::string_view kStop =
     "SIGTERM stops a node; belfry node drain ID sends its clients to others first";
 constexpr std::string_view kStart = "belfryd starts a node";
@@ -176,8 +182,6 @@ constexpr Row kInstead[] = {
     {"stream purge", kPurge},
     {"consumer", kReaders},
     {"consumers", kReaders},
-    {"group", kReaders},
-    {"groups", kReaders},
     {"consumer-groups", kReaders},
     {"lag", kReaders},
     {"slowlog", "belfry sessions --slow shows the clients that do not keep up"},

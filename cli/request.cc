@@ -69,15 +69,22 @@ int RunRequest(const GlobalOptions& global, const RequestCommand& command) {
 int RunReply(const GlobalOptions& global, const ReplyCommand& command) {
   LastingClient run(global);
   if (!run.ok()) return 1;
-  const Subscription serving =
-      run.client().Serve(Wildcard(command.filter), [&](const Message& request) {
-        MessageFields fields = FieldsOf(request);
-        if (!global.json) fields.headers.clear();
-        run.Print(global.json ? MessageJson(fields) : MessageText(fields));
-        return command.payload.value_or(std::string(request.payload()));
-      });
+  const auto answer = [&](const Message& request) {
+    MessageFields fields = FieldsOf(request);
+    if (!global.json) fields.headers.clear();
+    run.Print(global.json ? MessageJson(fields) : MessageText(fields));
+    return command.payload.value_or(std::string(request.payload()));
+  };
+  Subscription serving;
+  Worker worker;
+  if (command.group) {
+    worker = run.client().ServeInGroup(*command.group, command.filter, answer);
+  } else {
+    serving = run.client().Serve(Wildcard(command.filter), answer);
+  }
   return run.UntilInterrupted(
-      command.filter, [&] { return serving.confirmed(); }, [&] { return serving.error(); },
+      command.filter, [&] { return serving.confirmed() || worker.WaitUntilConfirmed({}); },
+      [&] { return command.group ? worker.error() : serving.error(); },
       [&] { Remark("# answering " + TerminalText(command.filter)); });
 }
 

@@ -2,10 +2,12 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -59,6 +61,8 @@ class SubRun {
 
  private:
   SubscribeOptions OptionsOf(size_t index);
+  WorkOptions WorkerOptions();
+  void OnWork(const Message& message);
   // A message that matches several filters reaches each; the first of them prints it.
   bool IsFirstMatch(size_t index, std::string_view topic) const;
   void OnState(const StateChange& change);
@@ -95,6 +99,9 @@ class SubRun {
   // The filter that was confirmed first: what all are told, it is told too.
   std::optional<size_t> teller_;
   LossTally tally_;
+  // With --group. Its handler stops it, so it is set with `worker_mutex_` held.
+  Worker worker_;
+  Mutex worker_mutex_;
   Mutex mutex_;
   // Set once: empty for success.
   std::optional<std::string> end_ BELFRY_GUARDED_BY(mutex_);
@@ -153,6 +160,45 @@ SubscribeOptions SubRun::OptionsOf(size_t index) {
   options.queue_messages_max = kQueueMessagesMax;
   options.queue_bytes_max = kQueueBytesMax;
   return options;
+}
+
+WorkOptions SubRun::WorkerOptions() {
+  // Printing takes no time, and with equal windows the workers of a group take turns.
+  constexpr uint64_t kPrefetch = 1000;
+  WorkOptions options;
+  options.settings = command_.group_settings;
+  options.start = command_.from.value_or(Start::Earliest());
+  options.prefetch = static_cast<uint32_t>(std::min(kPrefetch, left_.value_or(kPrefetch + 1) - 1));
+  options.on_gap = [this](const Gap& gap) { OnGap(0, gap); };
+  options.on_confirmed = [this] {
+    teller_ = 0;
+    const std::string& filter = command_.filters.front().text;
+    Tell(fmt::format("{} in group {}", SubscribedText(filter), TerminalText(*command_.group)),
+         SubscribedJson(filter));
+    ++confirmed_;
+    interrupt_.Wake();
+  };
+  options.on_refused = [this](const Error& error) {
+    const std::string why = TerminalText(error.text);
+    End(error.code == Error::kPermissionDenied ? RightsProblem(why) : why);
+  };
+  return options;
+}
+
+void SubRun::OnWork(const Message& message) {
+  MessageFields fields = FieldsOf(message);
+  fields.tries = message.tries();
+  // Not buffered, because the message is done when this returns.
+  const bool printed =
+      printer_.Line(global_.json ? MessageJson(fields) : MessageText(fields, style_));
+  if (printed) tally_.AddMessage();
+  if (printed && !(left_ && --*left_ == 0)) return;
+  {
+    const MutexLock lock(worker_mutex_);
+    worker_.Stop();
+  }
+  End(printed ? "" : std::string(kCannotWrite));
+  if (!printed) throw std::runtime_error(std::string(kCannotWrite));
 }
 
 bool SubRun::IsFirstMatch(size_t index, std::string_view topic) const {
@@ -270,7 +316,13 @@ int SubRun::Run() {
   std::unique_ptr<Client> client = Client::Create(std::move(options), LoginFor(global_), &wrong);
   if (client == nullptr) return Fail(TerminalText(wrong.text) + "; see belfry --help");
   std::vector<Subscription> subscriptions;
-  for (size_t i = 0; i < command_.filters.size(); ++i) {
+  if (command_.group) {
+    const MutexLock lock(worker_mutex_);
+    worker_ = client->Work(
+        *command_.group, command_.filters.front().text,
+        [this](const Message& message) { OnWork(message); }, WorkerOptions());
+  }
+  for (size_t i = 0; i < command_.filters.size() && !command_.group; ++i) {
     const auto print = [this, i](const Message& message) { OnMessage(i, message); };
     const Filter& filter = command_.filters[i];
     subscriptions.push_back(
@@ -281,6 +333,7 @@ int SubRun::Run() {
   std::string problem = Wait();
   // A line that nobody reads may keep the handler for ever; another Ctrl-C then ends the process.
   interrupt_.LetSignalsEnd();
+  worker_.Stop();
   client->Close();
   subscriptions.clear();
   client.reset();

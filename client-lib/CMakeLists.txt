@@ -37,6 +37,8 @@ belfry_library(belfry_client_core
     src/file_position_store.cc
     src/frames.cc
     src/gap_merge.cc
+    src/group_wire.cc
+    src/group_worker.cc
     src/held_values.cc
     src/history_call.cc
     src/history_reader.cc

@@ -124,6 +124,13 @@ constexpr Entry kEntries[] = {
      false},
     {ErrorCode::kLaneHalfFull, "LANE_HALF_FULL",
      "a lane's queue is half full; read faster, or messages will be lost", false},
+    {ErrorCode::kBadGroup, "BAD_GROUP",
+     "the name, the filter or a setting does not fit the group; correct it", false},
+    {ErrorCode::kNoGroup, "NO_GROUP", "there is no such group; belfry groups lists them", false},
+    {ErrorCode::kGroupUnavailable, "GROUP_UNAVAILABLE",
+     "the node that runs the group does not answer, or cannot store its state; try again, and "
+     "check belfry status",
+     true},
     {ErrorCode::kClientClosed, "CLIENT_CLOSED", "the client was closed", false},
     {ErrorCode::kTimeout, "TIMEOUT", "no outcome arrived in time", true},
     {ErrorCode::kInFlightFull, "IN_FLIGHT_FULL",

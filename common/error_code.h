@@ -60,6 +60,10 @@ enum class ErrorCode : uint32_t {
   kNotANumber = 39,
   // Notices: nothing was refused and nothing ends.
   kLaneHalfFull = 40,
+  // Of groups: a request was refused.
+  kBadGroup = 41,
+  kNoGroup = 42,
+  kGroupUnavailable = 43,
   // Made by the client library.
   kClientClosed = 100,
   kTimeout = 101,

@@ -4,6 +4,7 @@
 set(protos
   belfry/v1/broker.proto
   belfry/v1/admin.proto
+  belfry/v1/groups.proto
   belfry/peer/v1/peer.proto)
 # The health and reflection protocols are Debian's grpc-proto package, not copies.
 set(grpc_protos

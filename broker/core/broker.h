@@ -61,6 +61,11 @@ class Broker {
                               uint64_t sequence = 0) {
     return ingress_.PublishNamed(publish, publisher, sequence);
   }
+  // A live message of the broker itself, to a hidden topic. No limit applies, and it is not
+  // counted.
+  void PublishInternal(std::string_view topic, std::string_view payload) {
+    ingress_.PublishInternal(topic, payload);
+  }
   // See Ingress.
   PublishOutcome PassOn(const Record& record) { return ingress_.PassOn(record); }
   // What was gathered goes to the logs, as one batch of this producer (empty: of nobody).
@@ -103,6 +108,12 @@ class Broker {
   // own. Null: refused, for the reason left in `*refused`.
   std::unique_ptr<Session> Open(SessionSink& sink, SessionOptions options, ErrorCode* refused) {
     return sessions_.Open(sink, std::move(options), refused);
+  }
+  // A session of the broker itself. It may subscribe to anything, and is neither listed nor
+  // counted.
+  std::unique_ptr<Session> OpenInternal(SessionSink& sink, SessionOptions options) {
+    options.knows_hidden = options.internal = true;
+    return std::make_unique<Session>(sessions_.host(), sink, std::move(options));
   }
   // The session's connection is gone: it waits for another for the grace, if it can be resumed.
   void Park(std::unique_ptr<Session> session) { sessions_.Park(std::move(session)); }

@@ -28,6 +28,7 @@
 #include "broker/frontend/admin/overview.h"
 #include "broker/frontend/admin/permission.h"
 #include "broker/frontend/grpc/services.h"
+#include "broker/groups/group_metrics.h"
 #include "broker/peers/cluster_metrics.h"
 #include "broker/store/disk_log.h"
 #include "common/check.h"
@@ -161,6 +162,7 @@ Application::Application(CommandLine command_line, config::Config config)
 
 Application::~Application() {
   stores_.holders().Stop();
+  if (reactors_started_) groups_->Stop();
   http_server_.reset();
   metrics_listener_.reset();
   if (grpc_server_ != nullptr) grpc_server_->Stop();
@@ -327,8 +329,13 @@ Status Application::StartGrpc() {
       return status;
   }
   if (const Status status = StartCluster(); !status.ok()) return status;
+  // Reactor 0 has the links to other nodes.
+  groups_ = std::make_unique<groups::GroupHost>(*reactors_.back(), services_, log_);
+  node_.groups = groups_.get();
+  services_.groups = [this] { return groups_->Statuses(); };
   for (const auto& reactor : reactors_) reactor->Start();
   reactors_started_ = true;
+  groups_->Start();
   return Status();
 }
 
@@ -431,6 +438,7 @@ void Application::FillServices() {
 void Application::FillMetrics() {
   AddNodeMetrics(metrics_, meter_, node_, *grpc_server_);
   AddStoreMetrics(metrics_, stores_);
+  groups::AddGroupMetrics(metrics_, *groups_);
   metrics_.AddCounter(
       "belfry_daemon_log_lines_dropped_total",
       "Log lines that stderr did not take: its reader stopped, or its disk is full.",
@@ -739,6 +747,7 @@ void Application::Drain() {
     // Asked twice to stop: whoever asks has waited enough.
     if (Signals::Wait(kDrainLook) == Signals::Event::kStop) break;
   }
+  groups_->Stop();
   EndSessions();
   if (redis_ != nullptr) redis_->Stop();
   if (web_ != nullptr) web_->Stop();

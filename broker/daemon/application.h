@@ -25,14 +25,15 @@
 #include "broker/daemon/metrics_listener.h"
 #include "broker/daemon/node_meter.h"
 #include "broker/daemon/redis_door.h"
-#include "broker/daemon/web_listener.h"
 #include "broker/daemon/reload_socket.h"
 #include "broker/daemon/settings_in_force.h"
 #include "broker/daemon/store_host.h"
 #include "broker/daemon/watchdog.h"
+#include "broker/daemon/web_listener.h"
 #include "broker/frontend/admin/overview_board.h"
 #include "broker/frontend/grpc/service_context.h"
 #include "broker/frontend/http/http_server.h"
+#include "broker/groups/group_host.h"
 #include "broker/observability/logging.h"
 #include "broker/observability/metrics.h"
 #include "broker/observability/readiness.h"
@@ -123,6 +124,7 @@ class Application {
   frontend::grpc::ServiceContext services_;
   frontend::admin::OverviewBoard overview_;
   frontend::admin::OverviewBoard cluster_overview_;
+  std::unique_ptr<groups::GroupHost> groups_;
   rpc::ServiceTable methods_;
   rpc::ServiceTable full_methods_;  // where the node is full
   std::unique_ptr<rpc::Server> grpc_server_;

@@ -11,6 +11,7 @@
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/connection_options.h"
+#include "client-lib/src/group_worker.h"
 #include "client-lib/src/held_values.h"
 #include "client-lib/src/history_call.h"
 #include "client-lib/src/history_reader.h"
@@ -252,6 +253,24 @@ void Client::Request(std::string_view topic, std::string_view payload,
                           if (done)
                             core.Call([done, replies = std::move(replies)] { done(replies); });
                         });
+}
+
+Worker Client::Work(std::string_view group, std::string_view filter, MessageHandler handler,
+                    WorkOptions options) {
+  if (core_->forked()) return Worker();
+  const auto worker = std::make_shared<client::GroupWorker>(
+      *core_, client::Membership{std::string(group), std::string(filter), std::move(options)},
+      std::move(handler));
+  worker->Begin();
+  return Worker(worker);
+}
+
+Worker Client::ServeInGroup(std::string_view group, std::string_view filter, RequestHandler handler,
+                            WorkOptions options) {
+  // A group counts as a subscriber of its own.
+  const std::string subscriber = "group " + std::string(group);
+  return Work(group, filter, client::Serving(*core_, subscriber, std::move(handler)),
+              std::move(options));
 }
 
 Subscription Client::Serve(TopicFilter filter, RequestHandler handler, SubscribeOptions options) {

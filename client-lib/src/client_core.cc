@@ -11,6 +11,7 @@
 #include "client-lib/src/call_guarded.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/deadline.h"
+#include "client-lib/src/group_worker.h"
 #include "client-lib/src/held_values.h"
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/requests.h"
@@ -293,7 +294,8 @@ bool ClientCore::Flush(std::chrono::milliseconds timeout) {
 
 bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
-  const bool in_time = ReleaseHeldValues(until, hand_over);
+  const bool stopped = StopWorkers(until);
+  const bool in_time = ReleaseHeldValues(until, hand_over) && stopped;
   Work work;
   {
     MutexLock lock(mutex_);
@@ -312,6 +314,7 @@ void ClientCore::Close() {
   // First: what they post to the executor is waited for by AwaitEnd.
   requests().Close();
   held_values().Close();
+  for (const auto& worker : Workers()) worker->End(MakeError(ErrorCode::kClientClosed));
   Work work;
   {
     MutexLock lock(mutex_);

@@ -43,6 +43,7 @@
 
 namespace belfry::client {
 
+class GroupWorker;
 class HeldValues;
 class Requests;
 
@@ -77,6 +78,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // ---- for the parts that are built on the above (library_part.h)
   Requests& requests();
   HeldValues& held_values();
+  // Drain stops the worker, and Close ends it. False: the client is closed.
+  bool AddWorker(const std::shared_ptr<GroupWorker>& worker);
   // These take the topics of common/topic/client_topics.h, too. Callbacks of the two "in place"
   // run on the thread that has the news, and must not block; such a publish never waits for room.
   Subscription SubscribeToClientTopic(std::string topic, MessageHandler handler,
@@ -99,8 +102,12 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // Runs code of the application on the executor; CallInOrder one callback after the other.
   void Call(std::function<void()> callback);
   void CallInOrder(std::function<void()> callback);
+  void TellNotice(Error notice) BELFRY_EXCLUDES(mutex_);
+  // A handler or callback threw: counted, and told to on_notice.
+  void OnThrew(std::string_view what) BELFRY_EXCLUDES(mutex_);
   const std::string& client_id() const { return options_.client_id; }
   bool InsideCallback() const { return runner_->Inside(); }
+  bool InsideExecutor() const { return runner_->InsideExecutor(); }
 
   // In a forked child nothing else may be called.
   bool forked() const { return origin_.forked(); }
@@ -117,7 +124,9 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   ClientStats stats() const;
 
  private:
-  // The first step of Drain. False: the time was over first.
+  std::vector<std::shared_ptr<GroupWorker>> Workers();
+  // The first steps of Drain. False: the time was over first.
+  bool StopWorkers(Instant until);
   bool ReleaseHeldValues(Instant until, HandOver hand_over);
 
   class Attempt;
@@ -195,9 +204,6 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void RunObservers();
   void Observe(const Observation& observation);
   void RunCallbacks();
-  void TellNotice(Error notice) BELFRY_EXCLUDES(mutex_);
-  // A handler or callback threw: counted, and told to on_notice.
-  void OnThrew(std::string_view what) BELFRY_EXCLUDES(mutex_);
 
   const ProcessOrigin origin_;
   const ClientOptions options_;
@@ -243,6 +249,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // Made at their first use.
   std::unique_ptr<Requests> requests_ BELFRY_GUARDED_BY(mutex_);
   std::unique_ptr<HeldValues> held_values_ BELFRY_GUARDED_BY(mutex_);
+  std::vector<std::weak_ptr<GroupWorker>> workers_ BELFRY_GUARDED_BY(mutex_);
   // Traffic; the rest of the numbers stands in the parts.
   ClientStats traffic_ BELFRY_GUARDED_BY(mutex_);
 };

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the core offers to requests and held values (library_part.h).
+// What the core offers to requests and held values (library_part.h), and to workers of groups.
 #include <future>
 #include <utility>
 
 #include "client-lib/src/call_guarded.h"
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/deadline.h"
+#include "client-lib/src/group_worker.h"
 #include "client-lib/src/held_values.h"
 #include "client-lib/src/requests.h"
 
@@ -22,6 +23,30 @@ HeldValues& ClientCore::held_values() {
   MutexLock lock(mutex_);
   if (held_values_ == nullptr) held_values_ = std::make_unique<HeldValues>(*this);
   return *held_values_;
+}
+
+bool ClientCore::AddWorker(const std::shared_ptr<GroupWorker>& worker) {
+  MutexLock lock(mutex_);
+  std::erase_if(workers_, [](const auto& known) { return known.expired(); });
+  workers_.push_back(worker);
+  return machine_.taking();
+}
+
+std::vector<std::shared_ptr<GroupWorker>> ClientCore::Workers() {
+  std::vector<std::shared_ptr<GroupWorker>> workers;
+  MutexLock lock(mutex_);
+  for (const auto& known : workers_) {
+    if (auto worker = known.lock()) workers.push_back(std::move(worker));
+  }
+  return workers;
+}
+
+bool ClientCore::StopWorkers(Instant until) {
+  const auto workers = Workers();
+  for (const auto& worker : workers) worker->BeginStop();
+  bool in_time = true;
+  for (const auto& worker : workers) in_time = worker->AwaitStop(until) && in_time;
+  return in_time;
 }
 
 bool ClientCore::ReleaseHeldValues(Instant until, HandOver hand_over) {

@@ -14,6 +14,7 @@ std::chrono::system_clock::time_point Message::time() const {
       std::chrono::microseconds(record_->view.time_unix_us));
 }
 std::optional<Position> Message::position() const { return record_->position; }
+uint32_t Message::tries() const { return record_->tries; }
 
 void Message::ForEachHeader(
     const std::function<void(std::string_view name, std::string_view value)>& visit) const {

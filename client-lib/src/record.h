@@ -23,6 +23,7 @@ struct Record {
   std::string_view encoded;
   wire::MessageView view;
   std::optional<Position> position;
+  uint32_t tries = 1;
 };
 
 struct DeliverBatch {

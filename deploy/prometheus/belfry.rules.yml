@@ -145,3 +145,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lost messages from or to redis.upstream"
           description: docs/alerts.md#belfryredismessageslost
+      - alert: BelfryGroupLags
+        expr: belfry_group_lag_seconds > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "group {{ $labels.group }} is more than 15 minutes behind"
+          description: docs/alerts.md#belfrygrouplags
+      - alert: BelfryGroupDeadLetters
+        expr: increase(belfry_group_dead_letters_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "group {{ $labels.group }} has new dead letters"
+          description: docs/alerts.md#belfrygroupdeadletters
+      - alert: BelfryGroupLosesMessages
+        expr: increase(belfry_group_gaps_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "group {{ $labels.group }} has lost messages"
+          description: docs/alerts.md#belfrygrouplosesmessages

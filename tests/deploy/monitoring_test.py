@@ -50,6 +50,9 @@ PEACE = {
     'belfry_store_damaged_reads_total{store="disk"}': STEADY.format(7),
     "belfry_store_free_bytes": "9000000-1x150",
     'belfry_store_refused_busy_total{store="disk"}': STEADY.format(7),
+    'belfry_group_lag_seconds{group="g"}': STEADY.format(60),
+    'belfry_group_dead_letters_total{group="g"}': STEADY.format(7),
+    'belfry_group_gaps_total{group="g"}': STEADY.format(7),
     "belfry_redis_upstream_relays": STEADY.format(1),
     "belfry_redis_upstream_messages_refused_total": STEADY.format(7),
     "belfry_redis_upstream_messages_unsent_total": STEADY.format(7),
@@ -74,6 +77,9 @@ TROUBLE = {
     "BelfryCopiesMissing": ('belfry_copies_missing{node="b"}', STEADY.format(3)),
     "BelfryDiskFilling": ("belfry_store_free_bytes", "9000000-10000x150"),
     "BelfryDiskSlow": ('belfry_store_refused_busy_total{store="disk"}', RISING),
+    "BelfryGroupLags": ('belfry_group_lag_seconds{group="g"}', RISING),
+    "BelfryGroupDeadLetters": ('belfry_group_dead_letters_total{group="g"}', RISING),
+    "BelfryGroupLosesMessages": ('belfry_group_gaps_total{group="g"}', RISING),
     "BelfryRedisNotHeard": ("belfry_redis_upstream_relays", STEADY.format(0)),
     "BelfryRedisMessagesLost": ("belfry_redis_upstream_messages_unsent_total", RISING),
 }
@@ -132,11 +138,14 @@ class Metrics(unittest.TestCase):
         first = self.start("a", "--set", "listen.web=127.0.0.1:0", "--set", "listen.redis=127.0.0.1:0", "--set",
                            "redis.upstream=127.0.0.1:6400")
         second = self.start("b", "--set", f"cluster.seeds=127.0.0.1:{first['peer']}")
+        # These two have no shared logs, which groups need in a cluster.
+        alone = self.start("c", "--set", "node.data_dir=alone")
+        run(processes.BIN / "belfry", "group", "set", "g", "--filter", "a", "--server", f"127.0.0.1:{alone['grpc']}")
         config = self.stage.folder / "prometheus.yml"
         config.write_text(json.dumps({
             "global": {"scrape_interval": "200ms", "scrape_timeout": "200ms"},
             "scrape_configs": [{"job_name": "belfry", "static_configs": [
-                {"targets": [f"127.0.0.1:{ports['http']}" for ports in (first, second)]}]}]}))
+                {"targets": [f"127.0.0.1:{ports['http']}" for ports in (first, second, alone)]}]}]}))
         with open(self.stage.folder / "log", "wb") as log:
             self.stage.programs.append(subprocess.Popen(
                 ["prometheus", f"--config.file={config}", f"--storage.tsdb.path={self.stage.folder}/data",

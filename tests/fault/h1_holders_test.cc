@@ -5,23 +5,19 @@
 // H1: servers are killed, frozen and replaced. Their members leave, those of the others
 // stay, and no lease number is given twice.
 // H3: nodes are killed and frozen, leaders among them. Nobody leaves, and the lease stays.
-#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <spawn.h>
-#include <sys/wait.h>
 
 #include <chrono>
 #include <map>
 #include <set>
 #include <sstream>
 
+#include "tests/fault/test_program.h"
 #include "tests/fault/town.h"
 #include "tests/fault/traffic.h"
 #include "tests/support/presence_log.h"
-
-extern char** environ;
 
 namespace belfry::test {
 namespace {
@@ -42,40 +38,20 @@ class MemberServers {
     for (size_t server = 0; server < kServers; ++server) Add();
     EXPECT_EQ(room_->Take(kServers * kMembers).size(), kServers * kMembers);
   }
-  ~MemberServers() {
-    while (!pids_.empty()) Kill(pids_.begin()->first);
-  }
 
   Town& town() { return town_; }
 
   // Returns its name.
   std::string Add() {
     const std::string name = "s" + std::to_string(added_++);
-    std::vector<std::string> words = {"/usr/bin/setpriv",
-                                      "--pdeathsig",
-                                      "KILL",
-                                      ProgramPath("member_server"),
-                                      name,
-                                      std::to_string(kMembers),
+    std::vector<std::string> words = {"member_server", name, std::to_string(kMembers),
                                       std::to_string(leave_after_.count() * 1000)};
     for (int node = 0; node < town_.size(); ++node) words.push_back(town_.address(node));
-    std::vector<char*> argv;
-    for (std::string& word : words) argv.push_back(word.data());
-    argv.push_back(nullptr);
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addopen(&actions, 1, folder_.Path(name).c_str(), O_WRONLY | O_CREAT,
-                                     0600);
-    EXPECT_EQ(posix_spawn(&pids_[name], argv[0], &actions, nullptr, argv.data(), environ), 0);
-    posix_spawn_file_actions_destroy(&actions);
+    servers_.try_emplace(name, words, folder_.Path(name));
     return name;
   }
-  void Signal(const std::string& name, int signal) { kill(pids_.at(name), signal); }
-  void Kill(const std::string& name) {
-    const pid_t pid = pids_.extract(name).mapped();
-    kill(pid, SIGKILL);
-    waitpid(pid, nullptr, 0);
-  }
+  void Signal(const std::string& name, int signal) { servers_.at(name).Signal(signal); }
+  void Kill(const std::string& name) { servers_.erase(name); }
 
   // By number, from what the servers have printed.
   std::map<uint64_t, std::string> Leases() const {
@@ -112,15 +88,15 @@ class MemberServers {
         << (seen.empty() ? "" : seen.back());
   }
   void ExpectAllThere() {
-    EXPECT_EQ(room_->mirror().size(), pids_.size() * kMembers);
-    EXPECT_TRUE(WaitFor([&] { return watcher_->Count("log.room") == pids_.size() * kMembers; }));
+    EXPECT_EQ(room_->mirror().size(), servers_.size() * kMembers);
+    EXPECT_TRUE(WaitFor([&] { return watcher_->Count("log.room") == servers_.size() * kMembers; }));
   }
 
  private:
   const std::chrono::seconds leave_after_;
   Town town_;
   const TempFolder folder_;
-  std::map<std::string, pid_t> pids_;
+  std::map<std::string, TestProgram> servers_;
   size_t added_ = 0;
   std::unique_ptr<Client> watcher_;
   std::optional<PresenceLog> room_;

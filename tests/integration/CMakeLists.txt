@@ -24,6 +24,10 @@ belfry_test(presence_client_test
   SOURCES presence_client_test.cc
   DEPS belfry_belfryd_process belfry_tcp_proxy belfry::client
   LABELS integration)
+belfry_test(group_client_test
+  SOURCES group_client_test.cc
+  DEPS belfry_belfryd_process belfry::client
+  LABELS integration)
 belfry_test(replay_client_test
   SOURCES replay_client_test.cc
   DEPS belfry_belfryd_process belfry::client
@@ -40,7 +44,7 @@ if(TARGET PkgConfig::HIREDIS)
   add_dependencies(hiredis_test belfryd)
 endif()
 foreach(test grpcpp_smoke_test daemon_test client_library_test client_network_test client_users_test presence_client_test
-             replay_client_test session_resume_test)
+             group_client_test replay_client_test session_resume_test)
   add_dependencies(${test} belfryd belfry_cli)
 endforeach()
 # No broker of ours runs in these.
@@ -107,6 +111,7 @@ belfry_script_test(belfry_backup /usr/bin/python3 tests/integration/belfry_backu
 belfry_script_test(restored_topics /usr/bin/python3 tests/integration/restored_topics_test.py)
 belfry_script_test(bad_days /usr/bin/python3 tests/integration/bad_days_test.py)
 belfry_script_test(belfry_replay_command /usr/bin/python3 tests/integration/belfry_replay_command_test.py)
+belfry_script_test(groups /usr/bin/python3 tests/integration/groups_test.py)
 belfry_script_test(presence_command /usr/bin/python3 tests/integration/presence_command_test.py)
 belfry_script_test(values /usr/bin/python3 tests/integration/values_test.py)
 belfry_script_test(belfry_sub_losses /usr/bin/python3 tests/integration/belfry_sub_losses_test.py)
@@ -199,7 +204,7 @@ if(NODE)
   belfry_script_test(lint_node_client npm --prefix clients/node run lint)
   foreach(test close guide broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
     careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
-    presence leases held-faults requests refused-holds)
+    presence leases held-faults requests refused-holds groups)
     belfry_script_test(node_client_${test} ${NODE} --test clients/node/test/${test}.test.mjs)
   endforeach()
 

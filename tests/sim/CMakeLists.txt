@@ -77,7 +77,12 @@ belfry_test(cluster_sim_test
   SOURCES cluster_lives.cc cluster_mutants_test.cc cluster_sim_test.cc
   DEPS belfry_cluster_mutants
   LABELS sim TIMEOUT 600)
-foreach(test replay_sim_test cluster_sim_test)
+get_target_property(sources belfry_group_dispatch BELFRY_SOURCES)
+belfry_test(groups_sim_test
+  SOURCES groups_sim_test.cc ${sources}
+  DEPS belfry_core_mutants belfry_proto
+  LABELS sim TIMEOUT 600)
+foreach(test replay_sim_test cluster_sim_test groups_sim_test)
   target_compile_definitions(${test} PRIVATE BELFRY_SIM_SEEDS=${seeds})
 endforeach()
 

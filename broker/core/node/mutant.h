@@ -127,6 +127,14 @@ enum class Mutant : uint8_t {
   kMovedWithoutValues,
   // broker/replicas/raft: replicas.cc
   kSaidBeforeStored,
+  // broker/groups: progress.cc, dispatcher.cc
+  kUndoneNotStored,
+  kDoneReadAgain,
+  kKeyReleasedOnFailure,
+  kDeadlineIgnored,
+  kDoneBeforeDeadLetter,
+  kStaleFailureCounted,
+  kSuspectsPrefetched,
 };
 
 #ifdef BELFRY_MUTANTS

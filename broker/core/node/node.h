@@ -24,6 +24,7 @@
 namespace belfry::core {
 
 class Broker;
+class GroupRequests;
 class ReplayCatalog;
 
 struct Node {
@@ -46,6 +47,8 @@ struct Node {
   std::atomic<Instant> live_at{};
   // None: this node has no replay topics. Set before the first broker runs.
   ReplayCatalog* replay = nullptr;
+  // None: this node has no groups. Set before the first broker runs.
+  GroupRequests* groups = nullptr;
   // Runs the function on that reactor, with its broker: soon, in order, never refused. Never within
   // the call.
   std::function<void(DestinationId reactor, std::function<void(Broker&)> function)> control;

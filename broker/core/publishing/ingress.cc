@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "broker/core/message/value_change.h"
+#include "broker/core/node/group_requests.h"
 #include "common/check.h"
 #include "common/topic/client_topics.h"
+#include "common/topic/group_topics.h"
 #include "common/topic/topic.h"
 
 namespace belfry::core {
@@ -83,6 +85,14 @@ PublishOutcome Ingress::PublishToClient(const wire::PublishView& publish,
                                         const Publisher& publisher) {
   const std::optional<ClientTopic> to = ClientTopic::Parse(publish.topic);
   PublishOutcome outcome;
+  // Acknowledgements free memory, so a node that is short of it still takes them.
+  if (publish.topic == kGroupRequestsTopic && context_.node.groups != nullptr) {
+    outcome.error =
+        publisher.MaySend(publish.payload.size(), context_.clock)
+            ? context_.node.groups->Submit(publish.payload, publisher.principal, publisher.guard)
+            : ErrorCode::kRateLimited;
+    return outcome;
+  }
   if (!to || to->kind == ClientTopic::Kind::kHolder) {
     outcome.error = ErrorCode::kBadTopic;
   } else if (to->kind == ClientTopic::Kind::kKey &&
@@ -131,6 +141,12 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
   const bool replay = entry != nullptr && entry->replay;
   outcome.error = CheckPublish(publish, entry);
   if (outcome.ok() && replay) outcome.error = entry->error;
+  // Workers have the right to publish to their group's state, but only through their requests.
+  if (replay && entry->keeps_values && publish.topic.starts_with(kGroupStatePrefix) &&
+      publisher.guard != nullptr &&
+      !publisher.guard->Authorize(Right::kAdminister, {FilterKind::kLiteral, publish.topic})) {
+    outcome.error = ErrorCode::kPermissionDenied;
+  }
   if (outcome.ok() && !publisher.MaySend(publish.payload.size(), context_.clock)) {
     outcome.error = ErrorCode::kRateLimited;
   }
@@ -146,6 +162,11 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
   outcome.nodes = match.nodes;
   if (match.destinations.empty()) context_.counters.messages_without_interest.Add();
   return outcome;
+}
+
+void Ingress::PublishInternal(std::string_view topic, std::string_view payload) {
+  router_.Publish({.topic = topic, .payload = payload, .key = {}, .headers = {}}, TopicHash(topic),
+                  {});
 }
 
 PublishOutcome Ingress::PassOn(const Record& record) {

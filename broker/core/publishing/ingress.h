@@ -39,6 +39,7 @@ class Ingress {
                          uint64_t sequence = 0);
   PublishOutcome PublishNamed(const wire::PublishView& publish, const Publisher& publisher,
                               uint64_t sequence = 0);
+  void PublishInternal(std::string_view topic, std::string_view payload);
   // A message that another node has taken in for the topic's log, which it has no more.
   PublishOutcome PassOn(const Record& record);
   void SendAppends(uint64_t waiter, std::string_view producer_id);
@@ -60,7 +61,8 @@ class Ingress {
   bool IsTopic(std::string_view topic) const {
     return topic.size() <= context_.limits.topic_bytes_max && IsDoorTopic(topic);
   }
-  // To a mailbox or to the address of a key (client_topics.h). Other topics are refused.
+  // To a mailbox, to the address of a key (client_topics.h), or to groups. Other topics are
+  // refused.
   PublishOutcome PublishToClient(const wire::PublishView& publish, const Publisher& publisher);
   // Of one whose topic is one.
   ErrorCode CheckPublish(const wire::PublishView& publish, const ReplayCatalog::Entry* topic) const;

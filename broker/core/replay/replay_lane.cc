@@ -336,7 +336,8 @@ uint32_t ReplayLane::topics_with_values() const {
 std::optional<uint64_t> ReplayLane::Behind(std::string_view topic) const {
   const auto found = cursors_.find(topic);
   if (found == cursors_.end()) return std::nullopt;
-  const Offset head = found->second.topic->head();
+  // Of a log on another node, hints are newer than the handle.
+  const Offset head = std::max(found->second.topic->head(), found->second.head_seen);
   return head - std::min(head, found->second.next);
 }
 
@@ -359,7 +360,7 @@ void ReplayLane::Pump() {
     // Its log was replaced meanwhile.
     const bool is_there = cursor != nullptr && cursor->topic.get() == topic.get();
     const bool is_behind = is_there && cursor->next < cursor->head_seen;
-    if (is_behind && Rest(*cursor)) return;
+    if (is_behind && owner_.gives_way() && Rest(*cursor)) return;
     behind_.pop_front();
     if (is_there) cursor->waiting = false;
     if (!is_behind) continue;
@@ -371,7 +372,7 @@ void ReplayLane::Pump() {
         {.topic = topic,
          .from = from,
          .to = cursor->reads_values() ? cursor->values_end : std::numeric_limits<Offset>::max(),
-         .bytes_max = lanes_.ReadBytes(),
+         .bytes_max = lanes_.ReadBytes(owner_.gives_way()),
          .skip_damaged = start_.skip_damaged,
          .values = cursor->reads_values()},
         lanes_.AtHome(key_, [topic, from](ReplayLane& lane, const ReadAnswer& answer) {

@@ -70,6 +70,9 @@ class ReplayLane final : public Lane {
     virtual const std::string& client_id() const = 0;
     // Somebody is there to read.
     virtual bool attended() const = 0;
+    // Its reads rest while live messages flow (ReplayPace). Those of a group do not, because the
+    // group's own deliveries are live messages.
+    virtual bool gives_way() const { return true; }
     virtual void OnJoined(ReplayLane& lane, const Subscription& subscription) = 0;
     // The start is resolved, or refused.
     virtual void OnReplayResolved(ReplayLane& lane, ErrorCode error) = 0;

@@ -25,9 +25,9 @@ ReplayLane* ReplayLanes::Find(uint64_t key) const {
   return found == lanes_.end() ? nullptr : found->second;
 }
 
-size_t ReplayLanes::ReadBytes() const {
+size_t ReplayLanes::ReadBytes(bool gives_way) const {
   return std::clamp(kReadBudget / std::max<size_t>(lanes_.size(), 1), kReadBytesMin,
-                    pace_.live(now()) ? ReplayPace::kChunkBytes : kReadBytesMax);
+                    gives_way && pace_.live(now()) ? ReplayPace::kChunkBytes : kReadBytesMax);
 }
 
 void ReplayLanes::GoOnReading() {

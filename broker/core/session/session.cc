@@ -38,7 +38,7 @@ Session::Session(SessionHost& host, SessionSink& sink, SessionOptions options, S
       sent_at_(opened_at_) {
   slot_ = host_.sessions.size();
   host_.sessions.push_back(this);
-  host_.context.counters.sessions.Add();
+  if (!options_.internal) host_.context.counters.sessions.Add();
 }
 
 Session::~Session() {
@@ -46,7 +46,7 @@ Session::~Session() {
   host_.sessions.back()->slot_ = slot_;
   host_.sessions[slot_] = host_.sessions.back();
   host_.sessions.pop_back();
-  host_.context.counters.sessions.Subtract();
+  if (!options_.internal) host_.context.counters.sessions.Subtract();
   if (!touched_) return;
   for (std::vector<Session*>* list : {&host_.touched, &host_.flushing}) {
     std::replace(list->begin(), list->end(), this, static_cast<Session*>(nullptr));

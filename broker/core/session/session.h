@@ -64,6 +64,8 @@ struct SessionOptions {
   // Silence for three of these ends the session's connection, and something is sent at least this
   // often. Zero: off.
   Duration heartbeat{0};
+  // See Broker::OpenInternal.
+  bool internal = false;
 };
 
 class Session final : private AppendWaiter, private LiveLane::Owner, private ReplayLane::Owner {
@@ -208,6 +210,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   void OnQueued(LiveLane& lane, const LiveLane::Pushed& pushed, Instant now) override;
   void OnGap() override { Touch(); }
   void OnReplayResolved(ReplayLane& lane, ErrorCode error) override;
+  bool gives_way() const override { return !options_.internal; }
   void OnReplayReady(ReplayLane& lane) override;
   void OnReplayTrouble(ReplayLane& lane, ErrorCode error) override;
   Lane& LiveLaneFor(const ReplayLane& lane) override {

@@ -97,6 +97,7 @@ class ClusterGathering : public std::enable_shared_from_this<ClusterGathering> {
     for (const v1::TopicStatus& topic : one.busiest_topics()) merged_busiest_.Add(topic);
     for (const v1::TopicStatus& topic : one.replay_topics()) merged_replay_.Add(topic);
     for (const v1::SessionStatus& session : one.slowest_sessions()) sessions_.Add(session);
+    for (const v1::GroupStatus& group : one.groups()) groups_.emplace(group.group(), group);
   }
 
   void OnOverviews(const OtherAnswers& others) {
@@ -157,6 +158,7 @@ class ClusterGathering : public std::enable_shared_from_this<ClusterGathering> {
     for (v1::SessionStatus& session : sessions_.Take()) {
       *lists_.add_slowest_sessions() = std::move(session);
     }
+    for (auto& [name, group] : groups_) *lists_.add_groups() = std::move(group);
     done_(std::move(lists_));
   }
 
@@ -167,6 +169,7 @@ class ClusterGathering : public std::enable_shared_from_this<ClusterGathering> {
   Merged merged_replay_;
   Topics busiest_;
   Topics replay_;
+  std::map<std::string, v1::GroupStatus> groups_;
   Ranking<v1::SessionStatus, SlowerSession> sessions_{kOverviewListMax};
 };
 

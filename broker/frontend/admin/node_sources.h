@@ -77,6 +77,8 @@ struct NodeSources {
   std::function<void(const v1::RecoverTopicsRequest& request,
                      std::function<void(const StatusOr<v1::RecoverTopicsResponse>&)> done)>
       recover_topics;
+  // The groups of workers that this node runs, as of the last second. None: it runs none (tests).
+  std::function<std::vector<v1::GroupStatus>()> groups;
   // The other nodes of the cluster, as this one sees them. None: it takes part in none.
   std::function<std::vector<cluster::PeerStatus>()> peers;
   // What each node has of topics with copies, this one included. None: as above.

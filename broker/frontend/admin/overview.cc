@@ -176,6 +176,9 @@ class ListGathering : public std::enable_shared_from_this<ListGathering> {
       session.set_node_id(sources_.node_id);
       *overview_.add_slowest_sessions() = std::move(session);
     }
+    if (sources_.groups) {
+      for (v1::GroupStatus& group : sources_.groups()) *overview_.add_groups() = std::move(group);
+    }
     done_(std::move(overview_));
   }
 

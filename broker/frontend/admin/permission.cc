@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/error_code.h"
+#include "common/topic/group_topics.h"
 
 namespace belfry::frontend::admin {
 namespace {
@@ -59,6 +60,8 @@ void Permission::LeaveOutHidden(v1::Overview& overview) {
   const auto sees_topic = [this](const auto& topic) { return SeesTopic(topic.topic()); };
   Keep(*overview.mutable_busiest_topics(), sees_topic);
   Keep(*overview.mutable_replay_topics(), sees_topic);
+  Keep(*overview.mutable_groups(),
+       [this](const auto& group) { return SeesTopic(GroupStateTopic(group.group())); });
   Keep(*overview.mutable_slowest_sessions(), [this](const auto& session) { return Sees(session); });
   if (guard_.Shows(Right::kOperate, kEveryTopic)) return;
   // How many others there are is not for it, either.

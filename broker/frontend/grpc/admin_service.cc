@@ -15,6 +15,7 @@
 #include "broker/frontend/admin/permission.h"
 #include "broker/frontend/admin/session_status.h"
 #include "broker/frontend/grpc/backup_call.h"
+#include "broker/frontend/grpc/group_calls.h"
 #include "broker/frontend/grpc/rights_calls.h"
 #include "broker/frontend/grpc/session_list.h"
 #include "broker/frontend/grpc/topic_list.h"
@@ -254,6 +255,7 @@ void AddAdminService(rpc::ServiceTable& table, const ServiceContext& context) {
   AddRightsCalls(table);
   AddSessions(table, context);
   AddTopics(table, context);
+  AddGroupCalls(table, context);
   if (context.backups.run) {
     rpc::AddServerStreaming<v1::BackupRequest>(
         table, "/belfry.v1.Admin/Backup", {},

@@ -55,6 +55,8 @@ constexpr Method kMethods[] = {
     {"/belfry.v1.Admin/GetTopic", Need::kOperateAny},
     {"/belfry.v1.Admin/SetTopic", Need::kAdministerAny},
     {"/belfry.v1.Admin/DeleteTopic", Need::kAdministerAny},
+    {"/belfry.v1.Admin/GetGroup", Need::kOperateAny},
+    {"/belfry.v1.Admin/ChangeGroup", Need::kAdministerAny},
     {"/belfry.v1.Admin/DrainNode", Need::kAdministerAll},
     {"/belfry.v1.Admin/ChangeNodes", Need::kAdministerAll},
     {"/belfry.v1.Admin/RecoverTopics", Need::kAdministerAll},

@@ -4,6 +4,7 @@
 #include "broker/frontend/admin/ask_broker.h"
 #include "broker/frontend/admin/topic_status.h"
 #include "common/topic/client_topics.h"
+#include "common/topic/group_topics.h"
 #include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
@@ -52,7 +53,8 @@ void TopicList::GatherLiterals() {
          looks < kLooksPerStep) {
     interest.ForEachLiteral(part_++, [&](std::string_view text) {
       ++looks;
-      if (!ClientTopic::Parse(text) && batch_.range().Holds(text)) names_.emplace_back(text);
+      const bool is_internal = ClientTopic::Parse(text) || text.starts_with(kGroupHostPrefix);
+      if (!is_internal && batch_.range().Holds(text)) names_.emplace_back(text);
     });
   }
   for (size_t i = 0; i < kTopicsPerStep && !names_.empty(); ++i) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/frontend/web/fetch.h"
+#include "broker/frontend/web/groups.h"
 #include "broker/frontend/web/page.h"
 #include "broker/frontend/web/publish.h"
 #include "broker/frontend/web/subscribe.h"
@@ -109,13 +110,14 @@ void RequestHandler::Route() {
     return;
   }
   const bool publishes = path == "/publish";
-  if (!publishes && path != "/subscribe" && path != "/fetch") {
+  const bool posts = publishes || path == "/pull" || path == "/ack";
+  if (!posts && path != "/subscribe" && path != "/fetch") {
     return Answer(Response::Refusal(
         404,
-        "there are POST /publish?topic=..., GET /subscribe?topic=... and GET /fetch?topic=... "
-        "here"));
+        "there are POST /publish?topic=..., GET /subscribe?topic=..., GET /fetch?topic=..., "
+        "POST /pull?group=... and POST /ack?group=... here"));
   }
-  if (const std::string_view method = publishes ? "POST" : "GET"; request_.method != method) {
+  if (const std::string_view method = posts ? "POST" : "GET"; request_.method != method) {
     Response response = Response::Refusal(405, fmt::format("use {} for {}", method, path));
     response.headers.emplace_back("allow", method);
     return Answer(std::move(response));
@@ -125,6 +127,10 @@ void RequestHandler::Route() {
     exchange_ = Publish(*this, request_, *query);
   } else if (path == "/subscribe") {
     exchange_ = Subscribe(*this, request_, *query);
+  } else if (path == "/pull") {
+    exchange_ = Pull(*this, request_, *query);
+  } else if (path == "/ack") {
+    exchange_ = Acknowledge(*this, request_, *query);
   } else {
     exchange_ = Fetch(*this, *query);
   }

@@ -34,6 +34,8 @@ int StatusOf(ErrorCode error) {
     case ErrorCode::kUnauthenticated:
     case ErrorCode::kLoginEnded:
       return 401;
+    case ErrorCode::kNoGroup:
+      return 404;
     case ErrorCode::kConditionFailed:
     case ErrorCode::kNotANumber:
       return 409;

@@ -40,6 +40,7 @@
 #include "belfry/subscription.h"
 #include "belfry/topic_filter.h"
 #include "belfry/values.h"
+#include "belfry/worker.h"
 
 namespace belfry {
 
@@ -163,6 +164,13 @@ class BELFRY_API Client {
   // For a request that came to Subscribe, whose reply takes longer.
   void Reply(const Message& request, std::string_view payload);
 
+  // Joins a group of workers: see worker.h. `filter` is a topic or a wildcard.
+  [[nodiscard]] Worker Work(std::string_view group, std::string_view filter, MessageHandler handler,
+                            WorkOptions options = {});
+  // As Serve, but each request goes to only one worker of the group.
+  [[nodiscard]] Worker ServeInGroup(std::string_view group, std::string_view filter,
+                                    RequestHandler handler, WorkOptions options = {});
+
   // Reads a replay topic's history and visits each message, on this thread, until the end, or until
   // `visit` returns false. Waits for the network; holds one batch at a time. It uses a connection
   // of its own to the node that the client is connected to, or any other. Close ends it. Not for an
@@ -185,9 +193,9 @@ class BELFRY_API Client {
   bool Flush(std::chrono::milliseconds timeout);
   // Takes no more publishes (they fail), waits for the outcomes of the others, says goodbye and
   // closes. False: the time was over first; what was open then ended as in Close.
-  // Before that, members leave and leases are released; after Close they end by leave_after. A
-  // client with leases first ends its subscriptions, waits for their handlers and saves their
-  // positions.
+  // Before that, workers stop, members leave and leases are released; after Close they end by
+  // leave_after. A client with leases first ends its subscriptions, waits for their handlers and
+  // saves their positions.
   bool Drain(std::chrono::milliseconds timeout);
   bool Drain(std::chrono::milliseconds timeout, HandOver hand_over);
   // Ends everything now: publishes that were written and not answered end UNKNOWN, those never

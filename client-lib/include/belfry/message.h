@@ -45,6 +45,8 @@ class BELFRY_API Message {
   std::chrono::system_clock::time_point time() const;
   // Replay topics only, in live subscriptions too.
   std::optional<Position> position() const;
+  // For a worker of a group: which try this is. Otherwise 1.
+  uint32_t tries() const;
 
   // Calls visit(name, value) for each header, in order.
   void ForEachHeader(

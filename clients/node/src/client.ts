@@ -25,6 +25,8 @@ import { checkServe, Serving, type RequestHandler, type ServeOptions } from './s
 import { checkStart, type Start } from './start.js';
 import { Subscription, type Handler, type SubscribeOptions, type SubscriptionOwner } from './subscription.js';
 import { changeOf, checkKey, type AddOptions, type PutOptions, type RemoveOptions, type Stored } from './values.js';
+import { checkMembership, type WorkOptions } from './work-options.js';
+import { Worker, type WorkHandler } from './worker.js';
 
 const PUBLISH_OPTIONS = new Set(['ack', 'headers', 'key', 'timeout', 'counts']);
 const SUBSCRIBE_OPTIONS = new Set(['start', 'keys', 'skipDamaged', 'name', 'overflow', 'queueMessages', 'queueBytes', 'onGap', 'onStarted',
@@ -54,6 +56,10 @@ export class Client implements AsyncDisposable {
   readonly #serving: Serving;
   readonly #requests: Requests;
   readonly #held: HeldValues;
+  readonly #link: Link;
+  readonly #workers = new Set<Worker>();
+  // From the call of close(); and from when its workers have stopped.
+  #closing: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
 
   /** @internal */
@@ -66,6 +72,7 @@ export class Client implements AsyncDisposable {
     setMaxListeners(0, this.#ending.signal);
     this.#gets = new Gets(connection, options, this.#ending.signal);
     const link: Link = { connection, subscribe: (filter, handler, events, start) => this.#route(filter, handler, events, start) };
+    this.#link = link;
     this.#serving = new Serving(connection);
     this.#requests = new Requests(link);
     this.#held = new HeldValues(link, this.#serving);
@@ -278,6 +285,27 @@ export class Client implements AsyncDisposable {
     return handled(this.#whileOpen(() => this.#requests.ask('requestAll', topic, payload, options ?? {})));
   }
 
+  /**
+   * Joins a group of workers, and creates it if there is none. Each message of the topics that match goes to one worker of the group. If
+   * its topic has replay, it comes again until a handler has returned, so a handler may get it twice. Resolves when the worker has joined.
+   */
+  work(group: string, filter: string, handler: WorkHandler, options?: WorkOptions): Promise<Worker> {
+    return this.#whileOpen(() => {
+      if (typeof handler !== 'function') throw new InvalidOption(`work: the handler must be a function, not ${describe(handler)}`);
+      const worker: Worker = new Worker(this.#link, checkMembership(group, filter, options ?? {}), handler, () => this.#workers.delete(worker));
+      this.#workers.add(worker);
+      return worker.ready;
+    });
+  }
+  /** As `serve`, but each request goes to only one worker of the group. `concurrency` is 100 by default. */
+  serveInGroup(group: string, filter: string, handler: RequestHandler, options?: WorkOptions): Promise<Worker> {
+    return this.#whileOpen(() => {
+      checkServe(handler, {});
+      // A request that is lost ends with a timeout at its sender.
+      return this.work(group, filter, this.#serving.workHandlerFor(group, handler), { concurrency: 100, onGap() {}, ...options });
+    });
+  }
+
   // What `call` throws becomes a rejection.
   #whileOpen<T>(call: () => Promise<T>): Promise<T> {
     try {
@@ -294,12 +322,19 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Ends the subscriptions, and leaves nothing behind. Waits for handlers that are at work, for outcomes of what was published,
+   * Ends the subscriptions and workers, and leaves nothing behind. Waits for handlers that are at work, for outcomes of what was published,
    * and until positions are saved, but at most `timeout` ms (5,000) in all. Then releases its leases. Its members leave at once; with
    * `handOver` they stay for their `leaveAfter`, so that they can join through another server without leaving first.
    */
   close({ timeout = 5000, handOver = false }: { timeout?: number; handOver?: boolean } = {}): Promise<void> {
-    return (this.#closed ??= this.#close(timeout, handOver));
+    return (this.#closing ??= this.#workers.size === 0 ? (this.#closed = this.#close(timeout, handOver)) : this.#stopWorkersFirst(timeout, handOver));
+  }
+  // Their handlers can use the client until they have finished.
+  async #stopWorkersFirst(timeout: number, handOver: boolean): Promise<void> {
+    const began = performance.now();
+    await within(timeout, Promise.all([...this.#workers].map(worker => worker.stop())));
+    for (const worker of [...this.#workers]) worker.end();
+    await (this.#closed = this.#close(Math.max(0, timeout - (performance.now() - began)), handOver));
   }
   async #close(timeout: number, handOver: boolean): Promise<void> {
     const why = new BelfryError('CLIENT_CLOSED', 'the client was closed');
@@ -311,9 +346,7 @@ export class Client implements AsyncDisposable {
       await Promise.all([this.flush(), ...subscriptions.map(subscription => subscription.rest()), this.#serving.rest().then(() => this.flush())]);
       await this.#saver?.finish();
     };
-    let timer: NodeJS.Timeout | undefined;
-    await Promise.race([this.#held.drain(why, handOver, finish()), new Promise<void>(resolve => (timer = setTimeout(resolve, timeout)))]);
-    clearTimeout(timer);
+    await within(timeout, this.#held.drain(why, handOver, finish()));
     this.#held.close();
     const released = this.#release();
     this.#connection.observers.delete(this.#observer);
@@ -322,6 +355,13 @@ export class Client implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+// Waits for `work`, but at most `timeout` ms.
+async function within(timeout: number, work: Promise<unknown>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  await Promise.race([work, new Promise<void>(resolve => (timer = setTimeout(resolve, timeout)))]);
+  clearTimeout(timer);
 }
 
 function checkPublish(options: PublishOptions): void {

@@ -47,6 +47,9 @@ const CODES: Record<number, [name: string, cure: string]> = {
   38: ['TOO_MANY_KEYS', 'remove some keys, or raise the setting `keys` of the topic'],
   39: ['NOT_A_NUMBER', 'put a whole number first'],
   40: ['LANE_HALF_FULL', 'do less in the handlers, or messages will be lost'],
+  41: ['BAD_GROUP', 'correct the name, the filter or the setting'],
+  42: ['NO_GROUP', 'create the group first'],
+  43: ['GROUP_UNAVAILABLE', 'try again, and check the status of the broker'],
   100: ['CLIENT_CLOSED', 'use a client that is open'],
   101: ['TIMEOUT', 'check the connection to the broker, or allow more time'],
   102: ['IN_FLIGHT_FULL', 'await what was published before, or raise `publishBytes`'],
@@ -147,11 +150,13 @@ export class InvalidOption extends BelfryError {
 
 for (const type of [BelfryError, ConnectError, PublishError, RequestError, SubscribeError, InvalidOption]) shareInstanceof(type);
 
+export function codeName(number: number): string {
+  return CODES[number]?.[0] ?? `CODE_${number}`;
+}
+
 /** A belfry.v1.Error. */
 export function errorFrom(error: Fields): BelfryError {
-  const number = error.number(wire.Error.code);
-  const name = CODES[number]?.[0] ?? `CODE_${number}`;
-  return told(name, error.text(wire.Error.text), error.number(wire.Error.retryable) !== 0);
+  return told(codeName(error.number(wire.Error.code)), error.text(wire.Error.text), error.number(wire.Error.retryable) !== 0);
 }
 
 function told(code: string, text: string, retryable: boolean): BelfryError {

@@ -19,3 +19,5 @@ export type { RequestHandler, ServeOptions } from './serving.js';
 export type { Start } from './start.js';
 export { Subscription, type Handler, type SubscribeOptions } from './subscription.js';
 export type { AddOptions, ChangeOptions, PutOptions, RemoveOptions, Stored } from './values.js';
+export type { WorkOptions } from './work-options.js';
+export type { Worker, WorkHandler } from './worker.js';

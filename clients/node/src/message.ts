@@ -13,6 +13,8 @@ import * as wire from './wire.js';
 export class Message {
   /** Tells messages from gaps and the other items of a stream. */
   declare readonly kind: 'message';
+  /** For a worker of a group: which try this is. Otherwise 1. */
+  declare readonly tries: number;
 
   /** @internal */
   constructor(
@@ -95,5 +97,5 @@ export class Message {
     return `Message ${this.topic}: ${text.length > 200 ? `${text.slice(0, 200)}…` : text}`;
   }
 }
-Object.defineProperty(Message.prototype, 'kind', { value: 'message' });
+Object.defineProperties(Message.prototype, { kind: { value: 'message' }, tries: { value: 1 } });
 shareInstanceof(Message);

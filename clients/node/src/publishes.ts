@@ -93,6 +93,8 @@ export class Publishes {
   #soonest = Infinity;
   readonly #keep = (resolve: Resolve): void => void this.#resolves.push(resolve);
 
+  readonly #unreported = new WeakSet<Promise<Published>>();
+
   #sequence = 0;
   #waiting: Batch[] = [];
   #inFlight: Batch[] = [];
@@ -146,6 +148,11 @@ export class Publishes {
       setImmediate(() => (this.#full = undefined));
     }
     return this.#full;
+  }
+  /** For a publish of the library itself, which looks at the outcome: its failure is no notice. */
+  unreported(publish: Promise<Published>): Promise<Published> {
+    this.#unreported.add(publish);
+    return publish;
   }
   /** A promise that fails. If nobody awaits it, that does no harm. */
   refuse(code: string, why: string, retryable = false): Promise<never> {
@@ -357,7 +364,7 @@ export class Publishes {
     batch.promises[index].catch(() => {});
     resolve(Promise.reject(error));
     // A program that asks for more than the usual outcome looks at it.
-    if (batch.ack === 'none' || batch.ack === 'accepted') this.#onFailure(error);
+    if ((batch.ack === 'none' || batch.ack === 'accepted') && !this.#unreported.has(batch.promises[index])) this.#onFailure(error);
   }
 }
 

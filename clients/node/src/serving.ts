@@ -60,6 +60,14 @@ export class Serving {
     };
   }
 
+  /** The handler for a worker of `group`, which counts as a subscriber of its own. */
+  workHandlerFor(group: string, handler: RequestHandler): (request: Message) => Promise<void> | undefined {
+    return request => {
+      const { 'belfry-reply-to': mailbox = '', 'belfry-request-id': id = '' } = request.headers;
+      return isMailbox(mailbox) ? this.#answer(handler, request, `group ${group}`, mailbox, id) : undefined;
+    };
+  }
+
   /** Resolves when the requests that handlers are working on have their replies. */
   async rest(): Promise<void> {
     await Promise.all(this.#atWork);

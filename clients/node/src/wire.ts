@@ -43,8 +43,7 @@ export const TopicAttached = { lane: 1, topic: 2, next: 3, floor: 4, verdict: 5,
 export const Gap = { lane: 1, cause: 2, topics: 3, count: 4, countKnown: 5 } as const;
 export const TopicGap = { topic: 1, count: 2, epoch: 3, fromOffset: 4, toOffset: 5 } as const;
 
-// The fields behind the payload.
-export const Message = { headers: 3, key: 4, timeUnixUs: 5, publisher: 6 } as const;
+export const Message = { topic: 1, payload: 2, headers: 3, key: 4, timeUnixUs: 5, publisher: 6 } as const;
 export const Header = { key: 1, value: 2 } as const;
 export const Run = { epoch: 2, baseOffset: 3, count: 4, firstIndex: 5 } as const;
 export const Publish = { topic: 1, headers: 3, key: 4, ack: 5, wantOutcome: 6 } as const;
@@ -55,3 +54,14 @@ export const PublishOutcome = {
 
 export const MessageBatch = { gap: 3, values: 4 } as const;
 export const FetchRequest = { topic: 1, from: 2, toOffset: 3, maxMessages: 4, keys: 6, countValues: 7 } as const;
+
+// Of groups.proto and admin.proto.
+export const GroupRequest = {
+  kind: 1, group: 2, mailbox: 3, filter: 4, settings: 5, start: 6, worker: 7, parallel: 8, window: 9, held: 10, done: 11, failed: 12,
+} as const;
+export const GroupRequestKind = { work: 0, join: 1, leave: 2 } as const;
+export const GroupFailure = { id: 1, reason: 2 } as const;
+export const GroupSettings = { deadline: 1, tries: 2, backoff: 3, deadLetter: 4, orderByKey: 5, expireAfter: 6 } as const;
+export const GroupStart = { now: 1, timeUnixUs: 2, ageUs: 3 } as const;
+export const GroupReply = { errorCode: 1, errorText: 2, deadlineMs: 3, deliveries: 4, gaps: 5 } as const;
+export const GroupDelivery = { id: 1, tries: 2, epoch: 3, offset: 4, message: 5 } as const;

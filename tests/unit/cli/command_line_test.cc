@@ -418,7 +418,7 @@ void ExpectHelpWithAnExample(const CommandReference& command) {
 
 TEST(CommandLine, EveryCommandHasHelpWithAnExample) {
   const CommandReference belfry = ReadCommandReference();
-  EXPECT_EQ(belfry.commands.size(), 24u);
+  EXPECT_EQ(belfry.commands.size(), 26u);
   ExpectHelpWithAnExample(belfry);
 }
 

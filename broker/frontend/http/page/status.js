@@ -247,6 +247,18 @@ const replay = new Table("replay", [
   },
 ]);
 
+const groups = new Table("groups", [
+  { label: "Group", kind: "name", show: (g) => visible(g.group) },
+  { label: "Filter", kind: "text", show: (g) => visible(g.filter) },
+  { label: "Node", kind: "text node", show: (g) => visible(g.node_id) },
+  { label: "Workers", show: (g) => count(g.workers_total) },
+  { label: "Lag", show: (g) => count(g.lag) },
+  { label: "Oldest", show: (g) => (g.lag === 0 ? "–" : age(g.oldest_ms)), tone: (g) => (g.oldest_ms > 60_000 ? "warn" : "") },
+  { label: "Open", show: (g) => count(g.open) },
+  { label: "Dead letters", show: (g) => count(g.dead), tone: () => "warn" },
+  { label: "Problem", kind: "text", show: (g) => visible(g.problem) || "–", tone: () => "warn" },
+]);
+
 const stateOf = (s) => (s.state === "SESSION_STATE_PARKED" ? "waiting for its client" : "connected") + (s.slow ? ", slow" : "");
 const sessions = new Table("sessions", [
   { label: "Client", kind: "name", show: (s) => visible(s.client_id), link: (s) => addressOf("session", s.session_id) },
@@ -364,12 +376,14 @@ function showLists(status) {
   topics.atMost = status.statuses.length > 1;
   topics.show(status.busiest_topics, status.topics_total);
   replay.show(status.replay_topics, status.replay_topics_total);
+  groups.show(status.groups.sort((a, b) => b.lag - a.lag), status.groups.length);
+  groups.section.hidden = status.groups.length === 0;
   sessions.remark = status.slow_sessions_total > 0 ? `${count(status.slow_sessions_total)} slow` : "";
   sessions.show(status.slowest_sessions, status.statuses.reduce((sum, node) => sum + node.sessions, 0));
   for (const node of status.nodes) node.status = status.statuses.find(({ node_id }) => node_id === node.node_id);
   nodes.show(status.nodes, status.nodes.length);
   nodes.section.hidden = status.nodes.length < 2;
-  for (const id of ["replay", "sessions"]) byId(id).classList.toggle("alone", status.nodes.length < 2);
+  for (const id of ["replay", "groups", "sessions"]) byId(id).classList.toggle("alone", status.nodes.length < 2);
 }
 
 // Sentences above all else: [text, tone].

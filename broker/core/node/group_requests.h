@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Takes what clients publish to kGroupRequestsTopic. broker/groups implements it.
+//
+// Threads: Thread-safe; called on the publisher's reactor, and calls nothing there.
+#pragma once
+
+#include <string_view>
+
+#include "broker/rights/guard.h"
+#include "common/error_code.h"
+
+namespace belfry::core {
+
+class GroupRequests {
+ public:
+  // `guard`: null if the client may do everything. Only a request without a usable mailbox is
+  // refused here; other refusals go to the mailbox.
+  virtual ErrorCode Submit(std::string_view request, std::string_view user,
+                           rights::Guard* guard) = 0;
+
+ protected:
+  ~GroupRequests() = default;
+};
+
+}  // namespace belfry::core

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/frontend/grpc/group_calls.h"
+
+#include <fmt/format.h>
+
+#include <memory>
+#include <utility>
+
+#include "broker/groups/group_call.h"
+#include "net/rpc/refused_call.h"
+#include "net/rpc/typed_method.h"
+
+namespace belfry::frontend::grpc {
+namespace {
+
+Status StatusOfReply(const v1::GroupReply& reply) {
+  const auto code = static_cast<ErrorCode>(reply.error_code());
+  switch (code) {
+    case ErrorCode::kNone:
+      return {};
+    case ErrorCode::kNoGroup:
+      return NotFound(reply.error_text());
+    case ErrorCode::kBadGroup:
+      return InvalidArgument(reply.error_text());
+    case ErrorCode::kPermissionDenied:
+      return MakeStatus(StatusCode::kPermissionDenied,
+                        fmt::format("{}: {}", ErrorCodeName(code), reply.error_text()));
+    default:
+      // UNAVAILABLE would mean that this node does not answer.
+      return FailedPrecondition(reply.error_text());
+  }
+}
+
+// On the wire a unary call is a stream of one response. Unlike a Responder, this handler is
+// destroyed with its call, and so is the GroupCall.
+class GroupCallHandler final : public rpc::CallHandler {
+ public:
+  GroupCallHandler(const ServiceContext& context, rpc::Call& call, v1::GroupRequest request) {
+    group_call_.emplace(context.broker(call.reactor()),
+                        groups::GroupCall::Caller{call.peer().principal, call.peer().login},
+                        std::move(request), Duration(0), [&call](const v1::GroupReply& reply) {
+                          if (reply.error_code() == 0) rpc::WriteMessage(call, reply.status());
+                          call.Finish(StatusOfReply(reply));
+                        });
+  }
+  void OnMessage(std::string_view /*message*/) override {}
+  void OnClosed(const Status& /*how*/) override { group_call_.reset(); }
+
+ private:
+  std::optional<groups::GroupCall> group_call_;
+};
+
+std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
+                                              const v1::ChangeGroupRequest& change,
+                                              rpc::Call& call) {
+  using Change = v1::ChangeGroupRequest;
+  if (!Change::Action_IsValid(change.action())) {
+    return rpc::RefuseCall(call, InvalidArgument("this broker does not know that action"));
+  }
+  v1::GroupRequest request;
+  request.set_group(change.group());
+  *request.mutable_start() = change.start();
+  if (change.action() == Change::ACTION_SET) {
+    request.set_kind(v1::GroupRequest::KIND_SET);
+    request.set_filter(change.filter());
+    *request.mutable_settings() = change.settings();
+  } else {
+    request.set_kind(change.action() == Change::ACTION_REPLAY ? v1::GroupRequest::KIND_REPLAY
+                                                              : v1::GroupRequest::KIND_DELETE);
+  }
+  if (context.log != nullptr) {
+    context.log->Info("group to be changed", {{"request", change.ShortDebugString()},
+                                              {"by", call.peer().principal},
+                                              {"by_address", call.peer().address}});
+  }
+  return std::make_unique<GroupCallHandler>(context, call, std::move(request));
+}
+
+}  // namespace
+
+void AddGroupCalls(rpc::ServiceTable& table, const ServiceContext& context) {
+  rpc::AddServerStreaming<v1::GetGroupRequest>(
+      table, "/belfry.v1.Admin/GetGroup", {},
+      [&context](const v1::GetGroupRequest& get, rpc::Call& call) {
+        v1::GroupRequest request;
+        request.set_kind(v1::GroupRequest::KIND_SHOW);
+        request.set_group(get.group());
+        return std::make_unique<GroupCallHandler>(context, call, std::move(request));
+      });
+  rpc::AddServerStreaming<v1::ChangeGroupRequest>(
+      table, "/belfry.v1.Admin/ChangeGroup", {},
+      [&context](const v1::ChangeGroupRequest& change, rpc::Call& call) {
+        return ChangeGroup(context, change, call);
+      });
+}
+
+}  // namespace belfry::frontend::grpc

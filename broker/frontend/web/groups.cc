@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/frontend/web/groups.h"
+
+#include <absl/strings/str_split.h>
+#include <fmt/format.h>
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/config/value_text.h"
+#include "broker/frontend/web/json.h"
+#include "broker/frontend/web/start.h"
+#include "broker/groups/gap_encoding.h"
+#include "broker/groups/group_call.h"
+#include "common/quantity.h"
+#include "common/topic/group_topics.h"
+
+namespace belfry::frontend::web {
+namespace {
+
+constexpr uint64_t kPullLimitMax = 1000;
+constexpr Duration kPullWaitMax = std::chrono::minutes(1);
+
+nlohmann::json JsonOfPull(const v1::GroupReply& reply) {
+  nlohmann::json json = {{"messages", nlohmann::json::array()}};
+  for (const v1::GroupDelivery& delivery : reply.deliveries()) {
+    wire::MessageView view;
+    if (!wire::MessageView::Parse(delivery.message(), &view)) continue;
+    nlohmann::json message = JsonOf(view, {delivery.epoch(), delivery.offset()});
+    message["receipt"] = std::to_string(delivery.id());
+    message["tries"] = delivery.tries();
+    json["messages"].push_back(std::move(message));
+  }
+  for (const std::string& encoded : reply.gaps()) {
+    if (const auto gap = groups::DecodeGap(encoded)) json["gaps"].push_back(JsonOf(*gap));
+  }
+  return json;
+}
+
+class GroupExchange final : public Exchange {
+ public:
+  GroupExchange(Asker& asker, const v1::GroupRequest& request, Duration wait)
+      : asker_(asker),
+        is_pull_(request.kind() == v1::GroupRequest::KIND_PULL),
+        call_(asker.broker(), {asker.user(), asker.login()}, request, wait,
+              [this](const v1::GroupReply& reply) { Answer(reply); }) {}
+
+  void GoAway() override { call_.Hurry(); }
+  // Mostly the client has gone, and messages that came later would wait for their deadline.
+  void OnInputEnd() override { call_.Hurry(); }
+
+ private:
+  void Answer(const v1::GroupReply& reply) {
+    if (reply.error_code() != 0) {
+      return asker_.Answer(
+          Response::Of(static_cast<ErrorCode>(reply.error_code()), reply.error_text()));
+    }
+    const nlohmann::json json =
+        is_pull_ ? JsonOfPull(reply) : nlohmann::json{{"acknowledged", reply.acknowledged()}};
+    asker_.Answer({.type = "application/json", .body = ToText(json) + "\n"});
+  }
+
+  Asker& asker_;
+  const bool is_pull_;
+  groups::GroupCall call_;
+};
+
+// Parameters may stand in the address, or in the body as a form.
+StatusOr<Query> ParametersOf(const Request& request, const Query& query) {
+  if (request.body.empty()) return query;
+  if (request.body.find_first_of("{[") == 0) {
+    return InvalidArgument("the body is JSON; send the parameters in the address, or as a form");
+  }
+  const std::string_view address = request.parameters();
+  return Query::Parse(address.empty() ? request.body : fmt::format("{}&{}", address, request.body));
+}
+
+Status ReadGroup(const Query& query, v1::GroupRequest& request) {
+  const auto group = query.Find("group");
+  if (!group) return InvalidArgument("name the group: group=NAME");
+  request.set_group(std::string(*group));
+  return ValidateGroupName(*group);
+}
+
+Status ReadPull(const Query& query, const core::Broker& broker, v1::GroupRequest& pull,
+                Duration& wait) {
+  Status valid = query.Check("pull", {}, {"group", "topic", "limit", "wait", "from"});
+  if (valid.ok()) valid = ReadGroup(query, pull);
+  if (!valid.ok()) return valid;
+  const auto filter = query.Find("topic");
+  if (!filter) return InvalidArgument("name the topics of the group: topic=FILTER");
+  valid = ValidateFilter({FilterKind::kWildcard, *filter}, kTopicBytesMax);
+  if (!valid.ok()) return valid;
+  pull.set_filter(std::string(*filter));
+  const auto limit = config::ParseInteger(query.Find("limit").value_or("1"));
+  if (!limit || *limit < 1 || *limit > kPullLimitMax) {
+    return InvalidArgument("limit must be a number from 1 to 1000");
+  }
+  pull.set_window(static_cast<uint32_t>(*limit));
+  const std::string_view wait_text = query.Find("wait").value_or("0");
+  const auto time = wait_text == "0" ? Duration(0) : ParseDuration(wait_text);
+  if (!time || *time > kPullWaitMax)
+    return InvalidArgument("wait must be a time with its unit, from 0s to 60s");
+  wait = *time;
+  const auto start = ParseStart(query.Find("from").value_or("earliest"), broker);
+  if (!start.ok()) return start.status();
+  using At = core::ReplayStart::At;
+  if (start->at == At::kNow) {
+    pull.mutable_start()->set_now(true);
+  } else if (start->at == At::kTime) {
+    pull.mutable_start()->set_time_unix_us(static_cast<int64_t>(start->value));
+  } else if (start->at != At::kEarliest) {
+    return InvalidArgument("a group begins from earliest, now, time: or age:");
+  }
+  return {};
+}
+
+Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
+  Status valid = query.Check("ack", {"receipt"}, {"group", "error"});
+  if (valid.ok()) valid = ReadGroup(query, request);
+  if (!valid.ok()) return valid;
+  const std::string_view error = query.Find("error").value_or("");
+  for (const std::string_view list : query.All("receipt")) {
+    const absl::string_view receipts(list.data(), list.size());
+    for (const absl::string_view text : absl::StrSplit(receipts, ',', absl::SkipEmpty())) {
+      const auto id = config::ParseInteger({text.data(), text.size()});
+      if (!id) return InvalidArgument("that is no receipt; send the field receipt of each message");
+      if (error.empty()) {
+        request.add_done(*id);
+        continue;
+      }
+      v1::GroupRequest::Failure& failure = *request.add_failed();
+      failure.set_id(*id);
+      constexpr size_t kErrorBytesMax = 400;
+      failure.set_reason(std::string(error.substr(0, kErrorBytesMax)));
+    }
+  }
+  const auto receipts = static_cast<uint64_t>(request.done_size() + request.failed_size());
+  if (receipts != 0 && receipts <= kPullLimitMax) return {};
+  return InvalidArgument("name 1 to 1000 messages: receipt=A,B");
+}
+
+}  // namespace
+
+std::unique_ptr<Exchange> Pull(Asker& asker, const Request& request, const Query& query) {
+  v1::GroupRequest pull;
+  pull.set_kind(v1::GroupRequest::KIND_PULL);
+  pull.set_worker("http " + asker.address());
+  Duration wait{0};
+  const StatusOr<Query> parameters = ParametersOf(request, query);
+  const Status valid =
+      parameters.ok() ? ReadPull(*parameters, asker.broker(), pull, wait) : parameters.status();
+  if (!valid.ok()) return Refuse(asker, 400, MessageOf(valid));
+  return std::make_unique<GroupExchange>(asker, pull, wait);
+}
+
+std::unique_ptr<Exchange> Acknowledge(Asker& asker, const Request& request, const Query& query) {
+  v1::GroupRequest results;
+  results.set_kind(v1::GroupRequest::KIND_ACKNOWLEDGE);
+  const StatusOr<Query> parameters = ParametersOf(request, query);
+  const Status valid =
+      parameters.ok() ? ReadAcknowledge(*parameters, results) : parameters.status();
+  if (!valid.ok()) return Refuse(asker, 400, MessageOf(valid));
+  return std::make_unique<GroupExchange>(asker, results, Duration(0));
+}
+
+}  // namespace belfry::frontend::web

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One group, on the node that runs it.
+//
+//     topics ─▶ GroupReader ─▶ Dispatcher ◀─▶ workers
+//                                  └─▶ GroupStore, dead letters
+//
+// Events only take note, and ask for a Step in a turn of its own. So all requests of a turn share
+// one dispatch, and nothing is published from within a session's flush.
+//
+// Threads: Confined to the host's reactor. Ownership: by the host, which removes it once it has
+// ended. The next request then loads the group again.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "belfry/v1/groups.pb.h"
+#include "broker/groups/dispatcher.h"
+#include "broker/groups/group_reader.h"
+#include "broker/groups/group_store.h"
+#include "broker/groups/group_topic_rules.h"
+#include "broker/observability/logging.h"
+#include "broker/reactors/broker_reactor.h"
+#include "net/reactor/timer.h"
+
+namespace belfry::groups {
+
+void SendError(core::Broker& broker, const std::string& mailbox, ErrorCode code,
+               const std::string& text);
+std::string NoGroupText(const std::string& name);
+
+class Group final : public std::enable_shared_from_this<Group>,
+                    private Mailboxes,
+                    private GroupReader::Owner,
+                    private GroupStore::Owner {
+ public:
+  struct Context {
+    reactors::BrokerReactor& home;
+    const GroupTopicRules& rules;
+    observability::Log& log;
+    std::string node_id;
+  };
+
+  Group(const Context& context, std::string name);
+  void Load() { store_.Load(); }
+
+  // Its rights have been checked.
+  void OnRequest(v1::GroupRequest request);
+  // Once a second.
+  void Tick();
+  // The node stops: no more messages go out.
+  void Pause() {
+    if (phase_ == Phase::kLoading) phase_ = Phase::kEnded;
+    if (phase_ == Phase::kRunning) phase_ = Phase::kPaused;
+  }
+  bool has_open_messages() const { return dispatcher_ && dispatcher_->open() != 0; }
+  bool is_saved() const { return ended() || (!store_.changed() && !store_.writing()); }
+
+  bool ended() const { return phase_ == Phase::kEnded; }
+  // None: it does not run.
+  std::optional<v1::GroupStatus> Describe() const;
+
+ private:
+  enum class Phase : uint8_t { kLoading, kRunning, kPaused, kDeleting, kEnded };
+  // A reply that waits until this version of the definition is stored.
+  struct Confirmation {
+    std::string mailbox;
+    v1::GroupRequest::Kind kind;
+    uint64_t version;
+  };
+
+  bool IsConnected(const std::string& mailbox) override;
+  void Send(const std::string& mailbox, std::string_view reply) override;
+  void OnReaderNews() override { AskForStep(); }
+  void OnStoreNews() override { AskForStep(); }
+
+  void AskForStep();
+  void Step();
+  void FinishLoading();
+  void Handle(const v1::GroupRequest& request);
+  void Create(const v1::GroupRequest& request);
+  void ChangeSettings(const v1::GroupSettings& given);
+  void BeginAt(v1::GroupStart start);
+  // With a new dispatcher, which knows no worker and no open message.
+  void Restart();
+  void FollowReader();
+  // The group's start is fixed and stored.
+  bool has_begun() const;
+  void Confirm();
+  void Write(Instant now);
+  void WriteDeadLetters();
+  void CountUnused(Instant now);
+  // `mailbox`: who has asked for it; empty: it has expired.
+  void Delete(const std::string& mailbox);
+  void End(ErrorCode code, const std::string& why);
+  std::string Problem() const;
+  core::Broker& broker() const { return context_.home.broker(); }
+
+  const Context& context_;
+  const std::string name_;
+  Phase phase_ = Phase::kLoading;
+  GroupStore store_;
+  // Only its counters are used.
+  v1::GroupStatus totals_;
+  std::optional<Dispatcher> dispatcher_;
+  // None while a group of live topics has no worker, so that requests find nobody there.
+  std::optional<GroupReader> reader_;
+  BatchWriter dead_letters_;
+  std::string dead_letter_error_;
+
+  // Those that came while it was loading.
+  std::deque<v1::GroupRequest> waiting_;
+  std::vector<Confirmation> confirmations_;
+  // The mailbox of the last replay, whose request may come more than once.
+  std::string replayed_for_;
+  // The version of the definition that has the start.
+  uint64_t start_version_ = 0;
+  bool step_due_ = false;
+  reactor::Timer timer_;
+  Instant next_check_{};
+  Instant next_save_{};
+  Instant next_dead_letters_{};
+  Instant counted_at_;
+  Duration unused_{0};
+  // A worker has sent a request since the last tick.
+  bool was_used_ = false;
+  // What the log has said last.
+  std::string logged_problem_;
+  uint64_t logged_gaps_ = 0;
+};
+
+}  // namespace belfry::groups

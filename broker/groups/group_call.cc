@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/groups/group_call.h"
+
+#include <chrono>
+#include <utility>
+
+#include "broker/core/node/group_requests.h"
+#include "common/random_id.h"
+#include "common/topic/client_topics.h"
+
+namespace belfry::groups {
+namespace {
+
+// Less than the 10 s that the command line waits.
+constexpr Duration kCallPatience = std::chrono::seconds(7);
+// The broker ticks once a second, so this means each tick.
+constexpr Duration kAskAgainAfter = std::chrono::milliseconds(500);
+
+}  // namespace
+
+GroupCall::GroupCall(core::Broker& broker, const Caller& caller, v1::GroupRequest request,
+                     Duration wait, Done done)
+    : broker_(broker),
+      user_(caller.user),
+      guard_(caller.login),
+      request_(std::move(request)),
+      wait_until_(broker.now() + wait),
+      done_(std::move(done)),
+      session_(broker.OpenInternal(*this, {.principal = user_, .heartbeat = kAskAgainAfter})) {
+  const uint64_t id[] = {RandomId(), RandomId()};
+  request_.set_mailbox(ClientTopic{ClientTopic::Kind::kMailbox, user_}.Name(
+      {reinterpret_cast<const char*>(id), sizeof(id)}));
+  session_->set_listening(false);
+  session_->Subscribe(0, {FilterKind::kLiteral, request_.mailbox()},
+                      core::OverflowPolicy::kDropOldest);
+}
+
+void GroupCall::Hurry() {
+  wait_until_ = broker_.now();
+  Ask();
+}
+
+void GroupCall::SendSubscribeResults(std::span<const core::SubscribeResult> results) {
+  if (results.front().error != ErrorCode::kNone) return Fail(results.front().error);
+  subscribed_ = true;
+  Ask();
+}
+
+void GroupCall::Ask() {
+  if (!done_ || !subscribed_) return;
+  core::GroupRequests* const groups = broker_.node().groups;
+  if (groups == nullptr) return Fail(ErrorCode::kUnsupported);
+  if (broker_.now() >= wait_until_ + kCallPatience) return Fail(ErrorCode::kGroupUnavailable);
+  if (request_.kind() == v1::GroupRequest::KIND_PULL && broker_.now() >= wait_until_) {
+    request_.set_kind(v1::GroupRequest::KIND_LAST_PULL);
+  }
+  const ErrorCode refused = groups->Submit(request_.SerializeAsString(), user_, &guard_);
+  if (refused != ErrorCode::kNone) Fail(refused);
+}
+
+void GroupCall::OnRecord(Ref<const core::Record> record) {
+  wire::MessageView message;
+  v1::GroupReply reply;
+  if (!wire::MessageView::Parse(record->bytes(), &message) ||
+      !reply.ParseFromArray(message.payload.data(), static_cast<int>(message.payload.size()))) {
+    return;
+  }
+  if (reply.error_code() == static_cast<uint32_t>(ErrorCode::kGroupUnavailable)) {
+    refusal_ = reply.error_text();
+  } else {
+    Finish(std::move(reply));
+  }
+}
+
+void GroupCall::Fail(ErrorCode code) {
+  v1::GroupReply reply;
+  reply.set_error_code(static_cast<uint32_t>(code));
+  const bool knows_why = code == ErrorCode::kGroupUnavailable && !refusal_.empty();
+  reply.set_error_text(knows_why ? refusal_ : std::string(ErrorCodeText(code)));
+  Finish(std::move(reply));
+}
+
+void GroupCall::Finish(v1::GroupReply reply) {
+  if (!done_) return;
+  broker_.node().control(broker_.self(),
+                         [alive = std::weak_ptr(alive_), done = std::exchange(done_, nullptr),
+                          reply = std::move(reply)](core::Broker& /*broker*/) {
+                           if (!alive.expired()) done(reply);
+                         });
+}
+
+}  // namespace belfry::groups

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The groups of a node. A group runs where the log of its state is led, so it needs no election of
+// its own. Requests for other groups are passed on to their nodes as live messages.
+//
+//     client ─ "$g" ─▶ Submit: rights ─▶ Route ─▶ Group
+//                                          └─ "$g.NODE" ─▶ that node's Route
+//
+// For a moment after a change of leader two nodes may run a group. That repeats messages, and loses
+// none (progress.h).
+//
+// Lifecycle: Start and Stop on the main thread, while the reactor runs. Threads: Submit and
+// Statuses are Thread-safe; the rest is Confined to the reactor. Ownership: the arguments outlive
+// it.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/core/node/group_requests.h"
+#include "broker/groups/group.h"
+#include "broker/groups/internal_sink.h"
+#include "common/mutex.h"
+
+namespace belfry::groups {
+
+class GroupHost final : public core::GroupRequests, private InternalSink {
+ public:
+  GroupHost(reactors::BrokerReactor& home, const frontend::admin::NodeSources& sources,
+            observability::Log& log);
+
+  void Start();
+  // Waits a moment for the results of open messages, and stores the positions. Again: nothing.
+  void Stop();
+
+  ErrorCode Submit(std::string_view encoded, std::string_view user, rights::Guard* guard) override;
+  // As of the last second, without their workers.
+  std::vector<v1::GroupStatus> Statuses() const;
+
+ private:
+  enum class Origin : uint8_t { kClient, kPeer };
+
+  // A request that another node has passed on.
+  void OnRecord(Ref<const core::Record> record) override;
+  void Route(v1::GroupRequest request, Origin origin);
+  void CompleteRules(v1::GroupRequest request);
+  void OnRulesSet(const std::optional<std::string>& error);
+  // Empty: no node does now.
+  std::string_view NodeOf(const std::string& group) const;
+  Group& GroupNamed(const std::string& name);
+  void Tick();
+  void UpdateStatuses();
+  void ListenToPeers();
+  // Groups without workers run, too: they have a lag, and they expire.
+  void FindStoredGroups();
+  void OnGroupsFound(const std::vector<std::string>& names, Instant search_began);
+  core::Broker& broker() const { return context_.home.broker(); }
+  reactor::Reactor& reactor() const { return context_.home.reactor(); }
+
+  const frontend::admin::NodeSources& sources_;
+  const GroupTopicRules rules_;
+  const Group::Context context_;
+  // None: stopped, or not started.
+  std::optional<reactor::Timer> timer_;
+  // Lists a group soon after it was loaded, not only with the next tick.
+  std::optional<reactor::Timer> list_soon_;
+  std::map<std::string, std::shared_ptr<Group>> groups_;
+  std::unique_ptr<core::Session> inbox_;
+  std::vector<v1::GroupRequest> waiting_for_rules_;
+  Instant next_search_{};
+
+  // Of requests on their way to the reactor.
+  std::atomic<size_t> posted_bytes_{0};
+
+  mutable Mutex mutex_;
+  std::vector<v1::GroupStatus> statuses_ BELFRY_GUARDED_BY(mutex_);
+};
+
+}  // namespace belfry::groups

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The metrics belfry_group_*, with the label `group`. Only the node that runs a group has them.
+//
+// Threads: as MetricsPage. Ownership: the host outlives the page.
+#pragma once
+
+#include "broker/groups/group_host.h"
+#include "broker/observability/metrics.h"
+
+namespace belfry::groups {
+
+void AddGroupMetrics(observability::MetricsPage& page, const GroupHost& host);
+
+}  // namespace belfry::groups

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/groups/group_reader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/topic/group_topics.h"
+
+namespace belfry::groups {
+namespace {
+
+core::ReplayStart StartOf(const v1::StoredGroup& group, const Progress& progress) {
+  using At = core::ReplayStart::At;
+  core::ReplayStart start{.topics = progress.Resume(),
+                          .skip_damaged = group.start().skip_damaged()};
+  if (group.start().has_time_unix_us()) {
+    start.at = At::kTime;
+    start.value = static_cast<uint64_t>(std::max<int64_t>(group.start().time_unix_us(), 0));
+  } else if (group.as_of().empty()) {
+    start.at = group.start().now() ? At::kNow : At::kEarliest;
+  } else {
+    start.at = At::kResume;
+    start.others_from_earliest = !group.start().now();
+    for (const auto& commit : group.as_of()) {
+      start.others_after.push_back({commit.store(), commit.sequence()});
+    }
+  }
+  return start;
+}
+
+}  // namespace
+
+GroupReader::GroupReader(core::Broker& broker, Owner& owner, const std::string& name,
+                         const v1::StoredGroup& group, const Progress& progress,
+                         Dispatcher& dispatcher)
+    : broker_(broker),
+      owner_(owner),
+      group_(group),
+      dispatcher_(dispatcher),
+      session_(broker.OpenInternal(*this, {.client_id = "group " + name})) {
+  session_->SubscribeReplay(0, {FilterKind::kWildcard, group.filter()},
+                            core::OverflowPolicy::kDropOldest, StartOf(group, progress));
+}
+
+ErrorCode GroupReader::trouble() const {
+  // Nothing reports that a node is back; belfry status shows nodes that are away.
+  const bool has_passed = state_ == State::kReading && trouble_ != ErrorCode::kStoreDamaged;
+  return has_passed ? ErrorCode::kNone : trouble_;
+}
+
+uint64_t GroupReader::Behind(size_t topics_max) const {
+  uint64_t behind = session_->queued_messages();
+  session_->ForEachBehind(topics_max, [&](const auto& topic, uint64_t messages) {
+    if (!IsOwn(topic->name())) behind += messages;
+  });
+  return behind;
+}
+
+bool GroupReader::IsOwn(std::string_view topic) const {
+  return topic.starts_with(kGroupStatePrefix) || topic == group_.settings().dead_letter();
+}
+
+void GroupReader::OnRecord(Ref<const core::Record> record) {
+  if (IsOwn(record->topic())) return;
+  dispatcher_.Add(std::move(record));
+  owner_.OnReaderNews();
+}
+
+void GroupReader::SendChunk(uint32_t /*lane*/, const Ref<const core::RecordBatch>& chunk) {
+  if (IsOwn(chunk->topic().name())) return;
+  // Copies, so that a message that keeps failing does not keep its whole chunk in memory.
+  core::Position at = {chunk->topic().epoch(), chunk->base()};
+  core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view bytes) {
+    if (Ref<core::Record> record = core::Record::Copy(bytes, {.budget = &broker_.node().memory})) {
+      record->Place(at);
+      dispatcher_.Add(std::move(record));
+    }
+    ++at.offset;
+    return true;
+  });
+  owner_.OnReaderNews();
+}
+
+void GroupReader::SendSubscribeResults(std::span<const core::SubscribeResult> results) {
+  const core::SubscribeResult& result = results.back();
+  state_ = result.error == ErrorCode::kNone ? State::kReading : State::kRefused;
+  trouble_ = result.error;
+  as_of_ = result.as_of;
+  owner_.OnReaderNews();
+}
+
+void GroupReader::SendGap(uint32_t /*lane*/, const core::Gap& gap) {
+  if (gap.topics.size() == 1 && IsOwn(gap.topics.front().topic)) return;
+  dispatcher_.AddGap(gap);
+  owner_.OnReaderNews();
+}
+
+void GroupReader::SendNotice(ErrorCode code, uint32_t /*lane*/) {
+  if (code == ErrorCode::kLaneHalfFull || trouble_ == ErrorCode::kStoreDamaged) return;
+  trouble_ = code;
+  owner_.OnReaderNews();
+}
+
+}  // namespace belfry::groups

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/groups/group_store.h"
+
+#include <fmt/format.h>
+
+#include <string_view>
+#include <utility>
+
+#include "broker/groups/gap_encoding.h"
+#include "broker/groups/settings.h"
+#include "common/random_id.h"
+#include "common/topic/group_topics.h"
+
+namespace belfry::groups {
+namespace {
+
+constexpr uint32_t kStoredFormat = 1;
+constexpr std::string_view kGroupKey = "group";
+constexpr std::string_view kPositionKey = "at:";
+constexpr size_t kPositionsPerWrite = 10'000;
+
+}  // namespace
+
+GroupStore::GroupStore(core::Broker& broker, Owner& owner, const std::string& name)
+    : owner_(owner),
+      topic_(GroupStateTopic(name)),
+      history_(broker, *this, {.topic = topic_, .start = {.at = core::ReplayStart::At::kState}}),
+      writer_(broker) {}
+
+void GroupStore::OnRecords(std::span<const core::Parcel> records) {
+  core::ForEachRecord(records, [this](const core::Record& record) {
+    wire::MessageView message;
+    wire::MessageView::Parse(record.bytes(), &message);
+    values_[std::string(message.key)] = message.payload;
+  });
+}
+
+void GroupStore::OnEnd(ErrorCode error) {
+  epoch_ = history_.first_head().epoch;
+  if (error != ErrorCode::kNone) {
+    error_ = fmt::format("{} cannot be read: {}", topic_, ErrorCodeText(error));
+  }
+  state_ = error == ErrorCode::kNone ? TakeValues() : State::kFailed;
+  values_ = {};
+  owner_.OnStoreNews();
+}
+
+GroupStore::State GroupStore::TakeValues() {
+  const auto definition = values_.find(kGroupKey);
+  const bool exists = definition != values_.end();
+  if (exists && (!group_.ParseFromString(definition->second) || group_.format() != kStoredFormat ||
+                 !ValidateSettings(group_.settings()).ok() ||
+                 !ValidateFilter({FilterKind::kWildcard, group_.filter()}, kTopicBytesMax).ok())) {
+    error_ = fmt::format(
+        "{0} was written by a newer version, or by a client; upgrade this node, or begin again "
+        "after belfry topic delete {0}",
+        topic_);
+    return State::kFailed;
+  }
+  for (const auto& [key, value] : values_) {
+    if (!key.starts_with(kPositionKey)) continue;
+    const std::string topic = key.substr(kPositionKey.size());
+    v1::StoredPosition position;
+    const bool counts = exists && position.ParseFromString(value) &&
+                        position.generation() == group_.generation() &&
+                        progress_.Load(topic, position);
+    if (!counts) progress_.MarkChanged(topic);
+  }
+  for (const std::string& bytes : group_.gaps()) {
+    if (const std::optional<core::Gap> gap = DecodeGap(bytes)) progress_.KeepGap(*gap);
+  }
+  return exists ? State::kLoaded : State::kEmpty;
+}
+
+v1::StoredGroup& GroupStore::Change() {
+  state_ = State::kLoaded;
+  ++version_;
+  group_.set_format(kStoredFormat);
+  return group_;
+}
+
+void GroupStore::BeginAt(const v1::GroupStart& start) {
+  *Change().mutable_start() = start;
+  group_.clear_as_of();
+  group_.set_generation(RandomId());
+  progress_.ForgetAll();
+}
+
+void GroupStore::Save() {
+  std::vector<v1::Publish> values;
+  const auto add = [&](std::string key, std::string value) {
+    v1::Publish& publish = values.emplace_back();
+    publish.set_topic(topic_);
+    publish.set_key(std::move(key));
+    publish.set_payload(std::move(value));
+    // Without the setting keys the log would take it, and retention would remove it.
+    v1::Header& condition = *publish.add_headers();
+    condition.set_key("belfry-if");
+    condition.set_value("any");
+  };
+  // In one write with the positions that have passed them.
+  if (progress_.TakeChangeOfGaps()) {
+    Change().clear_gaps();
+    for (const core::Gap& gap : progress_.gaps()) group_.add_gaps(EncodeGap(gap));
+  }
+  if (saved_version_ != version_) add(std::string(kGroupKey), group_.SerializeAsString());
+  std::vector<std::string> topics;
+  for (Progress::Change& change : progress_.TakeChanges(kPositionsPerWrite)) {
+    if (change.position) change.position->set_generation(group_.generation());
+    add(std::string(kPositionKey) + change.topic,
+        change.position ? change.position->SerializeAsString() : "");
+    topics.push_back(std::move(change.topic));
+  }
+  writer_.Write(std::move(values), [this, version = version_, topics = std::move(topics)](
+                                       auto outcomes) { OnSaved(version, topics, outcomes); });
+}
+
+void GroupStore::OnSaved(uint64_t version, const std::vector<std::string>& topics,
+                         std::span<const core::PublishOutcome> outcomes) {
+  error_.clear();
+  const size_t first_position = outcomes.size() - topics.size();
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    const core::PublishOutcome& outcome = outcomes[i];
+    if (!outcome.ok()) {
+      error_ = fmt::format("{} cannot be written: {}", topic_, ErrorCodeText(outcome.error));
+      if (i >= first_position) progress_.MarkChanged(topics[i - first_position]);
+      continue;
+    }
+    if (i < first_position) saved_version_ = version;
+    if (epoch_ == 0) epoch_ = outcome.position.epoch;
+    if (epoch_ != outcome.position.epoch) {
+      error_ = fmt::format("{} was deleted or replaced; the group begins again", topic_);
+      state_ = State::kFailed;
+    }
+  }
+  owner_.OnStoreNews();
+}
+
+}  // namespace belfry::groups

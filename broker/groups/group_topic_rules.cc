@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/groups/group_topic_rules.h"
+
+#include <algorithm>
+#include <string>
+
+#include "broker/frontend/admin/topic_settings.h"
+#include "common/topic/group_topics.h"
+
+namespace belfry::groups {
+namespace {
+
+v1::SetTopicRequest OnDisk(std::string_view prefix) {
+  v1::SetTopicRequest request;
+  request.set_topic(std::string(prefix) + ">");
+  request.set_wildcard(true);
+  request.mutable_settings()->set_replay("disk");
+  request.mutable_settings()->set_retain_age_ms(0);
+  request.mutable_settings()->set_retain_messages(0);
+  request.mutable_settings()->set_retain_bytes(0);
+  return request;
+}
+
+}  // namespace
+
+bool GroupTopicRules::keeps_state() const {
+  // A rule for ">" was not written with groups in mind.
+  std::string filter;
+  return sources_.topics->rules()->For(GroupStateTopic("any"), &filter).settings.keys != 0 &&
+         filter.starts_with(kGroupStatePrefix);
+}
+
+bool GroupTopicRules::keeps_dead_letters() const {
+  return HasReplay(std::string(kDeadLetterPrefix) + "any");
+}
+
+bool GroupTopicRules::HasReplay(std::string_view topic) const {
+  return sources_.topics->rules()->ReplayOf(topic) != ReplayKind::kNone;
+}
+
+bool GroupTopicRules::IsLive(std::string_view filter) const {
+  const auto rules = sources_.topics->rules();
+  const FilterView topics{FilterKind::kWildcard, filter};
+  return rules->ReplayOfAll(topics) == ReplayKind::kNone &&
+         std::none_of(rules->topics().begin(), rules->topics().end(), [&](const auto& topic) {
+           return topic.second.replay != ReplayKind::kNone && Matches(topics, topic.first);
+         });
+}
+
+void GroupTopicRules::Complete(const std::function<void(Status)>& done) const {
+  const auto set_dead_letters = [this, done](const Status& before) {
+    if (!before.ok() || keeps_dead_letters()) return done(before);
+    Set(OnDisk(kDeadLetterPrefix), done);
+  };
+  if (keeps_state()) return set_dead_letters(Status());
+  v1::SetTopicRequest state = OnDisk(kGroupStatePrefix);
+  state.mutable_settings()->set_keys(kKeysMax);
+  // Only the values count, and they outlive retention.
+  state.mutable_settings()->set_retain_bytes(1 << 20);
+  Set(state, set_dead_letters);
+}
+
+void GroupTopicRules::Set(const v1::SetTopicRequest& request,
+                          const std::function<void(Status)>& done) const {
+  const auto answer = [done](const StatusOr<store::TopicRules::Answer>& set) {
+    done(set.status());
+  };
+  if (sources_.set_topic) return sources_.set_topic(request, answer);
+  if (sources_.peers && !sources_.peers().empty()) {
+    return done(FailedPrecondition(
+        "this node is in a cluster and has no cluster.seeds; set them as on the other nodes"));
+  }
+  sources_.topics->Change(*frontend::admin::ChangeOf(request), answer);
+}
+
+}  // namespace belfry::groups

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Groups need settings for belfry.group.> and belfry.dead.>. Unless the operator has made them, the
+// first group does, as `belfry topic set` would. So a node that never has a group stores nothing.
+//
+// Threads: Thread-safe. Ownership: the sources outlive it.
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "belfry/v1/groups.pb.h"
+#include "broker/frontend/admin/node_sources.h"
+#include "common/status.h"
+
+namespace belfry::groups {
+
+inline bool MayCreate(const v1::GroupRequest& request) {
+  return !request.filter().empty() && request.kind() != v1::GroupRequest::KIND_LEAVE;
+}
+
+class GroupTopicRules {
+ public:
+  explicit GroupTopicRules(const frontend::admin::NodeSources& sources) : sources_(sources) {}
+
+  // The state of groups can be stored.
+  bool keeps_state() const;
+  bool keeps_dead_letters() const;
+  // Sets what is missing. `done` is called on any thread.
+  void Complete(const std::function<void(Status)>& done) const;
+
+  bool HasReplay(std::string_view topic) const;
+  // No topic that matches has replay.
+  bool IsLive(std::string_view filter) const;
+
+ private:
+  void Set(const v1::SetTopicRequest& request, const std::function<void(Status)>& done) const;
+
+  const frontend::admin::NodeSources& sources_;
+};
+
+}  // namespace belfry::groups

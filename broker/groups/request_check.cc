@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/groups/request_check.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+#include <vector>
+
+#include "broker/frontend/admin/permission.h"
+#include "broker/groups/settings.h"
+#include "common/topic/group_topics.h"
+
+namespace belfry::groups {
+namespace {
+
+Status Validate(const v1::GroupRequest& request) {
+  using Request = v1::GroupRequest;
+  constexpr size_t kWorkerBytesMax = 256;
+  if (!Request::Kind_IsValid(request.kind()) || request.worker().size() > kWorkerBytesMax) {
+    return InvalidArgument("the request is malformed, or of a newer client; upgrade the broker");
+  }
+  if (Status valid = ValidateGroupName(request.group()); !valid.ok()) return valid;
+  // Without a filter there would be nothing to check the right to read against.
+  const bool takes_messages = request.kind() < Request::KIND_ACKNOWLEDGE;
+  if (takes_messages || !request.filter().empty()) {
+    Status valid = ValidateFilter({FilterKind::kWildcard, request.filter()}, kTopicBytesMax);
+    if (!valid.ok()) return valid;
+  }
+  return ValidateSettings(request.settings());
+}
+
+Right RightToState(v1::GroupRequest::Kind kind) {
+  if (kind <= v1::GroupRequest::KIND_ACKNOWLEDGE) return Right::kPublish;
+  return kind == v1::GroupRequest::KIND_SHOW ? Right::kOperate : Right::kAdminister;
+}
+
+}  // namespace
+
+std::optional<Refusal> CheckRequest(const v1::GroupRequest& request, std::string_view user,
+                                    rights::Guard* guard, const GroupTopicRules& rules) {
+  if (const Status valid = Validate(request); !valid.ok()) {
+    return Refusal{ErrorCode::kBadGroup, MessageOf(valid)};
+  }
+  const std::string state = GroupStateTopic(request.group());
+  const std::string& dead_letter = request.settings().dead_letter();
+  const FilterView filter{FilterKind::kWildcard, request.filter()};
+  std::vector<std::pair<Right, FilterView>> needs = {
+      {RightToState(request.kind()), {FilterKind::kLiteral, state}}};
+  if (!filter.text.empty()) needs.emplace_back(Right::kSubscribe, filter);
+  if (!filter.text.empty() && guard != nullptr && !guard->Shows(Right::kRead, filter) &&
+      !rules.IsLive(filter.text)) {
+    needs.emplace_back(Right::kRead, filter);
+  }
+  if (!dead_letter.empty()) {
+    needs.emplace_back(Right::kPublish, FilterView{FilterKind::kLiteral, dead_letter});
+  }
+  for (const auto& [right, what] : needs) {
+    if (guard == nullptr || guard->Authorize(right, what)) continue;
+    return Refusal{ErrorCode::kPermissionDenied,
+                   frontend::admin::DeniedText(user, right, what.text)};
+  }
+  // A worker that has joined goes on, whatever happens to that topic.
+  const bool sets = request.kind() != v1::GroupRequest::KIND_WORK &&
+                    request.kind() != v1::GroupRequest::KIND_LEAVE;
+  if (sets && !dead_letter.empty() && !dead_letter.starts_with(kDeadLetterPrefix) &&
+      !rules.HasReplay(dead_letter)) {
+    return Refusal{ErrorCode::kBadGroup,
+                   fmt::format("the dead-letter topic {0} keeps no messages; give it replay: "
+                               "belfry topic set {0} --replay disk",
+                               dead_letter)};
+  }
+  return std::nullopt;
+}
+
+}  // namespace belfry::groups

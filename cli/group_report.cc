@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/group_report.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+
+#include "cli/amount_text.h"
+#include "cli/json_writer.h"
+#include "cli/text.h"
+#include "common/quantity.h"
+
+namespace belfry::cli {
+namespace {
+
+std::string SettingText(uint64_t ms) { return FormatDuration(std::chrono::milliseconds(ms)); }
+
+std::string RetriesText(const v1::GroupSettings& settings) {
+  const std::string pauses = fmt::format("pauses from {}", SettingText(settings.backoff_ms()));
+  if (settings.tries() == 0) return "no limit, " + pauses;
+  return fmt::format("{}, {}, then to {}", settings.tries(), pauses,
+                     TerminalText(settings.dead_letter()));
+}
+
+std::string WorkersText(const v1::GroupStatus& group, const Style& style) {
+  Table table(
+      {{"WORKER"}, {"STATE"}, {"OPEN", true}, {"OLDEST", true}, {"DONE", true}, {"FAILED", true}},
+      style);
+  for (const v1::WorkerStatus& worker : group.workers()) {
+    const bool is_slow = worker.state() == "silent" || worker.state() == "overdue" ||
+                         2 * worker.oldest_open_ms() > group.settings().deadline_ms();
+    table.Add({TerminalText(worker.name()),
+               is_slow && worker.state() == "working" ? "slow" : TerminalText(worker.state()),
+               fmt::format("{}", worker.open()),
+               worker.open() == 0 ? "-" : AgeText(worker.oldest_open_ms()),
+               fmt::format("{}", worker.done()), fmt::format("{}", worker.failed())},
+              is_slow);
+  }
+  return fmt::format("\n{}\n", fmt::join(table.Take(), "\n"));
+}
+
+}  // namespace
+
+std::vector<Table::Column> GroupColumns() {
+  return {{"GROUP"},      {"FILTER"},       {"WORKERS", true}, {"LAG", true},
+          {"OPEN", true}, {"OLDEST", true}, {"DEAD", true},    {"NODE"}};
+}
+
+void AddTo(Table& table, const v1::GroupStatus& group) {
+  table.Add({TerminalText(group.group()), TerminalText(group.filter()),
+             fmt::format("{}", group.workers_total()), fmt::format("{}", group.lag()),
+             fmt::format("{}", group.open()), group.lag() == 0 ? "-" : AgeText(group.oldest_ms()),
+             fmt::format("{}", group.dead()), TerminalText(group.node_id())},
+            !group.problem().empty());
+}
+
+std::string GroupText(const v1::GroupStatus& group, const Style& style) {
+  const v1::GroupSettings& settings = group.settings();
+  std::string text = fmt::format("group      {}, on node {}\n", TerminalText(group.group()),
+                                 TerminalText(group.node_id()));
+  text += fmt::format("filter     {}\n", TerminalText(group.filter()));
+  if (!group.problem().empty()) {
+    text += fmt::format("problem    {}\n", style.Red(TerminalText(group.problem())));
+  }
+  // Topics that cannot be read are not counted.
+  text += fmt::format("lag        {}{}", group.problem().empty() ? "" : "at least ",
+                      Plural(group.lag(), "message"));
+  if (group.lag() != 0) {
+    text += fmt::format(": {} open, {} to be tried again; the oldest is {} old", group.open(),
+                        group.retrying(), AgeText(group.oldest_ms()));
+  }
+  text += fmt::format("\ndone       {}; {} failed {}, {}, since this node runs the group\n",
+                      group.done(), group.failed(), group.failed() == 1 ? "try" : "tries",
+                      Plural(group.dead(), "dead letter"));
+  if (group.gaps() != 0) {
+    const std::string lost = fmt::format("at least {}, in {}", Plural(group.lost(), "message"),
+                                         Plural(group.gaps(), "gap"));
+    text += fmt::format("lost       {}\n", style.Red(lost));
+  }
+  text += fmt::format("deadline   {}\n", SettingText(settings.deadline_ms()));
+  text += fmt::format("tries      {}\n", RetriesText(settings));
+  text += fmt::format("order      {}\n", settings.order_by_key() ? "by key" : "none");
+  text += settings.expire_after_ms() == 0 ? "expires    never\n"
+                                          : fmt::format("expires    after {} without a worker\n",
+                                                        SettingText(settings.expire_after_ms()));
+  text += fmt::format("workers    {}{}\n", group.workers_total(),
+                      group.unused_ms() == 0 ? "" : ", for " + AgeText(group.unused_ms()));
+  return group.workers().empty() ? text : text + WorkersText(group, style);
+}
+
+std::string GroupJson(const v1::GroupStatus& group) {
+  std::vector<std::string> workers;
+  for (const v1::WorkerStatus& worker : group.workers()) {
+    workers.push_back(JsonObject()
+                          .Text("name", worker.name())
+                          .Text("state", worker.state())
+                          .Number("open", worker.open())
+                          .Number("oldest_open_ms", worker.oldest_open_ms())
+                          .Number("done", worker.done())
+                          .Number("failed", worker.failed())
+                          .Line());
+  }
+  const v1::GroupSettings& settings = group.settings();
+  return JsonObject()
+      .Text("group", group.group())
+      .Text("filter", group.filter())
+      .Text("node", group.node_id())
+      .TextOrNull("problem", group.problem())
+      .Number("lag", group.lag())
+      .Number("open", group.open())
+      .Number("retrying", group.retrying())
+      .Number("oldest_ms", group.oldest_ms())
+      .Number("done", group.done())
+      .Number("failed", group.failed())
+      .Number("dead", group.dead())
+      .Number("lost", group.lost())
+      .Number("gaps", group.gaps())
+      .Number("deadline_ms", settings.deadline_ms())
+      .Number("tries", settings.tries())
+      .Number("backoff_ms", settings.backoff_ms())
+      .Text("dead_letter", settings.dead_letter())
+      .Bool("order_by_key", settings.order_by_key())
+      .Number("expire_after_ms", settings.expire_after_ms())
+      .Number("unused_ms", group.unused_ms())
+      .Number("workers_total", group.workers_total())
+      .Raw("workers", fmt::format("[{}]", fmt::join(workers, ",")))
+      .Line();
+}
+
+}  // namespace belfry::cli

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Groups of workers, for people and as JSON.
+//
+// Threads: pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "belfry/v1/admin.pb.h"
+#include "cli/style.h"
+#include "cli/table.h"
+
+namespace belfry::cli {
+
+std::vector<Table::Column> GroupColumns();
+void AddTo(Table& table, const v1::GroupStatus& group);
+std::string GroupText(const v1::GroupStatus& group, const Style& style);
+std::string GroupJson(const v1::GroupStatus& group);
+
+}  // namespace belfry::cli

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A worker of a group. Each message of the group's topics goes to one of its workers:
+//
+//   belfry::Worker billing = client->Work("billing", "orders.>", [](const belfry::Message& order) {
+//     Charge(order);
+//   });
+//
+// A message is done when the handler returns. If its topic has replay, the message comes again when
+// the handler throws or misses the deadline, or when the worker dies. So a handler may get a
+// message twice. Live messages come at most once. The first worker creates the group.
+//
+// Destroying a Worker, or Stop, ends it: afterwards no handler runs, unless it is ended inside a
+// callback of its client. It may outlive its Client.
+// Threads: Thread-safe, but for the end and for moves. Callbacks run on the client's executor.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "belfry/error.h"
+#include "belfry/export.h"
+#include "belfry/message.h"
+#include "belfry/start.h"
+
+namespace belfry {
+
+namespace client {
+class GroupWorker;
+}  // namespace client
+
+// Settings that are given replace those of the group when the worker starts.
+struct GroupSettings {
+  // A message that is not done after this time comes again. 30 s.
+  std::optional<std::chrono::milliseconds> deadline{};
+  // After so many tries a message goes to the dead-letter topic. 5; 0: never.
+  std::optional<uint32_t> tries{};
+  // The pause before the second try, which doubles with each further one. 1 s.
+  std::optional<std::chrono::milliseconds> backoff{};
+  // A topic with replay. belfry.dead.GROUP.
+  std::optional<std::string> dead_letter{};
+  // A message waits until those before it with the same topic and key are done.
+  std::optional<bool> order_by_key{};
+  // The group is deleted when it has had no worker for so long. 0, the default: never.
+  std::optional<std::chrono::milliseconds> expire_after{};
+};
+
+struct WorkOptions {
+  GroupSettings settings{};
+  // Where a new group begins: Earliest, Now, AtTime or Age.
+  Start start = Start::Earliest();
+  // How many handlers may run at once, 1 to 1024. The executor needs as many threads.
+  uint32_t parallel = 1;
+  // How many more messages may wait in this process. By default as many as the handlers finish in
+  // 50 ms, at most 1,000. Their deadlines run while they wait.
+  std::optional<uint32_t> prefetch{};
+  // The group has lost messages, for instance to retention. Only one of its workers gets this.
+  std::function<void(const Gap&)> on_gap{};
+  // The worker has joined. Called once, before the first message.
+  std::function<void()> on_confirmed{};
+  // The worker has ended, because the broker refuses it: kBadGroup, kPermissionDenied. Refusals
+  // that may pass go to ClientOptions::on_notice.
+  std::function<void(const Error&)> on_refused{};
+};
+
+class BELFRY_API Worker {
+ public:
+  // An empty one, to be assigned to.
+  Worker();
+  // Made by Client::Work.
+  explicit Worker(std::shared_ptr<client::GroupWorker> worker);
+  Worker(Worker&& other) noexcept;
+  Worker& operator=(Worker&& other) noexcept;
+  ~Worker();
+
+  // Waits until the worker has joined. False: it has ended (see error()), or the time is over.
+  bool WaitUntilConfirmed(std::chrono::milliseconds timeout) const;
+  Error error() const;
+  // Waits for the handlers that run, reports their results, and gives the other messages back.
+  void Stop();
+
+ private:
+  std::shared_ptr<client::GroupWorker> worker_;
+};
+
+}  // namespace belfry

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client-lib/src/group_wire.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+
+#include "client-lib/src/gap_convert.h"
+#include "client-lib/src/make_error.h"
+#include "common/wire/wire_reader.h"
+#include "common/wire/wire_writer.h"
+
+namespace belfry::client {
+namespace {
+
+void PutVarint(std::string& out, uint64_t value) {
+  char bytes[10];
+  wire::WireWriter writer(bytes);
+  writer.Varint(value);
+  out.append(bytes, writer.at());
+}
+
+void PutNumber(std::string& out, uint32_t field, uint64_t value) {
+  PutVarint(out, uint64_t{field} << 3);
+  PutVarint(out, value);
+}
+
+void PutBytes(std::string& out, uint32_t field, std::string_view bytes) {
+  PutVarint(out, uint64_t{field} << 3 | static_cast<uint8_t>(wire::WireType::kBytes));
+  PutVarint(out, bytes.size());
+  out.append(bytes);
+}
+
+std::string EncodeSettings(const GroupSettings& settings) {
+  std::string out;
+  const auto put_time = [&](uint32_t field, std::optional<std::chrono::milliseconds> time) {
+    if (time) PutNumber(out, field, static_cast<uint64_t>(time->count()));
+  };
+  put_time(1, settings.deadline);
+  if (settings.tries) PutNumber(out, 2, *settings.tries);
+  put_time(3, settings.backoff);
+  if (settings.dead_letter) PutBytes(out, 4, *settings.dead_letter);
+  if (settings.order_by_key) PutNumber(out, 5, *settings.order_by_key ? 1 : 0);
+  put_time(6, settings.expire_after);
+  return out;
+}
+
+std::string EncodeStart(const Start& start) {
+  const auto micros = [](auto time) {
+    const int64_t count = std::chrono::duration_cast<std::chrono::microseconds>(time).count();
+    return static_cast<uint64_t>(std::max<int64_t>(count, 0));
+  };
+  std::string out;
+  if (start.kind() == Start::Kind::kNow) {
+    PutNumber(out, 1, 1);
+  } else if (const auto since = start.since()) {
+    PutNumber(out, 3, micros(std::chrono::steady_clock::now() - *since));
+  } else if (start.kind() == Start::Kind::kTime) {
+    PutNumber(out, 2, micros(start.time().time_since_epoch()));
+  }
+  if (start.skips_damaged()) PutNumber(out, 4, 1);
+  return out;
+}
+
+// Calls visit(field, number, bytes) for each field, until it returns false. False: malformed.
+template <class Visit>
+bool ReadFields(std::string_view message, const Visit& visit) {
+  wire::WireReader reader(message);
+  while (!reader.done()) {
+    uint32_t field = 0;
+    wire::WireType type{};
+    uint64_t number = 0;
+    std::string_view bytes;
+    if (!reader.ReadTag(&field, &type)) return false;
+    const bool read = type == wire::WireType::kVarint    ? reader.ReadVarint(&number)
+                      : type == wire::WireType::kFixed64 ? reader.ReadFixed64(&number)
+                      : type == wire::WireType::kBytes   ? reader.ReadBytes(&bytes)
+                                                         : reader.Skip(type);
+    if (!read || !visit(field, number, bytes)) return false;
+  }
+  return true;
+}
+
+bool ParseDelivery(std::string_view encoded, WorkerReply::Delivery& delivery) {
+  Record& record = delivery.record;
+  Position position;
+  const bool read = ReadFields(encoded, [&](uint32_t field, uint64_t number, auto bytes) {
+    if (field == 1) delivery.id = number;
+    if (field == 2) record.tries = static_cast<uint32_t>(number);
+    if (field == 3) position.epoch = number;
+    if (field == 4) position.offset = number;
+    if (field == 5) record.encoded = bytes;
+    return true;
+  });
+  if (position.epoch != 0) record.position = position;
+  return read && wire::MessageView::Parse(record.encoded, &record.view);
+}
+
+}  // namespace
+
+std::string Encode(const Membership& membership, const WorkerRequest& request,
+                   const WorkResults& results) {
+  std::string out;
+  PutNumber(out, 1, static_cast<uint8_t>(request.kind));
+  PutBytes(out, 2, membership.group);
+  PutBytes(out, 3, request.mailbox);
+  PutBytes(out, 4, membership.filter);
+  PutBytes(out, 5, EncodeSettings(membership.options.settings));
+  PutBytes(out, 6, EncodeStart(membership.options.start));
+  PutBytes(out, 7, request.worker);
+  PutNumber(out, 8, membership.options.parallel);
+  PutNumber(out, 9, request.window);
+  PutNumber(out, 10, request.held);
+  std::string packed;
+  for (const uint64_t id : results.done) PutVarint(packed, id);
+  PutBytes(out, 11, packed);
+  for (const auto& [id, reason] : results.failed) {
+    std::string failure;
+    PutNumber(failure, 1, id);
+    PutBytes(failure, 2, reason);
+    PutBytes(out, 12, failure);
+  }
+  return out;
+}
+
+std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier) {
+  auto reply = std::make_shared<WorkerReply>(WorkerReply{carrier});
+  uint64_t code = 0;
+  std::string_view text;
+  const bool read = ReadFields(carrier.payload(), [&](uint32_t field, uint64_t number, auto bytes) {
+    if (field == 1) code = number;
+    if (field == 2) text = bytes;
+    if (field == 3) reply->deadline = std::chrono::milliseconds(number);
+    if (field == 4) return ParseDelivery(bytes, reply->deliveries.emplace_back());
+    if (field != 5) return true;
+    v1::Gap gap;
+    if (!gap.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
+    reply->gaps.push_back(GapFromWire(gap));
+    return true;
+  });
+  if (code != 0) reply->error = MakeError(static_cast<ErrorCode>(code), text);
+  return read ? reply : nullptr;
+}
+
+}  // namespace belfry::client

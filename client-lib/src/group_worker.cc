@@ -1,0 +1,401 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client-lib/src/group_worker.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client-lib/src/call_guarded.h"
+#include "client-lib/src/client_core.h"
+#include "client-lib/src/client_identity.h"
+#include "client-lib/src/deadline.h"
+#include "client-lib/src/make_error.h"
+#include "common/topic/client_topics.h"
+#include "common/topic/filter.h"
+#include "common/topic/group_topics.h"
+
+namespace belfry {
+namespace client {
+namespace {
+
+constexpr Duration kHeartbeatEvery = std::chrono::seconds(1);
+constexpr Duration kJoinEvery = std::chrono::milliseconds(200);
+// A result waits at most so long for others to share its request.
+constexpr Duration kResultsWait = std::chrono::milliseconds(5);
+constexpr Duration kLeavePatience = std::chrono::seconds(2);
+constexpr Duration kPrefetchTime = std::chrono::milliseconds(50);
+constexpr uint64_t kPrefetchMax = 1000;
+constexpr uint32_t kParallelMax = 1024;
+// Then other tasks of the executor get their turn.
+constexpr int kHandlersPerTask = 256;
+constexpr size_t kFailureBytesMax = 400;
+
+Error CheckMembership(const Membership& membership) {
+  const WorkOptions& options = membership.options;
+  if (const Status valid = ValidateGroupName(membership.group); !valid.ok()) {
+    return MakeError(ErrorCode::kBadGroup, MessageOf(valid));
+  }
+  const Status valid = ValidateFilter({FilterKind::kWildcard, membership.filter}, kTopicBytesMax);
+  if (!valid.ok()) return MakeError(ErrorCode::kBadFilter, MessageOf(valid));
+  const Start::Kind start = options.start.kind();
+  if (options.start.with_values() || (start != Start::Kind::kEarliest &&
+                                      start != Start::Kind::kNow && start != Start::Kind::kTime)) {
+    return MakeError(ErrorCode::kBadStart, "a group begins at Earliest, Now, AtTime or Age");
+  }
+  if (options.parallel < 1 || options.parallel > kParallelMax ||
+      options.prefetch.value_or(0) > kPrefetchMax) {
+    return MakeError(ErrorCode::kInvalidOption,
+                     "parallel must be 1 to 1024, and prefetch at most 1000");
+  }
+  if (!IsPlainText(options.settings.dead_letter.value_or(""))) {
+    return MakeError(ErrorCode::kBadTopic, "dead_letter is no topic");
+  }
+  return Error();
+}
+
+Error BrokerWithoutGroups() {
+  return MakeError(ErrorCode::kUnsupported, "the broker is too old for groups; upgrade it");
+}
+
+}  // namespace
+
+GroupWorker::GroupWorker(ClientCore& core, Membership membership, MessageHandler handler)
+    : core_(core.weak_from_this()),
+      membership_(std::move(membership)),
+      handler_(std::move(handler)) {}
+
+template <class Method>
+auto GroupWorker::Bound(Method method) {
+  return [weak = weak_from_this(), method](const auto&... arguments) {
+    const auto self = weak.lock();
+    const auto core = self == nullptr ? nullptr : self->core_.lock();
+    if (core != nullptr) ((*self).*method)(*core, arguments...);
+  };
+}
+
+// ---- joining
+
+void GroupWorker::Begin() {
+  const auto core = core_.lock();
+  if (!core->AddWorker(shared_from_this())) return End(MakeError(ErrorCode::kClientClosed));
+  if (const Error wrong = CheckMembership(membership_)) return Refuse(*core, wrong);
+  // The name of the mailbox has the user in it.
+  core->AfterWelcome(Bound(&GroupWorker::OpenMailbox));
+}
+
+void GroupWorker::OpenMailbox(ClientCore& core) {
+  const std::optional<std::string> user = core.user();
+  if (!user) return Refuse(core, BrokerWithoutGroups());
+  constexpr size_t kIdBytes = 12;
+  const std::string name =
+      ClientTopic{ClientTopic::Kind::kMailbox, *user}.Name(RandomBytes(kIdBytes));
+  {
+    MutexLock lock(mutex_);
+    mailbox_ = name;
+  }
+  SubscribeOptions options;
+  options.on_confirmed = Bound(&GroupWorker::OnMailboxOpen);
+  options.on_refused = Bound(&GroupWorker::Refuse);
+  Subscription subscription =
+      core.SubscribeInPlace(name, Bound(&GroupWorker::OnReply), std::move(options));
+  MutexLock lock(mutex_);
+  if (stage_ != Stage::kEnded) subscription_ = std::move(subscription);
+}
+
+void GroupWorker::OnMailboxOpen(ClientCore& core) {
+  {
+    MutexLock lock(mutex_);
+    if (stage_ != Stage::kOpening) return;
+    stage_ = Stage::kJoining;
+  }
+  Heartbeat(core);
+}
+
+void GroupWorker::OnReply(ClientCore& core, const Message& carrier) {
+  const std::shared_ptr<const WorkerReply> reply = ParseWorkerReply(carrier);
+  if (reply == nullptr) return;
+  if (reply->error) {
+    return reply->error.retryable ? Notice(core, reply->error) : Refuse(core, reply->error);
+  }
+  const Instant begin_by = std::chrono::steady_clock::now() + reply->deadline;
+  bool joined = false;
+  {
+    MutexLock lock(mutex_);
+    if (stage_ > Stage::kWorking) return;
+    joined = std::exchange(stage_, Stage::kWorking) != Stage::kWorking;
+    confirming_ = confirming_ || joined;
+    last_notice_.clear();
+    for (const WorkerReply::Delivery& delivery : reply->deliveries) {
+      queue_.push_back({delivery.id, Message({reply, &delivery.record}), begin_by});
+    }
+    if (joined) changed_.notify_all();
+  }
+  if (joined) Call(core, [this, &core] { Confirm(core); });
+  for (const Gap& gap : reply->gaps) {
+    if (membership_.options.on_gap) Call(core, [this, gap] { membership_.options.on_gap(gap); });
+  }
+  StartHandlers(core);
+}
+
+void GroupWorker::Confirm(ClientCore& core) {
+  if (membership_.options.on_confirmed) {
+    CallGuarded(membership_.options.on_confirmed,
+                [&](std::string_view what) { core.OnThrew(what); });
+  }
+  {
+    MutexLock lock(mutex_);
+    confirming_ = false;
+  }
+  StartHandlers(core);
+}
+
+bool GroupWorker::WaitUntilConfirmed(std::chrono::milliseconds timeout) const {
+  const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
+  MutexLock lock(mutex_);
+  while (stage_ < Stage::kWorking && changed_.wait_until(lock, until) != std::cv_status::timeout) {
+  }
+  return stage_ == Stage::kWorking;
+}
+
+Error GroupWorker::error() const {
+  MutexLock lock(mutex_);
+  return error_;
+}
+
+// ---- handlers
+
+void GroupWorker::Call(ClientCore& core, std::function<void()> callback) {
+  {
+    MutexLock lock(mutex_);
+    if (stage_ >= Stage::kStopping) return;
+    ++callbacks_;
+  }
+  // The task keeps the core alive.
+  core.Call([self = shared_from_this(), &core, callback = std::move(callback)] {
+    CallGuarded(callback, [&](std::string_view what) { core.OnThrew(what); });
+    self->OnCallbackOver(core);
+  });
+}
+
+void GroupWorker::OnCallbackOver(ClientCore& core) {
+  {
+    MutexLock lock(mutex_);
+    if (--callbacks_ != 0 || stage_ < Stage::kStopping) return;
+    changed_.notify_all();
+  }
+  SendRequest(core);
+}
+
+void GroupWorker::StartHandlers(ClientCore& core) {
+  size_t more = 0;
+  {
+    MutexLock lock(mutex_);
+    if (confirming_ || stage_ != Stage::kWorking) return;
+    more = std::min<size_t>(membership_.options.parallel - loops_, queue_.size());
+    loops_ += static_cast<uint32_t>(more);
+  }
+  for (; more > 0; --more) Call(core, [this, &core] { RunHandlers(core); });
+}
+
+void GroupWorker::RunHandlers(ClientCore& core) {
+  for (int left = kHandlersPerTask; left > 0; --left) {
+    const Instant began = std::chrono::steady_clock::now();
+    const std::optional<Task> task = NextTask(began);
+    if (!task) break;
+    std::optional<std::string> failure;
+    CallGuarded([&] { handler_(task->message); }, [&](std::string_view what) { failure = what; });
+    const Duration took = std::chrono::steady_clock::now() - began;
+    if (failure) core.OnThrew(*failure);
+    if (Finish(core, task->id, std::move(failure), took)) SendRequest(core);
+  }
+  {
+    MutexLock lock(mutex_);
+    --loops_;
+  }
+  StartHandlers(core);
+}
+
+std::optional<GroupWorker::Task> GroupWorker::NextTask(Instant now) {
+  MutexLock lock(mutex_);
+  while (!queue_.empty() && queue_.front().begin_by <= now) queue_.pop_front();
+  if (queue_.empty() || stage_ != Stage::kWorking) return std::nullopt;
+  std::optional<Task> task = std::move(queue_.front());
+  queue_.pop_front();
+  ++running_;
+  return task;
+}
+
+bool GroupWorker::Finish(ClientCore& core, uint64_t id, std::optional<std::string> failure,
+                         Duration took) {
+  {
+    MutexLock lock(mutex_);
+    --running_;
+    ++handled_;
+    // The estimate rises faster than it falls.
+    handler_time_ += (took - handler_time_) / (took > handler_time_ ? 2 : 8);
+    if (failure) {
+      results_.failed.emplace_back(id, failure->substr(0, kFailureBytesMax));
+    } else {
+      results_.done.push_back(id);
+    }
+    // The next messages are to be here before the queue is empty.
+    if (results_.size() >= queue_.size()) return true;
+    if (results_.size() > 1) return false;
+  }
+  core.SetAlarm(kResultsWait, Bound(&GroupWorker::SendRequest));
+  return false;
+}
+
+uint32_t GroupWorker::Window() const {
+  const WorkOptions& options = membership_.options;
+  const auto in_time = static_cast<uint64_t>(kPrefetchTime * options.parallel /
+                                             std::max(handler_time_, Duration(1)));
+  const auto prefetch = static_cast<uint32_t>(std::min({in_time, handled_, kPrefetchMax}));
+  return options.parallel + options.prefetch.value_or(prefetch);
+}
+
+// ---- requests
+
+void GroupWorker::Heartbeat(ClientCore& core) {
+  Duration next = kHeartbeatEvery;
+  {
+    MutexLock lock(mutex_);
+    if (stage_ >= Stage::kLeaving) return;
+    if (stage_ == Stage::kJoining) next = kJoinEvery;
+  }
+  SendRequest(core);
+  core.SetAlarm(next, Bound(&GroupWorker::Heartbeat));
+}
+
+void GroupWorker::SendRequest(ClientCore& core) {
+  using Kind = WorkerRequest::Kind;
+  std::string request;
+  {
+    MutexLock lock(mutex_);
+    if (stage_ >= Stage::kLeaving) return;
+    const bool leaves = stage_ == Stage::kStopping && callbacks_ == 0;
+    request_due_ = sent_.has_value();
+    if (request_due_) return;
+    if (leaves) stage_ = Stage::kLeaving;
+    const Kind kind = leaves ? Kind::kLeave : stage_ == Stage::kJoining ? Kind::kJoin : Kind::kWork;
+    sent_ = std::exchange(results_, {});
+    request = Encode(membership_,
+                     {.kind = kind,
+                      .mailbox = mailbox_,
+                      .worker = core.client_id(),
+                      .window = stage_ >= Stage::kStopping ? 0 : Window(),
+                      .held = static_cast<uint32_t>(queue_.size()) + running_},
+                     *sent_);
+  }
+  // Keeps the worker alive, so that it leaves also if the Worker is gone.
+  core.PublishInPlace(kGroupRequestsTopic, request, {},
+                      [self = shared_from_this(), done = Bound(&GroupWorker::OnPublished)](
+                          const AddOutcome& outcome) { done(outcome); });
+}
+
+void GroupWorker::OnPublished(ClientCore& core, const PublishOutcome& outcome) {
+  if (outcome.error.code == Error::kBadTopic) return Refuse(core, BrokerWithoutGroups());
+  bool left = false;
+  bool again = false;
+  {
+    MutexLock lock(mutex_);
+    // They go with the next heartbeat.
+    if (!outcome.ok() && sent_) {
+      results_.done.insert(results_.done.end(), sent_->done.begin(), sent_->done.end());
+      results_.failed.insert(results_.failed.end(), sent_->failed.begin(), sent_->failed.end());
+    }
+    sent_.reset();
+    left = stage_ == Stage::kLeaving;
+    again = request_due_ && (outcome.ok() || stage_ == Stage::kStopping);
+  }
+  if (left) return End(Error());
+  const bool is_of_broker = outcome.error && outcome.error.code < Error::kClientClosed;
+  if (is_of_broker) Notice(core, outcome.error);
+  if (again) SendRequest(core);
+}
+
+void GroupWorker::Notice(ClientCore& core, const Error& why) {
+  {
+    MutexLock lock(mutex_);
+    if (std::exchange(last_notice_, why.text) == why.text) return;
+  }
+  core.TellNotice(why);
+}
+
+// ---- the end
+
+void GroupWorker::Refuse(ClientCore& core, const Error& why) {
+  {
+    MutexLock lock(mutex_);
+    if (error_ || stage_ == Stage::kEnded) return;
+    error_ = why;
+  }
+  if (membership_.options.on_refused) {
+    Call(core, [this, why] { membership_.options.on_refused(why); });
+  }
+  End(why);
+}
+
+void GroupWorker::BeginStop() {
+  const auto core = core_.lock();
+  bool has_asked = false;
+  {
+    MutexLock lock(mutex_);
+    if (stage_ >= Stage::kStopping) return;
+    has_asked = stage_ != Stage::kOpening;
+    stage_ = Stage::kStopping;
+    changed_.notify_all();
+  }
+  if (core == nullptr || !has_asked) return End(Error());
+  SendRequest(*core);
+}
+
+bool GroupWorker::AwaitStop(Instant until) const {
+  const auto core = core_.lock();
+  if (core == nullptr || core->InsideExecutor()) return true;
+  MutexLock lock(mutex_);
+  while (callbacks_ != 0) {
+    if (changed_.wait_until(lock, until) == std::cv_status::timeout) return false;
+  }
+  until = std::min(until, std::chrono::steady_clock::now() + kLeavePatience);
+  while (stage_ != Stage::kEnded) {
+    if (changed_.wait_until(lock, until) == std::cv_status::timeout) return false;
+  }
+  return true;
+}
+
+void GroupWorker::End(const Error& why) {
+  // Ended without the lock, for it waits for its handler.
+  Subscription subscription;
+  MutexLock lock(mutex_);
+  if (std::exchange(stage_, Stage::kEnded) == Stage::kEnded) return;
+  error_ = why;
+  queue_.clear();
+  subscription = std::move(subscription_);
+  changed_.notify_all();
+}
+
+}  // namespace client
+
+Worker::Worker() = default;
+Worker::Worker(std::shared_ptr<client::GroupWorker> worker) : worker_(std::move(worker)) {}
+Worker::Worker(Worker&& other) noexcept = default;
+Worker& Worker::operator=(Worker&& other) noexcept {
+  if (this != &other) {
+    Stop();
+    worker_ = std::move(other.worker_);
+  }
+  return *this;
+}
+Worker::~Worker() { Stop(); }
+
+bool Worker::WaitUntilConfirmed(std::chrono::milliseconds timeout) const {
+  return worker_ != nullptr && worker_->WaitUntilConfirmed(timeout);
+}
+Error Worker::error() const { return worker_ != nullptr ? worker_->error() : Error(); }
+void Worker::Stop() {
+  if (worker_ == nullptr || worker_->forked()) return;
+  worker_->BeginStop();
+  worker_->AwaitStop(Instant::max());
+}
+
+}  // namespace belfry

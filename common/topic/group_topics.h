@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The topics that groups use (docs/groups.md), and which names a group may have.
+//
+// Threads: Thread-safe, pure functions.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "common/status.h"
+#include "common/topic/topic.h"
+
+namespace belfry {
+
+// Workers publish their requests to this hidden topic; see groups.proto.
+inline constexpr std::string_view kGroupRequestsTopic = "$g";
+// Followed by a node's id: other nodes pass on requests for the groups that it runs.
+inline constexpr std::string_view kGroupHostPrefix = "$g.";
+// Followed by a group's name: its settings and positions, and its dead letters by default.
+inline constexpr std::string_view kGroupStatePrefix = "belfry.group.";
+inline constexpr std::string_view kDeadLetterPrefix = "belfry.dead.";
+
+inline std::string GroupStateTopic(std::string_view group) {
+  return std::string(kGroupStatePrefix).append(group);
+}
+
+inline Status ValidateGroupName(std::string_view name) {
+  constexpr size_t kBytesMax = 128;
+  if (!name.empty() && name.size() <= kBytesMax && IsPlainText(name) &&
+      name.find_first_of("*> ") == std::string_view::npos) {
+    return {};
+  }
+  return InvalidArgument(
+      "that cannot be the name of a group; use 1 to 128 bytes of text without spaces, * and >");
+}
+
+}  // namespace belfry

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Ten workers of a group, one of them slow, on 50 topics, in order by key. No message is lost, and
+// none overtakes one with its key.
+//
+// G1: workers are killed and frozen. A message is handled no more often than its tries say.
+// G2: the node that runs the group is killed and frozen, and topics move. The row prints
+// how many messages were handled again. With --long the two rows have 10 million messages each.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <atomic>
+#include <iostream>
+#include <list>
+#include <regex>
+
+#include "tests/fault/test_program.h"
+#include "tests/fault/town.h"
+#include "tests/fault/traffic.h"
+#include "tests/fault/work_ledger.h"
+
+namespace belfry::test {
+namespace {
+
+class GroupAtWork {
+ public:
+  explicit GroupAtWork(int nodes)
+      : town_(nodes, {"session.heartbeat=1s"}, true, nodes),
+        ledger_(WorkLedger::Open(folder_.Path("ledger"))) {
+    EXPECT_TRUE(nodes == 1 || (town_.WaitUntilJoined() && town_.WaitUntilWhole()));
+    for (int node = 0; node < nodes; ++node) addresses_.push_back(town_.address(node));
+    publisher_ = Client::Create(QuickOptions(addresses_.front(), addresses_));
+    AddWorker(/*pause_us=*/20'000);
+    for (int worker = 1; worker < 10; ++worker) AddWorker();
+  }
+
+  Town& town() { return town_; }
+  std::list<TestProgram>& workers() { return workers_; }
+  void AddWorker(int pause_us = 0) {
+    std::vector<std::string> words = {"group_worker", folder_.Path("ledger"),
+                                      std::to_string(pause_us)};
+    words.insert(words.end(), addresses_.begin(), addresses_.end());
+    workers_.emplace_back(words, "/dev/null");
+  }
+  std::string Belfry(std::vector<std::string> words) {
+    words.insert(words.begin(), {"belfry", "--server", addresses_.front(), "--timeout", "60s"});
+    ProgramResult result;
+    EXPECT_TRUE(WaitFor([&] { return (result = RunProgram(words)).exit_status == 0; }))
+        << result.err;
+    return result.out;
+  }
+  int NodeOfGroup() {
+    const std::string json = Belfry({"group", "show", "g", "--json"});
+    std::smatch node;
+    return std::regex_search(json, node, std::regex(R"re("node":"(.)")re")) ? node.str(1)[0] - 'a'
+                                                                            : 0;
+  }
+
+  // `fault` happens among the messages. Returns when all of them are done.
+  void Round(uint64_t messages, const std::function<void()>& fault) {
+    const uint64_t begin = published_;
+    const uint64_t calls = ledger_.calls;
+    Publish(messages / 2);
+    EXPECT_TRUE(WaitFor([&] { return ledger_.calls > calls; }));
+    fault();
+    Publish(messages / 2);
+    EXPECT_TRUE(publisher_->Flush(std::chrono::minutes(2)));
+    // Publishes fail if an election takes more than some seconds, as on a busy machine.
+    EXPECT_TRUE(WaitFor([&] { return outcomes_ == published_; }));
+    uint64_t next = begin;
+    const auto all_handled = [&] {
+      while (next < published_ && (ledger_.handled[next] != 0 || !ledger_.stored[next])) ++next;
+      return next == published_;
+    };
+    EXPECT_TRUE(WaitFor(all_handled, std::chrono::minutes(2))) << "message " << next << " is lost";
+    for (uint64_t number = std::max(begin, WorkLedger::kKeys); number < published_; ++number) {
+      const uint64_t before = number - WorkLedger::kKeys;
+      if (!ledger_.stored[before] || !ledger_.stored[number]) continue;
+      ASSERT_LT(ledger_.first_call[before], ledger_.first_call[number]) << "message " << number;
+    }
+  }
+
+  void PrintTotals(const char* row) const {
+    uint64_t repeats = 0;
+    for (uint64_t number = 0; number < published_; ++number) {
+      repeats += std::max<uint64_t>(ledger_.handled[number], 1) - 1;
+    }
+    const uint64_t stored = publisher_->stats().outcomes_ok;
+    EXPECT_GT(stored, 0U);
+    std::cout << row << ": " << stored << " of " << published_ << " messages stored, " << repeats
+              << " repeats\n";
+  }
+  // Messages that were handled more often than they were tried.
+  uint64_t RepeatsWithoutTry() const {
+    uint64_t repeats = 0;
+    for (uint64_t number = 0; number < published_; ++number) {
+      if (ledger_.handled[number] > ledger_.tries[number]) ++repeats;
+    }
+    return repeats;
+  }
+
+ private:
+  void Publish(uint64_t messages) {
+    PublishOptions options;
+    options.ack = AckLevel::kStored;
+    options.timeout = std::chrono::minutes(2);
+    for (const uint64_t end = published_ + messages; published_ < end; ++published_) {
+      const uint64_t key = published_ % WorkLedger::kKeys;
+      options.key = std::to_string(key);
+      publisher_->Publish("log." + std::to_string(key / 100), std::to_string(published_), options,
+                          [this, number = published_](const PublishOutcome& outcome) {
+                            ledger_.stored[number] = outcome.ok();
+                            ++outcomes_;
+                          });
+    }
+  }
+
+  Town town_;
+  const TempFolder folder_;
+  WorkLedger& ledger_;
+  std::vector<std::string> addresses_;
+  std::atomic<uint64_t> outcomes_{0};
+  std::unique_ptr<Client> publisher_;
+  std::list<TestProgram> workers_;
+  uint64_t published_ = 0;
+};
+
+TEST(G1Workers, NothingIsLostOrRepeatedWithoutATry) {
+  GroupAtWork group(/*nodes=*/1);
+  const auto messages = static_cast<uint64_t>(Rounds(40'000, 500'000));
+  for (int round = 0; round < Rounds(4, 20) && !HasFailure(); ++round) {
+    const auto victim = std::next(group.workers().begin());
+    if (round % 2 == 0) {
+      group.Round(messages, [&] { group.workers().erase(victim); });
+      group.AddWorker();
+    } else {
+      group.Round(messages, [&] { victim->Signal(SIGSTOP); });
+      victim->Signal(SIGCONT);
+    }
+  }
+  EXPECT_EQ(group.RepeatsWithoutTry(), 0U);
+  group.PrintTotals("G1");
+}
+
+TEST(G2Nodes, NothingIsLost) {
+  GroupAtWork group(/*nodes=*/3);
+  Town& town = group.town();
+  const auto messages = static_cast<uint64_t>(Rounds(20'000, 500'000));
+  for (int round = 0; round < Rounds(3, 20) && !HasFailure(); ++round) {
+    const int node = group.NodeOfGroup();
+    if (round % 3 == 0) {
+      group.Round(messages, [&] { town.broker(node).Kill(); });
+      town.broker(node).Start();
+    } else if (round % 3 == 1) {
+      group.Round(messages, [&] { town.broker(node).Signal(SIGSTOP); });
+      town.broker(node).Signal(SIGCONT);
+    } else {
+      group.Round(messages, [&] {
+        for (const char* copies : {"1", "3"}) {
+          group.Belfry({"topic", "set", "log.1", "--replicas", copies});
+          group.Belfry({"topic", "set", "belfry.group.>", "--replicas", copies});
+        }
+      });
+    }
+    ASSERT_TRUE(town.WaitUntilJoined() && town.WaitUntilWhole());
+  }
+  group.PrintTotals("G2");
+}
+
+}  // namespace
+}  // namespace belfry::test

@@ -1,0 +1,200 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Groups as docs/groups.md shows them: by the command and by HTTP, their rights, and what they store."""
+import base64
+import hashlib
+import json
+import shutil
+import signal
+import subprocess
+import unittest
+import urllib.error
+import urllib.request
+
+from command_case import CommandCase
+from processes import PATIENCE, ROOT, eventually
+
+CONFIG = ROOT / "conf/examples/replay.toml"
+
+
+class GroupCase(CommandCase):
+    def start(self, config=CONFIG):
+        sets = ("listen.web=127.0.0.1:0", "listen.grpc=127.0.0.1:0", "listen.http=127.0.0.1:0", "listen.peer=")
+        words = [word for each in sets for word in ("--set", each)]
+        self.broker, self.ports = self.stage.start("belfryd", "belfryd", "--config", config, *words)
+        self.environment["BELFRY_SERVER"] = f"127.0.0.1:{self.ports['grpc']}"
+
+    def post(self, target, body="", token=None):
+        headers = {"authorization": f"Bearer {token}"} if token else {}
+        request = urllib.request.Request(f"http://127.0.0.1:{self.ports['web']}{target}", body.encode(), headers)
+        try:
+            with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
+                return json.load(answer)
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+
+    def pull(self, group="billing", more="limit=100"):
+        return self.post(f"/pull?group={group}&topic=orders.%3E&{more}")["messages"]
+
+    def ack(self, messages, more=""):
+        return self.post("/ack?group=billing", "receipt=" + ",".join(each["receipt"] for each in messages) + more)
+
+    def publish(self, *payloads, topic="orders.eu"):
+        self.ok("pub", topic, "--lines", "--ack", "stored", stdin="".join(f"{each}\n" for each in payloads).encode())
+
+    def take(self, count, *words, group="billing"):
+        text = self.ok("sub", "orders.>", "--group", group, "--count", str(count), "--json", *words)
+        return [each["payload"] for each in self.json_lines(text) if each["type"] == "message"]
+
+    def show(self, group="billing"):
+        return self.json_of("group", "show", group)
+
+
+class Groups(GroupCase):
+    def setUp(self):
+        super().setUp()
+        self.start()
+
+    def start_worker(self):
+        worker = self.stage.run("belfry", "sub", "orders.>", "--group", "billing", env=self.environment,
+                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        while "in group billing" not in (line := worker.stderr.readline()):
+            self.assertTrue(line)
+        return worker
+
+    def test_two_workers_share_the_messages(self):
+        workers = [self.start_worker() for _ in range(2)]
+        self.publish(*range(1000))
+        eventually("all are done", lambda: self.show()["done"] == 1000)
+        self.assertRegex(self.ok("group", "show", "billing"), r"lag +0 messages\ndone +1000;(.|\n)*workers +2\n")
+        self.assertIn("stop them first", self.fails(1, "group", "delete", "billing", "--yes"))
+        lines = []
+        for worker in workers:
+            worker.send_signal(signal.SIGINT)
+            lines.append(worker.communicate(timeout=PATIENCE)[0].splitlines())
+        self.assertEqual(sorted(int(line.split()[1]) for each in lines for line in each), list(range(1000)))
+        self.assertTrue(all(lines))
+        self.assertEqual(self.ok("group", "delete", "billing", "--yes"), "deleted: group billing\n")
+        self.assertIn("there is no group billing", self.fails(1, "group", "show", "billing"))
+
+    def test_the_position_outlives_workers_and_the_broker_and_can_be_set_back(self):
+        self.publish("a", "b", "c")
+        self.assertEqual(self.take(1), ["a"])
+        self.assertEqual(self.stage.end(self.broker), 0)
+        self.start()
+        eventually("it is listed", lambda: '"lag":2,' in self.ok("groups", "--json"))
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['http']}/metrics") as page:
+            self.assertIn('belfry_group_lag_messages{group="billing"} 2', page.read().decode())
+        self.assertEqual(self.take(2), ["b", "c"])
+        self.assertIn("--yes", self.fails(2, "group", "replay", "billing", "--from", "age:1h"))
+        self.assertEqual(self.json_of("group", "replay", "billing", "--from", "age:1h", "--yes")["lag"], 3)
+        self.assertEqual(self.take(1), ["a"])
+        self.assertEqual(self.json_of("group", "replay", "billing", "--from", "now", "--yes")["lag"], 0)
+        self.publish("d")
+        self.assertEqual(self.take(1), ["d"])
+        self.assertEqual(self.json_of("status")["sessions"], 0)
+
+    def test_a_backup_has_the_groups(self):
+        self.publish("a", "b")
+        self.ok("group", "set", "billing", "--filter", "orders.>", "--tries", "7")
+        self.ok("backup", self.stage.folder / "backup")
+        self.assertEqual(self.stage.end(self.broker), 0)
+        shutil.rmtree(self.stage.folder / "belfry-data")
+        self.ok("restore", self.stage.folder / "backup", self.stage.folder / "belfry-data")
+        self.start()
+        self.assertEqual((self.show()["tries"], self.take(2)), (7, ["a", "b"]))
+
+    def test_a_gap_waits_for_a_worker_also_through_a_restart(self):
+        self.ok("group", "set", "billing", "--filter", "orders.>")
+        self.publish("a")
+        self.assertEqual(self.take(1), ["a"])
+        self.ok("topic", "delete", "orders.eu", "--yes")
+        self.publish("b")
+        eventually("the group has noticed", lambda: self.show()["gaps"] == 1)
+        self.assertEqual(self.stage.end(self.broker), 0)
+        self.start()
+        self.assertEqual(self.post("/pull?group=billing&topic=orders.%3E")["gaps"][0]["cause"], "topic-reset")
+
+    def test_a_group_expires(self):
+        self.publish("a")
+        self.take(1, "--expire-after", "1s")
+        eventually("it is gone", lambda: b"no group" in self.belfry("group", "show", "billing").stderr)
+        self.assertIsNone(self.json_of("topic", "show", "belfry.group.billing")["epoch"])
+
+    def test_a_group_of_all_topics_skips_its_own_state(self):
+        self.publish("a")
+        self.ok("sub", ">", "--group", "all", "--count", "1")
+        self.publish("b")
+        self.assertEqual(self.ok("sub", ">", "--group", "all", "--count", "1"), "orders.eu b\n")
+
+    def test_pull_and_acknowledge(self):
+        self.assertEqual(self.pull(), [])
+        self.ok("group", "set", "billing", "--backoff", "0", "--tries", "2")
+        self.publish("a", "b", "c")
+        first = self.pull(more="limit=2&wait=60s")
+        self.assertEqual([(each["payload"], each["tries"]) for each in first], [("a", 1), ("b", 1)][:len(first)])
+        messages = first + self.pull()
+        self.assertEqual((self.show()["open"], self.pull()), (3, []))
+        self.assertEqual(self.ack(messages[1:]), {"acknowledged": 2})
+        self.assertEqual(self.ack(messages[1:]), {"acknowledged": 0})
+        self.ack(messages[:1], "&error=not+now")
+        again = self.pull(more="wait=60s")
+        self.assertEqual([(each["payload"], each["tries"]) for each in again], [("a", 2)])
+        self.ack(again, "&error=never")
+        eventually("it is a dead letter", lambda: self.show()["dead"] == 1)
+        self.assertIn("belfry-dead-reason=never", self.ok("fetch", "belfry.dead.billing"))
+
+    def test_a_pull_that_is_not_acknowledged_comes_again(self):
+        self.ok("group", "set", "billing", "--filter", "orders.>", "--deadline", "100ms")
+        self.publish("a")
+        self.assertEqual([self.pull(more="wait=60s")[0]["tries"] for _ in range(2)], [1, 2])
+
+    def test_mistakes_name_their_cause(self):
+        self.assertIn("add --filter", self.fails(1, "group", "set", "billing", "--tries", "3"))
+        self.ok("group", "set", "billing", "--filter", "orders.>")
+        self.assertIn(b"reads orders.>, not orders.eu", self.belfry("sub", "orders.eu", "--group", "billing").stderr)
+        self.assertIn("100ms to 1d", self.fails(1, "group", "set", "billing", "--deadline", "5ms"))
+        self.assertIn("one filter", self.fails(2, "sub", "a", "b", "--group", "billing"))
+        self.assertIn("cannot begin there", self.fails(2, "sub", "a", "--group", "g", "--from", "last:5"))
+        for target, body, status, text in (
+                ("/pull?topic=a", "", 400, "group=NAME"), ("/pull?group=g", "", 400, "topic=FILTER"),
+                ("/pull?group=g&topic=a&wait=2h", "", 400, "60s"), ("/ack?group=billing", "", 400, "receipt="),
+                ("/ack?group=billing", '{"receipt": 1}', 400, "JSON"), ("/ack?group=g&receipt=1", "", 404, "NO_GROUP")):
+            found = self.post(target, body)
+            self.assertEqual(found[0], status, found)
+            self.assertIn(text, found[1])
+
+
+class Rights(GroupCase):
+    def test_a_worker_needs_the_rights_to_the_topics_and_to_the_group(self):
+        rights = {"worker": 'subscribe = ["orders.>"]\nread = ["orders.>"]\npublish = ["belfry.group.billing"]',
+                  "reader": 'subscribe = ["orders.>"]\nread = ["orders.>"]',
+                  "live": 'subscribe = ["orders.>"]\npublish = ["belfry.group.billing"]'}
+        tokens = {name: base64.b32encode(hashlib.sha256(name.encode()).digest()).decode().strip("=") for name in rights}
+        config = self.stage.folder / "users.toml"
+        config.write_text(CONFIG.read_text() + '[security]\npassword_file = "tokens"\n' + "".join(
+            f'[[users]]\nname = "{name}"\n{rules}\n' for name, rules in rights.items()))
+        (self.stage.folder / "tokens").write_text("".join(
+            f"{name}:{hashlib.sha256(token.encode()).hexdigest()}\n" for name, token in tokens.items()))
+        self.start(config)
+        pull = "/pull?group=billing&topic=orders.%3E"
+        self.assertEqual(self.post(pull, token=tokens["worker"]), {"messages": []})
+        for name, target, missing in (("reader", pull, "publish belfry.group.billing"), ("live", pull, "read orders.>"),
+                                      ("reader", "/ack?group=billing&receipt=1", "publish belfry.group.billing"),
+                                      ("worker", "/pull?group=billing&topic=%3E", "subscribe >"),
+                                      ("worker", "/publish?topic=belfry.group.billing&key=group",
+                                       "publish belfry.group.billing")):
+            self.assertEqual(self.post(target, token=tokens[name]),
+                             (403, f"PERMISSION_DENIED: {name} may not {missing}\n"))
+
+
+class StoredFormat(GroupCase):
+    def test_a_group_of_format_1_goes_on(self):
+        shutil.copytree(ROOT / "tests/integration/stores/groups-1", self.stage.folder, dirs_exist_ok=True)
+        self.start(self.stage.folder / "belfry.toml")
+        self.assertEqual((self.show()["tries"], self.show()["order_by_key"]), (9, True))
+        self.assertEqual(sorted((each["payload"], each["tries"]) for each in self.pull()), [("failed", 2), ("open", 1)])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
