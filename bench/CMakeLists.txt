@@ -18,6 +18,10 @@ if(BELFRY_GRPC AND TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
   set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   belfry_executable(belfry_peer_bench SOURCES ${sources}
     DEPS belfry_load_client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
-  belfry_executable(belfry_presence_bench SOURCES nats_connect.cc presence_main.cc redis_connection.cc
+  belfry_executable(belfry_presence_bench SOURCES nats_connect.cc presence_main.cc redis_connection.cc small_load.cc
     DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
+  if(TARGET PkgConfig::RABBITMQ)
+    belfry_executable(belfry_groups_bench SOURCES groups_main.cc nats_connect.cc redis_connection.cc small_load.cc
+      DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS PkgConfig::RABBITMQ)
+  endif()
 endif()

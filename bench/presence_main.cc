@@ -9,66 +9,26 @@
 // On Redis a member is what applications usually build: a key that expires after 30 s, an entry in
 // a sorted set of the room, and a message. Its server renews both every 10 s.
 #include <fmt/format.h>
-#include <poll.h>
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
 #include <future>
 #include <thread>
 
-#include "belfry/belfry.h"
 #include "bench/load/result_json.h"
-#include "bench/nats_connect.h"
-#include "bench/redis_connection.h"
+#include "bench/small_load.h"
 
 namespace belfry::bench {
 namespace {
 
-using Steady = std::chrono::steady_clock;
-
 constexpr size_t kServers = 20;
 constexpr size_t kMembersEach = 500;
 constexpr size_t kMembers = kServers * kMembersEach;
-constexpr std::chrono::seconds kPatience{30};
 const std::string kData(64, 'x');
 
-struct PresenceOptions {
-  std::string load;
-  std::string system;
-  std::string server;
-  pid_t server_pid = 0;
+struct PresenceOptions : SmallLoad {
   std::string topic;
-  double seconds = 3;
-
-  Steady::time_point End() const {
-    return Steady::now() +
-           std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
-  }
 };
-
-void Require(bool holds, std::string_view problem) {
-  if (holds) return;
-  fmt::print(stderr, "belfry: {}\n", problem);
-  std::_Exit(1);
-}
-
-double Since(Steady::time_point then) {
-  return std::chrono::duration<double>(Steady::now() - then).count();
-}
-
-// From the scheduler: /proc/PID/stat counts in hundredths of a second.
-double ScheduledSeconds(pid_t pid) {
-  double seconds = 0;
-  for (const auto& task : std::filesystem::directory_iterator(fmt::format("/proc/{}/task", pid))) {
-    uint64_t nanos = 0;
-    std::ifstream(task.path() / "schedstat") >> nanos;
-    seconds += static_cast<double>(nanos) / 1e9;
-  }
-  return seconds;
-}
 
 // `tick` runs ten times a second while the members are idle.
 void MeasureIdle(const PresenceOptions& options, const std::function<void()>& tick,
@@ -99,18 +59,10 @@ void MeasureRequests(const PresenceOptions& options, const std::function<bool()>
 
 // ---- Belfry
 
-std::unique_ptr<Client> Connect(const PresenceOptions& options) {
-  ClientOptions client_options;
-  client_options.endpoints = {options.server};
-  auto client = Client::Create(std::move(client_options));
-  Require(client != nullptr && client->WaitUntilConnected(kPatience), "cannot reach the broker");
-  return client;
-}
-
 void BelfryMembers(const PresenceOptions& options, ResultObject& result) {
   std::vector<std::unique_ptr<Client>> servers;
-  while (servers.size() < kServers) servers.push_back(Connect(options));
-  const auto watcher = Connect(options);
+  while (servers.size() < kServers) servers.push_back(ConnectBelfry(options));
+  const auto watcher = ConnectBelfry(options);
   size_t seen = 0;
   std::promise<void> all_seen;
   Mirror room = watcher->Presence(Literal(options.topic), [&](MemberEvent event, const Message&) {
@@ -136,8 +88,8 @@ void BelfryMembers(const PresenceOptions& options, ResultObject& result) {
 }
 
 void BelfryRequests(const PresenceOptions& options, ResultObject& result) {
-  const auto asker = Connect(options);
-  const auto replier = Connect(options);
+  const auto asker = ConnectBelfry(options);
+  const auto replier = ConnectBelfry(options);
   Subscription serving =
       replier->Serve(Literal(options.topic), [](const Message&) { return kData; });
   Require(serving.WaitUntilConfirmed(kPatience), "cannot serve");
@@ -146,27 +98,6 @@ void BelfryRequests(const PresenceOptions& options, ResultObject& result) {
 }
 
 // ---- Redis
-
-std::unique_ptr<RedisConnection> ConnectRedis(const PresenceOptions& options) {
-  const size_t colon = options.server.rfind(':');
-  const auto port = static_cast<uint16_t>(std::atoi(options.server.c_str() + colon + 1));
-  auto connection = RedisConnection::Open({options.server.substr(0, colon), port}, kPatience);
-  Require(connection.ok(), MessageOf(connection.status()));
-  return *std::move(connection);
-}
-
-void AwaitReplies(RedisConnection& connection, size_t count) {
-  while (count > 0) {
-    if (connection.Next() != nullptr) {
-      --count;
-      continue;
-    }
-    pollfd ready{connection.fd(), static_cast<short>(connection.Send() ? POLLIN : POLLIN | POLLOUT),
-                 0};
-    Require(poll(&ready, 1, 30'000) == 1 && connection.alive(), "Redis does not answer");
-    connection.Receive();
-  }
-}
 
 void RedisMembers(const PresenceOptions& options, ResultObject& result) {
   std::vector<std::unique_ptr<RedisConnection>> servers;
@@ -202,18 +133,9 @@ void RedisMembers(const PresenceOptions& options, ResultObject& result) {
 
 // ---- NATS
 
-NatsConnection ConnectNats(const PresenceOptions& options) {
-  NatsOptions nats = NatsOptionsFor(options.server, kPatience);
-  // Otherwise the library gathers what is published for a millisecond.
-  if (nats != nullptr) natsOptions_SetSendAsap(nats.get(), true);
-  auto connection = OpenNats(options.server, std::move(nats));
-  Require(connection.ok(), MessageOf(connection.status()));
-  return *std::move(connection);
-}
-
 void NatsRequests(const PresenceOptions& options, ResultObject& result) {
-  const NatsConnection asker = ConnectNats(options);
-  const NatsConnection replier = ConnectNats(options);
+  const NatsConnection asker = ConnectNats(options, /*send_at_once=*/true);
+  const NatsConnection replier = ConnectNats(options, /*send_at_once=*/true);
   const auto reply = [](natsConnection* connection, natsSubscription*, natsMsg* request, void*) {
     natsConnection_PublishString(connection, natsMsg_GetReply(request), kData.c_str());
     natsMsg_Destroy(request);
@@ -239,18 +161,14 @@ int main(int argc, char** argv) {
   namespace bench = belfry::bench;
   bench::PresenceOptions options;
   CLI::App app("The load of ./dev bench presence; one line of JSON", "belfry_presence_bench");
-  app.add_option("LOAD", options.load)->required()->check(CLI::IsMember({"members", "requests"}));
-  app.add_option("SYSTEM", options.system, "belfry; redis for members, nats for requests")
-      ->required();
-  app.add_option("--server", options.server, "HOST:PORT")->required();
-  app.add_option("--server-pid", options.server_pid, "whose CPU time is read")->required();
+  options.AddOptions(app);
   app.add_option("--topic", options.topic)->required();
-  app.add_option("--seconds", options.seconds, "how long to measure (3)");
   CLI11_PARSE(app, argc, argv);
   const bool members = options.load == "members";
   const bool ours = options.system == "belfry";
-  bench::Require(ours || options.system == (members ? "redis" : "nats"),
-                 "no such system; see --help");
+  bench::Require((members || options.load == "requests") &&
+                     (ours || options.system == (members ? "redis" : "nats")),
+                 "no such load for that system; see bench/presence_main.cc");
   bench::ResultObject result;
   if (members) {
     (ours ? bench::BelfryMembers : bench::RedisMembers)(options, result);

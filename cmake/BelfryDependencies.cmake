@@ -27,6 +27,7 @@ find_package(RocksDB CONFIG REQUIRED)
 # CMake configs in Debian 12 are broken.
 pkg_check_modules(HIREDIS QUIET IMPORTED_TARGET hiredis)
 pkg_check_modules(NATS QUIET IMPORTED_TARGET libnats)
+pkg_check_modules(RABBITMQ QUIET IMPORTED_TARGET librabbitmq)
 
 if(BELFRY_GRPC)
   find_package(gRPC CONFIG REQUIRED)

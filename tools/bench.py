@@ -12,6 +12,7 @@ import sys
 import bench_cluster
 import bench_docs
 import bench_idle
+import bench_groups
 import bench_node
 import bench_presence
 import bench_redis
@@ -39,7 +40,7 @@ CONNECT_PATIENCE_SECONDS = 0.05  # for each subscriber
 IDLE_FACTOR = 5
 OTHERS = {"replay": bench_replay, "cluster": bench_cluster, "redis": bench_redis, "node": bench_node,
           "socketio": bench_socketio, "state": bench_state, "presence": bench_presence, "web": bench_web,
-          "docs": bench_docs}
+          "groups": bench_groups, "docs": bench_docs}
 
 
 def parse_options(arguments):
@@ -54,6 +55,7 @@ other benchmarks, each with its own --help:
   socketio     the Socket.IO adapter, compared with the Redis adapter
   state        values of keys, compared with Redis
   presence     members, compared with Redis; request and reply, compared with NATS
+  groups       groups of workers, compared with Redis streams, JetStream and RabbitMQ
   web          the HTTP listener, beside nginx and gRPC
   docs         writes the output of --json into docs/, with plots
 """ + ABOUT_COMPARE + """

@@ -3,6 +3,7 @@
 for replay, output limits lifted, so that none of them drops or disconnects where another would not. Whatever was started is ended
 by its process id."""
 import json
+import pathlib
 import re
 import shutil
 import socket
@@ -13,6 +14,8 @@ from programs import END_SECONDS, START_SECONDS, Program, Trouble, wait_for_port
 
 PORT_TRIES = 5  # a free port may be taken by another before the server has it
 ANSWER_SECONDS = 1
+# Not /usr/sbin/rabbitmq-server, which runs the machine's own instance.
+RABBITMQ = pathlib.Path("/usr/lib/rabbitmq/bin/rabbitmq-server")
 
 REPLAY_SETTINGS = """[[topics]]
 match = "bench.sync.>"
@@ -175,6 +178,25 @@ class Servers:
             return [find("nats-server"), "--config", configuration]
         program, port = self.start_on_free_port(name, words, b"", b"INFO")
         return Server(name, program, port, "JetStream in files, its own sync interval")
+
+    def rabbitmq(self, name):
+        """With a port mapper of its own, because Erlang would otherwise leave one running."""
+        home = self.folder / name
+        _, mapper = self.start_on_free_port(
+            "epmd", lambda port: [find("epmd"), "-address", "127.0.0.1", "-port", str(port)], b"\0\1n", b"\0\0")
+
+        def words(port):
+            home.mkdir(exist_ok=True)
+            (home / "rabbitmq.conf").write_text(
+                f"listeners.tcp.default = 127.0.0.1:{port}\ndistribution.listener.interface = 127.0.0.1\n")
+            variables = {"NODENAME": "bench@localhost", "DIST_PORT": free_port(), "MNESIA_BASE": home, "LOG_BASE": home,
+                         "CONFIG_FILE": home / "rabbitmq.conf", "CONF_ENV_FILE": home / "none",
+                         "ENABLED_PLUGINS_FILE": home / "plugins", "ALLOW_INPUT": "1",
+                         "SERVER_ADDITIONAL_ERL_ARGS": "-noinput"}
+            return ["env", f"HOME={home}", f"ERL_EPMD_PORT={mapper}", "ERL_EPMD_ADDRESS=127.0.0.1",
+                    *(f"RABBITMQ_{key}={value}" for key, value in variables.items()), RABBITMQ]
+        program, port = self.start_on_free_port(name, words, b"AMQP\0\0\x09\x01", b"\x01")
+        return Server(name, program, port, "defaults")
 
     def await_all(self, what, look):
         deadline = time.monotonic() + START_SECONDS

@@ -127,6 +127,7 @@ belfry_script_test(bench_docs /usr/bin/python3 tests/integration/bench_docs_test
 belfry_script_test(bench_replay /usr/bin/python3 tests/integration/bench_replay_test.py)
 belfry_script_test(bench_cluster /usr/bin/python3 tests/integration/bench_cluster_test.py)
 belfry_script_test(bench_state /usr/bin/python3 tests/integration/bench_state_test.py)
+belfry_script_test(bench_groups /usr/bin/python3 tests/integration/bench_groups_test.py)
 belfry_script_test(bench_presence /usr/bin/python3 tests/integration/bench_presence_test.py)
 belfry_script_test(bench_web /usr/bin/python3 tests/integration/bench_web_test.py)
 belfry_script_test(metrics_listener /usr/bin/python3 tests/integration/metrics_listener_test.py)

@@ -1,0 +1,18 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""./dev bench groups after the build: that it measures all it says. Never how fast anything is."""
+import unittest
+
+from bench_case import BenchCase
+
+
+class Groups(BenchCase):
+    def test_each_scenario(self) -> None:
+        runs = {(run["scenario"], run["system"]): run for run in self.measure("groups") if run["type"] == "run"}
+        for run in (("work", "belfry"), ("work", "redis"), ("work", "nats"), ("topics-10000", "belfry")):
+            self.assertLessEqual({"deliveries_per_s", "broker_cpu_s"}, set(runs[run]))
+        self.assertGreater(runs["killed", "belfry"]["ms"], 0)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Measures groups of workers beside Redis streams, JetStream's work queues and RabbitMQ's quorum queues. All keep
+their messages on disk, and none waits for a sync before it goes on after an acknowledgement. On this machine, on
+loopback, in alternating rounds."""
+import shutil
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from bench_common import add_seconds, bench_parser, read_options
+from bench_comparison import Comparison, compare
+from bench_scenarios import Goal, Result, Scenario
+from bench_servers import RABBITMQ
+from programs import answer_of
+
+PROGRAMS = ("belfryd", "belfry_groups_bench")
+RUN_PATIENCE_SECONDS = 240
+LABELS = {"belfry": "Belfry", "redis": "Redis", "nats": "JetStream", "rabbitmq": "RabbitMQ"}
+# Stored first, for each second of the measurement: about what the system works off.
+BACKLOG = {"belfry": 800_000, "redis": 500_000, "nats": 100_000, "rabbitmq": 50_000}
+COST = ("deliveries_per_s", "server_cpu_us")
+
+SCENARIOS = {each.name: each for each in (
+    Scenario("work", "10 workers work off stored messages", 10, None, COST,
+             {"deliveries_per_s": Goal("better", True, 2)}),
+    Scenario("topics-100", "10,000 messages/s to the 100 topics of a group", 10, 10_000, COST, {}, topics=100),
+    Scenario("topics-10000", "the same, and 9,900 quiet topics", 10, 10_000, COST, {}, topics=10_000),
+    Scenario("killed", "from kill -9 of a worker to the next try; deadline 30 s", 1, None, ("ms",),
+             {"ms": Goal("", False, 31_000)}),
+)}
+
+
+def parse_options(arguments: Sequence[str]) -> Any:
+    names = {name: each.about for name, each in SCENARIOS.items()}
+    parser = bench_parser("groups", __doc__, names, "\nExample:\n  ./dev bench groups work", PROGRAMS)
+    add_seconds(parser, 3)
+    return read_options(parser, names, arguments)
+
+
+class GroupsBench(Comparison):
+    kind = "groups"
+    scenarios = SCENARIOS
+    labels = LABELS
+    programs = PROGRAMS
+
+    def systems_of(self, scenario: Scenario) -> Iterable[str]:
+        if scenario.name != "work":
+            return ["belfry"]
+        return [system for system in LABELS if system != "rabbitmq" or RABBITMQ.exists()]
+
+    def start(self, system: str) -> Any:
+        shutil.rmtree(self.folder / system, ignore_errors=True)
+        if system == "redis":
+            return self.servers.redis_streams(system, "everysec")
+        if system == "nats":
+            return self.servers.jetstream(system)
+        if system == "rabbitmq":
+            return self.servers.rabbitmq(system)
+        configuration = self.folder / "groups.toml"
+        configuration.write_text('[[topics]]\nmatch = "jobs.>"\nreplay = "disk"\n')
+        return self.servers.belfry(system, self.options.bin, ["--config", configuration, "--set", "listen.peer="])
+
+    def run(self, system: str, scenario: Scenario) -> Result:
+        server = self.start(system)
+        words = [self.options.bin / "belfry_groups_bench", scenario.name.partition("-")[0], system,
+                 "--server", server.address, "--server-pid", server.pid, "--seconds", self.options.seconds,
+                 "--messages", round(BACKLOG[system] * self.options.seconds), "--topics", scenario.topics]
+        found: Result = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
+                                  f"the load on {LABELS[system]}")
+        self.servers.check()
+        self.servers.kill(server)
+        return found
+
+    def versions(self) -> str:
+        return "messages of 128 bytes" + ("" if RABBITMQ.exists() else "; rabbitmq-server is not installed")
+
+
+def main(arguments: Sequence[str]) -> int:
+    return compare(GroupsBench, parse_options(arguments))
