@@ -149,7 +149,7 @@ inline constexpr char kGroupHelp[] =
     "\n"
     "Examples:\n"
     "  belfry group show billing\n"
-    "  belfry group set billing --deadline 2m";
+    "  belfry group set billing --deadline 2m --tries 10";
 inline constexpr char kGroupShowHelp[] =
     "Shows the lag, the settings and the workers, first those that have had a message for the\n"
     "longest time. Totals count from when the node began to run the group.\n"

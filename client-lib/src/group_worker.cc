@@ -24,7 +24,7 @@ constexpr Duration kResultsWait = std::chrono::milliseconds(5);
 constexpr Duration kLeavePatience = std::chrono::seconds(2);
 constexpr Duration kPrefetchTime = std::chrono::milliseconds(50);
 constexpr uint64_t kPrefetchMax = 1000;
-constexpr uint32_t kParallelMax = 1024;
+constexpr uint32_t kWorkerParallelMax = 1024;
 // Then other tasks of the executor get their turn.
 constexpr int kHandlersPerTask = 256;
 constexpr size_t kFailureBytesMax = 400;
@@ -41,7 +41,7 @@ Error CheckMembership(const Membership& membership) {
                                       start != Start::Kind::kNow && start != Start::Kind::kTime)) {
     return MakeError(ErrorCode::kBadStart, "a group begins at Earliest, Now, AtTime or Age");
   }
-  if (options.parallel < 1 || options.parallel > kParallelMax ||
+  if (options.parallel < 1 || options.parallel > kWorkerParallelMax ||
       options.prefetch.value_or(0) > kPrefetchMax) {
     return MakeError(ErrorCode::kInvalidOption,
                      "parallel must be 1 to 1024, and prefetch at most 1000");

@@ -17,6 +17,7 @@ StatusCode StatusCodeOf(ErrorCode reason) {
     case ErrorCode::kNodeDrained:
     case ErrorCode::kStoreOffline:
     case ErrorCode::kOwnerAway:
+    case ErrorCode::kGroupUnavailable:
       return StatusCode::kUnavailable;
     case ErrorCode::kVersionMismatch:
     case ErrorCode::kStaleIncarnation:

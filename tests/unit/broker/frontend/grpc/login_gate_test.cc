@@ -140,6 +140,8 @@ std::map<std::string, std::unique_ptr<google::protobuf::MessageLite>> Requests()
   v1::DeleteTopicRequest remove;
   remove.set_topic("orders.eu");
   add("Admin/DeleteTopic", remove);
+  add("Admin/GetGroup", v1::GetGroupRequest());
+  add("Admin/ChangeGroup", v1::ChangeGroupRequest());
   add("Admin/DrainNode", v1::DrainNodeRequest());
   add("Admin/ChangeNodes", v1::ChangeNodesRequest());
   add("Admin/RecoverTopics", v1::RecoverTopicsRequest());
