@@ -35,6 +35,47 @@ std::optional<std::string> GetRow(RocksStore& store, const rocksdb::ReadOptions&
   return std::nullopt;
 }
 
+// Several rows, read at once. RocksDB then searches each table and each block only once.
+struct Rows {
+  Rows(RocksStore& store, const rocksdb::ReadOptions& options, std::vector<std::string> wanted)
+      : keys(std::move(wanted)) {
+    std::sort(keys.begin(), keys.end());
+    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+    const std::vector<rocksdb::Slice> slices(keys.begin(), keys.end());
+    values.resize(keys.size());
+    statuses.resize(keys.size());
+    store.db().MultiGet(options, store.state(), keys.size(), slices.data(), values.data(),
+                        statuses.data(), /*sorted_input=*/true);
+  }
+
+  // Sorted, each once.
+  std::vector<std::string> keys;
+  std::vector<rocksdb::PinnableSlice> values;
+  std::vector<rocksdb::Status> statuses;
+};
+
+// The keys of the rows that hold the requested values. None: the store is damaged.
+std::optional<std::vector<std::string>> ValueKeysOf(RocksStore& store,
+                                                    const rocksdb::ReadOptions& options,
+                                                    const core::ReadRequest& request,
+                                                    uint64_t topic) {
+  std::vector<std::string> place_keys;
+  place_keys.reserve(request.keys.size());
+  for (const std::string& key : request.keys) place_keys.push_back(PlaceKey(topic, key));
+  const Rows rows(store, options, std::move(place_keys));
+  std::vector<std::string> value_keys;
+  for (size_t i = 0; i < rows.keys.size(); ++i) {
+    if (rows.statuses[i].IsNotFound()) continue;
+    const auto place =
+        rows.statuses[i].ok() ? DecodePlace(rows.keys[i], ViewOf(rows.values[i])) : std::nullopt;
+    if (!place) return std::nullopt;
+    if (place->offset >= request.from && place->offset < request.to) {
+      value_keys.push_back(ValueKey(topic, place->offset));
+    }
+  }
+  return value_keys;
+}
+
 std::string HeldKey(uint64_t topic) {
   return EncodeDueKey({.expires_us = LatestValues::kHeld, .topic = topic});
 }
@@ -103,25 +144,19 @@ void ValueChanges::Prefetch(uint64_t topic, const std::vector<Ref<core::Record>>
     std::string key = PlaceKey(topic, record->key());
     if (!known_.contains(key)) keys.push_back(std::move(key));
   }
-  std::sort(keys.begin(), keys.end());
-  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  const std::vector<rocksdb::Slice> slices(keys.begin(), keys.end());
-  std::vector<rocksdb::PinnableSlice> rows(keys.size());
-  std::vector<rocksdb::Status> found(keys.size());
-  store_.db().MultiGet(CheckedReads(), store_.state(), keys.size(), slices.data(), rows.data(),
-                       found.data(), /*sorted_input=*/true);
-  for (size_t i = 0; i < keys.size(); ++i) {
+  Rows rows(store_, CheckedReads(), std::move(keys));
+  for (size_t i = 0; i < rows.keys.size(); ++i) {
     Known known{.topic = topic};
-    if (found[i].ok()) {
-      const auto place = DecodePlace(keys[i], ViewOf(rows[i]));
+    if (rows.statuses[i].ok()) {
+      const auto place = DecodePlace(rows.keys[i], ViewOf(rows.values[i]));
       // Find says what is wrong.
       if (!place) continue;
       known.stored = {.offset = place->offset, .expires_us = place->expires_us};
       known.now = known.stored;
-    } else if (!found[i].IsNotFound()) {
+    } else if (!rows.statuses[i].IsNotFound()) {
       continue;
     }
-    known_.emplace_hint(known_.end(), std::move(keys[i]), std::move(known));
+    known_.emplace_hint(known_.end(), std::move(rows.keys[i]), std::move(known));
   }
 }
 
@@ -200,15 +235,14 @@ std::optional<std::string> DiskValues::MessageAt(Offset offset) {
   return message;
 }
 
-void DiskValues::Set(const std::optional<Value>& before, const Value& value,
-                     const Ref<core::Record>& message) {
-  if (!before) ++topic_.end.values;
+void DiskValues::Set(const Value& value, const Ref<core::Record>& message) {
   ValueChanges::Known& known = *changes_.Find(topic_.id(), message->key());
+  if (!known.now) ++topic_.end.values;
   known.now = value;
   known.message = message;
 }
 
-void DiskValues::Remove(std::string_view key, const Value& /*before*/) {
+void DiskValues::Remove(std::string_view key) {
   --topic_.end.values;
   ValueChanges::Known& known = *changes_.Find(topic_.id(), key);
   known.now.reset();
@@ -272,23 +306,22 @@ core::ReadAnswer ReadValues(RocksStore& store, const core::ReadRequest& request,
     return false;
   };
   if (!request.keys.empty()) {
-    std::vector<Offset> places;
-    bool is_damaged = false;
-    for (const std::string& key : request.keys) {
-      const std::string place_key = PlaceKey(topic, key);
-      const auto row = GetRow(store, options, place_key, &is_damaged);
-      const auto place = row ? DecodePlace(place_key, *row) : std::nullopt;
-      if (is_damaged || (row && !place)) return damaged;
-      if (place && place->offset >= request.from && place->offset < request.to) {
-        places.push_back(place->offset);
+    auto value_keys = ValueKeysOf(store, options, request, topic);
+    if (!value_keys) return damaged;
+    // Values may be large. At this limit RocksDB skips rows, in any order; those are read below.
+    rocksdb::ReadOptions bounded = options;
+    bounded.value_size_soft_limit = request.bytes_max;
+    Rows rows(store, bounded, *std::move(value_keys));
+    for (size_t i = 0; i < rows.keys.size(); ++i) {
+      const std::string& key = rows.keys[i];
+      if (rows.statuses[i].IsAborted()) {
+        rows.values[i].Reset();
+        rows.statuses[i] = store.db().Get(options, store.state(), key, &rows.values[i]);
       }
-    }
-    std::sort(places.begin(), places.end());
-    places.erase(std::unique(places.begin(), places.end()), places.end());
-    for (const Offset offset : places) {
-      const std::string value_key = ValueKey(topic, offset);
-      const auto row = GetRow(store, options, value_key, &is_damaged);
-      const auto taken = row ? take(offset, value_key, *row) : std::nullopt;
+      const std::optional<Offset> offset = DecodeValueKey(topic, key);
+      const auto taken = offset && rows.statuses[i].ok()
+                             ? take(*offset, key, ViewOf(rows.values[i]))
+                             : std::nullopt;
       if (!taken) return damaged;
       if (!*taken) break;
     }

@@ -74,9 +74,8 @@ class DiskValues final : public LatestValues {
   std::optional<Value> Find(std::string_view key) override;
   std::optional<std::string> MessageOf(std::string_view key, const Value& value) override;
   std::optional<std::string> MessageAt(core::Offset offset) override;
-  void Set(const std::optional<Value>& before, const Value& value,
-           const Ref<core::Record>& message) override;
-  void Remove(std::string_view key, const Value& before) override;
+  void Set(const Value& value, const Ref<core::Record>& message) override;
+  void Remove(std::string_view key) override;
   int64_t NextLeaseNumber() override;
 
   const int64_t wall_us_;

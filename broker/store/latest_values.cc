@@ -98,13 +98,13 @@ AppendPart LatestValues::Take(Ref<Record>& record, Offset offset) {
   }
   if (removes) {
     const bool ignored = has_value && core::Mutated(core::Mutant::kRemovalIgnored);
-    if (before && !ignored) Remove(record->key(), *before);
+    if (before && !ignored) Remove(record->key());
     return done;
   }
   if (before && core::Mutated(core::Mutant::kStateIsTheFirst)) return done;
   const int64_t ttl_us = std::chrono::ceil<std::chrono::microseconds>(change.ttl).count();
   const int64_t expires_us = change.hold ? kHeld : ttl_us == 0 ? 0 : now_us_ + ttl_us;
-  Set(before, {.offset = offset, .expires_us = expires_us}, record);
+  Set({.offset = offset, .expires_us = expires_us}, record);
   return done;
 }
 

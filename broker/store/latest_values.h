@@ -63,9 +63,9 @@ class LatestValues {
   virtual std::optional<std::string> MessageOf(std::string_view key, const Value& value) = 0;
   // Of a message in the log.
   virtual std::optional<std::string> MessageAt(core::Offset offset) = 0;
-  virtual void Set(const std::optional<Value>& before, const Value& value,
-                   const Ref<core::Record>& message) = 0;
-  virtual void Remove(std::string_view key, const Value& before) = 0;
+  virtual void Set(const Value& value, const Ref<core::Record>& message) = 0;
+  // Of a key that has a value.
+  virtual void Remove(std::string_view key) = 0;
   // Greater than all that the topic has given, also in an earlier log or under another leader.
   virtual int64_t NextLeaseNumber() = 0;
 

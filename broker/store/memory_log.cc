@@ -72,13 +72,10 @@ class MemoryLog::ChangingValues final : public LatestValues {
     });
     return message;
   }
-  void Set(const std::optional<Value>& before, const Value& value,
-           const Ref<core::Record>& message) override {
-    topic_.values->Set(before, value, message);
+  void Set(const Value& value, const Ref<core::Record>& message) override {
+    topic_.values->Set(value, message);
   }
-  void Remove(std::string_view key, const Value& before) override {
-    topic_.values->Remove(key, before);
-  }
+  void Remove(std::string_view key) override { topic_.values->Remove(key); }
   int64_t NextLeaseNumber() override {
     return topic_.time_unix_us = std::max(topic_.time_unix_us + 1, clock_.WallUnixMicros());
   }

@@ -2,7 +2,6 @@
 #include "broker/store/memory_values.h"
 
 #include <algorithm>
-#include <string>
 
 #include "broker/core/node/mutant.h"
 #include "common/wire/wire_writer.h"
@@ -13,9 +12,9 @@ using core::Offset;
 using core::Record;
 
 std::optional<MemoryValues::Value> MemoryValues::Find(std::string_view key) const {
-  const auto found = places_.find(key);
-  if (found == places_.end()) return std::nullopt;
-  return found->second;
+  const auto found = entries_.find(key);
+  if (found == entries_.end()) return std::nullopt;
+  return found->value;
 }
 
 Ref<const Record> MemoryValues::MessageAt(Offset offset) const {
@@ -23,22 +22,35 @@ Ref<const Record> MemoryValues::MessageAt(Offset offset) const {
   return found == messages_.end() ? Ref<const Record>() : found->second;
 }
 
-void MemoryValues::Set(const std::optional<Value>& before, const Value& value,
-                       Ref<const Record> message) {
-  if (before) Drop(*before);
-  places_.insert_or_assign(std::string(message->key()), value);
+void MemoryValues::Set(const Value& value, Ref<const Record> message) {
+  Remove(message->key());
+  entries_.insert({.message = message.get(), .value = value});
   if (value.expires_us != 0) due_.emplace(value.expires_us, value.offset);
   messages_.emplace_hint(messages_.end(), value.offset, std::move(message));
 }
 
-void MemoryValues::Remove(std::string_view key, const Value& before) {
-  Drop(before);
-  places_.erase(places_.find(key));
+void MemoryValues::Remove(std::string_view key) {
+  const auto found = entries_.find(key);
+  if (found == entries_.end()) return;
+  const Value value = found->value;
+  entries_.erase(found);
+  messages_.erase(value.offset);
+  if (value.expires_us != 0) due_.erase({value.expires_us, value.offset});
 }
 
-void MemoryValues::Drop(const Value& value) {
-  messages_.erase(value.offset);
-  due_.erase({value.expires_us, value.offset});
+std::vector<MemoryValues::Entry> MemoryValues::EntriesOf(const core::ReadRequest& request) const {
+  std::vector<Entry> entries;
+  entries.reserve(request.keys.size());
+  for (const std::string_view key : request.keys) {
+    const auto found = entries_.find(key);
+    if (found == entries_.end()) continue;
+    const Offset offset = found->value.offset;
+    if (offset >= request.from && offset < request.to) entries.push_back(*found);
+  }
+  const auto offset_of = [](const Entry& entry) { return entry.value.offset; };
+  std::ranges::sort(entries, {}, offset_of);
+  entries.erase(std::ranges::unique(entries, {}, offset_of).begin(), entries.end());
+  return entries;
 }
 
 core::ReadAnswer MemoryValues::Read(const core::ReadRequest& request, int64_t now_us,
@@ -46,11 +58,11 @@ core::ReadAnswer MemoryValues::Read(const core::ReadRequest& request, int64_t no
   core::ReadAnswer answer{.through = request.to};
   std::vector<std::pair<Offset, const Record*>> found;
   size_t bytes = 0;
+  const bool any_expired = due_us() <= now_us && !core::Mutated(core::Mutant::kExpiredValueRead);
   // False: it is for the next read.
   const auto take = [&](Offset offset, const Record& message) {
-    const std::optional<Value> value = Find(message.key());
-    const bool expired = value->expires_us != 0 && value->expires_us <= now_us;
-    if (expired && !core::Mutated(core::Mutant::kExpiredValueRead)) return true;
+    const int64_t expires_us = any_expired ? entries_.find(message.key())->value.expires_us : 0;
+    if (expires_us != 0 && expires_us <= now_us) return true;
     const size_t size = wire::BytesFieldSize(core::kMessagesField, message.bytes().size());
     if (!found.empty() && bytes + size > request.bytes_max) {
       answer.through = offset;
@@ -61,13 +73,8 @@ core::ReadAnswer MemoryValues::Read(const core::ReadRequest& request, int64_t no
     return true;
   };
   if (!request.keys.empty()) {
-    std::set<Offset> places;
-    for (const std::string& key : request.keys) {
-      if (const auto value = Find(key)) places.insert(value->offset);
-    }
-    for (const Offset offset : places) {
-      if (offset < request.from || offset >= request.to) continue;
-      if (!take(offset, *messages_.at(offset))) break;
+    for (const Entry& entry : EntriesOf(request)) {
+      if (!take(entry.value.offset, *entry.message)) break;
     }
   } else {
     for (auto at = messages_.lower_bound(request.from);
