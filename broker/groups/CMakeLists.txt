@@ -4,6 +4,6 @@ belfry_library(belfry_group_dispatch
   SOURCES dispatcher.cc progress.cc settings.cc
   DEPS belfry_core belfry_proto)
 belfry_library(belfry_groups
-  SOURCES batch_writer.cc dead_letter.cc group.cc group_call.cc group_host.cc group_metrics.cc group_reader.cc group_store.cc
+  SOURCES dead_letter.cc group.cc group_call.cc group_host.cc group_metrics.cc group_reader.cc group_store.cc
           group_topic_rules.cc request_check.cc
   DEPS belfry_frontend_admin belfry_group_dispatch belfry_observability belfry_reactors)

@@ -2,18 +2,18 @@
 //
 // What a message looks like in a dead-letter topic.
 //
-// Threads: a pure function.
+// Threads: Confined to the reactor of the batch.
 #pragma once
 
 #include <string>
 
-#include "belfry/v1/broker.pb.h"
+#include "broker/core/batch_publisher.h"
 #include "broker/groups/dispatcher.h"
 
 namespace belfry::groups {
 
 // The payload, key and headers of the message, and the headers belfry-dead-*.
-v1::Publish DeadLetterOf(const Dispatcher::DeadLetter& letter, const std::string& group,
-                         const std::string& topic);
+void AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& letter,
+                   const std::string& group, const std::string& topic);
 
 }  // namespace belfry::groups

@@ -9,6 +9,7 @@
 #include "broker/core/node/mutant.h"
 #include "broker/groups/gap_encoding.h"
 #include "common/duration.h"
+#include "common/topic/group_topics.h"
 #include "common/wire/wire_writer.h"
 
 namespace belfry::groups {
@@ -27,7 +28,6 @@ constexpr size_t kReadyBytesMax = 2 << 20;
 constexpr size_t kOpenBytesMax = 2 << 20;
 constexpr size_t kReplyBytesMax = 256 << 10;
 constexpr uint32_t kWindowMax = 2048;
-constexpr size_t kReasonBytesMax = 400;
 
 // Three heartbeats.
 constexpr Duration kSilentAfter = std::chrono::seconds(3);
@@ -162,7 +162,7 @@ void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instan
   progress_.OnFailed(record.topic(), record.position(), failed);
   if (Mutated(Mutant::kKeyReleasedOnFailure)) ReleaseKey(record);
   if (tries != 0 && failed >= tries) {
-    task->reason = reason.substr(0, kReasonBytesMax);
+    task->reason = ShortenReason(reason);
     if (Mutated(Mutant::kDoneBeforeDeadLetter)) progress_.OnDone(record.topic(), record.position());
     return Move(task, dead_letters_);
   }

@@ -268,14 +268,13 @@ void Group::Write(Instant now) {
 
 void Group::WriteDeadLetters() {
   const std::string& topic = store_.group().settings().dead_letter();
-  std::vector<v1::Publish> messages;
   std::vector<uint64_t> ids;
   for (const Dispatcher::DeadLetter& letter : dispatcher_->DeadLetters()) {
-    messages.push_back(DeadLetterOf(letter, name_, topic));
+    AddDeadLetter(dead_letters_, letter, name_, topic);
     ids.push_back(letter.id);
   }
   if (ids.empty()) return dead_letter_error_.clear();
-  dead_letters_.Write(std::move(messages), [this, topic, ids](auto outcomes) {
+  dead_letters_.Send([this, topic, ids](auto outcomes) {
     for (size_t i = 0; i < ids.size() && dispatcher_; ++i) {
       if (outcomes[i].ok()) {
         dispatcher_->OnDeadLetterStored(ids[i]);

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "belfry/v1/groups.pb.h"
+#include "broker/core/batch_publisher.h"
 #include "broker/groups/dispatcher.h"
 #include "broker/groups/group_reader.h"
 #include "broker/groups/group_store.h"
@@ -110,7 +111,7 @@ class Group final : public std::enable_shared_from_this<Group>,
   std::optional<Dispatcher> dispatcher_;
   // None while a group of live topics has no worker, so that requests find nobody there.
   std::optional<GroupReader> reader_;
-  BatchWriter dead_letters_;
+  core::BatchPublisher dead_letters_;
   std::string dead_letter_error_;
 
   // Those that came while it was loading.

@@ -6,10 +6,12 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/core/message/value_change.h"
 #include "broker/groups/gap_encoding.h"
 #include "broker/groups/settings.h"
 #include "common/random_id.h"
 #include "common/topic/group_topics.h"
+#include "common/wire/header_block.h"
 
 namespace belfry::groups {
 namespace {
@@ -87,23 +89,23 @@ void GroupStore::BeginAt(const v1::GroupStart& start) {
 }
 
 void GroupStore::Save() {
-  std::vector<v1::Publish> values;
-  const auto add = [&](std::string key, std::string value) {
-    v1::Publish& publish = values.emplace_back();
-    publish.set_topic(topic_);
-    publish.set_key(std::move(key));
-    publish.set_payload(std::move(value));
-    // Without the setting keys the log would take it, and retention would remove it.
-    v1::Header& condition = *publish.add_headers();
-    condition.set_key("belfry-if");
-    condition.set_value("any");
+  // Without the setting keys the log would take the values, and retention would remove them.
+  wire::HeaderBlock condition;
+  condition.Add(core::kValueIfHeader, "any");
+  const auto add = [&](std::string_view key, std::string_view value) {
+    writer_.AddNamed({.topic = topic_,
+                      .payload = value,
+                      .key = key,
+                      .headers = condition.view(),
+                      .ack = v1::ACK_LEVEL_STORED},
+                     {});
   };
   // In one write with the positions that have passed them.
   if (progress_.TakeChangeOfGaps()) {
     Change().clear_gaps();
     for (const core::Gap& gap : progress_.gaps()) group_.add_gaps(EncodeGap(gap));
   }
-  if (saved_version_ != version_) add(std::string(kGroupKey), group_.SerializeAsString());
+  if (saved_version_ != version_) add(kGroupKey, group_.SerializeAsString());
   std::vector<std::string> topics;
   for (Progress::Change& change : progress_.TakeChanges(kPositionsPerWrite)) {
     if (change.position) change.position->set_generation(group_.generation());
@@ -111,8 +113,9 @@ void GroupStore::Save() {
         change.position ? change.position->SerializeAsString() : "");
     topics.push_back(std::move(change.topic));
   }
-  writer_.Write(std::move(values), [this, version = version_, topics = std::move(topics)](
-                                       auto outcomes) { OnSaved(version, topics, outcomes); });
+  writer_.Send([this, version = version_, topics = std::move(topics)](auto outcomes) {
+    OnSaved(version, topics, outcomes);
+  });
 }
 
 void GroupStore::OnSaved(uint64_t version, const std::vector<std::string>& topics,

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "belfry/v1/groups.pb.h"
+#include "broker/core/batch_publisher.h"
 #include "broker/core/history.h"
-#include "broker/groups/batch_writer.h"
 #include "broker/groups/progress.h"
 
 namespace belfry::groups {
@@ -74,7 +74,7 @@ class GroupStore final : private core::History::Reader {
   Owner& owner_;
   const std::string topic_;
   core::History history_;
-  BatchWriter writer_;
+  core::BatchPublisher writer_;
   State state_ = State::kLoading;
   std::string error_;
   // By key, while it is loading.

@@ -27,7 +27,6 @@ constexpr uint64_t kPrefetchMax = 1000;
 constexpr uint32_t kWorkerParallelMax = 1024;
 // Then other tasks of the executor get their turn.
 constexpr int kHandlersPerTask = 256;
-constexpr size_t kFailureBytesMax = 400;
 
 Error CheckMembership(const Membership& membership) {
   const WorkOptions& options = membership.options;
@@ -233,7 +232,7 @@ bool GroupWorker::Finish(ClientCore& core, uint64_t id, std::optional<std::strin
     // The estimate rises faster than it falls.
     handler_time_ += (took - handler_time_) / (took > handler_time_ ? 2 : 8);
     if (failure) {
-      results_.failed.emplace_back(id, failure->substr(0, kFailureBytesMax));
+      results_.failed.emplace_back(id, ShortenReason(*failure));
     } else {
       results_.done.push_back(id);
     }

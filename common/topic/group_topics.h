@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The topics that groups use (docs/groups.md), and which names a group may have.
+// The topics that groups use (docs/groups.md), and the limits that brokers and workers share.
 //
 // Threads: Thread-safe, pure functions.
 #pragma once
@@ -34,6 +34,15 @@ inline Status ValidateGroupName(std::string_view name) {
   }
   return InvalidArgument(
       "that cannot be the name of a group; use 1 to 128 bytes of text without spaces, * and >");
+}
+
+// As much of a failure's reason as a dead letter keeps. The cut splits no UTF-8 character.
+inline std::string_view ShortenReason(std::string_view reason) {
+  constexpr size_t kBytesMax = 400;
+  if (reason.size() <= kBytesMax) return reason;
+  size_t end = kBytesMax;
+  while (end > kBytesMax - 3 && (static_cast<unsigned char>(reason[end]) & 0xC0U) == 0x80) --end;
+  return reason.substr(0, end);
 }
 
 }  // namespace belfry

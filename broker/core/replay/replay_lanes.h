@@ -54,7 +54,7 @@ class ReplayLanes {
   ReplayPace& pace() { return pace_; }
   const ReplayPace& pace() const { return pace_; }
   // How much one read of a log may bring: less, the more lanes may read.
-  size_t ReadBytes(bool gives_way = true) const;
+  size_t ReadBytes(bool gives_way) const;
   // Those whose rest is over read on.
   void GoOnReading();
 

@@ -133,8 +133,7 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
       }
       v1::GroupRequest::Failure& failure = *request.add_failed();
       failure.set_id(*id);
-      constexpr size_t kErrorBytesMax = 400;
-      failure.set_reason(std::string(error.substr(0, kErrorBytesMax)));
+      failure.set_reason(std::string(ShortenReason(error)));
     }
   }
   const auto receipts = static_cast<uint64_t>(request.done_size() + request.failed_size());

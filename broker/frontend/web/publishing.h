@@ -5,28 +5,23 @@
 // Threads: Confined to the client's reactor. Ownership: by its request.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "belfry/v1/broker.pb.h"
-#include "broker/core/publishing/append_waiter.h"
+#include "broker/core/batch_publisher.h"
 #include "broker/frontend/web/exchange.h"
 
 namespace belfry::frontend::web {
 
-class Publishing : public Exchange, private core::AppendWaiter {
+class Publishing : public Exchange {
  public:
-  ~Publishing() override;
-
   // False: outcomes are still to come.
   bool Take(std::span<const v1::Publish> messages);
 
  protected:
-  explicit Publishing(Asker& asker) : asker_(asker) {}
+  explicit Publishing(Asker& asker) : asker_(asker), batch_(asker.broker()) {}
 
   // In the order of the messages.
   virtual void Answer(std::span<const core::PublishOutcome> outcomes) = 0;
@@ -34,14 +29,10 @@ class Publishing : public Exchange, private core::AppendWaiter {
   Asker& asker() { return asker_; }
 
  private:
-  void OnSettled(const core::SettledAppend& settled) override;
-
   Asker& asker_;
-  std::vector<core::PublishOutcome> outcomes_;
+  core::BatchPublisher batch_;
   // Why the first message was refused that the user may not publish.
   std::string denied_;
-  size_t pending_ = 0;
-  uint64_t waiter_ = 0;
 };
 
 }  // namespace belfry::frontend::web

@@ -19,8 +19,9 @@ constexpr std::string_view kLeaveAfter = "5s";
 constexpr Duration kJoinAgainAfter = std::chrono::seconds(10);
 
 std::string NewHolder(std::string_view user) {
-  return fmt::format("${}{:016x}.{}", static_cast<char>(ClientTopic::Kind::kHolder), RandomId(),
-                     user);
+  const uint64_t id = RandomId();
+  return ClientTopic{ClientTopic::Kind::kHolder, user}.Name(
+      {reinterpret_cast<const char*>(&id), sizeof id});
 }
 
 }  // namespace
@@ -29,11 +30,8 @@ StreamMembers::StreamMembers(Asker& asker, Observer& observer, std::vector<Membe
     : asker_(asker),
       observer_(observer),
       members_(std::move(members)),
-      holder_(NewHolder(asker.user())) {}
-
-StreamMembers::~StreamMembers() {
-  if (waiter_ != 0) asker_.broker().RemoveWaiter(waiter_);
-}
+      holder_(NewHolder(asker.user())),
+      joins_(asker.broker()) {}
 
 template <class Function>
 void StreamMembers::Later(Function function) {
@@ -44,7 +42,6 @@ void StreamMembers::Later(Function function) {
 }
 
 void StreamMembers::Join() {
-  core::Broker& broker = asker_.broker();
   wire::HeaderBlock headers;
   headers.Add(kHoldHeader, fmt::format("{} {}", kLeaveAfter, holder_));
   for (const Member& member : members_) {
@@ -52,22 +49,12 @@ void StreamMembers::Join() {
                                        .payload = member.data,
                                        .key = member.key,
                                        .headers = headers.view()};
-    outcomes_.push_back(broker.Publish(publish, asker_.user(), outcomes_.size()));
-    if (outcomes_.back().pending) ++pending_;
+    joins_.Add(publish, asker_.user());
   }
-  if (pending_ == 0) return Later([](StreamMembers& members) { members.Finish(); });
-  waiter_ = broker.AddWaiter(*this);
-  broker.SendAppends(waiter_, {});
-}
-
-void StreamMembers::OnSettled(const core::SettledAppend& settled) {
-  for (const core::AppendPart& part : settled.parts) {
-    for (uint32_t i = 0; i < part.count; ++i) {
-      outcomes_[part.first_sequence + i] = core::OutcomeOf(settled, part, i);
-    }
-    pending_ -= part.count;
-  }
-  if (pending_ == 0) Later([](StreamMembers& members) { members.Finish(); });
+  joins_.Send([this](auto outcomes) {
+    outcomes_.assign(outcomes.begin(), outcomes.end());
+    Later([](StreamMembers& members) { members.Finish(); });
+  });
 }
 
 void StreamMembers::Finish() {
@@ -101,7 +88,7 @@ void StreamMembers::OnMessage(const wire::MessageView& message) {
 
 void StreamMembers::OnAttached(const core::TopicAttached& attached) {
   if (attached.verdict != core::Verdict::kReset) return;
-  for (size_t i = 0; i < members_.size(); ++i) {
+  for (size_t i = 0; i < outcomes_.size(); ++i) {
     const bool is_lost = members_[i].topic == attached.topic && outcomes_[i].ok() &&
                          outcomes_[i].position.epoch != attached.next.epoch;
     if (is_lost) ReportLost();

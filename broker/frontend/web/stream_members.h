@@ -16,14 +16,14 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/core/publishing/append_waiter.h"
+#include "broker/core/batch_publisher.h"
 #include "broker/core/replay/replay_start.h"
 #include "broker/frontend/web/exchange.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::frontend::web {
 
-class StreamMembers final : private core::AppendWaiter {
+class StreamMembers {
  public:
   struct Member {
     std::string topic;
@@ -45,7 +45,6 @@ class StreamMembers final : private core::AppendWaiter {
 
   // The caller has checked the rights.
   StreamMembers(Asker& asker, Observer& observer, std::vector<Member> members);
-  ~StreamMembers() override;
 
   const std::string& holder() const { return holder_; }
   void Join();
@@ -57,7 +56,6 @@ class StreamMembers final : private core::AppendWaiter {
   void OnAttached(const core::TopicAttached& attached);
 
  private:
-  void OnSettled(const core::SettledAppend& settled) override;
   void Finish();
   void ReportLost();
   template <class Function>
@@ -67,12 +65,11 @@ class StreamMembers final : private core::AppendWaiter {
   Observer& observer_;
   const std::vector<Member> members_;
   const std::string holder_;
-  // One for each member.
+  core::BatchPublisher joins_;
+  // One for each member, once all have come.
   std::vector<core::PublishOutcome> outcomes_;
-  size_t pending_ = 0;
   // Of a refusal that may pass. Until then the stream delivers without the member.
   std::optional<Instant> retry_at_;
-  uint64_t waiter_ = 0;
   // Expires with this object.
   const std::shared_ptr<StreamMembers*> self_ = std::make_shared<StreamMembers*>(this);
 };
