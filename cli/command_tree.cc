@@ -339,6 +339,7 @@ void AddPresence(CLI::App& app, Parsed& parsed) {
 
   const CommandOptions options(app, parsed, "join", "be a member of a topic", kJoinHelp);
   auto& join = options.Fill<JoinCommand>([](JoinCommand& given) {
+    if (given.member.empty()) return InvalidArgument("MEMBER is empty; give the member a name");
     const bool valid =
         given.leave_after >= std::chrono::seconds(1) && given.leave_after <= std::chrono::hours(1);
     return valid ? Status() : InvalidArgument("--leave-after is out of range; use 1s to 1h");

@@ -55,6 +55,7 @@ class PresenceCommands(CommandCase):
                       ["join", "live", "ann"]):
             self.assertIn("belfry topic set live", self.fails(1, *words))
         self.assertIn("1s to 1h", self.fails(2, "join", "rooms.1", "ann", "--leave-after", "10ms"))
+        self.assertIn("MEMBER is empty", self.fails(2, "join", "rooms.1", ""))
 
     def test_members_without_a_topic_are_still_the_nodes(self):
         self.assertEqual(self.ok("members").splitlines()[0], self.ok("cluster").splitlines()[0])
