@@ -357,7 +357,7 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
   mesh_ = std::make_unique<cluster::Mesh>(reactors_.front()->broker(), dialer_, clock_,
                                           std::move(membership), options);
   if (logs_ != nullptr) mesh_->Share(*logs_);
-  if (changes_ != nullptr) changes_->Join(*mesh_, [this] { TellService(); });
+  if (changes_ != nullptr) changes_->Join(*mesh_, [this] { AnnounceService(); });
   replicas::GroupRecovery::Nodes& nodes = *this;
   recovery_ = std::make_unique<replicas::GroupRecovery>(nodes, clock_, log_);
   mesh_->AnswerLooksBy([this, answer = std::move(answer_look_)](
@@ -388,12 +388,12 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
   }
   reactors_.front()->reactor().AddProducer(this);
   if (replicas_ != nullptr) {
-    const Status joined = replicas_->Join(*mesh_, [this] { TellService(); });
+    const Status joined = replicas_->Join(*mesh_, [this] { AnnounceService(); });
     if (joined.code() == StatusCode::kFailedPrecondition) return joined;
     if (!joined.ok()) GoWithoutCopies(joined);
   }
   // Before the first Hello.
-  TellService();
+  AnnounceService();
   // A node that has nobody to look for is ready before it starts.
   Tick();
   return {};
@@ -429,7 +429,7 @@ void ClusterHost::OnTurnEnd() {
   mesh_->EndTurn();
   if (!mesh_->membership().TakeMoved() || stopped_) return;
   // Clients that have lost a node ask this one at once who is there.
-  Look();
+  UpdateView();
   reactors_.front()->reactor().Post([] {});
 }
 
@@ -449,7 +449,7 @@ void ClusterHost::Tick() {
   if (replicas_ != nullptr && no_copies_.empty()) replicas_->Tick();
   recovery_->Tick();
   LogRefusals();
-  Look();
+  UpdateView();
   alone_ = mesh_->ready() && config_.cluster.seeds.empty() && mesh_->membership().members().empty();
   tick_.StartOnce(alone_ ? kTickAlone : kTick);
 }
@@ -469,7 +469,7 @@ bool ClusterHost::AskArrival(std::function<void()> done) {
   return true;
 }
 
-void ClusterHost::Look() {
+void ClusterHost::UpdateView() {
   auto now = std::make_shared<View>();
   const std::shared_ptr<const View> before = view();
   const std::string& refusal = mesh_->membership().refusal();
@@ -546,10 +546,10 @@ void ClusterHost::Look() {
     view_ = now;
   }
   LogChanges(*before, *now);
-  TellEndpoints();
+  AnnounceEndpoints();
   ErrorCode joining = ErrorCode::kNodeJoining;
   if (now->ready) closed_->compare_exchange_strong(joining, ErrorCode::kNone);
-  TellService();
+  AnnounceService();
   left_ = mesh_->stopped();
 }
 
@@ -593,7 +593,7 @@ bool ClusterHost::TakesClients() const {
   return *closed_ == ErrorCode::kNone && !turns_clients_away_;
 }
 
-void ClusterHost::TellService() {
+void ClusterHost::AnnounceService() {
   if (stopped_) return;
   peer::v1::Service service;
   service.set_clients(TakesClients());
@@ -607,7 +607,7 @@ void ClusterHost::TellService() {
   mesh_->SetService(std::move(service));
 }
 
-void ClusterHost::TellEndpoints() {
+void ClusterHost::AnnounceEndpoints() {
   frontend::admin::ClientEndpoints::List list{own_endpoint_, {}};
   for (const auto& [node_id, member] : mesh_->membership().members()) {
     const bool serves = member.connected() && !member.left && member.service.clients();
@@ -726,7 +726,7 @@ void ClusterHost::AddProblems(std::vector<std::string>& reasons) const {
 void ClusterHost::TurnClientsAway() {
   reactors_.front()->reactor().Post([this] {
     turns_clients_away_ = true;
-    TellService();
+    AnnounceService();
     if (replicas_ != nullptr) replicas_->StepDown();
   });
 }

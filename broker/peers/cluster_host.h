@@ -204,12 +204,12 @@ class ClusterHost final : private reactor::TurnEnd,
 
   void OnTurnEnd() override;
   void Tick();
-  void Look();
-  void TellEndpoints();
+  void UpdateView();
+  void AnnounceEndpoints();
   bool HasCaughtUp(const View& now);
   bool TakesClients() const;
   // The others, of this node.
-  void TellService();
+  void AnnounceService();
   void WarnOfCertificate() const;
   void LogRefusals();
   void CompareClocks(View& now) const;

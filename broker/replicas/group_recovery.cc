@@ -15,7 +15,7 @@ namespace {
 
 // How long lost nodes may take to be noticed, and groups to choose a leader.
 constexpr Duration kNoticePatience = std::chrono::seconds(15);
-constexpr Duration kBetweenLooks = std::chrono::milliseconds(100);
+constexpr Duration kBetweenSurveys = std::chrono::milliseconds(100);
 
 peer::v1::GroupRemains RemainsOf(const GroupHost::Remains& group) {
   peer::v1::GroupRemains remains;
@@ -44,7 +44,7 @@ void GroupRecovery::Recover(const v1::RecoverTopicsRequest& request, Done done) 
     }
     run_ = std::make_shared<Run>(
         Run{.request = request, .done = std::move(done), .until = clock_.Now() + kNoticePatience});
-    Look();
+    Survey();
   });
 }
 
@@ -62,12 +62,12 @@ void GroupRecovery::Ask(const std::string& node_id, const peer::v1::LookRemains&
   nodes_.Ask(node_id, std::move(asked), take);
 }
 
-void GroupRecovery::Look() {
+void GroupRecovery::Survey() {
   std::vector<std::string> nodes = nodes_.WithCopies();
   nodes.push_back(nodes_.self());
   run_->remains.clear();
   run_->problem = {};
-  run_->look_at.reset();
+  run_->survey_at.reset();
   run_->open = nodes.size();
   for (const std::string& node_id : nodes) {
     Ask(node_id, {}, [this, node_id](const auto* answer) { Take(node_id, answer); });
@@ -90,7 +90,7 @@ void GroupRecovery::Take(const std::string& node_id, const peer::v1::LookAnswer*
 
 void GroupRecovery::Judge() {
   if (run_->problem.code() == StatusCode::kFailedPrecondition) return Finish(run_->problem);
-  if (!run_->problem.ok()) return LookAgain(run_->problem);
+  if (!run_->problem.ok()) return RetryLater(run_->problem);
   const LostGroups lost = FindLostGroups(run_->remains);
   const v1::RecoverTopicsRequest& request = run_->request;
   if (!request.give_up().empty()) {
@@ -98,13 +98,13 @@ void GroupRecovery::Judge() {
       const bool is_there = run_->remains.contains(node_id);
       if (is_there || core::Mutated(core::Mutant::kRecoveredTwice)) continue;
       // Groups may continue there already. That it is to be given up may be said of its last disk.
-      return LookAgain(
+      return RetryLater(
           Unavailable(fmt::format("{} is missing, too; run the command again", node_id)));
     }
     if (!lost.at.empty()) return Order(lost, lost.at);
     if (!lost.empty.empty() && request.begin_empty()) return Order(lost, lost.empty);
   }
-  if (lost.undecided != 0 && clock_.Now() < run_->until) return LookAgain({});
+  if (lost.undecided != 0 && clock_.Now() < run_->until) return RetryLater({});
   const bool is_done = !run_->recovered.empty();
   const size_t groups = is_done ? run_->recovered.size() : LostGroups::CountOf(lost.at);
   const std::set<std::string>& missing = is_done ? run_->given_up : lost.missing;
@@ -138,18 +138,18 @@ void GroupRecovery::Order(const LostGroups& lost, const LostGroups::ByNode& grou
       if (--run_->open != 0) return;
       // Large copies may have taken their time.
       if (run_->problem.ok()) run_->until = clock_.Now() + kNoticePatience;
-      LookAgain(run_->problem);
+      RetryLater(run_->problem);
     });
   }
 }
 
-void GroupRecovery::LookAgain(const Status& why) {
+void GroupRecovery::RetryLater(const Status& why) {
   const Instant now = clock_.Now();
   const bool may_pass = why.ok() || why.code() == StatusCode::kUnavailable;
   if (!may_pass || now >= run_->until) {
     return Finish(why.ok() ? Unavailable("some groups have no leader yet; try again") : why);
   }
-  run_->look_at = now + kBetweenLooks;
+  run_->survey_at = now + kBetweenSurveys;
 }
 
 void GroupRecovery::Finish(const StatusOr<v1::RecoverTopicsResponse>& answer) {
@@ -158,7 +158,7 @@ void GroupRecovery::Finish(const StatusOr<v1::RecoverTopicsResponse>& answer) {
 }
 
 void GroupRecovery::Tick() {
-  if (run_ != nullptr && run_->look_at && clock_.Now() >= *run_->look_at) Look();
+  if (run_ != nullptr && run_->survey_at && clock_.Now() >= *run_->survey_at) Survey();
 }
 
 void GroupRecovery::Stop() {
@@ -176,7 +176,7 @@ void GroupRecovery::Answer(const peer::v1::LookRemains& question, const Reply& r
     nodes.Post([reply, answer] { reply(answer); });
   };
   if (question.recover().empty()) {
-    return groups->LookAtRemains([groups, answer_home](const auto& all) {
+    return groups->InspectCopies([groups, answer_home](const auto& all) {
       peer::v1::LookAnswer answer;
       answer.mutable_remains()->set_replica_id(groups->self());
       for (const auto& group : all) *answer.mutable_remains()->add_groups() = RemainsOf(group);

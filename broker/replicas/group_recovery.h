@@ -74,7 +74,7 @@ class GroupRecovery {
     size_t open = 0;
     Status problem{};
     // None: answers are still to come.
-    std::optional<Instant> look_at{};
+    std::optional<Instant> survey_at{};
     // The groups that continue with a single copy, and the nodes that they have lost.
     std::set<uint32_t> recovered{};
     std::set<std::string> given_up{};
@@ -85,12 +85,12 @@ class GroupRecovery {
 
   // `answered` gets null if the node does not.
   void Ask(const std::string& node_id, const peer::v1::LookRemains& question, Answered answered);
-  void Look();
+  void Survey();
   void Take(const std::string& node_id, const peer::v1::LookAnswer* answer);
   void Judge();
   void Order(const LostGroups& lost, const LostGroups::ByNode& groups);
   // Soon; `why` is the answer if it has waited long enough.
-  void LookAgain(const Status& why);
+  void RetryLater(const Status& why);
   void Finish(const StatusOr<v1::RecoverTopicsResponse>& answer);
 
   Nodes& nodes_;

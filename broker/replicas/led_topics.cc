@@ -97,7 +97,7 @@ core::ReplayCatalog::Entry LedTopics::OpenFor(std::string_view topic, const Rout
   if (settings.replicas == 1) {
     entry = OpenAlone(topic, rules, settings);
     // Before what comes now.
-    LookAtWaiting();
+    RetryWaiting();
   } else {
     // The other node does not know yet that the log is about to move.
     if (own_.disk() != nullptr) entry.topic = own_.disk()->Find(topic);

@@ -57,8 +57,8 @@ class LedTopics final : public core::ReplayCatalog {
   // Logs have come to what this node keeps alone.
   void OnArrived() { version_.fetch_add(1); }
   // What was published to logs that are still on their way goes on, or ends.
-  void LookAtWaiting() {
-    if (waiting_.any()) waiting_.Look();
+  void RetryWaiting() {
+    if (waiting_.any()) waiting_.Retry();
   }
 
   Entry Open(std::string_view topic) override {

@@ -6,8 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/wire/wire_writer.h"
-
 namespace belfry::replicas {
 namespace {
 
@@ -18,16 +16,12 @@ constexpr std::string_view kFirstMembersNote = "members";
 constexpr std::string_view kMarksNote = "marks";
 // So long a node that starts waits until its first groups are on the disk and have leaders.
 constexpr Duration kFirstPatience = std::chrono::seconds(10);
-constexpr Duration kLookEvery = std::chrono::milliseconds(200);
-// What is only for balance: one group at a time, so that publishers do not wait for many.
-constexpr Duration kBalanceEvery = std::chrono::seconds(2);
+constexpr Duration kReconcileEvery = std::chrono::milliseconds(200);
 // A change that is being prepared asks more often than that.
 constexpr Duration kPrepared = std::chrono::seconds(2);
 // So long it waits for groups, and so long they wait after they could not begin.
 constexpr Duration kFormPatience = std::chrono::seconds(30);
 constexpr Duration kFormAgain = std::chrono::seconds(5);
-// Of messages to one node that its connection does not take yet.
-constexpr size_t kWaitingBytes = 32 << 20;
 
 std::vector<std::string> NodesOf(const std::map<std::string, uint64_t>& members) {
   std::vector<std::string> nodes;
@@ -46,6 +40,7 @@ ReplicaHost::ReplicaHost(Options options)
       leaving_(*this, options_.topics),
       arriving_(*this, options_.topics, options_.clock, options_.log),
       led_(*this, options_.topics, arriving_, options_.listener, options_.clock, options_.log),
+      balancer_(options_.node_id),
       marks_(options_.log) {
   arriving_.Start();
 }
@@ -181,7 +176,7 @@ Status ReplicaHost::Start(const Formed& formed) {
 Status ReplicaHost::Join(cluster::Mesh& mesh, std::function<void()> on_service) {
   mesh_ = &mesh;
   on_service_ = std::move(on_service);
-  mesh.HearReplicasBy([this](std::string_view message) { Hear(message); });
+  mesh.HearReplicasBy([this](std::string_view message) { Receive(message); });
   if (!open_) return {};
   marks_.Load(driver_->Note(kMarksNote));
   // It has lost the settings, and gets to know its groups from others again.
@@ -221,7 +216,9 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
   service.set_replica_mark(driver_->mark());
   service.set_replica_began(driver_->began());
   marks_.FillService(service);
-  for (std::string& node_id : Reached()) service.add_reaches(std::move(node_id));
+  for (std::string& node_id : ReachedKeepers(mesh_->membership().members(), *keepers())) {
+    service.add_reaches(std::move(node_id));
+  }
   MutexLock lock(mutex_);
   for (const auto& [replicas, members] : formed_) {
     for (const auto& [node_id, member] : members) {
@@ -241,45 +238,29 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
     led.set_unheard(how.unheard);
     led.set_served(arriving_.times_served(group));
     led.set_partly(served == ArrivingLogs::Served::kPartly);
-    const GroupDriver::Known known = KnownOf(group);
-    led.mutable_lacking()->Assign(known.lacking.begin(), known.lacking.end());
-    led.mutable_members()->Assign(known.members.begin(), known.members.end());
+    const GroupDriver::LeaderView view = ViewOf(group);
+    led.mutable_lacking()->Assign(view.lacking.begin(), view.lacking.end());
+    led.mutable_members()->Assign(view.members.begin(), view.members.end());
+    led.set_members_as_of(view.as_of);
     led.set_stays(led_.uses_memory(group));
     led.set_settled(arriving_.settled(group));
   }
 }
 
 void ReplicaHost::Tick() {
-  led_.LookAtWaiting();
+  led_.RetryWaiting();
   if (groups_ == nullptr) {
-    LookAtOthers();
+    CountCopiesOfOthers();
     return Form();
   }
   MeetNodes();
-  if (const Instant now = options_.clock.Now(); now - looked_ >= kLookEvery) {
-    looked_ = now;
+  if (const Instant now = options_.clock.Now(); now - reconciled_ >= kReconcileEvery) {
+    reconciled_ = now;
     Form();
-    LookAtGroups();
+    ReconcileGroups();
     const std::tuple news(driver_->full(), led_.groups_in_memory(), marks_.forgetful());
-    if (std::exchange(told_, news) != news) on_service_();
-    if (steps_down_) return StepDown();
-    // Publishers need not wait until there is room again, if others have some.
-    if (driver_->full()) {
-      for (const Successor& next : Successors(/*without_self=*/true)) {
-        HandOver(next.group, next.node_id);
-      }
-      return;
-    }
-    bool may_balance = now - balanced_ >= kBalanceEvery;
-    for (const Successor& next : Successors(/*without_self=*/false)) {
-      if (next.node_id == options_.node_id) continue;
-      // What is in memory would be lost.
-      const bool may_move = may_balance && !led_.uses_memory(next.group);
-      if (!next.reaches_more && Keeps(next.group) && !may_move) continue;
-      may_balance = false;
-      balanced_ = now;
-      HandOver(next.group, next.node_id);
-    }
+    if (std::exchange(announced_, news) != news) on_service_();
+    BalanceLeaders();
   }
 }
 
@@ -411,7 +392,7 @@ bool ReplicaHost::GivesLogs(const KnownGroups& known) const {
   });
 }
 
-void ReplicaHost::LookAtGroups() {
+void ReplicaHost::ReconcileGroups() {
   const KnownGroups known = Known();
   gives_logs_ = GivesLogs(known);
   const std::vector<uint32_t> groups = Groups();
@@ -425,23 +406,23 @@ void ReplicaHost::LookAtGroups() {
   for (const uint32_t group : groups) {
     const auto found = known.find(group);
     if (found == known.end() || Keeps(group)) continue;
-    const auto& members = found->second.led.members();
-    const bool belongs =
-        std::find(members.begin(), members.end(), driver_->self()) != members.end();
-    if (!members.empty() && !belongs) driver_->Drop(group);
+    const peer::v1::LedGroup& led = found->second.led;
+    driver_->DropIfRemoved(group, {.term = led.term(),
+                                   .members = {led.members().begin(), led.members().end()},
+                                   .as_of = led.members_as_of()});
   }
   const bool agreed = options_.settings.agreed();
   const std::tuple now(keepers, agreed, groups);
-  if (std::exchange(keepers_told_, now) == now) return;
+  if (std::exchange(keepers_given_, now) == now) return;
   std::map<GroupId, std::vector<std::string>> by_group;
   for (const uint32_t group : groups) by_group[group] = keepers->KeepersOf(group);
   driver_->SetKeepers(std::move(by_group), agreed);
 }
 
-void ReplicaHost::LookAtOthers() {
+void ReplicaHost::CountCopiesOfOthers() {
   const Instant now = options_.clock.Now();
-  if (now - looked_ < kLookEvery) return;
-  looked_ = now;
+  if (now - reconciled_ < kReconcileEvery) return;
+  reconciled_ = now;
   const KnownGroups known = Known();
   std::vector<uint32_t> groups;
   for (const auto& [group, leader] : known) groups.push_back(group);
@@ -486,8 +467,8 @@ void ReplicaHost::MeetNodes() {
         "a node has returned with different copies of topics and gets the missing messages",
         {{"node", node_id}});
   }
-  if (there == now_) return;
-  now_ = there;
+  if (there == present_) return;
+  present_ = there;
   for (const auto& [node_id, member] : there) met_[node_id] = member;
   driver_->Meet(std::move(there));
 }
@@ -701,7 +682,7 @@ void ReplicaHost::AskNode(const std::string& node_id, const peer::v1::LookLeavin
 void ReplicaHost::OnServed(uint32_t place) {
   if (ShardMap::IsHome(place)) led_.OnArrived();
   options_.reactor.Post([this] {
-    led_.LookAtWaiting();
+    led_.RetryWaiting();
     on_service_();
   });
 }
@@ -714,18 +695,18 @@ void ReplicaHost::AnswerLeaving(const peer::v1::LookLeaving& question, cluster::
   });
 }
 
-void ReplicaHost::OnMembers(GroupId group, const GroupDriver::Known& known) {
+void ReplicaHost::OnMembers(GroupId group, const GroupDriver::LeaderView& view) {
   {
     MutexLock lock(mutex_);
-    known_[group] = known;
+    views_[group] = view;
   }
   options_.reactor.Post(on_service_);
 }
 
-GroupDriver::Known ReplicaHost::KnownOf(uint32_t group) const {
+GroupDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {
   const auto led = leads_.find(group);
-  const auto known = known_.find(group);
-  if (led != leads_.end() && known != known_.end() && known->second.term == led->second.term) {
+  const auto known = views_.find(group);
+  if (led != leads_.end() && known != views_.end() && known->second.term == led->second.term) {
     return known->second;
   }
   // It has just begun to lead.
@@ -777,110 +758,44 @@ bool ReplicaHost::leads_any() const {
   return !leads_.empty();
 }
 
-bool ReplicaHost::IsThere(const std::string& node_id) const {
-  const auto& members = mesh_->membership().members();
-  const auto member = members.find(node_id);
-  return member != members.end() && member->second.dialled && !member->second.left &&
-         member->second.service.logs() && member->second.service.clients() &&
-         !member->second.service.replicas_full();
-}
-
-std::vector<std::string> ReplicaHost::Reached() const {
-  std::vector<std::string> reached;
-  const auto& members = mesh_->membership().members();
-  const auto keepers = this->keepers();
-  for (const std::string& node_id : keepers->nodes()) {
-    const auto member = members.find(node_id);
-    if (member == members.end()) continue;
-    if (member->second.dialled && member->second.calling > 0) reached.push_back(node_id);
-  }
-  return reached;
-}
-
-std::vector<ReplicaHost::Successor> ReplicaHost::Successors(bool without_self) const {
-  const size_t own = Reached().size();
-  const auto keepers = this->keepers();
-  const auto& members = mesh_->membership().members();
-  std::vector<Successor> successors;
-  MutexLock lock(mutex_);
-  for (const auto& [group, how] : leads_) {
-    std::optional<Successor> best;
-    size_t most = 0;
-    const std::vector<std::string> lacking = KnownOf(group).lacking;
-    for (const std::string& node_id : keepers->KeepersOf(group)) {
-      const bool is_self = node_id == options_.node_id;
-      if (is_self ? without_self : !IsThere(node_id)) continue;
-      if (std::count(lacking.begin(), lacking.end(), node_id) != 0) continue;
-      const size_t reaches =
-          is_self ? own : static_cast<size_t>(members.find(node_id)->second.service.reaches_size());
-      if (best && reaches <= most) continue;
-      best = {group, node_id, reaches > own};
-      most = reaches;
-    }
-    if (best) successors.push_back(*std::move(best));
-  }
-  return successors;
-}
-
-void ReplicaHost::HandOver(uint32_t group, const std::string& node_id) {
-  uint64_t member = 0;
+void ReplicaHost::BalanceLeaders() {
+  std::vector<LeaderBalancer::Led> led;
+  Members nodes;
   {
     MutexLock lock(mutex_);
-    const auto node = nodes_.all().find(node_id);
-    if (node == nodes_.all().end()) return;
-    member = node->second;
+    for (const auto& [group, how] : leads_) {
+      led.push_back({.group = group, .lacking = ViewOf(group).lacking});
+    }
+    nodes = nodes_.all();
   }
-  driver_->HandOver(group, member);
+  for (LeaderBalancer::Led& each : led) each.uses_memory = led_.uses_memory(each.group);
+  const bool is_full = !led.empty() && driver_->full();
+  for (const auto& [group, node_id] : balancer_.Plan(led, mesh_->membership().members(), *keepers(),
+                                                     is_full, options_.clock.Now())) {
+    const auto node = nodes.find(node_id);
+    if (node != nodes.end()) driver_->HandOver(group, node->second);
+  }
 }
 
 void ReplicaHost::StepDown() {
-  // Again with each look, for one may come back.
-  steps_down_ = true;
-  for (const Successor& next : Successors(/*without_self=*/true)) {
-    HandOver(next.group, next.node_id);
-  }
+  balancer_.Resign();
+  BalanceLeaders();
 }
 
 // ---- messages
 
 void ReplicaHost::Send(GroupId group, MemberId to, std::string_view message) {
-  // As protobuf would, with one copy of what may be megabytes.
-  using Field = peer::v1::ReplicaMessage;
-  std::string bytes(wire::VarintFieldSize(Field::kGroupFieldNumber, group) +
-                        wire::Fixed64FieldSize(Field::kFromFieldNumber) +
-                        wire::BytesFieldSize(Field::kMessageFieldNumber, message.size()),
-                    '\0');
-  wire::WireWriter out(bytes.data());
-  out.VarintField(Field::kGroupFieldNumber, group);
-  out.Fixed64Field(Field::kFromFieldNumber, driver_->self());
-  out.BytesField(Field::kMessageFieldNumber, message);
-  bool first = false;
+  std::string node_id;
   {
     MutexLock lock(mutex_);
-    const std::string node_id = nodes_.NodeOf(to);
-    if (node_id.empty()) return;
-    Waiting& waiting = outgoing_[node_id];
-    // It is sent again when the node has answered for what came before.
-    if (waiting.bytes > kWaitingBytes) return;
-    first = waiting.messages.empty();
-    waiting.bytes += bytes.size();
-    waiting.messages.push_back(std::move(bytes));
+    node_id = nodes_.NodeOf(to);
   }
-  // Its turn ends with EndTurn.
-  if (first) options_.reactor.Post([] {});
+  if (node_id.empty()) return;
+  // The reactor's turn ends with EndTurn.
+  if (outbox_.Add(node_id, group, driver_->self(), message)) options_.reactor.Post([] {});
 }
 
-void ReplicaHost::EndTurn() {
-  MutexLock lock(mutex_);
-  for (auto& [node_id, waiting] : outgoing_) {
-    while (!waiting.messages.empty() && mesh_->TellReplica(node_id, waiting.messages.front())) {
-      waiting.bytes -= waiting.messages.front().size();
-      waiting.messages.pop_front();
-    }
-  }
-}
-
-void ReplicaHost::Hear(std::string_view message) {
+void ReplicaHost::Receive(std::string_view message) {
   GroupDriver* const groups = groups_;
   peer::v1::ReplicaMessage heard;
   if (groups == nullptr ||

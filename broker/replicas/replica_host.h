@@ -5,7 +5,7 @@
 // of those that all agree on. From then on a majority is enough, and a node that has lost its
 // directory is taken in again as another member (group_driver.h).
 //
-//     copies ─ GroupDriver ─▶ messages ─▶ Mesh::TellReplica ══▶ other nodes
+//     copies ─ GroupDriver ─▶ messages ─▶ RaftOutbox ══▶ other nodes
 //                          └▶ what this node leads ─▶ peer::v1::Service ══▶ where logs are asked
 //                          for
 //
@@ -19,7 +19,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -36,11 +35,13 @@
 #include "broker/cluster/peer_status.h"
 #include "broker/replicas/disk/group_driver.h"
 #include "broker/replicas/known_groups.h"
+#include "broker/replicas/leader_balancer.h"
 #include "broker/replicas/led_topics.h"
 #include "broker/replicas/member_marks.h"
 #include "broker/replicas/moves/arriving_logs.h"
 #include "broker/replicas/moves/leaving_logs.h"
 #include "broker/replicas/node_members.h"
+#include "broker/replicas/raft_outbox.h"
 #include "broker/replicas/remote/homes.h"
 #include "broker/replicas/remote/shard_map.h"
 #include "broker/replicas/remote/shared_logs.h"
@@ -93,7 +94,9 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   void FillService(peer::v1::Service& service) const;
   void Tick();
   // Sends what connections take.
-  void EndTurn();
+  void EndTurn() {
+    if (mesh_ != nullptr) outbox_.Flush(*mesh_);
+  }
   // Null until it has any. It lives until Stop. Thread-safe.
   GroupDriver* groups() const { return groups_; }
   // History from this node's copy of the group; `done` gets none if it is not there. False: it has
@@ -136,7 +139,7 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   // What to do about a node whose copies another one has, because its node.id was changed; empty:
   // none has. Thread-safe.
   std::string RenamedText(const std::string& node_id) const;
-  // By node, as of the last look. On reactor 0.
+  // By node, as of the last tick. On reactor 0.
   const std::map<std::string, cluster::CopiesStatus>& copies() const { return copies_; }
 
  private:
@@ -156,22 +159,9 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   bool LacksFirstNodes() const;
   // Of the groups for so many copies; none yet.
   std::optional<Members> FindMembers(uint64_t replicas);
-  struct Successor {
-    uint32_t group = 0;
-    // This one, if it is the best.
-    std::string node_id;
-    // That node is connected with more of the others than this one.
-    bool reaches_more = false;
-  };
-  // The groups that this node leads, and who should: of the members that are there one that reaches
-  // most of the others, and among those the foremost, so that groups are spread.
-  std::vector<Successor> Successors(bool without_self) const;
-  // The nodes with copies that this one is connected with.
-  std::vector<std::string> Reached() const;
-  void HandOver(uint32_t group, const std::string& node_id);
-  bool IsThere(const std::string& node_id) const;
+  void BalanceLeaders();
   void Send(GroupId group, MemberId to, std::string_view message) override;
-  void Hear(std::string_view message);
+  void Receive(std::string_view message);
   void OnLeading(GroupId group, Term term, bool unheard) override;
   void OnSure(GroupId group, bool sure) override;
   std::vector<uint32_t> Groups() const override;
@@ -189,10 +179,10 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   void AskNode(const std::string& node_id, const peer::v1::LookLeaving& question,
                const Answered& done);
   void OnServed(uint32_t place) override;
-  void OnMembers(GroupId group, const GroupDriver::Known& known) override;
+  void OnMembers(GroupId group, const GroupDriver::LeaderView& view) override;
   uint64_t copy_rate() const override { return copy_rate_; }
   // Of a group that this node leads.
-  GroupDriver::Known KnownOf(uint32_t group) const BELFRY_REQUIRES(mutex_);
+  GroupDriver::LeaderView ViewOf(uint32_t group) const BELFRY_REQUIRES(mutex_);
   std::shared_ptr<const ShardMap> keepers() const;
   // Whether this node is to keep copies, or one of the group.
   bool Keeps() const;
@@ -202,9 +192,9 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   void MeetNodes();
   KnownGroups Known() const;
   // Who has which copies; and this node gives up those that others keep by now.
-  void LookAtGroups();
+  void ReconcileGroups();
   // The same on a node that has none.
-  void LookAtOthers();
+  void CountCopiesOfOthers();
 
   const Options options_;
   Homes homes_;
@@ -240,18 +230,17 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   std::optional<Instant> waiting_since_{};
   // Since when a change waits for it.
   std::optional<Instant> lacking_since_{};
-  Instant looked_{};
-  Instant balanced_{};
-  bool steps_down_ = false;
+  Instant reconciled_{};
+  LeaderBalancer balancer_;
   std::atomic<bool> gives_logs_{false};
   // Whether its disk is full, how many groups have topics in memory, and how many members have
   // forgotten something, as others know it.
-  std::tuple<bool, ptrdiff_t, size_t> told_{};
+  std::tuple<bool, ptrdiff_t, size_t> announced_{};
   // As the driver knows them.
-  std::tuple<std::shared_ptr<const ShardMap>, bool, std::vector<uint32_t>> keepers_told_{};
+  std::tuple<std::shared_ptr<const ShardMap>, bool, std::vector<uint32_t>> keepers_given_{};
   std::map<std::string, cluster::CopiesStatus> copies_;
   // As the driver knows them, and as each was last.
-  Members now_;
+  Members present_;
   Members met_;
   MemberMarks marks_;
   // Members whose messages count: those that are connected, and have forgotten nothing.
@@ -268,13 +257,8 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   };
   std::map<uint32_t, Led> leads_ BELFRY_GUARDED_BY(mutex_);
   // Of groups that it led once, too.
-  std::map<uint32_t, GroupDriver::Known> known_ BELFRY_GUARDED_BY(mutex_);
-  // Messages to each node that wait, in order.
-  struct Waiting {
-    std::deque<std::string> messages;
-    size_t bytes = 0;
-  };
-  std::map<std::string, Waiting> outgoing_ BELFRY_GUARDED_BY(mutex_);
+  std::map<uint32_t, GroupDriver::LeaderView> views_ BELFRY_GUARDED_BY(mutex_);
+  RaftOutbox outbox_;
   // For what waits for the disk: forming groups, and the answers of `leaving_`.
   store::OnDemandWorker forming_worker_{"replicas-form"};
   store::OnDemandWorker leaving_worker_{"leaving-logs"};

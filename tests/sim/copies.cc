@@ -230,13 +230,13 @@ class Cluster final : private CopyNode::Network {
   bool IsKeeper(const CopyNode& node) const {
     return std::find(keepers_.begin(), keepers_.end(), node.name()) != keepers_.end();
   }
-  static bool IsMember(const CopyNode& node, const GroupHost::Known& known) {
+  static bool IsMember(const CopyNode& node, const GroupHost::LeaderView& known) {
     return std::find(known.members.begin(), known.members.end(), node.id()) != known.members.end();
   }
   // The last leader of each group has said that all that are to keep it have a copy.
   bool AreWhole() const {
     return std::all_of(known_.begin(), known_.end(), [this](const auto& group) {
-      const GroupHost::Known& known = group.second;
+      const GroupHost::LeaderView& known = group.second;
       return known.lacking.empty() &&
              std::all_of(nodes_.begin(), nodes_.end(), [&](const auto& node) {
                const bool keeps = IsKeeper(*node);
@@ -264,7 +264,7 @@ class Cluster final : private CopyNode::Network {
     for (const auto& [group, known] : known_) {
       const auto next = there.find(keepers_.front());
       if (!IsMember(node, known)) {
-        host.Drop(group);
+        host.DropIfRemoved(group, known);
       } else if (known.lacking.empty() && next != there.end()) {
         host.HandOver(group, next->second);
       }
@@ -336,7 +336,7 @@ class Cluster final : private CopyNode::Network {
     for (const auto& other : nodes_) {
       if (!other->has_started() || AreApart(node, *other)) continue;
       if (other.get() != &node) others.push_back(other->name());
-      other->host().LookAtRemains([this](const auto& all) {
+      other->host().InspectCopies([this](const auto& all) {
         for (const auto& group : all) truths_.at(group.group).NoteLeft(group.term, group.last);
       });
     }
@@ -465,7 +465,7 @@ class Cluster final : private CopyNode::Network {
     marks_[from.id()] = from.host().mark();
     packets_.push_back({&from, group, from.id(), to, std::string(message)});
   }
-  void TellMembers(GroupId group, const GroupHost::Known& known) override {
+  void TellMembers(GroupId group, const GroupHost::LeaderView& known) override {
     if (known.term >= known_[group].term) known_[group] = known;
   }
   void Settle(CopyNode& by, const core::ReplayTopic& topic, const core::Settled& settled) override {
@@ -521,7 +521,7 @@ class Cluster final : private CopyNode::Network {
   std::vector<std::string> keepers_;
   std::set<const CopyNode*> informed_;
   // As the leader of the latest term has said last.
-  std::map<GroupId, GroupHost::Known> known_;
+  std::map<GroupId, GroupHost::LeaderView> known_;
   // Of each member, as the others have heard.
   std::map<MemberId, uint64_t> marks_;
   std::vector<std::unique_ptr<CopyNode>> nodes_;

@@ -295,7 +295,7 @@ void CopyNode::OnLeading(GroupId group, replicas::Term term, bool) {
   around_.truths.at(group).LookAtLeader(term, id(), CopyTruth::ProgressOf(copy(group)));
 }
 
-void CopyNode::OnMembers(GroupId group, const GroupHost::Known& known) {
+void CopyNode::OnMembers(GroupId group, const GroupHost::LeaderView& known) {
   if (!disk_.cut()) around_.network.TellMembers(group, known);
 }
 

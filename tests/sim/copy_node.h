@@ -45,7 +45,7 @@ class CopyNode final : private core::CommitListener,
     virtual void Settle(CopyNode& by, const core::ReplayTopic& topic,
                         const core::Settled& settled) = 0;
     // Of the group that this node leads.
-    virtual void TellMembers(GroupId group, const replicas::GroupHost::Known& known) = 0;
+    virtual void TellMembers(GroupId group, const replicas::GroupHost::LeaderView& known) = 0;
     // The other nodes that are there.
     virtual std::vector<std::string> OthersOf(const CopyNode& node) = 0;
     virtual void Ask(CopyNode& from, const std::string& to, peer::v1::LookQuestion question,
@@ -127,7 +127,7 @@ class CopyNode final : private core::CommitListener,
   void OnCommits(std::vector<core::Commit> commits) override;
   void Send(GroupId group, replicas::MemberId to, std::string_view message) override;
   void OnLeading(GroupId group, replicas::Term term, bool unheard) override;
-  void OnMembers(GroupId group, const replicas::GroupHost::Known& known) override;
+  void OnMembers(GroupId group, const replicas::GroupHost::LeaderView& known) override;
   const std::string& self() const override { return name(); }
   std::vector<std::string> WithCopies() const override { return around_.network.OthersOf(*this); }
   void Ask(const std::string& node_id, peer::v1::LookQuestion question,

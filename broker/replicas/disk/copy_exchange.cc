@@ -67,10 +67,10 @@ void CopyExchange::Receive(GroupId group, MemberId from, std::string message) {
 }
 
 void CopyExchange::Tick() {
-  if (busy_) options_.worker([this] { Look(); });
+  if (busy_) options_.worker([this] { CheckTimeouts(); });
 }
 
-void CopyExchange::Look() {
+void CopyExchange::CheckTimeouts() {
   const Instant now = options_.clock.Now();
   ticked_ = now;
   if (arriving_ && now - arriving_->came > kGiveUp) {

@@ -115,7 +115,7 @@ class CopyExchange {
   void GiveUp(const Status& why);
   void Answer(GroupId group, MemberId to, std::string_view message);
   Leaving* Find(GroupId group, uint64_t copy, uint64_t piece);
-  void Look();
+  void CheckTimeouts();
 
   const Options options_;
   // Tick has something to look at.

@@ -33,8 +33,8 @@ constexpr uint64_t kLeavingTicks = 300;
 constexpr uint64_t kChangeTicks = 20;
 // After a copy that did not arrive.
 constexpr uint64_t kCopyAgainTicks = 80;
-// In ticks, too: how often it is looked who lacks something.
-constexpr uint64_t kTellTicks = 5;
+// In ticks, too: how often a leader checks which nodes lack entries.
+constexpr uint64_t kReportTicks = 5;
 // Entries that a member may lack when it gets its vote.
 constexpr LogIndex kNearly = 100;
 constexpr std::string_view kOutdatedNote = "outdated";
@@ -107,7 +107,7 @@ void GroupHost::Start(const std::vector<Group>& groups, std::function<void(const
     if (!log.ok()) return done(log.status());
     logs->push_back(*std::move(log));
   }
-  Do([this, raft = *library, groups, logs, done = std::move(done)] {
+  Post([this, raft = *library, groups, logs, done = std::move(done)] {
     Replicas::Owner& owner = *this;
     if (replicas_ == nullptr) {
       replicas_ = std::make_unique<Replicas>(*raft, *votes_, owner, options_.raft);
@@ -141,13 +141,13 @@ void GroupHost::Add(const Group& group, std::unique_ptr<GroupLog> log) {
   copy.keepers = group.keepers;
   copy.dropped = !Note(DroppedNote(group.id)).empty();
   const ReplicaLog::Run applied{copy.log->applied(), copy.log->applied_term()};
-  copy.replaced = RecoveryOf(votes_->Load(group.id).ballot.term) > RecoveryOf(applied.term);
+  copy.superseded = RecoveryOf(votes_->Load(group.id).ballot.term) > RecoveryOf(applied.term);
   {
     MutexLock lock(logs_mutex_);
     logs_[group.id] = copy.log.get();
   }
   replicas_->Open(group.id, self(), IdsOf(MembersOf(copy)),
-                  copy.replaced ? ReplicaLog::Run{} : applied);
+                  copy.superseded ? ReplicaLog::Run{} : applied);
 }
 
 void GroupHost::End() {
@@ -155,7 +155,7 @@ void GroupHost::End() {
     MutexLock lock(mutex_);
     ended_ = true;
   }
-  for (auto& [group, copy] : copies_) copy.log->StepDown(copy.leads);
+  for (auto& [group, copy] : copies_) copy.log->StepDown(copy.led_term);
   store::Drain(threads_.copies);
   store::Drain(threads_.read);
   for (const auto& [group, copy] : copies_) {
@@ -202,7 +202,7 @@ void GroupHost::Receive(GroupId group, MemberId from, std::string message) {
   threads_.wake();
 }
 
-void GroupHost::Do(std::function<void()> task) {
+void GroupHost::Post(std::function<void()> task) {
   {
     MutexLock lock(mutex_);
     tasks_.push_back(std::move(task));
@@ -211,7 +211,7 @@ void GroupHost::Do(std::function<void()> task) {
 }
 
 void GroupHost::Outdate() {
-  Do([this] { SetOutdated(0); });
+  Post([this] { SetOutdated(0); });
 }
 
 void GroupHost::SetOutdated(GroupId group) {
@@ -225,16 +225,16 @@ void GroupHost::SetOutdated(GroupId group) {
 }
 
 void GroupHost::Meet(std::map<std::string, MemberId> nodes) {
-  Do([this, nodes = std::move(nodes)]() mutable {
+  Post([this, nodes = std::move(nodes)]() mutable {
     nodes_.swap(nodes);
     for (const auto& [node_id, member] : nodes) {
       const auto now = nodes_.find(node_id);
-      if (now == nodes_.end() || now->second != member) Miss(member);
+      if (now == nodes_.end() || now->second != member) OnMemberGone(member);
     }
   });
 }
 
-void GroupHost::Miss(MemberId gone) {
+void GroupHost::OnMemberGone(MemberId gone) {
   for (const auto& [group, copy] : copies_) {
     if (replicas_->state(group).leader != gone) continue;
     replicas_->GiveUpLeader(group, /*run=*/false);
@@ -242,7 +242,7 @@ void GroupHost::Miss(MemberId gone) {
   }
 }
 
-void GroupHost::FindSuccessors() {
+void GroupHost::CampaignForOrphans() {
   std::erase_if(orphans_, [this](const auto& entry) {
     const auto& [group, orphan] = entry;
     const MemberId leader = replicas_->state(group).leader;
@@ -262,27 +262,31 @@ void GroupHost::FindSuccessors() {
 }
 
 void GroupHost::SetKeepers(std::map<GroupId, std::vector<std::string>> keepers, bool agreed) {
-  Do([this, keepers = std::move(keepers), agreed] {
+  Post([this, keepers = std::move(keepers), agreed] {
     keepers_agreed_ = agreed;
     for (const auto& [group, nodes] : keepers) copies_.at(group).keepers = nodes;
   });
 }
 
-void GroupHost::Drop(GroupId group) {
-  Do([this, group] {
+void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
+  if (view.members.empty() || std::ranges::count(view.members, self()) != 0) return;
+  Post([this, group, view = std::move(view)] {
     Copy& copy = copies_.at(group);
     const bool has_none = copy.log->applied() == 0 && MembersOf(copy).empty();
-    if (has_none || copy.dropping || copy.leads != 0 || copy.replacing || gets_copy_) return;
-    copy.dropping = true;
+    if (has_none || copy.state != CopyState::kActive || copy.led_term != 0 || gets_copy_) return;
+    const ReplicaLog::Stored stored = votes_->Load(group);
+    const std::pair last(stored.runs.back().term, stored.last);
+    if (view.as_of != 0 && last >= std::pair(view.term, view.as_of)) return;
+    copy.state = CopyState::kDeleting;
     if (!std::exchange(copy.dropped, true) && !Mutated(Mutant::kDropForgotten)) {
       SetNote(DroppedNote(group), "yes");
     }
     replicas_->Pause(group);
     threads_.leads([this, group, log = copy.log.get()] {
       const bool cleared = log->Clear();
-      Do([this, group, cleared] {
+      Post([this, group, cleared] {
         Copy& own = copies_.at(group);
-        own.dropping = false;
+        own.state = CopyState::kActive;
         if (!cleared) return replicas_->Resume(group);
         own.forgotten = own.bytes = 0;
         ForgetLog(group);
@@ -302,24 +306,24 @@ void GroupHost::ForgetLog(GroupId group, Term term) {
   votes_->Store({&change, 1}, /*sync=*/true);
 }
 
-void GroupHost::BeginAgain(GroupId group, Copy& copy, Term term) {
+void GroupHost::Supersede(GroupId group, Copy& copy, Term term) {
   if (copy.log->applied() != 0) {
     options_.log.Warn(
         "other nodes have recovered a group of topics without this one, which gets a new copy",
         {{"group", group}});
   }
-  copy.replaced = true;
+  copy.superseded = true;
   copy.forgotten = copy.bytes = 0;
   ForgetLog(group, term);
   replicas_->Reopen(group, self(), {});
 }
 
-void GroupHost::LookAtRemains(std::function<void(std::vector<Remains>)> done) {
-  Do([this, done = std::move(done)] {
+void GroupHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
+  Post([this, done = std::move(done)] {
     std::vector<Remains> all;
     for (const auto& [group, copy] : copies_) {
       // It is not known what will be here in a moment.
-      if (copy.replacing || copy.dropping) {
+      if (copy.state != CopyState::kActive) {
         all.push_back({.group = group, .leader = self()});
         continue;
       }
@@ -329,10 +333,10 @@ void GroupHost::LookAtRemains(std::function<void(std::vector<Remains>)> done) {
                                                   .last = stored.last,
                                                   .leader = replicas_->state(group).leader,
                                                   .members = copy.log->members(),
-                                                  .replaced = copy.replaced});
+                                                  .replaced = copy.superseded});
       if (remains.members.empty()) remains.members = copy.first;
       // It has forgotten its log.
-      if (!copy.replaced) continue;
+      if (!copy.superseded) continue;
       remains.term = copy.log->applied_term();
       remains.last = copy.log->applied();
     }
@@ -342,10 +346,10 @@ void GroupHost::LookAtRemains(std::function<void(std::vector<Remains>)> done) {
 
 void GroupHost::Recover(GroupId group, const std::string& node,
                         std::function<void(const Status&)> done) {
-  Do([this, group, node, done = std::move(done)] {
+  Post([this, group, node, done = std::move(done)] {
     const auto found = copies_.find(group);
-    const bool idle = found != copies_.end() && !found->second.replacing &&
-                      !found->second.dropping && replicas_->state(group).leader == 0;
+    const bool idle = found != copies_.end() && found->second.state == CopyState::kActive &&
+                      replicas_->state(group).leader == 0;
     if (!idle) return done(Unavailable("a group of topics has a leader, or had one until now"));
     if (full_) return done(ResourceExhausted("the disk with the copies is full; free some space"));
     RecoverCopy(group, {.node = node, .id = self()}, done);
@@ -357,7 +361,7 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
   Copy& copy = copies_.at(group);
   replicas_->Pause(group);
   orphans_.erase(group);
-  copy.replacing = true;
+  copy.state = CopyState::kReplacing;
   // Others may have acknowledged it with this member.
   struct Rest {
     std::vector<LogEntry> entries;
@@ -376,14 +380,14 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
   const Term term = std::max(static_cast<uint64_t>(now.count()), last + 1) << kRecoveryShift;
   threads_.leads([this, group, alone, rest, term, done, log = copy.log.get()] {
     const bool recovered = log->Recover(rest->entries, alone, term);
-    Do([this, group, recovered, done] {
+    Post([this, group, recovered, done] {
       Copy& own = copies_.at(group);
-      own.replacing = false;
+      own.state = CopyState::kActive;
       if (!recovered) {
         replicas_->Resume(group);
         return done(Unavailable("a group of topics had a leader until now"));
       }
-      own.replaced = false;
+      own.superseded = false;
       own.unheard = true;
       own.forgotten = own.log->applied();
       own.bytes = 0;
@@ -396,20 +400,20 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
 }
 
 void GroupHost::HandOver(GroupId group, MemberId to) {
-  Do([this, group, to] { replicas_->Lead(group, to); });
+  Post([this, group, to] { replicas_->Lead(group, to); });
 }
 
 // ---- turns
 
 void GroupHost::Turn() {
-  Take();
+  TakeInput();
   if (replicas_ == nullptr) return;
   Propose();
   replicas_->Turn();
-  Look();
+  ReconcileLeadership();
 }
 
-void GroupHost::Take() {
+void GroupHost::TakeInput() {
   std::vector<std::pair<GroupId, std::string>> messages;
   std::vector<std::function<void()>> tasks;
   {
@@ -424,7 +428,7 @@ void GroupHost::Take() {
   const Instant now = threads_.clock.Now();
   if (IsFull()) {
     for (auto& [group, copy] : copies_) {
-      if (copy.leads != 0) replicas_->Resign(group);
+      if (copy.led_term != 0) replicas_->Resign(group);
       StepDown(group, copy);
     }
     next_tick_ = now + options_.tick;
@@ -432,7 +436,7 @@ void GroupHost::Take() {
   }
   // After a pause of the process one tick, not all that were missed.
   if (now >= next_tick_) {
-    if (now >= sure_until_.load()) Doubt();
+    if (now >= sure_until_.load()) ConfirmLeadership();
     sure_until_ = now + kElectionTicks * options_.tick;
     next_tick_ = now + options_.tick;
     if (replicas_ != nullptr) Tick();
@@ -440,13 +444,13 @@ void GroupHost::Take() {
   for (const auto& [group, message] : messages) replicas_->Step(group, message);
 }
 
-void GroupHost::Doubt() {
+void GroupHost::ConfirmLeadership() {
   for (auto& [group, copy] : copies_) {
-    if (copy.leads == 0) continue;
+    if (copy.led_term == 0) continue;
     if (copy.doubt == 0) options_.owner.OnSure(group, false);
     copy.doubt = options_.disk.random();
-    copy.members_known = 0;
-    TellMembers(group, copy);
+    copy.barrier = 0;
+    ProposeBarrier(group, copy);
   }
 }
 
@@ -454,18 +458,18 @@ void GroupHost::Tick() {
   ++ticks_;
   if (ticks_ % kMarkTicks == 0) {
     // Also when nothing is stored: others count on what is here.
-    votes_->LookAtDisk();
+    votes_->CheckDisk();
     votes_->RaiseMark();
   }
   replicas_->Tick();
-  FindSuccessors();
+  CampaignForOrphans();
   exchange_.Tick();
   for (auto& [group, copy] : copies_) {
-    ForgetBeginning(group, copy);
-    ChangeMembers(group, copy);
-    const bool asks = copy.members_known == 0 || copy.doubt != 0;
-    if (asks && ticks_ >= copy.tell_members_after) TellMembers(group, copy);
-    if (ticks_ % kTellTicks == 0 || !copy.known) TellKnown(group, copy);
+    CompactLog(group, copy);
+    ReconcileMembers(group, copy);
+    const bool asks = copy.barrier == 0 || copy.doubt != 0;
+    if (asks && ticks_ >= copy.barrier_after) ProposeBarrier(group, copy);
+    if (ticks_ % kReportTicks == 0 || !copy.reported) ReportView(group, copy);
   }
   WantCopy();
 }
@@ -474,14 +478,14 @@ void GroupHost::WantCopy() {
   if (gets_copy_ || ticks_ < copy_after_) return;
   for (const auto& [group, copy] : copies_) {
     const MemberId from = replicas_->state(group).lacks;
-    if (from == 0 || copy.replacing) continue;
+    if (from == 0 || copy.state != CopyState::kActive) continue;
     gets_copy_ = true;
     return exchange_.Want(group, from);
   }
 }
 
 void GroupHost::OnCopy(GroupId group, MemberId from, bool whole) {
-  Do([this, group, from, whole] {
+  Post([this, group, from, whole] {
     gets_copy_ = false;
     if (!whole) return void(copy_after_ = ticks_ + kCopyAgainTicks);
     TakeCopy(group, from);
@@ -499,21 +503,21 @@ void GroupHost::Propose() {
   bool has_planned = false;
   for (auto& [group, copy] : copies_) {
     const Replicas::State& state = replicas_->state(group);
-    if (copy.leads == 0 || state.role != Role::kLeader || state.term != copy.leads) continue;
+    if (copy.led_term == 0 || state.role != Role::kLeader || state.term != copy.led_term) continue;
     if (!copy.proposal) {
       // Heartbeats come before the next log.
       if (has_planned && threads_.clock.Now() >= next_tick_) return threads_.wake();
-      const rocksdb::WriteBatch* const changes = copy.log->Plan(copy.leads);
+      const rocksdb::WriteBatch* const changes = copy.log->Plan(copy.led_term);
       if (changes == nullptr) continue;
       has_planned = true;
       const uint64_t token = options_.disk.random();
-      copy.proposal = {.token = token, .entry = GroupLog::Encode(copy.leads, token, *changes)};
+      copy.proposal = {.token = token, .entry = GroupLog::Encode(copy.led_term, token, *changes)};
     }
     if (std::exchange(copy.proposal->under_way, true)) continue;
     replicas_->Propose(group, copy.proposal->entry, copy.proposal->token);
     if (Mutated(Mutant::kAckBeforeMajority)) {
       copy.proposal.reset();
-      copy.log->Finish(copy.leads);
+      copy.log->Finish(copy.led_term);
     }
   }
 }
@@ -538,7 +542,7 @@ void GroupHost::Apply(GroupId group, std::span<const LogEntry> entries) {
     }
     if (copy.proposal && said.token == copy.proposal->token) {
       copy.proposal.reset();
-      copy.log->Finish(copy.leads);
+      copy.log->Finish(copy.led_term);
       // More may have come meanwhile.
       threads_.wake();
     } else if (said.kind == GroupLog::Entry::Kind::kForget && said.through > copy.forgotten) {
@@ -547,22 +551,22 @@ void GroupHost::Apply(GroupId group, std::span<const LogEntry> entries) {
       // What its copy would lose with the process has to stay in the log.
       threads_.copies([this, group, through = said.through, log = copy.log.get()] {
         if (!Mutated(Mutant::kForgetsUnflushed) && !log->Flush()) return;
-        Do([this, group, through] {
+        Post([this, group, through] {
           // Unless the copy was dropped meanwhile.
           if (copies_.at(group).forgotten >= through) replicas_->Forget(group, through);
         });
       });
     } else if (said.kind == GroupLog::Entry::Kind::kMembers) {
       copy.change_after = 0;
-      copy.members_known = 0;
-      TellMembers(group, copy);
+      copy.barrier = 0;
+      ProposeBarrier(group, copy);
       // The last leader has begun to remove this one, which would go on leading and take nothing.
       if (leads && !Contains(copy.log->members(), self())) replicas_->Resign(group);
     } else if (said.kind == GroupLog::Entry::Kind::kForget && said.through == 0) {
-      copy.members_known = entry.index;
+      copy.barrier = entry.index;
       if (copy.doubt != 0 && said.token == copy.doubt) {
         copy.doubt = 0;
-        if (leads && copy.leads == state.term) options_.owner.OnSure(group, true);
+        if (leads && copy.led_term == state.term) options_.owner.OnSure(group, true);
       }
     } else if (entry.data.empty() && leads && state.term == entry.term) {
       copy.caught_up = entry.term;
@@ -570,37 +574,37 @@ void GroupHost::Apply(GroupId group, std::span<const LogEntry> entries) {
   }
 }
 
-void GroupHost::LeadFrom(GroupId group, Copy& copy) {
-  copy.leads = copy.caught_up;
-  copy.known.reset();
-  copy.members_known = 0;
+void GroupHost::BecomeLeader(GroupId group, Copy& copy) {
+  copy.led_term = copy.caught_up;
+  copy.reported.reset();
+  copy.barrier = 0;
   copy.doubt = 0;
-  TellMembers(group, copy);
+  ProposeBarrier(group, copy);
   const bool unheard = std::exchange(copy.unheard, false);
-  threads_.leads([this, group, term = copy.leads, unheard, log = copy.log.get()] {
+  threads_.leads([this, group, term = copy.led_term, unheard, log = copy.log.get()] {
     log->Lead(term);
     threads_.wake();
     options_.owner.OnLeading(group, term, unheard);
   });
 }
 
-void GroupHost::Look() {
+void GroupHost::ReconcileLeadership() {
   for (auto& [group, copy] : copies_) {
     const Replicas::State& state = replicas_->state(group);
     if (state.role == Role::kBroken) SetOutdated(group);
     const bool leads = state.role == Role::kLeader;
-    if (copy.leads != 0 && (!leads || state.term != copy.leads)) StepDown(group, copy);
+    if (copy.led_term != 0 && (!leads || state.term != copy.led_term)) StepDown(group, copy);
     if (state.role == Role::kReplaced) {
-      if (!copy.replacing && !copy.dropping) BeginAgain(group, copy, state.term);
+      if (copy.state == CopyState::kActive) Supersede(group, copy, state.term);
       continue;
     }
     if (leads && Mutated(Mutant::kLeadsTooEarly)) copy.caught_up = state.term;
-    if (copy.leads == 0 && leads && state.term == copy.caught_up) LeadFrom(group, copy);
+    if (copy.led_term == 0 && leads && state.term == copy.caught_up) BecomeLeader(group, copy);
   }
 }
 
 void GroupHost::StepDown(GroupId group, Copy& copy) {
-  const Term led = std::exchange(copy.leads, 0);
+  const Term led = std::exchange(copy.led_term, 0);
   if (led == 0) return;
   copy.proposal.reset();
   copy.log->StepDown(led);
@@ -610,8 +614,8 @@ void GroupHost::StepDown(GroupId group, Copy& copy) {
   });
 }
 
-void GroupHost::ForgetBeginning(GroupId group, Copy& copy) {
-  if (copy.leads == 0) return;
+void GroupHost::CompactLog(GroupId group, Copy& copy) {
+  if (copy.led_term == 0) return;
   // Another node gets a copy, and needs what comes behind it. It has to begin again if that takes
   // the disk's room.
   if (ticks_ < copy.leaving_until && !space_.full()) return;
@@ -629,14 +633,14 @@ void GroupHost::ForgetBeginning(GroupId group, Copy& copy) {
 // ---- members
 
 bool GroupHost::IsFirst(const Copy& copy) const {
-  if (copy.replaced) return false;
+  if (copy.superseded) return false;
   // A node that was to delete its copy, and ended before it did, is still what it was.
   const bool has_gone = copy.dropped && copy.log->applied() == 0;
   return Contains(copy.first, self()) && !has_gone;
 }
 
 GroupMembers GroupHost::MembersOf(const Copy& copy) const {
-  if (copy.replaced) return {};
+  if (copy.superseded) return {};
   GroupMembers members = copy.log->members();
   if (members.empty() && IsFirst(copy)) members = copy.first;
   // Its operator may have given a node another name since.
@@ -648,28 +652,28 @@ GroupMembers GroupHost::MembersOf(const Copy& copy) const {
   return members;
 }
 
-void GroupHost::ChangeMembers(GroupId group, Copy& copy) {
-  if (copy.leads == 0 || ticks_ < copy.change_after) return;
+void GroupHost::ReconcileMembers(GroupId group, Copy& copy) {
+  if (copy.led_term == 0 || ticks_ < copy.change_after) return;
   GroupMembers members = MembersOf(copy);
   for (auto member = members.begin(); member != members.end(); ++member) {
     const auto node = nodes_.find(member->node);
     if (node == nodes_.end() || node->second == member->id) continue;
     const MemberId gone = member->id;
     members.erase(member);
-    return Change(group, copy, MemberChange::kRemove, gone, members);
+    return ProposeChange(group, copy, MemberChange::kRemove, gone, members);
   }
   for (const std::string& keeper : copy.keepers) {
     const auto node = nodes_.find(keeper);
     if (node == nodes_.end() || Contains(members, node->second)) continue;
     members.push_back({.node = keeper, .id = node->second, .learner = true});
-    return Change(group, copy, MemberChange::kAddLearner, node->second, members);
+    return ProposeChange(group, copy, MemberChange::kAddLearner, node->second, members);
   }
   for (GroupMember& member : members) {
     if (!member.learner || !HasNearlyAll(group, member.id)) continue;
     member.learner = false;
-    return Change(group, copy, MemberChange::kAddVoter, member.id, members);
+    return ProposeChange(group, copy, MemberChange::kAddVoter, member.id, members);
   }
-  if (!keepers_agreed_ || copy.members_known == 0 || !Lacking(group, copy).empty()) return;
+  if (!keepers_agreed_ || copy.barrier == 0 || !Lacking(group, copy).empty()) return;
   for (auto member = members.begin(); member != members.end(); ++member) {
     const auto& keepers = copy.keepers;
     // Another one leads soon in place of this one.
@@ -679,12 +683,12 @@ void GroupHost::ChangeMembers(GroupId group, Copy& copy) {
     }
     const MemberId gone = member->id;
     members.erase(member);
-    return Change(group, copy, MemberChange::kRemove, gone, members);
+    return ProposeChange(group, copy, MemberChange::kRemove, gone, members);
   }
 }
 
-void GroupHost::Change(GroupId group, Copy& copy, MemberChange change, MemberId member,
-                       const GroupMembers& members) {
+void GroupHost::ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
+                              const GroupMembers& members) {
   copy.change_after = ticks_ + kChangeTicks;
   replicas_->Propose(group, change, member, TextOf(members));
 }
@@ -703,9 +707,9 @@ bool GroupHost::HasNearlyAll(GroupId group, MemberId member) const {
   return stored != 0 && stored + kNearly >= state.commit;
 }
 
-void GroupHost::TellMembers(GroupId group, Copy& copy) {
-  if (copy.leads == 0) return;
-  copy.tell_members_after = ticks_ + kChangeTicks;
+void GroupHost::ProposeBarrier(GroupId group, Copy& copy) {
+  if (copy.led_term == 0) return;
+  copy.barrier_after = ticks_ + kChangeTicks;
   replicas_->Propose(group, GroupLog::EncodeForget(0, copy.doubt), 0);
 }
 
@@ -718,25 +722,25 @@ std::vector<std::string> GroupHost::Lacking(GroupId group, const Copy& copy) con
                        std::any_of(members.begin(), members.end(), [&](const GroupMember& member) {
                          return member.id == node->second && !member.learner &&
                                 HasNearlyAll(group, member.id) &&
-                                StoredBy(group, member.id) >= copy.members_known;
+                                StoredBy(group, member.id) >= copy.barrier;
                        });
     if (!whole) lacking.push_back(keeper);
   }
   return lacking;
 }
 
-void GroupHost::TellKnown(GroupId group, Copy& copy) {
-  if (copy.leads == 0 || copy.members_known == 0) return;
-  Known known{.term = copy.leads, .lacking = Lacking(group, copy)};
-  for (const GroupMember& member : MembersOf(copy)) known.members.push_back(member.id);
-  if (known == copy.known) return;
-  copy.known = std::move(known);
-  options_.owner.OnMembers(group, *copy.known);
+void GroupHost::ReportView(GroupId group, Copy& copy) {
+  if (copy.led_term == 0 || copy.barrier == 0) return;
+  LeaderView view{.term = copy.led_term, .lacking = Lacking(group, copy), .as_of = copy.barrier};
+  for (const GroupMember& member : MembersOf(copy)) view.members.push_back(member.id);
+  if (view == copy.reported) return;
+  copy.reported = std::move(view);
+  options_.owner.OnMembers(group, *copy.reported);
 }
 
 void GroupHost::TakeCopy(GroupId group, MemberId from) {
   replicas_->Pause(group);
-  copies_.at(group).replacing = true;
+  copies_.at(group).state = CopyState::kReplacing;
   const bool began = IsFirst(copies_.at(group));
   const Term term = replicas_->state(group).term;
   threads_.leads([this, group, from, began, term, log = Find(group)] {
@@ -744,11 +748,11 @@ void GroupHost::TakeCopy(GroupId group, MemberId from) {
     // Of no use.
     std::error_code ignored;
     if (!taken) std::filesystem::remove_all(CopyExchange::ArrivingIn(FolderOf(group)), ignored);
-    Do([this, group, from, taken] {
+    Post([this, group, from, taken] {
       Copy& own = copies_.at(group);
-      own.replacing = false;
+      own.state = CopyState::kActive;
       if (!taken) return replicas_->Resume(group);
-      own.replaced = false;
+      own.superseded = false;
       own.forgotten = own.log->applied();
       own.bytes = 0;
       replicas_->Install(group, from, {own.log->applied(), own.log->applied_term()},

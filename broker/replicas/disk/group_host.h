@@ -53,14 +53,16 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   static constexpr uint64_t kCacheBytes = 2 << 20;
 
   // Of a group, as the leader of this term knows it.
-  struct Known {
+  struct LeaderView {
     Term term = 0;
     // The nodes that are to keep it and are away, or do not have all of it. Without the others it
     // can do.
     std::vector<std::string> lacking{};
     std::vector<MemberId> members{};
+    // `members` holds as of the entry with this index. 0: an older release leads.
+    LogIndex as_of = 0;
 
-    bool operator==(const Known&) const = default;
+    bool operator==(const LeaderView&) const = default;
   };
 
   // In a turn, if nothing else is said.
@@ -73,7 +75,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
     // subscribers may not have got.
     virtual void OnLeading(GroupId group, Term term, bool unheard) = 0;
     // Who belongs to a group that this node leads.
-    virtual void OnMembers(GroupId, const Known&) {}
+    virtual void OnMembers(GroupId, const LeaderView&) {}
     // This node leads the group, but stood still for so long that another one may lead by now
     // (false); a majority has confirmed since then that it does lead (true).
     virtual void OnSure(GroupId, bool /*sure*/) {}
@@ -142,8 +144,9 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   // Other nodes are to keep the groups from now on. They get copies, and what others had goes when
   // all of them are members; but not before `agreed`: nodes may know of different changes.
   void SetKeepers(std::map<GroupId, std::vector<std::string>> keepers, bool agreed);
-  // Its members say that this node is none any more: what it has of the group goes.
-  void Drop(GroupId group);
+  // Deletes this node's copy if the view does not list this node. A node that has the entry `as_of`
+  // ignores the view: the group may have added it again, and may count on what it has stored.
+  void DropIfRemoved(GroupId group, LeaderView view);
   // No other node leads what this one does. False after it stood still, until Owner::OnSure.
   bool sure() const { return threads_.clock.Now() < sure_until_.load(); }
   // What this node has of a group, for one that has lost too many of its members.
@@ -160,7 +163,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
     bool replaced = false;
   };
   // `done` in the next turn.
-  void LookAtRemains(std::function<void(std::vector<Remains>)> done);
+  void InspectCopies(std::function<void(std::vector<Remains>)> done);
   // The group goes on with what this node has, which is its only member from now on, as `node`.
   // Others join it with a new copy, also those that were members before. UNAVAILABLE: not now, for
   // the group has a leader, or its copy here is about to change. `done` in a turn.
@@ -189,7 +192,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   void SetNote(std::string_view name, std::string_view value) { votes_->SetNote(name, value); }
   // The same at any time: soon, and before groups that start from now on.
   void KeepNote(std::string name, std::string value) {
-    Do([this, name = std::move(name), value = std::move(value)] { SetNote(name, value); });
+    Post([this, name = std::move(name), value = std::move(value)] { SetNote(name, value); });
   }
 
  private:
@@ -199,87 +202,91 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
     std::string entry;
     bool under_way = false;
   };
+  // While a copy is deleted or replaced, on threads.leads, its member is paused.
+  enum class CopyState : uint8_t {
+    kActive,
+    kDeleting,
+    // By another member's copy, or by a recovered one.
+    kReplacing,
+  };
   struct Copy {
     std::unique_ptr<GroupLog> log{};
     // That the group began with.
     GroupMembers first{};
     // That are to keep it.
     std::vector<std::string> keepers{};
-    // Of those that it began with this node is none any more, or not without a copy.
+    CopyState state = CopyState::kActive;
+    // This node has begun to delete its copy once. After that it needs a new copy to be a member.
     bool dropped = false;
-    bool dropping = false;
-    // Another member's copy has come, and is about to take its place; or it is being recovered.
-    bool replacing = false;
     // The others have recovered the group without this copy, which stays until theirs has come.
-    bool replaced = false;
-    // In which this node leads, and has applied all that came before.
+    bool superseded = false;
+    // The term in which this node leads, and has applied all earlier entries.
     Term caught_up = 0;
-    // In which it leads, and may append; 0: it does not.
-    Term leads = 0;
+    // The term in which this node leads and may append; 0: none.
+    Term led_term = 0;
     std::optional<Proposal> proposal{};
     // See Owner::OnLeading.
     bool unheard = false;
-    // Of the note by which a majority is asked whether this node still leads; 0: it is sure.
+    // The token of the barrier that confirms that this node still leads; 0: it is sure.
     uint64_t doubt = 0;
-    // Since the beginning of the group's log was forgotten.
+    // Since the log was last compacted, and through which entry.
     uint64_t bytes = 0;
     LogIndex forgotten = 0;
     // Ticks until which another node gets a copy from here, and until the members may change again.
     uint64_t leaving_until = 0;
     uint64_t change_after = 0;
-    // As told while it leads.
-    std::optional<Known> known{};
-    // Who has this entry knows the members as they are; 0: it is not there yet.
-    LogIndex members_known = 0;
-    uint64_t tell_members_after = 0;
+    // What Owner::OnMembers got last in this term.
+    std::optional<LeaderView> reported{};
+    // A member that has this entry knows the current members; 0: it is not applied yet.
+    LogIndex barrier = 0;
+    uint64_t barrier_after = 0;
   };
 
   // In the next turn.
-  void Do(std::function<void()> task);
+  void Post(std::function<void()> task);
 
   // Nothing of it is missing.
   Status Check(GroupId group, const GroupLog& log);
   void Add(const Group& group, std::unique_ptr<GroupLog> log);
-  // What came in since the last turn.
-  void Take();
+  // Messages, tasks and ticks since the last turn.
+  void TakeInput();
   // The disk has no room for what others send: this node is as good as away, until it has.
   bool IsFull();
   void Propose();
   void Tick();
-  // This node stood still.
-  void Doubt();
+  // After this node has stood still.
+  void ConfirmLeadership();
   void SetOutdated(GroupId group);
-  // After each turn: who leads.
-  void Look();
-  void LeadFrom(GroupId group, Copy& copy);
+  // After each turn: follows the roles that raft has given.
+  void ReconcileLeadership();
+  void BecomeLeader(GroupId group, Copy& copy);
   void StepDown(GroupId group, Copy& copy);
-  void ForgetBeginning(GroupId group, Copy& copy);
+  void CompactLog(GroupId group, Copy& copy);
   // The group began with this node, which has not deleted its copy since.
   bool IsFirst(const Copy& copy) const;
   // As of what this member has applied, by the names that nodes have now. None: it has to be given
   // a copy first.
   GroupMembers MembersOf(const Copy& copy) const;
-  // That node is gone.
-  void Miss(MemberId gone);
-  void FindSuccessors();
+  void OnMemberGone(MemberId gone);
+  void CampaignForOrphans();
   // One step towards the members that the nodes are now.
-  void ChangeMembers(GroupId group, Copy& copy);
-  void Change(GroupId group, Copy& copy, MemberChange change, MemberId member,
-              const GroupMembers& members);
+  void ReconcileMembers(GroupId group, Copy& copy);
+  void ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
+                     const GroupMembers& members);
   LogIndex StoredBy(GroupId group, MemberId member) const;
   bool HasNearlyAll(GroupId group, MemberId member) const;
   // A member has the entry that changes them before it knows that the change holds. If the leader
   // goes then, the rest may lack a vote for the next one. So another entry follows it.
-  void TellMembers(GroupId group, Copy& copy);
+  void ProposeBarrier(GroupId group, Copy& copy);
   // Of the nodes that are to keep it.
   std::vector<std::string> Lacking(GroupId group, const Copy& copy) const;
-  void TellKnown(GroupId group, Copy& copy);
+  void ReportView(GroupId group, Copy& copy);
   // The next copy that a group lacks, if none is on its way.
   void WantCopy();
   // It begins again, with nothing; and in no earlier term than this one.
   void ForgetLog(GroupId group, Term term = 0);
   // The others have recovered the group, and are at this term.
-  void BeginAgain(GroupId group, Copy& copy, Term term);
+  void Supersede(GroupId group, Copy& copy, Term term);
   // Its copy and what its log has besides, on threads.leads.
   void RecoverCopy(GroupId group, const GroupMember& alone,
                    const std::function<void(const Status&)>& done);

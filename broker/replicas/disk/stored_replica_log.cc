@@ -251,10 +251,10 @@ void StoredReplicaLog::Write(rocksdb::WriteBatch& batch, bool sync) {
                                       ? store_->WriteUnlogged(batch, store::RocksStore::ForAWhile())
                                       : store_->Write(sync, batch, store::RocksStore::ForAWhile());
   if (!written.ok()) store::FailStop(log_, "a write", directory_, written.ToString());
-  if (sync) LookAtDisk();
+  if (sync) CheckDisk();
 }
 
-void StoredReplicaLog::LookAtDisk() const {
+void StoredReplicaLog::CheckDisk() const {
   if (const std::string why = probe_.Look(); !why.empty()) {
     store::FailStop(log_, "a sync", directory_, why);
   }

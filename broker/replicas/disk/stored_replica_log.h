@@ -45,7 +45,7 @@ class StoredReplicaLog final : public ReplicaLog {
   void SetNote(std::string_view name, std::string_view value);
 
   // Ends the process if the disk takes no writes any more, or its files were removed.
-  void LookAtDisk() const;
+  void CheckDisk() const;
 
   // Rises with the first promise of each process, and with RaiseMark. Others remember the mark:
   // with a lower one an old directory has come back. Starts alone do not raise it, or an old

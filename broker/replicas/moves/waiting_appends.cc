@@ -46,7 +46,7 @@ void WaitingAppends::Append(core::Append append) {
   any_ = true;
 }
 
-void WaitingAppends::Look() {
+void WaitingAppends::Retry() {
   // Held meanwhile: who comes after them appends after them.
   MutexLock lock(mutex_);
   const Instant now = clock_.Now();

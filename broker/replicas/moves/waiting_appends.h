@@ -34,7 +34,7 @@ class WaitingAppends final : public core::MessageLog {
   bool any() const { return any_; }
   // Appends whose log has arrived go on, and those that have waited too long fail. Call it before
   // you append to that log directly, so that the order stays.
-  void Look();
+  void Retry();
 
   void Append(core::Append append) override;
   void Read(core::ReadRequest request, std::function<void(core::ReadAnswer)> done) override;

@@ -53,7 +53,7 @@ void Replicas::Tick() {
 
 void Replicas::GiveUpLeader(GroupId group, bool run) {
   Member* const member = Touch(group);
-  if (member == nullptr || member->paused) return;
+  if (member == nullptr) return;
   // So many that no chance is left.
   const int ticks = run ? 2 * options_.election_ticks - 1 : options_.election_ticks;
   for (int tick = 0; tick < ticks; ++tick) member->core.Tick();

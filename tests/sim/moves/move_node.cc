@@ -105,7 +105,7 @@ void MoveNode::Tick(bool agreed) {
     arriving().OnNewSettings();
   }
   agreed_ = agreed ? settings_.version : 0;
-  topics().LookAtWaiting();
+  topics().RetryWaiting();
   AwaitOwnStore();
 }
 

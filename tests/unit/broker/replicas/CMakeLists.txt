@@ -27,6 +27,11 @@ belfry_test(member_marks_test
   DEPS belfry_cluster belfry_observability belfry_proto
   LABELS unit)
 
+belfry_test(leader_balancer_test
+  SOURCES leader_balancer_test.cc ${PROJECT_SOURCE_DIR}/broker/replicas/leader_balancer.cc
+  DEPS belfry_cluster belfry_proto belfry_replicas_remote
+  LABELS unit)
+
 belfry_test(node_members_test
   SOURCES node_members_test.cc ${PROJECT_SOURCE_DIR}/broker/replicas/node_members.cc
   LABELS unit)

@@ -12,6 +12,7 @@
 #include <array>
 #include <deque>
 #include <filesystem>
+#include <future>
 #include <set>
 
 #include "tests/contract/log_harness.h"
@@ -91,6 +92,10 @@ class GroupDriverTest : public testing::Test {
   std::vector<std::string> Lacking() {
     MutexLock lock(mutex_);
     return known_.lacking;
+  }
+  GroupHost::LeaderView View() {
+    MutexLock lock(mutex_);
+    return known_;
   }
   // These nodes are to keep the group; returns when they do.
   void SetKeepers(std::vector<std::string> keepers) {
@@ -203,7 +208,7 @@ class GroupDriverTest : public testing::Test {
       MutexLock lock(test.mutex_);
       test.terms_.at(node) = term;
     }
-    void OnMembers(GroupId, const GroupDriver::Known& known) override {
+    void OnMembers(GroupId, const GroupDriver::LeaderView& known) override {
       MutexLock lock(test.mutex_);
       test.known_ = known;
       if (known.lacking.empty() && test.dies_when_whole_) test.dead_ = true;
@@ -225,7 +230,7 @@ class GroupDriverTest : public testing::Test {
   std::vector<std::string> keepers_ = {"0", "1", "2"};
   std::set<size_t> there_;
   // As a leader said last.
-  GroupDriver::Known known_;
+  GroupDriver::LeaderView known_;
   // This one is silent from the moment when it says that all have everything.
   std::optional<size_t> dies_when_whole_;
   bool dead_ = false;
@@ -319,7 +324,7 @@ TEST_F(GroupDriverTest, OneThatEndedBeforeItsCopyWasDeletedStillHasAVote) {
   EXPECT_TRUE(WaitFor([&] { return LogOf(node).applied() != 0; }));
   Stop(node);
   Open(node);
-  // The first thing that GroupHost::Drop does.
+  // The first thing that GroupHost::DropIfRemoved does.
   drivers_.at(node)->SetNote(fmt::format("dropped {}", kGroup), "yes");
   Start(node);
   // Without this one its vote is needed.
@@ -377,8 +382,10 @@ TEST_F(GroupDriverTest, AnotherNodeTakesTheCopyOfOne) {
   // There and back.
   for (const auto& [from, to] : {std::pair(leaves, size_t{3}), std::pair(size_t{3}, leaves)}) {
     SetKeepers({std::to_string(leader), std::to_string(stays), std::to_string(to)});
-    drivers_.at(from)->Drop(kGroup);
-    EXPECT_TRUE(WaitFor([&, from = from] { return LogOf(from).applied() == 0; }));
+    EXPECT_TRUE(WaitFor([&, from = from] {
+      drivers_.at(from)->DropIfRemoved(kGroup, View());
+      return LogOf(from).applied() == 0;
+    }));
   }
   // It does not come back as what it was.
   Stop(3);
@@ -389,6 +396,25 @@ TEST_F(GroupDriverTest, AnotherNodeTakesTheCopyOfOne) {
   Stop(stays);
   EXPECT_EQ(Publish("a", 21, 1), "21=20");
   EXPECT_EQ(ReadAll("a").size(), 21u);
+}
+
+TEST_F(GroupDriverTest, ANodeThatWasAddedAgainIgnoresTheNewsOfItsRemoval) {
+  Publish("a", 1, 1);
+  Meet();
+  const size_t leader = Leader();
+  const size_t stays = (leader + 1) % kNodes;
+  const size_t returns = (leader + 2) % kNodes;
+  SetKeepers({std::to_string(leader), std::to_string(stays)});
+  const GroupHost::LeaderView removed = View();
+  SetKeepers({"0", "1", "2"});
+  // Only the leader and the node that has returned store this message.
+  Stop(stays);
+  EXPECT_EQ(Publish("a", 2, 1), "2=1");
+
+  drivers_.at(returns)->DropIfRemoved(kGroup, removed);
+  std::promise<LogIndex> last;
+  drivers_.at(returns)->InspectCopies([&](const auto& all) { last.set_value(all.at(0).last); });
+  EXPECT_GT(last.get_future().get(), removed.as_of);
 }
 
 class GroupDriverThatForgets : public GroupDriverTest {

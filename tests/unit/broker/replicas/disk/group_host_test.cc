@@ -113,7 +113,7 @@ class GroupHostTest : public testing::Test {
       test.messages_.push_back({node, to, std::string(message)});
     }
     void OnLeading(GroupId, Term, bool) override {}
-    void OnMembers(GroupId, const GroupHost::Known& known) override { test.known_ = known; }
+    void OnMembers(GroupId, const GroupHost::LeaderView& known) override { test.known_ = known; }
     GroupHostTest& test;
     const size_t node;
   };
@@ -151,7 +151,7 @@ class GroupHostTest : public testing::Test {
   std::function<bool(size_t from, size_t to)> is_lost_;
   GroupMembers first_;
   std::map<std::string, MemberId> nodes_;
-  GroupHost::Known known_;
+  GroupHost::LeaderView known_;
   std::deque<Owner> owners_;
   std::deque<Host> hosts_;
 };

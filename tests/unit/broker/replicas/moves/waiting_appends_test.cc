@@ -39,10 +39,10 @@ class WaitingAppendsTest : public testing::Test {
 
 TEST_F(WaitingAppendsTest, GoOnInTheirOrderWhenTheLogHasCome) {
   const auto waiters = Publish(waiting_.HandleOf("t"), 1, 3);
-  waiting_.Look();
+  waiting_.Retry();
   EXPECT_TRUE(waiting_.any());
   there_ = {.topic = log_.Topic("t"), .replay = true};
-  waiting_.Look();
+  waiting_.Retry();
   EXPECT_FALSE(waiting_.any());
   const auto last = Publish(there_.topic, 4, 1);
   EXPECT_THAT(Outcomes(waiters), ElementsAre("1=0", "2=1", "3=2"));
@@ -55,7 +55,7 @@ TEST_F(WaitingAppendsTest, OfOneProducerStayInOrderWhateverWayTheyCame) {
   const uint64_t other = log_.Publish(topic, "q", {{1, 1}});
   const auto older = Publish(topic, 1, 2);
   there_ = {.topic = log_.Topic("t"), .replay = true};
-  waiting_.Look();
+  waiting_.Retry();
   EXPECT_THAT(Outcomes(older), ElementsAre("1=0", "2=1"));
   EXPECT_THAT(Outcomes({other}), ElementsAre("1=2"));
   EXPECT_THAT(Outcomes(newer), ElementsAre("3=3", "4=4"));
@@ -64,10 +64,10 @@ TEST_F(WaitingAppendsTest, OfOneProducerStayInOrderWhateverWayTheyCame) {
 TEST_F(WaitingAppendsTest, EndWhenItDoesNotCome) {
   const auto waiters = Publish(waiting_.HandleOf("t"), 1, 2);
   log_.clock().Advance(seconds(2));
-  waiting_.Look();
+  waiting_.Retry();
   EXPECT_TRUE(waiting_.any());
   log_.clock().Advance(seconds(1));
-  waiting_.Look();
+  waiting_.Retry();
   EXPECT_FALSE(waiting_.any());
   EXPECT_THAT(Outcomes(waiters), ElementsAre("1!OWNER_AWAY", "2!OWNER_AWAY"));
 }
@@ -75,7 +75,7 @@ TEST_F(WaitingAppendsTest, EndWhenItDoesNotCome) {
 TEST_F(WaitingAppendsTest, AreNotKeptForALogThatCannotCome) {
   const auto waiters = Publish(waiting_.HandleOf("t"), 1, 1);
   there_.error = ErrorCode::kStoreOffline;
-  waiting_.Look();
+  waiting_.Retry();
   EXPECT_FALSE(waiting_.any());
   EXPECT_THAT(Outcomes(waiters), ElementsAre("1!STORE_OFFLINE"));
 }
