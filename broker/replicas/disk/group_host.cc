@@ -248,6 +248,7 @@ void GroupHost::CampaignForOrphans() {
     const MemberId leader = replicas_->state(group).leader;
     const uint64_t turn = ticks_ - orphan.since;
     if ((leader != 0 && leader != orphan.gone) || turn > kTurnsMax) return true;
+    if (copies_.at(group).state != CopyState::kActive) return false;
     std::vector<MemberId> there;
     for (const GroupMember& member : MembersOf(copies_.at(group))) {
       const auto node = nodes_.find(member.node);
@@ -272,8 +273,8 @@ void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
   if (view.members.empty() || std::ranges::count(view.members, self()) != 0) return;
   Post([this, group, view = std::move(view)] {
     Copy& copy = copies_.at(group);
-    const bool has_none = copy.log->applied() == 0 && MembersOf(copy).empty();
-    if (has_none || copy.state != CopyState::kActive || copy.led_term != 0 || gets_copy_) return;
+    if (copy.state != CopyState::kActive || copy.led_term != 0 || gets_copy_) return;
+    if (copy.log->applied() == 0 && MembersOf(copy).empty()) return;
     const ReplicaLog::Stored stored = votes_->Load(group);
     const std::pair last(stored.runs.back().term, stored.last);
     if (view.as_of != 0 && last >= std::pair(view.term, view.as_of)) return;
@@ -639,6 +640,7 @@ bool GroupHost::IsFirst(const Copy& copy) const {
   return Contains(copy.first, self()) && !has_gone;
 }
 
+// Not while threads.leads deletes or replaces the copy, because that writes the log's members.
 GroupMembers GroupHost::MembersOf(const Copy& copy) const {
   if (copy.superseded) return {};
   GroupMembers members = copy.log->members();
