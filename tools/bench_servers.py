@@ -117,12 +117,12 @@ class Servers:
         for program in self.programs:
             program.check()
 
-    def start_on_free_port(self, name, words_for, say, expect):
+    def start_on_free_port(self, name, words_for, say, expect, seconds=START_SECONDS):
         """For servers that cannot choose a port themselves. The program and its port."""
         for tries_left in reversed(range(PORT_TRIES)):
             port = free_port()
             program = self.start(name, words_for(port))
-            deadline = time.monotonic() + START_SECONDS
+            deadline = time.monotonic() + seconds
             while program.process.poll() is None and time.monotonic() < deadline:
                 if answers(port, say, expect):
                     return program, port
@@ -131,7 +131,7 @@ class Servers:
                 break
             self.programs.remove(program)  # ended already
         program.check()
-        raise Trouble(f"{name} did not answer within {START_SECONDS} s; its log: {program.log}")
+        raise Trouble(f"{name} did not answer within {seconds} s; its log: {program.log}")
 
     def kill(self, server):
         """As a power cut for the process: it cannot tidy up. What it stored stays."""
@@ -195,7 +195,8 @@ class Servers:
                          "SERVER_ADDITIONAL_ERL_ARGS": "-noinput"}
             return ["env", f"HOME={home}", f"ERL_EPMD_PORT={mapper}", "ERL_EPMD_ADDRESS=127.0.0.1",
                     *(f"RABBITMQ_{key}={value}" for key, value in variables.items()), RABBITMQ]
-        program, port = self.start_on_free_port(name, words, b"AMQP\0\0\x09\x01", b"\x01")
+        # Erlang needs more than START_SECONDS on a busy machine.
+        program, port = self.start_on_free_port(name, words, b"AMQP\0\0\x09\x01", b"\x01", 4 * START_SECONDS)
         return Server(name, program, port, "defaults")
 
     def await_all(self, what, look):
