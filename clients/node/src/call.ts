@@ -32,43 +32,65 @@ export interface CallTarget {
 }
 
 const WINDOW = 4 << 20;
-// So long, in ms, a shared connection is kept while nothing happens on it.
+// In ms: how long a shared connection is kept while it has no call.
 const IDLE = 10_000;
 
-/** For short calls: one connection to each node. */
-export class SharedConnections {
-  readonly #sessions = new Map<string, http2.ClientHttp2Session>();
+class SharedConnection {
+  readonly session: http2.ClientHttp2Session;
+  calls = 0;
+  /** The connection may be dead. Its calls go on, and it takes no new ones. */
+  retired = false;
+  readonly #idle = setTimeout(() => this.calls === 0 && this.session.destroy(), IDLE).unref();
 
-  to(target: CallTarget): http2.ClientHttp2Session {
-    const { address } = target;
-    let session = this.#sessions.get(address);
-    if (session === undefined || session.closed || session.destroyed) {
-      const opened = (session = open(target));
-      this.#sessions.set(address, opened);
-      // The calls report it.
-      opened.on('error', () => {});
-      opened.setTimeout(IDLE, () => opened.destroy());
-    }
-    return session;
+  constructor(target: CallTarget) {
+    this.session = open(target);
+    // The calls report it.
+    this.session.on('error', () => {});
   }
-  close(): void {
-    for (const session of this.#sessions.values()) session.destroy();
-    this.#sessions.clear();
+  release(): void {
+    if (--this.calls > 0) return;
+    // close() would wait for the broker, which may never answer.
+    if (this.retired) this.session.destroy();
+    else this.#idle.refresh();
+  }
+}
+
+/** One connection to each node, so that a short call does not have to connect first. */
+export class SharedConnections {
+  readonly #connections = new Map<string, SharedConnection>();
+  readonly #callsMax: number;
+
+  /** Calls beyond `callsMax` get connections of their own. Without it, they wait if the node has no room for more. */
+  constructor(closed: AbortSignal, callsMax = Infinity) {
+    this.#callsMax = callsMax;
+    closed.addEventListener('abort', () => this.#connections.forEach(({ session }) => session.destroy()));
+  }
+
+  acquire(target: CallTarget): SharedConnection | undefined {
+    let connection = this.#connections.get(target.address);
+    if (connection === undefined || connection.retired || connection.session.closed || connection.session.destroyed) {
+      this.#connections.set(target.address, (connection = new SharedConnection(target)));
+    }
+    if (connection.calls >= this.#callsMax) return undefined;
+    ++connection.calls;
+    return connection;
   }
 }
 
 function open({ address, tls, names }: CallTarget): http2.ClientHttp2Session {
-  return http2.connect(`${tls ? 'https' : 'http'}://${address}`, {
+  const session = http2.connect(`${tls ? 'https' : 'http'}://${address}`, {
     settings: { enablePush: false, initialWindowSize: WINDOW, maxFrameSize: 64 << 10 },
     // MB. With more than that to be written, Node drops what headers come: the status of the call.
     maxSessionMemory: 1024,
     ...(tls && { ...tls, checkServerIdentity: identityOf(names ?? []) }),
   });
+  // The settings are for streams only. The connection would keep its 64 KiB.
+  return session.on('connect', () => session.destroyed || session.setLocalWindowSize(2 * WINDOW));
 }
 
 export class Call {
   readonly #session: http2.ClientHttp2Session;
-  readonly #shared: boolean;
+  readonly #shared: SharedConnection | undefined;
   readonly #stream: http2.ClientHttp2Stream;
   readonly #events: CallEvents;
   readonly #address: string;
@@ -78,17 +100,16 @@ export class Call {
   #reached = false;
   /** Resolves when its connection is gone. */
   readonly gone: Promise<void>;
+  /** The connection was there before this call, and may have broken unnoticed. */
+  readonly reused: boolean;
 
   constructor(method: string, target: CallTarget, events: CallEvents, connections?: SharedConnections) {
     this.#events = events;
     this.#address = target.address;
-    this.#shared = connections !== undefined;
-    this.#session = connections?.to(target) ?? open(target);
+    this.#shared = connections?.acquire(target);
+    this.#session = this.#shared?.session ?? open(target);
+    this.#reached = this.reused = this.#shared !== undefined && !this.#session.connecting;
     if (!this.#shared) {
-      // The settings are for streams only. The connection would keep its 64 KiB.
-      this.#session.on('connect', () => {
-        if (!this.#over) this.#session.setLocalWindowSize(2 * WINDOW);
-      });
       this.#session.on('remoteSettings', () => {
         this.#reached = true;
         events.onReached?.();
@@ -115,6 +136,7 @@ export class Call {
     };
     // A call that is refused has headers and no trailers.
     this.#stream.on('response', onHeaders);
+    this.#stream.on('response', () => (this.#reached = true));
     this.#stream.on('trailers', onHeaders);
     this.#stream.on('error', (error: Error) => this.end(this.#lost(error, target)));
     if (this.#shared) this.#stream.on('close', () => this.end());
@@ -144,8 +166,15 @@ export class Call {
   end(error?: BelfryError): void {
     if (this.#over) return;
     this.#over = true;
-    if (this.#shared) this.#stream.close(http2.constants.NGHTTP2_CANCEL);
-    else this.#session.destroy();
+    if (this.#shared) {
+      this.#stream.close(http2.constants.NGHTTP2_CANCEL);
+      // A stream that is paused would keep its unread data.
+      this.#stream.destroy();
+      this.#shared.retired ||= error?.code === 'TIMEOUT' || error?.code === 'CONNECTION_LOST';
+      this.#shared.release();
+    } else {
+      this.#session.destroy();
+    }
     if (error === undefined && this.#status === undefined) {
       error = new BelfryError('CONNECTION_LOST', `${this.#address} ended the connection`, { retryable: true });
     }

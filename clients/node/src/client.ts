@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { isAnyArrayBuffer } from 'node:util/types';
 import { checkAboveZero, checkFunctions, checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
+import { SharedConnections } from './call.js';
 import { Claim, type ClaimCall } from './claim.js';
 import type { Link } from './client-topics.js';
 import type { Connection, Observer } from './connection.js';
@@ -9,7 +10,7 @@ import { BelfryError, InvalidOption, toError } from './errors.js';
 import { CheckedFilter, whyNoTopic, type Filter } from './filter.js';
 import { Gets } from './gets.js';
 import { HeldValues } from './held-values.js';
-import { fetchHistory, type FetchOptions } from './history.js';
+import { fetchHistory, SHARED_FETCHES_MAX, type FetchOptions } from './history.js';
 import type { AcquireOptions, JoinOptions, Lease, Member } from './holds.js';
 import { OVERFLOWS } from './item-queue.js';
 import type { Message } from './message.js';
@@ -53,6 +54,7 @@ export class Client implements AsyncDisposable {
   readonly #saver: PositionSaver | undefined;
   readonly #ending = new AbortController();
   readonly #gets: Gets;
+  readonly #fetches: SharedConnections;
   readonly #serving: Serving;
   readonly #requests: Requests;
   readonly #held: HeldValues;
@@ -71,6 +73,7 @@ export class Client implements AsyncDisposable {
     connection.observers.add(options);
     setMaxListeners(0, this.#ending.signal);
     this.#gets = new Gets(connection, options, this.#ending.signal);
+    this.#fetches = new SharedConnections(this.#ending.signal, SHARED_FETCHES_MAX);
     const link: Link = { connection, subscribe: (filter, handler, events, start) => this.#route(filter, handler, events, start) };
     this.#link = link;
     this.#serving = new Serving(connection);
@@ -167,7 +170,7 @@ export class Client implements AsyncDisposable {
   /** What a topic with replay has kept, up to its end as of now. */
   fetch(topic: string, options: FetchOptions = {}): AsyncGenerator<Message, void> {
     if (this.#closed !== undefined) throw new BelfryError('CLIENT_CLOSED', 'the client was closed');
-    return fetchHistory(this.#connection, this.#options, topic, options, this.#ending.signal);
+    return fetchHistory(this.#connection, this.#options, topic, options, this.#ending.signal, this.#fetches);
   }
 
   /**

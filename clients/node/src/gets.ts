@@ -25,7 +25,7 @@ export class Gets {
   readonly #connection: Connection;
   readonly #options: CheckedOptions;
   readonly #closed: AbortSignal;
-  readonly #connections = new SharedConnections();
+  readonly #connections: SharedConnections;
   // By topic and key.
   readonly #asked = new Map<string, Map<string, Waiting[]>>();
 
@@ -33,7 +33,7 @@ export class Gets {
     this.#connection = connection;
     this.#options = options;
     this.#closed = closed;
-    closed.addEventListener('abort', () => this.#connections.close());
+    this.#connections = new SharedConnections(closed);
   }
 
   get(topic: string, key: string): Promise<Message | undefined> {

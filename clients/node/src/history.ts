@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads what a topic's log has, over a connection of its own: a session can only be resumed if it is alone on its connection.
+// Reads what a topic's log has, over another connection than the session's: a session can only be resumed if it is alone on its connection.
 import { checkNames, checkSignal, checkWhole, isGiven } from './arguments.js';
 import { Call, type CallTarget, type SharedConnections } from './call.js';
 import type { Connection } from './connection.js';
@@ -36,11 +36,27 @@ const OPTIONS = new Set(['start', 'keys', 'to', 'limit', 'skipDamaged', 'onGap',
 // So long a node may take for the next messages.
 const PATIENCE = 10_000;
 
-/** `onCount`: asks for the number of values instead of messages. Older brokers send the messages anyway. */
-export async function* fetchHistory(
-  connection: Connection, connect: CheckedOptions, topic: string, options: FetchOptions, closed: AbortSignal, shared?: SharedConnections,
+/** A fetch stays open for as long as the application takes, and a broker allows 100 calls on a connection. */
+export const SHARED_FETCHES_MAX = 50;
+
+type FetchArguments = [
+  connection: Connection, connect: CheckedOptions, topic: string, options: FetchOptions, closed: AbortSignal, shared: SharedConnections,
+  /** Asks for the number of values instead of messages. Older brokers send the messages anyway. */
   onCount?: (values: number) => void,
-): AsyncGenerator<Message, void> {
+];
+
+// Keep this generator small. V8 optimizes the generator that runs for each message, and takes 0.2 s for one as large as fetchBatches().
+export async function* fetchHistory(...fetch: FetchArguments): AsyncGenerator<Message, void> {
+  const [, , , , closed] = fetch;
+  for await (const messages of fetchBatches(...fetch)) {
+    for (let at = 0; at < messages.length; at++) {
+      closed.throwIfAborted();
+      yield messages[at];
+    }
+  }
+}
+
+async function* fetchBatches(...[connection, connect, topic, options, closed, shared, onCount]: FetchArguments): AsyncGenerator<Message[], void> {
   const wrong = whyNoTopic(topic);
   if (wrong !== undefined) throw new BelfryError('BAD_TOPIC', `the topic ${wrong}`);
   if (!new CheckedFilter(topic).literal) throw new InvalidOption(`fetch: reads one topic, and ${topic} is a wildcard`);
@@ -64,14 +80,15 @@ export async function* fetchHistory(
       [FetchRequest.countValues, onCount === undefined ? 0 : 1],
     ]);
   };
-  const replaced = (): AsyncGenerator<Message, void> => {
+  const replaced = (): AsyncGenerator<Message[], void> => {
     options.onGap?.({ kind: 'gap', cause: 'topic-reset', count: undefined,
       topics: [{ topic, count: 0, epoch: next!.epoch, from: next!.offset, to: 0 }] });
-    return fetchHistory(connection, connect, topic, { ...options, limit: left, start: 'earliest' }, closed, shared);
+    return fetchBatches(connection, connect, topic, { ...options, limit: left, start: 'earliest' }, closed, shared);
   };
 
   const addresses = connection.addresses;
   let lost: BelfryError | undefined;
+  let reconnected = false;
   for (let at = 0, failures = 0; failures < addresses.length; at = (at + 1) % addresses.length) {
     signal?.throwIfAborted();
     const target = await targetOf(addresses[at], connect);
@@ -96,15 +113,12 @@ export async function* fetchHistory(
         any = true;
         if (batch.gap !== undefined) options.onGap?.(batch.gap);
         if (batch.values !== undefined) onCount?.(batch.values);
-        for (const message of batch.messages) {
-          const { epoch, offset } = message.position!;
-          next = { epoch, offset: offset + 1 };
-          closed.throwIfAborted();
-          // Older brokers ignore the keys.
-          if (keys?.has(message.key) === false) continue;
-          yield message;
-          if (limit > 0 && --left === 0) return;
-        }
+        const last = batch.messages.at(-1)?.position;
+        if (last !== undefined) next = { epoch: last.epoch, offset: last.offset + 1 };
+        // Older brokers ignore the keys.
+        const messages = keys === undefined ? batch.messages : batch.messages.filter(({ key }) => keys.has(key));
+        yield limit > 0 ? messages.slice(0, left) : messages;
+        if (limit > 0 && (left -= messages.length) <= 0) return;
         if (to > 0 && next !== undefined && next.offset >= to) return;
       }
     } catch (error) {
@@ -119,7 +133,10 @@ export async function* fetchHistory(
       // A state cannot be continued: what follows in the log is not the rest of it.
       if (checked.kind === 'state' && any) throw error;
       lost = error;
-      failures = next?.offset === begin ? failures + 1 : 0;
+      if (next?.offset !== begin) failures = 0;
+      // The node may be well, and only the old connection dead.
+      else if (reader.reused && !reconnected) reconnected = true;
+      else ++failures;
     } finally {
       signal?.removeEventListener('abort', abort);
       closed.removeEventListener('abort', close);
@@ -141,7 +158,7 @@ class Reader {
   #ended: { error: BelfryError | undefined } | undefined;
   #wake: (() => void) | undefined;
 
-  constructor(target: CallTarget, request: Buffer, shared?: SharedConnections) {
+  constructor(target: CallTarget, request: Buffer, shared: SharedConnections) {
     this.#call = new Call('Fetch', target, {
       onFrame: (buffer, start, end) => {
         try {
@@ -162,6 +179,9 @@ class Reader {
     this.#call.finish();
   }
 
+  get reused(): boolean {
+    return this.#call.reused;
+  }
   /** undefined: that was all. */
   async next(): Promise<Batch | undefined> {
     for (;;) {

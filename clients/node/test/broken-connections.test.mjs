@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Connections that break, or fall silent, while messages are on their way.
 import assert from 'node:assert/strict';
+import http2 from 'node:http2';
+import net from 'node:net';
 import { after, before, beforeEach, test } from 'node:test';
 import { eventually, Stage } from './stage.mjs';
 
@@ -58,6 +60,68 @@ test('a fetch goes on exactly behind a break', async () => {
     if (read.push(Number(message.text())) === 1000) proxy.cut();
   }
   assert.deepEqual(read, numbers(5000));
+});
+
+async function firstOf(client, topic) {
+  for await (const message of client.fetch(topic)) return message.text();
+}
+
+test('fetches use one connection, and connect again if it has broken since the last one', async () => {
+  const reader = await stage.connect(proxy);
+  await reader.publish('log.short', 'one', { ack: 'stored' });
+  const before = proxy.accepted;
+  for (let round = 0; round < 3; round++) await Promise.all(numbers(10).map(() => firstOf(reader, 'log.short')));
+  assert.equal(proxy.accepted, before + 1);
+  proxy.cut();
+  assert.equal(await firstOf(reader, 'log.short'), 'one');
+});
+
+test('fetches that the application does not read hold up no others', async () => {
+  const reader = await stage.connect(broker);
+  // More than the window of a stream.
+  await Promise.all(numbers(100).map(() => reader.publish('log.long', ' '.repeat(60_000), { ack: 'stored' })));
+  const unread = numbers(110).map(() => reader.fetch('log.long'));
+  for (const fetch of unread) await fetch.next();
+  assert.equal((await firstOf(reader, 'log.long')).length, 60_000);
+  for (const fetch of unread) await fetch.return();
+});
+
+// The HTTP/2 streams that are opened from now on.
+function watchStreams(mock) {
+  const streams = [];
+  const { connect } = http2;
+  mock.method(http2, 'connect', (...target) => {
+    const session = connect(...target);
+    const request = session.request.bind(session);
+    session.request = headers => streams[streams.push(request(headers)) - 1];
+    return session;
+  });
+  return streams;
+}
+
+test('a fetch that is left early frees what it has not read', async ({ mock }) => {
+  const reader = await stage.connect(broker);
+  await Promise.all(numbers(10).map(() => reader.publish('log.left', ' '.repeat(60_000), { ack: 'stored' })));
+  const streams = watchStreams(mock);
+  const fetch = reader.fetch('log.left');
+  await fetch.next();
+  await eventually('the rest has arrived', () => streams[0].closed);
+  await fetch.return();
+  assert.equal(streams[0].destroyed, true);
+});
+
+test('a fetch that times out gives up its connection', async ({ mock }) => {
+  const reader = await stage.connect(proxy);
+  await reader.publish('log.silent', 'one', { ack: 'stored' });
+  const sockets = mock.method(net, 'connect');
+  await firstOf(reader, 'log.silent');
+  const { result: socket } = sockets.mock.calls[0];
+  proxy.hold();
+  const later = setTimeout;
+  // The fetch's patience of ten seconds.
+  mock.method(globalThis, 'setTimeout', (run, ms) => later(run, ms === 10_000 ? 1 : ms));
+  await assert.rejects(firstOf(reader, 'log.silent'));
+  await eventually('the socket is closed', () => socket.destroyed);
 });
 
 test('a connection that has fallen silent is given up, and the session goes on over another', async () => {
