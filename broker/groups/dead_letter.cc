@@ -27,7 +27,6 @@ void AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
     }
     headers.Add(header.key, header.value);
   });
-  // As they are encoded here, which can be longer than in the message.
   if (key.size() + headers.view().bytes() > kAttributeBytesMax) {
     key = {};
     headers = {};

@@ -16,15 +16,16 @@ namespace belfry::wire {
 
 class HeaderBlock {
  public:
+  // An empty value is left out, as by protobuf, so that copied headers do not grow.
   void Add(std::string_view key, std::string_view value) {
     const size_t size = BytesFieldSize(kHeaderKeyField, key.size()) +
-                        BytesFieldSize(kHeaderValueField, value.size());
+                        (value.empty() ? 0 : BytesFieldSize(kHeaderValueField, value.size()));
     const size_t at = block_.size();
     block_.resize(at + BytesFieldSize(kHeadersField, size));
     WireWriter writer(block_.data() + at);
     writer.BytesHead(kHeadersField, size);
     writer.BytesField(kHeaderKeyField, key);
-    writer.BytesField(kHeaderValueField, value);
+    if (!value.empty()) writer.BytesField(kHeaderValueField, value);
     ++count_;
     bytes_ += size;
   }

@@ -6,6 +6,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "belfry/v1/broker.pb.h"
+#include "common/wire/header_block.h"
 #include "common/wire/wire_writer.h"
 
 namespace belfry::wire {
@@ -110,6 +111,20 @@ TEST(WireReader, RefusesWhatIsNotWhole) {
   EXPECT_FALSE(WireReader("\xd5\xc6\xee\xf5\x61").ReadTag(&field, &type));  // beyond 32 bits
   EXPECT_FALSE(WireReader("abc").Skip(WireType::kFixed32));
   EXPECT_FALSE(WireReader("abc").Skip(static_cast<WireType>(3)));  // a group
+}
+
+TEST(HeaderBlock, AHeaderIsAsLongAsWithGeneratedCode) {
+  for (const std::string value : {"", "a value"}) {
+    v1::Header header;
+    header.set_key("name");
+    header.set_value(value);
+    HeaderBlock block;
+    block.Add("name", value);
+    EXPECT_EQ(block.view().bytes(), header.ByteSizeLong());
+    std::vector<std::string> values;
+    block.view().ForEach([&](const HeaderView& read) { values.emplace_back(read.value); });
+    EXPECT_EQ(values, std::vector{value});
+  }
 }
 
 }  // namespace
