@@ -4,7 +4,7 @@ thousand browsers in rooms of five, on this machine, on loopback, in alternating
 the method."""
 import json
 import pathlib
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from bench_common import ROOT, add_seconds, bench_parser, first_line, number, read_options, server_version
@@ -28,15 +28,17 @@ SCENARIOS = {each.name: each for each in (
     Scenario("rooms", "packets to one room after the other, at full speed", SOCKETS, None, SPEED,
              {"packets_per_s": Goal("redis", True, 2), "socketio_cpu_us": Goal("redis", False, 1 / 2)}),
     Scenario("rate-1000", "the same at 1,000 packets/s", SOCKETS, 1000, DELAY, {"p50_us": Goal("redis", False, 1)}),
-    Scenario("recovery", "from the death of a server until all its browsers have recovered elsewhere", SOCKETS, None,
-             ("ms",), {"ms": Goal("", False, 2000)}),
+    *(Scenario(name, about, SOCKETS, None, ("ms",), {"ms": Goal("", False, 2000)}) for name, about in (
+        ("recovery", "from the death of a server until its browsers are back elsewhere, at 1,000 packets/s"),
+        ("recovery-200", "the same at 200 packets/s"),
+        ("first-recovery", "at 1,000 packets/s, with servers that have never recovered a session"))),
 )}
 
 
 def parse_options(arguments: Sequence[str]) -> Any:
     names = {name: each.about for name, each in SCENARIOS.items()}
     parser = bench_parser("socketio", __doc__, names, "\nExample:\n  ./dev bench socketio rooms --rounds 3", PROGRAMS)
-    add_seconds(parser, 3, ", after a warm-up of at most 12")
+    add_seconds(parser, 3, ", after a warm-up")
     parser.add_argument("--clients", type=number(int, 10, 10_000), default=SOCKETS, metavar="N",
                         help="number of browsers (%(default)s)")
     return read_options(parser, names, arguments)
@@ -64,10 +66,6 @@ class SocketioBench(Comparison):
                                    f"{scenario.name} with {LABELS[system]}")
         self.servers.check()
         return result
-
-    def systems_of(self, scenario: Scenario) -> Iterable[str]:
-        """The Redis adapter recovers nothing."""
-        return ["belfry"] if scenario.name == "recovery" else super().systems_of(scenario)
 
     def versions(self) -> str:
         libraries = json.loads((LOAD / "package.json").read_text())["dependencies"]

@@ -31,6 +31,10 @@ export class Browser {
     this.#socket.send('41');
     return this.#socket.close();
   }
+  /** Ends only the connection. */
+  drop() {
+    this.#socket.close();
+  }
   get lost() {
     return this.#socket.closed;
   }
@@ -50,16 +54,16 @@ export class Browser {
     }
   }
   #news(text) {
-    if (this.#numbers === undefined) {
-      // 42["news",SERVER,NUMBER,DUE,...
-      const due = text.indexOf(',', 12) + 1;
-      return this.onNews(Number(text[10]), Number(text.slice(due, text.indexOf(',', due))));
-    }
-    const [, server, number, due, , offset] = JSON.parse(text.slice(2));
+    // 42["news",SERVER,NUMBER,DUE,PAYLOAD] or, with recovery, 42["news",SERVER,NUMBER,DUE,PAYLOAD,"OFFSET"]
+    const server = Number(text[10]);
+    const dueAt = text.indexOf(',', 12) + 1;
+    const due = Number(text.slice(dueAt, text.indexOf(',', dueAt)));
+    if (this.#numbers === undefined) return this.onNews(server, due);
+    const number = Number(text.slice(12, dueAt - 1));
     const last = this.#numbers.get(server) ?? number - 1;
     if (number !== last + 1) this.wrong += Math.max(1, number - last - 1);
     this.#numbers.set(server, number);
-    this.#session.offset = offset;
+    this.#session.offset = text.slice(text.lastIndexOf(',') + 2, -2);
     this.onNews(server, due);
   }
 }

@@ -32,13 +32,13 @@ async function move() {
 
 // Measures the time from the first broken connection until all browsers are back. Like Socket.IO's own client, each waits for a random
 // time first, but for a shorter one.
-async function comeBack() {
+async function comeBack(servers) {
   let began = 0;
   await Promise.all(browsers.map(async (browser, socket) => {
     await browser.lost;
     began ||= performance.now();
     await new Promise(resolve => setTimeout(resolve, Math.random() * 500));
-    await browser.connect(ports[socket % (ports.length - 1)]);
+    await browser.connect(ports[socket % servers]);
   }));
   process.send({ ms: performance.now() - began, recovered: browsers.filter(each => each.recovered).length });
 }
@@ -48,7 +48,11 @@ const reports = setInterval(() => process.send({ received }, () => {}), 5);
 process.on('message', question => {
   if (question === 'stop reporting') return clearInterval(reports);
   if (question === 'move') return move();
-  if (question === 'come back') return comeBack();
+  if (question === 'come back') return comeBack(ports.length - 1);
+  if (question === 'reconnect') {
+    for (const browser of browsers) browser.drop();
+    return comeBack(ports.length);
+  }
   delays.sort((one, other) => one - other);
   const [p50, p99] = [0.5, 0.99].map(part => delays[Math.floor(delays.length * part)]);
   delays = [];

@@ -21,7 +21,8 @@ const SETTLE_SECONDS = Math.min(4, 2 * seconds);
 // Packets count as lost after this time without any arrival.
 const PATIENCE_SECONDS = 10;
 const TICKS_PER_SECOND = 100;
-const RECOVERY_RATE = 1000;
+// How often all browsers reconnect in the warm-up of a recovery.
+const REHEARSALS = 5;
 
 class Worker {
   #child;
@@ -116,22 +117,34 @@ const measure = rate => async () => {
   };
 };
 
+const recover = (rate, rehearsals) => async () => {
+  // With the Redis adapter, browsers only connect again. Its time is the least that any adapter needs.
+  const recovers = system === 'belfry';
+  const { servers, browsers } = await begin(recovers);
+  const stop = recovers ? () => drain(servers, browsers) : () => Promise.all(servers.map(server => server.ask({ stop: true })));
+  await drain(servers, browsers);
+  for (const server of servers) server.tell({ rate: rate / servers.length });
+  for (let round = 0; round < rehearsals; round++) await browsers.ask('reconnect');
+  await stop();
+  await browsers.ask('move');
+  const victim = servers.pop();
+  for (const server of servers) server.tell({ rate: rate / servers.length });
+  await sleep(SETTLE_SECONDS * 1e3);
+  const back = browsers.ask('come back');
+  await sleep(100);
+  victim.kill();
+  const { ms, recovered } = await back;
+  if (recovers) return { ms, failed: sockets - recovered, ...await account(servers, browsers) };
+  await Promise.all([browsers, ...servers].map(worker => worker.end()));
+  return { ms };
+};
+
 const scenarios = {
   rooms: measure(),
   'rate-1000': measure(1000),
-
-  async recovery() {
-    const { servers, browsers } = await begin(true);
-    await drain(servers, browsers);
-    await browsers.ask('move');
-    const victim = servers.pop();
-    await slowDown(servers, browsers, RECOVERY_RATE);
-    const back = browsers.ask('come back');
-    await sleep(100);
-    victim.kill();
-    const { ms, recovered } = await back;
-    return { ms, failed: sockets - recovered, ...await account(servers, browsers) };
-  },
+  recovery: recover(1000, REHEARSALS),
+  'recovery-200': recover(200, REHEARSALS),
+  'first-recovery': recover(1000, 0),
 };
 
 console.log(JSON.stringify(await scenarios[scenario]()));

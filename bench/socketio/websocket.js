@@ -10,6 +10,8 @@ const MASKED = 0x80;
 // In place of a length: the length follows in two bytes.
 const LONG = 126;
 const NOTHING = Buffer.alloc(0);
+const KEY = randomBytes(16).toString('base64');
+const MASK = randomBytes(4);
 // All connections read into this buffer.
 const received = Buffer.alloc(64 << 10);
 
@@ -26,15 +28,14 @@ export class WebSocket {
     this.#socket = connect({ host: '127.0.0.1', port, noDelay: true, onread: { buffer: received, callback } });
     this.#socket.on('error', () => {});
     this.#socket.write(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
-      `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${randomBytes(16).toString('base64')}\r\n\r\n`);
+      `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${KEY}\r\n\r\n`);
     this.closed = new Promise(resolve => this.#socket.once('close', resolve));
   }
 
   send(text) {
     const bytes = Buffer.from(text);
     const length = bytes.length < LONG ? [MASKED | bytes.length] : [MASKED | LONG, bytes.length >> 8, bytes.length & 255];
-    const mask = randomBytes(4);
-    this.#socket.write(Buffer.concat([Buffer.from([TEXT, ...length]), mask, bytes.map((byte, at) => byte ^ mask[at % 4])]));
+    this.#socket.write(Buffer.concat([Buffer.from([TEXT, ...length]), MASK, bytes.map((byte, at) => byte ^ MASK[at % 4])]));
   }
   close() {
     this.#socket.end();

@@ -17,10 +17,11 @@ class Socketio(BenchCase):
         self.assertRegex(machine["command"], r"belfry-socketio \d.*/redis-adapter \d")
         runs = [each for each in found if each["type"] == "run"]
         self.assertEqual([(run["scenario"], run["system"]) for run in runs],
-                         [("rooms", "belfry"), ("rooms", "redis"), ("rate-1000", "belfry"), ("rate-1000", "redis"),
-                          ("recovery", "belfry")])
-        self.assertEqual({run["scenario"] for run in runs}, set(bench_socketio.SCENARIOS))
+                         [(name, system) for name in bench_socketio.SCENARIOS for system in ("belfry", "redis")])
         for run in runs:
+            if "recovery" in run["scenario"] and run["system"] == "redis":
+                self.assertGreater(run["ms"], 0, run)
+                continue
             self.assertGreater(run["delivered"], 0, run)
             self.assertEqual((run["delivered"], run["gaps"], run.get("failed", 0)), (run["expected"], 0, 0), run)
 
