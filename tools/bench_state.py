@@ -22,6 +22,9 @@ KEYS = 100_000
 GET_BATCH = 1000
 # Of --seconds.
 CHANGES_PER_SECOND = 100_000
+# Of --seconds: how many keys get-cold and the sizes have. The journal on disk holds about 170,000 recent values.
+MANY_PER_SECOND = 400_000
+COLD_KEYS = 300_000
 # No value expires during a run.
 TTL = ("--ttl", "1h")
 CHANGES = {"publishes_per_s": Goal("redis", True, 1.5, also=Goal("plain", True, 0.5))}
@@ -32,10 +35,13 @@ SCENARIOS = {each.name: each for each in (
     Scenario("memory", f"changes of {KEYS:,} values in memory", 0, None, METRICS, CHANGES),
     Scenario("disk", f"changes of {KEYS:,} values, synced", 0, None, METRICS, CHANGES),
     Scenario("expiring", "the same with a time to live", 0, None, METRICS, CHANGES),
+    Scenario("cold", "changes of so many values on disk that none is recent", 0, None, METRICS, CHANGES),
     Scenario("snapshot", f"a subscription that begins with {KEYS:,} values", 1, None, ("ms",),
              {"ms": Goal("", False, 300)}),
-    *(Scenario(f"get-{replay}", f"values {place}, {GET_BATCH:,} a request", 4, None, ("read_per_s", "read_per_core"),
+    *(Scenario(f"get-{replay}", f"values {place}, {GET_BATCH:,} a request", 16, None, ("read_per_s", "read_per_core"),
                {"read_per_core": Goal("", True, 1e6)}) for replay, place in PLACES.items()),
+    Scenario("get-cold", "the same of values on disk of which few are recent", 1, None, ("read_per_s", "read_per_core"),
+             {"read_per_core": Goal("", True, 1e6)}),
     *(Scenario(f"size-{replay}", f"a value {place}", 0, None, ("key_bytes",), {"key_bytes": Goal("", False, 60)})
       for replay, place in PLACES.items()),
     Scenario("idle", f"{2 * KEYS:,} values that expire in an hour", 0, None, ("idle_cpu_us",), {}),
@@ -82,7 +88,6 @@ class StateBench(Comparison):
         shutil.rmtree(self.folder / "data", ignore_errors=True)
 
     def load(self, server: Any, system: str, replay: str, messages: int, *more: Any, readers: int = 0) -> Result:
-        self.turn += 1
         words = [self.options.bin / "belfry_peer_bench", "redis" if system == "redis" else "belfry", "--replay",
                  "--server", server.address, "--server-pid", server.pid, "--publishers", 4, "--readers", readers,
                  "--messages", messages, "--size", PAYLOAD_BYTES, "--topic", f"{system}.{replay}.{self.turn}", *more]
@@ -121,17 +126,27 @@ class StateBench(Comparison):
     def run(self, system: str, scenario: Scenario) -> Result:
         replay = "memory" if scenario.name.endswith("memory") else "disk"
         changes = max(1, int(self.options.seconds * CHANGES_PER_SECOND))
+        many = max(1, int(self.options.seconds * MANY_PER_SECOND))
         if scenario.name.startswith("size"):
-            return self.size(replay, changes)
+            return self.size(replay, many)
         if scenario.name == "idle":
             return self.idle(system)
-        more = [] if system == "plain" else ["--keys", KEYS]
+        keys = KEYS
+        # All rounds change the same values. Other scenarios need a new topic.
+        self.turn += scenario.name not in ("memory", "disk", "expiring")
+        if scenario.name == "cold":
+            # Each key is set, and then changed.
+            keys = min(COLD_KEYS, many)
+            changes = 2 * keys
+        if scenario.name == "get-cold":
+            keys = many
+        more = [] if system == "plain" else ["--keys", keys]
         if scenario.name.startswith("get"):
             more += ["--get", GET_BATCH]
         if scenario.name == "expiring" and system == "belfry":
             more += TTL
         readers = scenario.subscribers
-        found = self.load(self.servers_of[system], system, replay, KEYS if readers else changes, *more, readers=readers)
+        found = self.load(self.servers_of[system], system, replay, keys if readers else changes, *more, readers=readers)
         read_cpu = found["read_broker_cpu_s"]
         return {**found, "ms": found["read_seconds"] * 1000,
                 "change_cpu_us": found["publish_broker_cpu_s"] * 1e6 / max(1, found["published"]),

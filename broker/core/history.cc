@@ -125,8 +125,7 @@ void History::ReadOn() {
        .bytes_max = selects ? kHistoryReadBytes : std::min(kHistoryReadBytes, bytes_left_),
        .skip_damaged = request_.start.skip_damaged,
        .values = reads_values(),
-       .keys = reads_values() ? std::vector(request_.keys.begin(), request_.keys.end())
-                              : std::vector<std::string>()},
+       .keys = reads_values() ? request_.keys : std::vector<std::string>()},
       AtHome([](History& history, const ReadAnswer& answer) { history.OnRead(answer); }));
 }
 
@@ -135,7 +134,7 @@ void History::OnRead(const ReadAnswer& answer) {
   if (answer.error != ErrorCode::kNone) return End(answer.error);
   if (reads_values()) {
     next_ = answer.through;
-    if (answer.chunk) Select(*answer.chunk, answer.offsets);
+    if (answer.chunk) TakeValues(*answer.chunk, answer.offsets);
     return ReadOn();
   }
   // The offsets of selected messages do not show what is missing between them.
@@ -171,6 +170,13 @@ void History::Take(const Ref<const RecordBatch>& chunk) {
   Count(chunk->count(), chunk->bytes().size());
 }
 
+void History::TakeValues(const RecordBatch& chunk, std::span<const Offset> offsets) {
+  if (chunk.count() > messages_left_ || !reader_.OnValues(chunk, offsets)) {
+    return Select(chunk, offsets);
+  }
+  Count(chunk.count(), chunk.bytes().size());
+}
+
 void History::Select(const RecordBatch& chunk, std::span<const Offset> offsets) {
   std::vector<Parcel> records;
   uint64_t bytes = 0;
@@ -178,7 +184,7 @@ void History::Select(const RecordBatch& chunk, std::span<const Offset> offsets) 
       chunk, offsets, &broker_.node().memory,
       [&](const wire::MessageView& message) {
         return records.size() < messages_left_ &&
-               (request_.keys.empty() || request_.keys.contains(message.key));
+               (selected_.empty() || selected_.contains(message.key));
       },
       [&](Ref<const Record> record) {
         bytes += record->bytes().size();

@@ -16,6 +16,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "broker/core/broker.h"
 #include "broker/core/message/gap.h"
@@ -36,6 +37,11 @@ class History {
     virtual void OnChunk(const Ref<const RecordBatch>& chunk) = 0;
     // Instead of OnChunk, if the request selects messages. Empty: the search continues.
     virtual void OnRecords(std::span<const Parcel> records) = 0;
+    // Instead of OnRecords, for a reader that can send values as they are. Returns false if it
+    // cannot.
+    virtual bool OnValues(const RecordBatch& /*chunk*/, std::span<const Offset> /*offsets*/) {
+      return false;
+    }
     // Nothing is left before `through`; `gap` says what is lost there, unless its offsets show it.
     virtual void OnRemoved(const ReplayTopic& topic, Offset through,
                            const std::optional<Gap>& gap) = 0;
@@ -55,7 +61,7 @@ class History {
     // Not kResume.
     ReplayStart start{.at = ReplayStart::At::kEarliest};
     // None: all messages.
-    TopicSet keys{};
+    std::vector<std::string> keys{};
     // Exclusive; 0: the head.
     Offset to = 0;
     uint64_t messages_max = std::numeric_limits<uint64_t>::max();
@@ -65,7 +71,9 @@ class History {
   };
 
   History(Broker& broker, Reader& reader, Request request)
-      : broker_(broker), reader_(reader), request_(std::move(request)) {}
+      : broker_(broker), reader_(reader), request_(std::move(request)) {
+    if (!reads_values()) selected_ = {request_.keys.begin(), request_.keys.end()};
+  }
 
   void Begin();
   // The reader is writable again.
@@ -84,6 +92,7 @@ class History {
   void BeginAt(Offset from);
   void OnRead(const ReadAnswer& answer);
   void Take(const Ref<const RecordBatch>& chunk);
+  void TakeValues(const RecordBatch& chunk, std::span<const Offset> offsets);
   // Passes on the requested messages of it.
   void Select(const RecordBatch& chunk, std::span<const Offset> offsets);
   void Count(uint64_t messages, uint64_t bytes);
@@ -100,6 +109,8 @@ class History {
   Broker& broker_;
   Reader& reader_;
   const Request request_;
+  // The request's keys, for a search in the log. Values are selected by the log.
+  TopicSet selected_;
   Ref<const ReplayTopic> topic_;
   Offset next_ = 0;
   // Everything before it was delivered, reported as removed, or not requested.

@@ -47,7 +47,7 @@ void AddDiskMetrics(observability::MetricsPage& page, const StoreHost& host) {
   page.AddGauge("belfry_store_queue_bytes", "Bytes published and waiting for the disk.",
                 [disk] { return static_cast<double>(disk().queued_bytes); });
   page.AddGauge("belfry_store_buffer_bytes",
-                "Memory of the database for logs on disk: write buffers and a cache; bounded.",
+                "Memory for logs on disk: write buffers, a cache and recent values; bounded.",
                 [disk] { return static_cast<double>(disk().buffer_bytes); });
   page.AddGauge("belfry_store_free_bytes",
                 "Free disk space at node.data_dir; 0 while nothing is stored there.",

@@ -760,18 +760,20 @@ bool ReplicaHost::leads_any() const {
 
 void ReplicaHost::BalanceLeaders() {
   std::vector<LeaderBalancer::Led> led;
-  Members nodes;
   {
     MutexLock lock(mutex_);
     for (const auto& [group, how] : leads_) {
       led.push_back({.group = group, .lacking = ViewOf(group).lacking});
     }
-    nodes = nodes_.all();
   }
   for (LeaderBalancer::Led& each : led) each.uses_memory = led_.uses_memory(each.group);
-  const bool is_full = !led.empty() && driver_->full();
+  const bool is_full = full().value_or(false);
   for (const auto& [group, node_id] : balancer_.Plan(led, mesh_->membership().members(), *keepers(),
                                                      is_full, options_.clock.Now())) {
+    const Members nodes = [&] {
+      MutexLock lock(mutex_);
+      return nodes_.all();
+    }();
     const auto node = nodes.find(node_id);
     if (node != nodes.end()) driver_->HandOver(group, node->second);
   }

@@ -45,12 +45,13 @@ int64_t Micros(Duration duration) {
 }  // namespace
 
 DiskKeeper::DiskKeeper(RocksStore& store, DiskTopics& topics, ChangedTopics& changed,
-                       DiskReader& reader, DiskWriter& writer, SpaceWatch& space,
-                       DiskCounters& counters, StorageTimes& times, const Clock& clock,
-                       KeeperThread& thread)
+                       RecentValues& recent, DiskReader& reader, DiskWriter& writer,
+                       SpaceWatch& space, DiskCounters& counters, StorageTimes& times,
+                       const Clock& clock, KeeperThread& thread)
     : store_(store),
       topics_(topics),
       changed_topics_(changed),
+      recent_(recent),
       reader_(reader),
       writer_(writer),
       space_(space),
@@ -136,7 +137,7 @@ void DiskKeeper::Pass() {
 void DiskKeeper::RemoveExpired() {
   const int64_t now_us = clock_.WallUnixMicros();
   if (!changed_topics_.TakeExpired(now_us)) return;
-  const DueValues due = FindDue(store_, now_us, kValuesPerPass);
+  const DueValues due = FindDue(store_, recent_, now_us, kValuesPerPass);
   // What the log refuses now is tried again.
   changed_topics_.Expire(due.values.empty() ? due.next_us : now_us);
   std::map<uint64_t, core::Append> removals;
@@ -144,12 +145,13 @@ void DiskKeeper::RemoveExpired() {
   for (const DueValue& value : due.values) {
     std::string row;
     const Ref<DiskTopic> topic = topics_.FindId(value.topic);
-    const bool is_there = topic && store_.db()
-                                       .Get(rocksdb::ReadOptions(), store_.state(),
-                                            ValueKey(value.topic, value.offset), &row)
-                                       .ok();
+    const bool is_recent = value.row.empty();
+    const bool is_there = topic && (is_recent || store_.db()
+                                                     .Get(rocksdb::ReadOptions(), store_.state(),
+                                                          ValueKey(value.topic, value.offset), &row)
+                                                     .ok());
     if (!is_there) {
-      stale.push_back(value.row);
+      if (!is_recent) stale.push_back(value.row);
       continue;
     }
     core::Append& append = removals[value.topic];

@@ -37,9 +37,9 @@ namespace belfry::store {
 
 class DiskKeeper final : private KeeperThread::Keeper {
  public:
-  DiskKeeper(RocksStore& store, DiskTopics& topics, ChangedTopics& changed, DiskReader& reader,
-             DiskWriter& writer, SpaceWatch& space, DiskCounters& counters, StorageTimes& times,
-             const Clock& clock, KeeperThread& thread);
+  DiskKeeper(RocksStore& store, DiskTopics& topics, ChangedTopics& changed, RecentValues& recent,
+             DiskReader& reader, DiskWriter& writer, SpaceWatch& space, DiskCounters& counters,
+             StorageTimes& times, const Clock& clock, KeeperThread& thread);
   ~DiskKeeper();
 
   // A pass now; `done` when it is through, on this thread.
@@ -103,6 +103,7 @@ class DiskKeeper final : private KeeperThread::Keeper {
   RocksStore& store_;
   DiskTopics& topics_;
   ChangedTopics& changed_topics_;
+  RecentValues& recent_;
   DiskReader& reader_;
   DiskWriter& writer_;
   SpaceWatch& space_;

@@ -78,11 +78,12 @@ class RocksLog final : public DiskLog {
   void Begin();
   void ReportHeldValues(const DiskTopic& topic);
   void WriteRow(Ref<DiskTopic> topic, bool sync, Done done);
-  // On the writer's thread.
-  void ForgetValues(DiskTopic& topic, rocksdb::WriteBatch& batch);
+  ReadAnswer ReadValuesNow(const core::ReadRequest& request);
+  // On the writer's thread. False: the topic had none.
+  bool DropValues(const Ref<DiskTopic>& topic, rocksdb::WriteBatch& batch);
   MovingAround Moving() {
-    return {*rocks_,  store_.id, topics_, arriving_,     changed_,
-            *writer_, *times_,   *face_,  last_topic_id_};
+    return {*rocks_,  store_.id, topics_, arriving_, changed_,
+            *recent_, *writer_,  *times_, *face_,    last_topic_id_};
   }
 
   DiskLogOptions options_;
@@ -103,6 +104,7 @@ class RocksLog final : public DiskLog {
   std::unique_ptr<SpaceWatch> space_;
   std::unique_ptr<StorageTimes> times_;
   std::unique_ptr<TipKeeper> tip_;
+  std::unique_ptr<RecentValues> recent_;
   std::unique_ptr<DiskWriter> writer_;
   std::unique_ptr<DiskReader> reader_;
   // Of a store that is no group's.
@@ -161,9 +163,18 @@ void RocksLog::Begin() {
       options_.directory, options_.free_min, options_.ballast, log_,
       [&rocks] { return rocks.BytesInMemory(); }, &rocks.merges());
   times_ = std::make_unique<StorageTimes>(clock_, std::move(store_.times), store_.sequence);
+  recent_ = std::make_unique<RecentValues>(
+      rocks, options_.recent_values_bytes / (group_ == nullptr ? 1 : 16));
+  for (const std::string& name : recent_->Load(topics_)) {
+    DiskCounters::Add(counters_.damaged_reads);
+    log_.Warn(
+        "the values of a topic are corrupt and can be neither read nor changed; restore the store "
+        "from a backup, or set keys to 0 and back to begin without values",
+        {{"topic", name}});
+  }
   writer_ = std::make_unique<DiskWriter>(
-      DiskWriter::Around{rocks, topics_, changed_, tip_.get(), store_.visible.get(), group_,
-                         *space_, *times_, counters_, listener_, clock_, log_},
+      DiskWriter::Around{rocks, topics_, changed_, *recent_, tip_.get(), store_.visible.get(),
+                         group_, *space_, *times_, counters_, listener_, clock_, log_},
       store_.sequence, options_.queue_bytes, options_.directory);
   // Retention knows nothing of them yet.
   for (const DiskTopics::Entry& entry : topics_.All()) {
@@ -171,9 +182,9 @@ void RocksLog::Begin() {
     changed_.CountValues(*entry.topic);
   }
   reader_ = std::make_unique<DiskReader>(rocks, topics_, counters_, options_.budget, clock_, log_);
-  keeper_ =
-      std::make_unique<DiskKeeper>(rocks, topics_, changed_, *reader_, *writer_, *space_, counters_,
-                                   *times_, clock_, group_ == nullptr ? keepers_ : group_->keepers);
+  keeper_ = std::make_unique<DiskKeeper>(rocks, topics_, changed_, *recent_, *reader_, *writer_,
+                                         *space_, counters_, *times_, clock_,
+                                         group_ == nullptr ? keepers_ : group_->keepers);
   if (group_ == nullptr) {
     keepers_.Start("store-keeper");
     readers_ = std::make_unique<Workers>("store-reader", std::max<size_t>(options_.readers, 1));
@@ -183,7 +194,7 @@ void RocksLog::Begin() {
 
 void RocksLog::ReportHeldValues(const DiskTopic& topic) {
   if (options_.holders == nullptr || topic.handle->values() == 0) return;
-  if (HasHeldValues(*rocks_, topic.id())) options_.holders->Discover(topic.handle);
+  if (HasHeldValues(*rocks_, *recent_, topic.id())) options_.holders->Discover(topic.handle);
 }
 
 RocksLog::~RocksLog() {
@@ -203,8 +214,19 @@ RocksLog::~RocksLog() {
 void RocksLog::Read(core::ReadRequest request, std::function<void(ReadAnswer)> done) {
   read_([this, request = std::move(request), done = std::move(done)] {
     if (request.topic->moved_away()) return done({.error = ErrorCode::kOwnerAway});
-    done(reader_->Read(request));
+    done(request.values ? ReadValuesNow(request) : reader_->Read(request));
   });
+}
+
+ReadAnswer RocksLog::ReadValuesNow(const core::ReadRequest& request) {
+  DiskCounters::Add(counters_.reads);
+  const auto settings = topics_.SettingsOf(request.topic->id());
+  if (!settings || settings->keys == 0) return {.error = ErrorCode::kNoKeys};
+  ReadAnswer answer =
+      ReadValues(*rocks_, *recent_, request, clock_.WallUnixMicros(), options_.budget);
+  // The next leader may have changed rows, which then no longer fit the recent values here.
+  if (writer_->stepped_down()) return {.error = ErrorCode::kOwnerAway};
+  return answer;
 }
 
 void RocksLog::Locate(Ref<const ReplayTopic> topic, core::Landmark landmark,
@@ -225,17 +247,20 @@ void RocksLog::WriteRow(Ref<DiskTopic> topic, bool sync, Done done) {
         // recovery goes by the row that it finds.
         if (settings && sync) topic->durability = settings->durability;
         if (settings) PutTopicRow(*rocks_, batch, *topic, *settings);
-        if (settings && settings->keys == 0) ForgetValues(*topic, batch);
+        if (settings && settings->keys == 0 && DropValues(topic, batch)) {
+          const std::string key = EndKey(topic->id());
+          batch.Put(rocks_->topics(), key, EncodeEnd(key, topic->end));
+        }
       },
       sync, std::move(done));
 }
 
-void RocksLog::ForgetValues(DiskTopic& topic, rocksdb::WriteBatch& batch) {
-  if (std::exchange(topic.end.values, 0) == 0) return;
-  changed_.CountValues(topic);
-  DropValues(*rocks_, topic.id(), batch);
-  const std::string key = EndKey(topic.id());
-  batch.Put(rocks_->topics(), key, EncodeEnd(key, topic.end));
+bool RocksLog::DropValues(const Ref<DiskTopic>& topic, rocksdb::WriteBatch& batch) {
+  const bool had_values = std::exchange(topic->end.values, 0) != 0;
+  if (!recent_->Drop(topic) && !had_values) return false;
+  changed_.CountValues(*topic);
+  DropValueRows(*rocks_, topic->id(), batch);
+  return true;
 }
 
 Ref<const ReplayTopic> RocksLog::Create(std::string_view name,
@@ -282,8 +307,7 @@ bool RocksLog::Delete(std::string_view name, Done done) {
         batch.Put(rocks.state(), SliceOf(kTopicKey),
                   EncodeNumber(kTopicKey, last_topic_id_.load()));
         DropRows(rocks, id, batch);
-        if (std::exchange(topic->end.values, 0) != 0) DropValues(rocks, id, batch);
-        changed_.CountValues(*topic);
+        DropValues(topic, batch);
         if (moved) batch.Delete(rocks.state(), MovedKey(id));
         if (moved) batch.Delete(rocks.state(), MovedAheadKey(id));
         if (topic->sealed) batch.Delete(rocks.state(), SealedKey(id));
@@ -337,7 +361,9 @@ Status RocksLog::Export(std::string_view name, size_t bytes_max, MovingPlace& pl
                         std::string& rows) {
   const Ref<DiskTopic> topic = topics_.Find(name);
   if (!topic) return NotFound(fmt::format("topic {} has no log", name));
-  return ExportLog(Moving(), *topic, bytes_max, place, rows);
+  const Status exported = ExportLog(Moving(), *topic, bytes_max, place, rows);
+  // As in ReadValuesNow.
+  return writer_->stepped_down() ? Unavailable("another node leads") : exported;
 }
 
 StatusOr<std::vector<MovingLog>> RocksLog::Import(std::string_view rows,
@@ -425,7 +451,7 @@ StoreStats RocksLog::stats() const {
                    .values = changed_.values(),
                    .retention_looks = get(counters_.retention_looks),
                    .topics = topics_.size(),
-                   .buffer_bytes = rocks_->BufferBytes(),
+                   .buffer_bytes = rocks_->BufferBytes() + recent_->bytes(),
                    .free_bytes = space_->free_bytes(),
                    .free_min = space_->watermark(),
                    .full = space_->full()};

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "broker/store/chunk.h"
-#include "broker/store/disk_values.h"
 #include "broker/store/landmark.h"
 
 namespace belfry::store {
@@ -25,7 +24,7 @@ constexpr Offset kShortRead = 64;
 
 DiskReader::DiskReader(RocksStore& store, DiskTopics& topics, DiskCounters& counters,
                        core::MemoryBudget* budget, const Clock& clock, observability::Log& log)
-    : store_(store), topics_(topics), counters_(counters), budget_(budget), clock_(clock), damaged_(log, clock) {}
+    : store_(store), topics_(topics), counters_(counters), budget_(budget), damaged_(log, clock) {}
 
 void DiskReader::Damaged(const DiskTopic& topic, Offset offset, const std::string& why) {
   if (topic.handle->dead() || topic.handle->floor() > offset) return;
@@ -39,11 +38,6 @@ void DiskReader::Damaged(const DiskTopic& topic, Offset offset, const std::strin
 ReadAnswer DiskReader::Read(const core::ReadRequest& request) {
   DiskCounters::Add(counters_.reads);
   const Ref<DiskTopic> topic = topics_.FindId(request.topic->id());
-  if (request.values) {
-    const auto settings = topic ? topics_.SettingsOf(topic->id()) : std::nullopt;
-    if (!settings || settings->keys == 0) return {.error = ErrorCode::kNoKeys};
-    return ReadValues(store_, request, topic->id(), clock_.WallUnixMicros(), budget_);
-  }
   ReadAnswer answer;
   while (true) {
     answer.floor = request.topic->floor();

@@ -26,6 +26,7 @@ class DiskReader {
   DiskReader(RocksStore& store, DiskTopics& topics, DiskCounters& counters,
              core::MemoryBudget* budget, const Clock& clock, observability::Log& log);
 
+  // Of the log, not of values.
   core::ReadAnswer Read(const core::ReadRequest& request);
   std::pair<ErrorCode, core::Offset> Locate(const core::ReplayTopic& topic,
                                             const core::Landmark& landmark);
@@ -61,7 +62,6 @@ class DiskReader {
   DiskTopics& topics_;
   DiskCounters& counters_;
   core::MemoryBudget* const budget_;
-  const Clock& clock_;
   observability::RepeatedWarning damaged_;
 };
 

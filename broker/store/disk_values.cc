@@ -1,224 +1,143 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/store/disk_values.h"
 
-#include <rocksdb/snapshot.h>
-
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "broker/core/message/framed_messages.h"
 #include "broker/store/store_format.h"
-#include "broker/store/store_seal.h"
 #include "broker/store/topic_scan.h"
+#include "broker/store/value_chunk.h"
 #include "common/check.h"
-#include "common/wire/wire_writer.h"
 
 namespace belfry::store {
 namespace {
 
 using core::Offset;
+using Place = ValueChanges::Key::Place;
+using State = RecentValues::Topic::State;
 
-rocksdb::ReadOptions CheckedReads() {
-  rocksdb::ReadOptions options;
-  options.verify_checksums = true;
-  options.total_order_seek = true;
-  return options;
-}
-
-std::optional<std::string> GetRow(RocksStore& store, const rocksdb::ReadOptions& options,
-                                  const std::string& key, bool* damaged) {
-  std::string row;
-  const rocksdb::Status got = store.db().Get(options, store.state(), key, &row);
-  if (got.ok()) return row;
-  *damaged = *damaged || !got.IsNotFound();
-  return std::nullopt;
-}
-
-// Several rows, read at once. RocksDB then searches each table and each block only once.
-struct Rows {
-  Rows(RocksStore& store, const rocksdb::ReadOptions& options, std::vector<std::string> wanted)
-      : keys(std::move(wanted)) {
-    std::sort(keys.begin(), keys.end());
-    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-    const std::vector<rocksdb::Slice> slices(keys.begin(), keys.end());
-    values.resize(keys.size());
-    statuses.resize(keys.size());
-    store.db().MultiGet(options, store.state(), keys.size(), slices.data(), values.data(),
-                        statuses.data(), /*sorted_input=*/true);
+// Adds the requested values that are in rows. `keys`: those of the request that are not recent.
+// False: they are damaged.
+bool ReadRows(RocksStore& store, const rocksdb::ReadOptions& options,
+              std::span<const std::string_view> keys, ValueChunk& chunk) {
+  const core::ReadRequest& request = chunk.request();
+  const uint64_t topic = request.topic->id();
+  const auto add = [&](Offset offset, const ValueRow& row) {
+    return chunk.Add({.offset = offset, .expires_us = row.expires_us}, row.message);
+  };
+  if (request.keys.empty()) {
+    return ScanValueRows(store, options, topic, request.from, request.to, add);
   }
-
-  // Sorted, each once.
-  std::vector<std::string> keys;
-  std::vector<rocksdb::PinnableSlice> values;
-  std::vector<rocksdb::Status> statuses;
-};
-
-// The keys of the rows that hold the requested values. None: the store is damaged.
-std::optional<std::vector<std::string>> ValueKeysOf(RocksStore& store,
-                                                    const rocksdb::ReadOptions& options,
-                                                    const core::ReadRequest& request,
-                                                    uint64_t topic) {
-  std::vector<std::string> place_keys;
-  place_keys.reserve(request.keys.size());
-  for (const std::string& key : request.keys) place_keys.push_back(PlaceKey(topic, key));
-  const Rows rows(store, options, std::move(place_keys));
-  std::vector<std::string> value_keys;
-  for (size_t i = 0; i < rows.keys.size(); ++i) {
-    if (rows.statuses[i].IsNotFound()) continue;
-    const auto place =
-        rows.statuses[i].ok() ? DecodePlace(rows.keys[i], ViewOf(rows.values[i])) : std::nullopt;
-    if (!place) return std::nullopt;
-    if (place->offset >= request.from && place->offset < request.to) {
-      value_keys.push_back(ValueKey(topic, place->offset));
-    }
-  }
-  return value_keys;
+  bool whole = true;
+  std::vector<Offset> offsets;
+  FindPlaces(store, options, topic, keys,
+             [&](std::string_view, const std::optional<PlaceRow>& place) {
+               whole = whole && place;
+               if (place && place->offset >= request.from && place->offset < request.to) {
+                 offsets.push_back(place->offset);
+               }
+             });
+  return whole && GetValueRows(store, options, topic, std::move(offsets), request.bytes_max, add);
 }
-
-std::string HeldKey(uint64_t topic) {
-  return EncodeDueKey({.expires_us = LatestValues::kHeld, .topic = topic});
-}
-
-// Values that are read, in order of their offsets.
-class ReadValuesSoFar {
- public:
-  explicit ReadValuesSoFar(const core::ReadRequest& request) : request_(request) {}
-
-  // False: there is no room for it.
-  bool Add(Offset offset, std::string_view message) {
-    const size_t size = wire::BytesFieldSize(core::kMessagesField, message.size());
-    if (!offsets_.empty() && bytes_.size() + size > request_.bytes_max) return false;
-    const size_t at = bytes_.size();
-    bytes_.resize(at + size);
-    wire::WireWriter(bytes_.data() + at).BytesField(core::kMessagesField, message);
-    offsets_.push_back(offset);
-    return true;
-  }
-  void Finish(core::MemoryBudget* budget, core::ReadAnswer* answer) {
-    if (offsets_.empty()) return;
-    const auto chunk =
-        core::RecordBatch::Make(request_.topic, offsets_.front(),
-                                static_cast<uint32_t>(offsets_.size()), bytes_.size(), budget);
-    std::copy(bytes_.begin(), bytes_.end(), chunk->data());
-    answer->chunk = chunk;
-    answer->offsets = std::move(offsets_);
-  }
-
- private:
-  const core::ReadRequest& request_;
-  std::string bytes_;
-  std::vector<Offset> offsets_;
-};
-
-void PutDue(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic, Offset offset,
-            int64_t expires_us, std::string_view key) {
-  const std::string due_key =
-      EncodeDueKey({.expires_us = expires_us, .topic = topic, .offset = offset});
-  batch.Put(store.state(), due_key, Seal(due_key, std::string(key)));
-}
-
-bool IsOver(int64_t expires_us, int64_t now_us) { return expires_us != 0 && expires_us <= now_us; }
 
 }  // namespace
 
 // ---- changes
 
-ValueChanges::Known* ValueChanges::Find(uint64_t topic, std::string_view key) {
-  std::string place_key = PlaceKey(topic, key);
-  const auto known = known_.find(place_key);
-  if (known != known_.end()) return &known->second;
-  bool damaged = false;
-  const auto row = GetRow(store_, CheckedReads(), place_key, &damaged);
-  const auto place = row ? DecodePlace(place_key, *row) : std::nullopt;
-  if (damaged || (row && !place)) return nullptr;
-  Known found{.topic = topic};
-  if (place) found.stored = {.offset = place->offset, .expires_us = place->expires_us};
-  found.now = found.stored;
-  return &known_.emplace(std::move(place_key), std::move(found)).first->second;
-}
-
-void ValueChanges::Prefetch(uint64_t topic, const std::vector<Ref<core::Record>>& records) {
-  std::vector<std::string> keys;
+ValueChanges::Topic& ValueChanges::Prepare(const Ref<DiskTopic>& log,
+                                           std::span<const Ref<core::Record>> records) {
+  std::shared_ptr<RecentValues::Topic> opened = recent_.Open(log);
+  const RecentValues::Topic& recent = *opened;
+  Topic& topic = topics_[&recent];
+  if (topic.recent == nullptr) {
+    topic.recent = std::move(opened);
+    order_.push_back(&topic);
+  }
+  topic.keys.reserve(topic.keys.size() + records.size());
+  std::vector<std::string_view> unknown;
+  // They stay where they are, because there is room for all.
+  std::vector<Key*> keys;
   for (const Ref<core::Record>& record : records) {
-    std::string key = PlaceKey(topic, record->key());
-    if (!known_.contains(key)) keys.push_back(std::move(key));
+    const auto [key, added] = topic.keys.try_emplace(record->key());
+    if (!added) continue;
+    unknown.push_back(record->key());
+    keys.push_back(&key->second);
   }
-  Rows rows(store_, CheckedReads(), std::move(keys));
-  for (size_t i = 0; i < rows.keys.size(); ++i) {
-    Known known{.topic = topic};
-    if (rows.statuses[i].ok()) {
-      const auto place = DecodePlace(rows.keys[i], ViewOf(rows.values[i]));
-      // Find says what is wrong.
-      if (!place) continue;
-      known.stored = {.offset = place->offset, .expires_us = place->expires_us};
-      known.now = known.stored;
-    } else if (!rows.statuses[i].IsNotFound()) {
-      continue;
-    }
-    known_.emplace_hint(known_.end(), std::move(rows.keys[i]), std::move(known));
+  if (recent.state == State::kDamaged) {
+    for (Key* const key : keys) key->place = Place::kDamaged;
+    return topic;
   }
+  recent.table.FindAll(unknown, [&](size_t index, const ValueTable::Entry& entry) {
+    *keys[index] = {.place = Place::kRecent, .before = entry.value, .has_value = true};
+  });
+  if (recent.state == State::kComplete) return topic;
+  std::vector<std::string_view> not_recent;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!keys[i]->has_value) not_recent.push_back(unknown[i]);
+  }
+  FindPlaces(store_, CheckedReads(), log->id(), not_recent,
+             [&](std::string_view key, const std::optional<PlaceRow>& row) {
+               Key& found = topic.keys.find(key)->second;
+               found.place = row ? Place::kRows : Place::kDamaged;
+               if (row) found.before = {.offset = row->offset, .expires_us = row->expires_us};
+               found.has_value = row.has_value();
+             });
+  return topic;
 }
 
 void ValueChanges::Write(rocksdb::WriteBatch& batch) {
-  std::vector<std::pair<std::string, const Known*>> values;
-  std::vector<std::string> gone;
-  for (auto& [place_key, known] : known_) {
-    const bool same = known.message.get() == nullptr && known.now.has_value();
-    if (same || (!known.stored && !known.now)) continue;
-    if (known.stored) {
-      gone.push_back(ValueKey(known.topic, known.stored->offset));
-      if (known.stored->expires_us != 0) {
-        gone.push_back(EncodeDueKey({.expires_us = known.stored->expires_us,
-                                     .topic = known.topic,
-                                     .offset = known.stored->offset}));
-      }
-    }
-    if (known.now) {
-      batch.Put(store_.state(), place_key,
-                EncodePlace(place_key,
-                            {.offset = known.now->offset, .expires_us = known.now->expires_us}));
-      values.emplace_back(ValueKey(known.topic, known.now->offset), &known);
-    } else {
-      batch.Delete(store_.state(), place_key);
-    }
+  for (const Topic* const topic : order_) {
+    if (topic->recent->state != State::kDropped) Write(*topic, batch);
   }
-  std::sort(gone.begin(), gone.end());
-  for (const std::string& key : gone) batch.Delete(store_.state(), key);
-  std::sort(values.begin(), values.end());
-  for (const auto& [key, known] : values) {
-    const int64_t expires_us = known->now->expires_us;
-    batch.Put(store_.state(), key,
-              EncodeValue(key, {.expires_us = expires_us, .message = known->message->bytes()}));
-    if (expires_us == 0) continue;
-    due_us_ = std::min(due_us_, expires_us);
-    PutDue(store_, batch, known->topic, known->now->offset, expires_us, known->message->key());
+  recent_.Trim(
+      [&](const RecentValues::Topic& recent, std::string_view key) {
+        const auto topic = topics_.find(&recent);
+        if (topic == topics_.end()) return false;
+        const auto found = topic->second.keys.find(key);
+        return found != topic->second.keys.end() && found->second.message;
+      },
+      batch);
+}
+
+void ValueChanges::Write(const Topic& topic, rocksdb::WriteBatch& batch) {
+  std::vector<JournalEntry> changes;
+  std::vector<ValueTable::Entry> replaced;
+  for (const auto& [name, key] : topic.keys) {
+    if (!key.message) continue;
+    changes.push_back({.offset = key.after.offset,
+                       .expires_us = key.after.expires_us,
+                       .message = key.message->bytes()});
+    if (key.after.expires_us != 0) due_us_ = std::min(due_us_, key.after.expires_us);
+    if (key.place == Place::kRows) replaced.push_back({.value = key.before, .key = name});
   }
-  // What follows in the group is written later, and finds all this in the store.
-  for (auto& [place_key, known] : known_) {
-    known.stored = known.now;
-    known.message = {};
-  }
+  if (changes.empty()) return;
+  DeleteValueRows(store_, batch, topic.recent->log->id(), replaced);
+  std::ranges::sort(changes, {}, &JournalEntry::offset);
+  recent_.Record(topic.recent, changes, batch);
 }
 
 std::optional<LatestValues::Value> DiskValues::Find(std::string_view key) {
-  const ValueChanges::Known* const known = changes_.Find(topic_.id(), key);
-  if (known == nullptr) {
-    MarkDamaged();
-    return std::nullopt;
-  }
-  return known->now;
+  const auto prepared = changes_.keys.find(key);
+  BELFRY_CHECK(prepared != changes_.keys.end());
+  key_ = &prepared->second;
+  const ValueChanges::Key& found = *key_;
+  if (found.place == Place::kDamaged) MarkDamaged();
+  if (!found.has_value) return std::nullopt;
+  return found.message ? found.after : found.before;
 }
 
 std::optional<std::string> DiskValues::MessageOf(std::string_view key, const Value& value) {
-  const ValueChanges::Known* const known = changes_.Find(topic_.id(), key);
-  if (known->message) return std::string(known->message->bytes());
-  const std::string value_key = ValueKey(topic_.id(), value.offset);
-  bool damaged = false;
-  const auto row = GetRow(store_, CheckedReads(), value_key, &damaged);
-  const auto found = row ? DecodeValue(value_key, *row) : std::nullopt;
-  if (!found) return std::nullopt;
-  return std::string(found->message);
+  const ValueChanges::Key& found = *key_;
+  if (found.message) return std::string(found.message->bytes());
+  if (found.place == Place::kRecent) return changes_.recent->table.Find(key)->message();
+  std::optional<std::string> message;
+  GetValueRows(store_, CheckedReads(), topic_.id(), {value.offset},
+               std::numeric_limits<size_t>::max(), [&](Offset, const ValueRow& row) {
+                 message = row.message;
+                 return true;
+               });
+  return message;
 }
 
 std::optional<std::string> DiskValues::MessageAt(Offset offset) {
@@ -236,17 +155,18 @@ std::optional<std::string> DiskValues::MessageAt(Offset offset) {
 }
 
 void DiskValues::Set(const Value& value, const Ref<core::Record>& message) {
-  ValueChanges::Known& known = *changes_.Find(topic_.id(), message->key());
-  if (!known.now) ++topic_.end.values;
-  known.now = value;
-  known.message = message;
+  ValueChanges::Key& key = *key_;
+  if (!std::exchange(key.has_value, true)) ++topic_.end.values;
+  key.after = value;
+  key.message = message;
 }
 
-void DiskValues::Remove(std::string_view key) {
+void DiskValues::Remove(Offset offset, const Ref<core::Record>& message) {
+  ValueChanges::Key& key = *key_;
   --topic_.end.values;
-  ValueChanges::Known& known = *changes_.Find(topic_.id(), key);
-  known.now.reset();
-  known.message = {};
+  key.has_value = false;
+  key.after = {.offset = offset};
+  key.message = message;
 }
 
 int64_t DiskValues::NextLeaseNumber() {
@@ -254,112 +174,74 @@ int64_t DiskValues::NextLeaseNumber() {
   return topic_.end.time_unix_us = std::max(topic_.end.time_unix_us + 1, wall_us_);
 }
 
-bool HasHeldValues(RocksStore& store, uint64_t topic) {
-  const std::string end = HeldKey(topic + 1);
-  const rocksdb::Slice bound(end);
-  rocksdb::ReadOptions options = CheckedReads();
-  options.iterate_upper_bound = &bound;
-  const std::unique_ptr<rocksdb::Iterator> at(store.db().NewIterator(options, store.state()));
-  at->Seek(HeldKey(topic));
-  return at->Valid();
-}
-
-void PutValue(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic, Offset offset,
-              int64_t expires_us, std::string_view message) {
-  wire::MessageView view;
-  BELFRY_CHECK(wire::MessageView::Parse(message, &view));
-  const std::string value_key = ValueKey(topic, offset);
-  batch.Put(store.state(), value_key,
-            EncodeValue(value_key, {.expires_us = expires_us, .message = message}));
-  const std::string place_key = PlaceKey(topic, view.key);
-  batch.Put(store.state(), place_key,
-            EncodePlace(place_key, {.offset = offset, .expires_us = expires_us}));
-  if (expires_us != 0) PutDue(store, batch, topic, offset, expires_us, view.key);
-}
-
-void DropValues(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch) {
-  batch.DeleteRange(store.state(), ValueKey(topic, 0), ValueKey(topic + 1, 0));
-  batch.DeleteRange(store.state(), PlaceKey(topic, ""), PlaceKey(topic + 1, ""));
-  // Other rows of expiry go when their time has come.
-  batch.DeleteRange(store.state(), HeldKey(topic), HeldKey(topic + 1));
-}
-
 // ---- reading
 
-core::ReadAnswer ReadValues(RocksStore& store, const core::ReadRequest& request, uint64_t topic,
-                            int64_t now_us, core::MemoryBudget* budget) {
-  core::ReadAnswer answer{
-      .floor = request.topic->floor(), .head = request.topic->head(), .through = request.to};
-  ReadValuesSoFar found(request);
-  // The same state for all rows: while they are read, values change.
-  rocksdb::ManagedSnapshot snapshot(&store.db());
-  rocksdb::ReadOptions options = CheckedReads();
-  options.snapshot = snapshot.snapshot();
-  const core::ReadAnswer damaged{.error = ErrorCode::kStoreDamaged};
-  // False: it is for the next read. None: it cannot be read.
-  const auto take = [&](Offset offset, std::string_view key,
-                        std::string_view row) -> std::optional<bool> {
-    const std::optional<ValueRow> value = DecodeValue(key, row);
-    if (!value) return std::nullopt;
-    if (IsOver(value->expires_us, now_us) || found.Add(offset, value->message)) return true;
-    answer.through = offset;
-    return false;
-  };
-  if (!request.keys.empty()) {
-    auto value_keys = ValueKeysOf(store, options, request, topic);
-    if (!value_keys) return damaged;
-    // Values may be large. At this limit RocksDB skips rows, in any order; those are read below.
-    rocksdb::ReadOptions bounded = options;
-    bounded.value_size_soft_limit = request.bytes_max;
-    Rows rows(store, bounded, *std::move(value_keys));
-    for (size_t i = 0; i < rows.keys.size(); ++i) {
-      const std::string& key = rows.keys[i];
-      if (rows.statuses[i].IsAborted()) {
-        rows.values[i].Reset();
-        rows.statuses[i] = store.db().Get(options, store.state(), key, &rows.values[i]);
-      }
-      const std::optional<Offset> offset = DecodeValueKey(topic, key);
-      const auto taken = offset && rows.statuses[i].ok()
-                             ? take(*offset, key, ViewOf(rows.values[i]))
-                             : std::nullopt;
-      if (!taken) return damaged;
-      if (!*taken) break;
-    }
-  } else {
-    const std::unique_ptr<rocksdb::Iterator> at(store.db().NewIterator(options, store.state()));
-    for (at->Seek(ValueKey(topic, request.from)); at->Valid(); at->Next()) {
-      const std::string_view key = ViewOf(at->key());
-      const std::optional<Offset> offset = DecodeValueKey(topic, key);
-      if (!offset || *offset >= request.to) break;
-      const auto taken = take(*offset, key, ViewOf(at->value()));
-      if (!taken) return damaged;
-      if (!*taken) break;
-    }
-    if (!at->status().ok()) return damaged;
+core::ReadAnswer ReadValues(RocksStore& store, RecentValues& recent,
+                            const core::ReadRequest& request, int64_t now_us,
+                            core::MemoryBudget* budget) {
+  ValueChunk in_table(request, now_us);
+  std::vector<std::string_view> keys(request.keys.begin(), request.keys.end());
+  bool damaged = false;
+  const auto rows = recent.Read(request.topic->id(), [&](const RecentValues::Topic& topic) {
+    damaged = topic.state == State::kDamaged;
+    topic.table.Read(in_table);
+    if (topic.state != State::kPartial) return;
+    std::erase_if(keys, [&](std::string_view key) { return topic.table.Find(key).has_value(); });
+  });
+  ValueChunk chunk(request, now_us);
+  if (damaged || (rows && !ReadRows(store, CheckedReads(rows->snapshot()), keys, chunk))) {
+    return {.error = ErrorCode::kStoreDamaged};
   }
-  found.Finish(budget, &answer);
-  return answer;
+  chunk.Append(std::move(in_table));
+  return chunk.Finish(budget);
 }
 
-DueValues FindDue(RocksStore& store, int64_t now_us, size_t most) {
-  DueValues due;
-  const std::unique_ptr<rocksdb::Iterator> at(
-      store.db().NewIterator(CheckedReads(), store.state()));
-  for (at->Seek(EncodeDueKey({})); at->Valid(); at->Next()) {
-    const std::string_view row = ViewOf(at->key());
-    const std::optional<DueKey> key = DecodeDueKey(row);
-    if (!key) break;
-    if (key->expires_us > now_us || due.values.size() == most) {
-      due.next_us = key->expires_us;
-      break;
-    }
-    // A row that is damaged names no key, and is dropped with its value.
-    const auto value = Unseal(row, ViewOf(at->value()));
-    due.values.push_back({.topic = key->topic,
-                          .offset = key->offset,
-                          .key = std::string(value.value_or("")),
-                          .row = std::string(row)});
+bool ScanValues(RocksStore& store, RecentValues& recent, uint64_t topic, Offset from,
+                size_t bytes_max, VisitValueRow visit) {
+  std::vector<std::pair<LatestValues::Value, std::string>> in_table;
+  bool damaged = false;
+  const auto rows = recent.Read(topic, [&](const RecentValues::Topic& found) {
+    damaged = found.state == State::kDamaged;
+    size_t bytes = 0;
+    found.table.ForEach(from, core::kNoOffset, [&](const ValueTable::Entry& entry) {
+      in_table.emplace_back(entry.value, entry.message());
+      return std::exchange(bytes, bytes + in_table.back().second.size()) < bytes_max;
+    });
+  });
+  bool more = !damaged;
+  const auto take = [&](Offset offset, const ValueRow& row) { return more = visit(offset, row); };
+  if (more && rows &&
+      !ScanValueRows(store, CheckedReads(rows->snapshot()), topic, from, core::kNoOffset, take)) {
+    return false;
   }
+  for (const auto& [value, message] : in_table) {
+    if (more) take(value.offset, {.expires_us = value.expires_us, .message = message});
+  }
+  return !damaged;
+}
+
+// HasHeldValues and FindDue search the tables first, so that they find a value that moves to rows
+// meanwhile.
+
+bool HasHeldValues(RocksStore& store, RecentValues& recent, uint64_t topic) {
+  bool held = false;
+  const auto rows =
+      recent.Read(topic, [&](const RecentValues::Topic& found) { held = found.table.has_held(); });
+  return held || (rows && HasHeldValueRows(store, topic));
+}
+
+DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t now_us, size_t most) {
+  DueValues due;
+  recent.ForEachTopic([&](const RecentValues::Topic& topic) {
+    due.next_us = std::min(due.next_us, topic.table.due_us());
+    // The topic's next store removes them. Here, they would crowd out those of other topics.
+    if (topic.log->handle->moved_away()) return;
+    for (const ValueTable::Entry& entry : topic.table.Expired(now_us, most - due.values.size())) {
+      due.values.push_back(
+          {.topic = topic.log->id(), .offset = entry.value.offset, .key = std::string(entry.key)});
+    }
+  });
+  FindDueRows(store, now_us, most, due);
   return due;
 }
 

@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Values of keys on disk: rows beside the log, written in the same batch as the message.
+// Values of keys on disk, written in the same batch as their messages. This file changes and reads
+// them wherever they are: among the recent ones (recent_values.h) or in rows (value_rows.h).
 //
-//     place  key ──▶ offset          to look one up
-//     value  offset ──▶ message      to read all, in the order in which they were published
-//     due    time ──▶ key            of those that expire, or are held (LatestValues::kHeld)
-//
-// Threads: DiskValues is the writer's; the functions may block on the disk. Errors: rows that
-// cannot be read refuse the change, or the read, with kStoreDamaged.
+// Threads: ValueChanges and DiskValues are the writer's; the functions may block on the disk.
+// Errors: rows that cannot be read refuse the change, or the read, with kStoreDamaged.
 #pragma once
 
-#include <absl/container/btree_map.h>
+#include <absl/container/node_hash_map.h>
 #include <rocksdb/write_batch.h>
 
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,45 +23,57 @@
 #include "broker/core/replay/message_log.h"
 #include "broker/store/disk_topic.h"
 #include "broker/store/latest_values.h"
+#include "broker/store/recent_values.h"
 #include "broker/store/rocks_store.h"
+#include "broker/store/value_rows.h"
+#include "common/topic/topic_map.h"
 
 namespace belfry::store {
 
-// What a group of changes makes of values. Of each key only the last value gets to the store, and
-// the rows are written in their order, which RocksDB takes much faster.
+// What one write makes of values. Only the last change of each key gets to the store.
 class ValueChanges {
  public:
-  struct Known {
-    // In the store, and with the changes.
-    std::optional<LatestValues::Value> stored{};
-    std::optional<LatestValues::Value> now{};
-    // Of a value that the group has set.
+  struct Key {
+    enum class Place : uint8_t { kNowhere, kRecent, kRows, kDamaged };
+    // Before the write.
+    Place place = Place::kNowhere;
+    LatestValues::Value before{};
+    // The last change, which may be a removal. Null: the write has not changed the key.
     Ref<core::Record> message{};
-    uint64_t topic = 0;
+    LatestValues::Value after{};
+    bool has_value = false;
+  };
+  struct Topic {
+    std::shared_ptr<RecentValues::Topic> recent{};
+    TopicMap<Key> keys{};
   };
 
-  explicit ValueChanges(RocksStore& store) : store_(store) {}
+  ValueChanges(RocksStore& store, RecentValues& recent) : store_(store), recent_(recent) {}
 
-  // Null: it cannot be read.
-  Known* Find(uint64_t topic, std::string_view key);
-  // Reads what is known of all these keys at once.
-  void Prefetch(uint64_t topic, const std::vector<Ref<core::Record>>& records);
-  // Writes what has changed since the last time.
+  // Looks up the keys of all these messages at once.
+  Topic& Prepare(const Ref<DiskTopic>& log, std::span<const Ref<core::Record>> records);
+  // Once, at the end of the write.
   void Write(rocksdb::WriteBatch& batch);
   // When the first value expires that was set.
   int64_t due_us() const { return due_us_; }
 
  private:
+  void Write(const Topic& topic, rocksdb::WriteBatch& batch);
+
   RocksStore& store_;
-  // By PlaceKey.
-  absl::btree_map<std::string, Known> known_;
+  RecentValues& recent_;
+  // A topic whose values are dropped during the write has a second entry.
+  absl::node_hash_map<const RecentValues::Topic*, Topic> topics_;
+  // In the order of their first change, so that the same work gives the same batch.
+  std::vector<const Topic*> order_;
   int64_t due_us_ = std::numeric_limits<int64_t>::max();
 };
 
 class DiskValues final : public LatestValues {
  public:
+  // `changes`: prepared for all messages that it gets.
   DiskValues(RocksStore& store, DiskTopic& topic, uint64_t keys_max, int64_t now_us,
-             ValueChanges& changes, HolderWatch* holders)
+             ValueChanges::Topic& changes, HolderWatch* holders)
       : LatestValues(topic.handle, keys_max, now_us, holders),
         wall_us_(now_us),
         store_(store),
@@ -75,39 +86,30 @@ class DiskValues final : public LatestValues {
   std::optional<std::string> MessageOf(std::string_view key, const Value& value) override;
   std::optional<std::string> MessageAt(core::Offset offset) override;
   void Set(const Value& value, const Ref<core::Record>& message) override;
-  void Remove(std::string_view key) override;
+  void Remove(core::Offset offset, const Ref<core::Record>& message) override;
   int64_t NextLeaseNumber() override;
 
   const int64_t wall_us_;
   RocksStore& store_;
   DiskTopic& topic_;
-  ValueChanges& changes_;
+  ValueChanges::Topic& changes_;
+  // Of the last Find. LatestValues asks about no other key until the next one.
+  ValueChanges::Key* key_ = nullptr;
 };
-
-// Writes a value that another store had.
-void PutValue(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic, core::Offset offset,
-              int64_t expires_us, std::string_view message);
-bool HasHeldValues(RocksStore& store, uint64_t topic);
-// All values of a topic go.
-void DropValues(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch);
 
 // For a request with `values`.
-core::ReadAnswer ReadValues(RocksStore& store, const core::ReadRequest& request, uint64_t topic,
-                            int64_t now_us, core::MemoryBudget* budget);
+core::ReadAnswer ReadValues(RocksStore& store, RecentValues& recent,
+                            const core::ReadRequest& request, int64_t now_us,
+                            core::MemoryBudget* budget);
 
-// Values that expire at `now_us` or before, the first `most` of them.
-struct DueValue {
-  uint64_t topic = 0;
-  core::Offset offset = 0;
-  std::string key{};
-  // Its row, which is left if its value is gone.
-  std::string row{};
-};
-struct DueValues {
-  std::vector<DueValue> values{};
-  // When to look again.
-  int64_t next_us = std::numeric_limits<int64_t>::max();
-};
-DueValues FindDue(RocksStore& store, int64_t now_us, size_t most);
+// Calls `visit` with the values from an offset on, expired ones included, until it returns false.
+// It must do so by the time it has had `bytes_max` of messages and is called again. False: the
+// values are damaged.
+bool ScanValues(RocksStore& store, RecentValues& recent, uint64_t topic, core::Offset from,
+                size_t bytes_max, VisitValueRow visit);
+
+bool HasHeldValues(RocksStore& store, RecentValues& recent, uint64_t topic);
+// Values that expire at `now_us` or before: up to `most` recent ones, and as many in rows.
+DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t now_us, size_t most);
 
 }  // namespace belfry::store

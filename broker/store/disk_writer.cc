@@ -156,11 +156,11 @@ void DiskWriter::PlanWorks(std::vector<Work> works) {
   }
   if (appends != 0) around_.space.Look(bytes);
   const bool full = around_.space.full();
-  planned_ = std::make_unique<Planned>(
-      Planned{.group = WriteGroup({around_.store, around_.topics, around_.changed, producers_,
-                                   around_.clock, around_.times, around_.counters, damaged_},
-                                  sequence_, bytes + (64 << 10)),
-              .bytes = bytes});
+  planned_ = std::make_unique<Planned>(Planned{
+      .group = WriteGroup({around_.store, around_.topics, around_.changed, around_.recent,
+                           producers_, around_.clock, around_.times, around_.counters, damaged_},
+                          sequence_, bytes + (64 << 10)),
+      .bytes = bytes});
   WriteGroup& group = planned_->group;
   for (Work& work : works) {
     if (work.done) planned_->done.push_back(std::move(work.done));

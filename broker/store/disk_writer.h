@@ -58,6 +58,7 @@ class DiskWriter {
     RocksStore& store;
     DiskTopics& topics;
     ChangedTopics& changed;
+    RecentValues& recent;
     // None only with `group`.
     TipKeeper* tip;
     // None: nothing is proven after a crash.

@@ -98,7 +98,7 @@ AppendPart LatestValues::Take(Ref<Record>& record, Offset offset) {
   }
   if (removes) {
     const bool ignored = has_value && core::Mutated(core::Mutant::kRemovalIgnored);
-    if (before && !ignored) Remove(record->key());
+    if (before && !ignored) Remove(offset, record);
     return done;
   }
   if (before && core::Mutated(core::Mutant::kStateIsTheFirst)) return done;

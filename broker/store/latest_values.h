@@ -64,8 +64,8 @@ class LatestValues {
   // Of a message in the log.
   virtual std::optional<std::string> MessageAt(core::Offset offset) = 0;
   virtual void Set(const Value& value, const Ref<core::Record>& message) = 0;
-  // Of a key that has a value.
-  virtual void Remove(std::string_view key) = 0;
+  // `message`: an empty one, for a key that has a value.
+  virtual void Remove(core::Offset offset, const Ref<core::Record>& message) = 0;
   // Greater than all that the topic has given, also in an earlier log or under another leader.
   virtual int64_t NextLeaseNumber() = 0;
 

@@ -48,17 +48,21 @@ class MemoryLog::ChangingValues final : public LatestValues {
       : LatestValues(topic.handle, topic.settings.keys, log.NowMicros(), log.options_.holders),
         clock_(log.clock_),
         topic_(topic) {
-    if (topic_.values == nullptr) topic_.values = std::make_unique<MemoryValues>();
+    if (topic_.values != nullptr) return;
+    topic_.values = std::make_unique<ValueTable>(topic.handle->name(), log.options_.budget);
   }
 
  private:
   uint64_t count() const override { return topic_.values->count(); }
-  std::optional<Value> Find(std::string_view key) override { return topic_.values->Find(key); }
-  std::optional<std::string> MessageOf(std::string_view /*key*/, const Value& value) override {
-    return std::string(topic_.values->MessageAt(value.offset)->bytes());
+  std::optional<Value> Find(std::string_view key) override {
+    const auto entry = topic_.values->Find(key);
+    return entry ? std::optional(entry->value) : std::nullopt;
+  }
+  std::optional<std::string> MessageOf(std::string_view key, const Value& /*value*/) override {
+    return topic_.values->Find(key)->message();
   }
   std::optional<std::string> MessageAt(Offset offset) override {
-    if (const auto value = topic_.values->MessageAt(offset)) return std::string(value->bytes());
+    if (const auto entry = topic_.values->At(offset)) return entry->message();
     const auto& pieces = topic_.pieces;
     const size_t piece = FirstPlace(
         pieces.size(), [&](size_t place) { return pieces[place].batch->end() > offset; });
@@ -73,9 +77,11 @@ class MemoryLog::ChangingValues final : public LatestValues {
     return message;
   }
   void Set(const Value& value, const Ref<core::Record>& message) override {
-    topic_.values->Set(value, message);
+    topic_.values->Set(value, message->bytes(), message->key());
   }
-  void Remove(std::string_view key) override { topic_.values->Remove(key); }
+  void Remove(Offset /*offset*/, const Ref<core::Record>& message) override {
+    topic_.values->Remove(message->key());
+  }
   int64_t NextLeaseNumber() override {
     return topic_.time_unix_us = std::max(topic_.time_unix_us + 1, clock_.WallUnixMicros());
   }
@@ -261,9 +267,9 @@ void MemoryLog::WaitUntilDue(const Ref<Topic>& topic) {
 std::optional<core::Append> MemoryLog::RemovalsFrom(const Topic& topic) {
   if (topic.values == nullptr || topic.values->due_us() > NowMicros()) return std::nullopt;
   core::Append removals{.topic = topic.handle};
-  for (const auto& [offset, message] : topic.values->Expired(NowMicros())) {
+  for (const ValueTable::Entry& entry : topic.values->Expired(NowMicros(), topic.values->count())) {
     removals.records.push_back(
-        RemovalOf(*topic.handle, message->key(), offset,
+        RemovalOf(*topic.handle, entry.key, entry.value.offset,
                   {.time_unix_us = clock_.WallUnixMicros(), .budget = options_.budget}));
   }
   removals.sequences = {{.first = 1, .count = static_cast<uint32_t>(removals.records.size())}};
@@ -307,11 +313,9 @@ ReadAnswer MemoryLog::ReadNow(const core::ReadRequest& request) {
   ++stats_.reads;
   if (request.values) {
     if (topic->settings.keys == 0) return {.error = ErrorCode::kNoKeys};
-    if (topic->values != nullptr) {
-      answer = topic->values->Read(request, NowMicros(), options_.budget);
-    }
-    answer.through = topic->values == nullptr ? request.to : answer.through;
-    answer.floor = topic->handle->floor();
+    ValueChunk values(request, NowMicros());
+    if (topic->values != nullptr) topic->values->Read(values);
+    answer = values.Finish(options_.budget);
     answer.head = topic->head;
     return answer;
   }

@@ -26,10 +26,10 @@
 #include "broker/core/message/memory_budget.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/store/due_topics.h"
-#include "broker/store/memory_values.h"
 #include "broker/store/producer_cache.h"
 #include "broker/store/topic_store.h"
 #include "broker/store/topic_table.h"
+#include "broker/store/value_table.h"
 #include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
@@ -94,7 +94,7 @@ class MemoryLog final : public TopicStore {
     int64_t time_unix_us = 0;
     int64_t due = DueTopics<Topic>::kNever;
     // None: it keeps none.
-    std::unique_ptr<MemoryValues> values{};
+    std::unique_ptr<ValueTable> values{};
   };
   // The values of a topic while an append changes them.
   class ChangingValues;

@@ -48,7 +48,7 @@ struct Arrival {
   Offset next = 0;
   // The rest of its key, and its row.
   std::vector<std::pair<std::string_view, ProducerRow>> producers{};
-  std::vector<std::pair<Offset, ValueRow>> values{};
+  std::vector<ValueTable::Entry> values{};
   bool whole = false;
 };
 
@@ -165,9 +165,15 @@ class Import {
     }
     if (kind == Kind::kValue) {
       const std::optional<ValueRow> row = DecodeValue(key, value);
-      if (!row || key.size() < sizeof(uint64_t)) return Broken();
+      wire::MessageView message;
+      if (!row || key.size() < sizeof(uint64_t) ||
+          !wire::MessageView::Parse(row->message, &message))
+        return Broken();
       BytesReader offset(key.substr(key.size() - sizeof(uint64_t)));
-      arrival.values.emplace_back(offset.Take<uint64_t>(), *row);
+      arrival.values.push_back(
+          {.value = {.offset = offset.Take<uint64_t>(), .expires_us = row->expires_us},
+           .key = message.key,
+           .rest = row->message});
       return {};
     }
     arrival.whole = kind == Kind::kWhole && arrival.next == arrival.end.head;
@@ -204,9 +210,7 @@ class Import {
       const std::string key = prefix + std::string(rest);
       batch.Put(around_.store.producers(), key, EncodeProducer(key, producer));
     }
-    for (const auto& [offset, value] : arrival.values) {
-      PutValue(around_.store, batch, id, offset, value.expires_us, value.message);
-    }
+    PutValueRows(around_.store, batch, id, arrival.values);
     core::TopicSettings settings;
     core::Moved moved = {.store = from_, .end = kStillArriving};
     if (arrival.whole) {
@@ -238,8 +242,8 @@ class Import {
 
   // Readers may have it from now on, if it is whole.
   void Show(const Arrival& arrival) {
-    for (const auto& [offset, value] : arrival.values) {
-      if (value.expires_us != 0) around_.changed.Expire(value.expires_us);
+    for (const ValueTable::Entry& entry : arrival.values) {
+      if (entry.value.expires_us != 0) around_.changed.Expire(entry.value.expires_us);
     }
     DiskTopic& topic = *arrival.topic;
     topic.handle->Commit(topic.end.head, topic.end.commit);
@@ -271,7 +275,7 @@ class Import {
 
 void DropArrivingRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch) {
   DropRows(store, topic, batch);
-  DropValues(store, topic, batch);
+  DropValueRows(store, topic, batch);
   batch.Delete(store.state(), MovedKey(topic));
 }
 
@@ -350,16 +354,19 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
     place.producer = rest;
   }
   if (!producer->status().ok()) return unreadable(producer->status());
-  const std::unique_ptr<rocksdb::Iterator> value(store.db().NewIterator(options, store.state()));
-  for (value->Seek(ValueKey(topic.id(), place.value)); value->Valid(); value->Next()) {
-    const std::string_view key = ViewOf(value->key());
-    const std::optional<Offset> offset = DecodeValueKey(topic.id(), key);
-    if (!offset) break;
-    if (rows.size() >= bytes_max) return {};
-    PutRow(rows, Kind::kValue, key, ViewOf(value->value()));
-    place.value = *offset + 1;
+  bool full = false;
+  const auto put = [&](Offset offset, const ValueRow& value) {
+    full = rows.size() >= bytes_max;
+    if (full) return false;
+    const std::string key = ValueKey(topic.id(), offset);
+    PutRow(rows, Kind::kValue, key, EncodeValue(key, value));
+    place.value = offset + 1;
+    return true;
+  };
+  if (!ScanValues(store, around.recent, topic.id(), place.value, bytes_max, put)) {
+    return unreadable(rocksdb::Status::Corruption("its values"));
   }
-  if (!value->status().ok()) return unreadable(value->status());
+  if (full) return {};
   PutRow(rows, Kind::kWhole, {}, {});
   place.whole = true;
   return {};

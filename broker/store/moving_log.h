@@ -42,6 +42,7 @@ struct MovingAround {
   // Of which a part is here.
   DiskTopics& arriving;
   ChangedTopics& changed;
+  RecentValues& recent;
   DiskWriter& writer;
   StorageTimes& times;
   // Its topics' handles lead there.

@@ -15,9 +15,11 @@ namespace belfry::store {
 
 template <std::unsigned_integral T>
 void PutNumber(std::string& out, T number) {
-  for (size_t shift = 8 * sizeof(T); shift != 0; shift -= 8) {
-    out += static_cast<char>(number >> (shift - 8));
+  char bytes[sizeof(T)];
+  for (size_t at = 0; at < sizeof(T); ++at) {
+    bytes[at] = static_cast<char>(number >> (8 * (sizeof(T) - 1 - at)));
   }
+  out.append(bytes, sizeof(T));
 }
 
 class BytesReader {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The grammar. Version 2 has values of keys, and a store without them stays at version 1. Numbers are unsigned, fixed width, the highest byte first; times are µs
+// The grammar. Version 2 adds values of keys, and version 3 their journal; a store without values
+// stays at version 1. Numbers are unsigned, fixed width, the highest byte first; times are µs
 // since the Unix epoch, ages ns.
 //
 //   column family batches: what was published
@@ -19,7 +20,7 @@
 //                replay is none while the settings do not ask for the log: what is published then
 //                is not in it, so that it goes on in another epoch
 //     key      = "E" topic:8
-//     row      = head:8 bytes:8 time:8 commit:8 [values:8]     how many keys have a value; not if none
+//     row      = head:8 bytes:8 time:8 commit:8 [values:8]     keys with a value, unless 0
 //
 //   column family producers: the last 256 batches of each, in a ring
 //     key      = topic:8 size:2 producer slot:1       slot = number mod 256
@@ -38,6 +39,9 @@
 //     "value" topic:8 offset:8 = expires:8 message    of a key: its latest message
 //     "place" topic:8 key = offset:8 expires:8        where that stands
 //     "due" expires:8 topic:8 offset:8 = key          of a value that expires
+//     "recent" topic:8 first:8 = (offset:8 expires:8 size:4 message)+
+//                                                     the journal: changes of values that have none
+//                                                     of the three rows; the last of a key counts
 //
 //   Every row but a batch stands as: row checksum:8, XXH3-64 of key and row. A release that finds a
 //   higher version in "format" refuses the store.
@@ -63,6 +67,7 @@ constexpr std::string_view kSealedPrefix = "sealed";
 constexpr std::string_view kValuePrefix = "value";
 constexpr std::string_view kPlacePrefix = "place";
 constexpr std::string_view kDuePrefix = "due";
+constexpr std::string_view kJournalPrefix = "recent";
 
 // A key of one topic.
 std::string KeyOf(std::string_view prefix, uint64_t topic) {
@@ -430,6 +435,42 @@ std::optional<DueKey> DecodeDueKey(std::string_view key) {
   due.offset = reader.Take<uint64_t>();
   if (!reader.complete()) return std::nullopt;
   return due;
+}
+
+std::string JournalKey(uint64_t topic, core::Offset first) {
+  std::string key = KeyOf(kJournalPrefix, topic);
+  PutNumber(key, first);
+  return key;
+}
+
+std::string EncodeJournal(std::string_view key, std::span<const JournalEntry> changes) {
+  size_t size = kChecksumSize;
+  for (const JournalEntry& change : changes) size += 8 + 8 + 4 + change.message.size();
+  std::string out;
+  out.reserve(size);
+  for (const JournalEntry& change : changes) {
+    PutNumber(out, change.offset);
+    PutNumber(out, static_cast<uint64_t>(change.expires_us));
+    PutNumber(out, static_cast<uint32_t>(change.message.size()));
+    out += change.message;
+  }
+  return Seal(key, std::move(out));
+}
+
+std::optional<std::vector<JournalEntry>> DecodeJournal(std::string_view key,
+                                                       std::string_view value) {
+  const auto bytes = Unseal(key, value);
+  if (!bytes) return std::nullopt;
+  BytesReader reader(*bytes);
+  std::vector<JournalEntry> changes;
+  do {
+    JournalEntry& change = changes.emplace_back();
+    change.offset = reader.Take<uint64_t>();
+    change.expires_us = static_cast<int64_t>(reader.Take<uint64_t>());
+    change.message = reader.TakeBytes(reader.Take<uint32_t>());
+  } while (!reader.rest().empty());
+  if (!reader.good()) return std::nullopt;
+  return changes;
 }
 
 std::string EncodeNumber(std::string_view key, uint64_t number) {

@@ -26,7 +26,7 @@
 namespace belfry::store {
 
 // Raised with every change that an older release would misread.
-inline constexpr uint32_t kFormatVersion = 2;
+inline constexpr uint32_t kFormatVersion = 3;
 // Of a store without topics that keep values, so that the release before can still open it.
 inline constexpr uint32_t kFormatWithoutValues = 1;
 
@@ -185,5 +185,16 @@ struct DueKey {
 };
 std::string EncodeDueKey(const DueKey& due);
 std::optional<DueKey> DecodeDueKey(std::string_view key);
+// A recent change of a value. A message without payload removes the value.
+struct JournalEntry {
+  core::Offset offset = 0;
+  int64_t expires_us = 0;
+  std::string_view message{};
+};
+// `first`: the offset of the row's first change.
+std::string JournalKey(uint64_t topic, core::Offset first);
+std::string EncodeJournal(std::string_view key, std::span<const JournalEntry> changes);
+std::optional<std::vector<JournalEntry>> DecodeJournal(std::string_view key,
+                                                       std::string_view value);
 
 }  // namespace belfry::store

@@ -73,7 +73,7 @@ std::optional<ProducerWindow> LoadWindow(RocksStore& store, uint64_t topic,
 WriteGroup::WriteGroup(const Around& around, uint64_t sequence, size_t bytes)
     : around_(around),
       sequence_(sequence),
-      values_(around.store),
+      values_(around.store, around.recent),
       batch_(RocksStore::NewBatch(bytes)),
       before_(sequence) {}
 
@@ -111,9 +111,8 @@ void WriteGroup::Append(core::Append append) {
   const size_t wanted = append.records.size();
   std::optional<DiskValues> values;
   if (settings->keys != 0) {
-    values_.Prefetch(topic->id(), append.records);
-    values.emplace(around_.store, *topic, settings->keys, around_.clock.WallUnixMicros(), values_,
-                   around_.changed.holders());
+    values.emplace(around_.store, *topic, settings->keys, around_.clock.WallUnixMicros(),
+                   values_.Prepare(topic, append.records), around_.changed.holders());
   }
   AppendPlan plan =
       PlanAppend(std::move(append), window, topic->end.head, values ? &*values : nullptr);
@@ -192,11 +191,11 @@ void WriteGroup::EncodePending() {
     if (!pending_[encoded_].records.empty()) Encode(pending_[encoded_]);
   }
   open_.clear();
-  values_.Write(batch_);
 }
 
 rocksdb::WriteBatch& WriteGroup::Finish() {
   EncodePending();
+  values_.Write(batch_);
   if (sequence_ != before_) {
     batch_.Put(around_.store.state(), SliceOf(kCommitKey), EncodeNumber(kCommitKey, sequence_));
   }
@@ -205,16 +204,18 @@ rocksdb::WriteBatch& WriteGroup::Finish() {
 }
 
 void WriteGroup::MakeVisible() {
+  around_.recent.Apply([this] {
+    for (const Pending& pending : pending_) {
+      if (pending.records.empty()) continue;
+      DiskTopic& topic = *pending.topic;
+      topic.bytes_committed.fetch_add(pending.bytes, std::memory_order_relaxed);
+      topic.UpdateBytes();
+      around_.changed.CountValues(topic);
+      topic.handle->Commit(pending.base + pending.records.size(), pending.commit);
+      around_.changed.Add(pending.topic);
+    }
+  });
   around_.changed.Expire(values_.due_us());
-  for (const Pending& pending : pending_) {
-    if (pending.records.empty()) continue;
-    DiskTopic& topic = *pending.topic;
-    topic.bytes_committed.fetch_add(pending.bytes, std::memory_order_relaxed);
-    topic.UpdateBytes();
-    around_.changed.CountValues(topic);
-    topic.handle->Commit(pending.base + pending.records.size(), pending.commit);
-    around_.changed.Add(pending.topic);
-  }
 }
 
 void WriteGroup::MarkUnknown() {

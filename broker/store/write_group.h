@@ -35,6 +35,7 @@ class WriteGroup {
     RocksStore& store;
     DiskTopics& topics;
     ChangedTopics& changed;
+    RecentValues& recent;
     ProducerCache& producers;
     const Clock& clock;
     StorageTimes& times;

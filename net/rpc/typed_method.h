@@ -9,6 +9,7 @@
 // included.
 #pragma once
 
+#include <google/protobuf/arena.h>
 #include <google/protobuf/message_lite.h>
 
 #include <functional>
@@ -17,9 +18,9 @@
 #include <string_view>
 #include <utility>
 
+#include "common/status.h"
 #include "net/rpc/call.h"
 #include "net/rpc/service_table.h"
-#include "common/status.h"
 
 namespace belfry::rpc {
 
@@ -122,15 +123,16 @@ class ServerStreamingHandler final : public CallHandler {
   ServerStreamingHandler(Call& call, const Factory& factory)
       : call_(call),
         one_request_(call, Request::default_instance().GetTypeName()),
-        factory_(factory),
-        request_(std::make_unique<Request>()) {}
+        factory_(factory) {}
 
   void OnMessage(std::string_view message) override {
     if (request_ != nullptr) one_request_.OnMessage(message, *request_);
   }
   void OnHalfClose() override {
     if (one_request_.OnHalfClose()) inner_ = factory_(*request_, call_);
-    request_ = nullptr;  // it may be large, and the stream long
+    // The request may be large, and the stream long.
+    request_ = nullptr;
+    arena_.reset();
   }
   void OnWritable() override {
     if (inner_ != nullptr) inner_->OnWritable();
@@ -145,8 +147,10 @@ class ServerStreamingHandler final : public CallHandler {
  private:
   Call& call_;
   OneRequest one_request_;
-  const Factory& factory_;            // lives in the service table
-  std::unique_ptr<Request> request_;  // until the factory has run
+  const Factory& factory_;  // lives in the service table
+  // Until the factory has run. Without an arena, each key of a Fetch would cost an allocation.
+  std::unique_ptr<google::protobuf::Arena> arena_ = std::make_unique<google::protobuf::Arena>();
+  Request* request_ = google::protobuf::Arena::CreateMessage<Request>(arena_.get());
   std::unique_ptr<CallHandler> inner_;
 };
 

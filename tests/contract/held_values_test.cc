@@ -238,7 +238,7 @@ TEST_P(HeldValuesContract, HoldersAreWatchedAgainAfterARestart) {
   EXPECT_THAT(Values(), ElementsAre("bob=1 b"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Logs, HeldValuesContract, testing::ValuesIn(LogKinds()),
+INSTANTIATE_TEST_SUITE_P(Logs, HeldValuesContract, testing::ValuesIn(ValueLogKinds()),
                          [](const auto& info) { return info.param.name; });
 
 }  // namespace

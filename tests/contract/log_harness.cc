@@ -47,6 +47,7 @@ class OpenDiskLog final : public OpenLog {
                                  .free_min = 1 << 20,
                                  .ballast = 0,
                                  .queue_bytes = around.queue_bytes,
+                                 .recent_values_bytes = around.recent_values_bytes,
                                  .holders = around.holders},
                                 around.listener, around.clock, around.log);
     if (opened.ok()) {
@@ -107,6 +108,7 @@ replicas::GroupHost::Options AloneIn(const std::string& directory,
           .disk = {.free_min = 1 << 20,
                    .ballast = 0,
                    .queue_bytes = around.queue_bytes,
+                   .recent_values_bytes = around.recent_values_bytes,
                    .holders = around.holders},
           .owner = owner,
           .listener = around.listener,
@@ -175,6 +177,23 @@ std::vector<LogKind> LogKinds() {
              if (!opened->opened()) return nullptr;
              return opened;
            }}};
+}
+
+LogKind WithValuesInRows(LogKind kind) {
+  kind.name += "InRows";
+  kind.open = [open = kind.open](LogSurroundings& around) {
+    around.recent_values_bytes = 0;
+    return open(around);
+  };
+  return kind;
+}
+
+std::vector<LogKind> ValueLogKinds() {
+  std::vector<LogKind> kinds = LogKinds();
+  for (const LogKind& kind : LogKinds()) {
+    if (kind.replay == core::ReplayKind::kDisk) kinds.push_back(WithValuesInRows(kind));
+  }
+  return kinds;
 }
 
 LogHarness::LogHarness(const LogKind& kind) : kind_(kind) {

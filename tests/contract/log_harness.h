@@ -58,6 +58,8 @@ struct LogSurroundings {
   std::string runtime_directory{};
   // Of what may wait.
   size_t queue_bytes = 64 << 20;
+  // See DiskLogOptions.
+  size_t recent_values_bytes = 32 << 20;
   HolderWatch* holders = nullptr;
   // Of a log that could not be opened.
   std::string open_error{};
@@ -83,7 +85,11 @@ struct LogKind {
 };
 void PrintTo(const LogKind& kind, std::ostream* out);
 LogKind DiskKind();
+// The same log, in which only the values of the last write are recent.
+LogKind WithValuesInRows(LogKind kind);
 std::vector<LogKind> LogKinds();
+// Each log, and those on disk also WithValuesInRows.
+std::vector<LogKind> ValueLogKinds();
 
 class LogHarness {
  public:

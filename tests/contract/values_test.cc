@@ -118,7 +118,7 @@ class ValuesContract : public testing::TestWithParam<LogKind> {
   Ref<const core::ReplayTopic> topic_;
   uint64_t waiter_ = 1000;
 };
-INSTANTIATE_TEST_SUITE_P(Logs, ValuesContract, testing::ValuesIn(LogKinds()),
+INSTANTIATE_TEST_SUITE_P(Logs, ValuesContract, testing::ValuesIn(ValueLogKinds()),
                          [](const auto& kind) { return kind.param.name; });
 
 TEST_P(ValuesContract, TheValueOfAKeyIsItsLatestMessage) {

@@ -16,14 +16,16 @@ class State(BenchCase):
         _, *found = self.measure("state")
         runs = [run for run in found if run["type"] == "run"]
         self.assertEqual([(run["scenario"], run["system"]) for run in runs], [
-            *((scenario, system) for scenario in ("memory", "disk", "expiring") for system in bench_state.LABELS),
-            *((scenario, "belfry") for scenario in ("snapshot", "get-memory", "get-disk", "size-memory", "size-disk")),
+            *((scenario, system) for scenario in ("memory", "disk", "expiring", "cold")
+              for system in bench_state.LABELS),
+            *((scenario, "belfry")
+              for scenario in ("snapshot", "get-memory", "get-disk", "get-cold", "size-memory", "size-disk")),
             ("idle", "belfry"), ("idle", "plain")])
         for run in runs:
             self.assertEqual((run["failed"], run["unknown"]), (0, 0), run)
             self.assertGreater(run["published"], 0, run)
             scenario = bench_state.SCENARIOS[run["scenario"]]
-            self.assertEqual((run["delivered"], run["gaps"]), (scenario.subscribers * bench_state.KEYS, 0), run)
+            self.assertEqual((run["delivered"], run["gaps"]), (scenario.subscribers * run["published"], 0), run)
             self.assertLessEqual(set(scenario.metrics), set(run))
 
 

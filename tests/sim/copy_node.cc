@@ -106,6 +106,7 @@ GroupHost::Options CopyNode::OptionsOfHost() {
   return {.directory = around_.folder,
           .disk = {.free_min = 1 << 20,
                    .ballast = 0,
+                   .recent_values_bytes = 16 * size_t{3000},
                    .random = [this] { return around_.random.Next() | 1; }},
           .log_bytes = 2000,
           .log_bytes_max = 10'000,

@@ -86,7 +86,7 @@ enum class Mutant : uint8_t {
   kBackBeforeValues,
   // session_publishes.cc
   kToldBeforeCommit,
-  // broker/store: latest_values.cc, memory_values.cc
+  // broker/store: latest_values.cc, value_chunk.cc
   kAddsToExpired,
   kRemovalIgnored,
   kExpiredValueRead,

@@ -173,6 +173,23 @@ void WriteMessageBatch(rpc::Call& call, const core::RecordBatch& chunk) {
   AppendChunk(call.StartMessage(ChunkSize(chunk, run)), chunk, run);
 }
 
+void WriteMessageBatch(rpc::Call& call, const core::RecordBatch& chunk,
+                       std::span<const core::Offset> offsets) {
+  std::vector<core::RecordRun> runs;
+  for (uint32_t index = 0; index < offsets.size(); ++index) {
+    if (index == 0 || offsets[index] != offsets[index - 1] + 1) {
+      runs.push_back({.topic = chunk.topic().name(),
+                      .base = {chunk.topic().epoch(), offsets[index]},
+                      .first_index = index});
+    }
+    ++runs.back().count;
+  }
+  rpc::ByteChain& out =
+      call.StartMessage(chunk.bytes().size() + RunsSize(kMessageBatchRunsField, runs));
+  AppendAsBatch(out, chunk.bytes());
+  AppendRuns(out, kMessageBatchRunsField, runs);
+}
+
 void WriteMessageBatch(rpc::Call& call, std::span<const core::Parcel> parcels) {
   const std::vector<core::RecordRun>& runs = RunsOf(parcels);
   AppendBatch(call.StartMessage(BatchSize(parcels, runs)), parcels, runs);

@@ -26,5 +26,8 @@ void WriteBatchResponse(rpc::Call& call, const core::RecordBatch& chunk);
 // MessageBatch{messages, runs}
 void WriteMessageBatch(rpc::Call& call, const core::RecordBatch& chunk);
 void WriteMessageBatch(rpc::Call& call, std::span<const core::Parcel> parcels);
+// `offsets`: of the chunk's messages, which need not be consecutive.
+void WriteMessageBatch(rpc::Call& call, const core::RecordBatch& chunk,
+                       std::span<const core::Offset> offsets);
 
 }  // namespace belfry::frontend::grpc

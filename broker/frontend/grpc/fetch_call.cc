@@ -48,6 +48,11 @@ void FetchCall::OnRecords(std::span<const core::Parcel> records) {
   WriteMessageBatch(call_, records);
 }
 
+bool FetchCall::OnValues(const core::RecordBatch& chunk, std::span<const core::Offset> offsets) {
+  WriteMessageBatch(call_, chunk, offsets);
+  return true;
+}
+
 void FetchCall::OnRemoved(const core::ReplayTopic& topic, core::Offset through,
                           const std::optional<core::Gap>& gap) {
   v1::MessageBatch nothing;

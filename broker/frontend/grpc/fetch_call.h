@@ -31,6 +31,7 @@ class FetchCall final : public rpc::CallHandler, private core::History::Reader {
   bool writable() const override { return call_.writable(); }
   void OnChunk(const Ref<const core::RecordBatch>& chunk) override;
   void OnRecords(std::span<const core::Parcel> records) override;
+  bool OnValues(const core::RecordBatch& chunk, std::span<const core::Offset> offsets) override;
   void OnRemoved(const core::ReplayTopic& topic, core::Offset through,
                  const std::optional<core::Gap>& gap) override;
   void OnCount(uint64_t values) override;

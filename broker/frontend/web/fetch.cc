@@ -27,7 +27,7 @@ StatusOr<core::History::Request> Read(const Query& query, const core::Broker& br
   const Status valid =
       ValidateFilter({FilterKind::kLiteral, wanted.topic}, broker.limits().topic_bytes_max);
   if (!valid.ok()) return valid;
-  for (const std::string_view key : query.All("key")) wanted.keys.emplace(key);
+  for (const std::string_view key : query.All("key")) wanted.keys.emplace_back(key);
   if (const auto from = query.Find("from")) {
     auto start = ParseStart(*from, broker);
     if (!start.ok()) return start.status();

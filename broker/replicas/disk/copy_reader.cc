@@ -68,23 +68,20 @@ Ref<store::DiskTopic> CopyReader::Find(const ReplayTopic& topic) {
 }
 
 std::optional<core::ReadAnswer> CopyReader::Read(const core::ReadRequest& request) {
+  // Only the leader has the table of recent values.
+  if (request.values) return std::nullopt;
   Ref<store::DiskTopic> topic = Find(*request.topic);
   if (!topic) {
     LearnNames();
     topic = Find(*request.topic);
   }
   if (!topic || topic->handle->head() <= request.from) return std::nullopt;
-  if (request.values) {
-    // Values that have come since are not here yet.
-    if (topic->handle->head() < request.to) return std::nullopt;
-  } else if (topic->handle->floor() > request.from) {
-    // What was removed, the leader knows best.
-    return std::nullopt;
-  }
+  // What was removed, the leader knows best.
+  if (topic->handle->floor() > request.from) return std::nullopt;
   core::ReadRequest here = request;
   here.topic = topic->handle;
   core::ReadAnswer answer = reader_.Read(here);
-  if (answer.error != ErrorCode::kNone || (!answer.chunk && !request.values)) return std::nullopt;
+  if (answer.error != ErrorCode::kNone || !answer.chunk) return std::nullopt;
   answer.head = std::max(answer.head, request.topic->head());
   return answer;
 }

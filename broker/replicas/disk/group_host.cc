@@ -278,7 +278,7 @@ void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
     const ReplicaLog::Stored stored = votes_->Load(group);
     const std::pair last(stored.runs.back().term, stored.last);
     if (view.as_of != 0 && last >= std::pair(view.term, view.as_of)) return;
-    copy.state = CopyState::kDeleting;
+    copy.state = CopyState::kPaused;
     if (!std::exchange(copy.dropped, true) && !Mutated(Mutant::kDropForgotten)) {
       SetNote(DroppedNote(group), "yes");
     }
@@ -362,7 +362,7 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
   Copy& copy = copies_.at(group);
   replicas_->Pause(group);
   orphans_.erase(group);
-  copy.state = CopyState::kReplacing;
+  copy.state = CopyState::kPaused;
   // Others may have acknowledged it with this member.
   struct Rest {
     std::vector<LogEntry> entries;
@@ -531,6 +531,14 @@ void GroupHost::OnDropped(GroupId group, uint64_t token) {
 
 void GroupHost::Apply(GroupId group, std::span<const LogEntry> entries) {
   Copy& copy = copies_.at(group);
+  // The log that this node has led must not see what a later leader has written.
+  if (copy.led_term != 0 && !entries.empty() && entries.back().term > copy.led_term) {
+    const auto own = static_cast<size_t>(std::ranges::count_if(
+        entries, [&](const LogEntry& entry) { return entry.term <= copy.led_term; }));
+    Apply(group, entries.first(own));
+    StepDown(group, copy);
+    entries = entries.subspan(own);
+  }
   copy.log->Apply(entries);
   const Replicas::State& state = replicas_->state(group);
   for (const LogEntry& entry : entries) {
@@ -640,7 +648,6 @@ bool GroupHost::IsFirst(const Copy& copy) const {
   return Contains(copy.first, self()) && !has_gone;
 }
 
-// Not while threads.leads deletes or replaces the copy, because that writes the log's members.
 GroupMembers GroupHost::MembersOf(const Copy& copy) const {
   if (copy.superseded) return {};
   GroupMembers members = copy.log->members();
@@ -742,7 +749,7 @@ void GroupHost::ReportView(GroupId group, Copy& copy) {
 
 void GroupHost::TakeCopy(GroupId group, MemberId from) {
   replicas_->Pause(group);
-  copies_.at(group).state = CopyState::kReplacing;
+  copies_.at(group).state = CopyState::kPaused;
   const bool began = IsFirst(copies_.at(group));
   const Term term = replicas_->state(group).term;
   threads_.leads([this, group, from, began, term, log = Find(group)] {

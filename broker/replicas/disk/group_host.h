@@ -202,12 +202,11 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
     std::string entry;
     bool under_way = false;
   };
-  // While a copy is deleted or replaced, on threads.leads, its member is paused.
   enum class CopyState : uint8_t {
     kActive,
-    kDeleting,
-    // By another member's copy, or by a recovered one.
-    kReplacing,
+    // Its member waits while threads.leads deletes the copy, or replaces it by another member's or
+    // a recovered one.
+    kPaused,
   };
   struct Copy {
     std::unique_ptr<GroupLog> log{};

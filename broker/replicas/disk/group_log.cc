@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -137,7 +138,17 @@ void GroupLog::Take(Opened opened) {
   }
   applied_ = opened.applied;
   applied_term_ = opened.applied_term;
-  members_ = std::move(opened.members);
+  SetMembers(std::move(opened.members));
+}
+
+GroupMembers GroupLog::members() const {
+  MutexLock lock(mutex_);
+  return members_;
+}
+
+void GroupLog::SetMembers(GroupMembers members) {
+  MutexLock lock(mutex_);
+  members_ = std::move(members);
 }
 
 bool GroupLog::Replace(const std::string& path, MemberId self, bool began, Term term) {
@@ -190,9 +201,9 @@ bool GroupLog::Recover(std::span<const LogEntry> rest, const GroupMember& self, 
           ? Status()
           : BeginEpochs(*store_, around_.directory, batch, around_.options.random, around_.log);
   if (!begun.ok()) store::FailStop(around_.log, "a read", around_.directory, MessageOf(begun));
-  members_ = {self};
+  SetMembers({self});
   batch.Put(store_->state(), store::SliceOf(kMembersKey),
-            store::Seal(kMembersKey, TextOf(members_)));
+            store::Seal(kMembersKey, TextOf(members())));
   applied_ += kLostEntriesMax;
   Write(batch, {.index = applied_, .term = term});
   // Before the group's log says the same.
@@ -234,7 +245,7 @@ void GroupLog::Apply(std::span<const LogEntry> entries) {
     if (said.kind == Entry::Kind::kChanges && said.term == entry.term) {
       batch = rocksdb::WriteBatch{std::string(said.changes)};
     } else if (said.kind == Entry::Kind::kMembers) {
-      members_ = ReadGroupMembers(said.members);
+      SetMembers(ReadGroupMembers(said.members));
       batch.Put(store_->state(), store::SliceOf(kMembersKey),
                 store::Seal(kMembersKey, std::string(said.members)));
     } else {
@@ -300,6 +311,8 @@ void GroupLog::Lead(Term term) {
   store::DiskLog& led = *inner;
   {
     MutexLock lock(mutex_);
+    // The log may have been read while the next leader changed it.
+    if (term <= ended_term_) led.StepDown();
     term_ = term;
     inner_.swap(inner);
   }
@@ -326,6 +339,10 @@ void GroupLog::Finish(Term term) {
 }
 
 void GroupLog::StepDown(Term term) {
+  {
+    MutexLock lock(mutex_);
+    ended_term_ = std::max(ended_term_, term);
+  }
   if (const auto log = InnerOf(term)) log->StepDown();
 }
 

@@ -87,7 +87,7 @@ class GroupLog final : public store::TopicStore {
   // Of that entry; 0: unknown.
   Term applied_term() const { return applied_term_; }
   // As of then. None: those that the group began with.
-  const GroupMembers& members() const { return members_; }
+  GroupMembers members() const;
   void Apply(std::span<const LogEntry> entries);
   // What it has applied until now survives the process; false: not yet. Until then it is applied
   // again in the next life, from the group's log, so that each message is logged once. Thread-safe.
@@ -178,6 +178,7 @@ class GroupLog final : public store::TopicStore {
   std::shared_ptr<store::DiskLog> inner() const;
   // The same, or none if it leads in another term.
   std::shared_ptr<store::DiskLog> InnerOf(Term term) const;
+  void SetMembers(GroupMembers members);
   void Write(rocksdb::WriteBatch& batch, const LogEntry& last);
 
   const Around around_;
@@ -190,11 +191,13 @@ class GroupLog final : public store::TopicStore {
   std::unique_ptr<CopyReader> reader_ BELFRY_GUARDED_BY(reading_);
   std::atomic<LogIndex> applied_{0};
   Term applied_term_ = 0;
-  GroupMembers members_;
   // Of `threads.leads`: logs that are open over it.
   int logs_ = 0;
   std::atomic<Term> term_{0};
   mutable Mutex mutex_;
+  // The last term for which StepDown was called, maybe before Lead had opened its log.
+  Term ended_term_ BELFRY_GUARDED_BY(mutex_) = 0;
+  GroupMembers members_ BELFRY_GUARDED_BY(mutex_);
   // Destroyed on `threads.leads`, whichever thread used it last.
   std::shared_ptr<store::DiskLog> inner_ BELFRY_GUARDED_BY(mutex_);
 };

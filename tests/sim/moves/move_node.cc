@@ -28,6 +28,8 @@ struct MoveNode::Process {
                                         .free_min = 1 << 20,
                                         .ballast = 0,
                                         .readers = 1,
+                                        // Small, so that values are recent and in rows.
+                                        .recent_values_bytes = 3000,
                                         .random = [this] { return around.random.Next() | 1; }},
                                        around.listener, around.clock, around.log);
     if (!opened.ok()) return opened.status();

@@ -158,7 +158,7 @@ std::unique_ptr<Exchange> ListSubscriptions(Asker& asker, const Request& request
   if (const auto subscriber = DecodePathSegment(path.substr(path.rfind('/') + 1));
       !topic && subscriber && !subscriber->empty()) {
     topic = SubscriptionsAt(path.substr(0, path.rfind('/')), /*is_pattern=*/false);
-    wanted.keys.emplace(*subscriber);
+    wanted.keys.emplace_back(*subscriber);
   }
   if (!topic) {
     return Refuse(asker, 404,

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_test(store_memory_test
-  SOURCES append_plan_test.cc chunk_test.cc due_topics_test.cc producer_window_test.cc
+  SOURCES append_plan_test.cc chunk_test.cc due_topics_test.cc producer_window_test.cc value_table_test.cc
   THREADS on_demand_worker_test.cc workers_test.cc
   DEPS belfry_store_memory rapidcheck rapidcheck_gtest
   LABELS unit)
@@ -13,7 +13,7 @@ belfry_test(store_test
   LABELS unit)
 belfry_test(disk_log_test
   THREADS disk_damage_test.cc disk_full_test.cc disk_keeper_test.cc disk_log_test.cc disk_recovery_test.cc
-          disk_retention_test.cc moving_log_test.cc restoring_test.cc
+          disk_retention_test.cc moving_log_test.cc recent_values_test.cc restoring_test.cc
   DEPS belfry_belfryd_process belfry_log_harness belfry_restoring
   LABELS unit TIMEOUT 600)
 

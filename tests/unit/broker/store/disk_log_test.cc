@@ -155,7 +155,7 @@ TEST_F(DiskLogTest, ANewerFormatIsRefused) {
     for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
     delete db;
   }
-  EXPECT_THAT(OpenError(), HasSubstr("was written by a newer release (format 3, this one knows 2); "
+  EXPECT_THAT(OpenError(), HasSubstr("was written by a newer release (format 4, this one knows 3); "
                                      "start that release"));
 }
 

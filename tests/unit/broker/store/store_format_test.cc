@@ -157,6 +157,17 @@ TEST(StoreFormat, RowsOfValues) {
   EXPECT_FALSE(DecodeDueKey(value_key));
 }
 
+TEST(StoreFormat, JournalOfValues) {
+  const std::string key = JournalKey(5, 1000);
+  EXPECT_EQ(key, Golden("journal-key", key));
+  const std::vector<JournalEntry> changes = {{.offset = 1000, .expires_us = 77, .message = "one"},
+                                             {.offset = 1002, .message = "another"}};
+  const std::string row = EncodeJournal(key, changes);
+  EXPECT_EQ(row, Golden("journal", row));
+  EXPECT_EQ(EncodeJournal(key, DecodeJournal(key, row).value()), row);
+  EXPECT_FALSE(DecodeJournal(JournalKey(5, 1001), row));
+}
+
 TEST(StoreFormat, EveryFlippedBitAndEveryOtherKeyIsNoticed) {
   const std::string batch = EncodeBatch(kHead, Records());
   for (size_t bit = 0; bit < batch.size() * 8; ++bit) {

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/store/memory_log.h"
+#include "common/wire/header_block.h"
 #include "tests/support/log_lines.h"
 #include "tests/support/temp_folder.h"
 
@@ -34,8 +35,10 @@ class WriteGroupTest : public testing::Test, private core::CommitListener {
   }
   // Whether an append to it waits for a sync.
   bool TellsStored(const Ref<DiskTopic>& topic) {
-    WriteGroup group({*rocks_, topics_, changed_, producers_, clock_, times_, counters_, damaged_},
-                     0, 1000);
+    RecentValues recent(*rocks_, 0);
+    WriteGroup group(
+        {*rocks_, topics_, changed_, recent, producers_, clock_, times_, counters_, damaged_}, 0,
+        1000);
     wire::PublishView publish;
     publish.topic = "a";
     core::Append append{.topic = topic->handle};
@@ -90,6 +93,25 @@ TEST_F(WriteGroupTest, ATopicIsSyncedUntilItsRowSaysOtherwise) {
   EXPECT_TRUE(TellsStored(topic));
   topic->durability = Durability::kAsync;
   EXPECT_FALSE(TellsStored(topic));
+}
+
+TEST_F(WriteGroupTest, AnAdditionFindsTheSumFromBeforeAChangeOfTheStoreInTheSameWrite) {
+  const Ref<DiskTopic> topic = Make(Durability::kSync);
+  topics_.Configure("a", {.replay = core::ReplayKind::kDisk, .keys = 10});
+  RecentValues recent(*rocks_, 0);
+  WriteGroup group(
+      {*rocks_, topics_, changed_, recent, producers_, clock_, times_, counters_, damaged_}, 0,
+      1000);
+  wire::HeaderBlock headers;
+  headers.Add("belfry-add", "1");
+  for (int i = 0; i < 2; ++i) {
+    group.Append({.topic = topic->handle,
+                  .sequences = {{1, 1}},
+                  .records = {core::Record::Encode(
+                      {.topic = "a", .payload = {}, .key = "n", .headers = headers.view()}, {})}});
+    group.Change([](rocksdb::WriteBatch&) {});
+  }
+  EXPECT_EQ(group.TakeCommits().back().settled.back().parts.at(0).sum, 2);
 }
 
 }  // namespace

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/store/recent_values.h"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <utility>
+
+#include "broker/store/value_rows.h"
+#include "common/check.h"
+#include "common/wire/message_view.h"
+
+namespace belfry::store {
+namespace {
+
+using State = RecentValues::Topic::State;
+
+// The journal is trimmed row by row.
+constexpr size_t kRowBytesMax = 256 << 10;
+// The memory of a row and of a change, beside the messages. A row may be all that a table has.
+constexpr size_t kRowOverhead = 512;
+constexpr size_t kChangeOverhead = 32;
+// How many obsolete rows a write deletes, beside one for each row that it adds.
+constexpr size_t kObsoleteRowsMax = 16;
+
+size_t BytesOf(std::span<const JournalEntry> changes) {
+  size_t bytes = kRowOverhead;
+  for (const JournalEntry& change : changes) bytes += kChangeOverhead + change.message.size();
+  return bytes;
+}
+
+}  // namespace
+
+std::vector<std::string> RecentValues::Load(const DiskTopics& topics) {
+  std::vector<std::string> damaged;
+  std::vector<DiskTopics::Entry> all = topics.All();
+  std::ranges::sort(all, {}, [](const DiskTopics::Entry& entry) { return entry.topic->id(); });
+  const std::string end = JournalKey(std::numeric_limits<uint64_t>::max(), 0);
+  const rocksdb::Slice bound(end);
+  rocksdb::ReadOptions options = CheckedReads();
+  options.fill_cache = false;
+  options.iterate_upper_bound = &bound;
+  const std::unique_ptr<rocksdb::Iterator> at(store_.db().NewIterator(options, store_.state()));
+  at->Seek(JournalKey(0, 0));
+  for (const auto& [log, settings] : all) {
+    if (!at->Valid() && at->status().ok()) break;
+    const std::string first = JournalKey(log->id(), 0);
+    const std::string last = JournalKey(log->id() + 1, 0);
+    if (!at->Valid() || ViewOf(at->key()) < first) at->Seek(first);
+    const auto has_row = [&] { return at->Valid() && ViewOf(at->key()) < last; };
+    if (!has_row() && (at->status().ok() || settings.keys == 0)) continue;
+    const auto topic = std::make_shared<Topic>(log);
+    for (; has_row(); at->Next()) {
+      const auto changes = DecodeJournal(ViewOf(at->key()), ViewOf(at->value()));
+      if (!changes) break;
+      Add(topic, *changes);
+    }
+    if (has_row() || !at->status().ok()) {
+      topic->state = State::kDamaged;
+      damaged.push_back(log->handle->name());
+    }
+    MutexLock lock(mutex_);
+    topics_[log->id()] = topic;
+    Update(*topic);
+  }
+  return damaged;
+}
+
+void RecentValues::Add(const std::shared_ptr<Topic>& topic, std::span<const JournalEntry> changes) {
+  for (const JournalEntry& change : changes) {
+    wire::MessageView message;
+    BELFRY_CHECK(wire::MessageView::Parse(change.message, &message));
+    if (message.payload.empty()) {
+      topic->table.Remove(message.key);
+    } else {
+      topic->table.Set({.offset = change.offset, .expires_us = change.expires_us}, change.message,
+                       message.key);
+    }
+  }
+  journal_.push_back({.topic = topic,
+                      .first = changes.front().offset,
+                      .end = changes.back().offset + 1,
+                      .bytes = BytesOf(changes)});
+  bytes_ += journal_.back().bytes;
+  ++topic->journal_rows;
+}
+
+void RecentValues::Update(Topic& topic) {
+  if (topic.state == State::kDamaged || topic.state == State::kDropped) return;
+  topic.state = topic.table.count() == topic.log->end.values ? State::kComplete : State::kPartial;
+  if (topic.journal_rows == 0) topics_.erase(topic.log->id());
+}
+
+// ---- a write
+
+std::shared_ptr<RecentValues::Topic> RecentValues::Open(const Ref<DiskTopic>& log) {
+  MutexLock lock(mutex_);
+  std::shared_ptr<Topic>& topic = topics_[log->id()];
+  if (topic == nullptr) {
+    topic = std::make_shared<Topic>(log);
+    if (log->end.values == 0) topic->state = State::kComplete;
+  }
+  if (opened_.empty() || opened_.back() != topic) opened_.push_back(topic);
+  return topic;
+}
+
+bool RecentValues::Drop(const Ref<DiskTopic>& log) {
+  MutexLock lock(mutex_);
+  const auto found = topics_.find(log->id());
+  if (found == topics_.end()) return false;
+  found->second->state = State::kDropped;
+  // Until the write is applied, an empty table hides the rows from readers.
+  found->second = opened_.emplace_back(std::make_shared<Topic>(log));
+  found->second->state = State::kComplete;
+  return true;
+}
+
+void RecentValues::Record(const std::shared_ptr<Topic>& topic,
+                          std::span<const JournalEntry> changes, rocksdb::WriteBatch& batch) {
+  if (journal_.empty() && planned_.empty()) store_.RaiseFormat(batch);
+  while (!changes.empty()) {
+    size_t count = 0;
+    for (size_t bytes = 0; count < changes.size() && bytes < kRowBytesMax; ++count) {
+      bytes += changes[count].message.size();
+    }
+    const std::span<const JournalEntry> row = changes.first(count);
+    const std::string key = JournalKey(topic->log->id(), row.front().offset);
+    batch.Put(store_.state(), key, EncodeJournal(key, row));
+    planned_.push_back({.topic = topic, .changes = {row.begin(), row.end()}});
+    changes = changes.subspan(count);
+  }
+}
+
+void RecentValues::Trim(absl::FunctionRef<bool(const Topic&, std::string_view key)> is_changed,
+                        rocksdb::WriteBatch& batch) {
+  if (planned_.empty()) return;
+  size_t bytes = bytes_;
+  for (const PlannedRow& row : planned_) bytes += BytesOf(row.changes);
+  for (; trimmed_ < journal_.size(); ++trimmed_) {
+    const Row& row = journal_[trimmed_];
+    const Topic& topic = *row.topic;
+    const bool full = bytes > bytes_max_;
+    if (!full && trimmed_ >= planned_.size() + kObsoleteRowsMax) break;
+    if (topic.state == State::kComplete || topic.state == State::kPartial) {
+      std::vector<ValueTable::Entry> current;
+      topic.table.ForEach(row.first, row.end, [&](const ValueTable::Entry& entry) {
+        if (!is_changed(topic, entry.key)) current.push_back(entry);
+        return full || current.empty();
+      });
+      if (!full && !current.empty()) break;
+      PutValueRows(store_, batch, topic.log->id(), current);
+      batch.Delete(store_.state(), JournalKey(topic.log->id(), row.first));
+    }
+    bytes -= row.bytes;
+  }
+  MutexLock lock(mutex_);
+  before_write_ = std::make_shared<rocksdb::ManagedSnapshot>(&store_.db());
+}
+
+void RecentValues::Apply(absl::FunctionRef<void()> commit) {
+  if (opened_.empty()) return commit();
+  MutexLock lock(mutex_);
+  for (const PlannedRow& row : std::exchange(planned_, {})) Add(row.topic, row.changes);
+  for (; trimmed_ != 0; --trimmed_) {
+    Row& row = journal_.front();
+    row.topic->table.RemoveBefore(row.end);
+    --row.topic->journal_rows;
+    bytes_ -= row.bytes;
+    opened_.push_back(std::move(row.topic));
+    journal_.pop_front();
+  }
+  for (const std::shared_ptr<Topic>& topic : std::exchange(opened_, {})) Update(*topic);
+  before_write_.reset();
+  commit();
+}
+
+// ---- reading
+
+RecentValues::Snapshot RecentValues::Read(uint64_t topic,
+                                          absl::FunctionRef<void(const Topic&)> read) {
+  MutexLock lock(mutex_);
+  const auto found = topics_.find(topic);
+  if (found != topics_.end()) {
+    read(*found->second);
+    if (found->second->state == State::kComplete) return nullptr;
+  }
+  return before_write_ ? before_write_ : std::make_shared<rocksdb::ManagedSnapshot>(&store_.db());
+}
+
+void RecentValues::ForEachTopic(absl::FunctionRef<void(const Topic&)> read) {
+  MutexLock lock(mutex_);
+  for (const auto& [id, topic] : topics_) {
+    if (topic->state != State::kDamaged) read(*topic);
+  }
+}
+
+}  // namespace belfry::store

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Values of one topic's keys in memory. Their messages are packed into segments in the order of
+// their offsets, without the topic's name, and a hash table finds them by key:
+//
+//     segment   │ first offset │ header [expiry] message │ header [expiry] message │ …
+//
+// A value that is replaced or removed leaves a hole. A segment is packed again when a third of it
+// is holes.
+//
+// Threads: Confined to its owner. Ownership: the budget, which is charged with the segments,
+// outlives the table.
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_set.h>
+#include <absl/functional/function_ref.h>
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/core/message/memory_budget.h"
+#include "broker/store/latest_values.h"
+#include "broker/store/value_chunk.h"
+
+namespace belfry::store {
+
+class ValueTable {
+ public:
+  using Value = LatestValues::Value;
+  // The views are valid until the table changes.
+  struct Entry {
+    Value value{};
+    std::string_view key{};
+    // The encoded message, in two parts.
+    std::string_view head{};
+    std::string_view rest{};
+
+    std::string message() const { return std::string(head).append(rest); }
+  };
+
+  // `budget`: may be null.
+  ValueTable(std::string_view topic, core::MemoryBudget* budget);
+  ValueTable(const ValueTable&) = delete;
+  ValueTable& operator=(const ValueTable&) = delete;
+  ~ValueTable();
+
+  uint64_t count() const { return index_.size(); }
+  std::optional<Entry> Find(std::string_view key) const;
+  // Faster than one Find for each. Calls `visit` for the keys that have a value, with their index.
+  void FindAll(std::span<const std::string_view> keys,
+               absl::FunctionRef<void(size_t index, const Entry&)> visit) const;
+  std::optional<Entry> At(core::Offset offset) const;
+  // In the order of offsets, until `visit` returns false.
+  void ForEach(core::Offset from, core::Offset to,
+               absl::FunctionRef<bool(const Entry&)> visit) const;
+  // Adds the values that the chunk's request asks for.
+  void Read(ValueChunk& chunk) const;
+
+  // The offset is higher than all before. `key` is a part of `message`.
+  void Set(const Value& value, std::string_view message, std::string_view key);
+  void Remove(std::string_view key);
+  void RemoveBefore(core::Offset end);
+
+  // When the first value expires.
+  int64_t due_us() const {
+    return due_.empty() ? std::numeric_limits<int64_t>::max() : due_.begin()->first;
+  }
+  // The first `most` values that have expired, in the order of offsets.
+  std::vector<Entry> Expired(int64_t now_us, size_t most) const;
+  bool has_held() const { return !due_.empty() && due_.rbegin()->first == LatestValues::kHeld; }
+
+ private:
+  struct Header;
+  struct Segment {
+    // Never grows beyond its first capacity, because the index points into it.
+    std::vector<char> bytes{};
+    // Bytes of values, without holes.
+    size_t live = 0;
+  };
+  // By their first offset, which stays when that value goes.
+  using Segments = absl::btree_map<core::Offset, Segment>;
+  struct Slot {
+    mutable Header* header = nullptr;
+  };
+  struct HashedKey {
+    std::string_view key{};
+    size_t hash = 0;
+  };
+  // Equal to any key with a similar hash, so that a search does not read the key of a value.
+  struct Hash {
+    size_t hash = 0;
+  };
+  // The hash and the equality of slots and keys.
+  struct ByKey {
+    using is_transparent = void;
+    size_t operator()(std::string_view key) const;
+    size_t operator()(Slot slot) const;
+    size_t operator()(const HashedKey& key) const { return key.hash; }
+    size_t operator()(Hash hash) const { return hash.hash; }
+    bool operator()(Slot slot, std::string_view key) const;
+    bool operator()(Slot slot, const HashedKey& key) const { return (*this)(slot, key.key); }
+    bool operator()(Slot /*slot*/, Hash /*hash*/) const { return true; }
+    bool operator()(Slot one, Slot other) const;
+  };
+
+  // Calls visit(size_t index, const Header&).
+  template <class Keys, class Visit>
+  void FindHeaders(const Keys& keys, const Visit& visit) const;
+  Entry EntryOf(const Header& header) const;
+  // `room`: for values.
+  Segment NewSegment(core::Offset first, size_t room);
+  // The last segment, or a new one if that cannot take the value.
+  Segments::iterator SegmentFor(core::Offset offset, size_t size);
+  // Makes a hole of a value that the index no longer has.
+  void Release(Header& header);
+  void PackIfSparse(core::Offset first);
+
+  // How messages of the topic begin: with its name.
+  std::string topic_field_;
+  core::MemoryBudget* const budget_;
+  Segments segments_;
+  // The segment with the latest hole. Values often change in the order in which they were set, so
+  // it is not packed until a hole is made elsewhere: it may be empty by then.
+  core::Offset latest_hole_ = 0;
+  // The capacity of all segments.
+  size_t bytes_ = 0;
+  absl::flat_hash_set<Slot, ByKey, ByKey> index_;
+  absl::btree_set<std::pair<int64_t, core::Offset>> due_;
+};
+
+}  // namespace belfry::store
