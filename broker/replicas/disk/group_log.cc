@@ -309,12 +309,18 @@ void GroupLog::Lead(Term term) {
     });
   });
   store::DiskLog& led = *inner;
-  {
+  const auto install = [&](bool even_if_ended) {
     MutexLock lock(mutex_);
-    // The log may have been read while the next leader changed it.
-    if (term <= ended_term_) led.StepDown();
+    if (term <= ended_term_ && !even_if_ended) return false;
     term_ = term;
     inner_.swap(inner);
+    return true;
+  };
+  if (!install(false)) {
+    // The store may have been read while the next leader changed it. Not under the lock, because
+    // StepDown calls the listener.
+    led.StepDown();
+    install(true);
   }
   led.ReportHeldValues();
 }
