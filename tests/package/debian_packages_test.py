@@ -63,7 +63,7 @@ class DebianPackages(unittest.TestCase):
         (folder / "DEBIAN/md5sums").unlink()
         with open(folder / "etc/belfry/belfry.toml", "a", encoding="utf-8") as settings:
             settings.write("# as it was\n")
-        run("dpkg-deb", "-b", folder, self.stage.folder / "older.deb")
+        run("dpkg-deb", "-Znone", "-b", folder, self.stage.folder / "older.deb")
         return self.stage.folder / "older.deb"
 
     def first_headers(self):
@@ -75,7 +75,7 @@ class DebianPackages(unittest.TestCase):
         control = folder / "DEBIAN/control"
         control.write_text(re.sub(r"^Depends: .*\n", "", control.read_text(), flags=re.MULTILINE))
         (folder / "DEBIAN/md5sums").unlink()
-        run("dpkg-deb", "-b", folder, self.stage.folder / "first.deb")
+        run("dpkg-deb", "-Znone", "-b", folder, self.stage.folder / "first.deb")
         return self.stage.folder / "first.deb"
 
     def run_as_the_unit(self):
