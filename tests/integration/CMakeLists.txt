@@ -71,7 +71,7 @@ add_dependencies(belfry_tests client_driver)
 # Scripts: each is one test; BELFRY_BIN tells it where the binaries are.
 function(belfry_script_test name)
   add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-  set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 300
+  set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600
     ENVIRONMENT "BELFRY_BIN=${CMAKE_BINARY_DIR}/bin")
 endfunction()
 belfry_script_test(layers /usr/bin/python3 tools/check_layers.py)

@@ -149,7 +149,7 @@ class ClusterBackup(ClusterCase):
         first = self.start_keeper("a", **more)
         nodes = [first, *(self.start_keeper(name, first.peer, **more) for name in "bc")]
         for node in nodes:
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
         return nodes
 
     def publish(self, node, *topics):

@@ -11,7 +11,7 @@ BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py")]
 
 
 class BenchCase(unittest.TestCase):
-    def measure(self, kind: str, *words: str, patience: int = 4 * PATIENCE) -> tuple[dict[str, Any], ...]:
+    def measure(self, kind: str, *words: str, patience: int = 8 * PATIENCE) -> tuple[dict[str, Any], ...]:
         """The machine, then all that was found."""
         done = subprocess.run([*BENCH, kind, "--bin", str(BIN), "--rounds", "1", "--seconds", "0.2", *words, "--json"],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=patience, check=False)

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 from bench_case import BenchCase
-from processes import PATIENCE, ROOT
+from processes import ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
 import bench_cluster
@@ -14,7 +14,7 @@ import bench_cluster
 
 class Cluster(BenchCase):
     def test_everything_in_small(self):
-        found = self.measure("cluster", patience=8 * PATIENCE)
+        found = self.measure("cluster")
         runs = {(each["scenario"], each["system"]): each for each in found if each["type"] == "run"}
         self.assertEqual(set(runs), {(scenario, system) for scenario in bench_cluster.SCENARIOS
                                      for system in bench_cluster.LABELS

@@ -32,7 +32,7 @@ class ClusterNodes(ClusterCase):
         nodes = {names[0]: first, **{name: self.start_keeper(name, first.peer, **how) for name in names[1:]}}
         for name, node in nodes.items():
             self.await_states(node, **{each: "self" if each == name else "up" for each in names})
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
         return nodes
 
     def publish(self, node, topic, payload):
@@ -195,7 +195,7 @@ class ClusterNodes(ClusterCase):
         self.stage.end(nodes.pop("c").process)
         (self.stage.folder / "c").rename(self.stage.folder / "d")
         nodes["d"] = self.start_keeper("d", nodes["a"].peer)
-        self.ok("wait", "--server", nodes["d"].server)
+        self.await_ready(nodes["d"].server)
 
     def test_a_node_with_another_id_keeps_its_copies(self):
         nodes = self.town("abc")
@@ -225,7 +225,7 @@ class ClusterNodes(ClusterCase):
         self.rename_c(nodes)
         self.end(nodes, "d")
         nodes["d"] = self.start_keeper("d", nodes["a"].peer)
-        self.ok("wait", "--server", nodes["d"].server)
+        self.await_ready(nodes["d"].server)
         server = ("--server", nodes["d"].server)
         self.assertIn("d has all", self.ok("cluster", "add", "d", *server))
         self.assertIn("c keeps no copies", self.ok("cluster", "remove", "c", *server))
@@ -245,7 +245,7 @@ class ClusterNodes(ClusterCase):
             kept = kept or f"belfry-{socket.gethostname()}-{ports['grpc']}"
             node = self.start("x", ports=ports, config=topics, sets=[
                 "node.id=", f"node.data_dir={self.stage.folder}/x", f"cluster.nodes={kept}"])
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
             self.assertEqual(self.of(node, "status")[0]["node"], kept)
             self.stage.end(node.process)
         self.assertIn("node.id is not set, so the node keeps the one", node.text())

@@ -66,7 +66,7 @@ class ClusterCase(CommandCase):
         nodes = [first, *(self.start(name, first.peer) for name in names[1:])]
         for name, node in zip(names, nodes):
             self.await_states(node, **{each: "self" if each == name else "up" for each in names})
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
         return nodes
 
     def subscribe(self, node, *words):
@@ -283,7 +283,7 @@ class Cluster(ClusterCase):
     def test_clients_of_a_node_that_is_gone_move_to_another(self):
         a, b = self.join("a", "b")
         # Before, a sends nobody there.
-        self.ok("wait", "--server", b.server)
+        self.await_ready(b.server)
         # It knows a alone, until a tells it of b.
         sub = self.subscribe(a, "town")
         a.process.send_signal(signal.SIGKILL)

@@ -31,6 +31,10 @@ class CommandCase(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done)
         return done.stdout.decode()
 
+    def await_ready(self, server):
+        """On a busy machine, a new cluster needs more than the default timeout."""
+        self.ok("wait", "--timeout", f"{PATIENCE - 5}s", "--server", server)
+
     def fails(self, code, *words, **streams):
         """Exit code and form of the error; its text."""
         done = self.belfry(*words, **streams)

@@ -83,7 +83,7 @@ class CopiesInSight(ClusterCase):
         server = self.nodes["a"].server
         eventually("they are missed", lambda: "node c lacks copies" in self.belfry(
             "wait", "--copies", "--timeout", "1s", "--server", server).stderr.decode())
-        self.ok("wait", "--server", server)
+        self.await_ready(server)
         # It has its own.
         self.assertEqual(self.page(self.nodes["a"], "readyz?copies")[0], 200)
         self.nodes["c"] = self.start_keeper("c")

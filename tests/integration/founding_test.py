@@ -34,24 +34,24 @@ class Founding(ClusterCase):
     def test_three_nodes_with_the_same_seeds_keep_three_copies(self) -> None:
         nodes = {name: self.begin(name, *"abc") for name in "abc"}
         for node in nodes.values():
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
         eventually("it takes a message", lambda: self.stored(nodes["c"], "log.1", "first", "replicated"))
         # A node that comes later uses the same topics.
         nodes["d"] = self.begin("d", *"abc")
-        self.ok("wait", "--server", nodes["d"].server)
+        self.await_ready(nodes["d"].server)
         self.assertEqual(self.payloads(nodes["d"], "log.1"), ["first"])
         # What they have decided holds whatever their seeds are.
         for name in "abc":
             self.stage.end(nodes[name].process)
             nodes[name] = self.begin(name, "a" if name != "a" else "b")
-            self.ok("wait", "--server", nodes[name].server)
+            self.await_ready(nodes[name].server)
         eventually("it takes a message", lambda: self.stored(nodes["d"], "log.1", "second", "replicated"))
         self.assertEqual(self.payloads(nodes["a"], "log.1"), ["first", "second"])
 
     def test_topics_wait_until_all_were_there_once(self) -> None:
         nodes = {name: self.begin(name, *"abc", timeout="1s") for name in "ab"}
         for node in nodes.values():
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
         missing = f"missing: the node at {self.address('c')}"
         eventually("c is missing", lambda: missing in nodes["a"].readiness()[1])
         self.assertIn("no node keeps topics with replay yet", self.fails(
@@ -67,7 +67,7 @@ class Founding(ClusterCase):
 
     def test_nodes_with_other_seeds_wait(self) -> None:
         nodes = {"a": self.begin("a", *"ab", timeout="1s"), "b": self.begin("b", *"abc", timeout="1s")}
-        self.ok("wait", "--server", nodes["a"].server)
+        self.await_ready(nodes["a"].server)
         eventually("it says which node", lambda: "cluster.seeds here and on node b" in nodes["a"].readiness()[1])
 
     def test_a_node_with_messages_is_joined_by_empty_ones(self) -> None:
@@ -76,7 +76,7 @@ class Founding(ClusterCase):
         self.stage.end(alone.process)
         nodes = {name: self.begin(name, *"abc") for name in "abc"}
         for node in nodes.values():
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
             self.assertEqual(self.payloads(node, "log.1"), ["old"])
         self.ok("cluster", "add", "b", "c", "--server", nodes["a"].server)
         self.assertIn("three copies", self.ok("cluster", "copies", "3", "--server", nodes["b"].server))
@@ -89,7 +89,7 @@ class Founding(ClusterCase):
         name = f"localhost:{self.ports['a']['peer']}"
         nodes = {"a": self.begin("a", name), "b": self.begin("b", name)}
         for node in nodes.values():
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
         self.assertIn("belfry cluster add", nodes["b"].readiness()[1])
         self.assertIn(b"no link to a node c", self.belfry("cluster", "add", "b", "c", "--server",
                                                           nodes["a"].server).stderr)
@@ -105,7 +105,7 @@ class Founding(ClusterCase):
         self.ok("pub", "log.1", "old", "--ack", "stored", "--server", alone.server)
         self.stage.end(alone.process)
         stray = self.begin("d", "d")
-        self.ok("wait", "--server", stray.server)
+        self.await_ready(stray.server)
         self.stage.end(stray.process)
         nodes = {name: self.begin(name, "a", "b") for name in "ab"}
         eventually("it takes a message", lambda: self.stored(nodes["a"], "log.1", "new"))
@@ -125,7 +125,7 @@ class Founding(ClusterCase):
         self.config.write_text('[log]\nlevel = "info"\n')
         nodes = [self.begin(name, "a", "b") for name in "ab"]
         for node in nodes:
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
             self.assertEqual(node.readiness()[1], "ready\n")
         self.ok("pub", "log.1", "live", "--server", nodes[0].server)
         self.assertFalse((self.stage.folder / "a").exists())

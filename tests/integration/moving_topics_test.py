@@ -27,7 +27,7 @@ class MovingTopics(ClusterCase):
         nodes = {"a": first, **{name: self.start_keeper(name, first.peer, names=names, **how) for name in names[1:]}}
         for name, node in nodes.items():
             self.await_states(node, **{each: "self" if each == name else "up" for each in names})
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
         return nodes
 
     def messages(self, node, topic):

@@ -74,5 +74,5 @@ class RedisCase(CommandCase):
 
     def wait_until_linked(self, ports):
         """The node serves clients, and reaches another."""
-        self.ok("wait", "--server", f"127.0.0.1:{ports['grpc']}")
+        self.await_ready(f"127.0.0.1:{ports['grpc']}")
         eventually("they are linked", lambda: "up" in [each["state"] for each in self.belfry_of(ports, "cluster")])

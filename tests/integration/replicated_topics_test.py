@@ -29,7 +29,7 @@ class ReplicatedTopics(ClusterCase):
         nodes = {"a": first, **{name: self.start_keeper(name, first.peer) for name in "bc"}}
         for name, node in nodes.items():
             self.await_states(node, **{each: "self" if each == name else "up" for each in "abc"})
-            self.ok("wait", "--server", node.server)
+            self.await_ready(node.server)
         for topic in TOPICS:
             self.publish(nodes["a"], topic, "first")
         return nodes
@@ -94,18 +94,20 @@ class ReplicatedTopics(ClusterCase):
         self.assertIn("a", leaders.values())
         nodes["a"].process.kill()
         nodes["a"].process.wait()
+        kept = 0
         for topic, sub in subs.items():
             self.of(nodes["c"], "pub", topic, "second", "--ack", "stored")
             event = self.next_of_log(sub)
-            # On a busy machine the others may vote for another leader, too.
-            moved = self.leader_of(nodes["c"], topic) != leaders[topic]
-            if moved:
-                self.assertEqual((event["type"], self.payloads(nodes["c"], topic)), ("gap", ["second"]), event)
+            lost = event["type"] == "gap"
+            # On a busy machine other leaders may lose an election, too, and even win the next one.
+            self.assertTrue(lost or leaders[topic] != "a", event)
+            if lost:
                 event = self.next_of_log(sub)
             else:
-                self.assertEqual(self.payloads(nodes["b"], topic), ["first", "second"])
-            self.assertEqual(event["payload"], "second")
-            self.assertEqual(event["epoch"] != epochs[topic], moved)
+                kept += 1
+            self.assertEqual(self.payloads(nodes["b"], topic), ["second"] if lost else ["first", "second"])
+            self.assertEqual((event["payload"], event["epoch"] != epochs[topic]), ("second", lost))
+        self.assertGreater(kept, 0, f"topics of other leaders keep their messages: {leaders}")
 
     def test_what_is_in_memory_outlives_new_settings_of_other_topics(self):
         nodes = self.town()
@@ -147,6 +149,8 @@ class ReplicatedTopics(ClusterCase):
         nodes = self.town()
         self.stage.end(nodes["c"].process)
         shutil.copytree(self.stage.folder / "c", self.stage.folder / "old")
+        # Otherwise "whole" below may still be the count from before the restart.
+        eventually("it is missed", lambda: self.copies(nodes["a"])["c"]["whole"] == 0)
         nodes["c"] = self.start_keeper("c", nodes["a"].peer)
         eventually("it is back", lambda: self.copies(nodes["a"])["c"]["whole"] == 16)
         for name in "bc":

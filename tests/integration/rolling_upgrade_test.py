@@ -54,7 +54,7 @@ class RollingUpgrade(ClusterCase):
             self.end_node(nodes[name], "stopped")
             nodes[name] = self.start_node(name, "belfryd", nodes="")
             self.await_cluster(nodes)
-            self.ok("wait", "--server", nodes[name].server)
+            self.await_ready(nodes[name].server)
             readers = [self.subscribe(node, "chat", "--count", "1") for node in nodes.values()]
             self.ok("pub", "chat", name, "--server", nodes[name].server)
             for reader in readers:
