@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <future>
 #include <limits>
+#include <memory>
 #include <utility>
 
 namespace belfry::store {
@@ -96,7 +97,8 @@ void DiskKeeper::Turn() {
     asked.swap(asked_);
   }
   space_.Look();
-  if (asked.empty() && !merged_ && wait_clock_.Now() - passed_ < kPass) return;
+  const bool is_due = merged_ || expiry_is_behind_ || wait_clock_.Now() - passed_ >= kPass;
+  if (asked.empty() && !is_due) return;
   Pass();
   passed_ = wait_clock_.Now();
   for (const TopicStore::Done& done : asked) {
@@ -135,9 +137,15 @@ void DiskKeeper::Pass() {
 }
 
 void DiskKeeper::RemoveExpired() {
+  size_t batches = 0;
+  while (batches < kRemovalBatchesPerPass && RemoveExpiredBatch()) ++batches;
+  expiry_is_behind_ = batches == kRemovalBatchesPerPass;
+}
+
+bool DiskKeeper::RemoveExpiredBatch() {
   const int64_t now_us = clock_.WallUnixMicros();
-  if (!changed_topics_.TakeExpired(now_us)) return;
-  const DueValues due = FindDue(store_, recent_, now_us, kValuesPerPass);
+  if (!changed_topics_.TakeExpired(now_us)) return false;
+  const DueValues due = FindDue(store_, recent_, now_us, kRemovalsPerBatch);
   // What the log refuses now is tried again.
   changed_topics_.Expire(due.values.empty() ? due.next_us : now_us);
   std::map<uint64_t, core::Append> removals;
@@ -160,16 +168,27 @@ void DiskKeeper::RemoveExpired() {
     append.records.push_back(
         RemovalOf(*topic->handle, value.key, value.offset, {.time_unix_us = now_us}));
   }
+  std::vector<std::pair<Ref<const core::ReplayTopic>, Offset>> heads;
   for (auto& [topic, append] : removals) {
+    heads.emplace_back(append.topic, append.topic->head());
     append.sequences = {{.first = 1, .count = static_cast<uint32_t>(append.records.size())}};
     writer_.Append(std::move(append));
   }
-  if (stale.empty()) return;
+  const bool is_full = due.values.size() >= kRemovalsPerBatch;
+  const bool has_stale = !stale.empty();
+  if (!is_full && !has_stale) return false;
+  const auto written = std::make_shared<std::promise<void>>();
   writer_.Change(
       [this, stale = std::move(stale)](rocksdb::WriteBatch& batch) {
         for (const std::string& row : stale) batch.Delete(store_.state(), row);
       },
-      /*sync=*/false, {});
+      /*sync=*/false, [written] { written->set_value(); });
+  if (!is_full) return false;
+  written->get_future().wait();
+  // Removals that were refused wait for the next pass.
+  return !writer_.stepped_down() && (has_stale || std::ranges::any_of(heads, [](const auto& head) {
+                                       return head.first->head() != head.second;
+                                     }));
 }
 
 std::vector<DiskKeeper::Trimmed> DiskKeeper::TrimTopics(int64_t now_us) {

@@ -53,7 +53,8 @@ class DiskKeeper final : private KeeperThread::Keeper {
   static constexpr Duration kKeepClock = std::chrono::minutes(1);
   static constexpr size_t kLooksPerPass = 10'000;
   static constexpr size_t kTopicsPerPass = 1000;
-  static constexpr size_t kValuesPerPass = 10'000;
+  static constexpr size_t kRemovalsPerBatch = 10'000;
+  static constexpr size_t kRemovalBatchesPerPass = 10;
   static constexpr uint64_t kBytesPerPass = 256 << 20;
   // More tables than that wait to be merged: another one would not help.
   static constexpr uint64_t kWaitingTablesMax = 8;
@@ -72,6 +73,8 @@ class DiskKeeper final : private KeeperThread::Keeper {
   void Pass();
   // Publishes the removal of values that have expired.
   void RemoveExpired();
+  // True: the batch was full and is stored, so there may be more.
+  bool RemoveExpiredBatch();
   std::vector<Trimmed> TrimTopics(int64_t now_us);
   // False: there was nothing to do, and it waits for the next time.
   bool TrimTopic(const Ref<DiskTopic>& topic, const core::TopicSettings& settings, int64_t now_us,
@@ -121,6 +124,8 @@ class DiskKeeper final : private KeeperThread::Keeper {
   // The last pass found the disk full, and merged some tables: the next one follows at once.
   bool was_full_ = false;
   bool merged_ = false;
+  // The last pass left values that have expired: the next one follows at once, too.
+  bool expiry_is_behind_ = false;
   DueTopics<DiskTopic> due_;
 
   Mutex mutex_;

@@ -212,6 +212,27 @@ TEST_P(ValuesContract, AValueExpiresAndReadersHearOfIt) {
   EXPECT_THAT(HeadersOf(*answer.chunk), ElementsAre("belfry-removed=expired ", "", "mine=x "));
 }
 
+TEST_P(ValuesContract, OnePassRemovesTensOfThousandsOfExpiredValues) {
+  constexpr uint32_t kAppends = 25;
+  constexpr uint32_t kEach = 1000;
+  core::TopicSettings settings = *harness_.log().SettingsOf("t");
+  settings.keys = uint64_t{kAppends} * kEach;
+  Configure(settings);
+  for (uint32_t part = 0; part < kAppends; ++part) {
+    core::Append append{.topic = topic_, .sequences = {{1, kEach}}, .owner = {.waiter = ++waiter_}};
+    for (uint32_t key = part * kEach; key < (part + 1) * kEach; ++key) {
+      append.records.push_back(
+          Message(topic_, fmt::format("{}", key), "1", {{"belfry-ttl", "30s"}}).records.front());
+    }
+    harness_.log().Append(std::move(append));
+    harness_.listener().WaitFor(waiter_);
+  }
+  harness_.clock().Advance(std::chrono::seconds(31));
+  harness_.Trim();
+  EXPECT_EQ(Put("new", "1"), fmt::format("={}", 2 * kAppends * kEach));
+  EXPECT_EQ(topic_->values(), 1u);
+}
+
 TEST_P(ValuesContract, ATimeBelowAMicrosecondExpires) {
   EXPECT_EQ(Put("a", "1", {{"belfry-ttl", "500ns"}}), "=0");
   harness_.clock().Advance(std::chrono::microseconds(1));
