@@ -170,7 +170,7 @@ export class Client implements AsyncDisposable {
   /** What a topic with replay has kept, up to its end as of now. */
   fetch(topic: string, options: FetchOptions = {}): AsyncGenerator<Message, void> {
     if (this.#closed !== undefined) throw new BelfryError('CLIENT_CLOSED', 'the client was closed');
-    return fetchHistory(this.#connection, this.#options, topic, options, this.#ending.signal, this.#fetches);
+    return fetchHistory({ connection: this.#connection, connect: this.#options, closed: this.#ending.signal, shared: this.#fetches }, topic, options);
   }
 
   /**
@@ -187,7 +187,7 @@ export class Client implements AsyncDisposable {
   remove(topic: string, key: string | number, options: RemoveOptions = {}): Promise<Stored> {
     return this.#change(topic, '', () => changeOf('remove', key, options), stored => stored);
   }
-  /** Adds to the value of a key, a whole number, and resolves to the sum. A key without a value counts as 0. */
+  /** Adds to the value of a key, a whole number, and resolves to the sum, which is exact up to 2^53. A key without a value counts as 0. */
   add(topic: string, key: string | number, number: number, options: AddOptions = {}): Promise<number> {
     return this.#change(topic, '', () => changeOf('add', key, options, number), ({ sum }) => sum!);
   }

@@ -7,7 +7,7 @@ import { Backoff } from './backoff.js';
 import { SharedConnections } from './call.js';
 import type { Connection } from './connection.js';
 import { BelfryError, toError } from './errors.js';
-import { fetchHistory } from './history.js';
+import { fetchHistory, type FetchContext } from './history.js';
 import type { Message } from './message.js';
 import type { CheckedOptions } from './options.js';
 
@@ -22,18 +22,12 @@ const KEYS_MAX = 1000;
 const PATIENCE = 10_000;
 
 export class Gets {
-  readonly #connection: Connection;
-  readonly #options: CheckedOptions;
-  readonly #closed: AbortSignal;
-  readonly #connections: SharedConnections;
+  readonly #context: FetchContext;
   // By topic and key.
   readonly #asked = new Map<string, Map<string, Waiting[]>>();
 
   constructor(connection: Connection, options: CheckedOptions, closed: AbortSignal) {
-    this.#connection = connection;
-    this.#options = options;
-    this.#closed = closed;
-    this.#connections = new SharedConnections(closed);
+    this.#context = { connection, connect: options, closed, shared: new SharedConnections(closed) };
   }
 
   get(topic: string, key: string): Promise<Message | undefined> {
@@ -86,7 +80,7 @@ export class Gets {
   }
 
   #values(topic: string, keys?: Iterable<string>, onCount?: (values: number) => void): AsyncGenerator<Message, void> {
-    return fetchHistory(this.#connection, this.#options, topic, { start: 'state', keys }, this.#closed, this.#connections, onCount);
+    return fetchHistory(this.#context, topic, { start: 'state', keys }, onCount);
   }
 
   async #patiently<T>(read: () => Promise<T>): Promise<T> {
@@ -96,9 +90,9 @@ export class Gets {
       try {
         return await read();
       } catch (error) {
-        this.#closed.throwIfAborted();
+        this.#context.closed.throwIfAborted();
         if (!(error instanceof BelfryError) || !error.retryable || performance.now() > deadline) throw error;
-        await sleep(backoff.next(), undefined, { signal: this.#closed }).catch(() => {});
+        await sleep(backoff.next(), undefined, { signal: this.#context.closed }).catch(() => {});
       }
     }
   }

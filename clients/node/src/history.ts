@@ -39,24 +39,28 @@ const PATIENCE = 10_000;
 /** A fetch stays open for as long as the application takes, and a broker allows 100 calls on a connection. */
 export const SHARED_FETCHES_MAX = 50;
 
-type FetchArguments = [
-  connection: Connection, connect: CheckedOptions, topic: string, options: FetchOptions, closed: AbortSignal, shared: SharedConnections,
-  /** Asks for the number of values instead of messages. Older brokers send the messages anyway. */
-  onCount?: (values: number) => void,
-];
+/** What all fetches of a client, or all its reads of values, have in common. */
+export interface FetchContext {
+  connection: Connection;
+  connect: CheckedOptions;
+  closed: AbortSignal;
+  shared: SharedConnections;
+}
+/** Asks for the number of values instead of messages. Older brokers send the messages anyway. */
+type OnCount = (values: number) => void;
 
 // Keep this generator small. V8 optimizes the generator that runs for each message, and takes 0.2 s for one as large as fetchBatches().
-export async function* fetchHistory(...fetch: FetchArguments): AsyncGenerator<Message, void> {
-  const [, , , , closed] = fetch;
-  for await (const messages of fetchBatches(...fetch)) {
+export async function* fetchHistory(context: FetchContext, topic: string, options: FetchOptions, onCount?: OnCount): AsyncGenerator<Message, void> {
+  for await (const messages of fetchBatches(context, topic, options, onCount)) {
     for (let at = 0; at < messages.length; at++) {
-      closed.throwIfAborted();
+      context.closed.throwIfAborted();
       yield messages[at];
     }
   }
 }
 
-async function* fetchBatches(...[connection, connect, topic, options, closed, shared, onCount]: FetchArguments): AsyncGenerator<Message[], void> {
+async function* fetchBatches(context: FetchContext, topic: string, options: FetchOptions, onCount?: OnCount): AsyncGenerator<Message[], void> {
+  const { connection, connect, closed, shared } = context;
   const wrong = whyNoTopic(topic);
   if (wrong !== undefined) throw new BelfryError('BAD_TOPIC', `the topic ${wrong}`);
   if (!new CheckedFilter(topic).literal) throw new InvalidOption(`fetch: reads one topic, and ${topic} is a wildcard`);
@@ -83,7 +87,7 @@ async function* fetchBatches(...[connection, connect, topic, options, closed, sh
   const replaced = (): AsyncGenerator<Message[], void> => {
     options.onGap?.({ kind: 'gap', cause: 'topic-reset', count: undefined,
       topics: [{ topic, count: 0, epoch: next!.epoch, from: next!.offset, to: 0 }] });
-    return fetchBatches(connection, connect, topic, { ...options, limit: left, start: 'earliest' }, closed, shared);
+    return fetchBatches(context, topic, { ...options, limit: left, start: 'earliest' });
   };
 
   const addresses = connection.addresses;

@@ -20,6 +20,7 @@ export class PacketLog {
   readonly entries: Entry[] = [];
   readonly #forAll: Entry[] = [];
   readonly #byRoom = new Map<Room, Entry[]>();
+  readonly #bySender = new Map<string, Entry[]>();
   // For each sender: the first entry after which no packet is missing, and the last number.
   readonly #whole = new Map<string, Entry>();
   readonly #last = new Map<string, number>();
@@ -38,11 +39,8 @@ export class PacketLog {
     this.entries.push(entry);
     if (last === undefined || (header.previous ?? 0) > last) this.#whole.set(from, entry);
     if (header.rooms === undefined) this.#forAll.push(entry);
-    for (const room of header.rooms ?? []) {
-      const entries = this.#byRoom.get(room);
-      if (entries === undefined) this.#byRoom.set(room, [entry]);
-      else entries.push(entry);
-    }
+    else for (const room of header.rooms) addTo(this.#byRoom, room, entry);
+    addTo(this.#bySender, from, entry);
   }
 
   get last(): ReadonlyMap<string, number> {
@@ -59,7 +57,15 @@ export class PacketLog {
    * The packets that a browser at `place` has missed, each with its offset. `isDue`: whether the browser is to get a packet now.
    */
   missed(session: SessionRecord, place: Place, isDue: (from: string, number: number) => boolean): EncodedPacket[] {
-    if (this.entries.length === 0) return [];
+    // Most of the log is older than the place.
+    let first = this.entries.length;
+    for (const [from, entries] of this.#bySender) {
+      const last = place.of(from);
+      first = Math.min(first, entries.at(search(entries, ({ header }) => header.number > last))?.index ?? first);
+    }
+    if (first === this.entries.length) return [];
+    const later = (entries: Entry[] = []): Entry[] => entries.slice(search(entries, ({ index }) => index >= first));
+
     const joined = new Map<Room, Place>();
     const parsed = new Map<string, Place>();
     for (const [room, text] of session.rooms) {
@@ -69,9 +75,9 @@ export class PacketLog {
     }
     const isFor = ({ from, header: { number, except = [], flags } }: Entry): boolean =>
       number > place.of(from) && isDue(from, number) && !except.some(room => joined.has(room)) && (!flags?.local || from === session.server);
-    const entries = new Set(this.#forAll.filter(isFor));
+    const entries = new Set(later(this.#forAll).filter(isFor));
     for (const [room, since] of joined) {
-      for (const entry of this.#byRoom.get(room) ?? []) if (entry.header.number > since.of(entry.from) && isFor(entry)) entries.add(entry);
+      for (const entry of later(this.#byRoom.get(room))) if (entry.header.number > since.of(entry.from) && isFor(entry)) entries.add(entry);
     }
     const reached = place.copy();
     return [...entries].sort((one, other) => one.index - other.index).map(({ from, header, packet }) => {
@@ -79,4 +85,21 @@ export class PacketLog {
       return packet.with(reached.toString());
     });
   }
+}
+
+function addTo<Key>(lists: Map<Key, Entry[]>, key: Key, entry: Entry): void {
+  const entries = lists.get(key);
+  if (entries === undefined) lists.set(key, [entry]);
+  else entries.push(entry);
+}
+
+/** The position of the first entry that is late enough, or the length. */
+function search(entries: Entry[], isLateEnough: (entry: Entry) => boolean): number {
+  let low = 0;
+  for (let high = entries.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (isLateEnough(entries[middle])) high = middle;
+    else low = middle + 1;
+  }
+  return low;
 }
