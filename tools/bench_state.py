@@ -4,6 +4,7 @@ of the same broker; reads; what a value takes; and what the broker does while va
 loopback, in alternating rounds."""
 import pathlib
 import shutil
+import subprocess
 import time
 from collections.abc import Iterable, Sequence
 from typing import Any
@@ -13,6 +14,7 @@ from bench_comparison import Comparison, compare
 from bench_idle import resident_bytes
 from bench_report import Results
 from bench_scenarios import PAYLOAD_BYTES, Goal, Result, Scenario
+from bench_servers import find
 from programs import answer_of
 
 PROGRAMS = ("belfryd", "belfry_peer_bench")
@@ -54,6 +56,15 @@ TOPICS = "".join(f'[[topics]]\nmatch = "{name}.{replay}.>"\nreplay = "{replay}"\
 def cpu_microseconds(pid: int) -> float:
     """Of all threads, from the scheduler: /proc/PID/stat counts in hundredths of a second."""
     return sum(int(each.read_text().split()[0]) for each in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e3
+
+
+def merged_bytes(data: pathlib.Path) -> int:
+    """Of the store's tables, once RocksDB has dropped the deleted rows. A running broker does that as more is written."""
+    (store,) = (current.parent for current in data.rglob("CURRENT"))
+    for family in ("batches", "state"):
+        subprocess.run([find("ldb"), f"--db={store}", f"--column_family={family}", "compact"], check=True,
+                       stdout=subprocess.DEVNULL, timeout=RUN_PATIENCE_SECONDS)
+    return sum(table.stat().st_size for table in store.glob("*.sst"))
 
 
 def parse_options(arguments: Sequence[str]) -> Any:
@@ -103,12 +114,11 @@ class StateBench(Comparison):
             found = self.load(server, system, replay, keys, "--keys", keys)
             if replay == "memory":
                 taken[system] = resident_bytes([server.pid])
-            else:
-                # A start moves what is in the write-ahead log into tables.
-                self.servers.kill(server)
-                server = self.start_belfry()
-                taken[system] = sum(table.stat().st_size for table in (self.folder / "data").rglob("*.sst"))
-            self.end_belfry(server)
+            self.servers.check()
+            self.servers.kill(server)
+            if replay == "disk":
+                taken[system] = merged_bytes(self.folder / "data")
+            shutil.rmtree(self.folder / "data", ignore_errors=True)
         return {**found, "key_bytes": (taken["belfry"] - taken["plain"]) / keys - PAYLOAD_BYTES}
 
     def idle(self, system: str) -> Result:

@@ -164,7 +164,7 @@ void RocksLog::Begin() {
       [&rocks] { return rocks.BytesInMemory(); }, &rocks.merges());
   times_ = std::make_unique<StorageTimes>(clock_, std::move(store_.times), store_.sequence);
   recent_ = std::make_unique<RecentValues>(
-      rocks, options_.recent_values_bytes / (group_ == nullptr ? 1 : 16));
+      rocks, options_.recent_values_bytes / (group_ == nullptr ? 1 : RocksStore::kStoresPerNode));
   for (const std::string& name : recent_->Load(topics_)) {
     DiskCounters::Add(counters_.damaged_reads);
     log_.Warn(

@@ -17,6 +17,16 @@ using core::Offset;
 using Place = ValueChanges::Key::Place;
 using State = RecentValues::Topic::State;
 
+// Another thread has made the records, so they are not in this processor's cache.
+constexpr size_t kRecordsAhead = 8;
+void Prefetch(const core::Record& record) {
+  constexpr size_t kCacheLine = 64;
+  constexpr size_t kPrefetchedBytes = 5 * kCacheLine;
+  for (size_t at = 0; at < kPrefetchedBytes; at += kCacheLine) {
+    __builtin_prefetch(reinterpret_cast<const char*>(&record) + at);
+  }
+}
+
 // Adds the requested values that are in rows. `keys`: those of the request that are not recent.
 // False: they are damaged.
 bool ReadRows(RocksStore& store, const rocksdb::ReadOptions& options,
@@ -56,13 +66,16 @@ ValueChanges::Topic& ValueChanges::Prepare(const Ref<DiskTopic>& log,
   }
   topic.keys.reserve(topic.keys.size() + records.size());
   std::vector<std::string_view> unknown;
-  // They stay where they are, because there is room for all.
   std::vector<Key*> keys;
-  for (const Ref<core::Record>& record : records) {
+  unknown.reserve(records.size());
+  keys.reserve(records.size());
+  for (size_t i = 0; i < records.size(); ++i) {
+    if (i + kRecordsAhead < records.size()) Prefetch(*records[i + kRecordsAhead]);
+    const Ref<core::Record>& record = records[i];
     const auto [key, added] = topic.keys.try_emplace(record->key());
     if (!added) continue;
     unknown.push_back(record->key());
-    keys.push_back(&key->second);
+    key->second = keys.emplace_back(&topic.prepared.emplace_back());
   }
   if (recent.state == State::kDamaged) {
     for (Key* const key : keys) key->place = Place::kDamaged;
@@ -78,7 +91,7 @@ ValueChanges::Topic& ValueChanges::Prepare(const Ref<DiskTopic>& log,
   }
   FindPlaces(store_, CheckedReads(), log->id(), not_recent,
              [&](std::string_view key, const std::optional<PlaceRow>& row) {
-               Key& found = topic.keys.find(key)->second;
+               Key& found = *topic.keys.find(key)->second;
                found.place = row ? Place::kRows : Place::kDamaged;
                if (row) found.before = {.offset = row->offset, .expires_us = row->expires_us};
                found.has_value = row.has_value();
@@ -95,32 +108,38 @@ void ValueChanges::Write(rocksdb::WriteBatch& batch) {
         const auto topic = topics_.find(&recent);
         if (topic == topics_.end()) return false;
         const auto found = topic->second.keys.find(key);
-        return found != topic->second.keys.end() && found->second.message;
+        return found != topic->second.keys.end() && found->second->message;
       },
       batch);
 }
 
 void ValueChanges::Write(const Topic& topic, rocksdb::WriteBatch& batch) {
-  std::vector<JournalEntry> changes;
+  std::vector<RecentValues::Change> changes;
+  changes.reserve(topic.prepared.size());
   std::vector<ValueTable::Entry> replaced;
-  for (const auto& [name, key] : topic.keys) {
+  for (const Key& key : topic.prepared) {
     if (!key.message) continue;
-    changes.push_back({.offset = key.after.offset,
-                       .expires_us = key.after.expires_us,
-                       .message = key.message->bytes()});
+    const std::string_view name = key.message->key();
+    changes.push_back({.entry = {.offset = key.after.offset,
+                                 .expires_us = key.after.expires_us,
+                                 .message = key.message->bytes()},
+                       .key = name,
+                       .removes = !key.has_value});
     if (key.after.expires_us != 0) due_us_ = std::min(due_us_, key.after.expires_us);
     if (key.place == Place::kRows) replaced.push_back({.value = key.before, .key = name});
   }
   if (changes.empty()) return;
   DeleteValueRows(store_, batch, topic.recent->log->id(), replaced);
-  std::ranges::sort(changes, {}, &JournalEntry::offset);
+  // They are in order already, unless the write has several messages for a key.
+  const auto offset = [](const RecentValues::Change& change) { return change.entry.offset; };
+  if (!std::ranges::is_sorted(changes, {}, offset)) std::ranges::sort(changes, {}, offset);
   recent_.Record(topic.recent, changes, batch);
 }
 
 std::optional<LatestValues::Value> DiskValues::Find(std::string_view key) {
   const auto prepared = changes_.keys.find(key);
   BELFRY_CHECK(prepared != changes_.keys.end());
-  key_ = &prepared->second;
+  key_ = prepared->second;
   const ValueChanges::Key& found = *key_;
   if (found.place == Place::kDamaged) MarkDamaged();
   if (!found.has_value) return std::nullopt;

@@ -11,6 +11,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <cstdint>
+#include <deque>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -45,7 +46,9 @@ class ValueChanges {
   };
   struct Topic {
     std::shared_ptr<RecentValues::Topic> recent{};
-    TopicMap<Key> keys{};
+    TopicMap<Key*> keys{};
+    // What `keys` points to, in the order of the messages.
+    std::deque<Key> prepared{};
   };
 
   ValueChanges(RocksStore& store, RecentValues& recent) : store_(store), recent_(recent) {}

@@ -316,10 +316,8 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
   if (!end) return unreadable(rocksdb::Status::Corruption("where it ends"));
   PutRow(rows, Kind::kEnd, end_key, end_row);
 
-  rocksdb::ReadOptions options;
-  options.verify_checksums = true;
+  rocksdb::ReadOptions options = CheckedReads();
   options.fill_cache = false;
-  options.total_order_seek = true;
   const std::unique_ptr<rocksdb::Iterator> at(store.db().NewIterator(options, store.batches()));
   place.next = std::max(place.next, row.floor);
   const core::Moved& moved = topic.handle->moved();

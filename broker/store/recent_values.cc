@@ -13,6 +13,7 @@
 namespace belfry::store {
 namespace {
 
+using Change = RecentValues::Change;
 using State = RecentValues::Topic::State;
 
 // The journal is trimmed row by row.
@@ -23,18 +24,26 @@ constexpr size_t kChangeOverhead = 32;
 // How many obsolete rows a write deletes, beside one for each row that it adds.
 constexpr size_t kObsoleteRowsMax = 16;
 
-size_t BytesOf(std::span<const JournalEntry> changes) {
+size_t BytesOf(std::span<const Change> changes) {
   size_t bytes = kRowOverhead;
-  for (const JournalEntry& change : changes) bytes += kChangeOverhead + change.message.size();
+  for (const Change& change : changes) bytes += kChangeOverhead + change.entry.message.size();
   return bytes;
+}
+
+std::vector<Change> ChangesOf(std::span<const JournalEntry> entries) {
+  std::vector<Change> changes;
+  for (const JournalEntry& entry : entries) {
+    wire::MessageView message;
+    BELFRY_CHECK(wire::MessageView::Parse(entry.message, &message));
+    changes.push_back({.entry = entry, .key = message.key, .removes = message.payload.empty()});
+  }
+  return changes;
 }
 
 }  // namespace
 
 std::vector<std::string> RecentValues::Load(const DiskTopics& topics) {
   std::vector<std::string> damaged;
-  std::vector<DiskTopics::Entry> all = topics.All();
-  std::ranges::sort(all, {}, [](const DiskTopics::Entry& entry) { return entry.topic->id(); });
   const std::string end = JournalKey(std::numeric_limits<uint64_t>::max(), 0);
   const rocksdb::Slice bound(end);
   rocksdb::ReadOptions options = CheckedReads();
@@ -42,6 +51,9 @@ std::vector<std::string> RecentValues::Load(const DiskTopics& topics) {
   options.iterate_upper_bound = &bound;
   const std::unique_ptr<rocksdb::Iterator> at(store_.db().NewIterator(options, store_.state()));
   at->Seek(JournalKey(0, 0));
+  if (!at->Valid() && at->status().ok()) return damaged;
+  std::vector<DiskTopics::Entry> all = topics.All();
+  std::ranges::sort(all, {}, [](const DiskTopics::Entry& entry) { return entry.topic->id(); });
   for (const auto& [log, settings] : all) {
     if (!at->Valid() && at->status().ok()) break;
     const std::string first = JournalKey(log->id(), 0);
@@ -51,9 +63,9 @@ std::vector<std::string> RecentValues::Load(const DiskTopics& topics) {
     if (!has_row() && (at->status().ok() || settings.keys == 0)) continue;
     const auto topic = std::make_shared<Topic>(log);
     for (; has_row(); at->Next()) {
-      const auto changes = DecodeJournal(ViewOf(at->key()), ViewOf(at->value()));
-      if (!changes) break;
-      Add(topic, *changes);
+      const auto entries = DecodeJournal(ViewOf(at->key()), ViewOf(at->value()));
+      if (!entries) break;
+      Add(topic, ChangesOf(*entries));
     }
     if (has_row() || !at->status().ok()) {
       topic->state = State::kDamaged;
@@ -66,20 +78,20 @@ std::vector<std::string> RecentValues::Load(const DiskTopics& topics) {
   return damaged;
 }
 
-void RecentValues::Add(const std::shared_ptr<Topic>& topic, std::span<const JournalEntry> changes) {
-  for (const JournalEntry& change : changes) {
-    wire::MessageView message;
-    BELFRY_CHECK(wire::MessageView::Parse(change.message, &message));
-    if (message.payload.empty()) {
-      topic->table.Remove(message.key);
+void RecentValues::Add(const std::shared_ptr<Topic>& topic, std::span<const Change> changes) {
+  for (size_t i = 0; i < changes.size(); ++i) {
+    topic->table.PrefetchAhead(i, changes.size(), [&](size_t at) { return changes[at].key; });
+    const auto& [entry, key, removes] = changes[i];
+    if (removes) {
+      topic->table.Remove(key);
     } else {
-      topic->table.Set({.offset = change.offset, .expires_us = change.expires_us}, change.message,
-                       message.key);
+      topic->table.Set({.offset = entry.offset, .expires_us = entry.expires_us}, entry.message,
+                       key);
     }
   }
   journal_.push_back({.topic = topic,
-                      .first = changes.front().offset,
-                      .end = changes.back().offset + 1,
+                      .first = changes.front().entry.offset,
+                      .end = changes.back().entry.offset + 1,
                       .bytes = BytesOf(changes)});
   bytes_ += journal_.back().bytes;
   ++topic->journal_rows;
@@ -115,19 +127,19 @@ bool RecentValues::Drop(const Ref<DiskTopic>& log) {
   return true;
 }
 
-void RecentValues::Record(const std::shared_ptr<Topic>& topic,
-                          std::span<const JournalEntry> changes, rocksdb::WriteBatch& batch) {
+void RecentValues::Record(const std::shared_ptr<Topic>& topic, std::span<const Change> changes,
+                          rocksdb::WriteBatch& batch) {
   if (journal_.empty() && planned_.empty()) store_.RaiseFormat(batch);
   while (!changes.empty()) {
-    size_t count = 0;
-    for (size_t bytes = 0; count < changes.size() && bytes < kRowBytesMax; ++count) {
-      bytes += changes[count].message.size();
+    std::vector<JournalEntry> row;
+    for (size_t bytes = 0; row.size() < changes.size() && bytes < kRowBytesMax;) {
+      bytes += row.emplace_back(changes[row.size()].entry).message.size();
     }
-    const std::span<const JournalEntry> row = changes.first(count);
     const std::string key = JournalKey(topic->log->id(), row.front().offset);
     batch.Put(store_.state(), key, EncodeJournal(key, row));
-    planned_.push_back({.topic = topic, .changes = {row.begin(), row.end()}});
-    changes = changes.subspan(count);
+    const std::span<const Change> recorded = changes.first(row.size());
+    planned_.push_back({.topic = topic, .changes = {recorded.begin(), recorded.end()}});
+    changes = changes.subspan(row.size());
   }
 }
 

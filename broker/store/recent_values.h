@@ -58,6 +58,12 @@ class RecentValues {
     State state = State::kPartial;
     size_t journal_rows = 0;
   };
+  struct Change {
+    JournalEntry entry{};
+    // A part of the message.
+    std::string_view key{};
+    bool removes = false;
+  };
   using Snapshot = std::shared_ptr<rocksdb::ManagedSnapshot>;
 
   // `bytes_max`: of the journal. The tables take about as much memory.
@@ -70,7 +76,7 @@ class RecentValues {
   // The write deletes all values of the topic. False: the journal has nothing of it.
   bool Drop(const Ref<DiskTopic>& log);
   // `changes`: in the order of their offsets.
-  void Record(const std::shared_ptr<Topic>& topic, std::span<const JournalEntry> changes,
+  void Record(const std::shared_ptr<Topic>& topic, std::span<const Change> changes,
               rocksdb::WriteBatch& batch);
   // After all calls of Record. `is_changed`: whether this write changes the value of a key.
   void Trim(absl::FunctionRef<bool(const Topic&, std::string_view key)> is_changed,
@@ -93,10 +99,10 @@ class RecentValues {
   };
   struct PlannedRow {
     std::shared_ptr<Topic> topic{};
-    std::vector<JournalEntry> changes{};
+    std::vector<Change> changes{};
   };
 
-  void Add(const std::shared_ptr<Topic>& topic, std::span<const JournalEntry> changes);
+  void Add(const std::shared_ptr<Topic>& topic, std::span<const Change> changes);
   // Sets the state of a topic after its table has changed, or forgets a topic without rows.
   void Update(Topic& topic) BELFRY_REQUIRES(mutex_);
 

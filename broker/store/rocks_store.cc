@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <rocksdb/env.h>
+#include <rocksdb/filter_policy.h>
 #include <rocksdb/options.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
@@ -148,18 +149,34 @@ rocksdb::ColumnFamilyOptions FamilyOptions(const std::shared_ptr<rocksdb::Cache>
   return options;
 }
 
-// Each change of a value looks up its key. A filter saves the search of memtables that lack the
-// key.
+// Each change of a value looks up its key. Filters save the search of memtables and tables that
+// lack the key. Tables of level 0 are not compressed: most of their bytes are rows of the journal
+// (recent_values.h) that the first merge drops.
 //
 // Insert hints (memtable_insert_with_hint_prefix_extractor) must stay off: with them, RocksDB 7.8
 // aborts after the values of a topic were deleted as a range.
-rocksdb::ColumnFamilyOptions WithMemtableFilter(rocksdb::ColumnFamilyOptions options) {
+rocksdb::ColumnFamilyOptions ForValues(rocksdb::ColumnFamilyOptions options) {
+  options.compression_per_level = {rocksdb::kNoCompression, options.compression};
+  auto table = *options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(/*bits_per_key=*/10));
+  // In parts, because the filter of a whole table may be larger than the cache.
+  table.partition_filters = true;
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.01;
   return options;
 }
 
 }  // namespace
+
+rocksdb::ReadOptions CheckedReads(const rocksdb::Snapshot* snapshot) {
+  rocksdb::ReadOptions options;
+  options.verify_checksums = true;
+  options.total_order_seek = true;
+  options.snapshot = snapshot;
+  return options;
+}
 
 RocksStore::~RocksStore() {
   for (rocksdb::ColumnFamilyHandle* family : families_) db_->DestroyColumnFamilyHandle(family);
@@ -270,7 +287,8 @@ StatusOr<std::unique_ptr<RocksStore>> RocksStore::TryOpen(const std::string& pat
   if (Status status = CheckTables(path); !status.ok()) return status;
   std::error_code error;
   const std::filesystem::space_info disk = std::filesystem::space(path, error);
-  const Sizes sizes(error ? UINT64_MAX : disk.capacity, size == Size::kOnlyOne ? 1 : 16);
+  const Sizes sizes(error ? UINT64_MAX : disk.capacity,
+                    size == Size::kOnlyOne ? 1 : kStoresPerNode);
   const auto cache = rocksdb::NewLRUCache(sizes.cache);
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, FamilyOptions(cache, sizes, false));
@@ -278,7 +296,7 @@ StatusOr<std::unique_ptr<RocksStore>> RocksStore::TryOpen(const std::string& pat
   for (const char* name : {"topics", "producers"}) {
     families.emplace_back(name, FamilyOptions(cache, sizes, false));
   }
-  families.emplace_back("state", WithMemtableFilter(FamilyOptions(cache, sizes, false)));
+  families.emplace_back("state", ForValues(FamilyOptions(cache, sizes, false)));
   std::unique_ptr<RocksStore> store(new RocksStore());
   store->cache_ = cache;
   store->merges_ = MergeRoom::Make();

@@ -33,12 +33,16 @@ namespace belfry::store {
 inline rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 inline std::string_view ViewOf(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
 
+// Verifies checksums. `snapshot`: null for the present state.
+rocksdb::ReadOptions CheckedReads(const rocksdb::Snapshot* snapshot = nullptr);
+
 class RocksStore {
  public:
   struct Opened;
   // One of many on the same node takes a sixteenth of the cache, and shares what it keeps in memory
   // until it is in tables.
   enum class Size { kOnlyOne, kOneOfMany };
+  static constexpr uint64_t kStoresPerNode = 16;
 
   // Makes an empty store at `path`, whole or not at all. There is none yet.
   static Status Create(const std::string& path, uint64_t store_id, observability::Log& log,

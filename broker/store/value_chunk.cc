@@ -21,8 +21,10 @@ bool ValueChunk::Add(const LatestValues::Value& value, std::string_view head,
     through_ = value.offset;
     return false;
   }
-  if (offsets_.empty())
+  if (offsets_.empty()) {
     framed_.reserve(std::min(request_.bytes_max, request_.keys.size() * (framed + framed / 8)));
+    offsets_.reserve(request_.keys.size());
+  }
   std::array<char, core::kRecordHeadBytesMax> tag{};
   wire::WireWriter(tag.data()).BytesHead(core::kMessagesField, size);
   framed_.append(tag.data(), framed - size).append(head).append(rest);

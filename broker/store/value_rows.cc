@@ -35,14 +35,6 @@ std::string HeldKey(uint64_t topic) { return DueKeyOf(topic, {.expires_us = Late
 
 }  // namespace
 
-rocksdb::ReadOptions CheckedReads(const rocksdb::Snapshot* snapshot) {
-  rocksdb::ReadOptions options;
-  options.verify_checksums = true;
-  options.total_order_seek = true;
-  options.snapshot = snapshot;
-  return options;
-}
-
 // ---- writing: RocksDB takes rows much faster in their order
 
 void PutValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic,

@@ -27,9 +27,6 @@
 
 namespace belfry::store {
 
-// `snapshot`: null for the present state.
-rocksdb::ReadOptions CheckedReads(const rocksdb::Snapshot* snapshot = nullptr);
-
 // `values`: in the order of their offsets.
 void PutValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic,
                   std::span<const ValueTable::Entry> values);

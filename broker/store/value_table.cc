@@ -18,6 +18,15 @@ using core::Offset;
 
 // A search for an offset walks through one segment. Header::position has to hold this size.
 constexpr size_t kSegmentBytesMax = 32 << 10;
+// How many keys are prefetched at a time.
+constexpr size_t kTogether = 16;
+
+struct Layout {
+  uint32_t key_at = 0;
+  uint32_t message_size = 0;
+};
+// Enough for the Layout of most messages.
+constexpr int kSmallBits = 14;
 
 }  // namespace
 
@@ -25,19 +34,30 @@ struct [[gnu::packed]] ValueTable::Header {
   // From the beginning of the segment: in bytes, and in offsets.
   uint16_t position = 0;
   uint16_t distance = 0;
-  uint32_t key_at = 0;
   uint16_t key_size = 0;
-  uint32_t message_size : 29 = 0;
+  // The Layout, unless the message is large.
+  uint32_t key_at : kSmallBits = 0;
+  uint32_t message_size : kSmallBits = 0;
   bool is_hole : 1 = false;
   // The time follows the header.
   bool expires : 1 = false;
+  // The Layout stands before the message.
+  bool is_large : 1 = false;
   // The message is stored without ValueTable::topic_field_.
   bool shortened : 1 = false;
 
   const char* begin() const { return reinterpret_cast<const char*>(this); }
-  size_t size() const { return sizeof(Header) + (expires ? sizeof(int64_t) : 0) + message_size; }
-  std::string_view message() const { return {begin() + size() - message_size, message_size}; }
-  std::string_view key() const { return {message().data() + key_at, key_size}; }
+  size_t message_at() const {
+    return sizeof(Header) + (expires ? sizeof(int64_t) : 0) + (is_large ? sizeof(Layout) : 0);
+  }
+  Layout layout() const {
+    Layout found{.key_at = key_at, .message_size = message_size};
+    if (is_large) std::memcpy(&found, begin() + message_at() - sizeof found, sizeof found);
+    return found;
+  }
+  size_t size() const { return message_at() + layout().message_size; }
+  std::string_view message() const { return {begin() + message_at(), layout().message_size}; }
+  std::string_view key() const { return {begin() + message_at() + layout().key_at, key_size}; }
   Offset first_of_segment() const {
     Offset first = 0;
     std::memcpy(&first, begin() - position, sizeof first);
@@ -95,26 +115,36 @@ std::optional<ValueTable::Entry> ValueTable::Find(std::string_view key) const {
   return EntryOf(*found->header);
 }
 
-// A lookup mostly waits for memory: for the index, and then for the value. Here, the processor
-// fetches both for several keys at a time.
-template <class Keys, class Visit>
-void ValueTable::FindHeaders(const Keys& keys, const Visit& visit) const {
-  constexpr size_t kTogether = 16;
+template <class KeyOf>
+void ValueTable::Prefetch(size_t begin, std::span<size_t> hashes, const KeyOf& key_of) const {
   constexpr size_t kCacheLine = 64;
   constexpr size_t kPrefetchedBytes = 4 * kCacheLine;
+  for (size_t i = 0; i < hashes.size(); ++i) {
+    hashes[i] = TopicHash(key_of(begin + i));
+    index_.prefetch(Hash{hashes[i]});
+  }
+  for (const size_t hash : hashes) {
+    const auto likely = index_.find(Hash{hash});
+    for (size_t at = 0; likely != index_.end() && at < kPrefetchedBytes; at += kCacheLine) {
+      __builtin_prefetch(likely->header->begin() + at);
+    }
+  }
+}
+
+void ValueTable::PrefetchAhead(size_t step, size_t count,
+                               absl::FunctionRef<std::string_view(size_t step)> key_of) const {
+  if (step % kTogether != 0) return;
+  std::array<size_t, kTogether> hashes{};
+  Prefetch(step, std::span(hashes).first(std::min(kTogether, count - step)), key_of);
+}
+
+template <class Keys, class Visit>
+void ValueTable::FindHeaders(const Keys& keys, const Visit& visit) const {
   std::array<size_t, kTogether> hashes{};
   for (size_t begin = 0; begin < keys.size(); begin += kTogether) {
     const size_t count = std::min(kTogether, keys.size() - begin);
-    for (size_t i = 0; i < count; ++i) {
-      hashes[i] = TopicHash(keys[begin + i]);
-      index_.prefetch(Hash{hashes[i]});
-    }
-    for (size_t i = 0; i < count; ++i) {
-      const auto likely = index_.find(Hash{hashes[i]});
-      for (size_t at = 0; likely != index_.end() && at < kPrefetchedBytes; at += kCacheLine) {
-        __builtin_prefetch(likely->header->begin() + at);
-      }
-    }
+    Prefetch(begin, std::span(hashes).first(count),
+             [&](size_t index) { return std::string_view(keys[index]); });
     for (size_t i = 0; i < count; ++i) {
       const auto found = index_.find(HashedKey{keys[begin + i], hashes[i]});
       if (found != index_.end()) visit(begin + i, *found->header);
@@ -166,22 +196,21 @@ void ValueTable::Read(ValueChunk& chunk) const {
 }
 
 std::vector<ValueTable::Entry> ValueTable::Expired(int64_t now_us, size_t most) const {
-  std::vector<Offset> offsets;
-  for (const auto& [expires_us, offset] : due_) {
-    if (expires_us > now_us || offsets.size() == most) break;
-    offsets.push_back(offset);
+  std::vector<Offset> segments;
+  size_t values = 0;
+  for (const auto& [due, count] : due_) {
+    if (due.time_us > now_us || values >= most) break;
+    segments.push_back(due.segment);
+    values += count;
   }
-  std::ranges::sort(offsets);
-  // One walk finds all that are close to each other.
-  constexpr Offset kClose = 256;
+  std::ranges::sort(segments);
+  segments.erase(std::ranges::unique(segments).begin(), segments.end());
   std::vector<Entry> expired;
-  for (auto next = offsets.begin(); next != offsets.end();) {
-    ForEach(*next, core::kNoOffset, [&](const Entry& entry) {
-      if (entry.value.offset == *next) {
-        expired.push_back(entry);
-        ++next;
-      }
-      return next != offsets.end() && *next - entry.value.offset <= kClose;
+  for (const Offset first : segments) {
+    Header::ForEach(segments_.at(first), [&](const Header& header) {
+      if (expired.size() == most) return false;
+      if (header.expires && header.expires_us() <= now_us) expired.push_back(EntryOf(header));
+      return true;
     });
   }
   return expired;
@@ -192,23 +221,31 @@ std::vector<ValueTable::Entry> ValueTable::Expired(int64_t now_us, size_t most) 
 void ValueTable::Set(const Value& value, std::string_view message, std::string_view key) {
   const bool shortened = message.starts_with(topic_field_);
   if (shortened) message.remove_prefix(topic_field_.size());
-  Header header = {.key_at = key.empty() ? 0 : static_cast<uint32_t>(key.data() - message.data()),
-                   .key_size = static_cast<uint16_t>(key.size()),
-                   .message_size = static_cast<uint32_t>(message.size()),
+  const Layout layout{
+      .key_at = key.empty() ? 0 : static_cast<uint32_t>(key.data() - message.data()),
+      .message_size = static_cast<uint32_t>(message.size())};
+  Header header = {.key_size = static_cast<uint16_t>(key.size()),
+                   .key_at = layout.key_at,
+                   .message_size = layout.message_size,
                    .expires = value.expires_us != 0,
+                   .is_large = message.size() >> kSmallBits != 0,
                    .shortened = shortened};
-  auto& [first, segment] = *SegmentFor(value.offset, header.size());
+  const size_t size = header.message_at() + message.size();
+  auto& [first, segment] = *SegmentFor(value.offset, size);
   header.position = static_cast<uint16_t>(segment.bytes.size());
   header.distance = static_cast<uint16_t>(value.offset - first);
-  segment.bytes.resize(segment.bytes.size() + header.size());
-  segment.live += header.size();
+  segment.bytes.resize(segment.bytes.size() + header.message_at());
+  segment.bytes.insert(segment.bytes.end(), message.begin(), message.end());
+  segment.live += size;
   char* const room = segment.bytes.data() + header.position;
   auto* const stored = new (room) Header(header);
   if (header.expires) {
     std::memcpy(room + sizeof(Header), &value.expires_us, sizeof value.expires_us);
-    due_.emplace(value.expires_us, value.offset);
+    ++due_[{.time_us = value.expires_us, .segment = first}];
   }
-  std::ranges::copy(message, room + header.size() - message.size());
+  if (header.is_large) {
+    std::memcpy(room + header.message_at() - sizeof layout, &layout, sizeof layout);
+  }
   const auto [slot, added] = index_.insert({stored});
   if (!added) Release(*std::exchange(slot->header, stored));
 }
@@ -259,7 +296,10 @@ ValueTable::Segments::iterator ValueTable::SegmentFor(Offset offset, size_t size
 
 void ValueTable::Release(Header& header) {
   const Offset first = header.first_of_segment();
-  if (header.expires) due_.erase({header.expires_us(), header.offset()});
+  if (header.expires) {
+    const auto due = due_.find({.time_us = header.expires_us(), .segment = first});
+    if (--due->second == 0) due_.erase(due);
+  }
   header.is_hole = true;
   Segment& segment = segments_.find(first)->second;
   segment.live -= header.size();

@@ -13,7 +13,6 @@
 #pragma once
 
 #include <absl/container/btree_map.h>
-#include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_set.h>
 #include <absl/functional/function_ref.h>
 
@@ -57,6 +56,10 @@ class ValueTable {
   // Faster than one Find for each. Calls `visit` for the keys that have a value, with their index.
   void FindAll(std::span<const std::string_view> keys,
                absl::FunctionRef<void(size_t index, const Entry&)> visit) const;
+  // For a loop over `count` keys, at the start of each step. A lookup mostly waits for memory, so
+  // this has the processor fetch what the next steps need.
+  void PrefetchAhead(size_t step, size_t count,
+                     absl::FunctionRef<std::string_view(size_t step)> key_of) const;
   std::optional<Entry> At(core::Offset offset) const;
   // In the order of offsets, until `visit` returns false.
   void ForEach(core::Offset from, core::Offset to,
@@ -71,11 +74,13 @@ class ValueTable {
 
   // When the first value expires.
   int64_t due_us() const {
-    return due_.empty() ? std::numeric_limits<int64_t>::max() : due_.begin()->first;
+    return due_.empty() ? std::numeric_limits<int64_t>::max() : due_.begin()->first.time_us;
   }
-  // The first `most` values that have expired, in the order of offsets.
+  // Up to `most` values that have expired, in the order of offsets.
   std::vector<Entry> Expired(int64_t now_us, size_t most) const;
-  bool has_held() const { return !due_.empty() && due_.rbegin()->first == LatestValues::kHeld; }
+  bool has_held() const {
+    return !due_.empty() && due_.rbegin()->first.time_us == LatestValues::kHeld;
+  }
 
  private:
   struct Header;
@@ -87,6 +92,11 @@ class ValueTable {
   };
   // By their first offset, which stays when that value goes.
   using Segments = absl::btree_map<core::Offset, Segment>;
+  struct Due {
+    int64_t time_us = 0;
+    core::Offset segment = 0;
+    auto operator<=>(const Due&) const = default;
+  };
   struct Slot {
     mutable Header* header = nullptr;
   };
@@ -111,6 +121,9 @@ class ValueTable {
     bool operator()(Slot one, Slot other) const;
   };
 
+  // Fetches the slots of up to kTogether keys, and then their values. Sets their hashes.
+  template <class KeyOf>
+  void Prefetch(size_t begin, std::span<size_t> hashes, const KeyOf& key_of) const;
   // Calls visit(size_t index, const Header&).
   template <class Keys, class Visit>
   void FindHeaders(const Keys& keys, const Visit& visit) const;
@@ -133,7 +146,8 @@ class ValueTable {
   // The capacity of all segments.
   size_t bytes_ = 0;
   absl::flat_hash_set<Slot, ByKey, ByKey> index_;
-  absl::btree_set<std::pair<int64_t, core::Offset>> due_;
+  // How many values expire at each time, by segment. Those of one write usually share an entry.
+  absl::btree_map<Due, uint32_t> due_;
 };
 
 }  // namespace belfry::store

@@ -43,9 +43,7 @@ namespace {
 std::optional<ProducerWindow> LoadWindow(RocksStore& store, uint64_t topic,
                                          std::string_view producer) {
   const std::string prefix = ProducerPrefix(topic, producer);
-  rocksdb::ReadOptions options;
-  options.verify_checksums = true;
-  options.total_order_seek = true;
+  const rocksdb::ReadOptions options = CheckedReads();
   const std::unique_ptr<rocksdb::Iterator> row(store.db().NewIterator(options, store.producers()));
   std::map<uint64_t, ProducerRow> rows;
   for (row->Seek(SliceOf(prefix)); row->Valid(); row->Next()) {

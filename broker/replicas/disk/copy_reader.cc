@@ -68,8 +68,6 @@ Ref<store::DiskTopic> CopyReader::Find(const ReplayTopic& topic) {
 }
 
 std::optional<core::ReadAnswer> CopyReader::Read(const core::ReadRequest& request) {
-  // Only the leader has the table of recent values.
-  if (request.values) return std::nullopt;
   Ref<store::DiskTopic> topic = Find(*request.topic);
   if (!topic) {
     LearnNames();

@@ -24,7 +24,7 @@ class CopyReader {
              const Clock& clock, observability::Log& log)
       : store_(store), face_(face), reader_(store, topics_, counters_, budget, clock, log) {}
 
-  // None: it is not here, or not yet.
+  // Not of values: only the leader has the recent ones. None: it is not here, or not yet.
   std::optional<core::ReadAnswer> Read(const core::ReadRequest& request);
 
  private:

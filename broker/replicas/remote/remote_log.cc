@@ -142,7 +142,8 @@ void RemoteLog::Append(core::Append append) {
 // ---- reading
 
 void RemoteLog::Read(core::ReadRequest request, std::function<void(core::ReadAnswer)> done) {
-  const bool near = copy_ && copy_(request, [this, request, done](auto found) {
+  // Only the leader has the table of recent values.
+  const bool near = copy_ && !request.values && copy_(request, [this, request, done](auto found) {
                       if (found) return done(*std::move(found));
                       ReadThere(request, done);
                     });

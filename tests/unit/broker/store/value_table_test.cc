@@ -92,6 +92,28 @@ TEST_F(ValueTableTest, HasTheLastValueOfEachKeyAfterAnyChanges) {
   }
 }
 
+TEST_F(ValueTableTest, FindsKeysBehindPayloadsOfAnySize) {
+  for (size_t bytes = 16'350; bytes < 16'400; ++bytes) {
+    Set(fmt::format("key {}", bytes), bytes, static_cast<int64_t>(bytes % 2));
+  }
+  ASSERT_NO_FATAL_FAILURE(ExpectModel(0, 1));
+}
+
+TEST_F(ValueTableTest, ExpiresInPartsAndIsDueOnlyForValuesThatAreLeft) {
+  for (int key = 0; key < 1000; ++key) Set(fmt::format("{}", key), 128, key < 500 ? 20 : 10);
+  EXPECT_EQ(table_.due_us(), 10);
+  EXPECT_TRUE(table_.Expired(9, 1000).empty());
+  for (const size_t expected : {300, 200}) {
+    std::vector<std::string> keys;
+    for (const ValueTable::Entry& entry : table_.Expired(10, 300)) keys.emplace_back(entry.key);
+    EXPECT_EQ(keys.size(), expected);
+    for (const std::string& key : keys) Remove(key);
+  }
+  EXPECT_EQ(table_.due_us(), 20);
+  for (int key = 0; key < 500; ++key) Set(fmt::format("{}", key), 128, 30);
+  EXPECT_EQ(table_.due_us(), 30);
+}
+
 TEST_F(ValueTableTest, HolesAreBoundedAndAnEmptyTableTakesNothing) {
   for (int step = 0; step < 100'000; ++step) Set(fmt::format("{}", random_() % 5000), 128);
   EXPECT_GT(budget_.charged(), MessageBytes());
