@@ -59,7 +59,7 @@ def cpu_microseconds(pid: int) -> float:
 
 
 def merged_bytes(data: pathlib.Path) -> int:
-    """Of the store's tables, once RocksDB has dropped the deleted rows. A running broker does that as more is written."""
+    """Of the store's tables without deleted rows, which a running broker drops as more is written."""
     (store,) = (current.parent for current in data.rglob("CURRENT"))
     for family in ("batches", "state"):
         subprocess.run([find("ldb"), f"--db={store}", f"--column_family={family}", "compact"], check=True,

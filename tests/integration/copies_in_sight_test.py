@@ -60,11 +60,14 @@ class CopiesInSight(ClusterCase):
             self.assertEqual([each["log"]["head"] for each in status["replay_topics"]], [1] * len(TOPICS))
             self.assertEqual([(each["topic"], each["head"]) for each in self.of(node, "topics", "log.>")],
                              [(topic, 1) for topic in TOPICS])
-        shown = [self.of(node, "status")[0] for node in self.nodes.values()]
-        for each in shown:
-            self.assertEqual((each["store"]["state"], each["copies"]["groups"], each["copies"]["whole"]),
-                             ("serving", 16, 16))
-        self.assertEqual(sum(each["store"]["topics"] for each in shown), len(TOPICS))
+
+        def settled():
+            # While a group is handed to another leader, its copies and topics are not counted.
+            shown = [self.of(node, "status")[0] for node in self.nodes.values()]
+            whole = all(each["copies"]["whole"] == 16 for each in shown)
+            return whole and sum(each["store"]["topics"] for each in shown) == len(TOPICS) and shown
+        for each in eventually("all copies and topics are counted", settled):
+            self.assertEqual((each["store"]["state"], each["copies"]["groups"]), ("serving", 16))
         metrics = [self.metrics(node) for node in self.nodes.values()]
         self.assertEqual(sum(each["belfry_store_messages_total", "copies"] for each in metrics), len(TOPICS))
         self.assertTrue(all(each["belfry_store_free_bytes", None] > 0 for each in metrics))
