@@ -40,6 +40,7 @@ belfry_library(belfry_client_core
     src/group_wire.cc
     src/group_worker.cc
     src/held_values.cc
+    src/fetch_connection.cc
     src/history_call.cc
     src/history_reader.cc
     src/library_part.cc

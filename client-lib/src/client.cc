@@ -3,8 +3,8 @@
 // Where a client is put together: options, executor, transport, core.
 #include "belfry/client.h"
 
-#include <set>
 #include <string>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -297,7 +297,7 @@ FetchResult Client::FetchKeys(std::string_view topic, const std::vector<std::str
                               const FetchGapVisitor& on_gap) {
   if (core_->forked()) return FetchInChild();
   // Older brokers ignore the keys, and send all messages.
-  const std::set<std::string_view> wanted(keys.begin(), keys.end());
+  const std::unordered_set<std::string_view> wanted(keys.begin(), keys.end());
   const FetchVisitor selected = [&](const Message& message) {
     return !wanted.contains(message.key()) || visit(message);
   };

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The seam between reading history and the network: one Fetch call on one connection of its own.
-// grpc_fetch.cc is the real one; tests script another.
+// The seam between reading history and the network: one Fetch call, alone on its connection.
+// history_call.cc is the real one; tests script another.
 //
 // Lifecycle: Fetcher::Create, then Next until it says that it is over. Letting go of a call ends
 // it. Threads: Next belongs to whoever reads; Cancel is Thread-safe.
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,14 +35,21 @@ class FetchCall {
   virtual Answer Next(std::chrono::milliseconds patience) = 0;
   // Next ends, now or when it is called.
   virtual void Cancel() = 0;
+  // The connection served an earlier call, and may have died since.
+  virtual bool reused() const { return false; }
 };
 
 class Fetcher {
  public:
+  enum class Connection : uint8_t { kIdleOrNew, kNew };
+
   virtual ~Fetcher() = default;
   // Null if no call can be made now; *error then says why.
   virtual std::shared_ptr<FetchCall> Create(const std::string& endpoint,
-                                            const v1::FetchRequest& request, Error* error) = 0;
+                                            const v1::FetchRequest& request, Connection connection,
+                                            Error* error) = 0;
+  // Closes idle connections.
+  virtual void Close() {}
 };
 
 }  // namespace belfry::client

@@ -9,6 +9,7 @@
 
 #include "client-lib/src/connect_failure.h"
 #include "client-lib/src/deadline.h"
+#include "client-lib/src/fetch_connection.h"
 #include "client-lib/src/make_error.h"
 #include "common/mutex.h"
 #include "net/rpc/client_connection.h"
@@ -19,11 +20,25 @@ namespace {
 constexpr std::string_view kFetchMethod = "/belfry.v1.Broker/Fetch";
 
 // The call on the loop. It lives until it has ended there; the reader may have left before.
-class Stream final : private rpc::ClientConnection::Owner,
-                     public std::enable_shared_from_this<Stream> {
+class Stream final : private FetchConnection::User, public std::enable_shared_from_this<Stream> {
  public:
-  Stream(std::shared_ptr<NetworkLoop> loop, rpc::ClientOptions options, std::string request)
-      : loop_(std::move(loop)), options_(std::move(options)), request_(std::move(request)) {}
+  // How the call reaches its node.
+  struct Route {
+    std::shared_ptr<NetworkLoop> loop;
+    // Gets the connection afterwards. May be null.
+    std::shared_ptr<IdleConnections> pool;
+    // Null: a new connection is made with `options`.
+    std::unique_ptr<FetchConnection> reused{};
+    rpc::ClientOptions options{};
+  };
+
+  Stream(Route route, std::string request)
+      : loop_(std::move(route.loop)),
+        pool_(std::move(route.pool)),
+        options_(std::move(route.options)),
+        request_(std::move(request)),
+        reused_(route.reused != nullptr),
+        connection_(std::move(route.reused)) {}
 
   void Start(LoginCaller* login) {
     if (login == nullptr) return Dial(LoginAnswer());
@@ -65,6 +80,7 @@ class Stream final : private rpc::ClientConnection::Owner,
     MutexLock lock(mutex_);
     return std::move(*ended_);
   }
+  bool reused() const { return reused_; }
   bool tls() const { return options_.tls_context != nullptr; }
 
  private:
@@ -77,7 +93,7 @@ class Stream final : private rpc::ClientConnection::Owner,
     void OnMessageBuffer(std::string buffer, size_t begin) override {
       stream_.OnBatch(FrameBytes::Keep(std::move(buffer), begin));
     }
-    void OnClosed(const Status& how) override { stream_.End(how); }
+    void OnClosed(const Status& how) override { stream_.OnCallClosed(how); }
 
    private:
     Stream& stream_;
@@ -104,11 +120,13 @@ class Stream final : private rpc::ClientConnection::Owner,
     }
     authorization_ = std::move(login.authorization);
     self_ = shared_from_this();
-    connection_.emplace(reactor(), options_, static_cast<rpc::ClientConnection::Owner&>(*this));
+    FetchConnection::User& user = *this;
+    if (reused_) return connection_->Reuse(user);
+    connection_ = std::make_unique<FetchConnection>(*loop_, options_, user);
   }
   void OnOpen() override {
     const bool opened =
-        connection_->Open(kFetchMethod, CallOptions(authorization_), [this](rpc::Call& call) {
+        connection_->rpc().Open(kFetchMethod, CallOptions(authorization_), [this](rpc::Call& call) {
           call_ = &call;
           call.StartMessage(request_.size()).Append(request_);
           call.Finish(Status());
@@ -127,13 +145,21 @@ class Stream final : private rpc::ClientConnection::Owner,
     changed_.notify_all();
   }
 
-  // Once; afterwards nothing of this object is touched but what the reader looks at.
+  void OnCallClosed(const Status& how) {
+    // Before the reader wakes up, so that its next fetch finds the connection. NOT_FOUND is the
+    // normal answer for a topic without messages.
+    if (pool_ != nullptr && (how.ok() || how.code() == StatusCode::kNotFound)) {
+      pool_->Keep(std::move(connection_));
+    }
+    End(how);
+  }
+
+  // Runs at least once, so the connection is always destroyed on the loop. The first status counts.
   void End(const Status& how) {
     {
       MutexLock lock(mutex_);
-      if (ended_) return;
       // A Status that both threads hold would be freed by whichever is last.
-      ended_ = MakeStatus(how.code(), MessageOf(how));
+      if (!ended_) ended_ = MakeStatus(how.code(), MessageOf(how));
       changed_.notify_all();
     }
     const std::shared_ptr<Stream> self = std::exchange(self_, nullptr);
@@ -142,13 +168,15 @@ class Stream final : private rpc::ClientConnection::Owner,
   }
 
   const std::shared_ptr<NetworkLoop> loop_;
+  const std::shared_ptr<IdleConnections> pool_;
   const rpc::ClientOptions options_;
   const std::string request_;
+  const bool reused_;
 
   // Of the loop's thread.
   std::string authorization_;
   std::shared_ptr<Stream> self_;  // from DialAs to End
-  std::optional<rpc::ClientConnection> connection_;
+  std::unique_ptr<FetchConnection> connection_;
   rpc::Call* call_ = nullptr;
 
   Mutex mutex_;
@@ -193,6 +221,7 @@ class HistoryCall final : public FetchCall {
   }
 
   void Cancel() override { stream_->Cancel(); }
+  bool reused() const override { return stream_->reused(); }
 
  private:
   const std::shared_ptr<Stream> stream_;
@@ -207,22 +236,28 @@ class HistoryFetcher final : public Fetcher {
       : loop_(std::move(loop)), connections_(std::move(connections)), login_(std::move(login)) {}
 
   std::shared_ptr<FetchCall> Create(const std::string& endpoint, const v1::FetchRequest& request,
-                                    Error* error) override {
-    rpc::ClientOptions options;
-    *error = connections_->Make({endpoint}, &options);
-    if (!error->ok()) return nullptr;
-    // The loop cannot serve a call for which its own thread waits.
-    const bool own_loop = loop_->InThread();
+                                    Connection connection, Error* error) override {
+    Stream::Route route{.loop = loop_, .pool = pool_};
+    if (loop_->InThread()) {
+      // The loop cannot serve a call for which its own thread waits.
+      route = {.loop = std::make_shared<NetworkLoop>(), .pool = nullptr};
+    } else if (connection == Connection::kIdleOrNew) {
+      route.reused = pool_->Take(endpoint);
+    }
+    if (route.reused == nullptr) {
+      *error = connections_->Make({endpoint}, &route.options);
+      if (!error->ok()) return nullptr;
+    }
     return std::make_shared<HistoryCall>(
-        std::make_shared<Stream>(own_loop ? std::make_shared<NetworkLoop>() : loop_,
-                                 std::move(options), request.SerializeAsString()),
-        login_.get());
+        std::make_shared<Stream>(std::move(route), request.SerializeAsString()), login_.get());
   }
+  void Close() override { pool_->Close(); }
 
  private:
   const std::shared_ptr<NetworkLoop> loop_;
   const std::shared_ptr<const ConnectionOptions> connections_;
   const std::shared_ptr<LoginCaller> login_;
+  const std::shared_ptr<IdleConnections> pool_ = std::make_shared<IdleConnections>(loop_);
 };
 
 }  // namespace

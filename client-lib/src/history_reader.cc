@@ -76,16 +76,22 @@ FetchResult HistoryReader::Ask(const v1::FetchRequest& request, std::chrono::mil
     if (endpoint != first) order.push_back(endpoint);
   }
   for (const std::string& endpoint : order) {
-    result = FetchResult();
-    const std::shared_ptr<FetchCall> call = fetcher_->Create(endpoint, request, &result.error);
-    if (call == nullptr) continue;
-    if (!Enter(call)) {
-      result.error = MakeError(ErrorCode::kClientClosed);
-      return result;
+    bool is_final = false;
+    for (const auto connection : {Fetcher::Connection::kIdleOrNew, Fetcher::Connection::kNew}) {
+      result = FetchResult();
+      const auto call = fetcher_->Create(endpoint, request, connection, &result.error);
+      if (call == nullptr) break;
+      if (!Enter(call)) {
+        result.error = MakeError(ErrorCode::kClientClosed);
+        return result;
+      }
+      result = Read(*call, patience, visitors);
+      Leave(call);
+      is_final = !TryElsewhere(result);
+      // Otherwise the node may be well, and only the old connection dead.
+      if (is_final || !call->reused() || result.error.code != Error::kConnectionLost) break;
     }
-    result = Read(*call, patience, visitors);
-    Leave(call);
-    if (!TryElsewhere(result)) break;
+    if (is_final) break;
   }
   MutexLock lock(mutex_);
   if (closed_ && !result.ok()) result.error = MakeError(ErrorCode::kClientClosed);
@@ -138,6 +144,7 @@ void HistoryReader::Close() {
   MutexLock lock(mutex_);
   closed_ = true;
   for (const auto& call : running_) call->Cancel();
+  fetcher_->Close();
 }
 
 }  // namespace belfry::client

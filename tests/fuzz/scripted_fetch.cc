@@ -53,7 +53,7 @@ class ScriptedCall final : public FetchCall {
 class ScriptedFetcher final : public client::Fetcher {
  public:
   explicit ScriptedFetcher(ByteSource& source) : source_(source) {}
-  std::shared_ptr<FetchCall> Create(const std::string&, const v1::FetchRequest&,
+  std::shared_ptr<FetchCall> Create(const std::string&, const v1::FetchRequest&, Connection,
                                     Error* error) override {
     if (source_.Below(8) > 0) return std::make_shared<ScriptedCall>(source_);
     *error = Error{Error::kConnectionLost, "refused", true, 0};

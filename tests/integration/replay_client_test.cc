@@ -290,5 +290,34 @@ TEST_F(ReplayClient, FetchReadsAndStops) {
   EXPECT_EQ(client->Fetch("live", {}, nullptr).error.code, Error::kNoReplay);
 }
 
+TEST_F(ReplayClient, ReadsShareAConnectionUntilItBreaks) {
+  const auto metric = [&](const std::string& name) {
+    const std::string url = "http://127.0.0.1:" + std::to_string(broker_->http_port()) + "/metrics";
+    const std::string page = RunProgram({"/usr/bin/curl", "-s", "-m", "30", url}).out;
+    return std::stoi(page.substr(page.find("\n" + name + " ") + name.size() + 2));
+  };
+  auto client = NewClient();
+  Publish(*client, 0, 1);
+  const auto fetch = [&] {
+    return client->Fetch("orders.eu", {}, [](const Message&) { return true; }).messages;
+  };
+  constexpr int kRounds = 100;
+  for (int i = 0; i < kRounds; ++i) {
+    ASSERT_EQ(fetch(), 1u);
+    Error error;
+    ASSERT_FALSE(client->Get("orders.none", "key", &error));
+    ASSERT_TRUE(error.ok()) << error.text;
+  }
+  // The session's and one more, unless the machine stood still until an idle one expired.
+  EXPECT_LT(metric("belfry_rpc_connections_accepted_total"), 10);
+
+  broker_->Kill();
+  broker_->Start();
+  EXPECT_EQ(fetch(), 1u);
+  // The idle connection closes, and the session's stays.
+  ASSERT_TRUE(client->WaitUntilConnected(seconds(30)));
+  EXPECT_TRUE(WaitFor([&] { return metric("belfry_rpc_connections") == 1; }));
+}
+
 }  // namespace
 }  // namespace belfry::test

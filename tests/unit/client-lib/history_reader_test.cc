@@ -17,7 +17,8 @@ using Answers = std::deque<FetchCall::Answer>;
 
 class ScriptedCall final : public FetchCall {
  public:
-  ScriptedCall(Answers answers, int* cancels) : answers_(std::move(answers)), cancels_(cancels) {}
+  ScriptedCall(Answers answers, int* cancels, bool reused)
+      : answers_(std::move(answers)), cancels_(cancels), reused_(reused) {}
   Answer Next(std::chrono::milliseconds) override {
     if (answers_.empty()) return Answer();
     Answer next = std::move(answers_.front());
@@ -25,27 +26,31 @@ class ScriptedCall final : public FetchCall {
     return next;
   }
   void Cancel() override { ++*cancels_; }
+  bool reused() const override { return reused_; }
 
  private:
   Answers answers_;
   int* const cancels_;
+  const bool reused_;
 };
 
 class ScriptedFetcher final : public Fetcher {
  public:
   std::shared_ptr<FetchCall> Create(const std::string& endpoint, const v1::FetchRequest& request,
-                                    Error*) override {
+                                    Connection connection, Error*) override {
     asked.push_back(endpoint);
     last = request;
     Answers next = std::move(calls.front());
     calls.pop_front();
-    return std::make_shared<ScriptedCall>(std::move(next), &cancels);
+    return std::make_shared<ScriptedCall>(std::move(next), &cancels,
+                                          has_idle && connection != Connection::kNew);
   }
 
   std::vector<std::string> asked;
   v1::FetchRequest last;
   std::deque<Answers> calls;
   int cancels = 0;
+  bool has_idle = false;
 };
 
 FetchCall::Answer Batch(uint64_t begin, uint64_t end) {
@@ -140,6 +145,14 @@ TEST_F(HistoryReaderTest, AsksElsewhereIfNobodyIsThere) {
   fetcher_->calls = {{End(Error{Error::kConnectionLost, "refused", true, 0})}, {Batch(0, 1)}};
   EXPECT_TRUE(Fetch().ok());
   EXPECT_EQ(fetcher_->asked, (std::vector<std::string>{"y:1", "x:1"}));
+}
+
+TEST_F(HistoryReaderTest, AsksTheSameNodeAgainIfAnIdleConnectionWasDead) {
+  const FetchCall::Answer lost = End(Error{Error::kConnectionLost, "reset", true, 0});
+  fetcher_->has_idle = true;
+  fetcher_->calls = {{lost}, {lost}, {Batch(0, 1)}};
+  EXPECT_TRUE(Fetch().ok());
+  EXPECT_EQ(fetcher_->asked, (std::vector<std::string>{"y:1", "y:1", "x:1"}));
 }
 
 TEST_F(HistoryReaderTest, ABreakInTheMiddleSaysWhereToGoOn) {
