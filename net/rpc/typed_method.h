@@ -9,7 +9,6 @@
 // included.
 #pragma once
 
-#include <google/protobuf/arena.h>
 #include <google/protobuf/message_lite.h>
 
 #include <functional>
@@ -131,8 +130,7 @@ class ServerStreamingHandler final : public CallHandler {
   void OnHalfClose() override {
     if (one_request_.OnHalfClose()) inner_ = factory_(*request_, call_);
     // The request may be large, and the stream long.
-    request_ = nullptr;
-    arena_.reset();
+    request_.reset();
   }
   void OnWritable() override {
     if (inner_ != nullptr) inner_->OnWritable();
@@ -148,9 +146,8 @@ class ServerStreamingHandler final : public CallHandler {
   Call& call_;
   OneRequest one_request_;
   const Factory& factory_;  // lives in the service table
-  // Until the factory has run. Without an arena, each key of a Fetch would cost an allocation.
-  std::unique_ptr<google::protobuf::Arena> arena_ = std::make_unique<google::protobuf::Arena>();
-  Request* request_ = google::protobuf::Arena::CreateMessage<Request>(arena_.get());
+  // Until the factory has run.
+  std::unique_ptr<Request> request_ = std::make_unique<Request>();
   std::unique_ptr<CallHandler> inner_;
 };
 
