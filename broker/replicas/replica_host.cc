@@ -9,75 +9,59 @@
 namespace belfry::replicas {
 namespace {
 
-// The members that the groups for so many copies were made of (group_members.h). One without a
-// number is that of the first groups.
-std::string MembersNote(uint64_t replicas) { return fmt::format("members {}", replicas); }
-constexpr std::string_view kFirstMembersNote = "members";
-constexpr std::string_view kMarksNote = "marks";
 // So long a node that starts waits until its first groups are on the disk and have leaders.
 constexpr Duration kFirstPatience = std::chrono::seconds(10);
 constexpr Duration kReconcileEvery = std::chrono::milliseconds(200);
 // A change that is being prepared asks more often than that.
 constexpr Duration kPrepared = std::chrono::seconds(2);
-// So long it waits for groups, and so long they wait after they could not begin.
+// So long a change of settings waits for groups.
 constexpr Duration kFormPatience = std::chrono::seconds(30);
-constexpr Duration kFormAgain = std::chrono::seconds(5);
-
-std::vector<std::string> NodesOf(const std::map<std::string, uint64_t>& members) {
-  std::vector<std::string> nodes;
-  for (const auto& [node_id, member] : members) nodes.push_back(node_id);
-  return nodes;
-}
 
 }  // namespace
 
 ReplicaHost::ReplicaHost(Options options)
     : options_(std::move(options)),
-      homes_(options_.homes),
-      keepers_(std::make_shared<const ShardMap>(options_.keepers.empty() ? options_.homes
-                                                                         : options_.keepers)),
-      keepers_changed_(!options_.keepers.empty()),
+      keepers_(options_.node_id, options_.homes, options_.keepers),
+      members_(options_.log),
+      formation_({.node_id = options_.node_id,
+                  .driver = {.directory = options_.directory,
+                             .disk = options_.disk,
+                             .owner = *this,
+                             .listener = options_.listener,
+                             .clock = options_.clock,
+                             .log = options_.log},
+                  .keepers = keepers_,
+                  .members = members_,
+                  .settings = options_.settings,
+                  .reactor = options_.reactor,
+                  .listener = *this}),
       leaving_(*this, options_.topics),
       arriving_(*this, options_.topics, options_.clock, options_.log),
       led_(*this, options_.topics, arriving_, options_.listener, options_.clock, options_.log),
-      balancer_(options_.node_id),
-      marks_(options_.log) {
+      balancer_(options_.node_id) {
   arriving_.Start();
 }
 
 StatusOr<std::unique_ptr<ReplicaHost>> ReplicaHost::Open(Options options) {
   std::unique_ptr<ReplicaHost> host(new ReplicaHost(std::move(options)));
-  if (host->Wanted().empty() || !(host->Keeps() || !host->options_.here.empty())) return host;
-  if (Status opened = host->OpenDriver(); !opened.ok()) return opened;
+  const bool has_copies = host->keepers_.HasThisNode() || !host->options_.here.empty();
+  if (host->Wanted().empty() || !has_copies) return host;
+  if (Status opened = host->formation_.Open(); !opened.ok()) return opened;
   return host;
 }
 
-Status ReplicaHost::OpenDriver() {
-  auto driver = GroupDriver::Open({.directory = options_.directory,
-                                   .disk = options_.disk,
-                                   .owner = *this,
-                                   .listener = options_.listener,
-                                   .clock = options_.clock,
-                                   .log = options_.log});
-  if (!driver.ok()) return driver.status();
-  driver_ = *std::move(driver);
-  open_ = true;
-  return {};
-}
-
 void ReplicaHost::Stop() {
-  forming_worker_.Stop();
+  formation_.Stop();
   leaving_worker_.Stop();
   arriving_.BeginStop();
-  if (driver_ != nullptr) driver_->Stop();
+  if (formation_.opened_driver() != nullptr) driver().Stop();
   arriving_.Stop();
 }
 
 bool ReplicaHost::ReadCopy(uint32_t group, const core::ReadRequest& request,
                            std::function<void(std::optional<core::ReadAnswer>)> done) {
-  GroupDriver* const groups = groups_;
   if (options_.topics.rules()->ReplayOf(request.topic->name()) != ReplayKind::kDisk) return false;
-  return groups != nullptr && groups->ReadCopy(group, request, std::move(done));
+  return groups() != nullptr && groups()->ReadCopy(group, request, std::move(done));
 }
 
 std::set<uint64_t> ReplicaHost::Wanted() const {
@@ -92,12 +76,12 @@ std::set<uint64_t> ReplicaHost::Wanted() const {
 Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
   const auto rules = std::make_shared<const store::TopicRules>(next);
   const std::set<uint64_t> wanted = WantedBy(next).replicas;
+  if (!formation_.failure().ok()) {
+    return FailedPrecondition(fmt::format("node {} cannot keep copies of topics: {}",
+                                          options_.node_id, MessageOf(formation_.failure())));
+  }
   {
     MutexLock lock(mutex_);
-    if (!failure_.ok()) {
-      return FailedPrecondition(fmt::format("node {} cannot keep copies of topics: {}",
-                                            options_.node_id, MessageOf(failure_)));
-    }
     // It is not the same change any more.
     if (options_.clock.Now() >= prepared_until_) lacking_since_.reset();
     prepared_ = wanted;
@@ -106,7 +90,7 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
   leaving_.Prepare(rules);
   // Groups that are held are not settled before they go on.
   const Status unfinished = Unavailable("it is still working on the change");
-  if (Keeps() && !Lacking(wanted).empty()) {
+  if (keepers_.HasThisNode() && !formation_.Missing(wanted).empty()) {
     const Instant now = options_.clock.Now();
     if (!lacking_since_) lacking_since_ = now;
     if (now - *lacking_since_ < kFormPatience) return unfinished;
@@ -117,58 +101,17 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
                     options_.node_id));
   }
   lacking_since_.reset();
-  if (groups_ == nullptr) return {};
+  if (groups() == nullptr) return {};
   if (hold) return arriving_.Hold(rules) ? Status() : unfinished;
   const Status prepared = arriving_.Prepare(rules);
   return prepared.ok() && !settled() ? unfinished : prepared;
 }
 
-std::vector<uint32_t> ReplicaHost::Groups() const {
-  if (!open_) return {};
-  const std::vector<GroupId> groups = driver_->groups();
-  return {groups.begin(), groups.end()};
-}
-
-std::set<uint64_t> ReplicaHost::Lacking(std::set<uint64_t> wanted) const {
-  for (const auto& [node_id, member] : mesh_->membership().members()) {
-    for (const auto& node : member.service.replica_nodes()) wanted.insert(node.replicas());
-  }
-  // What builds before this one say is of no number.
-  wanted.erase(0);
-  for (const uint32_t group : Groups()) wanted.erase(ShardMap::ReplicasOf(group));
-  return wanted;
-}
-
-Status ReplicaHost::Start(const Formed& formed) {
-  const auto now = keepers();
-  std::vector<GroupDriver::Group> groups;
-  for (const auto& [replicas, members] : formed) {
-    // The members that each group began with. Other nodes may keep it now.
-    const ShardMap first(NodesOf(members));
-    for (uint32_t id = 1; id <= ShardMap::kGroups; ++id) {
-      if (ShardMap::ReplicasOf(id) != replicas) continue;
-      GroupDriver::Group group{.id = id, .members = {}, .keepers = now->KeepersOf(id)};
-      for (const std::string& node_id : first.MembersOf(id)) {
-        group.members.push_back({.node = node_id, .id = members.at(node_id)});
-      }
-      groups.push_back(std::move(group));
-    }
-  }
-  {
-    MutexLock lock(mutex_);
-    for (const auto& [replicas, members] : formed) {
-      formed_[replicas] = members;
-      for (const auto& [node_id, member] : members) nodes_.Remember(node_id, member);
-    }
-    nodes_.Meet(options_.node_id, driver_->self());
-  }
-  if (Status started = driver_->Start(groups); !started.ok()) return started;
-  if (groups_.exchange(driver_.get()) != nullptr) return {};
-  // From now on these may have logs of what this node keeps alone.
+void ReplicaHost::OnFirstGroups() {
+  // From now on groups may have logs of topics that this node is to keep alone.
   for (uint32_t home = ShardMap::kGroups + 1; home <= ShardMap::kPlaces; ++home) {
-    if (homes_.get()->OwnerOf(home) == options_.node_id) arriving_.Lead(home);
+    if (keepers_.homes().get()->OwnerOf(home) == options_.node_id) arriving_.Lead(home);
   }
-  return {};
 }
 
 // ---- which nodes
@@ -177,29 +120,7 @@ Status ReplicaHost::Join(cluster::Mesh& mesh, std::function<void()> on_service) 
   mesh_ = &mesh;
   on_service_ = std::move(on_service);
   mesh.HearReplicasBy([this](std::string_view message) { Receive(message); });
-  if (!open_) return {};
-  marks_.Load(driver_->Note(kMarksNote));
-  // It has lost the settings, and gets to know its groups from others again.
-  if (homes_.get() == nullptr) return {};
-  Formed formed;
-  for (const uint64_t replicas : {3, 5}) {
-    std::string note = driver_->Note(MembersNote(replicas));
-    if (note.empty() && options_.here.contains(replicas)) note = driver_->Note(kFirstMembersNote);
-    Members members;
-    for (const auto& member : ReadGroupMembers(note)) {
-      members.emplace(member.node, member.id);
-    }
-    if (members.empty()) continue;
-    if (!keepers_changed_ && NodesOf(members) != homes_.get()->nodes()) {
-      return FailedPrecondition(
-          fmt::format("the copies of topics in {} belong to the nodes {}, but cluster.nodes has "
-                      "other names; restore those names",
-                      options_.directory, fmt::join(NodesOf(members), ", ")));
-    }
-    formed.emplace(replicas, std::move(members));
-  }
-  had_groups_ = !formed.empty();
-  return had_groups_ ? Start(formed) : Status();
+  return formation_.Resume(mesh.membership(), options_.here);
 }
 
 void ReplicaHost::FillService(peer::v1::Service& service) const {
@@ -209,25 +130,18 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
   }
   service.set_arrivals(arrivals);
   service.set_arriving(!arriving_.HasAllAlone());
-  if (!open_) return;
-  service.set_replica_id(driver_->self());
-  service.set_replicas_outdated(driver_->outdated());
-  service.set_replicas_full(driver_->full());
-  service.set_replica_mark(driver_->mark());
-  service.set_replica_began(driver_->began());
-  marks_.FillService(service);
-  for (std::string& node_id : ReachedKeepers(mesh_->membership().members(), *keepers())) {
+  if (formation_.opened_driver() == nullptr) return;
+  service.set_replica_id(driver().self());
+  service.set_replicas_outdated(driver().outdated());
+  service.set_replicas_full(driver().full());
+  service.set_replica_mark(driver().mark());
+  service.set_replica_began(driver().began());
+  members_.marks().FillService(service);
+  formation_.FillService(service);
+  for (std::string& node_id : ReachedKeepers(mesh_->membership().members(), *keepers_.map())) {
     service.add_reaches(std::move(node_id));
   }
   MutexLock lock(mutex_);
-  for (const auto& [replicas, members] : formed_) {
-    for (const auto& [node_id, member] : members) {
-      peer::v1::ReplicaNode& node = *service.add_replica_nodes();
-      node.set_node_id(node_id);
-      node.set_replica_id(member);
-      node.set_replicas(static_cast<uint32_t>(replicas));
-    }
-  }
   for (const auto& [group, how] : leads_) {
     const ArrivingLogs::Served served = arriving_.served(group);
     const bool is_silent = served == ArrivingLogs::Served::kNot;
@@ -249,115 +163,29 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
 
 void ReplicaHost::Tick() {
   led_.RetryWaiting();
-  if (groups_ == nullptr) {
-    CountCopiesOfOthers();
-    return Form();
-  }
-  MeetNodes();
-  if (const Instant now = options_.clock.Now(); now - reconciled_ >= kReconcileEvery) {
-    reconciled_ = now;
-    Form();
-    ReconcileGroups();
-    const std::tuple news(driver_->full(), led_.groups_in_memory(), marks_.forgetful());
-    if (std::exchange(announced_, news) != news) on_service_();
-    BalanceLeaders();
-  }
-}
-
-std::optional<ReplicaHost::Members> ReplicaHost::FindMembers(uint64_t replicas) {
-  {
-    MutexLock lock(mutex_);
-    const auto decided = formed_.find(replicas);
-    if (decided != formed_.end()) return decided->second;
-  }
-  const auto keepers = this->keepers();
-  Members made;
-  Members all = {{options_.node_id, driver_->self()}};
-  for (const auto& [node_id, member] : mesh_->membership().members()) {
-    for (const peer::v1::ReplicaNode& node : member.service.replica_nodes()) {
-      // With another number for this node if it has lost its directory since.
-      const bool is_of_them = node.replicas() == replicas || node.replicas() == 0;
-      if (is_of_them) made.emplace(node.node_id(), node.replica_id());
-    }
-    const uint64_t id = member.service.replica_id();
-    if (id != 0 && member.dialled && !member.left) all.emplace(node_id, id);
-  }
-  if (!made.empty()) return made;
-  std::string missing;
-  for (const std::string& node_id : keepers->nodes()) {
-    if (!all.contains(node_id)) missing.append(missing.empty() ? "" : ", ").append(node_id);
-  }
-  std::string problem = MessageOf(EnoughNodes(replicas, keepers->nodes().size()));
-  if (problem.empty() && !missing.empty()) {
-    problem = fmt::format(
-        "topics with copies wait until all nodes that keep them have joined for the first time; "
-        "missing: {}",
-        missing);
-  }
-  if (!problem.empty()) {
-    MutexLock lock(mutex_);
-    problem_ = std::move(problem);
-    return std::nullopt;
-  }
-  // One node decides, for all have to begin with the same members.
-  if (keepers->nodes().front() != options_.node_id) return std::nullopt;
-  std::erase_if(all, [&keepers](const auto& node) { return !keepers->Has(node.first); });
-  return all;
+  const bool has_groups = groups() != nullptr;
+  if (has_groups) members_.Reconcile(mesh_->membership(), driver());
+  const Instant now = options_.clock.Now();
+  const bool is_due = now - reconciled_ >= kReconcileEvery;
+  if (is_due || !has_groups) formation_.Reconcile(Wanted());
+  if (!is_due) return;
+  reconciled_ = now;
+  if (!has_groups) return CountCopiesOfOthers();
+  ReconcileGroups();
+  const std::tuple news(driver().full(), led_.groups_in_memory(), members_.marks().forgetful());
+  if (std::exchange(announced_, news) != news) on_service_();
+  BalanceLeaders();
 }
 
 // ---- who keeps them
 
-std::shared_ptr<const ShardMap> ReplicaHost::keepers() const {
-  MutexLock lock(keepers_mutex_);
-  return keepers_;
-}
-
-bool ReplicaHost::Keeps() const { return keepers()->Has(options_.node_id); }
-
-bool ReplicaHost::Keeps(uint32_t group) const {
-  const std::vector<std::string> nodes = keepers()->KeepersOf(group);
-  return std::find(nodes.begin(), nodes.end(), options_.node_id) != nodes.end();
-}
-
-void ReplicaHost::SetHomes(const std::vector<std::string>& nodes) {
-  if (nodes.empty() || homes_.get() != nullptr) return;
-  homes_.Decide(nodes);
-  MutexLock lock(keepers_mutex_);
-  if (!keepers_changed_) keepers_ = std::make_shared<const ShardMap>(nodes);
-}
-
-void ReplicaHost::SetKeepers(const std::vector<std::string>& nodes) {
-  auto next = std::make_shared<const ShardMap>(nodes);
-  MutexLock lock(keepers_mutex_);
-  if (keepers_->nodes() == next->nodes()) return;
-  keepers_ = std::move(next);
-  keepers_changed_ = true;
-}
-
-bool ReplicaHost::LacksFirstNodes() const {
-  {
-    MutexLock lock(mutex_);
-    if (!formed_.empty()) return false;
-  }
-  const auto& members = mesh_->membership().members();
-  const bool others_have_copies = std::any_of(members.begin(), members.end(), [](const auto& node) {
-    return !node.second.service.replica_nodes().empty();
-  });
-  if (others_have_copies) return false;
-  const auto keepers = this->keepers();
-  return std::any_of(keepers->nodes().begin(), keepers->nodes().end(), [&](const auto& node_id) {
-    const auto found = members.find(node_id);
-    return node_id != options_.node_id && (found == members.end() || !found->second.dialled);
-  });
-}
-
 Status ReplicaHost::MayMove(const std::vector<std::string>& next) const {
-  const auto now = keepers();
+  const auto now = keepers_.map();
   const std::set<uint64_t> wanted = Wanted();
   // Those that have copies know.
-  if (wanted.empty() || !Keeps()) return {};
-  if (groups_ == nullptr) {
-    if (now->nodes().size() < *wanted.rbegin() || LacksFirstNodes()) return {};
+  if (wanted.empty() || !keepers_.HasThisNode()) return {};
+  if (groups() == nullptr) {
+    if (now->nodes().size() < *wanted.rbegin() || formation_.WaitsForAbsentKeeper()) return {};
     return Unavailable(
         "the groups of nodes that keep copies are not ready yet; see /readyz, and try again");
   }
@@ -366,7 +194,7 @@ Status ReplicaHost::MayMove(const std::vector<std::string>& next) const {
   const KnownGroups known = Known();
   const auto rules = rules_.Of(options_.topics.rules());
   for (const uint32_t group : Groups()) {
-    const std::string& home = homes_.get()->OwnerOf(group);
+    const std::string& home = keepers_.homes().get()->OwnerOf(group);
     if (!now->Has(home) || std::find(next.begin(), next.end(), home) != next.end()) continue;
     const auto found = known.find(group);
     if (found == known.end()) {
@@ -387,7 +215,7 @@ Status ReplicaHost::MayMove(const std::vector<std::string>& next) const {
 bool ReplicaHost::GivesLogs(const KnownGroups& known) const {
   const auto rules = rules_.Of(options_.topics.rules());
   return std::any_of(known.begin(), known.end(), [&](const auto& group) {
-    return homes_.get()->OwnerOf(group.first) == options_.node_id &&
+    return keepers_.homes().get()->OwnerOf(group.first) == options_.node_id &&
            group.second.leader != options_.node_id && !IsSettled(group.second.led, *rules);
   });
 }
@@ -396,18 +224,13 @@ void ReplicaHost::ReconcileGroups() {
   const KnownGroups known = Known();
   gives_logs_ = GivesLogs(known);
   const std::vector<uint32_t> groups = Groups();
-  const auto keepers = this->keepers();
-  Members nodes;
-  {
-    MutexLock lock(mutex_);
-    nodes = nodes_.all();
-  }
-  copies_ = CopiesOf(known, groups, *keepers, *rules_.Of(options_.topics.rules()), nodes);
+  const auto keepers = keepers_.map();
+  copies_ = CopiesOf(known, groups, *keepers, *rules_.Of(options_.topics.rules()), members_.all());
   for (const uint32_t group : groups) {
     const auto found = known.find(group);
-    if (found == known.end() || Keeps(group)) continue;
+    if (found == known.end() || keepers_.HasThisNode(group)) continue;
     const peer::v1::LedGroup& led = found->second.led;
-    driver_->DropIfRemoved(group, {.term = led.term(),
+    driver().DropIfRemoved(group, {.term = led.term(),
                                    .members = {led.members().begin(), led.members().end()},
                                    .as_of = led.members_as_of()});
   }
@@ -416,168 +239,49 @@ void ReplicaHost::ReconcileGroups() {
   if (std::exchange(keepers_given_, now) == now) return;
   std::map<GroupId, std::vector<std::string>> by_group;
   for (const uint32_t group : groups) by_group[group] = keepers->KeepersOf(group);
-  driver_->SetKeepers(std::move(by_group), agreed);
+  driver().SetKeepers(std::move(by_group), agreed);
 }
 
 void ReplicaHost::CountCopiesOfOthers() {
-  const Instant now = options_.clock.Now();
-  if (now - reconciled_ < kReconcileEvery) return;
-  reconciled_ = now;
   const KnownGroups known = Known();
   std::vector<uint32_t> groups;
   for (const auto& [group, leader] : known) groups.push_back(group);
-  Members nodes;
-  {
-    MutexLock lock(mutex_);
-    for (const auto& [node_id, node] : mesh_->membership().members()) {
-      if (node.service.replica_id() == 0 || !node.connected() || node.left) continue;
-      nodes_.Meet(node_id, node.service.replica_id());
-    }
-    nodes = nodes_.all();
-  }
-  copies_ = CopiesOf(known, groups, *keepers(), *rules_.Of(options_.topics.rules()), nodes);
-}
-
-void ReplicaHost::MeetNodes() {
-  std::vector<std::string> back;
-  Members there = {{options_.node_id, driver_->self()}};
-  trusted_.clear();
-  {
-    MutexLock lock(mutex_);
-    for (const auto& [node_id, node] : mesh_->membership().members()) {
-      const uint64_t member = node.service.replica_id();
-      if (member == 0 || !node.connected() || node.left) continue;
-      for (const peer::v1::ReplicaMark& own : node.service.remembers()) {
-        const bool is_this = own.replica_id() == driver_->self();
-        if (is_this && own.mark() >= driver_->began()) driver_->Outdate();
-      }
-      if (!marks_.Meet(node)) continue;
-      trusted_.insert(member);
-      if (!node.dialled) continue;
-      nodes_.Meet(node_id, member);
-      if (node.service.replicas_outdated()) continue;
-      there.emplace(node_id, member);
-      const auto met = met_.find(node_id);
-      if (met != met_.end() && met->second != member) back.push_back(node_id);
-    }
-  }
-  if (marks_.TakeChanged()) driver_->KeepNote(std::string(kMarksNote), marks_.text());
-  for (const std::string& node_id : back) {
-    options_.log.Info(
-        "a node has returned with different copies of topics and gets the missing messages",
-        {{"node", node_id}});
-  }
-  if (there == present_) return;
-  present_ = there;
-  for (const auto& [node_id, member] : there) met_[node_id] = member;
-  driver_->Meet(std::move(there));
-}
-
-void ReplicaHost::Form() {
-  if (forming_ || options_.clock.Now() < form_after_) return;
-  {
-    MutexLock lock(mutex_);
-    problem_.clear();
-  }
-  if (!Keeps()) return;
-  const std::set<uint64_t> lacking = Lacking(Wanted());
-  if (lacking.empty()) return;
-  if (!open_) {
-    forming_ = true;
-    return forming_worker_.Post([this] {
-      const Status opened = OpenDriver();
-      if (!opened.ok()) return NoCopies(opened);
-      options_.reactor.Post([this] {
-        forming_ = false;
-        on_service_();
-      });
-    });
-  }
-  // Those that others have at once, for logs may be on their way between them.
-  Formed formed;
-  for (const uint64_t replicas : lacking) {
-    if (auto members = FindMembers(replicas)) formed.emplace(replicas, *std::move(members));
-  }
-  // Another node may know of others that are to keep them.
-  if (formed.empty() || !agreed()) return;
-  forming_ = true;
-  {
-    MutexLock lock(mutex_);
-    formed_.insert(formed.begin(), formed.end());
-  }
-  // Before others hear of later settings of this node.
-  on_service_();
-  forming_worker_.Post([this, formed] {
-    for (const auto& [replicas, members] : formed) {
-      GroupMembers made;
-      for (const auto& [node_id, member] : members) made.push_back({.node = node_id, .id = member});
-      driver_->KeepNote(MembersNote(replicas), TextOf(made));
-    }
-    if (Status started = Start(formed); !started.ok()) return NoCopies(started);
-    for (const auto& [replicas, members] : formed) {
-      options_.log.Info("keeps copies of replicated topics",
-                        {{"copies", replicas}, {"nodes", members.size()}});
-    }
-    options_.reactor.Post([this] {
-      forming_ = false;
-      on_service_();
-    });
-  });
-}
-
-void ReplicaHost::NoCopies(const Status& why) {
-  const bool has_others = groups_ != nullptr;
-  options_.log.Error(has_others ? "no copies here of topics that ask for another number"
-                                : "no copies of replicated topics here",
-                     {{"why", MessageOf(why)}});
-  {
-    MutexLock lock(mutex_);
-    problem_ = MessageOf(why);
-    if (!has_others) failure_ = why;
-  }
-  if (!has_others) return;
-  options_.reactor.Post([this] {
-    forming_ = false;
-    form_after_ = options_.clock.Now() + kFormAgain;
-  });
+  members_.Observe(mesh_->membership());
+  copies_ =
+      CopiesOf(known, groups, *keepers_.map(), *rules_.Of(options_.topics.rules()), members_.all());
 }
 
 std::string ReplicaHost::WaitingFor() {
-  const bool are_there = groups_ != nullptr;
-  if (are_there ? had_groups_ || settled() : Wanted().empty() || !Keeps()) return "";
-  MutexLock lock(mutex_);
-  if (!problem_.empty()) return "";
+  const bool is_ready = groups() != nullptr ? formation_.resumed() || settled()
+                                            : Wanted().empty() || !keepers_.HasThisNode();
+  if (is_ready || !formation_.problem().empty()) return "";
   const Instant now = options_.clock.Now();
   if (!waiting_since_) waiting_since_ = now;
   return now - *waiting_since_ < kFirstPatience ? "its first copies of topics" : "";
 }
 
 std::string ReplicaHost::problem() const {
-  if (open_ && driver_->outdated()) {
+  const GroupDriver* const opened = formation_.opened_driver();
+  if (opened != nullptr && opened->outdated()) {
     return fmt::format(
         "{} is older than the data that this node had confirmed to other nodes, which continue "
         "without it; stop the node, move that directory away, and start it again: it gets new "
         "copies from the others",
         options_.directory);
   }
-  if (open_ && driver_->full()) {
+  if (opened != nullptr && opened->full()) {
     return fmt::format("the disk with {} is full, and other nodes lead its topics; free some space",
                        options_.directory);
   }
   if (std::string waiting = arriving_.problem(); !waiting.empty()) return waiting;
-  MutexLock lock(mutex_);
-  return problem_;
+  return formation_.problem();
 }
 
 std::string ReplicaHost::RenamedText(const std::string& node_id) const {
-  std::string name;
-  {
-    MutexLock lock(mutex_);
-    name = nodes_.NewNameOf(node_id);
-  }
+  const std::string name = members_.NewNameOf(node_id);
   if (name.empty()) return "";
   const std::string add =
-      keepers()->Has(name) ? "" : fmt::format("belfry cluster add {}, then ", name);
+      keepers_.map()->Has(name) ? "" : fmt::format("belfry cluster add {}, then ", name);
   return fmt::format(
       "its disk is in use by node {}: run {}belfry cluster remove {}, or set the node.id of {} to "
       "{} again",
@@ -588,7 +292,7 @@ std::string ReplicaHost::RenamedText(const std::string& node_id) const {
 
 void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
   if (term != 0) {
-    led_.Conform(*driver_->Find(group), /*may_end=*/false);
+    led_.Conform(*driver().Find(group), /*may_end=*/false);
     led_.SetDoubt(group, false);
     // Another node has led since then.
     led_.ForgetMemory(group);
@@ -620,12 +324,13 @@ void ReplicaHost::OnSure(GroupId group, bool sure) {
 }
 
 std::string ReplicaHost::NameOf(uint32_t place) const {
-  if (ShardMap::IsHome(place)) return fmt::format("node {}", homes_.get()->OwnerOf(place));
+  if (ShardMap::IsHome(place))
+    return fmt::format("node {}", keepers_.homes().get()->OwnerOf(place));
   return fmt::format("the nodes with {} copies", ShardMap::ReplicasOf(place));
 }
 
 GroupLog* ReplicaHost::CopyOf(uint32_t group) const {
-  return open_ ? driver_->Find(group) : nullptr;
+  return formation_.opened_driver() == nullptr ? nullptr : driver().Find(group);
 }
 
 std::shared_ptr<store::TopicStore> ReplicaHost::LedLog(uint32_t group) const {
@@ -636,14 +341,10 @@ std::shared_ptr<store::TopicStore> ReplicaHost::LedLog(uint32_t group) const {
 void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, const Answered& done) {
   const peer::v1::LeavingLogs none;
   if (ShardMap::IsHome(place)) {
-    const std::string& home = homes_.get()->OwnerOf(place);
+    const std::string& home = keepers_.homes().get()->OwnerOf(place);
     // Before it was removed, the last log had left it.
-    if (!keepers()->Has(home)) return done(&none);
-    std::string renamed;
-    {
-      MutexLock lock(mutex_);
-      renamed = nodes_.NewNameOf(home);
-    }
+    if (!keepers_.map()->Has(home)) return done(&none);
+    const std::string renamed = members_.NewNameOf(home);
     return AskNode(renamed.empty() ? home : renamed, question, done);
   }
   options_.reactor.Post([this, place, question, done] {
@@ -710,7 +411,7 @@ GroupDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {
     return known->second;
   }
   // It has just begun to lead.
-  std::vector<std::string> others = keepers()->KeepersOf(group);
+  std::vector<std::string> others = keepers_.map()->KeepersOf(group);
   std::erase(others, options_.node_id);
   return {.lacking = std::move(others)};
 }
@@ -725,13 +426,14 @@ std::vector<store::TopicStore*> ReplicaHost::LedLogs() const {
 
 void ReplicaHost::Conform() {
   for (store::TopicStore* const log : LedLogs()) led_.Conform(*log, /*may_end=*/true);
-  led_.ForgetMemory(
-      [this](std::string_view topic) { return homes_.OwnerOf(topic) == options_.node_id; });
+  led_.ForgetMemory([this](std::string_view topic) {
+    return keepers_.homes().OwnerOf(topic) == options_.node_id;
+  });
   arriving_.OnNewSettings();
 }
 
 bool ReplicaHost::settled() const {
-  if (groups_ == nullptr) return true;
+  if (groups() == nullptr) return true;
   const KnownGroups known = Known();
   const std::vector<uint32_t> all = Groups();
   const auto wanted = rules_.Of(options_.topics.rules());
@@ -768,14 +470,11 @@ void ReplicaHost::BalanceLeaders() {
   }
   for (LeaderBalancer::Led& each : led) each.uses_memory = led_.uses_memory(each.group);
   const bool is_full = full().value_or(false);
-  for (const auto& [group, node_id] : balancer_.Plan(led, mesh_->membership().members(), *keepers(),
-                                                     is_full, options_.clock.Now())) {
-    const Members nodes = [&] {
-      MutexLock lock(mutex_);
-      return nodes_.all();
-    }();
+  for (const auto& [group, node_id] : balancer_.Plan(
+           led, mesh_->membership().members(), *keepers_.map(), is_full, options_.clock.Now())) {
+    const MembersByNode nodes = members_.all();
     const auto node = nodes.find(node_id);
-    if (node != nodes.end()) driver_->HandOver(group, node->second);
+    if (node != nodes.end()) driver().HandOver(group, node->second);
   }
 }
 
@@ -787,26 +486,21 @@ void ReplicaHost::StepDown() {
 // ---- messages
 
 void ReplicaHost::Send(GroupId group, MemberId to, std::string_view message) {
-  std::string node_id;
-  {
-    MutexLock lock(mutex_);
-    node_id = nodes_.NodeOf(to);
-  }
+  const std::string node_id = members_.NodeOf(to);
   if (node_id.empty()) return;
   // The reactor's turn ends with EndTurn.
-  if (outbox_.Add(node_id, group, driver_->self(), message)) options_.reactor.Post([] {});
+  if (outbox_.Add(node_id, group, driver().self(), message)) options_.reactor.Post([] {});
 }
 
 void ReplicaHost::Receive(std::string_view message) {
-  GroupDriver* const groups = groups_;
   peer::v1::ReplicaMessage heard;
-  if (groups == nullptr ||
+  if (groups() == nullptr ||
       !heard.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return;
   }
   // What a member says that has forgotten votes would make two leaders, or lose messages.
-  if (!trusted_.contains(heard.from())) return;
-  groups->Receive(heard.group(), heard.from(), std::move(*heard.mutable_message()));
+  if (!members_.Trusts(heard.from())) return;
+  groups()->Receive(heard.group(), heard.from(), std::move(*heard.mutable_message()));
 }
 
 }  // namespace belfry::replicas

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// This node's copies of replicated topics, in its cluster. All nodes that are to keep some have to
-// be there once: each is a member of the groups by what its directory says it is, and they are made
-// of those that all agree on. From then on a majority is enough, and a node that has lost its
-// directory is taken in again as another member (group_driver.h).
+// Connects this node's copies of replicated topics to its cluster: starts the groups
+// (group_formation.h), reconciles them with the settings, and announces what this node leads.
 //
 //     copies ─ GroupDriver ─▶ messages ─▶ RaftOutbox ══▶ other nodes
 //                          └▶ what this node leads ─▶ peer::v1::Service ══▶ where logs are asked
@@ -34,15 +32,15 @@
 #include "broker/cluster/mesh.h"
 #include "broker/cluster/peer_status.h"
 #include "broker/replicas/disk/group_driver.h"
+#include "broker/replicas/group_formation.h"
+#include "broker/replicas/keepers.h"
 #include "broker/replicas/known_groups.h"
 #include "broker/replicas/leader_balancer.h"
 #include "broker/replicas/led_topics.h"
-#include "broker/replicas/member_marks.h"
+#include "broker/replicas/member_tracker.h"
 #include "broker/replicas/moves/arriving_logs.h"
 #include "broker/replicas/moves/leaving_logs.h"
-#include "broker/replicas/node_members.h"
 #include "broker/replicas/raft_outbox.h"
-#include "broker/replicas/remote/homes.h"
 #include "broker/replicas/remote/shard_map.h"
 #include "broker/replicas/remote/shared_logs.h"
 #include "broker/replicas/remote/wanted_copies.h"
@@ -55,7 +53,9 @@
 
 namespace belfry::replicas {
 
-class ReplicaHost final : private Places, private GroupHost::Owner {
+class ReplicaHost final : private Places,
+                          private GroupHost::Owner,
+                          private GroupFormation::Listener {
  public:
   struct Options {
     std::string node_id;
@@ -98,18 +98,18 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
     if (mesh_ != nullptr) outbox_.Flush(*mesh_);
   }
   // Null until it has any. It lives until Stop. Thread-safe.
-  GroupDriver* groups() const { return groups_; }
+  GroupDriver* groups() const { return formation_.started_driver(); }
   // History from this node's copy of the group; `done` gets none if it is not there. False: it has
   // no copy. Thread-safe.
   bool ReadCopy(uint32_t group, const core::ReadRequest& request,
                 std::function<void(std::optional<core::ReadAnswer>)> done);
   // These keep topics with a single copy, and at first those with several. Once; thread-safe.
-  void SetHomes(const std::vector<std::string>& nodes);
+  void SetHomes(const std::vector<std::string>& nodes) { keepers_.SetHomes(nodes); }
   // Numbers of copies for which this node is to have groups. Thread-safe.
   std::set<uint64_t> Wanted() const;
   // These nodes are to keep copies from now on: they get what they lack, and the others give up
   // what they have when that is done. Thread-safe.
-  void SetKeepers(const std::vector<std::string>& nodes);
+  void SetKeepers(const std::vector<std::string>& nodes) { keepers_.Set(nodes); }
   // Whether these may keep copies from now on. UNAVAILABLE: not yet. On reactor 0.
   Status MayMove(const std::vector<std::string>& next) const;
   // These settings may hold soon: makes the groups that they need, and copies what is large.
@@ -130,7 +130,7 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   bool gives_logs() const { return gives_logs_; }
   // Whether the disk with this node's copies is full; none: it has no copies. Thread-safe.
   std::optional<bool> full() const {
-    return groups_ == nullptr ? std::nullopt : std::optional(driver_->full());
+    return groups() == nullptr ? std::nullopt : std::optional(groups()->full());
   }
   // What this node lacks before it takes clients, for people; empty: nothing. On reactor 0.
   std::string WaitingFor();
@@ -143,30 +143,19 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   const std::map<std::string, cluster::CopiesStatus>& copies() const { return copies_; }
 
  private:
-  using Members = std::map<std::string, uint64_t>;
-
   explicit ReplicaHost(Options options);
-  Status OpenDriver();
-  // The groups for so many copies, and what they were made of.
-  using Formed = std::map<uint64_t, Members>;
-  Status Start(const Formed& formed);
-  void NoCopies(const Status& why);
-  // Numbers of copies, of those that are wanted or for which others have groups, for which this
-  // node has none.
-  std::set<uint64_t> Lacking(std::set<uint64_t> wanted) const;
-  void Form();
-  // A node that is to keep copies has never come, so that there are none yet.
-  bool LacksFirstNodes() const;
-  // Of the groups for so many copies; none yet.
-  std::optional<Members> FindMembers(uint64_t replicas);
+  // Only after the store of copies has opened.
+  GroupDriver& driver() const { return *formation_.opened_driver(); }
+  void Announce() override { on_service_(); }
+  void OnFirstGroups() override;
   void BalanceLeaders();
   void Send(GroupId group, MemberId to, std::string_view message) override;
   void Receive(std::string_view message);
   void OnLeading(GroupId group, Term term, bool unheard) override;
   void OnSure(GroupId group, bool sure) override;
-  std::vector<uint32_t> Groups() const override;
+  std::vector<uint32_t> Groups() const override { return formation_.group_ids(); }
   GroupLog* CopyOf(uint32_t group) const override;
-  bool sure_of_leadership() const override { return driver_->sure(); }
+  bool sure_of_leadership() const override { return driver().sure(); }
   std::string NameOf(uint32_t place) const override;
   bool agreed() const override { return options_.settings.agreed(); }
   uint64_t CopiesWhenFormed(std::string_view topic) const override {
@@ -183,13 +172,7 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   uint64_t copy_rate() const override { return copy_rate_; }
   // Of a group that this node leads.
   GroupDriver::LeaderView ViewOf(uint32_t group) const BELFRY_REQUIRES(mutex_);
-  std::shared_ptr<const ShardMap> keepers() const;
-  // Whether this node is to keep copies, or one of the group.
-  bool Keeps() const;
-  bool Keeps(uint32_t group) const;
   bool GivesLogs(const KnownGroups& known) const;
-  // Which nodes are there, and as which member.
-  void MeetNodes();
   KnownGroups Known() const;
   // Who has which copies; and this node gives up those that others keep by now.
   void ReconcileGroups();
@@ -197,38 +180,23 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   void CountCopiesOfOthers();
 
   const Options options_;
-  Homes homes_;
-  mutable Mutex keepers_mutex_;
-  std::shared_ptr<const ShardMap> keepers_ BELFRY_GUARDED_BY(keepers_mutex_);
-  // They are not the homes, or were not.
-  std::atomic<bool> keepers_changed_;
+  Keepers keepers_;
+  MemberTracker members_;
+  GroupFormation formation_;
   mutable CopyRules rules_;
   std::atomic<uint64_t> copy_rate_{0};
-  // Opened when topics ask for copies; `open_` says that it is.
-  std::unique_ptr<GroupDriver> driver_;
-  std::atomic<bool> open_{false};
-  // Null until it has groups.
-  std::atomic<GroupDriver*> groups_{nullptr};
   // Of settings that may hold soon, if that is not over.
   std::set<uint64_t> prepared_ BELFRY_GUARDED_BY(mutex_);
   Instant prepared_until_ BELFRY_GUARDED_BY(mutex_);
-  // This node cannot keep copies.
-  Status failure_ BELFRY_GUARDED_BY(mutex_);
   LeavingLogs leaving_;
   ArrivingLogs arriving_;
   LedTopics led_;
   const SharedLogs* shared_logs_ = nullptr;
   cluster::Mesh* mesh_ = nullptr;
   std::function<void()> on_service_;
-  // Of reactor 0.
-  bool forming_ = false;
-  // After it could not.
-  Instant form_after_{};
-  // This node had groups when it started. If not, it takes clients when it has them, or some time
-  // after waiting_since_.
-  bool had_groups_ = false;
+  // Of reactor 0. A node that starts without groups waits a while for them before it takes clients.
   std::optional<Instant> waiting_since_{};
-  // Since when a change waits for it.
+  // Since when a change of settings waits for groups.
   std::optional<Instant> lacking_since_{};
   Instant reconciled_{};
   LeaderBalancer balancer_;
@@ -239,18 +207,8 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   // As the driver knows them.
   std::tuple<std::shared_ptr<const ShardMap>, bool, std::vector<uint32_t>> keepers_given_{};
   std::map<std::string, cluster::CopiesStatus> copies_;
-  // As the driver knows them, and as each was last.
-  Members present_;
-  Members met_;
-  MemberMarks marks_;
-  // Members whose messages count: those that are connected, and have forgotten nothing.
-  std::set<uint64_t> trusted_;
 
   mutable Mutex mutex_;
-  Formed formed_ BELFRY_GUARDED_BY(mutex_);
-  // As which nodes were last heard of.
-  NodeMembers nodes_ BELFRY_GUARDED_BY(mutex_);
-  std::string problem_ BELFRY_GUARDED_BY(mutex_);
   struct Led {
     uint64_t term = 0;
     bool unheard = false;
@@ -259,8 +217,7 @@ class ReplicaHost final : private Places, private GroupHost::Owner {
   // Of groups that it led once, too.
   std::map<uint32_t, GroupDriver::LeaderView> views_ BELFRY_GUARDED_BY(mutex_);
   RaftOutbox outbox_;
-  // For what waits for the disk: forming groups, and the answers of `leaving_`.
-  store::OnDemandWorker forming_worker_{"replicas-form"};
+  // For the answers of `leaving_`, which wait for the disk.
   store::OnDemandWorker leaving_worker_{"leaving-logs"};
 };
 

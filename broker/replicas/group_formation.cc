@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/replicas/group_formation.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+#include <utility>
+
+#include "broker/replicas/disk/group_members.h"
+#include "broker/replicas/remote/wanted_copies.h"
+
+namespace belfry::replicas {
+namespace {
+
+// The stored founders (group_members.h). The note without a size is from builds that had groups of
+// one size only.
+std::string FoundersNote(uint64_t size) { return fmt::format("members {}", size); }
+constexpr std::string_view kOldFoundersNote = "members";
+constexpr Duration kRetryFormationAfter = std::chrono::seconds(5);
+
+std::vector<std::string> NodesOf(const MembersByNode& members) {
+  std::vector<std::string> nodes;
+  nodes.reserve(members.size());
+  for (const auto& [node_id, member] : members) nodes.push_back(node_id);
+  return nodes;
+}
+
+}  // namespace
+
+Status GroupFormation::Open() {
+  auto driver = GroupDriver::Open(options_.driver);
+  if (!driver.ok()) return driver.status();
+  driver_ = *std::move(driver);
+  opened_ = driver_.get();
+  return {};
+}
+
+Status GroupFormation::Resume(const cluster::Membership& membership, const Sizes& stored) {
+  membership_ = &membership;
+  if (opened_ == nullptr) return {};
+  options_.members.Load(*driver_);
+  const ShardMap* const homes = options_.keepers.homes().get();
+  // The node has lost its settings. It learns its groups from the other nodes again.
+  if (homes == nullptr) return {};
+  for (const uint64_t size : {3, 5}) {
+    std::string note = driver_->Note(FoundersNote(size));
+    if (note.empty() && stored.contains(size)) note = driver_->Note(kOldFoundersNote);
+    MembersByNode members;
+    for (const GroupMember& member : ReadGroupMembers(note))
+      members.emplace(member.node, member.id);
+    if (members.empty()) continue;
+    if (!options_.keepers.changed() && NodesOf(members) != homes->nodes()) {
+      return FailedPrecondition(
+          fmt::format("the copies of topics in {} belong to the nodes {}, but cluster.nodes has "
+                      "other names; restore those names",
+                      options_.driver.directory, fmt::join(NodesOf(members), ", ")));
+    }
+    founders_.emplace(size, std::move(members));
+  }
+  resumed_ = !founders_.empty();
+  return resumed_ ? Start(founders_) : Status();
+}
+
+template <class Step>
+void GroupFormation::Enter(Phase phase, Step step) {
+  phase_ = phase;
+  worker_.Post([this, step = std::move(step)] {
+    options_.reactor.Post([this, status = step()] { OnStepDone(status); });
+  });
+}
+
+void GroupFormation::Reconcile(const Sizes& wanted) {
+  if (phase_ != Phase::kIdle || options_.driver.clock.Now() < retry_at_) return;
+  SetProblem("");
+  if (!options_.keepers.HasThisNode()) return;
+  const Sizes missing = Missing(wanted);
+  if (missing.empty()) return;
+  if (opened_ == nullptr) return Enter(Phase::kOpening, [this] { return Open(); });
+  // Both sizes start together if other nodes have both, because logs may be moving between them.
+  Founders found;
+  for (const uint64_t size : missing) {
+    MembersByNode members = FindFounders(size);
+    if (!members.empty()) found.emplace(size, std::move(members));
+  }
+  // A node with other settings may know other keepers.
+  if (found.empty() || !options_.settings.agreed()) return;
+  founders_.insert(found.begin(), found.end());
+  // Before other nodes hear of later settings of this one.
+  options_.listener.Announce();
+  Enter(Phase::kStarting, [this, found] { return StoreAndStart(found); });
+}
+
+void GroupFormation::OnStepDone(const Status& status) {
+  phase_ = Phase::kIdle;
+  if (status.ok()) return options_.listener.Announce();
+  SetProblem(MessageOf(status));
+  const bool has_groups = started_ != nullptr;
+  options_.driver.log.Error(has_groups ? "no copies here of topics that ask for another number"
+                                       : "no copies of replicated topics here",
+                            {{"why", MessageOf(status)}});
+  if (has_groups) {
+    retry_at_ = options_.driver.clock.Now() + kRetryFormationAfter;
+  } else {
+    phase_ = Phase::kFailed;
+    failure_ = status;
+  }
+}
+
+MembersByNode GroupFormation::FindFounders(uint64_t size) {
+  if (const auto decided = founders_.find(size); decided != founders_.end()) return decided->second;
+  MembersByNode announced;
+  MembersByNode connected = {{options_.node_id, driver_->self()}};
+  for (const auto& [node_id, node] : membership_->members()) {
+    // Has another member for this node, if this node has lost its directory since.
+    for (const peer::v1::ReplicaNode& founder : node.service.replica_nodes()) {
+      if (founder.replicas() != size && founder.replicas() != 0) continue;
+      announced.emplace(founder.node_id(), founder.replica_id());
+    }
+    const MemberId member = node.service.replica_id();
+    if (member != 0 && node.dialled && !node.left) connected.emplace(node_id, member);
+  }
+  if (!announced.empty()) return announced;
+
+  const auto keepers = options_.keepers.map();
+  std::vector<std::string> absent = keepers->nodes();
+  std::erase_if(absent, [&](const std::string& node_id) { return connected.contains(node_id); });
+  if (const Status enough = EnoughNodes(size, keepers->nodes().size()); !enough.ok()) {
+    SetProblem(MessageOf(enough));
+  } else if (!absent.empty()) {
+    SetProblem(fmt::format(
+        "topics with copies wait until all nodes that keep them have joined for the first time; "
+        "missing: {}",
+        fmt::join(absent, ", ")));
+  } else if (keepers->nodes().front() == options_.node_id) {
+    std::erase_if(connected, [&](const auto& node) { return !keepers->Has(node.first); });
+    return connected;
+  }
+  return {};
+}
+
+Status GroupFormation::StoreAndStart(const Founders& founders) {
+  for (const auto& [size, members] : founders) {
+    GroupMembers stored;
+    for (const auto& [node_id, member] : members) stored.push_back({.node = node_id, .id = member});
+    driver_->KeepNote(FoundersNote(size), TextOf(stored));
+  }
+  if (Status status = Start(founders); !status.ok()) return status;
+  for (const auto& [size, members] : founders) {
+    options_.driver.log.Info("keeps copies of replicated topics",
+                             {{"copies", size}, {"nodes", members.size()}});
+  }
+  return {};
+}
+
+Status GroupFormation::Start(const Founders& founders) {
+  const auto keepers = options_.keepers.map();
+  std::vector<GroupDriver::Group> groups;
+  for (const auto& [size, members] : founders) {
+    options_.members.Remember(members);
+    // A group starts with its founders, even if other nodes keep it by now.
+    const ShardMap first(NodesOf(members));
+    for (uint32_t id = 1; id <= ShardMap::kGroups; ++id) {
+      if (ShardMap::ReplicasOf(id) != size) continue;
+      GroupDriver::Group group{.id = id, .members = {}, .keepers = keepers->KeepersOf(id)};
+      for (const std::string& node_id : first.MembersOf(id)) {
+        group.members.push_back({.node = node_id, .id = members.at(node_id)});
+      }
+      groups.push_back(std::move(group));
+    }
+  }
+  options_.members.Meet(options_.node_id, driver_->self());
+  if (Status status = driver_->Start(groups); !status.ok()) return status;
+  if (started_.exchange(driver_.get()) == nullptr) options_.listener.OnFirstGroups();
+  return {};
+}
+
+GroupFormation::Sizes GroupFormation::Missing(Sizes wanted) const {
+  for (const auto& [node_id, node] : membership_->members()) {
+    for (const auto& founder : node.service.replica_nodes()) wanted.insert(founder.replicas());
+  }
+  // Older builds announce no size.
+  wanted.erase(0);
+  for (const uint32_t group : group_ids()) wanted.erase(ShardMap::ReplicasOf(group));
+  return wanted;
+}
+
+bool GroupFormation::WaitsForAbsentKeeper() const {
+  const auto& nodes = membership_->members();
+  const auto has_groups = [](const auto& node) {
+    return !node.second.service.replica_nodes().empty();
+  };
+  if (!founders_.empty() || std::ranges::any_of(nodes, has_groups)) return false;
+  const auto keepers = options_.keepers.map();
+  return std::ranges::any_of(keepers->nodes(), [&](const std::string& node_id) {
+    const auto found = nodes.find(node_id);
+    return node_id != options_.node_id && (found == nodes.end() || !found->second.dialled);
+  });
+}
+
+void GroupFormation::FillService(peer::v1::Service& service) const {
+  for (const auto& [size, members] : founders_) {
+    for (const auto& [node_id, member] : members) {
+      peer::v1::ReplicaNode& founder = *service.add_replica_nodes();
+      founder.set_node_id(node_id);
+      founder.set_replica_id(member);
+      founder.set_replicas(static_cast<uint32_t>(size));
+    }
+  }
+}
+
+std::vector<uint32_t> GroupFormation::group_ids() const {
+  if (opened_ == nullptr) return {};
+  const std::vector<GroupId> all = driver_->groups();
+  return {all.begin(), all.end()};
+}
+
+void GroupFormation::SetProblem(std::string problem) {
+  const MutexLock lock(mutex_);
+  problem_ = std::move(problem);
+}
+
+std::string GroupFormation::problem() const {
+  const MutexLock lock(mutex_);
+  return problem_;
+}
+
+}  // namespace belfry::replicas

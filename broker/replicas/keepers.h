@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Which nodes keep copies of topics. At first these are the homes (remote/homes.h); `belfry cluster
+// add` and `remove` change them.
+//
+// Threads: Thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/replicas/remote/homes.h"
+#include "broker/replicas/remote/shard_map.h"
+#include "common/mutex.h"
+
+namespace belfry::replicas {
+
+class Keepers {
+ public:
+  // No `homes`: the cluster has not decided yet. No `keepers`: the homes keep the copies.
+  Keepers(std::string node_id, const std::vector<std::string>& homes,
+          const std::vector<std::string>& keepers)
+      : node_id_(std::move(node_id)),
+        homes_(homes),
+        map_(std::make_shared<const ShardMap>(keepers.empty() ? homes : keepers)),
+        changed_(!keepers.empty()) {}
+
+  // Only the first call with any nodes counts.
+  void SetHomes(const std::vector<std::string>& nodes) {
+    const MutexLock lock(mutex_);
+    if (nodes.empty() || homes_.get() != nullptr) return;
+    homes_.Decide(nodes);
+    if (!changed_) map_ = std::make_shared<const ShardMap>(nodes);
+  }
+  void Set(const std::vector<std::string>& nodes) {
+    auto next = std::make_shared<const ShardMap>(nodes);
+    const MutexLock lock(mutex_);
+    if (map_->nodes() == next->nodes()) return;
+    map_ = std::move(next);
+    changed_ = true;
+  }
+
+  const Homes& homes() const { return homes_; }
+  // The same object until the nodes change.
+  std::shared_ptr<const ShardMap> map() const {
+    const MutexLock lock(mutex_);
+    return map_;
+  }
+  // The keepers differ from the homes, or once did.
+  bool changed() const {
+    const MutexLock lock(mutex_);
+    return changed_;
+  }
+  bool HasThisNode() const { return map()->Has(node_id_); }
+  bool HasThisNode(uint32_t group) const {
+    return std::ranges::count(map()->KeepersOf(group), node_id_) != 0;
+  }
+
+ private:
+  const std::string node_id_;
+  Homes homes_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const ShardMap> map_ BELFRY_GUARDED_BY(mutex_);
+  bool changed_ BELFRY_GUARDED_BY(mutex_);
+};
+
+}  // namespace belfry::replicas

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Follows the nodes of the cluster as members of the groups: which member each node is, which are
+// connected, and whose raft messages count. The rules are in node_members.h and member_marks.h.
+//
+// Threads: Confined to reactor 0, except where noted.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+
+#include "belfry/peer/v1/peer.pb.h"
+#include "broker/cluster/membership.h"
+#include "broker/observability/logging.h"
+#include "broker/replicas/disk/group_host.h"
+#include "broker/replicas/member_marks.h"
+#include "broker/replicas/node_members.h"
+#include "common/mutex.h"
+
+namespace belfry::replicas {
+
+using MembersByNode = std::map<std::string, MemberId>;
+
+class MemberTracker {
+ public:
+  explicit MemberTracker(observability::Log& log) : log_(log), marks_(log) {}
+
+  // Reads the marks that this node stored before its restart.
+  void Load(GroupHost& groups);
+  // Reports the connected members to `groups`, and stores their marks there.
+  void Reconcile(const cluster::Membership& membership, GroupHost& groups);
+  // Instead of Reconcile, on a node without copies.
+  void Observe(const cluster::Membership& membership);
+  // The member is connected, and has forgotten none of its votes.
+  bool Trusts(MemberId member) const { return trusted_.contains(member); }
+  const MemberMarks& marks() const { return marks_; }
+
+  // Thread-safe from here on; see NodeMembers.
+  void Meet(const std::string& node_id, MemberId member);
+  void Remember(const MembersByNode& members);
+  MembersByNode all() const;
+  std::string NodeOf(MemberId member) const;
+  std::string NewNameOf(const std::string& node_id) const;
+
+ private:
+  observability::Log& log_;
+  MemberMarks marks_;
+  std::set<MemberId> trusted_;
+  // As last reported to the groups.
+  MembersByNode connected_;
+  // The member that each node was when it was last connected.
+  MembersByNode last_seen_;
+  mutable Mutex mutex_;
+  NodeMembers nodes_ BELFRY_GUARDED_BY(mutex_);
+};
+
+}  // namespace belfry::replicas
