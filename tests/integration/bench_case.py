@@ -11,9 +11,10 @@ BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py")]
 
 
 class BenchCase(unittest.TestCase):
-    def measure(self, kind: str, *words: str, patience: int = 8 * PATIENCE) -> tuple[dict[str, Any], ...]:
+    def measure(self, kind: str, *words: str) -> tuple[dict[str, Any], ...]:
         """The machine, then all that was found."""
         done = subprocess.run([*BENCH, kind, "--bin", str(BIN), "--rounds", "1", "--seconds", "0.2", *words, "--json"],
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=patience, check=False)
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=8 * PATIENCE,
+                              check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         return tuple(map(json.loads, done.stdout.splitlines()))
