@@ -9,6 +9,7 @@
 // included.
 #pragma once
 
+#include <google/protobuf/arena.h>
 #include <google/protobuf/message_lite.h>
 
 #include <functional>
@@ -130,7 +131,8 @@ class ServerStreamingHandler final : public CallHandler {
   void OnHalfClose() override {
     if (one_request_.OnHalfClose()) inner_ = factory_(*request_, call_);
     // The request may be large, and the stream long.
-    request_.reset();
+    request_ = nullptr;
+    arena_.reset();
   }
   void OnWritable() override {
     if (inner_ != nullptr) inner_->OnWritable();
@@ -146,8 +148,9 @@ class ServerStreamingHandler final : public CallHandler {
   Call& call_;
   OneRequest one_request_;
   const Factory& factory_;  // lives in the service table
-  // Until the factory has run.
-  std::unique_ptr<Request> request_ = std::make_unique<Request>();
+  // Until the factory has run. Without an arena, each key of a Fetch would cost an allocation.
+  std::unique_ptr<google::protobuf::Arena> arena_ = std::make_unique<google::protobuf::Arena>();
+  Request* request_ = google::protobuf::Arena::CreateMessage<Request>(arena_.get());
   std::unique_ptr<CallHandler> inner_;
 };
 

@@ -58,9 +58,12 @@ void AddBrokerService(rpc::ServiceTable& table, const ServiceContext& context) {
         return WhenOpen(context, call,
                         [&] { return std::make_unique<SubscribeStream>(context, request, call); });
       });
-  table.Add("/belfry.v1.Broker/Fetch", {}, [&context](rpc::Call& call) {
-    return WhenOpen(context, call, [&] { return std::make_unique<FetchCall>(context, call); });
-  });
+  rpc::AddServerStreaming<v1::FetchRequest>(
+      table, "/belfry.v1.Broker/Fetch", {},
+      [&context](const v1::FetchRequest& request, rpc::Call& call) {
+        return WhenOpen(context, call,
+                        [&] { return std::make_unique<FetchCall>(context, request, call); });
+      });
 }
 
 }  // namespace belfry::frontend::grpc

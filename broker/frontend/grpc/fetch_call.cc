@@ -2,62 +2,25 @@
 #include "broker/frontend/grpc/fetch_call.h"
 
 #include <fmt/format.h>
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include "broker/frontend/admin/permission.h"
 #include "broker/frontend/grpc/convert.h"
 #include "broker/frontend/grpc/deliver_writer.h"
+#include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
-namespace {
 
-// Moves the keys of an encoded FetchRequest to `keys`, and returns its other fields. The generated
-// parser is slower for many keys. Everything from a broken field on is returned, so that parsing
-// fails.
-std::string SplitOffKeys(std::string_view request, std::vector<std::string>& keys) {
-  using Format = google::protobuf::internal::WireFormatLite;
-  constexpr uint32_t kKeyTag =
-      Format::MakeTag(v1::FetchRequest::kKeysFieldNumber, Format::WIRETYPE_LENGTH_DELIMITED);
-  google::protobuf::io::CodedInputStream input(reinterpret_cast<const uint8_t*>(request.data()),
-                                               static_cast<int>(request.size()));
-  const auto position = [&] { return static_cast<size_t>(input.CurrentPosition()); };
-  std::string others;
-  for (size_t begin = 0; begin < request.size(); begin = position()) {
-    const uint32_t tag = input.ReadTag();
-    int size = 0;
-    const bool is_whole = tag == kKeyTag ? input.ReadVarintSizeAsInt(&size) && input.Skip(size)
-                                         : Format::SkipField(&input, tag);
-    if (!is_whole) return others.append(request.substr(begin));
-    if (tag == kKeyTag) {
-      const auto key_bytes = static_cast<size_t>(size);
-      keys.emplace_back(request.substr(position() - key_bytes, key_bytes));
-    } else {
-      others.append(request.substr(begin, position() - begin));
-    }
-  }
-  return others;
+FetchCall::FetchCall(const ServiceContext& context, const v1::FetchRequest& request,
+                     rpc::Call& call)
+    : call_(call), topic_(request.topic()) {
+  Begin(context, request);
 }
 
-}  // namespace
-
-FetchCall::FetchCall(const ServiceContext& context, rpc::Call& call)
-    : context_(context), call_(call), one_request_(call, "belfry.v1.FetchRequest") {}
-
-void FetchCall::OnMessage(std::string_view message) {
-  one_request_.OnMessage(SplitOffKeys(message, keys_), request_);
-}
-
-void FetchCall::OnHalfClose() {
-  // The request may be large, and the stream long.
-  const v1::FetchRequest request = std::move(request_);
-  std::vector<std::string> keys = std::move(keys_);
-  if (!one_request_.OnHalfClose()) return;
-  topic_ = request.topic();
+void FetchCall::Begin(const ServiceContext& context, const v1::FetchRequest& request) {
   const Status permitted = admin::Permission(call_.peer().login)
                                .Ask(Right::kRead, {FilterKind::kLiteral, request.topic()});
   if (!permitted.ok()) return call_.Finish(permitted);
-  core::Broker& broker = context_.broker(call_.reactor());
+  core::Broker& broker = context.broker(call_.reactor());
   core::History::Request wanted{.topic = request.topic(), .to = request.to_offset()};
   if (request.max_messages() != 0) wanted.messages_max = request.max_messages();
   if (request.max_bytes() != 0) wanted.bytes_max = request.max_bytes();
@@ -72,7 +35,7 @@ void FetchCall::OnHalfClose() {
     wanted.start = *std::move(start);
   }
   wanted.count_values = request.count_values();
-  wanted.keys = std::move(keys);
+  wanted.keys = {request.keys().begin(), request.keys().end()};
   history_.emplace(broker, static_cast<core::History::Reader&>(*this), std::move(wanted));
   history_->Begin();
 }

@@ -7,30 +7,27 @@
 
 #include <optional>
 #include <span>
-#include <string>
-#include <string_view>
-#include <vector>
 
 #include "belfry/v1/broker.pb.h"
 #include "broker/core/history.h"
 #include "broker/frontend/grpc/service_context.h"
 #include "net/rpc/call.h"
-#include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
 
 class FetchCall final : public rpc::CallHandler, private core::History::Reader {
  public:
-  FetchCall(const ServiceContext& context, rpc::Call& call);
+  FetchCall(const ServiceContext& context, const v1::FetchRequest& request, rpc::Call& call);
 
-  void OnMessage(std::string_view message) override;
-  void OnHalfClose() override;
+  void OnMessage(std::string_view) override {}
+  void OnHalfClose() override {}
   void OnWritable() override {
     if (history_) history_->ReadOn();
   }
   void OnClosed(const Status&) override { history_.reset(); }
 
  private:
+  void Begin(const ServiceContext& context, const v1::FetchRequest& request);
   bool writable() const override { return call_.writable(); }
   void OnChunk(const Ref<const core::RecordBatch>& chunk) override;
   void OnRecords(std::span<const core::Parcel> records) override;
@@ -41,13 +38,8 @@ class FetchCall final : public rpc::CallHandler, private core::History::Reader {
   void OnNoLog() override;
   void OnEnd(ErrorCode error) override;
 
-  const ServiceContext& context_;
   rpc::Call& call_;
-  rpc::OneRequest one_request_;
-  // Until the client has half-closed. The keys are kept apart.
-  v1::FetchRequest request_;
-  std::vector<std::string> keys_;
-  std::string topic_;
+  const std::string topic_;
   // None: the request was refused, or the call is over.
   std::optional<core::History> history_;
 };

@@ -25,7 +25,8 @@ using ::testing::ElementsAre;
 class CountedRequest {
  public:
   static const StringValue& default_instance() { return StringValue::default_instance(); }
-  CountedRequest() { ++alive; }
+  using InternalArenaConstructable_ = void;
+  explicit CountedRequest(google::protobuf::Arena* /*arena*/) { ++alive; }
   ~CountedRequest() { --alive; }
   CountedRequest(const CountedRequest&) = delete;
   CountedRequest& operator=(const CountedRequest&) = delete;

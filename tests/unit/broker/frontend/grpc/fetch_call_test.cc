@@ -32,14 +32,7 @@ class FetchCallTest : public testing::Test {
     }
     node_.Settle();
   }
-  void Begin() { Begin(request_.SerializeAsString()); }
-  void Begin(const std::string& request) { fetch_ = Ask(call_, request); }
-  std::unique_ptr<FetchCall> Ask(test::FakeCall& call, const std::string& request) const {
-    auto fetch = std::make_unique<FetchCall>(context_, call);
-    fetch->OnMessage(request);
-    fetch->OnHalfClose();
-    return fetch;
-  }
+  void Begin() { fetch_ = std::make_unique<FetchCall>(context_, request_, call_); }
   // payload@offset, of all that has come.
   std::vector<std::string> Fetched() {
     node_.Settle();
@@ -136,25 +129,6 @@ TEST_F(FetchCallTest, OfTheLastOnesItSaysWhatRetentionTook) {
   EXPECT_EQ(batches[1].messages_size(), 2);
 }
 
-TEST_F(FetchCallTest, KeysMayStandBetweenOtherFields) {
-  Publish(0, 1);
-  v1::FetchRequest other_key;
-  other_key.add_keys("other");
-  Begin(other_key.SerializeAsString() + request_.SerializeAsString() +
-        other_key.SerializeAsString());
-  node_.Settle();
-  for (const auto& batch : call_.Take<v1::MessageBatch>()) EXPECT_THAT(batch.messages(), IsEmpty());
-  EXPECT_EQ(Ended(), StatusCode::kOk);
-}
-
-TEST_F(FetchCallTest, AKeyThatIsCutOffIsRefused) {
-  request_.add_keys("key");
-  std::string request = request_.SerializeAsString();
-  request.pop_back();
-  Begin(request);
-  EXPECT_EQ(Ended(), StatusCode::kInvalidArgument);
-}
-
 TEST_F(FetchCallTest, OfSomeKeysItSaysWhatTheirOffsetsDoNotShow) {
   node_.catalog().settings().retain_messages = 2;
   Publish(0, 5);
@@ -208,13 +182,13 @@ TEST_F(FetchCallTest, SaysWhatIsWrong) {
   EXPECT_EQ(Ended(), StatusCode::kNotFound);
   test::FakeCall live(reactor_);
   request_.set_topic("live");
-  const auto of_live = Ask(live, request_.SerializeAsString());
+  FetchCall of_live(context_, request_, live);
   EXPECT_EQ(live.status()->code(), StatusCode::kFailedPrecondition);
   Publish(0, 1);
   test::FakeCall beyond(reactor_);
   request_.set_topic("log.a");
   request_.mutable_from()->set_offset(2);
-  const auto of_beyond = Ask(beyond, request_.SerializeAsString());
+  FetchCall of_beyond(context_, request_, beyond);
   EXPECT_EQ(beyond.status()->code(), StatusCode::kOutOfRange);
 }
 
