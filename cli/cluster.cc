@@ -15,6 +15,7 @@
 #include "cli/cluster_report.h"
 #include "cli/commands.h"
 #include "cli/json_writer.h"
+#include "cli/leader_watch.h"
 #include "cli/list_printer.h"
 #include "cli/node_report.h"
 #include "cli/printer.h"
@@ -108,15 +109,6 @@ std::string AwayText(const std::string& away) {
                      away);
 }
 
-// Some groups have no leader: too few of their nodes are there with the disks that they had.
-bool SomeLackLeaders(const Cluster& cluster) {
-  // For each number of copies.
-  constexpr uint32_t kGroups = 16;
-  uint32_t leaders = 0;
-  for (const v1::ClusterNode& node : cluster.answer.nodes()) leaders += node.copies().leads();
-  return leaders == 0 || leaders % kGroups != 0;
-}
-
 // No copy moves any more, but for those that wait for a node that is away.
 bool Settled(const Cluster& cluster) {
   uint32_t leaves = 0;
@@ -201,7 +193,7 @@ int AwaitCopies(const GlobalOptions& global, const std::string& node_id, bool re
                                      : fmt::format("start {} again", name);
   const auto began = std::chrono::steady_clock::now();
   std::optional<uint64_t> first;
-  int lacking_looks = 0;
+  LeaderWatch leaders;
   int idle_looks = 0;
   int whole_looks = 0;
   return Follow(global, [&](const Cluster& cluster, CopyProgress& progress) -> std::optional<int> {
@@ -227,9 +219,7 @@ int AwaitCopies(const GlobalOptions& global, const std::string& node_id, bool re
                         .Number("whole", whole),
                     fmt::format("{} has all {} copies", name, copies.groups()));
     }
-    // Between two leaders nobody knows.
-    lacking_looks = !SomeLackLeaders(cluster) || !replaces ? 0 : lacking_looks + 1;
-    if (lacking_looks == kLacksAfterLooks) {
+    if (replaces && leaders.MajorityMayBeLost(cluster.answer, whole)) {
       const std::string away = OtherThatIsAway(cluster, node_id);
       return Fail(fmt::format(
           "{}, so a majority of the disks may be lost; bring {} back with the disk that it had, "
