@@ -152,8 +152,10 @@ class Cluster {
   void StepAtRandom() {
     const uint32_t dice = Below(1000);
     Node& node = *nodes_[Below(nodes_.size())];
-    if (dice < 685) {
+    if (dice < 635) {
       DeliverOne(/*lossy=*/true);
+    } else if (dice < 685) {
+      node.Do([&] { node.replicas->SendCommitNotices(); });
     } else if (dice < 785) {
       node.Do([&] { node.replicas->Tick(); });
     } else if (dice < 915) {

@@ -7,6 +7,8 @@
 #include <cstring>
 #include <string_view>
 
+#include "broker/replicas/raft/raft_library.h"
+#include "common/check.h"
 #include "tests/sim/agreement.h"
 #include "tests/sim/copies.h"
 #include "tests/sim/failure_notice.h"
@@ -63,6 +65,24 @@ int RunCluster(uint64_t first, uint64_t seeds) {
       copies, cuts,
       std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
   return 0;
+}
+
+// As the broker does it: from outside, each call of the raft core costs several system calls.
+int RunClusterInRaftRuntime(uint64_t first, uint64_t seeds) {
+  struct Run {
+    uint64_t first = 0;
+    uint64_t seeds = 0;
+    int status = 0;
+  } run{.first = first, .seeds = seeds};
+  const auto library = belfry::replicas::RaftLibrary::Load();
+  BELFRY_CHECK(library.ok());
+  (*library)->enter(
+      [](void* argument) {
+        Run& own = *static_cast<Run*>(argument);
+        own.status = RunCluster(own.first, own.seeds);
+      },
+      &run);
+  return run.status;
 }
 
 int RunMoves(uint64_t first, uint64_t seeds) {
@@ -122,7 +142,7 @@ int main(int argc, char** argv) {
     }
   }
   belfry::sim::InstallFailureNotice();
-  if (cluster) return RunCluster(first, seeds);
+  if (cluster) return RunClusterInRaftRuntime(first, seeds);
   if (moves) return RunMoves(first, seeds);
   using belfry::sim::SeedResult;
   belfry::sim::Coverage coverage;

@@ -82,7 +82,7 @@ void GroupDriver::Run() {
     {
       MutexLock lock(mutex_);
       while (!woken_ && !ending_) {
-        const Duration left = next_tick() - wait_clock_.Now();
+        const Duration left = next_turn() - wait_clock_.Now();
         if (left.count() <= 0) break;
         changed_.wait_for(lock, left);
       }

@@ -411,7 +411,16 @@ void GroupHost::Turn() {
   if (replicas_ == nullptr) return;
   Propose();
   replicas_->Turn();
+  SendDueCommitNotices();
   ReconcileLeadership();
+}
+
+void GroupHost::SendDueCommitNotices() {
+  const Instant now = threads_.clock.Now();
+  if (now >= commit_notices_due_) replicas_->SendCommitNotices();
+  commit_notices_due_ = replicas_->has_commit_notices()
+                            ? std::min(commit_notices_due_, now + kCommitNoticeDelay)
+                            : Instant::max();
 }
 
 void GroupHost::TakeInput() {

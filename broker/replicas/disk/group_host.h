@@ -20,6 +20,7 @@
 // as Status.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -51,6 +52,8 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   static constexpr int kMessagesInFlight = 8;
   // Of each group's newest entries.
   static constexpr uint64_t kCacheBytes = 2 << 20;
+  // How long followers may wait to hear of a commit when no other entry follows (replicas.h).
+  static constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
 
   // Of a group, as the leader of this term knows it.
   struct LeaderView {
@@ -129,7 +132,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   // Takes what has come, and does what follows from it.
   void Turn();
   // Time for the next one, if nothing comes before.
-  Instant next_tick() const { return next_tick_; }
+  Instant next_turn() const { return std::min(next_tick_, commit_notices_due_); }
   void End();
 
   // None: it has not started.
@@ -252,6 +255,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   // The disk has no room for what others send: this node is as good as away, until it has.
   bool IsFull();
   void Propose();
+  void SendDueCommitNotices();
   void Tick();
   // After this node has stood still.
   void ConfirmLeadership();
@@ -327,6 +331,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   // Of the turns.
   store::SpaceWatch space_;
   Instant next_tick_{};
+  Instant commit_notices_due_ = Instant::max();
   uint64_t ticks_ = 0;
   bool keepers_agreed_ = false;
   // Whose leader is gone. From the next tick on, when all have noticed, the others take turns in

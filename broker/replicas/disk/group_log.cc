@@ -26,6 +26,7 @@ using core::ReplayTopic;
 constexpr std::string_view kAppliedKey = "applied";
 constexpr std::string_view kAppliedTermKey = "applied-term";
 constexpr std::string_view kMembersKey = "members";
+constexpr size_t kAppliedRowsBytes = 128;
 
 // More than a group can have agreed on without the member that it is recovered with.
 constexpr LogIndex kLostEntriesMax = LogIndex{1} << 32;
@@ -243,7 +244,11 @@ void GroupLog::Apply(std::span<const LogEntry> entries) {
     applied_ = entry.index;
     rocksdb::WriteBatch batch;
     if (said.kind == Entry::Kind::kChanges && said.term == entry.term) {
-      batch = rocksdb::WriteBatch{std::string(said.changes)};
+      std::string rows;
+      // So that the rows that Write adds do not move all others.
+      rows.reserve(said.changes.size() + kAppliedRowsBytes);
+      rows = said.changes;
+      batch = rocksdb::WriteBatch(std::move(rows));
     } else if (said.kind == Entry::Kind::kMembers) {
       SetMembers(ReadGroupMembers(said.members));
       batch.Put(store_->state(), store::SliceOf(kMembersKey),

@@ -165,7 +165,7 @@ const RaftOutput& RaftCore::Drive() {
   output_.messages.resize(in.Take<uint32_t>());
   for (RaftOutput::Message& message : output_.messages) {
     message.to = in.Take<uint64_t>();
-    message.early = in.Take<uint8_t>() != 0;
+    message.kind = in.Take<RaftOutput::Message::Kind>();
     message.bytes = in.TakeBytes(in.Take<uint32_t>());
   }
   in.TakeEntries(output_.committed);

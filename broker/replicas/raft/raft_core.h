@@ -71,10 +71,19 @@ struct RaftOutput {
   std::optional<ReplicaLog::Run> begin{};
   std::vector<LogEntry> entries{};
   struct Message {
+    enum class Kind : uint8_t {
+      kOther = kBelfryRaftOtherMessage,
+      kHeartbeat = kBelfryRaftHeartbeat,
+      kAppend = kBelfryRaftAppend,
+      kCommitNotice = kBelfryRaftCommitNotice,
+    };
     MemberId to = 0;
-    // It may go before anything is stored, if term and vote are as they were.
-    bool early = false;
+    Kind kind = Kind::kOther;
     std::string_view bytes{};
+
+    // May go before anything is stored, if term and vote are as they were (section 10.2.1 of the
+    // raft thesis).
+    bool early() const { return kind != Kind::kOther; }
   };
   // To be sent when that is done.
   std::vector<Message> messages{};

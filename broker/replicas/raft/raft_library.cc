@@ -3,7 +3,9 @@
 
 #include <dlfcn.h>
 #include <fmt/format.h>
+#include <sys/prctl.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 
@@ -13,6 +15,9 @@ namespace {
 constexpr int kProcessors = 2;
 // Beyond it Go frees memory sooner, and gives none of it up.
 constexpr int64_t kBytes = int64_t{512} << 20;
+// Go's monitor thread polls every 20 µs while Go code is being called, which takes a tenth of the
+// time of a busy node. Threads inherit their timer slack from the one that loads the library.
+constexpr unsigned long kRuntimeTimerSlackNs = 1'000'000;
 
 template <class Function>
 bool Find(void* library, const char* name, Function& function) {
@@ -24,8 +29,11 @@ StatusOr<RaftLibrary> Open() {
   std::error_code error;
   const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", error);
   const std::string path = program.parent_path().parent_path() / "lib/belfry/libbelfry-raft.so";
+  const int own_slack = prctl(PR_GET_TIMERSLACK);
+  prctl(PR_SET_TIMERSLACK, kRuntimeTimerSlackNs);
   // Go cannot be unloaded.
   void* const handle = dlopen(path.c_str(), RTLD_NOW | RTLD_NODELETE);
+  prctl(PR_SET_TIMERSLACK, static_cast<unsigned long>(std::max(own_slack, 0)));
   RaftLibrary library;
   if (handle == nullptr || !Find(handle, "belfry_raft_open", library.open) ||
       !Find(handle, "belfry_raft_close", library.close) ||

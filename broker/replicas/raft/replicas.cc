@@ -44,6 +44,7 @@ Replicas::Member* Replicas::Touch(GroupId group) {
 }
 
 void Replicas::Tick() {
+  SendCommitNotices();
   for (auto& [group, member] : members_) {
     if (member.paused) continue;
     member.core.Tick();
@@ -116,21 +117,38 @@ void Replicas::Drive() {
     for (const uint64_t token : output.dropped) owner_.OnDropped(member->group, token);
     if (!output.more) continue;
     working_.push_back(member);
-    if (!output.entries.empty() || output.begin || output.ballot != member->stored) {
+    const bool same_vote =
+        output.ballot.term == member->stored.term && output.ballot.vote == member->stored.vote;
+    if (!output.entries.empty() || output.begin || !same_vote) {
       changes_.push_back({member->group, output.ballot, output.begin, output.entries});
     }
     sync_ = sync_ || output.sync;
-    member->applies_first =
-        output.role == Role::kLeader && output.entries.empty() && !output.committed.empty();
-    member->sent_early = !member->applies_first && output.ballot.term == member->stored.term &&
-                         output.ballot.vote == member->stored.vote;
+    member->sent_early = same_vote;
     if (member->sent_early) SendMessages(*member, /*early=*/true);
   }
 }
 
 void Replicas::SendMessages(const Member& member, bool early) {
   for (const RaftOutput::Message& message : member.output->messages) {
-    if (message.early == early) owner_.Send(member.group, message.to, message.bytes);
+    if (message.early() == early) Send(member.group, message);
+  }
+}
+
+void Replicas::Send(GroupId group, const RaftOutput::Message& message) {
+  using Kind = RaftOutput::Message::Kind;
+  if (message.kind == Kind::kCommitNotice) {
+    commit_notices_[{group, message.to}] = message.bytes;
+    return;
+  }
+  // In the old order, so that a follower knows the commit index before it takes over as leader.
+  const auto notice = commit_notices_.extract({group, message.to});
+  if (notice && message.kind != Kind::kAppend) owner_.Send(group, message.to, notice.mapped());
+  owner_.Send(group, message.to, message.bytes);
+}
+
+void Replicas::SendCommitNotices() {
+  for (const auto& [to, notice] : std::exchange(commit_notices_, {})) {
+    owner_.Send(to.first, to.second, notice);
   }
 }
 
@@ -143,15 +161,11 @@ void Replicas::Turn() {
     if (!changes_.empty()) log_.Store(changes_, sync_);
     for (Member* const member : working_) {
       member->stored = member->output->ballot;
-      const auto apply = [&] {
-        if (!member->output->committed.empty()) {
-          owner_.Apply(member->group, member->output->committed);
-        }
-      };
-      if (member->applies_first) apply();
       if (!member->sent_early) SendMessages(*member, /*early=*/true);
       SendMessages(*member, /*early=*/false);
-      if (!member->applies_first) apply();
+      if (!member->output->committed.empty()) {
+        owner_.Apply(member->group, member->output->committed);
+      }
       member->core.Advance();
       Touch(*member);
     }

@@ -6,8 +6,9 @@
 //
 //     early messages ─▶ one write of all groups ─▶ other messages ─▶ committed entries ─▶ again
 //
-// A leader that has nothing new for the others applies what is committed before it tells them so:
-// publishers wait for that.
+// A leader holds back messages that only announce a new commit index. In a busy group the next
+// append follows at once and has that index, which saves each follower a turn and an answer. The
+// commit index alone is not stored either: a member that restarts learns it from the leader.
 //
 // Threads: Confined to the thread that drives it. Ownership: library, log and owner outlive it.
 #pragma once
@@ -15,7 +16,9 @@
 #include <cstdint>
 #include <map>
 #include <span>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/replicas/raft/raft_core.h"
@@ -85,6 +88,9 @@ class Replicas {
 
   // Until there is nothing to do.
   void Turn();
+  bool has_commit_notices() const { return !commit_notices_.empty(); }
+  // Sends those that no append has replaced. Tick does it, too.
+  void SendCommitNotices();
 
  private:
   struct Member {
@@ -99,7 +105,6 @@ class Replicas {
     Ballot stored;
     State state{};
     const RaftOutput* output = nullptr;
-    bool applies_first = false;
     bool sent_early = false;
     bool touched = false;
     bool paused = false;
@@ -110,6 +115,7 @@ class Replicas {
   // What was touched has outputs now, and `changes_` what they want to have stored.
   void Drive();
   void SendMessages(const Member& member, bool early);
+  void Send(GroupId group, const RaftOutput::Message& message);
 
   const RaftLibrary& library_;
   ReplicaLog& log_;
@@ -117,6 +123,8 @@ class Replicas {
   const RaftOptions options_;
   std::map<GroupId, Member> members_;
   std::vector<Member*> touched_;
+  // Held back, by group and follower.
+  std::map<std::pair<GroupId, MemberId>, std::string> commit_notices_;
   // In a turn.
   std::vector<Member*> working_;
   std::vector<ReplicaLog::Change> changes_;

@@ -303,9 +303,20 @@ func (out *output) entries(entries []pb.Entry) {
 		out.raw(change.Context)
 	}
 }
+func kindOf(message *pb.Message) byte {
+	switch {
+	case message.Type == pb.MsgHeartbeat:
+		return C.kBelfryRaftHeartbeat
+	case message.Type != pb.MsgApp:
+		return C.kBelfryRaftOtherMessage
+	case len(message.Entries) == 0:
+		return C.kBelfryRaftCommitNotice
+	}
+	return C.kBelfryRaftAppend
+}
 func (out *output) message(message *pb.Message) {
 	out.u64(message.To)
-	out.flag(message.Type == pb.MsgApp || message.Type == pb.MsgHeartbeat)
+	out.u8(kindOf(message))
 	size := message.Size()
 	out.u32(size)
 	out.grow(size)

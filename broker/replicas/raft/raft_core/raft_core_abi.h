@@ -80,13 +80,10 @@ typedef void (*belfry_raft_work)(void* argument);
  *         sync:u8 vote:u64        term, vote and commit are to be stored; `sync`: safely
  *         begin:u64 begin_term:u64        not 0: all entries go, the log continues behind it
  *         count:u32 entry*        to be stored, instead of any at and behind their place
- *         count:u32 (to:u64 early:u8 size:u32 message)*       to be sent when that is done
+ *         count:u32 (to:u64 kind:u8 size:u32 message)*        to be sent when that is done
  *         count:u32 entry*        committed, to be applied
  *   entry:  index:u64 term:u64 size:u32 data
  *           of a change the data is kChanged change:u8 member:u64 note; no other begins so
- *
- * An `early` message may go before what it stands with is stored, if term and vote are as they were
- * (section 10.2.1 of the raft thesis).
  */
 enum {
   kBelfryRaftTick = 1,
@@ -98,6 +95,14 @@ enum {
   kBelfryRaftChange = 7,
   kBelfryRaftInstall = 8,
   kBelfryRaftResign = 9,
+};
+
+/* Kinds of messages. A commit notice is an append without entries. */
+enum {
+  kBelfryRaftOtherMessage = 0,
+  kBelfryRaftHeartbeat = 1,
+  kBelfryRaftAppend = 2,
+  kBelfryRaftCommitNotice = 3,
 };
 
 /* As raftpb.ConfChangeType. A learner gets everything and has no vote. */

@@ -112,7 +112,7 @@ class GroupHostTest : public testing::Test {
     void Send(GroupId, MemberId to, std::string_view message) override {
       test.messages_.push_back({node, to, std::string(message)});
     }
-    void OnLeading(GroupId, Term, bool) override {}
+    void OnLeading(GroupId, Term, bool unheard) override { test.unheard_ |= unheard; }
     void OnMembers(GroupId, const GroupHost::LeaderView& known) override { test.known_ = known; }
     GroupHostTest& test;
     const size_t node;
@@ -136,6 +136,7 @@ class GroupHostTest : public testing::Test {
   bool woken_ = false;
   std::deque<std::function<void()>> copies_;
   bool ends_ = false;
+  bool unheard_ = false;
   const store::GroupThreads threads_{.wake = [this] { woken_ = true; },
                                      .leads = AtOnce,
                                      .copies =
@@ -155,6 +156,56 @@ class GroupHostTest : public testing::Test {
   std::deque<Owner> owners_;
   std::deque<Host> hosts_;
 };
+
+class CommitNoticeTest : public GroupHostTest {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(TickUntil([&] { return known_.members.size() == 3 && known_.lacking.empty(); }));
+    leader_ = Leader();
+    follower_ = (leader_ + 1) % 3;
+  }
+  // Commits one entry.
+  void CreateTopic(std::string_view name) {
+    const LogIndex before = Applied(leader_);
+    hosts_.at(leader_).Find(kGroup)->led()->Create(name, {.replay = core::ReplayKind::kDisk});
+    Deliver();
+    ASSERT_EQ(Applied(leader_), before + 1);
+  }
+  LogIndex Applied(size_t node) const { return hosts_.at(node).Find(kGroup)->applied(); }
+
+  size_t leader_ = 0;
+  size_t follower_ = 0;
+};
+
+TEST_F(CommitNoticeTest, TheNextAppendReplacesIt) {
+  CreateTopic("a");
+  int to_follower = 0;
+  is_lost_ = [&](size_t, size_t to) {
+    to_follower += to == follower_ ? 1 : 0;
+    return false;
+  };
+  CreateTopic("b");
+  CreateTopic("c");
+  EXPECT_EQ(to_follower, 2);
+  EXPECT_EQ(Applied(follower_), Applied(leader_) - 1);
+}
+
+TEST_F(CommitNoticeTest, IsSentSoonWhenNothingFollows) {
+  CreateTopic("a");
+  EXPECT_EQ(hosts_.at(leader_).next_turn(), clock_.Now() + GroupHost::kCommitNoticeDelay);
+  clock_.Advance(GroupHost::kCommitNoticeDelay);
+  Deliver();
+  EXPECT_EQ(Applied(follower_), Applied(leader_));
+  EXPECT_GT(hosts_.at(leader_).next_turn(), clock_.Now() + GroupHost::kCommitNoticeDelay);
+}
+
+TEST_F(CommitNoticeTest, ComesBeforeAHandOverSoThatSubscribersGetNoGap) {
+  CreateTopic("a");
+  hosts_.at(leader_).HandOver(kGroup, hosts_.at(follower_).self());
+  Deliver();
+  EXPECT_TRUE(Leads(follower_));
+  EXPECT_FALSE(unheard_);
+}
 
 TEST_F(GroupHostTest, ALeaderThatIsNoMemberAnyMoreStepsDown) {
   ASSERT_TRUE(TickUntil([&] { return Leader() != kNodes; }));
