@@ -236,8 +236,8 @@ Status ClusterHost::ShareSettings(store::TopicCatalog& own) {
   return {};
 }
 
-std::vector<store::TopicStore*> ClusterHost::led() const {
-  return replicas_ == nullptr ? std::vector<store::TopicStore*>() : replicas_->LedLogs();
+void ClusterHost::ForEachLed(const store::TopicStore::Visit& visit) const {
+  if (replicas_ != nullptr) replicas_->ForEachLed(visit);
 }
 
 void ClusterHost::Conform() {

@@ -190,7 +190,7 @@ class ClusterHost final : private reactor::TurnEnd,
                     core::CommitDispatcher& dispatcher);
   void GoWithoutCopies(const Status& why);
 
-  std::vector<store::TopicStore*> led() const override;
+  void ForEachLed(const store::TopicStore::Visit& visit) const override;
   void Conform() override;
   Status MayMove(const std::vector<std::string>& keepers) const override;
   Status Prepare(const store::TopicRules& next, bool hold) override;

@@ -10,34 +10,31 @@
 
 namespace belfry::replicas {
 
-GroupLog* LedTopics::LedLog(uint32_t group) const {
-  GroupLog* const log = cluster_.CopyOf(group);
-  return log != nullptr && log->leads() ? log : nullptr;
+std::shared_ptr<store::TopicStore> LedTopics::LogOf(uint32_t group) const {
+  return arriving_.served(group) == ArrivingLogs::Served::kNot ? nullptr : cluster_.LedLog(group);
 }
 
-GroupLog* LedTopics::LogOf(uint32_t group) const {
-  return arriving_.served(group) == ArrivingLogs::Served::kNot ? nullptr : LedLog(group);
-}
-
-void LedTopics::ForEachLed(const std::function<void(const GroupLog&)>& visit) const {
+void LedTopics::AddCommitted(std::vector<core::StorePosition>& positions) const {
   for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
-    if (const GroupLog* const log = LogOf(group)) visit(*log);
+    if (LogOf(group) != nullptr) positions.push_back(cluster_.CopyOf(group)->committed());
   }
 }
 
-void LedTopics::Conform(store::TopicStore& log, bool may_end) const {
+void LedTopics::Conform(uint32_t group, bool may_end) const {
+  const auto log = cluster_.LedLog(group);
+  if (log == nullptr) return;
   size_t unserved = 0;
   std::string example;
-  log.ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
+  log->ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
     const TopicSettings wanted = own_.ViewOf(topic->name()).rule.settings;
     if (wanted.replay != ReplayKind::kDisk) {
       if (may_end) {
-        log.Delete(topic->name(), {});
+        log->Delete(topic->name(), {});
       } else if (unserved++ == 0) {
         example = topic->name();
       }
     } else if (SettingsOfCopy(wanted) != settings) {
-      log.Configure(topic->name(), SettingsOfCopy(wanted), {});
+      log->Configure(topic->name(), SettingsOfCopy(wanted), {});
     }
   });
   if (unserved == 0) return;
@@ -81,7 +78,7 @@ void LedTopics::ForgetMemory(const std::function<bool(std::string_view topic)>& 
     const uint32_t group = ShardMap::GroupOf(topic, settings.replicas);
     uses_memory_.at(group) = true;
     // Also if it does not answer for a moment, because settings have just changed.
-    return LedLog(group) == nullptr;
+    return cluster_.LedLog(group) == nullptr;
   });
 }
 
@@ -120,7 +117,7 @@ core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic, const Copy
                                               const TopicSettings& settings, const Route& route) {
   const Entry away{.error = ErrorCode::kOwnerAway, .replay = true, .replicas = settings.replicas};
   const uint32_t group = ShardMap::GroupOf(topic, settings.replicas);
-  GroupLog* const log = LogOf(group);
+  const auto log = LogOf(group);
   if (log == nullptr) return away;
   Entry entry = away;
   if (settings.replay == ReplayKind::kMemory) {
@@ -141,7 +138,7 @@ core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic, const Copy
   }
   // Afterwards, too. What was sent to an earlier leadership, be it this node's own, may stand
   // behind publishes that were refused there: they come again together, in their order.
-  const bool is_current = route.term == 0 || (route.term == log->term() &&
+  const bool is_current = route.term == 0 || (route.term == cluster_.CopyOf(group)->term() &&
                                               route.served == arriving_.times_served(group));
   return is_current ? entry : away;
 }
@@ -189,7 +186,7 @@ core::ReplayCatalog::Entry LedTopics::Find(std::string_view topic) const {
   if (entry.replicas == 1 && entry.replay) entry.replicas = cluster_.CopiesWhenFormed(topic);
   if (entry.replicas == 1) return FindAlone(topic, std::move(entry));
   const uint32_t group = ShardMap::GroupOf(topic, entry.replicas);
-  const GroupLog* const log = LogOf(group);
+  const auto log = LogOf(group);
   if (log != nullptr) entry.topic = entry.in_memory ? own_.memory().Find(topic) : log->Find(topic);
   const bool has_all = log != nullptr && (entry.in_memory || arriving_.HasAll(group, own_.rules()));
   if (!entry.topic && !has_all) entry.error = WhyNot(group);
@@ -213,7 +210,7 @@ void LedTopics::Delete(std::string topic, std::function<void(Status)> done) {
   if (!has_all()) {
     return done(Unavailable("topics of the same group wait for a node that is away; see /readyz"));
   }
-  GroupLog* const log = LogOf(group);
+  const auto log = LogOf(group);
   if (!entry.topic || log == nullptr || !log->Delete(topic, [done] { done({}); })) {
     done(NotFound(fmt::format("topic {} has no log; there is nothing to delete", topic)));
   }
@@ -223,7 +220,7 @@ void LedTopics::List(FilterView filter, Want want, std::function<void(Listing)> 
   own_.List(
       filter, want, [this, filter = Filter(filter), want, done = std::move(done)](Listing listing) {
         // In this order, as ReplayCatalog has it.
-        ForEachLed([&](const GroupLog& log) { listing.committed.push_back(log.committed()); });
+        AddCommitted(listing.committed);
         if (filter.kind == FilterKind::kLiteral) {
           Entry entry = want == Want::kLogs ? Find(filter.text) : Entry();
           if (entry.replicas == 1 && entry.error != ErrorCode::kNone) listing.error = entry.error;
@@ -244,7 +241,7 @@ void LedTopics::List(FilterView filter, Want want, std::function<void(Listing)> 
           }
         });
         for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
-          const GroupLog* const log = LogOf(group);
+          const auto log = LogOf(group);
           if (log == nullptr) continue;
           log->ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings&) {
             // As Find has it: not those that another place has by now.
@@ -261,7 +258,7 @@ void LedTopics::List(FilterView filter, Want want, std::function<void(Listing)> 
 
 std::vector<core::StorePosition> LedTopics::committed() const {
   std::vector<core::StorePosition> positions = own_.committed();
-  ForEachLed([&](const GroupLog& log) { positions.push_back(log.committed()); });
+  AddCommitted(positions);
   return positions;
 }
 

@@ -12,6 +12,7 @@
 #include <array>
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -36,11 +37,9 @@ class LedTopics final : public core::ReplayCatalog {
         lines_(lines),
         waiting_([this](std::string_view topic) { return OpenWaited(topic); }, listener, clock) {}
 
-  // None: this node does not lead the group.
-  GroupLog* LedLog(uint32_t group) const;
-  // Its topics get the settings that hold now, which may have changed under another leader.
-  // `may_end`: they have changed just now, and what has no log on disk any more goes.
-  void Conform(store::TopicStore& log, bool may_end) const;
+  // The topics of a group get the settings that hold now, which may have changed under another
+  // leader. `may_end`: they have changed just now, and what has no log on disk any more goes.
+  void Conform(uint32_t group, bool may_end) const;
   // This node leads the group from now on, or does not any more: what it had in memory of it goes.
   void ForgetMemory(uint32_t group);
   // The same for all groups that this node does not lead, and topics that it does not keep.
@@ -74,8 +73,9 @@ class LedTopics final : public core::ReplayCatalog {
 
  private:
   // None: this node does not answer for the group, or not yet.
-  GroupLog* LogOf(uint32_t group) const;
-  void ForEachLed(const std::function<void(const GroupLog&)>& visit) const;
+  std::shared_ptr<store::TopicStore> LogOf(uint32_t group) const;
+  // Of the groups that this node answers for.
+  void AddCommitted(std::vector<core::StorePosition>& positions) const;
   // Of a topic with copies.
   Entry OpenLed(std::string_view topic, const CopyRules::Rules& rules,
                 const TopicSettings& settings, const Route& route);

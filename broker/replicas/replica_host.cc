@@ -292,7 +292,7 @@ std::string ReplicaHost::RenamedText(const std::string& node_id) const {
 
 void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
   if (term != 0) {
-    led_.Conform(*driver().Find(group), /*may_end=*/false);
+    led_.Conform(static_cast<uint32_t>(group), /*may_end=*/false);
     led_.SetDoubt(group, false);
     // Another node has led since then.
     led_.ForgetMemory(group);
@@ -331,11 +331,6 @@ std::string ReplicaHost::NameOf(uint32_t place) const {
 
 GroupLog* ReplicaHost::CopyOf(uint32_t group) const {
   return formation_.opened_driver() == nullptr ? nullptr : driver().Find(group);
-}
-
-std::shared_ptr<store::TopicStore> ReplicaHost::LedLog(uint32_t group) const {
-  const GroupLog* const log = CopyOf(group);
-  return log == nullptr ? nullptr : log->led();
 }
 
 void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, const Answered& done) {
@@ -416,16 +411,14 @@ GroupDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {
   return {.lacking = std::move(others)};
 }
 
-std::vector<store::TopicStore*> ReplicaHost::LedLogs() const {
-  std::vector<store::TopicStore*> led;
+void ReplicaHost::ForEachLed(const store::TopicStore::Visit& visit) const {
   for (const uint32_t group : Groups()) {
-    if (GroupLog* const log = led_.LedLog(group)) led.push_back(log);
+    if (const auto log = LedLog(group)) log->ForEach(visit);
   }
-  return led;
 }
 
 void ReplicaHost::Conform() {
-  for (store::TopicStore* const log : LedLogs()) led_.Conform(*log, /*may_end=*/true);
+  for (const uint32_t group : Groups()) led_.Conform(group, /*may_end=*/true);
   led_.ForgetMemory([this](std::string_view topic) {
     return keepers_.homes().OwnerOf(topic) == options_.node_id;
   });
@@ -470,9 +463,9 @@ void ReplicaHost::BalanceLeaders() {
   }
   for (LeaderBalancer::Led& each : led) each.uses_memory = led_.uses_memory(each.group);
   const bool is_full = full().value_or(false);
+  const MembersByNode nodes = members_.all();
   for (const auto& [group, node_id] : balancer_.Plan(
            led, mesh_->membership().members(), *keepers_.map(), is_full, options_.clock.Now())) {
-    const MembersByNode nodes = members_.all();
     const auto node = nodes.find(node_id);
     if (node != nodes.end()) driver().HandOver(group, node->second);
   }

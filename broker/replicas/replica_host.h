@@ -117,11 +117,11 @@ class ReplicaHost final : private Places,
   Status Prepare(const store::TopicRules& next, bool hold);
   // No log is on its way to another place, as far as this node knows. On reactor 0.
   bool settled() const;
-  // Of the groups that this node leads; and their topics get the settings that hold now.
-  // Thread-safe.
-  std::vector<store::TopicStore*> LedLogs() const;
-  // The copies of one of them; none: another node leads it. Let go of it before Stop. Thread-safe.
-  std::shared_ptr<store::TopicStore> LedLog(uint32_t group) const;
+  // These three are Thread-safe. Let go of a LedLog before Stop.
+  using Places::LedLog;
+  // Visits the logs of the groups that this node leads.
+  void ForEachLed(const store::TopicStore::Visit& visit) const;
+  // Gives those logs the settings that hold now.
   void Conform();
   // Others shall lead what this node does.
   void StepDown();

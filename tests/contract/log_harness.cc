@@ -80,7 +80,7 @@ class OpenGroupLog final : public OpenLog, private replicas::GroupHost::Owner {
     leads_.get_future().wait();
   }
   bool opened() const { return driver_ != nullptr; }
-  TopicStore& log() override { return *driver_->Find(1); }
+  TopicStore& log() override { return *driver_->Find(1)->led(); }
 
  private:
   void Send(replicas::GroupId, replicas::MemberId, std::string_view) override {}

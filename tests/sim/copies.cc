@@ -426,14 +426,14 @@ class Cluster final : private CopyNode::Network {
     for (const auto& node : nodes_) {
       if (!node->runs()) continue;
       for (Stream& stream : streams_) {
-        replicas::GroupLog& log = node->copy(stream.group);
-        if (!log.leads()) continue;
+        const auto log = node->copy(stream.group).led();
+        if (log == nullptr) continue;
         // Its publisher may have lost patience with another node.
         if (stream.IsAt(*node) || random_.OneIn(2)) continue;
         if (new_ones) AddTo(stream);
         if (stream.open.empty()) continue;
         stream.at = NodeLife(*node);
-        log.Append(AppendOf(stream, log, static_cast<uint64_t>(&stream - streams_.data())));
+        log->Append(AppendOf(stream, *log, static_cast<uint64_t>(&stream - streams_.data())));
       }
     }
   }

@@ -95,7 +95,7 @@ class HoldersWorld final : private core::CommitListener {
   }
   Node& Leader() { return *nodes_[nodes_[0]->copy.is_current() ? 0 : 1]; }
   Ref<const core::ReplayTopic> TopicAt(Node& node) {
-    return node.copy.log().Create("t", {.replay = ReplayKind::kDisk, .keys = 100});
+    return node.copy.log().led()->Create("t", {.replay = ReplayKind::kDisk, .keys = 100});
   }
 
   void Disturb() {

@@ -21,7 +21,8 @@
 // An entry that stands in another term than its own was made by a leader that did not know the end
 // of the log any more: it is passed over, everywhere.
 //
-// While another node leads, appends end with kOwnerAway, as do reads, and there are no topics.
+// Handles of topics point here, and outlive a term. While another node leads, their appends and
+// reads end with kOwnerAway.
 //
 // Threads: Thread-safe but for what the driver does (group_driver.h): Apply and the rest of its
 // part come one after the other, and Lead and Yield are of threads.leads. Ownership: handles of its
@@ -50,7 +51,7 @@
 
 namespace belfry::replicas {
 
-class GroupLog final : public store::TopicStore {
+class GroupLog final : public core::MessageLog {
  public:
   struct Around {
     // Of the group; made if there is none.
@@ -97,7 +98,7 @@ class GroupLog final : public store::TopicStore {
   store::RocksStore& rows() { return *store_; }
 
   // Puts the copy as it stands into a new folder.
-  Status CopyTo(const std::string& path) override {
+  Status CopyTo(const std::string& path) {
     MutexLock lock(replacing_);
     return store_->CopyTo(path);
   }
@@ -127,8 +128,8 @@ class GroupLog final : public store::TopicStore {
   // In which it led last.
   Term term() const { return term_; }
   bool leads() const { return inner() != nullptr; }
-  // What it leads with, which stays whole while this is held, and stores nothing any more once
-  // another node leads. None: another node does.
+  // The topics of the group, for one term: when that has ended, nothing more is stored. Null:
+  // another node leads. The copy cannot be replaced while this is held.
   std::shared_ptr<store::TopicStore> led() const { return inner(); }
 
   void Append(core::Append append) override;
@@ -137,28 +138,6 @@ class GroupLog final : public store::TopicStore {
               std::function<void(ErrorCode, core::Offset)> done) override;
   core::StorePosition committed() const override;
   uint64_t StoreOf(const core::ReplayTopic&) const override { return around_.store_id; }
-
-  // None: another node leads.
-  Ref<const core::ReplayTopic> Create(std::string_view name,
-                                      const core::TopicSettings& settings) override;
-  Ref<const core::ReplayTopic> Find(std::string_view name) const override;
-  std::optional<core::TopicSettings> SettingsOf(std::string_view name) const override;
-  bool Configure(std::string_view name, const core::TopicSettings& settings, Done done) override;
-  bool Delete(std::string_view name, Done done) override;
-  void ForEach(const Visit& visit) const override;
-  void Trim(Done done) override;
-  // While it leads. Logs move here from other stores, and there.
-  StatusOr<std::vector<store::MovingLog>> Import(std::string_view rows,
-                                                 const store::SettingsFor& settings) override;
-  std::vector<store::MovingLog> Arriving() const override;
-  void DropArriving(const std::function<bool(std::string_view topic)>& which) override;
-  bool Seal(std::string_view name, Done done) override;
-  void Reopen(std::string_view name) override;
-  Status Export(std::string_view name, size_t bytes_max, store::MovingPlace& place,
-                std::string& rows) override;
-  uint64_t Kept(std::string_view name) const override;
-  Status Keep(std::string_view name, uint64_t number) override;
-  store::StoreStats stats() const override;
 
  private:
   // What stands in a copy's folder of RocksDB's.

@@ -35,6 +35,24 @@ auto InShardOf(uint32_t place) {
   };
 }
 
+peer::v1::LookLeaving QuestionFor(const store::TopicStore& log, uint32_t place, uint32_t from,
+                                  uint64_t wanted, const peer::v1::LeavingLog& last) {
+  peer::v1::LookLeaving question;
+  question.set_group(place);
+  if (!ShardMap::IsHome(from)) question.set_from(from);
+  question.set_rules(wanted);
+  for (const store::MovingLog& begun : log.Arriving()) {
+    peer::v1::LeavingLog& one = *question.add_begun();
+    one.set_topic(begun.name);
+    one.set_epoch(begun.epoch);
+    one.set_next(begun.next);
+    if (begun.name != last.topic()) continue;
+    one.set_producer(last.producer());
+    one.set_value(last.value());
+  }
+  return question;
+}
+
 }  // namespace
 
 std::string SettledName(uint32_t place) {
@@ -59,8 +77,10 @@ void ArrivingLogs::Stop() {
   worker_.Stop();
 }
 
-store::TopicStore* ArrivingLogs::LogOf(uint32_t place) const {
-  return ShardMap::IsHome(place) ? topics_.disk() : cluster_.CopyOf(place);
+std::shared_ptr<store::TopicStore> ArrivingLogs::LogOf(uint32_t place) const {
+  if (!ShardMap::IsHome(place)) return cluster_.LedLog(place);
+  // Not counted: the catalog owns that store.
+  return {std::shared_ptr<void>(), topics_.disk()};
 }
 
 std::vector<uint32_t> ArrivingLogs::SourcesOf(uint32_t place) const {
@@ -101,7 +121,7 @@ std::string ArrivingLogs::problem() const {
 
 void ArrivingLogs::Lead(uint32_t place) {
   Place& one = places_.at(place);
-  const store::TopicStore* const log = LogOf(place);
+  const auto log = LogOf(place);
   one.settled = log == nullptr ? 0 : log->Kept(SettledName(place));
   one.led = true;
   if (one.settled == Wanted(place) && !held(place)) Serve(place, Served::kAll);
@@ -154,7 +174,7 @@ bool ArrivingLogs::Hold(const CopyRules::Rules& next) {
     if (!one.led || wanted.places.at(group) == Wanted(group)) continue;
     one.held_until = clock_.Now() + kHeld;
     Serve(group, Served::kNot);
-    stored = stored && LogOf(group)->stats().under_way_bytes == 0;
+    if (const auto log = LogOf(group)) stored = stored && log->stats().under_way_bytes == 0;
   }
   return stored;
 }
@@ -239,7 +259,7 @@ void ArrivingLogs::PreparePlace(uint32_t place, uint64_t wanted) {
 void ArrivingLogs::DropPrepared() {
   for (uint32_t place = 1; place < places_.size(); ++place) {
     Place& one = places_.at(place);
-    store::TopicStore* const log = one.led ? LogOf(place) : nullptr;
+    const auto log = one.led ? LogOf(place) : nullptr;
     // What the settings that hold now put here, it needs.
     if (log == nullptr || one.settled != Wanted(place)) continue;
     one.prepared = 0;
@@ -267,7 +287,9 @@ bool ArrivingLogs::Settle(uint32_t place) {
     return true;
   }
   if (one.served == Served::kAll) Serve(place, Served::kNot);
-  store::TopicStore* const log = LogOf(place);
+  // All steps are of one term, because another leader may give logs away in between.
+  const auto log = LogOf(place);
+  if (log == nullptr && !ShardMap::IsHome(place)) return false;
   if (log != nullptr) {
     // A leader that still has the old settings must not make a log that has left.
     const std::string name = SettledName(place);
@@ -275,7 +297,7 @@ bool ArrivingLogs::Settle(uint32_t place) {
     // A node with the old settings still publishes to where the log was.
     if (!cluster_.agreed()) return false;
     for (const uint32_t from : SourcesOf(place)) {
-      if (Fetch(place, from, wanted)) continue;
+      if (Fetch(*log, place, from, wanted)) continue;
       if (!core::Mutated(core::Mutant::kSettledWithoutSource)) return false;
     }
     KeepOwn(place, *log);
@@ -288,24 +310,6 @@ bool ArrivingLogs::Settle(uint32_t place) {
   return true;
 }
 
-peer::v1::LookLeaving ArrivingLogs::QuestionFor(uint32_t place, uint32_t from, uint64_t wanted,
-                                                const peer::v1::LeavingLog& last) const {
-  peer::v1::LookLeaving question;
-  question.set_group(place);
-  if (!ShardMap::IsHome(from)) question.set_from(from);
-  question.set_rules(wanted);
-  for (const store::MovingLog& begun : LogOf(place)->Arriving()) {
-    peer::v1::LeavingLog& one = *question.add_begun();
-    one.set_topic(begun.name);
-    one.set_epoch(begun.epoch);
-    one.set_next(begun.next);
-    if (begun.name != last.topic()) continue;
-    one.set_producer(last.producer());
-    one.set_value(last.value());
-  }
-  return question;
-}
-
 store::SettingsFor ArrivingLogs::SettingsNow() const {
   return [rules = topics_.rules()](std::string_view topic) {
     return SettingsOfCopy(rules->For(topic).settings);
@@ -313,11 +317,11 @@ store::SettingsFor ArrivingLogs::SettingsNow() const {
 }
 
 Status ArrivingLogs::FetchAhead(uint32_t place, uint64_t wanted) {
-  store::TopicStore* const log = LogOf(place);
-  if (log == nullptr) return {};
+  const auto log = LogOf(place);
+  if (log == nullptr) return ShardMap::IsHome(place) ? Status() : Unavailable("another node leads");
   for (const uint32_t from : SourcesOf(place)) {
     while (true) {
-      peer::v1::LookLeaving question = QuestionFor(place, from, wanted, {});
+      peer::v1::LookLeaving question = QuestionFor(*log, place, from, wanted, {});
       question.set_ahead(true);
       const auto answer = Ask(from, question);
       if (!answer || answer->wait() || !places_.at(place).led) return Unavailable("not yet");
@@ -330,14 +334,13 @@ Status ArrivingLogs::FetchAhead(uint32_t place, uint64_t wanted) {
   return {};
 }
 
-bool ArrivingLogs::Fetch(uint32_t place, uint32_t from, uint64_t wanted) {
-  store::TopicStore& log = *LogOf(place);
+bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, uint64_t wanted) {
   peer::v1::LeavingLog last;
   std::vector<store::MovingLog> whole;
   size_t moved = 0;
   uint64_t left = 0;
   while (places_.at(place).led) {
-    peer::v1::LookLeaving question = QuestionFor(place, from, wanted, last);
+    peer::v1::LookLeaving question = QuestionFor(log, place, from, wanted, last);
     for (const store::MovingLog& each : whole) {
       peer::v1::LeavingLog& one = *question.add_moved();
       one.set_topic(each.name);

@@ -100,8 +100,8 @@ class ArrivingLogs {
 
   void Wake() BELFRY_REQUIRES(mutex_);
   void Run();
-  // Null: the node has no store on disk, so no log can arrive.
-  store::TopicStore* LogOf(uint32_t place) const;
+  // Null: another node leads the group, or this node has no store of its own on disk.
+  std::shared_ptr<store::TopicStore> LogOf(uint32_t place) const;
   // The other places of the same shard.
   std::vector<uint32_t> SourcesOf(uint32_t place) const;
   // Returns whether it got further.
@@ -113,10 +113,8 @@ class ArrivingLogs {
   // Logs that were to leave stay if the settings say so again.
   void KeepOwn(uint32_t place, store::TopicStore& log) const;
   // All that comes from there.
-  bool Fetch(uint32_t place, uint32_t from, uint64_t wanted);
+  bool Fetch(store::TopicStore& log, uint32_t place, uint32_t from, uint64_t wanted);
   Status FetchAhead(uint32_t place, uint64_t wanted);
-  peer::v1::LookLeaving QuestionFor(uint32_t place, uint32_t from, uint64_t wanted,
-                                    const peer::v1::LeavingLog& last) const;
   store::SettingsFor SettingsNow() const;
   std::optional<peer::v1::LeavingLogs> Ask(uint32_t from, const peer::v1::LookLeaving& question);
   void GoOnWithout(uint32_t place, uint32_t from, const std::string& why);

@@ -45,8 +45,7 @@ peer::v1::LeavingLogs LeavingLogs::Answer(const peer::v1::LookLeaving& question)
   }
   const uint32_t place = question.group();
   const uint32_t group = question.from();
-  const GroupLog* const copy = group == 0 ? nullptr : cluster_.CopyOf(group);
-  const std::shared_ptr<store::TopicStore> led = copy == nullptr ? nullptr : copy->led();
+  const std::shared_ptr<store::TopicStore> led = cluster_.LedLog(group);
   store::TopicStore* const store = group == 0 ? topics_.disk() : led.get();
   // A group gives nothing away while its next leader might take it for complete as it was.
   const auto may_give = [&] {

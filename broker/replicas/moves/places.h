@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,11 @@ class Places {
   virtual std::vector<uint32_t> Groups() const = 0;
   // This node's copy of the group; null: the group has not started here.
   virtual GroupLog* CopyOf(uint32_t group) const = 0;
+  // See GroupLog::led.
+  std::shared_ptr<store::TopicStore> LedLog(uint32_t group) const {
+    const GroupLog* const copy = CopyOf(group);
+    return copy == nullptr ? nullptr : copy->led();
+  }
   // False after this node stood still for so long that other nodes may lead its groups.
   virtual bool sure_of_leadership() const = 0;
   // The place, as messages name it.

@@ -17,8 +17,8 @@ namespace belfry::replicas {
 class MovableLogs {
  public:
   virtual ~MovableLogs() = default;
-  // Those with copies that this node leads. Thread-safe.
-  virtual std::vector<store::TopicStore*> led() const = 0;
+  // Visits the logs with copies that this node leads. Thread-safe.
+  virtual void ForEachLed(const store::TopicStore::Visit& visit) const = 0;
   // They get the settings that hold now. Thread-safe.
   virtual void Conform() = 0;
   // Whether these nodes may keep copies from now on. UNAVAILABLE: not yet.

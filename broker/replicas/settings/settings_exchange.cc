@@ -315,26 +315,24 @@ Status SettingsExchange::CheckCopies(const store::TopicCatalog::Next& change,
                     first, first));
   }
   // Logs move to where the settings want them; but not those that a node had before it joined.
-  std::vector<store::TopicStore*> stores = options_.logs.led();
   const bool joins = rules_version() == 0;
-  if (joins && options_.topics.disk() != nullptr) stores.push_back(options_.topics.disk());
   std::string example;
   std::string ends;
   uint64_t messages = 0;
-  for (const store::TopicStore* store : stores) {
-    store->ForEach([&](const Ref<const core::ReplayTopic>& log, const TopicSettings&) {
-      const TopicSettings now = before->For(log->name()).settings;
-      const TopicSettings wanted = next->For(log->name()).settings;
-      const bool goes = now.replay == ReplayKind::kDisk && wanted.replay != ReplayKind::kDisk;
-      if (log->head() == log->floor()) return;
-      if (joins) {
-        if (now.replicas != wanted.replicas) example = log->name();
-      } else if (goes && !delete_messages) {
-        messages += log->head() - log->floor();
-        ends = log->name();
-      }
-    });
-  }
+  const auto check = [&](const Ref<const core::ReplayTopic>& log, const TopicSettings&) {
+    const TopicSettings now = before->For(log->name()).settings;
+    const TopicSettings wanted = next->For(log->name()).settings;
+    const bool goes = now.replay == ReplayKind::kDisk && wanted.replay != ReplayKind::kDisk;
+    if (log->head() == log->floor()) return;
+    if (joins) {
+      if (now.replicas != wanted.replicas) example = log->name();
+    } else if (goes && !delete_messages) {
+      messages += log->head() - log->floor();
+      ends = log->name();
+    }
+  };
+  options_.logs.ForEachLed(check);
+  if (joins && options_.topics.disk() != nullptr) options_.topics.disk()->ForEach(check);
   if (example.empty() && messages != 0) {
     return Aborted(
         fmt::format("this deletes {} message{} with copies, for instance of topic {}; set "

@@ -145,7 +145,7 @@ class MovingCluster final : private MoveNode::Network, private core::CommitListe
       for (const uint32_t place : {kOneCopy, kThreeCopies, kFiveCopies}) {
         if (!result_.problem.empty()) return;
         const auto log = place == kOneCopy ? nodes_[0]->catalog().disk()->Find(topic)
-                                           : LeaderOf(place)->copy(place).log().Find(topic);
+                                           : LeaderOf(place)->copy(place).log().led()->Find(topic);
         if (place == PlaceOf(topic, *nodes_[0])) {
           Fail(topic, log && log->moved_away() ? "its log stays sealed" : truth.Check(log));
         } else if (log) {

@@ -42,7 +42,7 @@ class Alone final : private GroupHost::Owner {
     const std::string payload = "payload " + std::to_string(sequence);
     publish.payload = payload;
     GroupLog& log = *driver_->Find(5);
-    core::Append append{.topic = log.Create(topic, {.replay = core::ReplayKind::kDisk}),
+    core::Append append{.topic = log.led()->Create(topic, {.replay = core::ReplayKind::kDisk}),
                         .producer_id = "p",
                         .sequences = {{sequence, 1}}};
     append.records.push_back(core::Record::Encode(publish, {}));
@@ -53,7 +53,7 @@ class Alone final : private GroupHost::Owner {
   std::vector<std::string> ReadAll(std::string_view topic) {
     GroupLog& log = *driver_->Find(5);
     std::promise<core::ReadAnswer> answer;
-    log.Read({.topic = log.Find(topic)},
+    log.Read({.topic = log.led()->Find(topic)},
              [&](core::ReadAnswer read) { answer.set_value(std::move(read)); });
     const core::ReadAnswer read = answer.get_future().get();
     return read.chunk ? store::PayloadsOf(*read.chunk) : std::vector<std::string>();

@@ -160,13 +160,20 @@ class GroupDriverTest : public testing::Test {
     return leader;
   }
   GroupLog& LogOf(size_t node) { return *drivers_.at(node)->Find(kGroup); }
+  // Null also if the node does not lead.
+  Ref<const core::ReplayTopic> TopicAt(size_t node, std::string_view name) {
+    const auto log = LogOf(node).led();
+    return log == nullptr ? Ref<const core::ReplayTopic>() : log->Find(name);
+  }
 
   // Sends it again until it has an outcome that is certain, as clients do.
   std::string Publish(std::string_view topic, uint64_t first, uint32_t count) {
     std::string text;
     EXPECT_TRUE(WaitFor([&] {
       GroupLog& log = LogOf(Leader());
-      const auto handle = log.Create(topic, {.replay = core::ReplayKind::kDisk});
+      Ref<const core::ReplayTopic> handle;
+      if (const auto led = log.led())
+        handle = led->Create(topic, {.replay = core::ReplayKind::kDisk});
       if (!handle) return false;
       core::Append append{.topic = handle, .producer_id = "p", .sequences = {{first, count}}};
       for (uint32_t i = 0; i < count; ++i) {
@@ -187,11 +194,11 @@ class GroupDriverTest : public testing::Test {
   std::vector<std::string> ReadAll(std::string_view topic) {
     core::ReadAnswer read;
     EXPECT_TRUE(WaitFor([&] {
-      GroupLog& log = LogOf(Leader());
-      const auto handle = log.Find(topic);
+      const auto handle = TopicAt(Leader(), topic);
       if (!handle) return false;
       std::promise<core::ReadAnswer> answer;
-      log.Read({.topic = handle}, [&](core::ReadAnswer got) { answer.set_value(std::move(got)); });
+      handle->log().Read({.topic = handle},
+                         [&](core::ReadAnswer got) { answer.set_value(std::move(got)); });
       read = answer.get_future().get();
       return static_cast<bool>(read.chunk);
     }));
@@ -242,7 +249,7 @@ class GroupDriverTest : public testing::Test {
 TEST_F(GroupDriverTest, EachNodeReadsItsOwnCopy) {
   Publish("a", 1, 3);
   const size_t leader = Leader();
-  const auto handle = LogOf(leader).Find("a");
+  const auto handle = TopicAt(leader, "a");
   for (size_t node = 0; node < kNodes; ++node) {
     std::optional<core::ReadAnswer> read;
     EXPECT_TRUE(WaitFor([&] {
@@ -253,12 +260,12 @@ TEST_F(GroupDriverTest, EachNodeReadsItsOwnCopy) {
     EXPECT_FALSE(LogOf(node).ReadCopy({.topic = handle, .from = 3})) << "the leader knows";
   }
   std::promise<void> deleted;
-  ASSERT_TRUE(LogOf(leader).Delete("a", [&] { deleted.set_value(); }));
+  ASSERT_TRUE(LogOf(leader).led()->Delete("a", [&] { deleted.set_value(); }));
   deleted.get_future().wait();
   Publish("a", 4, 1);
   for (size_t node = 0; node < kNodes; ++node) {
     EXPECT_TRUE(WaitFor([&] { return !LogOf(node).ReadCopy({.topic = handle}); }));
-    const auto next = LogOf(leader).Find("a");
+    const auto next = TopicAt(leader, "a");
     EXPECT_TRUE(WaitFor([&] { return LogOf(node).ReadCopy({.topic = next}).has_value(); }));
   }
 }
@@ -268,7 +275,7 @@ TEST_F(GroupDriverTest, WhoeverLeadsNextHasAllThatWasAcknowledged) {
   const size_t first = Leader();
   core::Epoch epoch = 0;
   EXPECT_TRUE(WaitFor([&] {
-    const auto topic = LogOf(Leader()).Find("a");
+    const auto topic = TopicAt(Leader(), "a");
     if (topic) epoch = topic->epoch();
     return epoch != 0;
   }));
@@ -278,7 +285,7 @@ TEST_F(GroupDriverTest, WhoeverLeadsNextHasAllThatWasAcknowledged) {
   const size_t second = Leader();
   EXPECT_NE(second, first);
   EXPECT_TRUE(WaitFor([&] {
-    const auto topic = LogOf(Leader()).Find("a");
+    const auto topic = TopicAt(Leader(), "a");
     return topic && topic->epoch() == epoch;
   }));
   EXPECT_EQ(LogOf(second).committed().store, LogOf((first + 1) % kNodes).committed().store);
@@ -483,7 +490,7 @@ TEST_F(GroupDriverTest, ALeaderWithoutAMajorityStoresNothing) {
   Ref<const core::ReplayTopic> topic;
   EXPECT_TRUE(WaitFor([&] {
     leader = Leader();
-    topic = LogOf(leader).Find("a");
+    topic = TopicAt(leader, "a");
     return static_cast<bool>(topic);
   }));
   GroupLog& log = LogOf(leader);
@@ -501,7 +508,6 @@ TEST_F(GroupDriverTest, ALeaderWithoutAMajorityStoresNothing) {
   EXPECT_THAT(store::TextOf(around_.listener.WaitFor(last_waiter_)),
               AnyOf("1!OWNER_LOST", "1!OWNER_AWAY"));
   EXPECT_TRUE(WaitFor([&] { return !log.leads(); }));
-  EXPECT_FALSE(log.Find("a"));
 }
 
 TEST_F(GroupDriverTest, HandsItsGroupsOver) {
@@ -519,7 +525,7 @@ class GroupDriverThatIsRecovered : public GroupDriverTest {
   GroupDriverThatIsRecovered() {
     EXPECT_EQ(Publish("a", 1, 2), "1..2=0");
     const size_t leader = Leader();
-    epoch_ = LogOf(leader).Find("a")->epoch();
+    epoch_ = TopicAt(leader, "a")->epoch();
     left_ = (leader + 1) % kNodes;
     EXPECT_TRUE(WaitFor([&] { return LogOf(left_).applied() == LogOf(leader).applied(); }));
     for (const size_t node : gone()) Stop(node);
@@ -553,7 +559,7 @@ class GroupDriverThatIsRecovered : public GroupDriverTest {
 
 TEST_F(GroupDriverThatIsRecovered, TheLastCopyIsThereInANewEpoch) {
   EXPECT_THAT(ReadAll("a"), ElementsAre("payload 1", "payload 2"));
-  EXPECT_NE(LogOf(left_).Find("a")->epoch(), epoch_);
+  EXPECT_NE(TopicAt(left_, "a")->epoch(), epoch_);
   EXPECT_EQ(Publish("a", 3, 1), "3=2");
   Stop(left_);
   Return(left_);

@@ -37,9 +37,9 @@ TEST(GroupLogTest, ALogWhoseTermEndedWhileItWasOpenedGivesNoValues) {
   const auto read_in = [&](Term term) {
     log.Lead(term);
     std::optional<ErrorCode> error;
-    log.Read(
-        {.topic = log.Create("a", {.replay = core::ReplayKind::kDisk, .keys = 1}), .values = true},
-        [&](const core::ReadAnswer& answer) { error = answer.error; });
+    log.Read({.topic = log.led()->Create("a", {.replay = core::ReplayKind::kDisk, .keys = 1}),
+              .values = true},
+             [&](const core::ReadAnswer& answer) { error = answer.error; });
     log.Yield();
     return error;
   };

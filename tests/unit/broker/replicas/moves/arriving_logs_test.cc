@@ -46,7 +46,7 @@ class ArrivingLogsTest : public OneNodePlaces {
 TEST_F(ArrivingLogsTest, AGroupAnswersWhenItHasWhatASettingGivesIt) {
   Start();
   ASSERT_TRUE(Becomes(Served::kAll));
-  EXPECT_FALSE(driver_->Find(kGroup)->Find(topic_));
+  EXPECT_FALSE(LedLog(kGroup)->Find(topic_));
   agreed_ = false;
   Set(3);
   EXPECT_EQ(arriving_.served(kGroup), Served::kNot);
@@ -54,8 +54,8 @@ TEST_F(ArrivingLogsTest, AGroupAnswersWhenItHasWhatASettingGivesIt) {
   agreed_ = true;
   ASSERT_TRUE(Becomes(Served::kAll));
   EXPECT_TRUE(arriving_.HasAll(kGroup, topics_.rules()));
-  ASSERT_TRUE(driver_->Find(kGroup)->Find(topic_));
-  EXPECT_EQ(driver_->Find(kGroup)->Find(topic_)->head(), 3u);
+  ASSERT_TRUE(LedLog(kGroup)->Find(topic_));
+  EXPECT_EQ(LedLog(kGroup)->Find(topic_)->head(), 3u);
   EXPECT_FALSE(own_.log().Find(topic_));
 }
 
@@ -83,7 +83,7 @@ TEST_F(ArrivingLogsTest, WithoutTheOldNodeItGoesOnWithWhatItHas) {
   EXPECT_FALSE(arriving_.HasAll(kGroup, topics_.rules())) << "no new log may begin";
   there_ = true;
   ASSERT_TRUE(Becomes(Served::kAll));
-  EXPECT_TRUE(driver_->Find(kGroup)->Find(topic_));
+  EXPECT_TRUE(LedLog(kGroup)->Find(topic_));
   EXPECT_TRUE(WaitFor([&] { return arriving_.problem().empty(); }));
 }
 
@@ -102,16 +102,16 @@ TEST_F(ArrivingLogsTest, WhatIsLargeComesBeforeTheSetting) {
   ASSERT_TRUE(WaitFor([&] { return arriving_.Prepare(rules).ok(); }));
   // The change was given up.
   around_.clock.Advance(std::chrono::seconds(3));
-  EXPECT_TRUE(WaitFor([&] { return driver_->Find(kGroup)->Arriving().empty(); }));
+  EXPECT_TRUE(WaitFor([&] { return LedLog(kGroup)->Arriving().empty(); }));
   ASSERT_TRUE(WaitFor([&] { return arriving_.Prepare(rules).ok(); }));
-  const auto arriving = driver_->Find(kGroup)->Arriving();
+  const auto arriving = LedLog(kGroup)->Arriving();
   ASSERT_EQ(arriving.size(), 1u);
   EXPECT_GT(arriving.front().next, 30u);
   EXPECT_EQ(arriving_.served(kGroup), Served::kAll);
   EXPECT_EQ(own_.PublishAndWait(log, "p", {{40, 1}}).parts.front().error, ErrorCode::kNone);
   Set(3);
-  ASSERT_TRUE(WaitFor([&] { return driver_->Find(kGroup)->Find(topic_).get() != nullptr; }));
-  EXPECT_EQ(driver_->Find(kGroup)->Find(topic_)->head(), 40u);
+  ASSERT_TRUE(WaitFor([&] { return LedLog(kGroup)->Find(topic_).get() != nullptr; }));
+  EXPECT_EQ(LedLog(kGroup)->Find(topic_)->head(), 40u);
 }
 
 TEST_F(ArrivingLogsTest, WithOneCopyAgainTheyComeBack) {
@@ -125,16 +125,16 @@ TEST_F(ArrivingLogsTest, WithOneCopyAgainTheyComeBack) {
   Set(1);
   EXPECT_FALSE(has_all()) << "no new log may begin";
   EXPECT_FALSE(arriving_.HasAllAlone());
-  EXPECT_TRUE(driver_->Find(kGroup)->Find(topic_)) << "other nodes still publish to it";
+  EXPECT_TRUE(LedLog(kGroup)->Find(topic_)) << "other nodes still publish to it";
   agreed_ = true;
   ASSERT_TRUE(WaitFor(has_all));
   ASSERT_TRUE(own_.log().Find(topic_));
   EXPECT_EQ(own_.log().Find(topic_)->head(), 3u);
-  EXPECT_FALSE(driver_->Find(kGroup)->Find(topic_));
+  EXPECT_FALSE(LedLog(kGroup)->Find(topic_));
   // And there.
   Set(3);
   ASSERT_TRUE(Becomes(Served::kAll));
-  EXPECT_EQ(driver_->Find(kGroup)->Find(topic_)->head(), 3u);
+  EXPECT_EQ(LedLog(kGroup)->Find(topic_)->head(), 3u);
 }
 
 TEST_F(ArrivingLogsTest, AGroupThatMayTakeItselfForCompleteGivesNothingAway) {
@@ -142,7 +142,7 @@ TEST_F(ArrivingLogsTest, AGroupThatMayTakeItselfForCompleteGivesNothingAway) {
   Set(3);
   ASSERT_TRUE(Becomes(Served::kAll));
   // Its leader has not seen the new settings yet.
-  ASSERT_EQ(driver_->Find(kGroup)->Keep(SettledName(kGroup), 5), Status());
+  ASSERT_EQ(LedLog(kGroup)->Keep(SettledName(kGroup), 5), Status());
   EXPECT_TRUE(leaving_.Answer(QuestionFor(kHome, kGroup)).wait());
 }
 

@@ -128,7 +128,7 @@ class Settings final : public HandDrivenCluster::Extension, private MovableLogs 
   bool stops = false;
 
  private:
-  std::vector<store::TopicStore*> led() const override { return {}; }
+  void ForEachLed(const store::TopicStore::Visit&) const override {}
   void Conform() override {}
   Status MayMove(const std::vector<std::string>&) const override {
     return may_move ? Status() : Unavailable("no leader");
