@@ -5,7 +5,6 @@
 // Threads: Confined.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 
 #include "belfry/v1/admin.pb.h"
@@ -20,8 +19,8 @@ class LeaderWatch {
   // Once for each poll. `whole`: the complete copies of the node that is replaced. Leaders change
   // often while copies arrive, so each poll may find another group between two leaders.
   bool MajorityMayBeLost(const v1::ListNodesResponse& cluster, uint64_t whole) {
-    const bool is_stalled = whole <= most_whole_ && SomeLackLeaders(cluster);
-    most_whole_ = std::max(most_whole_, whole);
+    const bool is_stalled = whole <= last_whole_ && SomeLackLeaders(cluster);
+    last_whole_ = whole;
     stalled_polls_ = is_stalled ? stalled_polls_ + 1 : 0;
     return stalled_polls_ >= kPollsMax;
   }
@@ -35,7 +34,7 @@ class LeaderWatch {
     return leaders == 0 || leaders % kGroups != 0;
   }
 
-  uint64_t most_whole_ = 0;
+  uint64_t last_whole_ = 0;
   int stalled_polls_ = 0;
 };
 

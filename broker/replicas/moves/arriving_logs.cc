@@ -348,6 +348,7 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
       one.set_next(each.next);
     }
     const auto answer = Ask(from, question);
+    if (!answer && !places_.at(place).led) return false;
     if (!answer || !answer->refusal().empty()) {
       GoOnWithout(place, from, answer ? answer->refusal() : SilentText(from));
       return false;
@@ -407,7 +408,8 @@ std::optional<peer::v1::LeavingLogs> ArrivingLogs::Ask(uint32_t from,
       if (waiting->done) return std::move(waiting->answer);
     }
     MutexLock lock(mutex_);
-    if (thread_ == Thread::kEnding) return std::nullopt;
+    // The caller holds the log of a term that has ended, and the copy may have to be replaced.
+    if (thread_ == Thread::kEnding || !places_.at(question.group()).led) return std::nullopt;
   }
 }
 

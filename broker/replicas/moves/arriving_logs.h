@@ -116,6 +116,7 @@ class ArrivingLogs {
   bool Fetch(store::TopicStore& log, uint32_t place, uint32_t from, uint64_t wanted);
   Status FetchAhead(uint32_t place, uint64_t wanted);
   store::SettingsFor SettingsNow() const;
+  // None: no answer, or this node does not lead the place that asks any more.
   std::optional<peer::v1::LeavingLogs> Ask(uint32_t from, const peer::v1::LookLeaving& question);
   void GoOnWithout(uint32_t place, uint32_t from, const std::string& why);
   void Serve(uint32_t place, Served how);

@@ -162,10 +162,14 @@ void Replicas::Turn() {
     for (Member* const member : working_) {
       member->stored = member->output->ballot;
       if (!member->sent_early) SendMessages(*member, /*early=*/true);
-      SendMessages(*member, /*early=*/false);
+      // A follower answers first, because the leader waits. A leader applies first, so that
+      // subscribers have all messages before it hands over.
+      const bool is_leader = member->output->role == Role::kLeader;
+      if (!is_leader) SendMessages(*member, /*early=*/false);
       if (!member->output->committed.empty()) {
         owner_.Apply(member->group, member->output->committed);
       }
+      if (is_leader) SendMessages(*member, /*early=*/false);
       member->core.Advance();
       Touch(*member);
     }

@@ -27,18 +27,11 @@ TEST(LeaderWatchTest, ReportsGroupsThatStayWithoutALeader) {
 
 TEST(LeaderWatchTest, WaitsWhileCopiesArrive) {
   LeaderWatch watch;
+  // The first poll may still count copies of the disk that is gone.
+  EXPECT_FALSE(watch.MajorityMayBeLost(ClusterWithLeaders(15), 11));
   for (uint64_t poll = 0; poll < 48; ++poll) {
     EXPECT_FALSE(watch.MajorityMayBeLost(ClusterWithLeaders(15), poll / 3));
   }
-}
-
-TEST(LeaderWatchTest, ACopyThatIsCountedAgainIsNoProgress) {
-  LeaderWatch watch;
-  bool is_lost = watch.MajorityMayBeLost(ClusterWithLeaders(15), 8);
-  for (int poll = 0; poll < LeaderWatch::kPollsMax; ++poll) {
-    is_lost = watch.MajorityMayBeLost(ClusterWithLeaders(15), poll % 2 == 0 ? 7 : 8);
-  }
-  EXPECT_TRUE(is_lost);
 }
 
 TEST(LeaderWatchTest, StartsAgainWhenAllGroupsHaveLeaders) {

@@ -110,6 +110,7 @@ class GroupHostTest : public testing::Test {
   struct Owner final : GroupHost::Owner {
     Owner(GroupHostTest& test, size_t node) : test(test), node(node) {}
     void Send(GroupId, MemberId to, std::string_view message) override {
+      if (test.on_send_) test.on_send_(node);
       test.messages_.push_back({node, to, std::string(message)});
     }
     void OnLeading(GroupId, Term, bool unheard) override { test.unheard_ |= unheard; }
@@ -150,6 +151,7 @@ class GroupHostTest : public testing::Test {
                                      .clock = clock_};
   std::deque<Message> messages_;
   std::function<bool(size_t from, size_t to)> is_lost_;
+  std::function<void(size_t from)> on_send_;
   GroupMembers first_;
   std::map<std::string, MemberId> nodes_;
   GroupHost::LeaderView known_;
@@ -186,6 +188,7 @@ TEST_F(CommitNoticeTest, TheNextAppendReplacesIt) {
   };
   CreateTopic("b");
   CreateTopic("c");
+  is_lost_ = {};
   EXPECT_EQ(to_follower, 2);
   EXPECT_EQ(Applied(follower_), Applied(leader_) - 1);
 }
@@ -205,6 +208,23 @@ TEST_F(CommitNoticeTest, ComesBeforeAHandOverSoThatSubscribersGetNoGap) {
   Deliver();
   EXPECT_TRUE(Leads(follower_));
   EXPECT_FALSE(unheard_);
+}
+
+TEST_F(CommitNoticeTest, ALeaderAppliesItsLastBatchBeforeItHandsOver) {
+  const LogIndex before = Applied(leader_);
+  GroupHost& leader = hosts_.at(leader_);
+  leader.Find(kGroup)->led()->Create("a", {.replay = core::ReplayKind::kDisk});
+  leader.Turn();
+  leader.HandOver(kGroup, hosts_.at(follower_).self());
+  leader.Turn();
+  int sent_too_early = 0;
+  on_send_ = [&](size_t from) {
+    if (from == leader_ && Applied(leader_) == before) ++sent_too_early;
+  };
+  Deliver();
+  on_send_ = {};
+  EXPECT_TRUE(Leads(follower_));
+  EXPECT_EQ(sent_too_early, 0);
 }
 
 TEST_F(GroupHostTest, ALeaderThatIsNoMemberAnyMoreStepsDown) {

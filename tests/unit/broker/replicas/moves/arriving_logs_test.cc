@@ -59,6 +59,19 @@ TEST_F(ArrivingLogsTest, AGroupAnswersWhenItHasWhatASettingGivesIt) {
   EXPECT_FALSE(own_.log().Find(topic_));
 }
 
+// Otherwise the copy could not be replaced until the other node answers.
+TEST_F(ArrivingLogsTest, ADeposedLeaderLetsGoOfItsLogWithoutAnAnswer) {
+  Start();
+  ASSERT_TRUE(Becomes(Served::kAll));
+  frozen_ = true;
+  Set(3);
+  ASSERT_TRUE(WaitFor([&] { return unanswered_ != 0; }));
+  const std::weak_ptr<store::TopicStore> log = LedLog(kGroup);
+  arriving_.Depose(kGroup);
+  // The copy itself still holds it.
+  EXPECT_TRUE(WaitFor([&] { return log.use_count() == 1; }));
+}
+
 TEST_F(ArrivingLogsTest, OnceSettledItNeedsNobody) {
   Start();
   Set(3);

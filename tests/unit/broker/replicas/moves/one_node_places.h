@@ -55,6 +55,9 @@ class OneNodePlaces : public testing::Test, protected Places, private GroupHost:
   // Whether other places answer, and have the same settings.
   std::atomic<bool> there_{true};
   std::atomic<bool> agreed_{true};
+  // Other places are connected and never answer; how often they were asked then.
+  std::atomic<bool> frozen_{false};
+  std::atomic<int> unanswered_{0};
   uint64_t copies_when_formed_ = 1;
   std::unique_ptr<GroupDriver> driver_;
   ArrivingLogs arriving_{*this, topics_, around_.clock, around_.log};
@@ -73,6 +76,7 @@ class OneNodePlaces : public testing::Test, protected Places, private GroupHost:
   uint64_t CopiesWhenFormed(std::string_view) const override { return copies_when_formed_; }
   void Ask(uint32_t, const peer::v1::LookLeaving& question, const Answered& done) override {
     if (!there_) return done(nullptr);
+    if (frozen_) return void(++unanswered_);
     const peer::v1::LeavingLogs logs = leaving_.Answer(question);
     done(&logs);
   }
