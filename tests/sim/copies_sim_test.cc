@@ -73,11 +73,11 @@ TEST_P(CopiesWithAMutant, AreFound) {
 INSTANTIATE_TEST_SUITE_P(
     Each, CopiesWithAMutant,
     testing::Values(BELFRY_PLANTED(PromiseNotSynced), BELFRY_PLANTED(PromiseNotLogged),
-                    BELFRY_PLANTED(VoteForgotten, 267), BELFRY_PLANTED(MemberIdReused),
+                    BELFRY_PLANTED(VoteForgotten, 181), BELFRY_PLANTED(MemberIdReused),
                     BELFRY_PLANTED(AppliedTwice), BELFRY_PLANTED(FlushesParts),
                     BELFRY_PLANTED(ForgetsUnflushed), BELFRY_PLANTED(AckBeforeMajority),
                     BELFRY_PLANTED(LeadsTooEarly), BELFRY_PLANTED(DropForgotten, 505),
-                    BELFRY_PLANTED(MarkForgotten), BELFRY_PLANTED(SaidBeforeStored, 48),
+                    BELFRY_PLANTED(MarkForgotten), BELFRY_PLANTED(SaidBeforeStored, 55),
                     BELFRY_PLANTED(RecoveredWithoutLog, 370, 5),
                     BELFRY_PLANTED(RecoveredInOldEpoch, 910, 5),
                     BELFRY_PLANTED(RecoveredWithAnyCopy, 140, 20),

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,6 +26,8 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
 bool IsLog(std::string_view path) { return path.ends_with(".log"); }
+// Of the raft log, which reads again what it has written.
+bool IsSegment(std::string_view path) { return path.ends_with(".seg"); }
 
 // What a file system may leave of what was not synced, at the end of a file.
 void Lose(const std::string& path, uint64_t synced, uint64_t size, Prng& random) {
@@ -92,6 +95,11 @@ class SimDisk::Files final : public rocksdb::FileSystemWrapper {
     MutexLock lock(mutex_);
     cut_ = false;
     left_ = 0;
+    for (const auto& [path, size] : std::exchange(sizes_at_cut_, {})) {
+      std::error_code gone;
+      size ? std::filesystem::resize_file(path, *size, gone)
+           : void(std::filesystem::remove(path, gone));
+    }
     if (loss_ == Loss::kNothing) return false;
     for (const auto& [path, file] : files_) {
       std::error_code gone;
@@ -111,6 +119,10 @@ class SimDisk::Files final : public rocksdb::FileSystemWrapper {
 
   IOStatus NewWritableFile(const std::string& path, const FileOptions& options,
                            std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) override;
+  // What it has stays, and may still be unsynced.
+  IOStatus ReopenWritableFile(const std::string& path, const FileOptions& options,
+                              std::unique_ptr<FSWritableFile>* file,
+                              IODebugContext* debug) override;
   IOStatus RenameFile(const std::string& from, const std::string& to, const IOOptions& options,
                       IODebugContext* debug) override {
     MutexLock lock(mutex_);
@@ -135,6 +147,11 @@ class SimDisk::Files final : public rocksdb::FileSystemWrapper {
     MutexLock lock(mutex_);
     // A process that cannot write to its log ends, and with it the simulation.
     if (IsLog(path) && cut_) return IOStatus::OK();
+    if (IsSegment(path) && cut_) {
+      if (bytes == 0) return IOStatus::OK();
+      sizes_at_cut_.try_emplace(path, std::filesystem::file_size(path));
+      return write();
+    }
     if (cut_) return Gone();
     File& file = files_[path];
     file.size += bytes;
@@ -162,6 +179,8 @@ class SimDisk::Files final : public rocksdb::FileSystemWrapper {
   mutable Mutex mutex_;
   // That were written to since the power came.
   std::map<std::string, File> files_ BELFRY_GUARDED_BY(mutex_);
+  // Segments that were written after the cut, which Restart undoes. None: the file was made then.
+  std::map<std::string, std::optional<uint64_t>> sizes_at_cut_ BELFRY_GUARDED_BY(mutex_);
   bool cut_ BELFRY_GUARDED_BY(mutex_) = false;
   Loss loss_ BELFRY_GUARDED_BY(mutex_) = Loss::kNothing;
   // Writes until then; 0: none is planned.
@@ -210,12 +229,26 @@ IOStatus SimDisk::Files::NewWritableFile(const std::string& path, const FileOpti
   // RocksDB does without this file, which takes most of the time of an opening.
   if (path.find("/OPTIONS-") != std::string::npos) return IOStatus::NotSupported("no options");
   MutexLock lock(mutex_);
-  if (cut_) return Gone();
+  if (cut_ && !IsSegment(path)) return Gone();
   std::unique_ptr<FSWritableFile> made;
   IOStatus status = target()->NewWritableFile(path, options, &made, debug);
   if (!status.ok()) return status;
   files_[path] = {};
+  if (cut_) sizes_at_cut_[path] = std::nullopt;
   *file = std::make_unique<Writer>(std::move(made), *this, path);
+  return status;
+}
+
+IOStatus SimDisk::Files::ReopenWritableFile(const std::string& path, const FileOptions& options,
+                                            std::unique_ptr<FSWritableFile>* file,
+                                            IODebugContext* debug) {
+  std::unique_ptr<FSWritableFile> opened;
+  IOStatus status = target()->ReopenWritableFile(path, options, &opened, debug);
+  if (!status.ok()) return status;
+  const uint64_t size = std::filesystem::file_size(path);
+  const MutexLock lock(mutex_);
+  files_.try_emplace(path, File{.size = size, .synced = size});
+  *file = std::make_unique<Writer>(std::move(opened), *this, path);
   return status;
 }
 

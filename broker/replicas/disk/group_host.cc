@@ -79,7 +79,8 @@ std::string GroupHost::FolderOf(GroupId group) const {
 Status GroupHost::Open() {
   const std::string& directory = options_.directory;
   if (Status made = store::MakeFolder(directory); !made.ok()) return made;
-  auto votes = StoredReplicaLog::Open(directory + "/log", options_.disk.random, options_.log);
+  auto votes = StoredReplicaLog::Open(directory + "/log", options_.disk.random, options_.log_bytes,
+                                      options_.log);
   if (!votes.ok()) return votes.status();
   votes_ = *std::move(votes);
   if (!Note(kOutdatedNote).empty()) {
@@ -441,6 +442,7 @@ void GroupHost::TakeInput() {
       if (copy.led_term != 0) replicas_->Resign(group);
       StepDown(group, copy);
     }
+    ReclaimLog();
     next_tick_ = now + options_.tick;
     return;
   }
@@ -471,6 +473,7 @@ void GroupHost::Tick() {
     votes_->CheckDisk();
     votes_->RaiseMark();
   }
+  ReclaimLog();
   replicas_->Tick();
   CampaignForOrphans();
   exchange_.Tick();
@@ -507,6 +510,10 @@ bool GroupHost::IsFull() {
   space_.Look();
   full_ = space_.full();
   return space_.free_bytes() < space_.watermark() / 4;
+}
+
+void GroupHost::ReclaimLog() {
+  votes_->Reclaim(/*may_copy=*/space_.free_bytes() > 4 * options_.log_bytes);
 }
 
 void GroupHost::Propose() {

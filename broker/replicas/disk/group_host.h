@@ -96,7 +96,8 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
     // Of each copy that leads. `random` also gives the numbers of this member and of its proposals.
     store::DiskLogOptions disk{};
     // So much of a group's log is kept before its beginning is forgotten; while a member lacks it,
-    // so much more. One that is away for longer gets a copy.
+    // so much more. One that is away for longer gets a copy. `log_bytes` is also the size of the
+    // files with the logs of all groups.
     uint64_t log_bytes = 8 << 20;
     uint64_t log_bytes_max = 256 << 20;
     // Of few idle groups: sixteen of them cost something with each tick.
@@ -254,6 +255,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   void TakeInput();
   // The disk has no room for what others send: this node is as good as away, until it has.
   bool IsFull();
+  void ReclaimLog();
   void Propose();
   void SendDueCommitNotices();
   void Tick();

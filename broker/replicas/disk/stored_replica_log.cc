@@ -9,8 +9,9 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
+#include "broker/replicas/disk/raft_log_rows.h"
 #include "broker/store/fail_stop.h"
-#include "broker/store/store_bytes.h"
+#include "broker/store/file_bytes.h"
 #include "broker/store/store_format.h"
 #include "broker/store/store_opening.h"
 #include "broker/store/store_seal.h"
@@ -22,45 +23,32 @@ namespace {
 using core::Mutant;
 using core::Mutated;
 
-constexpr std::string_view kMarkNote = "mark";
+// In the row "format", once the logs are in segments. Higher than that of any store of topics in
+// the releases that would look for them in RocksDB.
+constexpr uint32_t kFormatWithSegments = 4;
+constexpr std::string_view kSegmentsFolder = "/segments";
+constexpr std::string_view kManifestNote = "segments";
+// Of the logs in RocksDB.
+constexpr std::string_view kOldMarkNote = "mark";
+// Entries that keep old segments alive are copied when the files are larger than twice the entries
+// that are needed, and so many segments more.
+constexpr uint64_t kSpareSegments = 4;
+// In one call of Reclaim: heartbeats wait meanwhile.
+constexpr int kDeletionsMax = 4;
 
-std::string EntryKey(GroupId group, LogIndex index) {
-  std::string key;
-  store::PutNumber(key, group);
-  store::PutNumber(key, index);
-  return key;
-}
+std::string NoteKey(std::string_view name) { return fmt::format("note {}", name); }
 
-std::string BallotKey(GroupId group) {
-  std::string key = "ballot";
-  store::PutNumber(key, group);
-  return key;
-}
-
-std::string RunsPrefix(GroupId group) {
-  std::string key = "run";
-  store::PutNumber(key, group);
-  return key;
-}
-
-std::string RunKey(GroupId group, LogIndex first) {
-  std::string key = RunsPrefix(group);
-  store::PutNumber(key, first);
-  return key;
-}
-
-void PutRun(store::RocksStore& store, GroupId group, const ReplicaLog::Run& run,
-            rocksdb::WriteBatch& batch) {
-  const std::string key = RunKey(group, run.first);
-  std::string row;
-  store::PutNumber(row, run.term);
-  batch.Put(store.state(), key, store::Seal(key, std::move(row)));
+Status MustNotVote(const std::string& directory, const Status& why) {
+  if (why.code() != StatusCode::kDataLoss) return why;
+  return DataLoss(
+      fmt::format("the votes of this node in {} are damaged ({}), so it must not vote again",
+                  directory, MessageOf(why)));
 }
 
 }  // namespace
 
 StatusOr<std::unique_ptr<StoredReplicaLog>> StoredReplicaLog::Open(
-    const std::string& directory, const std::function<uint64_t()>& random,
+    const std::string& directory, const std::function<uint64_t()>& random, uint64_t segment_bytes,
     observability::Log& log) {
   auto lock = store::DirectoryLock::Take(directory);
   if (!lock.ok()) return lock.status();
@@ -73,223 +61,252 @@ StatusOr<std::unique_ptr<StoredReplicaLog>> StoredReplicaLog::Open(
     if (!made.ok()) return made;
   }
   auto opened = store::RocksStore::OpenWhole(path, log);
-  if (opened.status().code() == StatusCode::kDataLoss) {
-    return DataLoss(
-        fmt::format("the votes of this node in {} are damaged ({}), so it must not vote again",
-                    directory, MessageOf(opened.status())));
-  }
-  if (!opened.ok()) return opened.status();
+  if (!opened.ok()) return MustNotVote(directory, opened.status());
   std::string value;
   const rocksdb::Status got = (*opened)->db().Get(rocksdb::ReadOptions(), (*opened)->state(),
                                                   store::SliceOf(store::kFormatKey), &value);
   const std::optional<store::FormatRow> format =
       got.ok() ? store::DecodeFormat(value) : std::nullopt;
   if (!format) return DataLoss(fmt::format("{} is damaged: its row \"format\"", directory));
-  if (format->version > store::kFormatVersion) {
+  if (format->version > kFormatWithSegments) {
     return FailedPrecondition(
         fmt::format("{} was written by a newer release; start that one", directory));
   }
-  return std::unique_ptr<StoredReplicaLog>(
-      new StoredReplicaLog(directory, *std::move(lock), *std::move(opened), format->store, log));
+  std::unique_ptr<StoredReplicaLog> own(new StoredReplicaLog(
+      directory, *std::move(lock), *std::move(opened), format->store, segment_bytes, log));
+  const Status read = format->version == kFormatWithSegments ? own->Replay() : own->Migrate();
+  if (!read.ok()) return MustNotVote(directory, read);
+  if (Status freed = FreeRaftLogRows(*own->store_); !freed.ok()) {
+    log.Warn("cannot free the room of migrated raft logs yet; the next start tries again",
+             {{"directory", directory}, {"why", MessageOf(freed)}});
+  }
+  own->mark_ = own->records_.mark();
+  own->began_ = own->mark_ + 1;
+  return own;
 }
 
 StoredReplicaLog::StoredReplicaLog(std::string directory,
                                    std::unique_ptr<store::DirectoryLock> lock,
                                    std::unique_ptr<store::RocksStore> store, uint64_t id,
-                                   observability::Log& log)
+                                   uint64_t segment_bytes, observability::Log& log)
     : directory_(std::move(directory)),
       lock_(std::move(lock)),
       store_(std::move(store)),
       id_(id),
       log_(log),
       probe_(directory_ + "/lock"),
-      mark_(std::strtoull(Note(kMarkNote).c_str(), nullptr, 10)),
-      began_(mark_ + 1) {}
+      segment_bytes_(segment_bytes),
+      files_(*store_->db().GetEnv(), directory_ + std::string(kSegmentsFolder)) {}
 
-void StoredReplicaLog::Damaged(std::string_view what) {
-  store::FailStop(log_, "a read", directory_, fmt::format("{} is not what was written", what));
+Status StoredReplicaLog::Replay() {
+  const std::string manifest = Note(kManifestNote);
+  if (manifest.empty()) return DataLoss("the list of its segments is missing");
+  Status status = files_.Replay(manifest, [this](std::string_view record, RecordPlace place) {
+    return records_.Apply(record, place);
+  });
+  if (!status.ok()) return status;
+  // A checkpoint is synced before its segment is listed.
+  if (files_.newest_bytes() == 0) return DataLoss("its newest segment is empty");
+  if (!records_.HasAllEntries()) return DataLoss("entries are missing in its segments");
+  status = StartSegment();
+  return status.ok() ? StoreManifest(store::RocksStore::NewBatch(0)) : status;
 }
 
-std::string StoredReplicaLog::Get(const std::string& key) {
+// Also of a new directory. Nothing counts until the format is written, so a crash only repeats it.
+Status StoredReplicaLog::Migrate() {
+  const std::string folder = directory_ + std::string(kSegmentsFolder);
+  std::error_code ignored;
+  std::filesystem::remove_all(folder, ignored);
+  if (Status copied = CopyRows(); !copied.ok()) {
+    // The disk may be full.
+    std::filesystem::remove_all(folder, ignored);
+    return copied;
+  }
+  rocksdb::WriteBatch batch = store::RocksStore::NewBatch(0);
+  batch.Put(store_->state(), store::SliceOf(store::kFormatKey),
+            store::EncodeFormat({.version = kFormatWithSegments, .store = id_}));
+  const bool has_rows = !records_.groups().empty();
+  if (has_rows) DeleteRaftLogRows(*store_, batch);
+  if (Status stored = StoreManifest(std::move(batch)); !stored.ok()) return stored;
+  // Into a table, so that RocksDB's log is not all that keeps the next start from migrating again.
+  store_->Flush().PermitUncheckedError();
+  if (has_rows)
+    log_.Info("the raft logs were migrated to segment files", {{"directory", directory_}});
+  return {};
+}
+
+Status StoredReplicaLog::CopyRows() {
+  Status status = files_.Replay("", {});
+  if (status.ok()) status = store::SyncFolder(directory_);
+  if (status.ok()) status = StartSegment();
+  if (!status.ok()) return status;
+  status = ReadRaftLogRows(*store_, [this](const Change& change) {
+    if (!Add(change)) return DataLoss(fmt::format("the log of group {} has a hole", change.group));
+    const Status written = files_.Write(/*sync=*/false);
+    return written.ok() && files_.newest_bytes() >= segment_bytes_ ? StartSegment() : written;
+  });
+  if (!status.ok()) return status;
+  BELFRY_CHECK(
+      Add(RaftRecords::MarkRecord(std::strtoull(Note(kOldMarkNote).c_str(), nullptr, 10))));
+  return files_.Write(/*sync=*/true);
+}
+
+// ---- notes
+
+std::string StoredReplicaLog::Note(std::string_view name) {
+  const std::string key = NoteKey(name);
   std::string value;
-  const rocksdb::Status got =
-      store_->db().Get(rocksdb::ReadOptions(), store_->state(), store::SliceOf(key), &value);
+  const rocksdb::Status got = store_->db().Get(store::CheckedReads(), store_->state(), key, &value);
   if (got.IsNotFound()) return {};
   if (!got.ok()) store::FailStop(log_, "a read", directory_, got.ToString());
   const std::optional<std::string_view> row = store::Unseal(key, value);
-  if (!row) Damaged(key);
+  if (!row) store::FailStop(log_, "a read", directory_, key + " is not what was written");
   return std::string(*row);
-}
-
-std::string StoredReplicaLog::Note(std::string_view name) {
-  return Get("note " + std::string(name));
 }
 
 void StoredReplicaLog::SetNote(std::string_view name, std::string_view value) {
   rocksdb::WriteBatch batch = store::RocksStore::NewBatch(0);
   PutNote(name, value, batch);
-  Write(batch, /*sync=*/true);
+  Require(WriteRows(batch));
+  CheckDisk();
 }
 
 void StoredReplicaLog::PutNote(std::string_view name, std::string_view value,
                                rocksdb::WriteBatch& batch) {
-  const std::string key = "note " + std::string(name);
+  const std::string key = NoteKey(name);
   batch.Put(store_->state(), key, store::Seal(key, std::string(value)));
 }
 
-void StoredReplicaLog::PutNextMark(rocksdb::WriteBatch& batch) {
-  if (!Mutated(Mutant::kMarkForgotten)) PutNote(kMarkNote, fmt::format("{}", mark_ + 1), batch);
+Status StoredReplicaLog::WriteRows(rocksdb::WriteBatch& batch) {
+  const rocksdb::Status written =
+      store_->Write(/*sync=*/true, batch, store::RocksStore::ForAWhile());
+  return written.ok() ? Status() : FailedPrecondition(written.ToString());
+}
+
+// ---- the logs
+
+ReplicaLog::Stored StoredReplicaLog::Load(GroupId group) {
+  const auto found = records_.groups().find(group);
+  return found == records_.groups().end() ? Stored() : found->second.stored;
+}
+
+bool StoredReplicaLog::Add(std::string_view head, std::string_view body) {
+  return records_.Apply(head, files_.Add(head, body));
+}
+
+bool StoredReplicaLog::Add(const Change& change) {
+  bool fits = Mutated(Mutant::kPromiseNotLogged) ||
+              Add(RaftRecords::BallotRecord(change.group, change.ballot));
+  if (change.begin) fits = fits && Add(RaftRecords::BeginRecord(change.group, *change.begin));
+  for (const LogEntry& entry : change.entries) {
+    fits = fits && Add(RaftRecords::EntryHead(change.group, entry), entry.data);
+  }
+  return fits;
+}
+
+void StoredReplicaLog::Store(std::span<const Change> changes, bool sync) {
+  for (const Change& change : changes) BELFRY_CHECK(Add(change));
+  const bool is_first_promise = sync && mark_ < began_;
+  if (is_first_promise) BELFRY_CHECK(Add(RaftRecords::MarkRecord(began_)));
+  Write(sync && !Mutated(Mutant::kPromiseNotSynced));
+  if (is_first_promise) mark_ = began_;
+  has_promised_ = has_promised_ || sync;
 }
 
 void StoredReplicaLog::RaiseMark() {
   if (!std::exchange(has_promised_, false)) return;
-  rocksdb::WriteBatch batch = store::RocksStore::NewBatch(0);
-  PutNextMark(batch);
-  Write(batch, /*sync=*/true);
+  BELFRY_CHECK(Add(RaftRecords::MarkRecord(mark_ + 1)));
+  Write(/*sync=*/true);
   // Others hear of it when it is safe.
   ++mark_;
 }
 
-ReplicaLog::Stored StoredReplicaLog::Load(GroupId group) {
-  Stored stored;
-  if (const std::string row = Get(BallotKey(group)); !row.empty()) {
-    store::BytesReader reader(row);
-    stored.ballot.term = reader.Take<uint64_t>();
-    stored.ballot.vote = reader.Take<uint64_t>();
-    stored.ballot.commit = reader.Take<uint64_t>();
-  }
-  rocksdb::ReadOptions options;
-  options.verify_checksums = true;
-  const std::string prefix = RunsPrefix(group);
-  const std::unique_ptr<rocksdb::Iterator> row(store_->db().NewIterator(options, store_->state()));
-  std::vector<Run> runs;
-  for (row->Seek(prefix); row->Valid() && row->key().starts_with(prefix); row->Next()) {
-    const std::string_view key = store::ViewOf(row->key());
-    const auto value = store::Unseal(key, store::ViewOf(row->value()));
-    if (!value) Damaged("a term of a log");
-    runs.push_back({store::BytesReader(key.substr(prefix.size())).Take<uint64_t>(),
-                    store::BytesReader(*value).Take<uint64_t>()});
-  }
-  if (!row->status().ok()) store::FailStop(log_, "a read", directory_, row->status().ToString());
-  if (!runs.empty()) stored.runs = std::move(runs);
-
-  const std::unique_ptr<rocksdb::Iterator> entry(
-      store_->db().NewIterator(options, store_->batches()));
-  stored.last = stored.runs.front().first;
-  entry->SeekForPrev(EntryKey(group, UINT64_MAX));
-  if (entry->Valid()) {
-    store::BytesReader key(store::ViewOf(entry->key()));
-    if (key.Take<uint64_t>() == group) stored.last = key.Take<uint64_t>();
-  }
-  if (!entry->status().ok())
-    store::FailStop(log_, "a read", directory_, entry->status().ToString());
-  tails_[group] = {stored.runs, stored.last};
-  return stored;
+void StoredReplicaLog::Forget(GroupId group, LogIndex through) {
+  if (through <= Load(group).runs.front().first) return;
+  BELFRY_CHECK(Add(RaftRecords::ForgetRecord(group, through)));
+  Write(/*sync=*/false);
 }
 
-void StoredReplicaLog::Begin(GroupId group, Run begin, rocksdb::WriteBatch& batch) {
-  Tail& tail = tails_.at(group);
-  batch.DeleteRange(store_->batches(), EntryKey(group, 0), EntryKey(group, UINT64_MAX));
-  for (const Run& run : tail.runs) batch.Delete(store_->state(), RunKey(group, run.first));
-  PutRun(*store_, group, begin, batch);
-  tail = {.runs = {begin}, .last = begin.first};
-}
-
-void StoredReplicaLog::Replace(GroupId group, std::span<const LogEntry> entries,
-                               rocksdb::WriteBatch& batch) {
-  Tail& tail = tails_.at(group);
-  const LogIndex first = entries.front().index;
-  if (first <= tail.last) {
-    batch.DeleteRange(store_->batches(), EntryKey(group, first), EntryKey(group, UINT64_MAX));
-    while (tail.runs.size() > 1 && tail.runs.back().first >= first) {
-      batch.Delete(store_->state(), RunKey(group, tail.runs.back().first));
-      tail.runs.pop_back();
-    }
+void StoredReplicaLog::Write(bool sync) {
+  Require(files_.Write(sync));
+  if (files_.newest_bytes() >= segment_bytes_) {
+    Require(StartSegment());
+    Require(StoreManifest(store::RocksStore::NewBatch(0)));
+    Reclaim(/*may_copy=*/true);
   }
-  for (const LogEntry& entry : entries) {
-    if (entry.term != tail.runs.back().term) {
-      // So that it is known where the log begins.
-      if (tail.runs.size() == 1) PutRun(*store_, group, tail.runs.front(), batch);
-      tail.runs.push_back({entry.index, entry.term});
-      PutRun(*store_, group, tail.runs.back(), batch);
-    }
-    std::string term;
-    store::PutNumber(term, entry.term);
-    const std::string key = EntryKey(group, entry.index);
-    const rocksdb::Slice key_parts[] = {store::SliceOf(key)};
-    const rocksdb::Slice value_parts[] = {store::SliceOf(term), store::SliceOf(entry.data)};
-    batch.Put(store_->batches(), {key_parts, 1}, {value_parts, 2});
-  }
-  tail.last = entries.back().index;
-}
-
-void StoredReplicaLog::Store(std::span<const Change> changes, bool sync) {
-  const bool is_first_promise = sync && mark_ < began_;
-  size_t bytes = 1024;
-  for (const Change& change : changes) {
-    for (const LogEntry& entry : change.entries) bytes += entry.data.size() + 64;
-  }
-  rocksdb::WriteBatch batch = store::RocksStore::NewBatch(bytes);
-  for (const Change& change : changes) {
-    const std::string key = BallotKey(change.group);
-    std::string row;
-    store::PutNumber(row, change.ballot.term);
-    store::PutNumber(row, Mutated(Mutant::kVoteForgotten) ? 0 : change.ballot.vote);
-    store::PutNumber(row, change.ballot.commit);
-    batch.Put(store_->state(), key, store::Seal(key, std::move(row)));
-    if (change.begin) Begin(change.group, *change.begin, batch);
-    if (!change.entries.empty()) Replace(change.group, change.entries, batch);
-  }
-  if (is_first_promise) PutNextMark(batch);
-  Write(batch, sync && !Mutated(Mutant::kPromiseNotSynced));
-  if (is_first_promise) ++mark_;
-  has_promised_ = has_promised_ || sync;
-}
-
-void StoredReplicaLog::Write(rocksdb::WriteBatch& batch, bool sync) {
-  const rocksdb::Status written = Mutated(Mutant::kPromiseNotLogged)
-                                      ? store_->WriteUnlogged(batch, store::RocksStore::ForAWhile())
-                                      : store_->Write(sync, batch, store::RocksStore::ForAWhile());
-  if (!written.ok()) store::FailStop(log_, "a write", directory_, written.ToString());
   if (sync) CheckDisk();
+}
+
+void StoredReplicaLog::Read(GroupId group, LogIndex from,
+                            const std::function<bool(const LogEntry&)>& take) {
+  const auto found = records_.groups().find(group);
+  if (found == records_.groups().end() || from <= found->second.begin()) return;
+  const auto& places = found->second.places;
+  for (size_t at = from - found->second.begin() - 1; at < places.size(); ++at) {
+    if (!take(ReadEntry(places[at]))) return;
+  }
+}
+
+LogEntry StoredReplicaLog::ReadEntry(RecordPlace place) {
+  const StatusOr<std::string_view> record = files_.Read(place);
+  if (!record.ok()) store::FailStop(log_, "a read", directory_, MessageOf(record.status()));
+  return RaftRecords::DecodeEntry(*record);
+}
+
+// ---- segments
+
+Status StoredReplicaLog::StartSegment() {
+  if (Status started = files_.StartSegment(segment_bytes_); !started.ok()) return started;
+  for (const std::string& record : records_.Checkpoint()) files_.Add(record);
+  return files_.Write(/*sync=*/true);
+}
+
+Status StoredReplicaLog::StoreManifest(rocksdb::WriteBatch batch) {
+  PutNote(kManifestNote, files_.Manifest(), batch);
+  if (Status written = WriteRows(batch); !written.ok()) return written;
+  if (const std::string why = probe_.Look(); !why.empty()) return FailedPrecondition(why);
+  files_.DeleteRetired();
+  return {};
+}
+
+void StoredReplicaLog::Reclaim(bool may_copy) {
+  int retired = 0;
+  while (retired < kDeletionsMax && files_.oldest() != files_.newest()) {
+    if (records_.HasEntriesIn(files_.oldest())) {
+      const uint64_t allowed = 2 * records_.live_bytes() + kSpareSegments * segment_bytes_;
+      if (!may_copy || files_.bytes() <= allowed) break;
+      MoveEntriesOf(files_.oldest());
+      may_copy = false;
+    }
+    files_.RetireOldest();
+    ++retired;
+  }
+  if (retired == 0) return;
+  // Also the records that have removed entries of those segments.
+  Require(files_.Write(/*sync=*/true));
+  if (files_.newest_bytes() >= segment_bytes_) Require(StartSegment());
+  Require(StoreManifest(store::RocksStore::NewBatch(0)));
+}
+
+void StoredReplicaLog::MoveEntriesOf(uint32_t segment) {
+  for (const auto& [id, group] : records_.groups()) {
+    // Copies, because each move changes the place of its entry.
+    for (const RecordPlace place : group.places) {
+      if (place.segment != segment) continue;
+      const LogEntry entry = ReadEntry(place);
+      BELFRY_CHECK(Add(RaftRecords::MovedHead(id, entry), entry.data));
+    }
+  }
+}
+
+void StoredReplicaLog::Require(const Status& written) const {
+  if (!written.ok()) store::FailStop(log_, "a write", directory_, MessageOf(written));
 }
 
 void StoredReplicaLog::CheckDisk() const {
   if (const std::string why = probe_.Look(); !why.empty()) {
     store::FailStop(log_, "a sync", directory_, why);
   }
-}
-
-void StoredReplicaLog::Forget(GroupId group, LogIndex through) {
-  Tail& tail = tails_.at(group);
-  if (through <= tail.runs.front().first) return;
-  BELFRY_CHECK(through <= tail.last);
-  size_t next = 1;
-  while (next < tail.runs.size() && tail.runs[next].first <= through) ++next;
-  std::vector<Run> left = {{through, tail.runs[next - 1].term}};
-  left.insert(left.end(), tail.runs.begin() + static_cast<std::ptrdiff_t>(next), tail.runs.end());
-  rocksdb::WriteBatch batch = store::RocksStore::NewBatch(0);
-  for (const Run& run : tail.runs) batch.Delete(store_->state(), RunKey(group, run.first));
-  for (const Run& run : left) PutRun(*store_, group, run, batch);
-  batch.DeleteRange(store_->batches(), EntryKey(group, 0), EntryKey(group, through + 1));
-  Write(batch, /*sync=*/false);
-  tail.runs = std::move(left);
-}
-
-void StoredReplicaLog::Read(GroupId group, LogIndex from,
-                            const std::function<bool(const LogEntry&)>& take) {
-  rocksdb::ReadOptions options;
-  options.verify_checksums = true;
-  // For a member that was away: once.
-  options.fill_cache = false;
-  const std::unique_ptr<rocksdb::Iterator> at(store_->db().NewIterator(options, store_->batches()));
-  for (at->Seek(EntryKey(group, from)); at->Valid(); at->Next(), ++from) {
-    if (store::ViewOf(at->key()) != EntryKey(group, from)) return;
-    store::BytesReader value(store::ViewOf(at->value()));
-    const auto term = value.Take<uint64_t>();
-    if (!take({from, term, value.rest()})) return;
-  }
-  if (!at->status().ok()) store::FailStop(log_, "a read", directory_, at->status().ToString());
 }
 
 }  // namespace belfry::replicas

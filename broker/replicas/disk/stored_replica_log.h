@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The entries and promises of all groups that this node is a member of, in one RocksDB, so that
-// they share a write and its sync:
+// The entries and promises of all groups that this node is a member of. They are in the same files,
+// so that they share a write and its sync:
 //
-//     DIRECTORY/lock, db/
-//       family batches   group:8 index:8          = term:8 data
-//       family state     "ballot" group:8         = term:8 vote:8 commit:8
-//                        "run" group:8 first:8    = term:8        see ReplicaLog::Run
+//     DIRECTORY/lock
+//               segments/      raft_records.h in segment_files.h
+//               db/            RocksDB, family state: "format" as in every store, "note NAME"
 //
-// Rows of `state` are sealed (store_seal.h). The row "format" is as in every store.
+// Notes are sealed (store_seal.h); the note "segments" is the manifest of those files. Open
+// migrates a directory that has its logs in RocksDB (raft_log_rows.h).
 //
 // Threads: Confined to the thread that drives the members. Errors: Open, as Status: DATA_LOSS if
 // promises may be missing, for then this node must not vote any more. Later ones end the process.
@@ -16,12 +16,13 @@
 
 #include <atomic>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
-#include <vector>
+#include <string_view>
 
 #include "broker/observability/logging.h"
+#include "broker/replicas/disk/raft_records.h"
+#include "broker/replicas/disk/segment_files.h"
 #include "broker/replicas/raft/replica_log.h"
 #include "broker/store/directory_lock.h"
 #include "broker/store/rocks_store.h"
@@ -35,6 +36,7 @@ class StoredReplicaLog final : public ReplicaLog {
   // Makes the directory if there is none: then this is a new member, whose id `random` gives.
   static StatusOr<std::unique_ptr<StoredReplicaLog>> Open(const std::string& directory,
                                                           const std::function<uint64_t()>& random,
+                                                          uint64_t segment_bytes,
                                                           observability::Log& log);
 
   // Of this store: the member that it has promised for.
@@ -55,6 +57,9 @@ class StoredReplicaLog final : public ReplicaLog {
   uint64_t began() const { return began_; }
   // If anything was promised since it rose last.
   void RaiseMark();
+  // Deletes a few segments that are not needed any more. Call it regularly. `may_copy`: the disk
+  // has room for copies of the entries that keep a segment alive.
+  void Reclaim(bool may_copy);
 
   Stored Load(GroupId group) override;
   void Store(std::span<const Change> changes, bool sync) override;
@@ -63,20 +68,26 @@ class StoredReplicaLog final : public ReplicaLog {
             const std::function<bool(const LogEntry&)>& take) override;
 
  private:
-  struct Tail {
-    std::vector<Run> runs{{}};
-    LogIndex last = 0;
-  };
-
   StoredReplicaLog(std::string directory, std::unique_ptr<store::DirectoryLock> lock,
-                   std::unique_ptr<store::RocksStore> store, uint64_t id, observability::Log& log);
-  void Begin(GroupId group, Run begin, rocksdb::WriteBatch& batch);
-  void Replace(GroupId group, std::span<const LogEntry> entries, rocksdb::WriteBatch& batch);
-  void Write(rocksdb::WriteBatch& batch, bool sync);
+                   std::unique_ptr<store::RocksStore> store, uint64_t id, uint64_t segment_bytes,
+                   observability::Log& log);
+  Status Replay();
+  Status Migrate();
+  Status CopyRows();
+  // For the next write of `files_`. False: the record does not fit what is stored.
+  [[nodiscard]] bool Add(std::string_view head, std::string_view body = {});
+  [[nodiscard]] bool Add(const Change& change);
+  void Write(bool sync);
+  // With a checkpoint. The manifest has to be stored before anything is promised there.
+  Status StartSegment();
+  // Adds copies of the entries in that segment, so that it can go.
+  void MoveEntriesOf(uint32_t segment);
+  LogEntry ReadEntry(RecordPlace place);
+  Status StoreManifest(rocksdb::WriteBatch batch);
   void PutNote(std::string_view name, std::string_view value, rocksdb::WriteBatch& batch);
-  void PutNextMark(rocksdb::WriteBatch& batch);
-  std::string Get(const std::string& key);
-  [[noreturn]] void Damaged(std::string_view what);
+  Status WriteRows(rocksdb::WriteBatch& batch);
+  // Ends the process unless it is OK.
+  void Require(const Status& written) const;
 
   const std::string directory_;
   const std::unique_ptr<store::DirectoryLock> lock_;
@@ -84,12 +95,14 @@ class StoredReplicaLog final : public ReplicaLog {
   const uint64_t id_;
   observability::Log& log_;
   const store::WriteProbe probe_;
-  std::atomic<uint64_t> mark_;
-  const uint64_t began_;
+  const uint64_t segment_bytes_;
+  SegmentFiles files_;
+  RaftRecords records_;
+  // That of `records_`, once it is synced.
+  std::atomic<uint64_t> mark_{0};
+  uint64_t began_ = 0;
   // Since the mark rose last.
   bool has_promised_ = false;
-  // Of groups that were loaded.
-  std::map<GroupId, Tail> tails_;
 };
 
 }  // namespace belfry::replicas

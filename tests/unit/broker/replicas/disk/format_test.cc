@@ -5,6 +5,8 @@
 //
 //     BELFRY_GOLDEN=tests/unit/broker/replicas/disk/golden/format-N
 //     build/dev/bin/store_replicas_test --gtest_filter='ReplicaFormat.*'
+//
+// Format 2 changed only the log. Its directory has no copy, so the messages must come from the log.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
