@@ -217,43 +217,44 @@ void LedTopics::Delete(std::string topic, std::function<void(Status)> done) {
 }
 
 void LedTopics::List(FilterView filter, Want want, std::function<void(Listing)> done) const {
-  own_.List(
-      filter, want, [this, filter = Filter(filter), want, done = std::move(done)](Listing listing) {
-        // In this order, as ReplayCatalog has it.
-        AddCommitted(listing.committed);
-        if (filter.kind == FilterKind::kLiteral) {
-          Entry entry = want == Want::kLogs ? Find(filter.text) : Entry();
-          if (entry.replicas == 1 && entry.error != ErrorCode::kNone) listing.error = entry.error;
-          if (entry.topic && entry.replicas != 1) {
-            listing.topics.push_back(std::move(entry.topic));
-          }
-          return done(std::move(listing));
-        }
-        for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
-          if (arriving_.served(group) != ArrivingLogs::Served::kPartly) continue;
-          listing.error = ErrorCode::kOwnerAway;
-        }
-        if (!arriving_.HasAllAlone()) listing.error = ErrorCode::kOwnerAway;
-        if (want != Want::kLogs) return done(std::move(listing));
-        ForEachInMemory([&](const Ref<const core::ReplayTopic>& topic, uint32_t group) {
-          if (Matches(filter, topic->name()) && LogOf(group) != nullptr) {
-            listing.topics.push_back(topic);
-          }
-        });
-        for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
-          const auto log = LogOf(group);
-          if (log == nullptr) continue;
-          log->ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings&) {
-            // As Find has it: not those that another place has by now.
-            const uint64_t replicas = own_.Find(topic->name()).replicas;
-            if (Matches(filter, topic->name()) &&
-                ShardMap::PlaceOf(topic->name(), replicas) == group) {
-              listing.topics.push_back(topic);
-            }
-          });
-        }
-        done(std::move(listing));
-      });
+  own_.List(filter, want,
+            [this, filter = Filter(filter), want, done = std::move(done)](Listing listing) {
+              // In this order, as ReplayCatalog has it.
+              AddCommitted(listing.committed);
+              if (filter.kind == FilterKind::kLiteral) {
+                Entry entry = want == Want::kLogs ? Find(filter.text) : Entry();
+                if (entry.replicas == 1 && entry.error != ErrorCode::kNone)
+                  listing.error = entry.error;
+                if (entry.topic && entry.replicas != 1) {
+                  listing.topics.push_back(std::move(entry.topic));
+                }
+                return done(std::move(listing));
+              }
+              for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+                if (arriving_.served(group) != ArrivingLogs::Served::kPartly) continue;
+                listing.error = ErrorCode::kOwnerAway;
+              }
+              if (!arriving_.HasAllAlone()) listing.error = ErrorCode::kOwnerAway;
+              if (want != Want::kLogs) return done(std::move(listing));
+              ForEachInMemory([&](const Ref<const core::ReplayTopic>& topic, uint32_t group) {
+                if (Matches(filter, topic->name()) && LogOf(group) != nullptr) {
+                  listing.topics.push_back(topic);
+                }
+              });
+              for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+                const auto log = LogOf(group);
+                if (log == nullptr) continue;
+                log->ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings&) {
+                  // As Find has it: not those that another place has by now.
+                  const uint64_t replicas = own_.Find(topic->name()).replicas;
+                  if (Matches(filter, topic->name()) &&
+                      ShardMap::PlaceOf(topic->name(), replicas) == group) {
+                    listing.topics.push_back(topic);
+                  }
+                });
+              }
+              done(std::move(listing));
+            });
 }
 
 std::vector<core::StorePosition> LedTopics::committed() const {

@@ -56,8 +56,9 @@ Parsed Parse(std::string_view bytes, uint32_t segment, uint64_t offset) {
   }
   const std::string_view record = reader.TakeBytes(size);
   if (!reader.good()) return {.kind = Parsed::Kind::kCutOff};
-  if (hash != store::SealHash(record))
+  if (hash != store::SealHash(record)) {
     return {.kind = WhyBroken(bytes, offset, kHeaderBytes + size)};
+  }
   return {.kind = Parsed::Kind::kWhole, .record = record};
 }
 
@@ -90,14 +91,13 @@ std::string SegmentFiles::PathOf(uint32_t segment) const {
 }
 
 Status SegmentFiles::Replay(std::string_view manifest, const Visit& visit) {
-  if (manifest.empty()) return store::MakeFolder(folder_);
   store::BytesReader listed(manifest);
   for (auto segment = listed.Take<uint32_t>();; ++segment) {
     const bool is_newest = listed.rest().empty();
     const std::string path = PathOf(segment);
     if (env_.FileExists(path).IsNotFound()) return DataLoss(path + " is missing");
-    if (Status synced = is_newest ? SyncForReplay(env_, path) : Status(); !synced.ok())
-      return synced;
+    Status synced = is_newest ? SyncForReplay(env_, path) : Status();
+    if (!synced.ok()) return synced;
     const auto file = ReplayFile(segment, visit);
     if (!file.ok()) return file.status();
     if (!is_newest && listed.Take<uint64_t>() != file->bytes) return Damaged(path, file->bytes);
@@ -147,8 +147,8 @@ Status SegmentFiles::StartSegment(uint64_t reserved_bytes) {
   }
   const uint32_t next = sizes_.empty() ? 1 : newest() + 1;
   sizes_[next] = 0;
-  if (Status made = StatusOf(env_.NewWritableFile(PathOf(next), &writer_, {})); !made.ok())
-    return made;
+  Status made = StatusOf(env_.NewWritableFile(PathOf(next), &writer_, {}));
+  if (!made.ok()) return made;
   // So that a node whose disk fills up at once can still resign. The size of the file stays.
   writer_->Allocate(/*offset=*/0, reserved_bytes).PermitUncheckedError();
   return store::SyncFolder(folder_);

@@ -43,7 +43,7 @@ class SegmentFiles {
   SegmentFiles(rocksdb::Env& env, std::string folder) : env_(env), folder_(std::move(folder)) {}
 
   // Visits all records in their order, and syncs them. `visit` returns false for one that makes no
-  // sense. An empty manifest lists no files. StartSegment has to follow.
+  // sense. StartSegment has to follow; in a new folder it comes first.
   using Visit = std::function<bool(std::string_view record, RecordPlace place)>;
   Status Replay(std::string_view manifest, const Visit& visit);
   // Syncs the newest file, and begins the next one. That counts when the manifest is stored, and

@@ -130,13 +130,12 @@ Status StoredReplicaLog::Migrate() {
   if (Status stored = StoreManifest(std::move(batch)); !stored.ok()) return stored;
   // Into a table, so that RocksDB's log is not all that keeps the next start from migrating again.
   store_->Flush().PermitUncheckedError();
-  if (has_rows)
-    log_.Info("the raft logs were migrated to segment files", {{"directory", directory_}});
+  if (has_rows) log_.Info("raft logs migrated to segment files", {{"directory", directory_}});
   return {};
 }
 
 Status StoredReplicaLog::CopyRows() {
-  Status status = files_.Replay("", {});
+  Status status = store::MakeFolder(directory_ + std::string(kSegmentsFolder));
   if (status.ok()) status = store::SyncFolder(directory_);
   if (status.ok()) status = StartSegment();
   if (!status.ok()) return status;

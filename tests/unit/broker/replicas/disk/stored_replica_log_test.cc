@@ -38,8 +38,9 @@ class StoredReplicaLogTest : public testing::Test {
     log_.reset();
     auto opened = StoredReplicaLog::Open(
         directory_, [] { return uint64_t{7}; }, kSegmentBytes, around_.log);
-    if (opened.ok()) log_ = *std::move(opened);
-    return opened.status();
+    if (!opened.ok()) return opened.status();
+    log_ = *std::move(opened);
+    return {};
   }
   void Append(GroupId group, const LogEntry& entry) {
     const ReplicaLog::Change change{
