@@ -424,10 +424,11 @@ void ClusterHost::Post(std::function<void()> work) {
 }
 
 void ClusterHost::OnTurnEnd() {
+  if (stopped_) return;
   // In this order: what is written last is sent first, and publishers wait for outcomes.
   if (replicas_ != nullptr) replicas_->EndTurn();
   mesh_->EndTurn();
-  if (!mesh_->membership().TakeMoved() || stopped_) return;
+  if (!mesh_->membership().TakeMoved()) return;
   // Clients that have lost a node ask this one at once who is there.
   UpdateView();
   reactors_.front()->reactor().Post([] {});
@@ -753,6 +754,8 @@ void ClusterHost::Stop() {
     if (changes_ != nullptr) changes_->Stop();
     recovery_->Stop();
     mesh_->membership().Leave();
+    // For the last time, because the mesh uses the stores at the end of each turn.
+    mesh_->EndTurn();
   });
 }
 

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <filesystem>
 #include <fstream>
 
 #include "tests/support/belfryd_process.h"
@@ -30,6 +31,19 @@ TEST(Daemon, SaysWhereItListensAndEndsWithZeroWhenAskedTo) {
   broker.Signal(SIGTERM);
   EXPECT_EQ(broker.Wait(), 0);
   EXPECT_THAT(broker.log(), HasSubstr("stopped"));
+}
+
+TEST(Daemon, ANodeWhoseCopiesAreDamagedStopsCleanly) {
+  TempFolder folder;
+  std::filesystem::create_directories(folder.Path("data/replicas/log/db"));
+  std::ofstream(folder.Path("data/replicas/log/db/CURRENT")) << "damaged\n";
+  std::ofstream(folder.Path("c.toml"))
+      << "[[topics]]\nmatch = 'orders'\nreplay = 'disk'\nreplicas = 3\n";
+  BelfrydProcess broker({"--config", folder.Path("c.toml"), "--set", "node.id=a", "--set",
+                         "cluster.nodes=a,b,c", "--set", "node.data_dir=" + folder.Path("data")});
+  EXPECT_THAT(broker.log(), HasSubstr("continues without copies"));
+  broker.Signal(SIGTERM);
+  EXPECT_EQ(broker.Wait(), 0) << broker.log();
 }
 
 TEST(Daemon, ListenersThatAreOffAreNullInThePortsFile) {
