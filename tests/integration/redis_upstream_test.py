@@ -264,7 +264,8 @@ class RedisUpstream(RedisCase):
             def works():
                 try:
                     return client.set("after", "x", px=1)
-                except redis.ReadOnlyError:
+                # A command that is in flight when the connections move ends its client's connection.
+                except (redis.ReadOnlyError, redis.ConnectionError):
                     return False
             eventually("writes work", works)
             eventually("it is heard", lambda: works() and listener.get_message(timeout=1))
