@@ -157,7 +157,7 @@ class Cluster {
     } else if (dice < 685) {
       node.Do([&] { node.replicas->SendCommitNotices(); });
     } else if (dice < 785) {
-      node.Do([&] { node.replicas->Tick(); });
+      node.Tick();
     } else if (dice < 915) {
       Propose(node);
     } else if (dice < 920) {
@@ -198,7 +198,7 @@ class Cluster {
       return found == nodes_.end() ? nullptr : found->get();
     };
     while (leader() == nullptr) {
-      for (const auto& node : nodes_) node->Do([&] { node->replicas->Tick(); });
+      for (const auto& node : nodes_) node->Tick();
       while (!packets_.empty()) DeliverOne(/*lossy=*/false);
     }
     leader()->CutPower();
@@ -209,7 +209,7 @@ class Cluster {
       there.push_back(node.get());
     }
     for (int turn = 0; turn < 3 && leader() == nullptr; ++turn) {
-      for (Node* node : there) node->Do([&] { node->replicas->Tick(); });
+      for (Node* node : there) node->Tick();
       there[turn % there.size()]->Do(
           [&] { there[turn % there.size()]->replicas->GiveUpLeader(kGroups[0], /*run=*/true); });
       while (!packets_.empty()) DeliverOne(/*lossy=*/false);
@@ -223,7 +223,7 @@ class Cluster {
     for (int round = 0; round < 100 && problem_.empty(); ++round) {
       for (const auto& node : nodes_) {
         node->Start();
-        node->Do([&] { node->replicas->Tick(); });
+        node->Tick();
         node->Do([&] { node->ChangeMembers(); });
         node->TakeCopies();
       }
@@ -291,6 +291,12 @@ class Cluster {
         if (state.role == Role::kLeader) cluster.NoteLeader(group, state.term, id);
         if (state.role == Role::kBroken) cluster.Fail(fmt::format("member {} is broken", id));
       }
+    }
+    void Tick() {
+      Do([this] {
+        replicas->SendCommitNotices();
+        replicas->Tick();
+      });
     }
     void CutPower() {
       replicas.reset();

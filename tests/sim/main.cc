@@ -69,20 +69,11 @@ int RunCluster(uint64_t first, uint64_t seeds) {
 
 // As the broker does it: from outside, each call of the raft core costs several system calls.
 int RunClusterInRaftRuntime(uint64_t first, uint64_t seeds) {
-  struct Run {
-    uint64_t first = 0;
-    uint64_t seeds = 0;
-    int status = 0;
-  } run{.first = first, .seeds = seeds};
   const auto library = belfry::replicas::RaftLibrary::Load();
   BELFRY_CHECK(library.ok());
-  (*library)->enter(
-      [](void* argument) {
-        Run& own = *static_cast<Run*>(argument);
-        own.status = RunCluster(own.first, own.seeds);
-      },
-      &run);
-  return run.status;
+  int status = 0;
+  (*library)->Enter([&] { status = RunCluster(first, seeds); });
+  return status;
 }
 
 int RunMoves(uint64_t first, uint64_t seeds) {

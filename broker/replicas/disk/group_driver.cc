@@ -48,9 +48,7 @@ Status GroupDriver::Start(const std::vector<Group>& groups) {
   if (!thread_.joinable()) {
     const auto library = RaftLibrary::Load();
     if (!library.ok()) return library.status();
-    thread_ = std::thread([this, enter = (*library)->enter] {
-      enter([](void* self) { static_cast<GroupDriver*>(self)->Run(); }, this);
-    });
+    thread_ = std::thread([this, raft = *library] { raft->Enter([this] { Run(); }); });
     pthread_setname_np(thread_.native_handle(), "replicas");
   }
   std::promise<Status> started;

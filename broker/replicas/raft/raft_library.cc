@@ -15,8 +15,8 @@ namespace {
 constexpr int kProcessors = 2;
 // Beyond it Go frees memory sooner, and gives none of it up.
 constexpr int64_t kBytes = int64_t{512} << 20;
-// Go's monitor thread polls every 20 µs while Go code is being called, which takes a tenth of the
-// time of a busy node. Threads inherit their timer slack from the one that loads the library.
+// Go's monitor thread polls every 20 µs while Go code is being called. Timer slack makes it wake
+// less often. Threads inherit their slack from the one that loads the library.
 constexpr unsigned long kRuntimeTimerSlackNs = 1'000'000;
 
 template <class Function>

@@ -20,13 +20,18 @@ struct RaftLibrary {
   // From ../lib/belfry beside the program.
   static StatusOr<const RaftLibrary*> Load();
 
+  // Runs `work` on this thread, from where the functions below cost little. They may stand no more
+  // than some 20 KiB of stack below this call.
+  template <class Work>
+  void Enter(Work work) const {
+    enter([](void* own) { (*static_cast<Work*>(own))(); }, &work);
+  }
+
   // 0: the options do not go together.
   uintptr_t (*open)(const belfry_raft_options* options) = nullptr;
   void (*close)(uintptr_t core) = nullptr;
   void (*drive)(uintptr_t core, const uint8_t* in, size_t in_size, const uint8_t** out,
                 size_t* out_size) = nullptr;
-  // Runs `work` on this thread, from where the other functions cost little. They may stand no more
-  // than some 20 KiB of stack below this call.
   void (*enter)(belfry_raft_work work, void* argument) = nullptr;
   // How many processors and bytes all cores together may use.
   void (*limit)(int processors, int64_t bytes) = nullptr;

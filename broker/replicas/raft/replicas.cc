@@ -44,7 +44,6 @@ Replicas::Member* Replicas::Touch(GroupId group) {
 }
 
 void Replicas::Tick() {
-  SendCommitNotices();
   for (auto& [group, member] : members_) {
     if (member.paused) continue;
     member.core.Tick();
@@ -117,8 +116,7 @@ void Replicas::Drive() {
     for (const uint64_t token : output.dropped) owner_.OnDropped(member->group, token);
     if (!output.more) continue;
     working_.push_back(member);
-    const bool same_vote =
-        output.ballot.term == member->stored.term && output.ballot.vote == member->stored.vote;
+    const bool same_vote = VoteOf(output.ballot) == member->stored_vote;
     if (!output.entries.empty() || output.begin || !same_vote) {
       changes_.push_back({member->group, output.ballot, output.begin, output.entries});
     }
@@ -160,7 +158,7 @@ void Replicas::Turn() {
     }
     if (!changes_.empty()) log_.Store(changes_, sync_);
     for (Member* const member : working_) {
-      member->stored = member->output->ballot;
+      member->stored_vote = VoteOf(member->output->ballot);
       if (!member->sent_early) SendMessages(*member, /*early=*/true);
       // A follower answers first, because the leader waits. A leader applies first, so that
       // subscribers have all messages before it hands over.

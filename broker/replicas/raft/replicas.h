@@ -89,20 +89,23 @@ class Replicas {
   // Until there is nothing to do.
   void Turn();
   bool has_commit_notices() const { return !commit_notices_.empty(); }
-  // Sends those that no append has replaced. Tick does it, too.
+  // Sends those that no append has replaced.
   void SendCommitNotices();
 
  private:
+  using Vote = std::pair<Term, MemberId>;
+  static Vote VoteOf(const Ballot& ballot) { return {ballot.term, ballot.vote}; }
+
   struct Member {
     Member(const RaftLibrary& library, ReplicaLog& log, GroupId id, const ReplicaLog::Stored& begin,
            MemberId self, const Members& members, LogIndex applied, const RaftOptions& options)
         : group(id),
           core(library, log, id, begin, self, members, applied, options),
-          stored(begin.ballot) {}
+          stored_vote(VoteOf(begin.ballot)) {}
 
     const GroupId group;
     RaftCore core;
-    Ballot stored;
+    Vote stored_vote;
     State state{};
     const RaftOutput* output = nullptr;
     bool sent_early = false;
