@@ -32,6 +32,10 @@ namespace belfry::store {
 
 inline rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 inline std::string_view ViewOf(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
+// For errors of the disk. RocksDB's text names the file.
+inline Status StatusOf(const rocksdb::Status& status) {
+  return status.ok() ? Status() : FailedPrecondition(status.ToString());
+}
 
 // Verifies checksums. `snapshot`: null for the present state.
 rocksdb::ReadOptions CheckedReads(const rocksdb::Snapshot* snapshot = nullptr);

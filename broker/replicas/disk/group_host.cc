@@ -513,7 +513,7 @@ bool GroupHost::IsFull() {
 }
 
 void GroupHost::ReclaimLog() {
-  votes_->Reclaim(/*may_copy=*/space_.free_bytes() > 4 * options_.log_bytes);
+  votes_->Reclaim(/*has_room=*/space_.free_bytes() > 4 * options_.log_bytes);
 }
 
 void GroupHost::Propose() {

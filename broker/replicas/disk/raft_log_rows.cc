@@ -92,7 +92,7 @@ Status FreeRaftLogRows(store::RocksStore& store) {
   rocksdb::CompactRangeOptions options;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
   if (freed.ok()) freed = store.db().CompactRange(options, store.batches(), nullptr, nullptr);
-  return freed.ok() ? Status() : FailedPrecondition(freed.ToString());
+  return store::StatusOf(freed);
 }
 
 }  // namespace belfry::replicas

@@ -8,12 +8,15 @@
 #include <vector>
 
 #include "broker/store/file_bytes.h"
+#include "broker/store/rocks_store.h"
 #include "broker/store/store_bytes.h"
 #include "broker/store/store_seal.h"
 #include "common/check.h"
 
 namespace belfry::replicas {
 namespace {
+
+using store::StatusOf;
 
 constexpr size_t kCheckedBytes = sizeof(uint32_t) + sizeof(uint64_t);
 constexpr size_t kHeaderBytes = kCheckedBytes + sizeof(uint32_t);
@@ -64,11 +67,6 @@ Parsed Parse(std::string_view bytes, uint32_t segment, uint64_t offset) {
 
 Status Damaged(const std::string& path, uint64_t offset) {
   return DataLoss(fmt::format("{} is damaged at byte {}", path, offset));
-}
-
-// RocksDB's text names the file.
-Status StatusOf(const rocksdb::Status& status) {
-  return status.ok() ? Status() : FailedPrecondition(status.ToString());
 }
 
 // The last process may not have synced the end of the file. If its sync failed, the page cache has
@@ -140,9 +138,8 @@ StatusOr<SegmentFiles::Replayed> SegmentFiles::ReplayFile(uint32_t segment,
 }
 
 Status SegmentFiles::StartSegment(uint64_t reserved_bytes) {
-  BELFRY_CHECK(unwritten_.empty());
   if (writer_ != nullptr) {
-    if (Status synced = StatusOf(writer_->Sync()); !synced.ok()) return synced;
+    if (Status synced = Sync(); !synced.ok()) return synced;
     if (Status closed = StatusOf(writer_->Close()); !closed.ok()) return closed;
   }
   const uint32_t next = sizes_.empty() ? 1 : newest() + 1;
@@ -178,7 +175,13 @@ Status SegmentFiles::Write(bool sync) {
   bytes_ += unwritten_.size();
   unwritten_.clear();
   if (unwritten_.capacity() > kKeptBufferBytes) unwritten_.shrink_to_fit();
-  return written.ok() && sync ? StatusOf(writer_->Sync()) : written;
+  is_synced_ = false;
+  return written.ok() && sync ? Sync() : written;
+}
+
+Status SegmentFiles::Sync() {
+  if (!unwritten_.empty()) return Write(/*sync=*/true);
+  return std::exchange(is_synced_, true) ? Status() : StatusOf(writer_->Sync());
 }
 
 StatusOr<std::string_view> SegmentFiles::Read(RecordPlace place) {

@@ -53,6 +53,8 @@ class SegmentFiles {
   // One record of two parts, for the next Write.
   RecordPlace Add(std::string_view head, std::string_view body = {});
   Status Write(bool sync);
+  // Writes and syncs only what needs it.
+  Status Sync();
   // Of a record that was written. The view is good until the next Read.
   StatusOr<std::string_view> Read(RecordPlace place);
 
@@ -84,6 +86,7 @@ class SegmentFiles {
   uint64_t bytes_ = 0;
   std::unique_ptr<rocksdb::WritableFile> writer_;
   std::string unwritten_;
+  bool is_synced_ = true;
   uint32_t read_segment_ = 0;
   std::unique_ptr<rocksdb::RandomAccessFile> reader_;
   std::string read_;

@@ -33,7 +33,7 @@ constexpr std::string_view kOldMarkNote = "mark";
 // Entries that keep old segments alive are copied when the files are larger than twice the entries
 // that are needed, and so many segments more.
 constexpr uint64_t kSpareSegments = 4;
-// In one call of Reclaim: heartbeats wait meanwhile.
+// At a time, because heartbeats wait meanwhile.
 constexpr int kDeletionsMax = 4;
 
 std::string NoteKey(std::string_view name) { return fmt::format("note {}", name); }
@@ -142,7 +142,7 @@ Status StoredReplicaLog::CopyRows() {
   status = ReadRaftLogRows(*store_, [this](const Change& change) {
     if (!Add(change)) return DataLoss(fmt::format("the log of group {} has a hole", change.group));
     const Status written = files_.Write(/*sync=*/false);
-    return written.ok() && files_.newest_bytes() >= segment_bytes_ ? StartSegment() : written;
+    return written.ok() && is_segment_full() ? StartSegment() : written;
   });
   if (!status.ok()) return status;
   BELFRY_CHECK(
@@ -167,7 +167,6 @@ void StoredReplicaLog::SetNote(std::string_view name, std::string_view value) {
   rocksdb::WriteBatch batch = store::RocksStore::NewBatch(0);
   PutNote(name, value, batch);
   Require(WriteRows(batch));
-  CheckDisk();
 }
 
 void StoredReplicaLog::PutNote(std::string_view name, std::string_view value,
@@ -177,9 +176,11 @@ void StoredReplicaLog::PutNote(std::string_view name, std::string_view value,
 }
 
 Status StoredReplicaLog::WriteRows(rocksdb::WriteBatch& batch) {
-  const rocksdb::Status written =
-      store_->Write(/*sync=*/true, batch, store::RocksStore::ForAWhile());
-  return written.ok() ? Status() : FailedPrecondition(written.ToString());
+  const Status written =
+      store::StatusOf(store_->Write(/*sync=*/true, batch, store::RocksStore::ForAWhile()));
+  if (!written.ok()) return written;
+  const std::string why = probe_.Look();
+  return why.empty() ? Status() : FailedPrecondition(why);
 }
 
 // ---- the logs
@@ -228,12 +229,12 @@ void StoredReplicaLog::Forget(GroupId group, LogIndex through) {
 
 void StoredReplicaLog::Write(bool sync) {
   Require(files_.Write(sync));
-  if (files_.newest_bytes() >= segment_bytes_) {
-    Require(StartSegment());
-    Require(StoreManifest(store::RocksStore::NewBatch(0)));
-    Reclaim(/*may_copy=*/true);
+  if (is_segment_full()) {
+    RetireSegments();
+    SyncSegments();
+  } else if (sync) {
+    CheckDisk();
   }
-  if (sync) CheckDisk();
 }
 
 void StoredReplicaLog::Read(GroupId group, LogIndex from,
@@ -263,12 +264,17 @@ Status StoredReplicaLog::StartSegment() {
 Status StoredReplicaLog::StoreManifest(rocksdb::WriteBatch batch) {
   PutNote(kManifestNote, files_.Manifest(), batch);
   if (Status written = WriteRows(batch); !written.ok()) return written;
-  if (const std::string why = probe_.Look(); !why.empty()) return FailedPrecondition(why);
   files_.DeleteRetired();
   return {};
 }
 
-void StoredReplicaLog::Reclaim(bool may_copy) {
+void StoredReplicaLog::Reclaim(bool has_room) {
+  has_room_ = has_room;
+  if (RetireSegments()) SyncSegments();
+}
+
+bool StoredReplicaLog::RetireSegments() {
+  bool may_copy = has_room_;
   int retired = 0;
   while (retired < kDeletionsMax && files_.oldest() != files_.newest()) {
     if (records_.HasEntriesIn(files_.oldest())) {
@@ -280,10 +286,12 @@ void StoredReplicaLog::Reclaim(bool may_copy) {
     files_.RetireOldest();
     ++retired;
   }
-  if (retired == 0) return;
-  // Also the records that have removed entries of those segments.
-  Require(files_.Write(/*sync=*/true));
-  if (files_.newest_bytes() >= segment_bytes_) Require(StartSegment());
+  return retired != 0;
+}
+
+void StoredReplicaLog::SyncSegments() {
+  // First the records that have moved or removed the entries of retired segments.
+  Require(is_segment_full() ? StartSegment() : files_.Sync());
   Require(StoreManifest(store::RocksStore::NewBatch(0)));
 }
 

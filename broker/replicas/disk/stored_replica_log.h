@@ -57,9 +57,9 @@ class StoredReplicaLog final : public ReplicaLog {
   uint64_t began() const { return began_; }
   // If anything was promised since it rose last.
   void RaiseMark();
-  // Deletes a few segments that are not needed any more. Call it regularly. `may_copy`: the disk
-  // has room for copies of the entries that keep a segment alive.
-  void Reclaim(bool may_copy);
+  // Deletes a few segments that are not needed any more. Call it regularly. `has_room`: until the
+  // next call, the entries that keep a segment alive may be copied.
+  void Reclaim(bool has_room);
 
   Stored Load(GroupId group) override;
   void Store(std::span<const Change> changes, bool sync) override;
@@ -78,8 +78,13 @@ class StoredReplicaLog final : public ReplicaLog {
   [[nodiscard]] bool Add(std::string_view head, std::string_view body = {});
   [[nodiscard]] bool Add(const Change& change);
   void Write(bool sync);
+  bool is_segment_full() const { return files_.newest_bytes() >= segment_bytes_; }
   // With a checkpoint. The manifest has to be stored before anything is promised there.
   Status StartSegment();
+  // False: all are still needed. SyncSegments has to follow.
+  bool RetireSegments();
+  // Syncs the newest segment, starts the next one if it is full, and stores the manifest.
+  void SyncSegments();
   // Adds copies of the entries in that segment, so that it can go.
   void MoveEntriesOf(uint32_t segment);
   LogEntry ReadEntry(RecordPlace place);
@@ -103,6 +108,7 @@ class StoredReplicaLog final : public ReplicaLog {
   uint64_t began_ = 0;
   // Since the mark rose last.
   bool has_promised_ = false;
+  bool has_room_ = false;
 };
 
 }  // namespace belfry::replicas

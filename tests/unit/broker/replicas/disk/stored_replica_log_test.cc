@@ -146,6 +146,7 @@ TEST_F(StoredReplicaLogTest, HasWhatAModelHasAfterEachRestart) {
     }
     if (step % 97 != 0) continue;
     ASSERT_EQ(Open(), Status());
+    log_->Reclaim(/*has_room=*/true);
     for (const auto& [id, expected] : models) {
       ASSERT_EQ(EntriesOf(id), expected.entries) << "step " << step;
       ASSERT_EQ(log_->Load(id).last, expected.begin + expected.entries.size());
@@ -155,6 +156,7 @@ TEST_F(StoredReplicaLogTest, HasWhatAModelHasAfterEachRestart) {
 
 TEST_F(StoredReplicaLogTest, AnIdleGroupKeepsNoOldSegmentsAlive) {
   ASSERT_EQ(Open(), Status());
+  log_->Reclaim(/*has_room=*/true);
   Append(1, {1, 1, "idle"});
   for (LogIndex index = 1; index <= 200; ++index) {
     Append(2, {index, 1, std::string(500, 'x')});
@@ -167,11 +169,26 @@ TEST_F(StoredReplicaLogTest, AnIdleGroupKeepsNoOldSegmentsAlive) {
   EXPECT_TRUE(log_->Load(2).Has(200, 1));
 }
 
+TEST_F(StoredReplicaLogTest, CopiesNoEntriesUntilTheDiskHasRoom) {
+  ASSERT_EQ(Open(), Status());
+  log_->Reclaim(/*has_room=*/false);
+  Append(1, {1, 1, "idle"});
+  const std::filesystem::path first = Segments().front();
+  for (LogIndex index = 1; index <= 40; ++index) {
+    Append(2, {index, 1, std::string(500, 'x')});
+    log_->Forget(2, index);
+  }
+  EXPECT_EQ(Segments().front(), first);
+  for (int tick = 0; tick < 10; ++tick) log_->Reclaim(/*has_room=*/true);
+  EXPECT_EQ(Segments().size(), 1u);
+  EXPECT_THAT(EntriesOf(1), ElementsAre("1/1 idle"));
+}
+
 TEST_F(StoredReplicaLogTest, FreesTheRoomOfALongLogWithoutFurtherWrites) {
   ASSERT_EQ(Open(), Status());
   for (LogIndex index = 1; index <= 30; ++index) Append(1, {index, 1, std::string(2000, 'x')});
   log_->Forget(1, 30);
-  for (int tick = 0; tick < 10; ++tick) log_->Reclaim(/*may_copy=*/false);
+  for (int tick = 0; tick < 10; ++tick) log_->Reclaim(/*has_room=*/false);
   EXPECT_EQ(Segments().size(), 1u);
 }
 
