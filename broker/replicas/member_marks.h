@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Whether members of the groups that keep copies remember what they have promised. Each says a mark
-// that rises with its promises (StoredReplicaLog::mark). One whose process began no further than
+// that rises with its promises (StoredRaftLog::mark). One whose process began no further than
 // the greatest mark that was heard of it has an old copy of its disk: its messages do not count.
 //
 // Threads: Confined to its owner.

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "broker/cluster/mesh.h"
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 #include "common/mutex.h"
 
 namespace belfry::replicas {

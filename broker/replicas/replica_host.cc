@@ -329,7 +329,7 @@ std::string ReplicaHost::NameOf(uint32_t place) const {
   return fmt::format("the nodes with {} copies", ShardMap::ReplicasOf(place));
 }
 
-GroupLog* ReplicaHost::CopyOf(uint32_t group) const {
+ReplicaStore* ReplicaHost::CopyOf(uint32_t group) const {
   return formation_.opened_driver() == nullptr ? nullptr : driver().Find(group);
 }
 

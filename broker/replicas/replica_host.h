@@ -154,7 +154,7 @@ class ReplicaHost final : private Places,
   void OnLeading(GroupId group, Term term, bool unheard) override;
   void OnSure(GroupId group, bool sure) override;
   std::vector<uint32_t> Groups() const override { return formation_.group_ids(); }
-  GroupLog* CopyOf(uint32_t group) const override;
+  ReplicaStore* CopyOf(uint32_t group) const override;
   bool sure_of_leadership() const override { return driver().sure(); }
   std::string NameOf(uint32_t place) const override;
   bool agreed() const override { return options_.settings.agreed(); }

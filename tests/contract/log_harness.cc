@@ -64,9 +64,9 @@ class OpenDiskLog final : public OpenLog {
 };
 
 // The copy of a group that has one member, and waits for nobody.
-class OpenGroupLog final : public OpenLog, private replicas::GroupHost::Owner {
+class OpenReplicatedLog final : public OpenLog, private replicas::GroupHost::Owner {
  public:
-  explicit OpenGroupLog(LogSurroundings& around) {
+  explicit OpenReplicatedLog(LogSurroundings& around) {
     auto opened =
         replicas::GroupDriver::Open(AloneIn(around.directory + "/replicas", *this, around));
     if (!opened.ok()) {
@@ -173,7 +173,7 @@ std::vector<LogKind> LogKinds() {
           DiskKind(),
           {"Replicated", true, core::ReplayKind::kDisk,
            [](LogSurroundings& around) -> std::unique_ptr<OpenLog> {
-             auto opened = std::make_unique<OpenGroupLog>(around);
+             auto opened = std::make_unique<OpenReplicatedLog>(around);
              if (!opened->opened()) return nullptr;
              return opened;
            }}};

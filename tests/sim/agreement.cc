@@ -31,7 +31,7 @@ const RaftLibrary& Library() {
 
 struct PowerCut {};
 
-class Disk final : public ReplicaLog {
+class Disk final : public RaftLog {
  public:
   explicit Disk(AgreementFlaw flaw) : flaw_(flaw) {}
 
@@ -252,7 +252,7 @@ class Cluster {
  private:
   // What a node has made of a group's log.
   struct Copy {
-    ReplicaLog::Run last{};
+    RaftLog::Run last{};
     Seats members;
   };
   struct Node final : Replicas::Owner {

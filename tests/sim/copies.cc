@@ -472,7 +472,7 @@ class Cluster final : private CopyNode::Network {
     Stream& stream = streams_[settled.owner.waiter];
     if (stream.IsAt(by)) stream.at.reset();
     CopyTruth& truth = truths_.at(stream.group);
-    const replicas::GroupLog& log = by.copy(stream.group);
+    const replicas::ReplicaStore& log = by.copy(stream.group);
     for (const core::AppendPart& part : settled.parts) {
       if (part.error == ErrorCode::kSequenceTooOld) truth.Fail("a sequence is too old");
       if (part.error != ErrorCode::kNone) continue;

@@ -94,7 +94,7 @@ class CopyNode final : private core::CommitListener,
 
   // Of one that runs.
   replicas::GroupHost& host() const;
-  replicas::GroupLog& copy(GroupId group) const { return *host().Find(group); }
+  replicas::ReplicaStore& copy(GroupId group) const { return *host().Find(group); }
   replicas::GroupRecovery& recovery() const;
   // What another node asks.
   void Answer(const peer::v1::LookQuestion& question, const replicas::GroupRecovery::Reply& reply);

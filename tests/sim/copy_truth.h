@@ -22,8 +22,8 @@
 #include <utility>
 
 #include "broker/core/message/position.h"
-#include "broker/replicas/disk/group_log.h"
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/disk/replica_store.h"
+#include "broker/replicas/raft/raft_log.h"
 #include "broker/store/rocks_store.h"
 
 namespace belfry::sim {
@@ -46,7 +46,7 @@ class CopyTruth {
 
     auto operator<=>(const Progress&) const = default;
   };
-  static Progress ProgressOf(const replicas::GroupLog& copy) {
+  static Progress ProgressOf(const replicas::ReplicaStore& copy) {
     return {replicas::RecoveryOf(copy.applied_term()), copy.applied()};
   }
 

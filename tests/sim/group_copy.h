@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One node's copy of a group: the product's GroupLog, with a list of entries in place of raft.
+// One node's copy of a group: the product's ReplicaStore, with a list of entries in place of raft.
 // copies.h checks that raft behaves like that list. Here the simulation decides who leads, and when
 // an entry is committed:
 //
@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/replicas/disk/group_log.h"
+#include "broker/replicas/disk/replica_store.h"
 #include "common/check.h"
 #include "tests/sim/prng.h"
 #include "tests/sim/task.h"
@@ -47,21 +47,21 @@ class GroupCopy {
                  .keepers = keepers_,
                  .clock = clock} {
     auto opened =
-        replicas::GroupLog::Open({.directory = directory,
-                                  .store_id = store_id,
-                                  .options = {.free_min = 1 << 20,
-                                              .ballast = 0,
-                                              .random = [&random] { return random.Next() | 1; },
-                                              .holders = holders},
-                                  .listener = listener,
-                                  .clock = clock,
-                                  .log = lines,
-                                  .threads = threads_});
+        replicas::ReplicaStore::Open({.directory = directory,
+                                      .store_id = store_id,
+                                      .options = {.free_min = 1 << 20,
+                                                  .ballast = 0,
+                                                  .random = [&random] { return random.Next() | 1; },
+                                                  .holders = holders},
+                                      .listener = listener,
+                                      .clock = clock,
+                                      .log = lines,
+                                      .threads = threads_});
     BELFRY_CHECK(opened.ok());
     log_ = *std::move(opened);
   }
 
-  replicas::GroupLog& log() const { return *log_; }
+  replicas::ReplicaStore& log() const { return *log_; }
   // This node leads, and no later term has begun.
   bool is_current() const { return log_->leads() && log_->term() == agreed_.term; }
 
@@ -82,7 +82,7 @@ class GroupCopy {
     const replicas::Term term = log_->term();
     if (!proposed_) {
       const rocksdb::WriteBatch* const changes = log_->Plan(term);
-      if (changes != nullptr) proposed_ = replicas::GroupLog::Encode(term, 1, *changes);
+      if (changes != nullptr) proposed_ = replicas::ReplicaStore::Encode(term, 1, *changes);
       has_changes_ = proposed_.has_value();
     } else if (is_current()) {
       agreed_.entries.emplace_back(term, *std::exchange(proposed_, std::nullopt));
@@ -112,7 +112,7 @@ class GroupCopy {
   const store::GroupThreads threads_;
   std::optional<std::string> proposed_;
   bool has_changes_ = false;
-  std::unique_ptr<replicas::GroupLog> log_;
+  std::unique_ptr<replicas::ReplicaStore> log_;
 };
 
 }  // namespace belfry::sim

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Clients join, leave and acquire while their connections break, their processes die, leaders
-// change, and nodes hear of all that late. The product's GroupLog and HolderWatch run on two nodes.
+// change, and nodes hear of all that late. The product's ReplicaStore and HolderWatch run on two
+// nodes.
 //
 //     a value stays for at least leave_after from its holder's last write
 //     a client that is always connected loses nothing

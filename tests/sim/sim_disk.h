@@ -4,7 +4,7 @@
 // between any two writes: then each file keeps what was synced, and of the rest all, nothing, a
 // beginning, or zeros.
 //
-//     StoredReplicaLog, GroupLog ─▶ RocksDB ─▶ SimDisk ─▶ files in a folder, best on a tmpfs
+//     StoredRaftLog, ReplicaStore ─▶ RocksDB ─▶ SimDisk ─▶ files in a folder, best on a tmpfs
 //
 // The files are real, so what the storage code does beside RocksDB works as ever. That is safe at
 // once, as are the names of files: only contents get lost.

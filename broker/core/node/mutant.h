@@ -100,12 +100,12 @@ enum class Mutant : uint8_t {
   kHoldersNotDiscovered,
   kReleasedWithoutCondition,
   kLeaseShared,
-  // broker/replicas/disk: stored_replica_log.cc
+  // broker/replicas/disk: stored_raft_log.cc
   kPromiseNotSynced,
   kPromiseNotLogged,
   kVoteForgotten,
   kMemberIdReused,
-  // broker/replicas/disk: group_log.cc, group_host.cc
+  // broker/replicas/disk: replica_store.cc, group_host.cc
   kAppliedTwice,
   kFlushesParts,
   kForgetsUnflushed,

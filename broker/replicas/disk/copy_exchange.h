@@ -30,7 +30,7 @@
 #include <string_view>
 
 #include "broker/observability/logging.h"
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 #include "broker/store/folder_pieces.h"
 #include "broker/store/space_watch.h"
 #include "broker/store/workers.h"

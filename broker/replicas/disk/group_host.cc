@@ -79,10 +79,10 @@ std::string GroupHost::FolderOf(GroupId group) const {
 Status GroupHost::Open() {
   const std::string& directory = options_.directory;
   if (Status made = store::MakeFolder(directory); !made.ok()) return made;
-  auto votes = StoredReplicaLog::Open(directory + "/log", options_.disk.random, options_.log_bytes,
-                                      options_.log);
-  if (!votes.ok()) return votes.status();
-  votes_ = *std::move(votes);
+  auto opened = StoredRaftLog::Open(directory + "/log", options_.disk.random, options_.log_bytes,
+                                    options_.log);
+  if (!opened.ok()) return opened.status();
+  raft_log_ = *std::move(opened);
   if (!Note(kOutdatedNote).empty()) {
     return DataLoss(
         fmt::format("{} is older than the data that this node had confirmed to other nodes, which "
@@ -95,60 +95,60 @@ Status GroupHost::Open() {
 void GroupHost::Start(const std::vector<Group>& groups, std::function<void(const Status&)> done) {
   const auto library = RaftLibrary::Load();
   if (!library.ok()) return done(library.status());
-  auto logs = std::make_shared<std::vector<std::unique_ptr<GroupLog>>>();
+  auto stores = std::make_shared<std::vector<std::unique_ptr<ReplicaStore>>>();
   for (const Group& group : groups) {
     CopyExchange::Tidy(FolderOf(group.id));
-    auto log = GroupLog::Open({.directory = FolderOf(group.id),
-                               .store_id = StoreIdOf(group),
-                               .options = options_.disk,
-                               .listener = options_.listener,
-                               .clock = options_.clock,
-                               .log = options_.log,
-                               .threads = threads_});
-    if (!log.ok()) return done(log.status());
-    logs->push_back(*std::move(log));
+    auto store = ReplicaStore::Open({.directory = FolderOf(group.id),
+                                     .store_id = StoreIdOf(group),
+                                     .options = options_.disk,
+                                     .listener = options_.listener,
+                                     .clock = options_.clock,
+                                     .log = options_.log,
+                                     .threads = threads_});
+    if (!store.ok()) return done(store.status());
+    stores->push_back(*std::move(store));
   }
-  Post([this, raft = *library, groups, logs, done = std::move(done)] {
+  Post([this, raft = *library, groups, stores, done = std::move(done)] {
     Replicas::Owner& owner = *this;
     if (replicas_ == nullptr) {
-      replicas_ = std::make_unique<Replicas>(*raft, *votes_, owner, options_.raft);
+      replicas_ = std::make_unique<Replicas>(*raft, *raft_log_, owner, options_.raft);
     }
     for (size_t i = 0; i < groups.size(); ++i) {
-      if (Status whole = Check(groups[i].id, *(*logs)[i]); !whole.ok()) return done(whole);
+      if (Status whole = Check(groups[i].id, *(*stores)[i]); !whole.ok()) return done(whole);
     }
-    for (size_t i = 0; i < groups.size(); ++i) Add(groups[i], std::move((*logs)[i]));
+    for (size_t i = 0; i < groups.size(); ++i) Add(groups[i], std::move((*stores)[i]));
     done({});
   });
 }
 
-Status GroupHost::Check(GroupId group, const GroupLog& log) {
-  const ReplicaLog::Stored stored = votes_->Load(group);
-  if (stored.last != 0 && log.applied() == 0 && !Note(DroppedNote(group)).empty()) {
+Status GroupHost::Check(GroupId group, const ReplicaStore& store) {
+  const RaftLog::Stored stored = raft_log_->Load(group);
+  if (stored.last != 0 && store.applied() == 0 && !Note(DroppedNote(group)).empty()) {
     // The process ended between the two.
     ForgetLog(group);
     return {};
   }
   const LogIndex begin = stored.runs.front().first;
-  if (log.applied() >= begin) return {};
+  if (store.applied() >= begin) return {};
   return DataLoss(
       fmt::format("a part of the copies in {} is missing: of group {} the first {} entries",
                   options_.directory, group, begin));
 }
 
-void GroupHost::Add(const Group& group, std::unique_ptr<GroupLog> log) {
+void GroupHost::Add(const Group& group, std::unique_ptr<ReplicaStore> store) {
   Copy& copy = copies_[group.id];
-  copy.log = std::move(log);
+  copy.store = std::move(store);
   copy.first = group.members;
   copy.keepers = group.keepers;
   copy.dropped = !Note(DroppedNote(group.id)).empty();
-  const ReplicaLog::Run applied{copy.log->applied(), copy.log->applied_term()};
-  copy.superseded = RecoveryOf(votes_->Load(group.id).ballot.term) > RecoveryOf(applied.term);
+  const RaftLog::Run applied{copy.store->applied(), copy.store->applied_term()};
+  copy.superseded = RecoveryOf(raft_log_->Load(group.id).ballot.term) > RecoveryOf(applied.term);
   {
-    MutexLock lock(logs_mutex_);
-    logs_[group.id] = copy.log.get();
+    MutexLock lock(stores_mutex_);
+    stores_[group.id] = copy.store.get();
   }
   replicas_->Open(group.id, self(), IdsOf(MembersOf(copy)),
-                  copy.superseded ? ReplicaLog::Run{} : applied);
+                  copy.superseded ? RaftLog::Run{} : applied);
 }
 
 void GroupHost::End() {
@@ -156,35 +156,35 @@ void GroupHost::End() {
     MutexLock lock(mutex_);
     ended_ = true;
   }
-  for (auto& [group, copy] : copies_) copy.log->StepDown(copy.led_term);
+  for (auto& [group, copy] : copies_) copy.store->StepDown(copy.led_term);
   store::Drain(threads_.copies);
   store::Drain(threads_.read);
   for (const auto& [group, copy] : copies_) {
-    threads_.leads([log = copy.log.get()] { log->Yield(); });
+    threads_.leads([store = copy.store.get()] { store->Yield(); });
   }
   // The first gives them up, and then they are closed.
   for (int round = 0; round < 2; ++round) store::Drain(threads_.leads);
 }
 
-GroupLog* GroupHost::Find(GroupId group) const {
-  MutexLock lock(logs_mutex_);
-  const auto found = logs_.find(group);
-  return found == logs_.end() ? nullptr : found->second;
+ReplicaStore* GroupHost::Find(GroupId group) const {
+  MutexLock lock(stores_mutex_);
+  const auto found = stores_.find(group);
+  return found == stores_.end() ? nullptr : found->second;
 }
 
 std::vector<GroupId> GroupHost::groups() const {
   std::vector<GroupId> groups;
-  MutexLock lock(logs_mutex_);
-  for (const auto& [group, log] : logs_) groups.push_back(group);
+  MutexLock lock(stores_mutex_);
+  for (const auto& [group, store] : stores_) groups.push_back(group);
   return groups;
 }
 
 bool GroupHost::ReadCopy(GroupId group, const core::ReadRequest& request,
                          std::function<void(std::optional<core::ReadAnswer>)> done) {
-  GroupLog* const log = Find(group);
+  ReplicaStore* const store = Find(group);
   MutexLock lock(mutex_);
-  if (log == nullptr || ended_) return false;
-  threads_.read([log, request, done = std::move(done)] { done(log->ReadCopy(request)); });
+  if (store == nullptr || ended_) return false;
+  threads_.read([store, request, done = std::move(done)] { done(store->ReadCopy(request)); });
   return true;
 }
 
@@ -275,8 +275,8 @@ void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
   Post([this, group, view = std::move(view)] {
     Copy& copy = copies_.at(group);
     if (copy.state != CopyState::kActive || copy.led_term != 0 || gets_copy_) return;
-    if (copy.log->applied() == 0 && MembersOf(copy).empty()) return;
-    const ReplicaLog::Stored stored = votes_->Load(group);
+    if (copy.store->applied() == 0 && MembersOf(copy).empty()) return;
+    const RaftLog::Stored stored = raft_log_->Load(group);
     const std::pair last(stored.runs.back().term, stored.last);
     if (view.as_of != 0 && last >= std::pair(view.term, view.as_of)) return;
     copy.state = CopyState::kPaused;
@@ -284,8 +284,8 @@ void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
       SetNote(DroppedNote(group), "yes");
     }
     replicas_->Pause(group);
-    threads_.leads([this, group, log = copy.log.get()] {
-      const bool cleared = log->Clear();
+    threads_.leads([this, group, store = copy.store.get()] {
+      const bool cleared = store->Clear();
       Post([this, group, cleared] {
         Copy& own = copies_.at(group);
         own.state = CopyState::kActive;
@@ -301,15 +301,15 @@ void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
 }
 
 void GroupHost::ForgetLog(GroupId group, Term term) {
-  ReplicaLog::Change change{
-      .group = group, .ballot = votes_->Load(group).ballot, .begin = ReplicaLog::Run{}};
+  RaftLog::Change change{
+      .group = group, .ballot = raft_log_->Load(group).ballot, .begin = RaftLog::Run{}};
   change.ballot.commit = 0;
   if (change.ballot.term < term) change.ballot = {.term = term};
-  votes_->Store({&change, 1}, /*sync=*/true);
+  raft_log_->Store({&change, 1}, /*sync=*/true);
 }
 
 void GroupHost::Supersede(GroupId group, Copy& copy, Term term) {
-  if (copy.log->applied() != 0) {
+  if (copy.store->applied() != 0) {
     options_.log.Warn(
         "other nodes have recovered a group of topics without this one, which gets a new copy",
         {{"group", group}});
@@ -329,18 +329,18 @@ void GroupHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
         all.push_back({.group = group, .leader = self()});
         continue;
       }
-      const auto stored = votes_->Load(group);
+      const auto stored = raft_log_->Load(group);
       Remains& remains = all.emplace_back(Remains{.group = group,
                                                   .term = stored.runs.back().term,
                                                   .last = stored.last,
                                                   .leader = replicas_->state(group).leader,
-                                                  .members = copy.log->members(),
+                                                  .members = copy.store->members(),
                                                   .replaced = copy.superseded});
       if (remains.members.empty()) remains.members = copy.first;
       // It has forgotten its log.
       if (!copy.superseded) continue;
-      remains.term = copy.log->applied_term();
-      remains.last = copy.log->applied();
+      remains.term = copy.store->applied_term();
+      remains.last = copy.store->applied();
     }
     done(std::move(all));
   });
@@ -370,7 +370,7 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
     std::deque<std::string> data;
   };
   const auto rest = std::make_shared<Rest>();
-  votes_->Read(group, copy.log->applied() + 1, [&rest](LogEntry entry) {
+  raft_log_->Read(group, copy.store->applied() + 1, [&rest](LogEntry entry) {
     if (Mutated(Mutant::kRecoveredWithoutLog)) return false;
     entry.data = rest->data.emplace_back(entry.data);
     rest->entries.push_back(entry);
@@ -380,8 +380,8 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
       std::chrono::microseconds(options_.clock.WallUnixMicros()));
   const uint64_t last = RecoveryOf(replicas_->state(group).term);
   const Term term = std::max(static_cast<uint64_t>(now.count()), last + 1) << kRecoveryShift;
-  threads_.leads([this, group, alone, rest, term, done, log = copy.log.get()] {
-    const bool recovered = log->Recover(rest->entries, alone, term);
+  threads_.leads([this, group, alone, rest, term, done, store = copy.store.get()] {
+    const bool recovered = store->Recover(rest->entries, alone, term);
     Post([this, group, recovered, done] {
       Copy& own = copies_.at(group);
       own.state = CopyState::kActive;
@@ -391,10 +391,10 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
       }
       own.superseded = false;
       own.unheard = true;
-      own.forgotten = own.log->applied();
+      own.forgotten = own.store->applied();
       own.bytes = 0;
       replicas_->Reopen(group, self(), IdsOf(MembersOf(own)),
-                        {own.log->applied(), own.log->applied_term()});
+                        {own.store->applied(), own.store->applied_term()});
       replicas_->GiveUpLeader(group, /*run=*/true);
       done({});
     });
@@ -470,8 +470,8 @@ void GroupHost::Tick() {
   ++ticks_;
   if (ticks_ % kMarkTicks == 0) {
     // Also when nothing is stored: others count on what is here.
-    votes_->CheckDisk();
-    votes_->RaiseMark();
+    raft_log_->CheckDisk();
+    raft_log_->RaiseMark();
   }
   ReclaimLog();
   replicas_->Tick();
@@ -513,7 +513,7 @@ bool GroupHost::IsFull() {
 }
 
 void GroupHost::ReclaimLog() {
-  votes_->Reclaim(/*has_room=*/space_.free_bytes() > 4 * options_.log_bytes);
+  raft_log_->Reclaim(/*has_room=*/space_.free_bytes() > 4 * options_.log_bytes);
 }
 
 void GroupHost::Propose() {
@@ -524,17 +524,18 @@ void GroupHost::Propose() {
     if (!copy.proposal) {
       // Heartbeats come before the next log.
       if (has_planned && threads_.clock.Now() >= next_tick_) return threads_.wake();
-      const rocksdb::WriteBatch* const changes = copy.log->Plan(copy.led_term);
+      const rocksdb::WriteBatch* const changes = copy.store->Plan(copy.led_term);
       if (changes == nullptr) continue;
       has_planned = true;
       const uint64_t token = options_.disk.random();
-      copy.proposal = {.token = token, .entry = GroupLog::Encode(copy.led_term, token, *changes)};
+      copy.proposal = {.token = token,
+                       .entry = ReplicaStore::Encode(copy.led_term, token, *changes)};
     }
     if (std::exchange(copy.proposal->under_way, true)) continue;
     replicas_->Propose(group, copy.proposal->entry, copy.proposal->token);
     if (Mutated(Mutant::kAckBeforeMajority)) {
       copy.proposal.reset();
-      copy.log->Finish(copy.led_term);
+      copy.store->Finish(copy.led_term);
     }
   }
 }
@@ -555,39 +556,39 @@ void GroupHost::Apply(GroupId group, std::span<const LogEntry> entries) {
     StepDown(group, copy);
     entries = entries.subspan(own);
   }
-  copy.log->Apply(entries);
+  copy.store->Apply(entries);
   const Replicas::State& state = replicas_->state(group);
   for (const LogEntry& entry : entries) {
     copy.bytes += entry.data.size();
-    const GroupLog::Entry said = GroupLog::Decode(entry.data);
+    const ReplicaStore::Entry said = ReplicaStore::Decode(entry.data);
     // The last leader may have had no time to send it to subscribers.
     const bool leads = state.role == Role::kLeader;
-    if (leads && entry.term < state.term && said.kind == GroupLog::Entry::Kind::kChanges) {
+    if (leads && entry.term < state.term && said.kind == ReplicaStore::Entry::Kind::kChanges) {
       copy.unheard = true;
     }
     if (copy.proposal && said.token == copy.proposal->token) {
       copy.proposal.reset();
-      copy.log->Finish(copy.led_term);
+      copy.store->Finish(copy.led_term);
       // More may have come meanwhile.
       threads_.wake();
-    } else if (said.kind == GroupLog::Entry::Kind::kForget && said.through > copy.forgotten) {
+    } else if (said.kind == ReplicaStore::Entry::Kind::kForget && said.through > copy.forgotten) {
       copy.forgotten = said.through;
       copy.bytes = 0;
       // What its copy would lose with the process has to stay in the log.
-      threads_.copies([this, group, through = said.through, log = copy.log.get()] {
-        if (!Mutated(Mutant::kForgetsUnflushed) && !log->Flush()) return;
+      threads_.copies([this, group, through = said.through, store = copy.store.get()] {
+        if (!Mutated(Mutant::kForgetsUnflushed) && !store->Flush()) return;
         Post([this, group, through] {
           // Unless the copy was dropped meanwhile.
           if (copies_.at(group).forgotten >= through) replicas_->Forget(group, through);
         });
       });
-    } else if (said.kind == GroupLog::Entry::Kind::kMembers) {
+    } else if (said.kind == ReplicaStore::Entry::Kind::kMembers) {
       copy.change_after = 0;
       copy.barrier = 0;
       ProposeBarrier(group, copy);
       // The last leader has begun to remove this one, which would go on leading and take nothing.
-      if (leads && !Contains(copy.log->members(), self())) replicas_->Resign(group);
-    } else if (said.kind == GroupLog::Entry::Kind::kForget && said.through == 0) {
+      if (leads && !Contains(copy.store->members(), self())) replicas_->Resign(group);
+    } else if (said.kind == ReplicaStore::Entry::Kind::kForget && said.through == 0) {
       copy.barrier = entry.index;
       if (copy.doubt != 0 && said.token == copy.doubt) {
         copy.doubt = 0;
@@ -606,8 +607,8 @@ void GroupHost::BecomeLeader(GroupId group, Copy& copy) {
   copy.doubt = 0;
   ProposeBarrier(group, copy);
   const bool unheard = std::exchange(copy.unheard, false);
-  threads_.leads([this, group, term = copy.led_term, unheard, log = copy.log.get()] {
-    log->Lead(term);
+  threads_.leads([this, group, term = copy.led_term, unheard, store = copy.store.get()] {
+    store->Lead(term);
     threads_.wake();
     options_.owner.OnLeading(group, term, unheard);
   });
@@ -632,9 +633,9 @@ void GroupHost::StepDown(GroupId group, Copy& copy) {
   const Term led = std::exchange(copy.led_term, 0);
   if (led == 0) return;
   copy.proposal.reset();
-  copy.log->StepDown(led);
-  threads_.leads([this, group, log = copy.log.get()] {
-    log->Yield();
+  copy.store->StepDown(led);
+  threads_.leads([this, group, store = copy.store.get()] {
+    store->Yield();
     options_.owner.OnLeading(group, 0, false);
   });
 }
@@ -644,7 +645,7 @@ void GroupHost::CompactLog(GroupId group, Copy& copy) {
   // Another node gets a copy, and needs what comes behind it. It has to begin again if that takes
   // the disk's room.
   if (ticks_ < copy.leaving_until && !space_.full()) return;
-  LogIndex through = copy.log->applied();
+  LogIndex through = copy.store->applied();
   if (copy.bytes < options_.log_bytes && through - copy.forgotten < kLogEntries) return;
   if (copy.bytes < options_.log_bytes_max) {
     for (const auto& stored : replicas_->state(group).stored) {
@@ -652,7 +653,7 @@ void GroupHost::CompactLog(GroupId group, Copy& copy) {
     }
   }
   if (through <= copy.forgotten) return;
-  replicas_->Propose(group, GroupLog::EncodeForget(through), 0);
+  replicas_->Propose(group, ReplicaStore::EncodeForget(through), 0);
 }
 
 // ---- members
@@ -660,13 +661,13 @@ void GroupHost::CompactLog(GroupId group, Copy& copy) {
 bool GroupHost::IsFirst(const Copy& copy) const {
   if (copy.superseded) return false;
   // A node that was to delete its copy, and ended before it did, is still what it was.
-  const bool has_gone = copy.dropped && copy.log->applied() == 0;
+  const bool has_gone = copy.dropped && copy.store->applied() == 0;
   return Contains(copy.first, self()) && !has_gone;
 }
 
 GroupMembers GroupHost::MembersOf(const Copy& copy) const {
   if (copy.superseded) return {};
-  GroupMembers members = copy.log->members();
+  GroupMembers members = copy.store->members();
   if (members.empty() && IsFirst(copy)) members = copy.first;
   // Its operator may have given a node another name since.
   for (const auto& [node_id, id] : nodes_) {
@@ -735,7 +736,7 @@ bool GroupHost::HasNearlyAll(GroupId group, MemberId member) const {
 void GroupHost::ProposeBarrier(GroupId group, Copy& copy) {
   if (copy.led_term == 0) return;
   copy.barrier_after = ticks_ + kChangeTicks;
-  replicas_->Propose(group, GroupLog::EncodeForget(0, copy.doubt), 0);
+  replicas_->Propose(group, ReplicaStore::EncodeForget(0, copy.doubt), 0);
 }
 
 std::vector<std::string> GroupHost::Lacking(GroupId group, const Copy& copy) const {
@@ -768,8 +769,9 @@ void GroupHost::TakeCopy(GroupId group, MemberId from) {
   copies_.at(group).state = CopyState::kPaused;
   const bool began = IsFirst(copies_.at(group));
   const Term term = replicas_->state(group).term;
-  threads_.leads([this, group, from, began, term, log = Find(group)] {
-    const bool taken = log->Replace(CopyExchange::ArrivingIn(FolderOf(group)), self(), began, term);
+  threads_.leads([this, group, from, began, term, store = Find(group)] {
+    const bool taken =
+        store->Replace(CopyExchange::ArrivingIn(FolderOf(group)), self(), began, term);
     // Of no use.
     std::error_code ignored;
     if (!taken) std::filesystem::remove_all(CopyExchange::ArrivingIn(FolderOf(group)), ignored);
@@ -778,9 +780,9 @@ void GroupHost::TakeCopy(GroupId group, MemberId from) {
       own.state = CopyState::kActive;
       if (!taken) return replicas_->Resume(group);
       own.superseded = false;
-      own.forgotten = own.log->applied();
+      own.forgotten = own.store->applied();
       own.bytes = 0;
-      replicas_->Install(group, from, {own.log->applied(), own.log->applied_term()},
+      replicas_->Install(group, from, {own.store->applied(), own.store->applied_term()},
                          IdsOf(MembersOf(own)));
     });
   });

@@ -3,12 +3,12 @@
 // This node's members of all groups, and which of them lead. It has no threads: group_driver.h, or
 // a simulation, calls Turn when something has come, and with time.
 //
-//     appends to a leader's log ─┐                   ┌─▶ StoredReplicaLog: one write for all
+//     appends to a leader's log ─┐                   ┌─▶ StoredRaftLog: one write for all
 //     messages of other nodes ───┼─▶ Turn (Replicas) ┼─▶ messages to other nodes
-//     time ──────────────────────┘                   └─▶ GroupLog::Apply ─▶ commits
+//     time ──────────────────────┘                   └─▶ ReplicaStore::Apply ─▶ commits
 //
-// A member that has become the leader, and has applied all that came before, opens its GroupLog for
-// appends on another thread (replica-leads); one that steps down closes it there.
+// A member that has become the leader, and has applied all that came before, opens its ReplicaStore
+// for appends on another thread (replica-leads); one that steps down closes it there.
 //
 // A node that has lost its directory comes back as another member. Each leader then takes the old
 // one out of its group, and the new one in: without a vote until it has a copy (copy_exchange.h)
@@ -32,9 +32,9 @@
 #include <vector>
 
 #include "broker/replicas/disk/copy_exchange.h"
-#include "broker/replicas/disk/group_log.h"
 #include "broker/replicas/disk/group_members.h"
-#include "broker/replicas/disk/stored_replica_log.h"
+#include "broker/replicas/disk/replica_store.h"
+#include "broker/replicas/disk/stored_raft_log.h"
 #include "broker/replicas/raft/replicas.h"
 #include "broker/store/group_threads.h"
 #include "broker/store/space_watch.h"
@@ -118,7 +118,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   Status Open();
 
   // This node, as a member of any group. One that has lost its directory is another.
-  MemberId self() const { return votes_->id(); }
+  MemberId self() const { return raft_log_->id(); }
 
   struct Group {
     GroupId id = 0;
@@ -137,7 +137,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   void End();
 
   // None: it has not started.
-  GroupLog* Find(GroupId group) const;
+  ReplicaStore* Find(GroupId group) const;
   std::vector<GroupId> groups() const;
   // History from this node's copy of the group; `done` gets none if it is not there. False: it has
   // no copy.
@@ -184,16 +184,16 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   bool outdated() const { return outdated_; }
   // Another node says so.
   void Outdate();
-  // See StoredReplicaLog.
-  uint64_t mark() const { return votes_->mark(); }
-  uint64_t began() const { return votes_->began(); }
+  // See StoredRaftLog.
+  uint64_t mark() const { return raft_log_->mark(); }
+  uint64_t began() const { return raft_log_->began(); }
   // The nodes that are there, and as which member each of them is. Where one is missing that leads,
   // the others need not wait until they miss its messages.
   void Meet(std::map<std::string, MemberId> nodes);
 
   // A note that is kept beside what the members have promised. Before Start.
-  std::string Note(std::string_view name) { return votes_->Note(name); }
-  void SetNote(std::string_view name, std::string_view value) { votes_->SetNote(name, value); }
+  std::string Note(std::string_view name) { return raft_log_->Note(name); }
+  void SetNote(std::string_view name, std::string_view value) { raft_log_->SetNote(name, value); }
   // The same at any time: soon, and before groups that start from now on.
   void KeepNote(std::string name, std::string value) {
     Post([this, name = std::move(name), value = std::move(value)] { SetNote(name, value); });
@@ -213,7 +213,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
     kPaused,
   };
   struct Copy {
-    std::unique_ptr<GroupLog> log{};
+    std::unique_ptr<ReplicaStore> store{};
     // That the group began with.
     GroupMembers first{};
     // That are to keep it.
@@ -249,8 +249,8 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   void Post(std::function<void()> task);
 
   // Nothing of it is missing.
-  Status Check(GroupId group, const GroupLog& log);
-  void Add(const Group& group, std::unique_ptr<GroupLog> log);
+  Status Check(GroupId group, const ReplicaStore& store);
+  void Add(const Group& group, std::unique_ptr<ReplicaStore> store);
   // Messages, tasks and ticks since the last turn.
   void TakeInput();
   // The disk has no room for what others send: this node is as good as away, until it has.
@@ -312,12 +312,12 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
 
   const Options options_;
   const store::GroupThreads& threads_;
-  std::unique_ptr<StoredReplicaLog> votes_;
+  std::unique_ptr<StoredRaftLog> raft_log_;
   // Of the turns.
   std::map<GroupId, Copy> copies_;
-  mutable Mutex logs_mutex_;
+  mutable Mutex stores_mutex_;
   // Those of copies_.
-  std::map<GroupId, GroupLog*> logs_ BELFRY_GUARDED_BY(logs_mutex_);
+  std::map<GroupId, ReplicaStore*> stores_ BELFRY_GUARDED_BY(stores_mutex_);
   std::unique_ptr<Replicas> replicas_;
 
   Mutex mutex_;

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 
 namespace belfry::replicas {
 

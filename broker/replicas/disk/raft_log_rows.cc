@@ -43,8 +43,8 @@ Status ForEachRow(store::RocksStore& store, rocksdb::ColumnFamilyHandle* family,
   return row->status().IsCorruption() ? DataLoss(why) : FailedPrecondition(why);
 }
 
-Status ReadGroupRows(store::RocksStore& store, ReplicaLog::Change change,
-                     const std::function<Status(const ReplicaLog::Change&)>& take) {
+Status ReadGroupRows(store::RocksStore& store, RaftLog::Change change,
+                     const std::function<Status(const RaftLog::Change&)>& take) {
   // The entries have their terms, so only the first run is needed.
   const auto take_run = [&](store::BytesReader key, store::BytesReader value) {
     if (!change.begin)
@@ -65,7 +65,7 @@ Status ReadGroupRows(store::RocksStore& store, ReplicaLog::Change change,
 }  // namespace
 
 Status ReadRaftLogRows(store::RocksStore& store,
-                       const std::function<Status(const ReplicaLog::Change&)>& take) {
+                       const std::function<Status(const RaftLog::Change&)>& take) {
   const auto take_group = [&](store::BytesReader key, store::BytesReader value) {
     const Ballot ballot{.term = value.Take<uint64_t>(),
                         .vote = value.Take<uint64_t>(),

@@ -11,7 +11,7 @@
 
 #include <functional>
 
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 #include "broker/store/rocks_store.h"
 #include "common/status.h"
 
@@ -19,7 +19,7 @@ namespace belfry::replicas {
 
 // Gives `take` the changes that build the same logs again, until one fails.
 Status ReadRaftLogRows(store::RocksStore& store,
-                       const std::function<Status(const ReplicaLog::Change&)>& take);
+                       const std::function<Status(const RaftLog::Change&)>& take);
 void DeleteRaftLogRows(store::RocksStore& store, rocksdb::WriteBatch& batch);
 // Removes the tables of deleted rows, if there are any. No later write would.
 Status FreeRaftLogRows(store::RocksStore& store);

@@ -25,7 +25,7 @@ std::string RaftRecords::BallotRecord(GroupId group, const Ballot& ballot) {
   return RecordOf(RecordKind::kBallot, {group, ballot.term, vote, ballot.commit});
 }
 
-std::string RaftRecords::BeginRecord(GroupId group, ReplicaLog::Run begin) {
+std::string RaftRecords::BeginRecord(GroupId group, RaftLog::Run begin) {
   return RecordOf(RecordKind::kBegin, {group, begin.first, begin.term});
 }
 
@@ -56,7 +56,7 @@ std::vector<std::string> RaftRecords::Checkpoint() const {
   for (const auto& [id, group] : groups_) {
     records.push_back(BallotRecord(id, group.stored.ballot));
     std::string extent = RecordOf(RecordKind::kExtent, {id, group.stored.last});
-    for (const ReplicaLog::Run& run : group.stored.runs) {
+    for (const RaftLog::Run& run : group.stored.runs) {
       store::PutNumber(extent, run.first);
       store::PutNumber(extent, run.term);
     }
@@ -106,7 +106,7 @@ bool RaftRecords::Apply(std::string_view record, RecordPlace place) {
 bool RaftRecords::ApplyEntry(Group& group, LogIndex index, Term term, RecordPlace place) {
   if (index <= group.begin() || index > group.stored.last + 1) return false;
   Truncate(group, index - 1);
-  std::vector<ReplicaLog::Run>& runs = group.stored.runs;
+  std::vector<RaftLog::Run>& runs = group.stored.runs;
   if (term != runs.back().term) runs.push_back({.first = index, .term = term});
   group.stored.last = index;
   group.places.push_back(place);
@@ -120,7 +120,7 @@ bool RaftRecords::ApplyForget(Group& group, LogIndex through) {
     Release(group.places.front());
     group.places.pop_front();
   }
-  std::vector<ReplicaLog::Run>& runs = group.stored.runs;
+  std::vector<RaftLog::Run>& runs = group.stored.runs;
   while (runs.size() > 1 && runs[1].first <= through) runs.erase(runs.begin());
   runs.front().first = through;
   return true;
@@ -128,7 +128,7 @@ bool RaftRecords::ApplyForget(Group& group, LogIndex through) {
 
 bool RaftRecords::ApplyExtent(Group& group, store::BytesReader& reader) {
   const auto last = reader.Take<uint64_t>();
-  std::vector<ReplicaLog::Run> runs;
+  std::vector<RaftLog::Run> runs;
   while (!reader.rest().empty()) {
     runs.push_back({.first = reader.Take<uint64_t>(), .term = reader.Take<uint64_t>()});
   }
@@ -149,7 +149,7 @@ void RaftRecords::Truncate(Group& group, LogIndex last) {
     Release(group.places.back());
     group.places.pop_back();
   }
-  std::vector<ReplicaLog::Run>& runs = group.stored.runs;
+  std::vector<RaftLog::Run>& runs = group.stored.runs;
   while (runs.size() > 1 && runs.back().first > last) runs.pop_back();
 }
 

@@ -9,7 +9,7 @@
 //     4 moved       the same                         a copy of an entry of an older segment
 //     5 forget      group:8 index:8                  the entries up to there go
 //     6 extent      group:8 last:8 (first:8 term:8)*     which entries there are, of which terms
-//     7 mark        mark:8                           see StoredReplicaLog::mark
+//     7 mark        mark:8                           see StoredRaftLog::mark
 //
 // Each segment begins with a checkpoint: the mark, and the ballot and extent of each group. So an
 // older segment is needed only for the entries in it.
@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "broker/replicas/disk/segment_files.h"
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 #include "broker/store/store_bytes.h"
 
 namespace belfry::replicas {
@@ -33,7 +33,7 @@ namespace belfry::replicas {
 class RaftRecords {
  public:
   static std::string BallotRecord(GroupId group, const Ballot& ballot);
-  static std::string BeginRecord(GroupId group, ReplicaLog::Run begin);
+  static std::string BeginRecord(GroupId group, RaftLog::Run begin);
   // These two are followed by the data.
   static std::string EntryHead(GroupId group, const LogEntry& entry);
   static std::string MovedHead(GroupId group, const LogEntry& entry);
@@ -47,7 +47,7 @@ class RaftRecords {
   std::vector<std::string> Checkpoint() const;
 
   struct Group {
-    ReplicaLog::Stored stored{};
+    RaftLog::Stored stored{};
     // Of the entries, up to stored.last.
     std::deque<RecordPlace> places{};
 

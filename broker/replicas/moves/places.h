@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "belfry/peer/v1/peer.pb.h"
-#include "broker/replicas/disk/group_log.h"
+#include "broker/replicas/disk/replica_store.h"
 
 namespace belfry::replicas {
 
@@ -26,10 +26,10 @@ class Places {
   // The groups that this node has started.
   virtual std::vector<uint32_t> Groups() const = 0;
   // This node's copy of the group; null: the group has not started here.
-  virtual GroupLog* CopyOf(uint32_t group) const = 0;
-  // See GroupLog::led.
+  virtual ReplicaStore* CopyOf(uint32_t group) const = 0;
+  // See ReplicaStore::led.
   std::shared_ptr<store::TopicStore> LedLog(uint32_t group) const {
-    const GroupLog* const copy = CopyOf(group);
+    const ReplicaStore* const copy = CopyOf(group);
     return copy == nullptr ? nullptr : copy->led();
   }
   // False after this node stood still for so long that other nodes may lead its groups.

@@ -59,12 +59,12 @@ std::optional<std::string_view> ReadMemberChange(std::string_view data) {
   return data.substr(kHead);
 }
 
-RaftCore::RaftCore(const RaftLibrary& library, ReplicaLog& log, GroupId group,
-                   const ReplicaLog::Stored& stored, MemberId self, const Members& members,
+RaftCore::RaftCore(const RaftLibrary& library, RaftLog& log, GroupId group,
+                   const RaftLog::Stored& stored, MemberId self, const Members& members,
                    LogIndex applied, const RaftOptions& options)
     : library_(library), log_(log), group_(group) {
   std::vector<belfry_raft_run> runs;
-  for (const ReplicaLog::Run& run : stored.runs) runs.push_back({run.first, run.term});
+  for (const RaftLog::Run& run : stored.runs) runs.push_back({run.first, run.term});
   belfry_raft_options out{};
   out.id = self;
   out.voters = members.voters.data();
@@ -106,7 +106,7 @@ void RaftCore::Propose(MemberChange change, MemberId member, std::string_view no
   PutBytes(note);
 }
 
-void RaftCore::Install(MemberId from, ReplicaLog::Run at, const Members& members) {
+void RaftCore::Install(MemberId from, RaftLog::Run at, const Members& members) {
   Put<uint8_t>(kBelfryRaftInstall);
   Put<uint64_t>(from);
   Put<uint64_t>(at.first);
@@ -159,7 +159,7 @@ const RaftOutput& RaftCore::Drive() {
   if (!output_.more) return output_;
   output_.sync = in.Take<uint8_t>() != 0;
   output_.ballot.vote = in.Take<uint64_t>();
-  const ReplicaLog::Run begin = {in.Take<uint64_t>(), in.Take<uint64_t>()};
+  const RaftLog::Run begin = {in.Take<uint64_t>(), in.Take<uint64_t>()};
   output_.begin = begin.first == 0 ? std::nullopt : std::optional(begin);
   in.TakeEntries(output_.entries);
   output_.messages.resize(in.Take<uint32_t>());

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "broker/replicas/raft/raft_library.h"
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 
 namespace belfry::replicas {
 
@@ -65,10 +65,10 @@ struct RaftOutput {
   // There is something to do; none of the following stands otherwise.
   bool more = false;
   // To be stored, safely if `sync`. The entries come in the place of any at and behind theirs.
-  // `begin`: as ReplicaLog::Change.
+  // `begin`: as RaftLog::Change.
   Ballot ballot{};
   bool sync = false;
-  std::optional<ReplicaLog::Run> begin{};
+  std::optional<RaftLog::Run> begin{};
   std::vector<LogEntry> entries{};
   struct Message {
     enum class Kind : uint8_t {
@@ -94,9 +94,8 @@ class RaftCore {
  public:
   // `stored`: what the log has of the group. `applied`: what the owner has applied already.
   // `members`: as of then; none: it is new, and has to be given a copy first.
-  RaftCore(const RaftLibrary& library, ReplicaLog& log, GroupId group,
-           const ReplicaLog::Stored& stored, MemberId self, const Members& members,
-           LogIndex applied, const RaftOptions& options);
+  RaftCore(const RaftLibrary& library, RaftLog& log, GroupId group, const RaftLog::Stored& stored,
+           MemberId self, const Members& members, LogIndex applied, const RaftOptions& options);
   ~RaftCore();
   RaftCore(const RaftCore&) = delete;
   RaftCore& operator=(const RaftCore&) = delete;
@@ -117,7 +116,7 @@ class RaftCore {
   }
   // It leads no more in this term, if it does.
   void Resign() { Put<uint8_t>(kBelfryRaftResign); }
-  // The entries up to here are not needed any more: see ReplicaLog.
+  // The entries up to here are not needed any more: see RaftLog.
   void Forget(LogIndex through) {
     Put<uint8_t>(kBelfryRaftForget);
     Put<uint64_t>(through);
@@ -126,7 +125,7 @@ class RaftCore {
   // with the entry (ReadMemberChange).
   void Propose(MemberChange change, MemberId member, std::string_view note);
   // The owner has a copy of what `from` had applied up to `at`, when these were the members.
-  void Install(MemberId from, ReplicaLog::Run at, const Members& members);
+  void Install(MemberId from, RaftLog::Run at, const Members& members);
   // All that the last output asked for is done.
   void Advance() { Put<uint8_t>(kBelfryRaftAdvance); }
 
@@ -150,7 +149,7 @@ class RaftCore {
   }
 
   const RaftLibrary& library_;
-  ReplicaLog& log_;
+  RaftLog& log_;
   const GroupId group_;
   uintptr_t core_ = 0;
   std::string input_;

@@ -8,11 +8,11 @@
 
 namespace belfry::replicas {
 
-void Replicas::Open(GroupId group, MemberId self, const Members& members, ReplicaLog::Run applied) {
-  ReplicaLog::Stored stored = log_.Load(group);
+void Replicas::Open(GroupId group, MemberId self, const Members& members, RaftLog::Run applied) {
+  RaftLog::Stored stored = log_.Load(group);
   if (applied.term != 0 && !stored.Has(applied.first, applied.term)) {
     if (stored.ballot.term < applied.term) stored.ballot = {.term = applied.term};
-    const ReplicaLog::Change change = {
+    const RaftLog::Change change = {
         .group = group, .ballot = stored.ballot, .begin = applied, .entries = {}};
     log_.Store({&change, 1}, /*sync=*/true);
     stored.runs = {applied};
@@ -25,8 +25,7 @@ void Replicas::Open(GroupId group, MemberId self, const Members& members, Replic
   Touch(member->second);
 }
 
-void Replicas::Reopen(GroupId group, MemberId self, const Members& members,
-                      ReplicaLog::Run applied) {
+void Replicas::Reopen(GroupId group, MemberId self, const Members& members, RaftLog::Run applied) {
   std::erase_if(touched_, [group](const Member* member) { return member->group == group; });
   members_.erase(group);
   Open(group, self, members, applied);
@@ -89,7 +88,7 @@ void Replicas::Pause(GroupId group) {
   std::erase(touched_, &member);
 }
 
-void Replicas::Install(GroupId group, MemberId from, ReplicaLog::Run at, const Members& members) {
+void Replicas::Install(GroupId group, MemberId from, RaftLog::Run at, const Members& members) {
   Resume(group);
   Member& own = *Touch(group);
   own.core.Install(from, at, members);

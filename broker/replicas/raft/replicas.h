@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "broker/replicas/raft/raft_core.h"
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 
 namespace belfry::replicas {
 
@@ -42,13 +42,13 @@ class Replicas {
     ~Owner() = default;
   };
 
-  Replicas(const RaftLibrary& library, ReplicaLog& log, Owner& owner, const RaftOptions& options)
+  Replicas(const RaftLibrary& library, RaftLog& log, Owner& owner, const RaftOptions& options)
       : library_(library), log_(log), owner_(owner), options_(options) {}
 
   // `members`: as RaftCore has them. `applied`: the last entry that its owner has applied already,
   // of term 0 if that is unknown. If it is not in the log, a copy of it has come and Install has
   // not: the log continues behind it.
-  void Open(GroupId group, MemberId self, const Members& members, ReplicaLog::Run applied);
+  void Open(GroupId group, MemberId self, const Members& members, RaftLog::Run applied);
 
   struct State {
     Role role = Role::kFollower;
@@ -75,16 +75,16 @@ class Replicas {
   void Resign(GroupId group);
   // See RaftCore.
   void Propose(GroupId group, MemberChange change, MemberId member, std::string_view note);
-  // The entries up to here are not needed any more (ReplicaLog).
+  // The entries up to here are not needed any more (RaftLog).
   void Forget(GroupId group, LogIndex through);
   // The owner replaces what it has applied by a copy: nothing is applied until Install. See
   // RaftCore.
   void Pause(GroupId group);
-  void Install(GroupId group, MemberId from, ReplicaLog::Run at, const Members& members);
+  void Install(GroupId group, MemberId from, RaftLog::Run at, const Members& members);
   void Resume(GroupId group) { members_.at(group).paused = false; }
   // As Open, of a group that is open: what it had in the log and has applied is gone, but for
   // `applied`.
-  void Reopen(GroupId group, MemberId self, const Members& members, ReplicaLog::Run applied = {});
+  void Reopen(GroupId group, MemberId self, const Members& members, RaftLog::Run applied = {});
 
   // Until there is nothing to do.
   void Turn();
@@ -97,7 +97,7 @@ class Replicas {
   static Vote VoteOf(const Ballot& ballot) { return {ballot.term, ballot.vote}; }
 
   struct Member {
-    Member(const RaftLibrary& library, ReplicaLog& log, GroupId id, const ReplicaLog::Stored& begin,
+    Member(const RaftLibrary& library, RaftLog& log, GroupId id, const RaftLog::Stored& begin,
            MemberId self, const Members& members, LogIndex applied, const RaftOptions& options)
         : group(id),
           core(library, log, id, begin, self, members, applied, options),
@@ -121,7 +121,7 @@ class Replicas {
   void Send(GroupId group, const RaftOutput::Message& message);
 
   const RaftLibrary& library_;
-  ReplicaLog& log_;
+  RaftLog& log_;
   Owner& owner_;
   const RaftOptions options_;
   std::map<GroupId, Member> members_;
@@ -130,7 +130,7 @@ class Replicas {
   std::map<std::pair<GroupId, MemberId>, std::string> commit_notices_;
   // In a turn.
   std::vector<Member*> working_;
-  std::vector<ReplicaLog::Change> changes_;
+  std::vector<RaftLog::Change> changes_;
   bool sync_ = false;
 };
 

@@ -3,7 +3,7 @@
 // Topics with replay in a cluster: the ReplayCatalog of a node that shares logs. Each topic has its
 // log on one node (ShardMap), and whoever asks here need not know which: this node's own are behind
 // its own catalog, those of others behind a RemoteLog each. A topic with copies is asked for where
-// the leader of its group is, be it this node (GroupLogs). All nodes have the same settings:
+// the leader of its group is, be it this node (GroupRoutes). All nodes have the same settings:
 // others are not let into the cluster (MembershipOptions::logs_digest).
 //
 // Lifecycle: made before the node's brokers run, given to its mesh. Threads: Thread-safe but where
@@ -22,7 +22,7 @@
 
 #include "broker/core/node/node.h"
 #include "broker/core/replay/replay_catalog.h"
-#include "broker/replicas/remote/group_logs.h"
+#include "broker/replicas/remote/group_routes.h"
 #include "broker/replicas/remote/homes.h"
 #include "broker/replicas/remote/log_requests.h"
 #include "broker/replicas/remote/remote_log.h"
@@ -42,7 +42,7 @@ struct SharedLogsOptions {
   // How many copies others ask for.
   std::function<std::set<uint64_t>()> replicas = [] { return std::set<uint64_t>(); };
   // History from this node's own copies; none: it has none.
-  GroupLogs::ReadCopy read_copy{};
+  GroupRoutes::ReadCopy read_copy{};
   // A node that is away for so long is given up by those who wait for its logs.
   Duration patience = std::chrono::seconds(3);
 };
@@ -132,7 +132,7 @@ class SharedLogs final : public core::ReplayCatalog,
   core::ReplayCatalog& own_;
   const SharedLogsOptions options_;
   Homes homes_;
-  GroupLogs groups_;
+  GroupRoutes groups_;
   // Those that this node keeps alone, for what others were asked before.
   const std::unique_ptr<RemoteLog> here_;
   // By node id: the homes but this one. Complete before homes_ is known.

@@ -144,7 +144,7 @@ void MoveNode::HandOver() {
   handing_over_.Resume();
 }
 
-replicas::GroupLog* MoveNode::CopyOf(uint32_t group) const {
+replicas::ReplicaStore* MoveNode::CopyOf(uint32_t group) const {
   const auto found = copies_.find(group);
   return found == copies_.end() ? nullptr : &found->second->log();
 }

@@ -113,7 +113,7 @@ enum { kBelfryRaftChanged = 3 };
  * from now on. */
 enum { kBelfryRaftBroken = 4 };
 
-/* The upper half of a term says when the group was recovered last (replica_log.h). */
+/* The upper half of a term says when the group was recovered last (raft_log.h). */
 enum { kBelfryRaftRecoveryShift = 32 };
 
 /* The same, with a term of the others: they have recovered the group without this member. */

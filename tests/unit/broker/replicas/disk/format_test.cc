@@ -43,7 +43,7 @@ class Alone final : private GroupHost::Owner {
     publish.topic = topic;
     const std::string payload = "payload " + std::to_string(sequence);
     publish.payload = payload;
-    GroupLog& log = *driver_->Find(5);
+    ReplicaStore& log = *driver_->Find(5);
     core::Append append{.topic = log.led()->Create(topic, {.replay = core::ReplayKind::kDisk}),
                         .producer_id = "p",
                         .sequences = {{sequence, 1}}};
@@ -53,7 +53,7 @@ class Alone final : private GroupHost::Owner {
     return store::TextOf(around_.listener.WaitFor(last_waiter_));
   }
   std::vector<std::string> ReadAll(std::string_view topic) {
-    GroupLog& log = *driver_->Find(5);
+    ReplicaStore& log = *driver_->Find(5);
     std::promise<core::ReadAnswer> answer;
     log.Read({.topic = log.led()->Find(topic)},
              [&](core::ReadAnswer read) { answer.set_value(std::move(read)); });

@@ -159,7 +159,7 @@ class GroupDriverTest : public testing::Test {
     }));
     return leader;
   }
-  GroupLog& LogOf(size_t node) { return *drivers_.at(node)->Find(kGroup); }
+  ReplicaStore& LogOf(size_t node) { return *drivers_.at(node)->Find(kGroup); }
   // Null also if the node does not lead.
   Ref<const core::ReplayTopic> TopicAt(size_t node, std::string_view name) {
     const auto log = LogOf(node).led();
@@ -170,7 +170,7 @@ class GroupDriverTest : public testing::Test {
   std::string Publish(std::string_view topic, uint64_t first, uint32_t count) {
     std::string text;
     EXPECT_TRUE(WaitFor([&] {
-      GroupLog& log = LogOf(Leader());
+      ReplicaStore& log = LogOf(Leader());
       Ref<const core::ReplayTopic> handle;
       if (const auto led = log.led())
         handle = led->Create(topic, {.replay = core::ReplayKind::kDisk});
@@ -493,7 +493,7 @@ TEST_F(GroupDriverTest, ALeaderWithoutAMajorityStoresNothing) {
     topic = TopicAt(leader, "a");
     return static_cast<bool>(topic);
   }));
-  GroupLog& log = LogOf(leader);
+  ReplicaStore& log = LogOf(leader);
   {
     MutexLock lock(mutex_);
     there_ = {leader};

@@ -2,7 +2,7 @@
 //
 // Also covers segment_files.h, raft_records.h and raft_log_rows.h. Power cuts at each write are in
 // tests/sim/copies.h.
-#include "broker/replicas/disk/stored_replica_log.h"
+#include "broker/replicas/disk/stored_raft_log.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -30,20 +30,20 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-class StoredReplicaLogTest : public testing::Test {
+class StoredRaftLogTest : public testing::Test {
  protected:
   static constexpr uint64_t kSegmentBytes = 2000;
 
   Status Open() {
     log_.reset();
-    auto opened = StoredReplicaLog::Open(
+    auto opened = StoredRaftLog::Open(
         directory_, [] { return uint64_t{7}; }, kSegmentBytes, around_.log);
     if (!opened.ok()) return opened.status();
     log_ = *std::move(opened);
     return {};
   }
   void Append(GroupId group, const LogEntry& entry) {
-    const ReplicaLog::Change change{
+    const RaftLog::Change change{
         .group = group, .ballot = {.term = entry.term, .vote = 7}, .entries = {&entry, 1}};
     log_->Store({&change, 1}, /*sync=*/false);
   }
@@ -107,10 +107,10 @@ class StoredReplicaLogTest : public testing::Test {
   test::TempFolder folder_;
   const std::string directory_ = folder_.Path("log");
   store::LogSurroundings around_;
-  std::unique_ptr<StoredReplicaLog> log_;
+  std::unique_ptr<StoredRaftLog> log_;
 };
 
-TEST_F(StoredReplicaLogTest, HasWhatAModelHasAfterEachRestart) {
+TEST_F(StoredRaftLogTest, HasWhatAModelHasAfterEachRestart) {
   struct Model {
     LogIndex begin = 0;
     Term term = 1;
@@ -139,9 +139,9 @@ TEST_F(StoredReplicaLogTest, HasWhatAModelHasAfterEachRestart) {
       model.entries.erase(model.entries.begin(), model.entries.begin() + static_cast<int>(some));
     } else {
       model = {.begin = model.begin + 100, .term = model.term + 1};
-      const ReplicaLog::Change change{.group = group,
-                                      .ballot = {.term = model.term},
-                                      .begin = ReplicaLog::Run{model.begin, model.term}};
+      const RaftLog::Change change{.group = group,
+                                   .ballot = {.term = model.term},
+                                   .begin = RaftLog::Run{model.begin, model.term}};
       log_->Store({&change, 1}, /*sync=*/true);
     }
     if (step % 97 != 0) continue;
@@ -154,7 +154,7 @@ TEST_F(StoredReplicaLogTest, HasWhatAModelHasAfterEachRestart) {
   }
 }
 
-TEST_F(StoredReplicaLogTest, AnIdleGroupKeepsNoOldSegmentsAlive) {
+TEST_F(StoredRaftLogTest, AnIdleGroupKeepsNoOldSegmentsAlive) {
   ASSERT_EQ(Open(), Status());
   log_->Reclaim(/*has_room=*/true);
   Append(1, {1, 1, "idle"});
@@ -169,7 +169,7 @@ TEST_F(StoredReplicaLogTest, AnIdleGroupKeepsNoOldSegmentsAlive) {
   EXPECT_TRUE(log_->Load(2).Has(200, 1));
 }
 
-TEST_F(StoredReplicaLogTest, CopiesNoEntriesUntilTheDiskHasRoom) {
+TEST_F(StoredRaftLogTest, CopiesNoEntriesUntilTheDiskHasRoom) {
   ASSERT_EQ(Open(), Status());
   log_->Reclaim(/*has_room=*/false);
   Append(1, {1, 1, "idle"});
@@ -184,7 +184,7 @@ TEST_F(StoredReplicaLogTest, CopiesNoEntriesUntilTheDiskHasRoom) {
   EXPECT_THAT(EntriesOf(1), ElementsAre("1/1 idle"));
 }
 
-TEST_F(StoredReplicaLogTest, FreesTheRoomOfALongLogWithoutFurtherWrites) {
+TEST_F(StoredRaftLogTest, FreesTheRoomOfALongLogWithoutFurtherWrites) {
   ASSERT_EQ(Open(), Status());
   for (LogIndex index = 1; index <= 30; ++index) Append(1, {index, 1, std::string(2000, 'x')});
   log_->Forget(1, 30);
@@ -192,7 +192,7 @@ TEST_F(StoredReplicaLogTest, FreesTheRoomOfALongLogWithoutFurtherWrites) {
   EXPECT_EQ(Segments().size(), 1u);
 }
 
-TEST_F(StoredReplicaLogTest, AWriteThatWasCutOffIsGoneAsAWhole) {
+TEST_F(StoredRaftLogTest, AWriteThatWasCutOffIsGoneAsAWhole) {
   ASSERT_EQ(Open(), Status());
   Append(1, {1, 1, "kept"});
   for (const size_t missing : {1, 16, 17, 40, 70}) {
@@ -210,7 +210,7 @@ TEST_F(StoredReplicaLogTest, AWriteThatWasCutOffIsGoneAsAWhole) {
   EXPECT_THAT(EntriesOf(1), ElementsAre("1/1 kept"));
 }
 
-TEST_F(StoredReplicaLogTest, SoIsOneWhoseLastSectorsAreZeros) {
+TEST_F(StoredRaftLogTest, SoIsOneWhoseLastSectorsAreZeros) {
   ASSERT_EQ(Open(), Status());
   Append(1, {1, 1, "kept"});
   Append(1, {2, 1, std::string(1200, 'x')});
@@ -222,7 +222,7 @@ TEST_F(StoredReplicaLogTest, SoIsOneWhoseLastSectorsAreZeros) {
   EXPECT_THAT(EntriesOf(1), ElementsAre("1/1 kept"));
 }
 
-TEST_F(StoredReplicaLogTest, SegmentsThatAreNewerThanTheirListAreRefused) {
+TEST_F(StoredRaftLogTest, SegmentsThatAreNewerThanTheirListAreRefused) {
   ASSERT_EQ(Open(), Status());
   Append(1, {1, 1, "first"});
   log_.reset();
@@ -235,7 +235,7 @@ TEST_F(StoredReplicaLogTest, SegmentsThatAreNewerThanTheirListAreRefused) {
   EXPECT_THAT(MessageOf(Open()), HasSubstr("newer than the list"));
 }
 
-TEST_F(StoredReplicaLogTest, AnyFlippedBitIsRefused) {
+TEST_F(StoredRaftLogTest, AnyFlippedBitIsRefused) {
   ASSERT_EQ(Open(), Status());
   Append(1, {1, 1, "data"});
   log_.reset();
@@ -253,7 +253,7 @@ TEST_F(StoredReplicaLogTest, AnyFlippedBitIsRefused) {
   EXPECT_EQ(Open(), Status());
 }
 
-TEST_F(StoredReplicaLogTest, ASegmentThatIsMissingOrShorterIsRefused) {
+TEST_F(StoredRaftLogTest, ASegmentThatIsMissingOrShorterIsRefused) {
   ASSERT_EQ(Open(), Status());
   for (LogIndex index = 1; index <= 2; ++index) Append(1, {index, 1, std::string(2000, 'x')});
   log_.reset();
@@ -270,7 +270,7 @@ TEST_F(StoredReplicaLogTest, ASegmentThatIsMissingOrShorterIsRefused) {
   EXPECT_EQ(EntriesOf(1).size(), 2u);
 }
 
-TEST_F(StoredReplicaLogTest, MigratesRowsAlsoAfterAnInterruptedAttempt) {
+TEST_F(StoredRaftLogTest, MigratesRowsAlsoAfterAnInterruptedAttempt) {
   const std::string large(3000, 'x');
   WriteOldRows({{11, 2, large}, {12, 4, ""}, {13, 4, "last"}});
   ASSERT_EQ(store::MakeFolder(directory_ + "/segments"), Status());
@@ -293,13 +293,13 @@ TEST_F(StoredReplicaLogTest, MigratesRowsAlsoAfterAnInterruptedAttempt) {
   EXPECT_EQ(left.size, 0u);
 }
 
-TEST_F(StoredReplicaLogTest, RowsWithAHoleAreRefused) {
+TEST_F(StoredRaftLogTest, RowsWithAHoleAreRefused) {
   WriteOldRows({{11, 2, "first"}, {13, 4, "last"}});
   EXPECT_EQ(Open().code(), StatusCode::kDataLoss);
   EXPECT_FALSE(std::filesystem::exists(directory_ + "/segments"));
 }
 
-TEST_F(StoredReplicaLogTest, ANewerFormatIsRefused) {
+TEST_F(StoredRaftLogTest, ANewerFormatIsRefused) {
   WriteRows([](store::RocksStore& rows, rocksdb::WriteBatch& batch) {
     batch.Put(rows.state(), store::SliceOf(store::kFormatKey),
               store::EncodeFormat({.version = 5, .store = 7}));

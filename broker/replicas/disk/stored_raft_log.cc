@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/disk/stored_replica_log.h"
+#include "broker/replicas/disk/stored_raft_log.h"
 
 #include <fmt/format.h>
 
@@ -47,7 +47,7 @@ Status MustNotVote(const std::string& directory, const Status& why) {
 
 }  // namespace
 
-StatusOr<std::unique_ptr<StoredReplicaLog>> StoredReplicaLog::Open(
+StatusOr<std::unique_ptr<StoredRaftLog>> StoredRaftLog::Open(
     const std::string& directory, const std::function<uint64_t()>& random, uint64_t segment_bytes,
     observability::Log& log) {
   auto lock = store::DirectoryLock::Take(directory);
@@ -72,7 +72,7 @@ StatusOr<std::unique_ptr<StoredReplicaLog>> StoredReplicaLog::Open(
     return FailedPrecondition(
         fmt::format("{} was written by a newer release; start that one", directory));
   }
-  std::unique_ptr<StoredReplicaLog> own(new StoredReplicaLog(
+  std::unique_ptr<StoredRaftLog> own(new StoredRaftLog(
       directory, *std::move(lock), *std::move(opened), format->store, segment_bytes, log));
   const Status read = format->version == kFormatWithSegments ? own->Replay() : own->Migrate();
   if (!read.ok()) return MustNotVote(directory, read);
@@ -85,10 +85,9 @@ StatusOr<std::unique_ptr<StoredReplicaLog>> StoredReplicaLog::Open(
   return own;
 }
 
-StoredReplicaLog::StoredReplicaLog(std::string directory,
-                                   std::unique_ptr<store::DirectoryLock> lock,
-                                   std::unique_ptr<store::RocksStore> store, uint64_t id,
-                                   uint64_t segment_bytes, observability::Log& log)
+StoredRaftLog::StoredRaftLog(std::string directory, std::unique_ptr<store::DirectoryLock> lock,
+                             std::unique_ptr<store::RocksStore> store, uint64_t id,
+                             uint64_t segment_bytes, observability::Log& log)
     : directory_(std::move(directory)),
       lock_(std::move(lock)),
       store_(std::move(store)),
@@ -98,7 +97,7 @@ StoredReplicaLog::StoredReplicaLog(std::string directory,
       segment_bytes_(segment_bytes),
       files_(*store_->db().GetEnv(), directory_ + std::string(kSegmentsFolder)) {}
 
-Status StoredReplicaLog::Replay() {
+Status StoredRaftLog::Replay() {
   const std::string manifest = Note(kManifestNote);
   if (manifest.empty()) return DataLoss("the list of its segments is missing");
   Status status = files_.Replay(manifest, [this](std::string_view record, RecordPlace place) {
@@ -113,7 +112,7 @@ Status StoredReplicaLog::Replay() {
 }
 
 // Also of a new directory. Nothing counts until the format is written, so a crash only repeats it.
-Status StoredReplicaLog::Migrate() {
+Status StoredRaftLog::Migrate() {
   const std::string folder = directory_ + std::string(kSegmentsFolder);
   std::error_code ignored;
   std::filesystem::remove_all(folder, ignored);
@@ -134,7 +133,7 @@ Status StoredReplicaLog::Migrate() {
   return {};
 }
 
-Status StoredReplicaLog::CopyRows() {
+Status StoredRaftLog::CopyRows() {
   Status status = store::MakeFolder(directory_ + std::string(kSegmentsFolder));
   if (status.ok()) status = store::SyncFolder(directory_);
   if (status.ok()) status = StartSegment();
@@ -152,7 +151,7 @@ Status StoredReplicaLog::CopyRows() {
 
 // ---- notes
 
-std::string StoredReplicaLog::Note(std::string_view name) {
+std::string StoredRaftLog::Note(std::string_view name) {
   const std::string key = NoteKey(name);
   std::string value;
   const rocksdb::Status got = store_->db().Get(store::CheckedReads(), store_->state(), key, &value);
@@ -163,19 +162,19 @@ std::string StoredReplicaLog::Note(std::string_view name) {
   return std::string(*row);
 }
 
-void StoredReplicaLog::SetNote(std::string_view name, std::string_view value) {
+void StoredRaftLog::SetNote(std::string_view name, std::string_view value) {
   rocksdb::WriteBatch batch = store::RocksStore::NewBatch(0);
   PutNote(name, value, batch);
   Require(WriteRows(batch));
 }
 
-void StoredReplicaLog::PutNote(std::string_view name, std::string_view value,
-                               rocksdb::WriteBatch& batch) {
+void StoredRaftLog::PutNote(std::string_view name, std::string_view value,
+                            rocksdb::WriteBatch& batch) {
   const std::string key = NoteKey(name);
   batch.Put(store_->state(), key, store::Seal(key, std::string(value)));
 }
 
-Status StoredReplicaLog::WriteRows(rocksdb::WriteBatch& batch) {
+Status StoredRaftLog::WriteRows(rocksdb::WriteBatch& batch) {
   const Status written =
       store::StatusOf(store_->Write(/*sync=*/true, batch, store::RocksStore::ForAWhile()));
   if (!written.ok()) return written;
@@ -185,16 +184,16 @@ Status StoredReplicaLog::WriteRows(rocksdb::WriteBatch& batch) {
 
 // ---- the logs
 
-ReplicaLog::Stored StoredReplicaLog::Load(GroupId group) {
+RaftLog::Stored StoredRaftLog::Load(GroupId group) {
   const auto found = records_.groups().find(group);
   return found == records_.groups().end() ? Stored() : found->second.stored;
 }
 
-bool StoredReplicaLog::Add(std::string_view head, std::string_view body) {
+bool StoredRaftLog::Add(std::string_view head, std::string_view body) {
   return records_.Apply(head, files_.Add(head, body));
 }
 
-bool StoredReplicaLog::Add(const Change& change) {
+bool StoredRaftLog::Add(const Change& change) {
   bool fits = Mutated(Mutant::kPromiseNotLogged) ||
               Add(RaftRecords::BallotRecord(change.group, change.ballot));
   if (change.begin) fits = fits && Add(RaftRecords::BeginRecord(change.group, *change.begin));
@@ -204,7 +203,7 @@ bool StoredReplicaLog::Add(const Change& change) {
   return fits;
 }
 
-void StoredReplicaLog::Store(std::span<const Change> changes, bool sync) {
+void StoredRaftLog::Store(std::span<const Change> changes, bool sync) {
   for (const Change& change : changes) BELFRY_CHECK(Add(change));
   const bool is_first_promise = sync && mark_ < began_;
   if (is_first_promise) BELFRY_CHECK(Add(RaftRecords::MarkRecord(began_)));
@@ -213,7 +212,7 @@ void StoredReplicaLog::Store(std::span<const Change> changes, bool sync) {
   has_promised_ = has_promised_ || sync;
 }
 
-void StoredReplicaLog::RaiseMark() {
+void StoredRaftLog::RaiseMark() {
   if (!std::exchange(has_promised_, false)) return;
   BELFRY_CHECK(Add(RaftRecords::MarkRecord(mark_ + 1)));
   Write(/*sync=*/true);
@@ -221,13 +220,13 @@ void StoredReplicaLog::RaiseMark() {
   ++mark_;
 }
 
-void StoredReplicaLog::Forget(GroupId group, LogIndex through) {
+void StoredRaftLog::Forget(GroupId group, LogIndex through) {
   if (through <= Load(group).runs.front().first) return;
   BELFRY_CHECK(Add(RaftRecords::ForgetRecord(group, through)));
   Write(/*sync=*/false);
 }
 
-void StoredReplicaLog::Write(bool sync) {
+void StoredRaftLog::Write(bool sync) {
   Require(files_.Write(sync));
   if (is_segment_full()) {
     RetireSegments();
@@ -237,8 +236,8 @@ void StoredReplicaLog::Write(bool sync) {
   }
 }
 
-void StoredReplicaLog::Read(GroupId group, LogIndex from,
-                            const std::function<bool(const LogEntry&)>& take) {
+void StoredRaftLog::Read(GroupId group, LogIndex from,
+                         const std::function<bool(const LogEntry&)>& take) {
   const auto found = records_.groups().find(group);
   if (found == records_.groups().end() || from <= found->second.begin()) return;
   const auto& places = found->second.places;
@@ -247,7 +246,7 @@ void StoredReplicaLog::Read(GroupId group, LogIndex from,
   }
 }
 
-LogEntry StoredReplicaLog::ReadEntry(RecordPlace place) {
+LogEntry StoredRaftLog::ReadEntry(RecordPlace place) {
   const StatusOr<std::string_view> record = files_.Read(place);
   if (!record.ok()) store::FailStop(log_, "a read", directory_, MessageOf(record.status()));
   return RaftRecords::DecodeEntry(*record);
@@ -255,25 +254,25 @@ LogEntry StoredReplicaLog::ReadEntry(RecordPlace place) {
 
 // ---- segments
 
-Status StoredReplicaLog::StartSegment() {
+Status StoredRaftLog::StartSegment() {
   if (Status started = files_.StartSegment(segment_bytes_); !started.ok()) return started;
   for (const std::string& record : records_.Checkpoint()) files_.Add(record);
   return files_.Write(/*sync=*/true);
 }
 
-Status StoredReplicaLog::StoreManifest(rocksdb::WriteBatch batch) {
+Status StoredRaftLog::StoreManifest(rocksdb::WriteBatch batch) {
   PutNote(kManifestNote, files_.Manifest(), batch);
   if (Status written = WriteRows(batch); !written.ok()) return written;
   files_.DeleteRetired();
   return {};
 }
 
-void StoredReplicaLog::Reclaim(bool has_room) {
+void StoredRaftLog::Reclaim(bool has_room) {
   has_room_ = has_room;
   if (RetireSegments()) SyncSegments();
 }
 
-bool StoredReplicaLog::RetireSegments() {
+bool StoredRaftLog::RetireSegments() {
   bool may_copy = has_room_;
   int retired = 0;
   while (retired < kDeletionsMax && files_.oldest() != files_.newest()) {
@@ -289,13 +288,13 @@ bool StoredReplicaLog::RetireSegments() {
   return retired != 0;
 }
 
-void StoredReplicaLog::SyncSegments() {
+void StoredRaftLog::SyncSegments() {
   // First the records that have moved or removed the entries of retired segments.
   Require(is_segment_full() ? StartSegment() : files_.Sync());
   Require(StoreManifest(store::RocksStore::NewBatch(0)));
 }
 
-void StoredReplicaLog::MoveEntriesOf(uint32_t segment) {
+void StoredRaftLog::MoveEntriesOf(uint32_t segment) {
   for (const auto& [id, group] : records_.groups()) {
     // Copies, because each move changes the place of its entry.
     for (const RecordPlace place : group.places) {
@@ -306,11 +305,11 @@ void StoredReplicaLog::MoveEntriesOf(uint32_t segment) {
   }
 }
 
-void StoredReplicaLog::Require(const Status& written) const {
+void StoredRaftLog::Require(const Status& written) const {
   if (!written.ok()) store::FailStop(log_, "a write", directory_, MessageOf(written));
 }
 
-void StoredReplicaLog::CheckDisk() const {
+void StoredRaftLog::CheckDisk() const {
   if (const std::string why = probe_.Look(); !why.empty()) {
     store::FailStop(log_, "a sync", directory_, why);
   }

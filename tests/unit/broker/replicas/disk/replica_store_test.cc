@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/disk/group_log.h"
+#include "broker/replicas/disk/replica_store.h"
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@
 namespace belfry::replicas {
 namespace {
 
-TEST(GroupLogTest, ALogWhoseTermEndedWhileItWasOpenedGivesNoValues) {
+TEST(ReplicaStoreTest, ALogWhoseTermEndedWhileItWasOpenedGivesNoValues) {
   const test::TempFolder folder;
   store::LogSurroundings around;
   store::KeeperThread keepers;
@@ -25,15 +25,15 @@ TEST(GroupLogTest, ALogWhoseTermEndedWhileItWasOpenedGivesNoValues) {
                                        .read = at_once,
                                        .keepers = keepers,
                                        .clock = around.clock};
-  const auto opened = GroupLog::Open({.directory = folder.path(),
-                                      .store_id = 1,
-                                      .options = {.free_min = 1 << 20, .ballast = 0},
-                                      .listener = around.listener,
-                                      .clock = around.clock,
-                                      .log = around.log,
-                                      .threads = threads});
+  const auto opened = ReplicaStore::Open({.directory = folder.path(),
+                                          .store_id = 1,
+                                          .options = {.free_min = 1 << 20, .ballast = 0},
+                                          .listener = around.listener,
+                                          .clock = around.clock,
+                                          .log = around.log,
+                                          .threads = threads});
   ASSERT_TRUE(opened.ok());
-  GroupLog& log = **opened;
+  ReplicaStore& log = **opened;
   const auto read_in = [&](Term term) {
     log.Lead(term);
     std::optional<ErrorCode> error;

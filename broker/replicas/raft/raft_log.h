@@ -54,9 +54,9 @@ struct Ballot {
   bool operator==(const Ballot&) const = default;
 };
 
-class ReplicaLog {
+class RaftLog {
  public:
-  virtual ~ReplicaLog() = default;
+  virtual ~RaftLog() = default;
 
   // Entries from here to the next run are of this term.
   struct Run {

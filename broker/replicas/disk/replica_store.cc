@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/disk/group_log.h"
+#include "broker/replicas/disk/replica_store.h"
 
 #include <fmt/format.h>
 
@@ -39,7 +39,7 @@ std::string ReplacedIn(const std::string& directory) { return directory + "/repl
 
 // ---- entries
 
-std::string GroupLog::Encode(Term term, uint64_t token, const rocksdb::WriteBatch& changes) {
+std::string ReplicaStore::Encode(Term term, uint64_t token, const rocksdb::WriteBatch& changes) {
   std::string data;
   data.reserve(changes.GetDataSize() + 17);
   store::PutNumber(data, static_cast<uint8_t>(Entry::Kind::kChanges));
@@ -49,7 +49,7 @@ std::string GroupLog::Encode(Term term, uint64_t token, const rocksdb::WriteBatc
   return data;
 }
 
-std::string GroupLog::EncodeForget(LogIndex through, uint64_t token) {
+std::string ReplicaStore::EncodeForget(LogIndex through, uint64_t token) {
   std::string data;
   store::PutNumber(data, static_cast<uint8_t>(Entry::Kind::kForget));
   store::PutNumber(data, through);
@@ -57,7 +57,7 @@ std::string GroupLog::EncodeForget(LogIndex through, uint64_t token) {
   return data;
 }
 
-GroupLog::Entry GroupLog::Decode(std::string_view data) {
+ReplicaStore::Entry ReplicaStore::Decode(std::string_view data) {
   Entry entry;
   if (data.empty()) return entry;
   if (const auto members = ReadMemberChange(data)) {
@@ -80,7 +80,8 @@ GroupLog::Entry GroupLog::Decode(std::string_view data) {
 
 // ---- the copy
 
-StatusOr<GroupLog::Opened> GroupLog::OpenCopy(const std::string& path, observability::Log& log) {
+StatusOr<ReplicaStore::Opened> ReplicaStore::OpenCopy(const std::string& path,
+                                                      observability::Log& log) {
   auto opened = store::RocksStore::Open(path, log, store::RocksStore::Size::kOneOfMany);
   if (!opened.ok()) return opened.status();
   Opened copy{.store = std::move(opened->store)};
@@ -111,7 +112,7 @@ StatusOr<GroupLog::Opened> GroupLog::OpenCopy(const std::string& path, observabi
   return copy;
 }
 
-StatusOr<std::unique_ptr<GroupLog>> GroupLog::Open(Around around) {
+StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(Around around) {
   if (Status made = store::MakeFolder(around.directory); !made.ok()) return made;
   const std::string path = PathIn(around.directory);
   std::error_code unknown;
@@ -127,10 +128,10 @@ StatusOr<std::unique_ptr<GroupLog>> GroupLog::Open(Around around) {
   }
   auto opened = OpenCopy(path, around.log);
   if (!opened.ok()) return opened.status();
-  return std::unique_ptr<GroupLog>(new GroupLog(std::move(around), *std::move(opened)));
+  return std::unique_ptr<ReplicaStore>(new ReplicaStore(std::move(around), *std::move(opened)));
 }
 
-void GroupLog::Take(Opened opened) {
+void ReplicaStore::Take(Opened opened) {
   {
     MutexLock lock(reading_);
     store_ = std::move(opened.store);
@@ -142,17 +143,17 @@ void GroupLog::Take(Opened opened) {
   SetMembers(std::move(opened.members));
 }
 
-GroupMembers GroupLog::members() const {
+GroupMembers ReplicaStore::members() const {
   MutexLock lock(mutex_);
   return members_;
 }
 
-void GroupLog::SetMembers(GroupMembers members) {
+void ReplicaStore::SetMembers(GroupMembers members) {
   MutexLock lock(mutex_);
   members_ = std::move(members);
 }
 
-bool GroupLog::Replace(const std::string& path, MemberId self, bool began, Term term) {
+bool ReplicaStore::Replace(const std::string& path, MemberId self, bool began, Term term) {
   if (logs_ != 0) return false;
   {
     const auto arrived = OpenCopy(path, around_.log);
@@ -171,7 +172,7 @@ bool GroupLog::Replace(const std::string& path, MemberId self, bool began, Term 
   return true;
 }
 
-bool GroupLog::Clear() {
+bool ReplicaStore::Clear() {
   if (logs_ != 0) return false;
   const std::string folder = around_.directory + "/empty";
   std::error_code ignored;
@@ -192,7 +193,7 @@ bool GroupLog::Clear() {
   return true;
 }
 
-bool GroupLog::Recover(std::span<const LogEntry> rest, const GroupMember& self, Term term) {
+bool ReplicaStore::Recover(std::span<const LogEntry> rest, const GroupMember& self, Term term) {
   if (logs_ != 0) return false;
   Apply(rest);
   MutexLock lock(replacing_);
@@ -213,7 +214,7 @@ bool GroupLog::Recover(std::span<const LogEntry> rest, const GroupMember& self, 
   return true;
 }
 
-void GroupLog::PutInPlace(const std::string& path) {
+void ReplicaStore::PutInPlace(const std::string& path) {
   MutexLock lock(replacing_);
   {
     MutexLock read(reading_);
@@ -234,7 +235,7 @@ void GroupLog::PutInPlace(const std::string& path) {
   Take(*std::move(opened));
 }
 
-void GroupLog::Apply(std::span<const LogEntry> entries) {
+void ReplicaStore::Apply(std::span<const LogEntry> entries) {
   const LogEntry* unwritten = nullptr;
   for (const LogEntry& entry : entries) {
     // What was applied before a crash comes again.
@@ -265,7 +266,7 @@ void GroupLog::Apply(std::span<const LogEntry> entries) {
   Write(batch, *unwritten);
 }
 
-void GroupLog::Write(rocksdb::WriteBatch& batch, const LogEntry& last) {
+void ReplicaStore::Write(rocksdb::WriteBatch& batch, const LogEntry& last) {
   const LogIndex applied =
       core::Mutated(core::Mutant::kAppliedTwice) ? last.index / 4 * 4 : last.index;
   batch.Put(store_->state(), store::SliceOf(kAppliedKey),
@@ -278,7 +279,7 @@ void GroupLog::Write(rocksdb::WriteBatch& batch, const LogEntry& last) {
   if (!written.ok()) store::FailStop(around_.log, "a write", around_.directory, written.ToString());
 }
 
-bool GroupLog::Flush() {
+bool ReplicaStore::Flush() {
   MutexLock lock(replacing_);
   const rocksdb::Status flushed = core::Mutated(core::Mutant::kFlushesParts)
                                       ? store_->db().Flush({}, store_->state())
@@ -289,14 +290,14 @@ bool GroupLog::Flush() {
   return false;
 }
 
-std::optional<core::ReadAnswer> GroupLog::ReadCopy(const core::ReadRequest& request) {
+std::optional<core::ReadAnswer> ReplicaStore::ReadCopy(const core::ReadRequest& request) {
   MutexLock lock(reading_);
   return reader_ == nullptr ? std::nullopt : reader_->Read(request);
 }
 
 // ---- leading
 
-void GroupLog::Lead(Term term) {
+void ReplicaStore::Lead(Term term) {
   store::DiskLogOptions options = around_.options;
   options.directory = around_.directory;
   auto opened = store::DiskLog::OpenShared(
@@ -330,7 +331,7 @@ void GroupLog::Lead(Term term) {
   led.ReportHeldValues();
 }
 
-void GroupLog::Yield() {
+void ReplicaStore::Yield() {
   std::shared_ptr<store::DiskLog> inner;
   {
     MutexLock lock(mutex_);
@@ -340,16 +341,16 @@ void GroupLog::Yield() {
   if (inner) inner->StepDown();
 }
 
-const rocksdb::WriteBatch* GroupLog::Plan(Term term) {
+const rocksdb::WriteBatch* ReplicaStore::Plan(Term term) {
   const auto log = InnerOf(term);
   return log ? log->Plan() : nullptr;
 }
 
-void GroupLog::Finish(Term term) {
+void ReplicaStore::Finish(Term term) {
   if (const auto log = InnerOf(term)) log->Finish();
 }
 
-void GroupLog::StepDown(Term term) {
+void ReplicaStore::StepDown(Term term) {
   {
     MutexLock lock(mutex_);
     ended_term_ = std::max(ended_term_, term);
@@ -357,35 +358,35 @@ void GroupLog::StepDown(Term term) {
   if (const auto log = InnerOf(term)) log->StepDown();
 }
 
-std::shared_ptr<store::DiskLog> GroupLog::InnerOf(Term term) const {
+std::shared_ptr<store::DiskLog> ReplicaStore::InnerOf(Term term) const {
   MutexLock lock(mutex_);
   return term_ == term ? inner_ : nullptr;
 }
 
-std::shared_ptr<store::DiskLog> GroupLog::inner() const {
+std::shared_ptr<store::DiskLog> ReplicaStore::inner() const {
   MutexLock lock(mutex_);
   return inner_;
 }
 
 // ---- what the leader has
 
-void GroupLog::Append(core::Append append) {
+void ReplicaStore::Append(core::Append append) {
   if (const auto log = inner()) return log->Append(std::move(append));
   store::RefuseAtOnce(append, ErrorCode::kOwnerAway, around_.listener);
 }
 
-void GroupLog::Read(core::ReadRequest request, std::function<void(core::ReadAnswer)> done) {
+void ReplicaStore::Read(core::ReadRequest request, std::function<void(core::ReadAnswer)> done) {
   if (const auto log = inner()) return log->Read(std::move(request), std::move(done));
   around_.threads.leads([done = std::move(done)] { done({.error = ErrorCode::kOwnerAway}); });
 }
 
-void GroupLog::Locate(Ref<const ReplayTopic> topic, core::Landmark landmark,
-                      std::function<void(ErrorCode, core::Offset)> done) {
+void ReplicaStore::Locate(Ref<const ReplayTopic> topic, core::Landmark landmark,
+                          std::function<void(ErrorCode, core::Offset)> done) {
   if (const auto log = inner()) return log->Locate(std::move(topic), landmark, std::move(done));
   around_.threads.leads([done = std::move(done)] { done(ErrorCode::kOwnerAway, 0); });
 }
 
-core::StorePosition GroupLog::committed() const {
+core::StorePosition ReplicaStore::committed() const {
   const auto log = inner();
   return {around_.store_id, log ? log->committed().sequence : 0};
 }

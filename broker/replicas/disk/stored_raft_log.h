@@ -23,7 +23,7 @@
 #include "broker/observability/logging.h"
 #include "broker/replicas/disk/raft_records.h"
 #include "broker/replicas/disk/segment_files.h"
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 #include "broker/store/directory_lock.h"
 #include "broker/store/rocks_store.h"
 #include "broker/store/write_probe.h"
@@ -31,13 +31,13 @@
 
 namespace belfry::replicas {
 
-class StoredReplicaLog final : public ReplicaLog {
+class StoredRaftLog final : public RaftLog {
  public:
   // Makes the directory if there is none: then this is a new member, whose id `random` gives.
-  static StatusOr<std::unique_ptr<StoredReplicaLog>> Open(const std::string& directory,
-                                                          const std::function<uint64_t()>& random,
-                                                          uint64_t segment_bytes,
-                                                          observability::Log& log);
+  static StatusOr<std::unique_ptr<StoredRaftLog>> Open(const std::string& directory,
+                                                       const std::function<uint64_t()>& random,
+                                                       uint64_t segment_bytes,
+                                                       observability::Log& log);
 
   // Of this store: the member that it has promised for.
   uint64_t id() const { return id_; }
@@ -68,9 +68,9 @@ class StoredReplicaLog final : public ReplicaLog {
             const std::function<bool(const LogEntry&)>& take) override;
 
  private:
-  StoredReplicaLog(std::string directory, std::unique_ptr<store::DirectoryLock> lock,
-                   std::unique_ptr<store::RocksStore> store, uint64_t id, uint64_t segment_bytes,
-                   observability::Log& log);
+  StoredRaftLog(std::string directory, std::unique_ptr<store::DirectoryLock> lock,
+                std::unique_ptr<store::RocksStore> store, uint64_t id, uint64_t segment_bytes,
+                observability::Log& log);
   Status Replay();
   Status Migrate();
   Status CopyRows();

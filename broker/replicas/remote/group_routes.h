@@ -26,9 +26,9 @@
 
 namespace belfry::replicas {
 
-class GroupLogs {
+class GroupRoutes {
  public:
-  GroupLogs(core::Node& node, const Clock& clock, Duration patience);
+  GroupRoutes(core::Node& node, const Clock& clock, Duration patience);
 
   // See LogRequests::MoveBy.
   void MoveBy(LogRequests::Places& places);

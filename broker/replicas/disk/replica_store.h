@@ -41,7 +41,7 @@
 #include "broker/observability/logging.h"
 #include "broker/replicas/disk/copy_reader.h"
 #include "broker/replicas/disk/group_members.h"
-#include "broker/replicas/raft/replica_log.h"
+#include "broker/replicas/raft/raft_log.h"
 #include "broker/store/disk_log.h"
 #include "broker/store/rocks_store.h"
 #include "broker/store/topic_store.h"
@@ -51,7 +51,7 @@
 
 namespace belfry::replicas {
 
-class GroupLog final : public core::MessageLog {
+class ReplicaStore final : public core::MessageLog {
  public:
   struct Around {
     // Of the group; made if there is none.
@@ -65,7 +65,7 @@ class GroupLog final : public core::MessageLog {
     // They end before this does.
     const store::GroupThreads& threads;
   };
-  static StatusOr<std::unique_ptr<GroupLog>> Open(Around around);
+  static StatusOr<std::unique_ptr<ReplicaStore>> Open(Around around);
 
   // What an entry says.
   struct Entry {
@@ -149,7 +149,9 @@ class GroupLog final : public core::MessageLog {
   };
   static StatusOr<Opened> OpenCopy(const std::string& path, observability::Log& log);
 
-  GroupLog(Around around, Opened opened) : around_(std::move(around)) { Take(std::move(opened)); }
+  ReplicaStore(Around around, Opened opened) : around_(std::move(around)) {
+    Take(std::move(opened));
+  }
   void Take(Opened opened);
   // The store in `path` is the copy from now on.
   void PutInPlace(const std::string& path);

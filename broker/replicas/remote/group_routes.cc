@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/remote/group_logs.h"
+#include "broker/replicas/remote/group_routes.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 
 namespace belfry::replicas {
 
-GroupLogs::GroupLogs(core::Node& node, const Clock& clock, Duration patience) : node_(node) {
+GroupRoutes::GroupRoutes(core::Node& node, const Clock& clock, Duration patience) : node_(node) {
   for (uint32_t id = 1; id < groups_.size(); ++id) {
     groups_[id] = std::make_unique<Group>();
     // No node has a name with a blank.
@@ -20,15 +20,15 @@ GroupLogs::GroupLogs(core::Node& node, const Clock& clock, Duration patience) : 
   }
 }
 
-void GroupLogs::MoveOn() {
+void GroupRoutes::MoveOn() {
   for (uint32_t id = 1; id < groups_.size(); ++id) groups_[id]->log->requests().MoveOn();
 }
 
-void GroupLogs::MoveBy(LogRequests::Places& places) {
+void GroupRoutes::MoveBy(LogRequests::Places& places) {
   for (uint32_t id = 1; id < groups_.size(); ++id) groups_[id]->log->requests().MoveBy(places);
 }
 
-void GroupLogs::ReadFirstFrom(const ReadCopy& copy) {
+void GroupRoutes::ReadFirstFrom(const ReadCopy& copy) {
   for (uint32_t id = 1; id < groups_.size(); ++id) {
     groups_[id]->log->ReadFirstFrom([copy, id](const core::ReadRequest& request, auto done) {
       return copy(id, request, std::move(done));
@@ -36,12 +36,13 @@ void GroupLogs::ReadFirstFrom(const ReadCopy& copy) {
   }
 }
 
-std::string_view GroupLogs::LeaderOf(std::string_view topic, uint64_t replicas) const {
+std::string_view GroupRoutes::LeaderOf(std::string_view topic, uint64_t replicas) const {
   const std::string* const leader = groups_[ShardMap::GroupOf(topic, replicas)]->leader;
   return leader == nullptr ? std::string_view() : *leader;
 }
 
-bool GroupLogs::OnService(std::string_view node_id, const peer::v1::Service& service, Instant now) {
+bool GroupRoutes::OnService(std::string_view node_id, const peer::v1::Service& service,
+                            Instant now) {
   const auto& leads = service.leads();
   auto node = leaders_.find(node_id);
   if (node == leaders_.end()) {
@@ -77,7 +78,7 @@ bool GroupLogs::OnService(std::string_view node_id, const peer::v1::Service& ser
   return moved;
 }
 
-void GroupLogs::Connect(Group& group, Instant now) {
+void GroupRoutes::Connect(Group& group, Instant now) {
   LogRequests& requests = group.log->requests();
   requests.OnDown(now);
   const std::string* const leader = group.leader;
@@ -88,14 +89,14 @@ void GroupLogs::Connect(Group& group, Instant now) {
   TellLogsBack(node_, group.name);
 }
 
-void GroupLogs::OnUp(std::string_view node_id, LogsAt at, Instant now) {
+void GroupRoutes::OnUp(std::string_view node_id, LogsAt at, Instant now) {
   there_.insert_or_assign(std::string(node_id), at);
   for (const auto& group : groups_) {
     if (group != nullptr && group->led && *group->leader.load() == node_id) Connect(*group, now);
   }
 }
 
-void GroupLogs::OnDown(std::string_view node_id, Instant now) {
+void GroupRoutes::OnDown(std::string_view node_id, Instant now) {
   const auto there = there_.find(node_id);
   if (there == there_.end()) return;
   there_.erase(there);
@@ -106,7 +107,7 @@ void GroupLogs::OnDown(std::string_view node_id, Instant now) {
   }
 }
 
-Status GroupLogs::OnAnswer(peer::v1::LogsAnswer answer) {
+Status GroupRoutes::OnAnswer(peer::v1::LogsAnswer answer) {
   const uint32_t group = RemoteLog::GroupOf(answer.id());
   if (group == 0 || group >= groups_.size()) {
     return InvalidArgument("a peer answered for a group that there is not");
@@ -114,11 +115,11 @@ Status GroupLogs::OnAnswer(peer::v1::LogsAnswer answer) {
   return groups_[group]->log->requests().OnAnswer(std::move(answer));
 }
 
-void GroupLogs::EndTurn() {
+void GroupRoutes::EndTurn() {
   for (uint32_t id = 1; id < groups_.size(); ++id) groups_[id]->log->requests().EndTurn();
 }
 
-void GroupLogs::Tick(Instant now) {
+void GroupRoutes::Tick(Instant now) {
   for (uint32_t id = 1; id < groups_.size(); ++id) {
     Group& group = *groups_[id];
     LogRequests& requests = group.log->requests();
@@ -130,18 +131,18 @@ void GroupLogs::Tick(Instant now) {
   }
 }
 
-std::optional<LogsAt> GroupLogs::Find(std::string_view node_id) const {
+std::optional<LogsAt> GroupRoutes::Find(std::string_view node_id) const {
   const auto there = there_.find(node_id);
   return there == there_.end() ? std::nullopt : std::optional(there->second);
 }
 
-bool GroupLogs::all_up() const {
+bool GroupRoutes::all_up() const {
   return std::all_of(groups_.begin() + 1, groups_.end(), [](const auto& group) {
     return group->leader == nullptr || group->log->requests().up();
   });
 }
 
-std::vector<std::string> GroupLogs::Problems(const std::set<uint64_t>& replicas) const {
+std::vector<std::string> GroupRoutes::Problems(const std::set<uint64_t>& replicas) const {
   size_t waiting = 0;
   for (uint32_t id = 1; id < groups_.size(); ++id) {
     const Group& group = *groups_[id];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/remote/group_logs.h"
+#include "broker/replicas/remote/group_routes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,11 +14,11 @@ using std::chrono::seconds;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-class GroupLogsTest : public testing::Test {
+class GroupRoutesTest : public testing::Test {
  protected:
-  GroupLogsTest() {
-    logs_.OnUp("a", &a_, Now());
-    logs_.OnUp("b", &b_, Now());
+  GroupRoutesTest() {
+    routes_.OnUp("a", &a_, Now());
+    routes_.OnUp("b", &b_, Now());
   }
 
   Instant Now() { return node_.clock.Now(); }
@@ -29,45 +29,45 @@ class GroupLogsTest : public testing::Test {
       service.add_leads()->set_group(ShardMap::GroupOf("t", 3));
       service.mutable_leads(0)->set_term(term);
     }
-    return logs_.OnService(node, service, Now());
+    return routes_.OnService(node, service, Now());
   }
   void AskForHistory() {
-    logs_.Of("t", 3).List({FilterKind::kLiteral, "t"}, core::ReplayCatalog::Want::kLogs,
-                          [this](const core::ReplayCatalog::Listing& listing) {
-                            answers_.push_back(std::string(ErrorCodeName(listing.error)));
-                          });
+    routes_.Of("t", 3).List({FilterKind::kLiteral, "t"}, core::ReplayCatalog::Want::kLogs,
+                            [this](const core::ReplayCatalog::Listing& listing) {
+                              answers_.push_back(std::string(ErrorCodeName(listing.error)));
+                            });
     node_.Settle();
   }
   size_t Asked(test::RecordingConnection& connection) {
-    logs_.EndTurn();
+    routes_.EndTurn();
     return connection.Take(cluster::PeerStream::kLogs).size();
   }
 
   test::HandDrivenNode node_;
-  GroupLogs logs_{node_.node, node_.clock, seconds(3)};
+  GroupRoutes routes_{node_.node, node_.clock, seconds(3)};
   test::RecordingConnection a_;
   test::RecordingConnection b_;
   std::vector<std::string> answers_;
 };
 
-TEST_F(GroupLogsTest, WhatIsAskedGoesWhereTheLeaderIs) {
+TEST_F(GroupRoutesTest, WhatIsAskedGoesWhereTheLeaderIs) {
   AskForHistory();
   EXPECT_EQ(Asked(a_) + Asked(b_), 0u) << "nobody leads yet";
   EXPECT_TRUE(Leads("a", 1));
-  EXPECT_EQ(logs_.LeaderOf("t", 3), "a");
+  EXPECT_EQ(routes_.LeaderOf("t", 3), "a");
   EXPECT_EQ(Asked(a_), 1u);
   EXPECT_TRUE(Leads("b", 2));
   EXPECT_EQ(Asked(b_), 1u) << "it had no answer";
   EXPECT_FALSE(Leads("a", 1)) << "old news";
-  EXPECT_EQ(logs_.LeaderOf("t", 3), "b");
+  EXPECT_EQ(routes_.LeaderOf("t", 3), "b");
   EXPECT_THAT(answers_, IsEmpty());
 }
 
-TEST_F(GroupLogsTest, ARequestNamesTheLeadershipThatItIsFor) {
+TEST_F(GroupRoutesTest, ARequestNamesTheLeadershipThatItIsFor) {
   AskForHistory();
   for (const uint64_t term : {1, 3}) {
     Leads("a", term);
-    logs_.EndTurn();
+    routes_.EndTurn();
     const std::vector<std::string> sent = a_.Take(cluster::PeerStream::kLogs);
     ASSERT_EQ(sent.size(), 1u);
     peer::v1::LogsRequest request;
@@ -78,7 +78,7 @@ TEST_F(GroupLogsTest, ARequestNamesTheLeadershipThatItIsFor) {
   }
 }
 
-TEST_F(GroupLogsTest, OneThatLeadsAgainIsAskedAgain) {
+TEST_F(GroupRoutesTest, OneThatLeadsAgainIsAskedAgain) {
   Leads("a", 1);
   AskForHistory();
   EXPECT_EQ(Asked(a_), 1u);
@@ -86,20 +86,20 @@ TEST_F(GroupLogsTest, OneThatLeadsAgainIsAskedAgain) {
   EXPECT_EQ(Asked(a_), 1u);
 }
 
-TEST_F(GroupLogsTest, WithoutALeaderNobodyWaitsForLong) {
+TEST_F(GroupRoutesTest, WithoutALeaderNobodyWaitsForLong) {
   // However long this node has been there, the first leader may just be being chosen.
   node_.clock.Advance(seconds(10));
-  logs_.Tick(Now());
+  routes_.Tick(Now());
   AskForHistory();
-  logs_.Tick(Now());
+  routes_.Tick(Now());
   EXPECT_THAT(answers_, IsEmpty());
   Leads("a", 1);
-  EXPECT_TRUE(logs_.all_up());
+  EXPECT_TRUE(routes_.all_up());
   Leads("a", 0);
-  EXPECT_FALSE(logs_.all_up());
-  EXPECT_EQ(logs_.Problems({3}).size(), 1u);
+  EXPECT_FALSE(routes_.all_up());
+  EXPECT_EQ(routes_.Problems({3}).size(), 1u);
   node_.clock.Advance(seconds(3));
-  logs_.Tick(Now());
+  routes_.Tick(Now());
   EXPECT_THAT(answers_, ElementsAre("OWNER_AWAY"));
   AskForHistory();
   EXPECT_THAT(answers_, ElementsAre("OWNER_AWAY", "OWNER_AWAY")) << "at once";
