@@ -157,7 +157,7 @@ class Cluster {
     } else if (dice < 685) {
       node.Do([&] { node.replicas->SendCommitNotices(); });
     } else if (dice < 785) {
-      node.Tick();
+      node.Do([&] { node.replicas->Tick(); });
     } else if (dice < 915) {
       Propose(node);
     } else if (dice < 920) {
@@ -292,6 +292,7 @@ class Cluster {
         if (state.role == Role::kBroken) cluster.Fail(fmt::format("member {} is broken", id));
       }
     }
+    // Enough time has passed for commit notices, too.
     void Tick() {
       Do([this] {
         replicas->SendCommitNotices();

@@ -442,7 +442,7 @@ void GroupHost::TakeInput() {
       if (copy.led_term != 0) replicas_->Resign(group);
       StepDown(group, copy);
     }
-    ReclaimLog();
+    raft_log_->Reclaim(space_.free_bytes());
     next_tick_ = now + options_.tick;
     return;
   }
@@ -473,7 +473,7 @@ void GroupHost::Tick() {
     raft_log_->CheckDisk();
     raft_log_->RaiseMark();
   }
-  ReclaimLog();
+  raft_log_->Reclaim(space_.free_bytes());
   replicas_->Tick();
   CampaignForOrphans();
   exchange_.Tick();
@@ -510,10 +510,6 @@ bool GroupHost::IsFull() {
   space_.Look();
   full_ = space_.full();
   return space_.free_bytes() < space_.watermark() / 4;
-}
-
-void GroupHost::ReclaimLog() {
-  raft_log_->Reclaim(/*has_room=*/space_.free_bytes() > 4 * options_.log_bytes);
 }
 
 void GroupHost::Propose() {

@@ -255,7 +255,6 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   void TakeInput();
   // The disk has no room for what others send: this node is as good as away, until it has.
   bool IsFull();
-  void ReclaimLog();
   void Propose();
   void SendDueCommitNotices();
   void Tick();

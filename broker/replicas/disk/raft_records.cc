@@ -153,13 +153,22 @@ void RaftRecords::Truncate(Group& group, LogIndex last) {
   while (runs.size() > 1 && runs.back().first > last) runs.pop_back();
 }
 
+uint64_t RaftRecords::LiveBytesIn(uint32_t segment) const {
+  const auto found = usage_.find(segment);
+  return found == usage_.end() ? 0 : found->second.bytes;
+}
+
 void RaftRecords::Count(RecordPlace place) {
-  ++entries_in_[place.segment];
+  Usage& usage = usage_[place.segment];
+  ++usage.entries;
+  usage.bytes += place.size;
   live_bytes_ += place.size;
 }
 
 void RaftRecords::Release(RecordPlace place) {
-  if (--entries_in_.at(place.segment) == 0) entries_in_.erase(place.segment);
+  Usage& usage = usage_.at(place.segment);
+  usage.bytes -= place.size;
+  if (--usage.entries == 0) usage_.erase(place.segment);
   live_bytes_ -= place.size;
 }
 

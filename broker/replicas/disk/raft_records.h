@@ -58,9 +58,9 @@ class RaftRecords {
   uint64_t mark() const { return mark_; }
   // Of the entries that are still needed.
   uint64_t live_bytes() const { return live_bytes_; }
-  bool HasEntriesIn(uint32_t segment) const { return entries_in_.contains(segment); }
+  uint64_t LiveBytesIn(uint32_t segment) const;
   // False: a checkpoint lists entries that no record has brought.
-  bool HasAllEntries() const { return !HasEntriesIn(0); }
+  bool HasAllEntries() const { return !usage_.contains(0); }
 
  private:
   bool ApplyEntry(Group& group, LogIndex index, Term term, RecordPlace place);
@@ -73,7 +73,12 @@ class RaftRecords {
 
   std::map<GroupId, Group> groups_;
   uint64_t mark_ = 0;
-  std::map<uint32_t, uint64_t> entries_in_;
+  struct Usage {
+    uint64_t entries = 0;
+    uint64_t bytes = 0;
+  };
+  // Of the segments that have entries.
+  std::map<uint32_t, Usage> usage_;
   uint64_t live_bytes_ = 0;
 };
 

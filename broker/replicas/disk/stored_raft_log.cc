@@ -267,20 +267,23 @@ Status StoredRaftLog::StoreManifest(rocksdb::WriteBatch batch) {
   return {};
 }
 
-void StoredRaftLog::Reclaim(bool has_room) {
-  has_room_ = has_room;
+void StoredRaftLog::Reclaim(uint64_t free_bytes) {
+  free_bytes_ = free_bytes;
   if (RetireSegments()) SyncSegments();
 }
 
 bool StoredRaftLog::RetireSegments() {
-  bool may_copy = has_room_;
+  bool has_copied = false;
   int retired = 0;
   while (retired < kDeletionsMax && files_.oldest() != files_.newest()) {
-    if (records_.HasEntriesIn(files_.oldest())) {
+    if (const uint64_t live = records_.LiveBytesIn(files_.oldest()); live != 0) {
       const uint64_t allowed = 2 * records_.live_bytes() + kSpareSegments * segment_bytes_;
-      if (!may_copy || files_.bytes() <= allowed) break;
+      // The next segment has to fit, too.
+      const bool has_room = live + segment_bytes_ <= free_bytes_;
+      if (has_copied || !has_room || files_.bytes() <= allowed) break;
       MoveEntriesOf(files_.oldest());
-      may_copy = false;
+      free_bytes_ -= live;
+      has_copied = true;
     }
     files_.RetireOldest();
     ++retired;
@@ -290,7 +293,8 @@ bool StoredRaftLog::RetireSegments() {
 
 void StoredRaftLog::SyncSegments() {
   // First the records that have moved or removed the entries of retired segments.
-  Require(is_segment_full() ? StartSegment() : files_.Sync());
+  Require(files_.Sync());
+  if (is_segment_full()) Require(StartSegment());
   Require(StoreManifest(store::RocksStore::NewBatch(0)));
 }
 

@@ -57,9 +57,9 @@ class StoredRaftLog final : public RaftLog {
   uint64_t began() const { return began_; }
   // If anything was promised since it rose last.
   void RaiseMark();
-  // Deletes a few segments that are not needed any more. Call it regularly. `has_room`: until the
-  // next call, the entries that keep a segment alive may be copied.
-  void Reclaim(bool has_room);
+  // Deletes a few segments that are not needed any more. Call it regularly, with the room on the
+  // disk: the entries that keep a segment alive are copied only if they fit.
+  void Reclaim(uint64_t free_bytes);
 
   Stored Load(GroupId group) override;
   void Store(std::span<const Change> changes, bool sync) override;
@@ -108,7 +108,8 @@ class StoredRaftLog final : public RaftLog {
   uint64_t began_ = 0;
   // Since the mark rose last.
   bool has_promised_ = false;
-  bool has_room_ = false;
+  // As of the last Reclaim, less the copies since.
+  uint64_t free_bytes_ = 0;
 };
 
 }  // namespace belfry::replicas

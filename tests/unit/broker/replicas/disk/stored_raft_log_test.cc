@@ -33,6 +33,7 @@ using testing::HasSubstr;
 class StoredRaftLogTest : public testing::Test {
  protected:
   static constexpr uint64_t kSegmentBytes = 2000;
+  static constexpr uint64_t kPlenty = 1 << 20;
 
   Status Open() {
     log_.reset();
@@ -146,7 +147,7 @@ TEST_F(StoredRaftLogTest, HasWhatAModelHasAfterEachRestart) {
     }
     if (step % 97 != 0) continue;
     ASSERT_EQ(Open(), Status());
-    log_->Reclaim(/*has_room=*/true);
+    log_->Reclaim(kPlenty);
     for (const auto& [id, expected] : models) {
       ASSERT_EQ(EntriesOf(id), expected.entries) << "step " << step;
       ASSERT_EQ(log_->Load(id).last, expected.begin + expected.entries.size());
@@ -156,7 +157,7 @@ TEST_F(StoredRaftLogTest, HasWhatAModelHasAfterEachRestart) {
 
 TEST_F(StoredRaftLogTest, AnIdleGroupKeepsNoOldSegmentsAlive) {
   ASSERT_EQ(Open(), Status());
-  log_->Reclaim(/*has_room=*/true);
+  log_->Reclaim(kPlenty);
   Append(1, {1, 1, "idle"});
   for (LogIndex index = 1; index <= 200; ++index) {
     Append(2, {index, 1, std::string(500, 'x')});
@@ -171,7 +172,7 @@ TEST_F(StoredRaftLogTest, AnIdleGroupKeepsNoOldSegmentsAlive) {
 
 TEST_F(StoredRaftLogTest, CopiesNoEntriesUntilTheDiskHasRoom) {
   ASSERT_EQ(Open(), Status());
-  log_->Reclaim(/*has_room=*/false);
+  log_->Reclaim(kSegmentBytes);
   Append(1, {1, 1, "idle"});
   const std::filesystem::path first = Segments().front();
   for (LogIndex index = 1; index <= 40; ++index) {
@@ -179,16 +180,28 @@ TEST_F(StoredRaftLogTest, CopiesNoEntriesUntilTheDiskHasRoom) {
     log_->Forget(2, index);
   }
   EXPECT_EQ(Segments().front(), first);
-  for (int tick = 0; tick < 10; ++tick) log_->Reclaim(/*has_room=*/true);
+  for (int tick = 0; tick < 10; ++tick) log_->Reclaim(kSegmentBytes + 100);
   EXPECT_EQ(Segments().size(), 1u);
   EXPECT_THAT(EntriesOf(1), ElementsAre("1/1 idle"));
+}
+
+TEST_F(StoredRaftLogTest, ASegmentThatCopiesFillIsClosed) {
+  ASSERT_EQ(Open(), Status());
+  Append(1, {1, 1, std::string(kSegmentBytes, 'i')});
+  for (LogIndex index = 1; index <= 10; ++index) {
+    Append(2, {index, 1, std::string(kSegmentBytes, 'x')});
+    log_->Forget(2, index);
+  }
+  log_->Reclaim(kPlenty);
+  EXPECT_NE(Segments().front().filename(), "00000001.seg");
+  EXPECT_LT(BytesOf(Segments().back()).size(), kSegmentBytes);
 }
 
 TEST_F(StoredRaftLogTest, FreesTheRoomOfALongLogWithoutFurtherWrites) {
   ASSERT_EQ(Open(), Status());
   for (LogIndex index = 1; index <= 30; ++index) Append(1, {index, 1, std::string(2000, 'x')});
   log_->Forget(1, 30);
-  for (int tick = 0; tick < 10; ++tick) log_->Reclaim(/*has_room=*/false);
+  for (int tick = 0; tick < 10; ++tick) log_->Reclaim(/*free_bytes=*/0);
   EXPECT_EQ(Segments().size(), 1u);
 }
 
