@@ -193,15 +193,7 @@ Status ClusterHost::ShareLogs(core::Node& node, store::TopicCatalog& own,
   logs_ = std::make_unique<replicas::SharedLogs>(
       node, *here, clock_,
       replicas::SharedLogsOptions{
-          .node_id = config_.node.id,
-          .nodes = settings_->homes(),
-          .any_alone = [&own] { return replicas::OneAlone(*own.rules()).has_value(); },
-          .replicas =
-              [this] { return replicas_ == nullptr ? std::set<uint64_t>() : replicas_->Wanted(); },
-          .read_copy =
-              [this](uint32_t group, const auto& request, auto done) {
-                return replicas_ != nullptr && replicas_->ReadCopy(group, request, std::move(done));
-              }});
+          .node_id = config_.node.id, .nodes = settings_->homes(), .copies = replicas_.get()});
   if (replicas_ != nullptr) replicas_->ForwardThrough(*logs_);
   node.replay = logs_.get();
   dispatcher_ = &dispatcher;
@@ -224,6 +216,7 @@ Status ClusterHost::ShareSettings(store::TopicCatalog& own) {
        .data_dir = config_.node.data_dir,
        .topics = own,
        .logs = *this,
+       .announcer = *this,
        .clock = clock_,
        .log = log_,
        .post = [&reactor = reactors_.front()->reactor()](auto work) {
@@ -302,6 +295,7 @@ void ClusterHost::OpenReplicas(core::Node& node, store::TopicCatalog& own,
                                              .clock = clock_,
                                              .log = log_,
                                              .settings = *settings_,
+                                             .announcer = *this,
                                              .reactor = reactors_.front()->reactor()});
   if (opened.ok()) {
     replicas_ = *std::move(opened);
@@ -357,7 +351,7 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
   mesh_ = std::make_unique<cluster::Mesh>(reactors_.front()->broker(), dialer_, clock_,
                                           std::move(membership), options);
   if (logs_ != nullptr) mesh_->Share(*logs_);
-  if (changes_ != nullptr) changes_->Join(*mesh_, [this] { AnnounceService(); });
+  if (changes_ != nullptr) changes_->Join(*mesh_);
   replicas::GroupRecovery::Nodes& nodes = *this;
   recovery_ = std::make_unique<replicas::GroupRecovery>(nodes, clock_, log_);
   mesh_->AnswerLooksBy([this, answer = std::move(answer_look_)](
@@ -388,7 +382,7 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
   }
   reactors_.front()->reactor().AddProducer(this);
   if (replicas_ != nullptr) {
-    const Status joined = replicas_->Join(*mesh_, [this] { AnnounceService(); });
+    const Status joined = replicas_->Join(*mesh_);
     if (joined.code() == StatusCode::kFailedPrecondition) return joined;
     if (!joined.ok()) GoWithoutCopies(joined);
   }
@@ -424,7 +418,7 @@ void ClusterHost::Post(std::function<void()> work) {
 }
 
 void ClusterHost::OnTurnEnd() {
-  if (stopped_) return;
+  if (phase_ == Phase::kStopped) return;
   // In this order: what is written last is sent first, and publishers wait for outcomes.
   if (replicas_ != nullptr) replicas_->EndTurn();
   mesh_->EndTurn();
@@ -504,7 +498,7 @@ void ClusterHost::UpdateView() {
   }
   now->peers = mesh_->Peers();
   if (settings_ != nullptr) AddNeverSeen(config_.node.id, settings_->nodes(), now->peers);
-  if (logs_ != nullptr) now->log_problems = logs_->Problems();
+  if (logs_ != nullptr) now->log_problems = LogProblems();
   const std::string why =
       replicas_ == nullptr || !no_copies_.empty() ? no_copies_ : replicas_->problem();
   if (!why.empty()) now->log_problems.push_back(why);
@@ -590,14 +584,22 @@ void ClusterHost::CompareClocks(View& now) const {
   }
 }
 
-bool ClusterHost::TakesClients() const {
-  return *closed_ == ErrorCode::kNone && !turns_clients_away_;
+std::vector<std::string> ClusterHost::LogProblems() const {
+  std::vector<std::string> problems =
+      logs_->GroupProblems(replicas_ == nullptr ? std::set<uint64_t>() : replicas_->Wanted());
+  const std::vector<std::string> absent = logs_->AbsentHomes();
+  if (absent.empty() || !replicas::OneAlone(*settings_->options().topics.rules())) return problems;
+  for (const std::string& node_id : absent) {
+    problems.push_back(
+        fmt::format("the topics with replay that node {} keeps wait for it", node_id));
+  }
+  return problems;
 }
 
 void ClusterHost::AnnounceService() {
-  if (stopped_) return;
+  if (phase_ == Phase::kStopped) return;
   peer::v1::Service service;
-  service.set_clients(TakesClients());
+  service.set_clients(*closed_ == ErrorCode::kNone && phase_ == Phase::kServing);
   service.set_drained(*closed_ == ErrorCode::kNodeDrained);
   service.set_relays(config_.relays_redis());
   if (replicas_ != nullptr && no_copies_.empty()) replicas_->FillService(service);
@@ -636,11 +638,11 @@ void ClusterHost::LogChanges(const View& before, const View& now) {
       log_.Info("peer up", {{"peer", peer.node_id}, {"address", peer.peer_address}});
     } else if (peer.left() && !had_left) {
       log_.Info("peer has stopped, as planned", {{"peer", peer.node_id}});
-    } else if (was_up && !peer.up() && !peer.left() && !leaving_) {
+    } else if (was_up && !peer.up() && !peer.left() && phase_ < Phase::kLeaving) {
       log_.Warn("peer lost",
                 {{"peer", peer.node_id}, {"address", peer.peer_address}, {"why", peer.problem}});
-    } else if (!peer.up() && !peer.left() && !leaving_ && !peer.peer_address.empty() &&
-               !peer.problem.empty() && new_problem) {
+    } else if (!peer.up() && !peer.left() && phase_ < Phase::kLeaving &&
+               !peer.peer_address.empty() && !peer.problem.empty() && new_problem) {
       missing_links_.Warn(
           "no link to a peer",
           {{"peer", peer.node_id}, {"address", peer.peer_address}, {"why", peer.problem}});
@@ -726,7 +728,7 @@ void ClusterHost::AddProblems(std::vector<std::string>& reasons) const {
 
 void ClusterHost::TurnClientsAway() {
   reactors_.front()->reactor().Post([this] {
-    turns_clients_away_ = true;
+    phase_ = Phase::kDraining;
     AnnounceService();
     if (replicas_ != nullptr) replicas_->StepDown();
   });
@@ -738,7 +740,7 @@ void ClusterHost::HoldLogs() {
 
 void ClusterHost::Leave() {
   reactors_.front()->reactor().Post([this] {
-    leaving_ = true;
+    phase_ = Phase::kLeaving;
     mesh_->Stop();
     Tick();
   });
@@ -749,7 +751,7 @@ void ClusterHost::Stop() {
   if (replicas_ != nullptr) replicas_->Stop();
   if (mesh_ == nullptr) return;
   reactors_.front()->reactor().Post([this] {
-    stopped_ = true;
+    phase_ = Phase::kStopped;
     tick_.Cancel();
     if (changes_ != nullptr) changes_->Stop();
     recovery_->Stop();

@@ -56,6 +56,7 @@ std::vector<config::TopicRule> TopicsInForce(const config::Config& config);
 
 class ClusterHost final : private reactor::TurnEnd,
                           private replicas::MovableLogs,
+                          private replicas::ServiceAnnouncer,
                           private replicas::GroupRecovery::Nodes {
  public:
   // What others see of it, as of the last tick.
@@ -179,6 +180,9 @@ class ClusterHost final : private reactor::TurnEnd,
   void Stop();
 
  private:
+  // In this order. kStopped: the stores are about to go, and must not be used.
+  enum class Phase : uint8_t { kServing, kDraining, kLeaving, kStopped };
+
   // ShareLogs' part for what is set at run time.
   Status ShareSettings(store::TopicCatalog& own);
   // See MembershipOptions::logs_digest.
@@ -207,9 +211,9 @@ class ClusterHost final : private reactor::TurnEnd,
   void UpdateView();
   void AnnounceEndpoints();
   bool HasCaughtUp(const View& now);
-  bool TakesClients() const;
-  // The others, of this node.
-  void AnnounceService();
+  void AnnounceService() override;
+  // What keeps topics with replay away from this node.
+  std::vector<std::string> LogProblems() const;
   void WarnOfCertificate() const;
   void LogRefusals();
   void CompareClocks(View& now) const;
@@ -258,10 +262,8 @@ class ClusterHost final : private reactor::TurnEnd,
   std::string own_endpoint_;
   frontend::admin::ClientEndpoints* endpoints_ = nullptr;
   std::atomic<ErrorCode>* closed_ = nullptr;
-  bool turns_clients_away_ = false;
-  bool leaving_ = false;
-  // Of reactor 0: the stores are about to go, and are not asked any more.
-  bool stopped_ = false;
+  // Of reactor 0.
+  Phase phase_ = Phase::kServing;
   std::atomic<bool> left_{false};
 
   mutable Mutex view_mutex_;

@@ -88,13 +88,13 @@ void GroupFormation::Reconcile(const Sizes& wanted) {
   if (found.empty() || !options_.settings.agreed()) return;
   founders_.insert(found.begin(), found.end());
   // Before other nodes hear of later settings of this one.
-  options_.listener.Announce();
+  options_.announcer.AnnounceService();
   Enter(Phase::kStarting, [this, found] { return StoreAndStart(found); });
 }
 
 void GroupFormation::OnStepDone(const Status& status) {
   phase_ = Phase::kIdle;
-  if (status.ok()) return options_.listener.Announce();
+  if (status.ok()) return options_.announcer.AnnounceService();
   SetProblem(MessageOf(status));
   const bool has_groups = started_ != nullptr;
   options_.driver.log.Error(has_groups ? "no copies here of topics that ask for another number"

@@ -29,6 +29,7 @@
 #include "broker/replicas/disk/group_driver.h"
 #include "broker/replicas/keepers.h"
 #include "broker/replicas/member_tracker.h"
+#include "broker/replicas/settings/service_announcer.h"
 #include "broker/replicas/settings/settings_exchange.h"
 #include "broker/store/on_demand_worker.h"
 #include "common/mutex.h"
@@ -40,8 +41,6 @@ class GroupFormation {
  public:
   class Listener {
    public:
-    // Other nodes have to hear of this node's member or founders. On reactor 0.
-    virtual void Announce() = 0;
     // This node's first groups have started. On any thread.
     virtual void OnFirstGroups() = 0;
 
@@ -56,6 +55,7 @@ class GroupFormation {
     MemberTracker& members;
     const SettingsExchange& settings;
     reactor::Reactor& reactor;
+    ServiceAnnouncer& announcer;
     Listener& listener;
   };
   // Of groups, in members: 3, 5, both or none.

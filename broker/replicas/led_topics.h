@@ -26,7 +26,7 @@
 
 namespace belfry::replicas {
 
-class LedTopics final : public core::ReplayCatalog {
+class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Catalog {
  public:
   LedTopics(Places& cluster, store::TopicCatalog& own, const ArrivingLogs& arriving,
             core::CommitListener& listener, const Clock& clock, observability::Log& lines)
@@ -35,7 +35,7 @@ class LedTopics final : public core::ReplayCatalog {
         own_(own),
         arriving_(arriving),
         lines_(lines),
-        waiting_([this](std::string_view topic) { return OpenWaited(topic); }, listener, clock) {}
+        waiting_(*this, listener, clock) {}
 
   // The topics of a group get the settings that hold now, which may have changed under another
   // leader. `may_end`: they have changed just now, and what has no log on disk any more goes.
@@ -83,7 +83,7 @@ class LedTopics final : public core::ReplayCatalog {
   Entry OpenAlone(std::string_view topic, const CopyRules::Rules& rules,
                   const TopicSettings& settings);
   // The same for publishes that wait for it.
-  Entry OpenWaited(std::string_view topic);
+  Entry OpenWaited(std::string_view topic) override;
   // What the store that this node has for itself says, as long as logs may be on their way there.
   Entry FindAlone(std::string_view topic, Entry entry) const;
   // The topics of groups that are in memory here.

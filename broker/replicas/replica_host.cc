@@ -34,6 +34,7 @@ ReplicaHost::ReplicaHost(Options options)
                   .members = members_,
                   .settings = options_.settings,
                   .reactor = options_.reactor,
+                  .announcer = options_.announcer,
                   .listener = *this}),
       leaving_(*this, options_.topics),
       arriving_(*this, options_.topics, options_.clock, options_.log),
@@ -58,8 +59,7 @@ void ReplicaHost::Stop() {
   arriving_.Stop();
 }
 
-bool ReplicaHost::ReadCopy(uint32_t group, const core::ReadRequest& request,
-                           std::function<void(std::optional<core::ReadAnswer>)> done) {
+bool ReplicaHost::ReadCopy(uint32_t group, const core::ReadRequest& request, Done done) {
   if (options_.topics.rules()->ReplayOf(request.topic->name()) != ReplayKind::kDisk) return false;
   return groups() != nullptr && groups()->ReadCopy(group, request, std::move(done));
 }
@@ -116,11 +116,14 @@ void ReplicaHost::OnFirstGroups() {
 
 // ---- which nodes
 
-Status ReplicaHost::Join(cluster::Mesh& mesh, std::function<void()> on_service) {
+Status ReplicaHost::Join(cluster::Mesh& mesh) {
   mesh_ = &mesh;
-  on_service_ = std::move(on_service);
   mesh.HearReplicasBy([this](std::string_view message) { Receive(message); });
   return formation_.Resume(mesh.membership(), options_.here);
+}
+
+void ReplicaHost::PostAnnouncement() {
+  options_.reactor.Post([this] { options_.announcer.AnnounceService(); });
 }
 
 void ReplicaHost::FillService(peer::v1::Service& service) const {
@@ -173,7 +176,7 @@ void ReplicaHost::Tick() {
   if (!has_groups) return CountCopiesOfOthers();
   ReconcileGroups();
   const std::tuple news(driver().full(), led_.groups_in_memory(), members_.marks().forgetful());
-  if (std::exchange(announced_, news) != news) on_service_();
+  if (std::exchange(announced_, news) != news) options_.announcer.AnnounceService();
   BalanceLeaders();
 }
 
@@ -307,7 +310,7 @@ void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
   }
   if (term != 0) {
     arriving_.Lead(group);
-    options_.reactor.Post(on_service_);
+    PostAnnouncement();
   } else {
     arriving_.Depose(group);
     led_.ForgetMemory(group);
@@ -379,7 +382,7 @@ void ReplicaHost::OnServed(uint32_t place) {
   if (ShardMap::IsHome(place)) led_.OnArrived();
   options_.reactor.Post([this] {
     led_.RetryWaiting();
-    on_service_();
+    options_.announcer.AnnounceService();
   });
 }
 
@@ -396,7 +399,7 @@ void ReplicaHost::OnMembers(GroupId group, const GroupDriver::LeaderView& view) 
     MutexLock lock(mutex_);
     views_[group] = view;
   }
-  options_.reactor.Post(on_service_);
+  PostAnnouncement();
 }
 
 GroupDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {

@@ -17,7 +17,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -54,6 +53,7 @@
 namespace belfry::replicas {
 
 class ReplicaHost final : private Places,
+                          public LocalCopies,
                           private GroupHost::Owner,
                           private GroupFormation::Listener {
  public:
@@ -74,6 +74,7 @@ class ReplicaHost final : private Places,
     const Clock& clock;
     observability::Log& log;
     const SettingsExchange& settings;
+    ServiceAnnouncer& announcer;
     // Reactor 0.
     reactor::Reactor& reactor;
   };
@@ -87,8 +88,7 @@ class ReplicaHost final : private Places,
   // Another node leads a group that is to have them now; `reply` on reactor 0.
   void AnswerLeaving(const peer::v1::LookLeaving& question, cluster::Mesh::Reply reply);
 
-  // `on_service`: FillService has news; on reactor 0.
-  Status Join(cluster::Mesh& mesh, std::function<void()> on_service);
+  Status Join(cluster::Mesh& mesh);
   // It leads nothing any more, and its logs refuse what they are asked.
   void Stop();
   void FillService(peer::v1::Service& service) const;
@@ -99,10 +99,7 @@ class ReplicaHost final : private Places,
   }
   // Null until it has any. It lives until Stop. Thread-safe.
   GroupDriver* groups() const { return formation_.started_driver(); }
-  // History from this node's copy of the group; `done` gets none if it is not there. False: it has
-  // no copy. Thread-safe.
-  bool ReadCopy(uint32_t group, const core::ReadRequest& request,
-                std::function<void(std::optional<core::ReadAnswer>)> done);
+  bool ReadCopy(uint32_t group, const core::ReadRequest& request, Done done) override;
   // These keep topics with a single copy, and at first those with several. Once; thread-safe.
   void SetHomes(const std::vector<std::string>& nodes) { keepers_.SetHomes(nodes); }
   // Numbers of copies for which this node is to have groups. Thread-safe.
@@ -146,7 +143,8 @@ class ReplicaHost final : private Places,
   explicit ReplicaHost(Options options);
   // Only after the store of copies has opened.
   GroupDriver& driver() const { return *formation_.opened_driver(); }
-  void Announce() override { on_service_(); }
+  // From any thread.
+  void PostAnnouncement();
   void OnFirstGroups() override;
   void BalanceLeaders();
   void Send(GroupId group, MemberId to, std::string_view message) override;
@@ -193,7 +191,6 @@ class ReplicaHost final : private Places,
   LedTopics led_;
   const SharedLogs* shared_logs_ = nullptr;
   cluster::Mesh* mesh_ = nullptr;
-  std::function<void()> on_service_;
   // Of reactor 0. A node that starts without groups waits a while for them before it takes clients.
   std::optional<Instant> waiting_since_{};
   // Since when a change of settings waits for groups.

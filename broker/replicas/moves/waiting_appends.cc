@@ -52,7 +52,7 @@ void WaitingAppends::Retry() {
   const Instant now = clock_.Now();
   for (auto each = waiting_.begin(); each != waiting_.end();) {
     auto& [topic, waiting] = *each;
-    const core::ReplayCatalog::Entry entry = open_(topic);
+    const core::ReplayCatalog::Entry entry = catalog_.OpenWaited(topic);
     if (entry.error == ErrorCode::kOwnerAway && now - waiting.since < kArrivalPatience) {
       ++each;
       continue;

@@ -23,10 +23,16 @@ namespace belfry::replicas {
 
 class WaitingAppends final : public core::MessageLog {
  public:
-  // The topic's log. kOwnerAway: it has not arrived yet.
-  using Open = std::function<core::ReplayCatalog::Entry(std::string_view topic)>;
-  WaitingAppends(Open open, core::CommitListener& listener, const Clock& clock)
-      : open_(std::move(open)), listener_(listener), clock_(clock) {}
+  class Catalog {
+   public:
+    // The topic's log. kOwnerAway: it has not arrived yet.
+    virtual core::ReplayCatalog::Entry OpenWaited(std::string_view topic) = 0;
+
+   protected:
+    ~Catalog() = default;
+  };
+  WaitingAppends(Catalog& catalog, core::CommitListener& listener, const Clock& clock)
+      : catalog_(catalog), listener_(listener), clock_(clock) {}
 
   // Appends to it wait.
   Ref<const core::ReplayTopic> HandleOf(std::string_view topic);
@@ -48,7 +54,7 @@ class WaitingAppends final : public core::MessageLog {
     std::vector<core::Append> appends{};
   };
 
-  const Open open_;
+  Catalog& catalog_;
   core::CommitListener& listener_;
   const Clock& clock_;
   std::atomic<bool> any_{false};

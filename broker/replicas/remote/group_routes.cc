@@ -11,12 +11,14 @@
 
 namespace belfry::replicas {
 
-GroupRoutes::GroupRoutes(core::Node& node, const Clock& clock, Duration patience) : node_(node) {
+GroupRoutes::GroupRoutes(core::Node& node, const Clock& clock, Duration patience,
+                         LocalCopies* copies)
+    : node_(node) {
   for (uint32_t id = 1; id < groups_.size(); ++id) {
     groups_[id] = std::make_unique<Group>();
     // No node has a name with a blank.
     groups_[id]->name = fmt::format("group {}", id);
-    groups_[id]->log = std::make_unique<RemoteLog>(node, clock, patience, id);
+    groups_[id]->log = std::make_unique<RemoteLog>(node, clock, patience, id, copies);
   }
 }
 
@@ -26,14 +28,6 @@ void GroupRoutes::MoveOn() {
 
 void GroupRoutes::MoveBy(LogRequests::Places& places) {
   for (uint32_t id = 1; id < groups_.size(); ++id) groups_[id]->log->requests().MoveBy(places);
-}
-
-void GroupRoutes::ReadFirstFrom(const ReadCopy& copy) {
-  for (uint32_t id = 1; id < groups_.size(); ++id) {
-    groups_[id]->log->ReadFirstFrom([copy, id](const core::ReadRequest& request, auto done) {
-      return copy(id, request, std::move(done));
-    });
-  }
 }
 
 std::string_view GroupRoutes::LeaderOf(std::string_view topic, uint64_t replicas) const {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The logs that groups of nodes keep: each is asked where its leader is, wherever that moves. What
-// waits for an answer meanwhile is asked again there, in the old order (LogRequests).
+// Routes requests for topics with copies to the leader of their group, on whichever node. When the
+// leader changes, open requests go to the next one in their order (LogRequests).
 //
 // Lifecycle: made before the node's brokers run. Threads: Confined to the mesh, but for Of, Leader
 // and what a RemoteLog allows. Ownership: as RemoteLog.
@@ -28,16 +28,12 @@ namespace belfry::replicas {
 
 class GroupRoutes {
  public:
-  GroupRoutes(core::Node& node, const Clock& clock, Duration patience);
+  GroupRoutes(core::Node& node, const Clock& clock, Duration patience,
+              LocalCopies* copies = nullptr);
 
   // See LogRequests::MoveBy.
   void MoveBy(LogRequests::Places& places);
   void MoveOn();
-
-  // Of this node's own copies; see RemoteLog::ReadFirstFrom.
-  using ReadCopy = std::function<bool(uint32_t group, const core::ReadRequest& request,
-                                      std::function<void(std::optional<core::ReadAnswer>)> done)>;
-  void ReadFirstFrom(const ReadCopy& copy);
 
   RemoteLog& Of(std::string_view topic, uint64_t replicas) const {
     return *groups_[ShardMap::GroupOf(topic, replicas)]->log;

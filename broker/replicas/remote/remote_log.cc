@@ -143,11 +143,14 @@ void RemoteLog::Append(core::Append append) {
 
 void RemoteLog::Read(core::ReadRequest request, std::function<void(core::ReadAnswer)> done) {
   // Only the leader has the table of recent values.
-  const bool near = copy_ && !request.values && copy_(request, [this, request, done](auto found) {
-                      if (found) return done(*std::move(found));
-                      ReadThere(request, done);
-                    });
-  if (!near) ReadThere(std::move(request), std::move(done));
+  if (copies_ != nullptr && !request.values) {
+    const auto on_read = [this, request, done](std::optional<core::ReadAnswer> found) {
+      if (found) return done(*std::move(found));
+      ReadThere(request, done);
+    };
+    if (copies_->ReadCopy(group_, request, on_read)) return;
+  }
+  ReadThere(std::move(request), std::move(done));
 }
 
 void RemoteLog::ReadThere(core::ReadRequest request, std::function<void(core::ReadAnswer)> done) {

@@ -31,25 +31,33 @@
 
 namespace belfry::replicas {
 
+// This node's copies of groups. Thread-safe.
+class LocalCopies {
+ public:
+  using Done = std::function<void(std::optional<core::ReadAnswer>)>;
+  // Reads history; `done` gets none if the copy lacks it. False: this node has no copy of the
+  // group.
+  virtual bool ReadCopy(uint32_t group, const core::ReadRequest& request, Done done) = 0;
+
+ protected:
+  ~LocalCopies() = default;
+};
+
 class RemoteLog final : public core::MessageLog {
  public:
   static constexpr size_t kAppendBytesMax = 64 << 20;
 
   // `group`: it is of a group of nodes, whose requests can be told from those of others by
-  // GroupOf; 0: of one other node.
-  RemoteLog(core::Node& node, const Clock& clock, Duration patience, uint32_t group = 0)
+  // GroupOf; 0: of one other node. `copies`, if any, are read before the leader is asked.
+  RemoteLog(core::Node& node, const Clock& clock, Duration patience, uint32_t group = 0,
+            LocalCopies* copies = nullptr)
       : node_(node),
         clock_(clock),
+        group_(group),
+        copies_(copies),
         last_taken_over_(uint64_t{group} << kGroupShift),
         last_id_(last_taken_over_ + kTakenOverMax),
         requests_(patience, clock.Now(), /*moves=*/group != 0) {}
-
-  // Reads from a copy that is nearer than the node that is asked; `done` gets none if that has not
-  // got it. False: there is no such copy.
-  using ReadCopy = std::function<bool(const core::ReadRequest& request,
-                                      std::function<void(std::optional<core::ReadAnswer>)> done)>;
-  // Before anybody reads.
-  void ReadFirstFrom(ReadCopy copy) { copy_ = std::move(copy); }
 
   // What another log was asked for, and this one has by now. On the mesh.
   void TakeOver(LogRequest request);
@@ -98,7 +106,8 @@ class RemoteLog final : public core::MessageLog {
 
   core::Node& node_;
   const Clock& clock_;
-  ReadCopy copy_;
+  const uint32_t group_;
+  LocalCopies* const copies_;
   uint64_t last_taken_over_ = 0;
   std::atomic<uint64_t> last_id_{0};
   std::atomic<size_t> append_bytes_{0};

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/replicas/remote/shared_logs.h"
 
-#include <fmt/format.h>
-
 #include <utility>
 
 #include "broker/core/broker.h"
@@ -19,9 +17,8 @@ SharedLogs::SharedLogs(core::Node& node, core::ReplayCatalog& own, const Clock& 
       own_(own),
       options_(std::move(options)),
       homes_({}),
-      groups_(node, clock, options_.patience),
+      groups_(node, clock, options_.patience, options_.copies),
       here_(MakeLog()) {
-  if (options_.read_copy) groups_.ReadFirstFrom(options_.read_copy);
   groups_.MoveBy(*this);
   AddHomes(options_.nodes);
 }
@@ -292,14 +289,12 @@ void SharedLogs::Tick(Instant now) {
   removed_ = std::move(removed);
 }
 
-std::vector<std::string> SharedLogs::Problems() const {
-  std::vector<std::string> problems = groups_.Problems(options_.replicas());
+std::vector<std::string> SharedLogs::AbsentHomes() const {
+  std::vector<std::string> absent;
   for (const auto& [node_id, other] : others_) {
-    if (other->requests().up() || !options_.any_alone()) continue;
-    problems.push_back(
-        fmt::format("the topics with replay that node {} keeps wait for it", node_id));
+    if (!other->requests().up()) absent.push_back(node_id);
   }
-  return problems;
+  return absent;
 }
 
 }  // namespace belfry::replicas

@@ -37,12 +37,8 @@ struct SharedLogsOptions {
   // Where topics with a single copy are; this node need not be among them. None: the cluster has
   // not decided yet (SetHomes).
   std::vector<std::string> nodes;
-  // Whether there are topics that one node alone keeps.
-  std::function<bool()> any_alone = [] { return true; };
-  // How many copies others ask for.
-  std::function<std::set<uint64_t>()> replicas = [] { return std::set<uint64_t>(); };
-  // History from this node's own copies; none: it has none.
-  GroupRoutes::ReadCopy read_copy{};
+  // Null: this node has none.
+  LocalCopies* copies = nullptr;
   // A node that is away for so long is given up by those who wait for its logs.
   Duration patience = std::chrono::seconds(3);
 };
@@ -94,8 +90,12 @@ class SharedLogs final : public core::ReplayCatalog,
   Status OnAnswer(std::string_view node_id, std::string_view message);
   void EndTurn();
   void Tick(Instant now);
-  // What keeps topics away from this node, for people.
-  std::vector<std::string> Problems() const;
+  // Why topics with these numbers of copies are unavailable, for people.
+  std::vector<std::string> GroupProblems(const std::set<uint64_t>& replicas) const {
+    return groups_.Problems(replicas);
+  }
+  // The homes that this node does not reach.
+  std::vector<std::string> AbsentHomes() const;
 
  private:
   // Gathers what nodes answer, on reactor 0.

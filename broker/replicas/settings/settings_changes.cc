@@ -85,12 +85,11 @@ SettingsChanges::SettingsChanges(SettingsExchange& settings)
       founding_(settings),
       file_(settings, nodes_) {}
 
-void SettingsChanges::Join(cluster::Mesh& mesh, std::function<void()> on_service) {
-  settings_.Join(mesh, on_service);
+void SettingsChanges::Join(cluster::Mesh& mesh) {
+  settings_.Join(mesh);
   nodes_.Join(mesh);
   founding_.Join(mesh);
   mesh_ = &mesh;
-  on_service_ = std::move(on_service);
 }
 
 void SettingsChanges::SetFile(std::vector<store::FilterSettings> file) {
@@ -611,7 +610,7 @@ void SettingsChanges::OnMade(const Pointer& change, const StatusOr<SettingChange
     change->result = *result;
     change->spread_until =
         node_.clock.Now() + (change->awaits_moves ? kMovingPatience : kSpreadPatience);
-    on_service_();
+    node_.announcer.AnnounceService();
     Run();
   });
 }

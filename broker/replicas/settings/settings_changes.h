@@ -33,8 +33,7 @@ class SettingsChanges {
 
   explicit SettingsChanges(SettingsExchange& settings);
 
-  // `on_service` tells the others when the settings are new.
-  void Join(cluster::Mesh& mesh, std::function<void()> on_service);
+  void Join(cluster::Mesh& mesh);
   void Tick();
   void SetSeeds(std::vector<cluster::SeedAddresses> seeds) { founding_.SetSeeds(std::move(seeds)); }
   // What another node asks.
@@ -115,7 +114,6 @@ class SettingsChanges {
   Founding founding_;
   FileRules file_;
   cluster::Mesh* mesh_ = nullptr;
-  std::function<void()> on_service_;
   bool stopped_ = false;
   // In the order in which they were asked for.
   std::vector<Pointer> changes_;

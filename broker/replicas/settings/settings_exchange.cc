@@ -53,11 +53,6 @@ SettingsExchange::SettingsExchange(Options options, SharedSettings settings)
 
 std::string SettingsExchange::path() const { return SharedSettings::PathIn(options_.data_dir); }
 
-void SettingsExchange::Join(cluster::Mesh& mesh, std::function<void()> on_service) {
-  mesh_ = &mesh;
-  on_service_ = std::move(on_service);
-}
-
 void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_settings(digest_);
   service.set_file_rules(file_digest_);
@@ -163,7 +158,7 @@ void SettingsExchange::SetFile(std::vector<store::FilterSettings> file) {
     file_ = std::move(file);
   }
   TakeDigests();
-  if (on_service_) on_service_();
+  if (mesh_ != nullptr) options_.announcer.AnnounceService();
 }
 
 peer::v1::SharedSettings SettingsExchange::all() const {
@@ -286,7 +281,7 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
     options_.post([this, taken = status.ok()] {
       taking_ = false;
       if (taken) ask_after_ = options_.clock.Now();
-      on_service_();
+      options_.announcer.AnnounceService();
     });
   };
   options_.topics.Check(merge, delete_messages, [=, this](const Status& status) {
@@ -441,7 +436,7 @@ void SettingsExchange::Edit(const std::function<void(SharedSettings&)>& edit,
                           }
                           Save();
                           options_.post([this, done] {
-                            on_service_();
+                            options_.announcer.AnnounceService();
                             done();
                           });
                         });

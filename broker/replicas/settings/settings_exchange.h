@@ -26,8 +26,10 @@
 #include "broker/cluster/mesh.h"
 #include "broker/observability/logging.h"
 #include "broker/replicas/settings/movable_logs.h"
+#include "broker/replicas/settings/service_announcer.h"
 #include "broker/replicas/settings/shared_settings.h"
 #include "broker/store/topic_catalog.h"
+#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 
@@ -52,16 +54,16 @@ class SettingsExchange {
     std::string data_dir;
     store::TopicCatalog& topics;
     MovableLogs& logs;
+    ServiceAnnouncer& announcer;
     const Clock& clock;
     observability::Log& log;
     // Runs something on reactor 0.
-    std::function<void(std::function<void()>)> post;
+    store::Executor post;
   };
   static StatusOr<std::unique_ptr<SettingsExchange>> Open(Options options);
   const Options& options() const { return options_; }
 
-  // `on_service` tells the others when FillService has something new.
-  void Join(cluster::Mesh& mesh, std::function<void()> on_service);
+  void Join(cluster::Mesh& mesh) { mesh_ = &mesh; }
   void FillService(peer::v1::Service& service) const;
   void Tick();
   // That keep topics with a single copy, by name. None: the cluster has not decided yet.
@@ -152,7 +154,6 @@ class SettingsExchange {
 
   const Options options_;
   cluster::Mesh* mesh_ = nullptr;
-  std::function<void()> on_service_;
   // A question or its answer is under way.
   bool taking_ = false;
   Instant ask_after_{};

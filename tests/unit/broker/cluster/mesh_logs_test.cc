@@ -192,7 +192,7 @@ TEST_F(MeshLogsTest, AReaderMissesNothingWhileItsNodeIsCutOff) {
     town_.Run(seconds(10));
   }
   EXPECT_THAT(cat->sink.Take(), ElementsAre("notice OWNER_AWAY lane 4"));
-  EXPECT_THAT(logs_["c"]->shared().Problems(), ElementsAre(HasSubstr("node b keeps wait for it")));
+  EXPECT_THAT(logs_["c"]->shared().AbsentHomes(), ElementsAre("b"));
   town_.Mend("b", "c");
   town_.Mend("c", "b");
   town_.Run(seconds(5));

@@ -12,8 +12,9 @@ namespace {
 using std::chrono::seconds;
 using testing::ElementsAre;
 
-class WaitingAppendsTest : public testing::Test {
+class WaitingAppendsTest : public testing::Test, private WaitingAppends::Catalog {
  protected:
+  core::ReplayCatalog::Entry OpenWaited(std::string_view) override { return there_; }
   // Their outcomes are waited for by what this returns.
   std::vector<uint64_t> Publish(const Ref<const core::ReplayTopic>& topic, uint64_t first,
                                 uint64_t count) {
@@ -33,8 +34,7 @@ class WaitingAppendsTest : public testing::Test {
 
   store::LogHarness log_{store::DiskKind()};
   core::ReplayCatalog::Entry there_{.error = ErrorCode::kOwnerAway, .replay = true};
-  WaitingAppends waiting_{[this](std::string_view) { return there_; }, log_.listener(),
-                          log_.clock()};
+  WaitingAppends waiting_{*this, log_.listener(), log_.clock()};
 };
 
 TEST_F(WaitingAppendsTest, GoOnInTheirOrderWhenTheLogHasCome) {

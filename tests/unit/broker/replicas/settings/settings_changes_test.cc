@@ -37,7 +37,9 @@ class NoListener final : public core::CommitListener {
 };
 
 // What a node has besides its mesh. Its logs are in memory, also those "on disk".
-class Settings final : public HandDrivenCluster::Extension, private MovableLogs {
+class Settings final : public HandDrivenCluster::Extension,
+                       private MovableLogs,
+                       private ServiceAnnouncer {
  public:
   Settings(HandDrivenCluster::Node& node, const std::string& id, const std::string& folder,
            const std::vector<store::FilterSettings>& file)
@@ -60,6 +62,7 @@ class Settings final : public HandDrivenCluster::Extension, private MovableLogs 
                                           .data_dir = folder,
                                           .topics = topics_,
                                           .logs = *this,
+                                          .announcer = *this,
                                           .clock = node.core.clock,
                                           .log = log_,
                                           .post = [this](std::function<void()> work) {
@@ -69,16 +72,16 @@ class Settings final : public HandDrivenCluster::Extension, private MovableLogs 
     EXPECT_TRUE(opened.ok());
     exchange = *std::move(opened);
     changes = std::make_unique<SettingsChanges>(*exchange);
-    changes->Join(*node.mesh, [this] { TellService(); });
+    changes->Join(*node.mesh);
     node.mesh->AnswerLooksBy([this](const peer::v1::LookQuestion& question, auto reply) {
       changes->Answer(question.settings(), reply);
     });
-    TellService();
+    AnnounceService();
   }
 
   void BeginToStop() {
     stops = true;
-    TellService();
+    AnnounceService();
   }
   // The disk that a topic needs is there from now on.
   void OpenDisk() { disk_.set_value(); }
@@ -139,7 +142,7 @@ class Settings final : public HandDrivenCluster::Extension, private MovableLogs 
     return copies_logs ? Unavailable("copies") : Status();
   }
 
-  void TellService() {
+  void AnnounceService() override {
     peer::v1::Service service;
     service.set_clients(!stops);
     service.set_arrivals(1);
