@@ -364,11 +364,7 @@ Status Application::StartCluster() {
       !status.ok()) {
     return status;
   }
-  stores_.CountCopies(
-      {.full = [this] { return cluster_->copies_full(); },
-       .meter = std::make_unique<CopiesMeter>(replicas::ShardMap::kGroups, [this](uint32_t group) {
-         return cluster_->LedLog(group);
-       })});
+  stores_.CountCopies([this] { return cluster_->copies_stats(); });
   if (cluster_->logs_here() != nullptr) services_.logs = cluster_->logs_here();
   services_.peers = [this] { return cluster_->view()->peers; };
   services_.copies = [this] { return cluster_->view()->copies; };

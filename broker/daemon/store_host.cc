@@ -152,10 +152,7 @@ Status StoreHost::Reload(const std::vector<config::TopicRule>& topics) {
   return done.get_future().get();
 }
 
-void StoreHost::LookAround() {
-  memory_->Trim({});
-  CopiesStats();
-}
+void StoreHost::LookAround() { memory_->Trim({}); }
 
 void StoreHost::Stop() {
   // In the order of dependence: what was asked is done, what was appended is stored and handed on.
@@ -186,27 +183,22 @@ bool StoreHost::idle() const {
          (disk == nullptr || disk->stats().under_way_bytes == 0);
 }
 
-store::StoreStats StoreHost::CopiesStats() const {
-  return copies_.meter == nullptr ? store::StoreStats() : copies_.meter->Stats();
-}
-
 StoreTotals StoreHost::Totals() const {
   StoreTotals totals = TotalsAlone();
   totals.holders = holders_.holders();
   totals.holders_gone = holders_.gone_total();
-  const std::optional<bool> full = copies_.full ? copies_.full() : std::nullopt;
-  if (!full) return totals;
-  const store::StoreStats copies = CopiesStats();
+  const std::optional<store::StoreStats> copies = copies_();
+  if (!copies) return totals;
   using Stats = store::StoreStats;
   for (const auto number : {&Stats::commits, &Stats::records, &Stats::bytes, &Stats::topics,
                             &Stats::queued_bytes, &Stats::buffer_bytes}) {
-    totals.stats.*number += copies.*number;
+    totals.stats.*number += (*copies).*number;
   }
   std::error_code unknown;
   const std::filesystem::space_info space = std::filesystem::space(node_.data_dir, unknown);
   if (totals.stats.free_bytes == 0 && !unknown) totals.stats.free_bytes = space.available;
   if (totals.state == StoreTotals::State::kNone) totals.state = StoreTotals::State::kServing;
-  if (*full && totals.state == StoreTotals::State::kServing) {
+  if (copies->full && totals.state == StoreTotals::State::kServing) {
     totals.state = StoreTotals::State::kFull;
     totals.reason = fmt::format(
         "{} MiB are free, too little for store.free_min: other nodes take the messages of topics "

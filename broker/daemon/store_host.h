@@ -26,7 +26,6 @@
 #include "broker/core/message/memory_budget.h"
 #include "broker/core/node/node.h"
 #include "broker/core/replay/message_log.h"
-#include "broker/daemon/copies_meter.h"
 #include "broker/frontend/admin/node_sources.h"
 #include "broker/observability/logging.h"
 #include "broker/store/backup.h"
@@ -58,12 +57,8 @@ class StoreHost {
   Status Start();
   // The [[topics]] of the new configuration. Waits until they hold; an error leaves the old ones.
   Status Reload(const std::vector<config::TopicRule>& topics);
-  // Topics with copies count, too. `full`: whether their disk is; none: this node has no copies.
-  // Before anybody asks.
-  struct Copies {
-    std::function<std::optional<bool>()> full;
-    std::unique_ptr<CopiesMeter> meter;
-  };
+  // Topics with copies count, too; none: this node has no copies. Before anybody asks.
+  using Copies = std::function<std::optional<store::StoreStats>()>;
   void CountCopies(Copies copies) { copies_ = std::move(copies); }
   // About once a second.
   void LookAround();
@@ -83,9 +78,9 @@ class StoreHost {
   // All that this node keeps on disk.
   frontend::admin::StoreTotals Totals() const;
   store::StoreStats MemoryStats() const { return memory_->stats(); }
-  // Of topics with one copy, and of the others (copies_meter.h).
+  // Of topics with one copy, and of the others.
   store::StoreStats DiskStats() const { return TotalsAlone().stats; }
-  store::StoreStats CopiesStats() const;
+  store::StoreStats CopiesStats() const { return copies_().value_or(store::StoreStats()); }
   // What is wrong with the store: none of it keeps clients away, whose live topics are served.
   std::vector<std::string> Reasons() const;
 
@@ -115,7 +110,7 @@ class StoreHost {
   // Made on the catalog's thread or at the start, used by all through the catalog.
   std::unique_ptr<store::TopicStore> disk_;
   std::unique_ptr<store::TopicCatalog> catalog_;
-  Copies copies_;
+  Copies copies_ = [] { return std::nullopt; };
 };
 
 }  // namespace belfry::daemon

@@ -148,9 +148,9 @@ class ClusterHost final : private reactor::TurnEnd,
     const auto own = now->copies.find(node_id());
     return own != now->copies.end() && own->second.whole < own->second.groups;
   }
-  // See ReplicaHost::full.
-  std::optional<bool> copies_full() const {
-    return replicas_ == nullptr ? std::nullopt : replicas_->full();
+  // See GroupHost::stats. None: this node has no copies.
+  std::optional<store::StoreStats> copies_stats() const {
+    return groups() == nullptr ? std::nullopt : std::optional(groups()->stats());
   }
 
   void ChangeNodes(const v1::ChangeNodesRequest& request,

@@ -465,7 +465,7 @@ void ReplicaHost::BalanceLeaders() {
     }
   }
   for (LeaderBalancer::Led& each : led) each.uses_memory = led_.uses_memory(each.group);
-  const bool is_full = full().value_or(false);
+  const bool is_full = groups() != nullptr && groups()->full();
   const MembersByNode nodes = members_.all();
   for (const auto& [group, node_id] : balancer_.Plan(
            led, mesh_->membership().members(), *keepers_.map(), is_full, options_.clock.Now())) {

@@ -125,10 +125,6 @@ class ReplicaHost final : private Places,
   bool leads_any() const;
   // Groups still get logs that this node has had alone. Thread-safe.
   bool gives_logs() const { return gives_logs_; }
-  // Whether the disk with this node's copies is full; none: it has no copies. Thread-safe.
-  std::optional<bool> full() const {
-    return groups() == nullptr ? std::nullopt : std::optional(groups()->full());
-  }
   // What this node lacks before it takes clients, for people; empty: nothing. On reactor 0.
   std::string WaitingFor();
   // What is wrong with the copies here or elsewhere; empty: nothing.

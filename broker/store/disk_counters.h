@@ -8,6 +8,8 @@
 #include <atomic>
 #include <cstdint>
 
+#include "broker/store/store_stats.h"
+
 namespace belfry::store {
 
 struct DiskCounters {
@@ -33,6 +35,30 @@ struct DiskCounters {
 
   static void Add(Counter& counter, uint64_t by = 1) {
     counter.fetch_add(by, std::memory_order_relaxed);
+  }
+
+  // Fills only the fields that are counted here.
+  StoreStats Read() const {
+    StoreStats stats{.commits = commits,
+                     .records = records,
+                     .bytes = bytes,
+                     .groups = groups,
+                     .synced_groups = synced_groups,
+                     .sync_time = Duration(static_cast<int64_t>(sync_ns)),
+                     .duplicates = duplicates,
+                     .refused_full = refused_full,
+                     .refused_busy = refused_busy,
+                     .queued = queued,
+                     .queued_bytes = queued_bytes,
+                     .reads = reads,
+                     .read_bytes = read_bytes,
+                     .damaged_reads = damaged_reads,
+                     .trimmed_records = trimmed_records,
+                     .retention_looks = retention_looks};
+    if (const int64_t since = writing_since_ns; since != 0) {
+      stats.writing_since = Instant(Duration(since));
+    }
+    return stats;
   }
 };
 

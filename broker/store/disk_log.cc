@@ -94,7 +94,8 @@ class RocksLog final : public DiskLog {
   // Logs that move here, and are not whole yet.
   DiskTopics arriving_;
   ChangedTopics changed_;
-  DiskCounters counters_;
+  DiskCounters own_counters_;
+  DiskCounters& counters_ = options_.counters == nullptr ? own_counters_ : *options_.counters;
   std::atomic<uint64_t> last_topic_id_{0};
   OpenedStore store_;
   RocksStore* rocks_ = nullptr;
@@ -429,34 +430,14 @@ Status RocksLog::CopyTo(const std::string& path) {
 }
 
 StoreStats RocksLog::stats() const {
-  const auto get = [](const DiskCounters::Counter& counter) {
-    return counter.load(std::memory_order_relaxed);
-  };
-  StoreStats stats{.commits = get(counters_.commits),
-                   .records = get(counters_.records),
-                   .bytes = get(counters_.bytes),
-                   .groups = get(counters_.groups),
-                   .synced_groups = get(counters_.synced_groups),
-                   .sync_time = Duration(static_cast<int64_t>(get(counters_.sync_ns))),
-                   .duplicates = get(counters_.duplicates),
-                   .refused_full = get(counters_.refused_full),
-                   .refused_busy = get(counters_.refused_busy),
-                   .queued = get(counters_.queued),
-                   .queued_bytes = get(counters_.queued_bytes),
-                   .under_way_bytes = writer_->waiting_bytes(),
-                   .reads = get(counters_.reads),
-                   .read_bytes = get(counters_.read_bytes),
-                   .damaged_reads = get(counters_.damaged_reads),
-                   .trimmed_records = get(counters_.trimmed_records),
-                   .values = changed_.values(),
-                   .retention_looks = get(counters_.retention_looks),
-                   .topics = topics_.size(),
-                   .buffer_bytes = rocks_->BufferBytes() + recent_->bytes(),
-                   .free_bytes = space_->free_bytes(),
-                   .free_min = space_->watermark(),
-                   .full = space_->full()};
-  const int64_t since = counters_.writing_since_ns.load(std::memory_order_relaxed);
-  if (since != 0) stats.writing_since = Instant(Duration(since));
+  StoreStats stats = counters_.Read();
+  stats.under_way_bytes = writer_->waiting_bytes();
+  stats.values = changed_.values();
+  stats.topics = topics_.size();
+  stats.buffer_bytes = rocks_->BufferBytes() + recent_->bytes();
+  stats.free_bytes = space_->free_bytes();
+  stats.free_min = space_->watermark();
+  stats.full = space_->full();
   return stats;
 }
 

@@ -14,6 +14,7 @@
 namespace belfry::store {
 
 class HolderWatch;
+struct DiskCounters;
 
 struct DiskLogOptions {
   std::string directory{};
@@ -38,6 +39,8 @@ struct DiskLogOptions {
   MayGoOn may_go_on{};
   // Learns of held values; outlives the log. None: they stay.
   HolderWatch* holders = nullptr;
+  // Shared with other logs; outlives the log. None: the log has its own.
+  DiskCounters* counters = nullptr;
 };
 
 }  // namespace belfry::store

@@ -44,10 +44,11 @@ constexpr uint64_t kMarkTicks = 40;
 // Of a group that this node is no member of any more.
 std::string DroppedNote(GroupId group) { return fmt::format("dropped {}", group); }
 
-GroupHost::Options Completed(GroupHost::Options options) {
+GroupHost::Options Completed(GroupHost::Options options, store::DiskCounters* counters) {
   // RocksDB wants to know all of it.
   options.directory = std::filesystem::absolute(options.directory).string();
   if (!options.disk.random) options.disk.random = RandomId;
+  options.disk.counters = counters;
   return options;
 }
 
@@ -62,7 +63,7 @@ uint64_t StoreIdOf(const GroupHost::Group& group) {
 }  // namespace
 
 GroupHost::GroupHost(Options options, const store::GroupThreads& threads)
-    : options_(Completed(std::move(options))),
+    : options_(Completed(std::move(options), &counters_)),
       threads_(threads),
       space_(options_.directory, options_.disk.free_min, /*ballast=*/0, options_.log),
       exchange_({.owner = *this,
@@ -177,6 +178,20 @@ std::vector<GroupId> GroupHost::groups() const {
   MutexLock lock(stores_mutex_);
   for (const auto& [group, store] : stores_) groups.push_back(group);
   return groups;
+}
+
+store::StoreStats GroupHost::stats() const {
+  store::StoreStats all = counters_.Read();
+  all.full = full_;
+  for (const GroupId group : groups()) {
+    const auto led = Find(group)->led();
+    if (led == nullptr) continue;
+    const store::StoreStats one = led->stats();
+    all.topics += one.topics;
+    all.values += one.values;
+    all.buffer_bytes += one.buffer_bytes;
+  }
+  return all;
 }
 
 bool GroupHost::ReadCopy(GroupId group, const core::ReadRequest& request,

@@ -36,6 +36,7 @@
 #include "broker/replicas/disk/replica_store.h"
 #include "broker/replicas/disk/stored_raft_log.h"
 #include "broker/replicas/raft/replicas.h"
+#include "broker/store/disk_counters.h"
 #include "broker/store/group_threads.h"
 #include "broker/store/space_watch.h"
 #include "common/clock.h"
@@ -179,6 +180,9 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   // The disk has no room for what is published, as of the last tick. Until there is very little
   // left, it still takes part.
   bool full() const { return full_; }
+  // Counts what this node has done as a leader since its start, and the topics that it leads now.
+  // So each message and topic counts once in a cluster.
+  store::StoreStats stats() const;
 
   // What is here is older than what it has promised to others; some groups go on without it.
   bool outdated() const { return outdated_; }
@@ -309,6 +313,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   void OnCopy(GroupId group, MemberId from, bool whole) override;
   uint64_t copy_rate() const override { return options_.owner.copy_rate(); }
 
+  store::DiskCounters counters_;
   const Options options_;
   const store::GroupThreads& threads_;
   std::unique_ptr<StoredRaftLog> raft_log_;

@@ -8,7 +8,7 @@ belfry_test(systemd_notify_test
 # So, too: without RocksDB, over a log in memory that stands for the one on disk.
 belfry_test(store_host_test
   THREADS store_host_test.cc ${PROJECT_SOURCE_DIR}/broker/daemon/store_host.cc
-          ${PROJECT_SOURCE_DIR}/broker/daemon/copies_meter.cc ${PROJECT_SOURCE_DIR}/broker/daemon/store_metrics.cc
+          ${PROJECT_SOURCE_DIR}/broker/daemon/store_metrics.cc
   DEPS belfry_config belfry_observability belfry_frontend_grpc belfry_store_catalog
   LABELS unit)
 

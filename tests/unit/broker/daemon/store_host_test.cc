@@ -154,39 +154,25 @@ TEST_F(StoreHostTest, FullAndSlowAreToldAndDoNotKeepClientsAway) {
 
 TEST_F(StoreHostTest, TopicsWithCopiesCount) {
   ASSERT_TRUE(Start().ok());
-  std::optional<bool> full;
-  std::shared_ptr<store::TopicStore> led;
-  const auto lead = [&] { led = std::make_shared<PretendedDisk>(disk_, stats_); };
-  host_->CountCopies({.full = [&] { return full; },
-                      .meter = std::make_unique<CopiesMeter>(
-                          2, [&](uint32_t group) { return group == 2 ? led : nullptr; })});
+  std::optional<store::StoreStats> copies;
+  host_->CountCopies([&] { return copies; });
   EXPECT_EQ(host_->Totals().state, StoreTotals::State::kNone) << "this node has none";
 
   std::filesystem::create_directory(config_.node.data_dir);
-  full = false;
+  copies = store::StoreStats();
   EXPECT_EQ(host_->Totals().state, StoreTotals::State::kServing) << "it leads none";
   EXPECT_GT(host_->Totals().stats.free_bytes, 0u);
-  lead();
-  stats_ = {.records = 7, .topics = 3};
+  copies = {.records = 7, .topics = 3};
   EXPECT_EQ(host_->Totals().stats.records, 7u);
   EXPECT_EQ(host_->Totals().stats.topics, 3u);
-  full = true;
+  copies->full = true;
   EXPECT_EQ(host_->Totals().state, StoreTotals::State::kFull);
   EXPECT_THAT(host_->Totals().reason, HasSubstr("free space on the disk with"));
-
-  // Its next leadership counts from 0.
-  led.reset();
-  EXPECT_EQ(host_->CopiesStats().records, 7u);
-  EXPECT_EQ(host_->CopiesStats().topics, 0u);
-  lead();
-  stats_ = {.records = 9, .topics = 4};
-  EXPECT_EQ(host_->CopiesStats().records, 16u);
-  EXPECT_EQ(host_->CopiesStats().topics, 4u);
   EXPECT_EQ(host_->DiskStats().records, 0u);
 
   observability::MetricsPage page;
   AddStoreMetrics(page, *host_);
-  EXPECT_THAT(page.Render(), HasSubstr("belfry_store_messages_total{store=\"copies\"} 16\n"));
+  EXPECT_THAT(page.Render(), HasSubstr("belfry_store_messages_total{store=\"copies\"} 7\n"));
   EXPECT_THAT(page.Render(), HasSubstr("belfry_store_full 1\n"));
 }
 

@@ -517,6 +517,11 @@ TEST_F(GroupDriverTest, HandsItsGroupsOver) {
   drivers_.at(leader)->HandOver(kGroup, members_.at(next));
   EXPECT_TRUE(WaitFor([&] { return Leader() == next; }));
   EXPECT_EQ(Publish("a", 2, 1), "2=1");
+  // A message counts where it was stored, and a topic where it is led.
+  EXPECT_TRUE(WaitFor([&] { return drivers_.at(leader)->stats().topics == 0; }));
+  EXPECT_EQ(drivers_.at(leader)->stats().records, 1u);
+  EXPECT_EQ(drivers_.at(next)->stats().records, 1u);
+  EXPECT_EQ(drivers_.at(next)->stats().topics, 1u);
 }
 
 // All disks but one are lost, or so their operator says.
