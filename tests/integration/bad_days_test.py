@@ -39,11 +39,15 @@ class BadDays(CommandCase):
         day = bad_days()["a disk is full"]
         listing, deletion, setting = day.commands
         node = self.start_on_small_disk()
+        lines = b"\n".join(os.urandom(50_000).hex().encode() for _ in range(3000))
+
+        def fill():
+            # After the first refusal, a flush can still free the room of the write-ahead log.
+            self.assertIn(b"nearly full", self.publish("log.old", "--lines", stdin=lines).stderr)
+            return day.sign in node.readiness()[1]
         for cure in ([*deletion, "--yes"], setting):
             with self.subTest(cure):
-                lines = b"\n".join(os.urandom(50_000).hex().encode() for _ in range(3000))
-                self.assertIn(b"nearly full", self.publish("log.old", "--lines", stdin=lines).stderr)
-                self.assertIn(day.sign, node.readiness()[1])
+                eventually("the disk is full", fill)
                 self.assertIn("log.old", self.ok(*listing))
                 self.ok(*cure)
                 eventually("there is room again", lambda: self.publish("log.new", "x").returncode == 0)
