@@ -41,7 +41,9 @@ uint64_t HashOf(store::RocksStore& store) {
 
 void CopyTruth::NoteAcknowledged(Term term, const Progress& now, Place place, std::string payload) {
   last_acknowledged_[term] = std::max(last_acknowledged_[term], now);
-  const auto [first, is_new] = acknowledged_.try_emplace(place, Acknowledged{now, term, payload});
+  const bool is_given_up = now.recovery != 0 && now.recovery < recovery_;
+  const auto [first, is_new] =
+      acknowledged_.try_emplace(place, Acknowledged{now, term, payload, is_given_up});
   if (is_new || first->second.payload == payload) return;
   Fail(fmt::format("{} and {} were both acknowledged at {} of {}", first->second.payload, payload,
                    place.offset, place.topic));

@@ -9,7 +9,9 @@
 //     one member leads in a term
 //
 // When a group is recovered, it may have lost what none of the nodes had that were left, and these
-// messages are the only ones. Their places are never given to others.
+// messages are the only ones. Their places are never given to others. A recovered group's only node
+// may be given up in a second recovery; then what it acknowledges until it hears of that is lost,
+// too.
 //
 // Threads: Confined.
 #pragma once

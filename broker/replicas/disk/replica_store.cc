@@ -157,7 +157,9 @@ bool ReplicaStore::Replace(const std::string& path, MemberId self, bool began, T
   if (logs_ != 0) return false;
   {
     const auto arrived = OpenCopy(path, around_.log);
-    if (!arrived.ok() || arrived->applied < applied_ ||
+    // Indexes from before and after a recovery do not compare.
+    const bool is_superseded = RecoveryOf(applied_term_) < RecoveryOf(term);
+    if (!arrived.ok() || (arrived->applied < applied_ && !is_superseded) ||
         RecoveryOf(arrived->applied_term) < RecoveryOf(term) ||
         !(arrived->members.empty() ? began : Contains(arrived->members, self))) {
       around_.log.Info(

@@ -104,8 +104,8 @@ class ReplicaStore final : public core::MessageLog {
   }
   // On `threads.leads`, while nothing is applied: its place is taken by the copy of another member
   // in `path`, if that has applied more and has `self` among its members. `began`: so has one that
-  // knows of no change of them. `term`: one from before its last recovery is of no use. False: it
-  // stays, as it does while a log over it is still closing.
+  // knows of no change of them. `term`: a copy from before its last recovery is of no use, be it
+  // this one or the other. False: it stays, as it does while a log over it is still closing.
   bool Replace(const std::string& path, MemberId self, bool began, Term term);
   // The same with an empty one: this node is no member any more.
   bool Clear();

@@ -290,6 +290,30 @@ TEST_F(GroupHostTest, AnOldDirectoryIsKnownHoweverOftenItStartsAlone) {
   }
 }
 
+TEST_F(GroupHostTest, TheLaterOfTwoRecoveriesReplacesALongerLog) {
+  ASSERT_TRUE(TickUntil([&] { return known_.members.size() == 3 && known_.lacking.empty(); }));
+  is_lost_ = [](size_t, size_t) { return true; };
+  const auto recover = [this](size_t node) {
+    EXPECT_FALSE(TickUntil([] { return false; }));
+    hosts_.at(node).Recover(kGroup, std::to_string(node),
+                            [](const Status& recovered) { EXPECT_TRUE(recovered.ok()); });
+    EXPECT_TRUE(TickUntil([&] { return Leads(node); }));
+  };
+  const auto applied = [this](size_t node) { return hosts_.at(node).Find(kGroup)->applied(); };
+  recover(0);
+  for (int topic = 0; topic < 50; ++topic) {
+    const std::string name = fmt::format("t{}", topic);
+    hosts_.at(0).Find(kGroup)->led()->Create(name, {.replay = core::ReplayKind::kDisk});
+    Deliver();
+  }
+  recover(1);
+  ASSERT_GT(applied(0), applied(1) + 30);
+
+  is_lost_ = {};
+  EXPECT_TRUE(TickUntil([&] { return applied(0) == applied(1) && known_.lacking.empty(); }));
+  EXPECT_EQ(Leader(), 1u);
+}
+
 TEST_F(GroupHostTest, ANodeThatHasGivenItsCopyAwayPromisesNothingWhenItStarts) {
   const size_t node = kNodes - 1;
   hosts_.at(node).SetNote(fmt::format("dropped {}", kGroup), "yes");
