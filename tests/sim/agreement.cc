@@ -289,7 +289,8 @@ class Cluster {
       for (const GroupId group : kGroups) {
         const Replicas::State& state = replicas->state(group);
         if (state.role == Role::kLeader) cluster.NoteLeader(group, state.term, id);
-        if (state.role == Role::kBroken) cluster.Fail(fmt::format("member {} is broken", id));
+        if (state.role != Role::kBroken) continue;
+        cluster.Fail(fmt::format("member {} is broken: {}", id, replicas->why_broken(group)));
       }
     }
     // Enough time has passed for commit notices, too.

@@ -227,17 +227,17 @@ void GroupHost::Post(std::function<void()> task) {
 }
 
 void GroupHost::Outdate() {
-  Post([this] { SetOutdated(0); });
+  Post([this] { SetOutdated(0, "another node has seen a later state of this directory"); });
 }
 
-void GroupHost::SetOutdated(GroupId group) {
+void GroupHost::SetOutdated(GroupId group, std::string_view why) {
   if (outdated_.exchange(true)) return;
   // A leader of tomorrow may have nothing to hold against it.
   SetNote(kOutdatedNote, "yes");
   options_.log.Error(
       "copies of topics are older than the data that this node had confirmed to other nodes, which "
       "continue without it",
-      {{"directory", options_.directory}, {"group", group}});
+      {{"directory", options_.directory}, {"group", group}, {"why", why}});
 }
 
 void GroupHost::Meet(std::map<std::string, MemberId> nodes) {
@@ -628,7 +628,7 @@ void GroupHost::BecomeLeader(GroupId group, Copy& copy) {
 void GroupHost::ReconcileLeadership() {
   for (auto& [group, copy] : copies_) {
     const Replicas::State& state = replicas_->state(group);
-    if (state.role == Role::kBroken) SetOutdated(group);
+    if (state.role == Role::kBroken) SetOutdated(group, replicas_->why_broken(group));
     const bool leads = state.role == Role::kLeader;
     if (copy.led_term != 0 && (!leads || state.term != copy.led_term)) StepDown(group, copy);
     if (state.role == Role::kReplaced) {

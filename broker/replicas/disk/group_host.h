@@ -264,7 +264,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   void Tick();
   // After this node has stood still.
   void ConfirmLeadership();
-  void SetOutdated(GroupId group);
+  void SetOutdated(GroupId group, std::string_view why);
   // After each turn: follows the roles that raft has given.
   void ReconcileLeadership();
   void BecomeLeader(GroupId group, Copy& copy);

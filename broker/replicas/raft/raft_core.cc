@@ -156,6 +156,7 @@ const RaftOutput& RaftCore::Drive() {
   for (uint64_t& token : output_.dropped) token = tokens_[in.Take<uint32_t>()];
   tokens_.clear();
   output_.more = in.Take<uint8_t>() != 0;
+  if (output_.role == Role::kBroken) output_.why_broken = in.TakeBytes(in.Take<uint32_t>());
   if (!output_.more) return output_;
   output_.sync = in.Take<uint8_t>() != 0;
   output_.ballot.vote = in.Take<uint64_t>();

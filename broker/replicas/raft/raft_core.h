@@ -53,6 +53,8 @@ struct RaftOutput {
     LogIndex last = 0;
   };
   Role role = Role::kFollower;
+  // With kBroken: the core's own words.
+  std::string_view why_broken{};
   // 0: it knows of none.
   MemberId leader = 0;
   // This one has cut off entries that are missing here: Install a copy from there. 0: none.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/replicas/raft/replicas.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/core/node/mutant.h"
@@ -96,10 +97,8 @@ void Replicas::Install(GroupId group, MemberId from, RaftLog::Run at, const Memb
 }
 
 void Replicas::Forget(GroupId group, LogIndex through) {
-  Member* const own = Touch(group);
-  if (own == nullptr) return;
-  log_.Forget(group, through);
-  own->core.Forget(through);
+  if (Member* const own = Touch(group))
+    own->forget_through = std::max(own->forget_through, through);
 }
 
 void Replicas::Drive() {
@@ -108,7 +107,10 @@ void Replicas::Drive() {
   sync_ = false;
   for (Member* const member : std::exchange(touched_, {})) {
     member->touched = false;
+    const LogIndex forget_through = std::exchange(member->forget_through, 0);
+    if (forget_through != 0) member->core.Forget(forget_through);
     const RaftOutput& output = member->core.Drive();
+    if (forget_through != 0) log_.Forget(member->group, forget_through);
     member->output = &output;
     member->state = {output.role,          output.ballot.term, output.leader,
                      output.ballot.commit, output.lacks,       output.stored};

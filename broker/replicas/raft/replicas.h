@@ -62,6 +62,8 @@ class Replicas {
   };
   // As of the last turn.
   const State& state(GroupId group) const { return members_.at(group).state; }
+  // Of a member whose role is kBroken.
+  std::string_view why_broken(GroupId group) const { return members_.at(group).output->why_broken; }
 
   // Inputs, which wait for the next turn. Those of a group that is not here are ignored.
   void Tick();
@@ -108,6 +110,8 @@ class Replicas {
     Vote stored_vote;
     State state{};
     const RaftOutput* output = nullptr;
+    // Forgotten after the other inputs: those may store these entries, or read them. 0: none.
+    LogIndex forget_through = 0;
     bool sent_early = false;
     bool touched = false;
     bool paused = false;

@@ -22,6 +22,7 @@ import "C"
 
 import (
 	"encoding/binary"
+	"fmt"
 	"io"
 	"log"
 	"math/rand"
@@ -332,7 +333,8 @@ func (out *output) message(message *pb.Message) {
 type core struct {
 	node    *raft.RawNode
 	storage *storage
-	broken  bool
+	// What the core panicked with; empty: it has not.
+	broken string
 	// The others have recovered the group without this member, and are at this term; 0: they have not.
 	replaced uint64
 	// It has no members yet, and takes no part until a copy has come.
@@ -389,8 +391,8 @@ func belfry_raft_open(options *C.belfry_raft_options) C.uintptr_t {
 // False: the options do not go together. What was stored may not, either: then it is broken.
 func (self *core) open(config *raft.Config) (good bool) {
 	defer func() {
-		if recover() != nil {
-			self.broken = true
+		if reason := recover(); reason != nil {
+			self.broken = fmt.Sprint("raft: ", reason)
 			good = true
 		}
 	}()
@@ -410,17 +412,20 @@ func belfry_raft_close(handle C.uintptr_t) {
 func belfry_raft_drive(handle C.uintptr_t, in *C.uint8_t, inSize C.size_t, out **C.uint8_t, outSize *C.size_t) {
 	self := cgo.Handle(handle).Value().(*core)
 	self.out.bytes = self.out.bytes[:0]
-	if !self.broken && self.replaced == 0 {
+	if self.broken == "" && self.replaced == 0 {
 		self.drive(input{unsafe.Slice((*byte)(unsafe.Pointer(in)), int(inSize))})
 	}
-	if self.broken || self.replaced != 0 {
+	if self.broken != "" || self.replaced != 0 {
 		self.out.bytes = self.out.bytes[:0]
 		self.out.raw(make([]byte, 1+8+8+8+8+4+4+1))
-		self.out.bytes[0] = C.kBelfryRaftBroken
 	}
 	if self.replaced != 0 {
 		self.out.bytes[0] = C.kBelfryRaftReplaced
 		le.PutUint64(self.out.bytes[1:], self.replaced)
+	} else if self.broken != "" {
+		self.out.bytes[0] = C.kBelfryRaftBroken
+		self.out.u32(len(self.broken))
+		self.out.raw([]byte(self.broken))
 	}
 	*out = (*C.uint8_t)(self.out.host)
 	*outSize = C.size_t(len(self.out.bytes))
@@ -429,8 +434,8 @@ func belfry_raft_drive(handle C.uintptr_t, in *C.uint8_t, inSize C.size_t, out *
 // The core panics when what others say cannot be: its host has forgotten what it had stored.
 func (self *core) drive(in input) {
 	defer func() {
-		if recover() != nil {
-			self.broken = true
+		if reason := recover(); reason != nil {
+			self.broken = fmt.Sprint("raft: ", reason)
 		}
 	}()
 	self.tell(self.take(in))

@@ -109,14 +109,15 @@ enum {
 enum { kBelfryRaftAddVoter = 0, kBelfryRaftRemove = 1, kBelfryRaftAddLearner = 3 };
 enum { kBelfryRaftChanged = 3 };
 
-/* Instead of a role, and nothing else: what it had stored is not there any more. It takes no part
- * from now on. */
+/* Instead of a role: what the member had stored is not there any more, and it takes no part from
+ * now on. The other fields up to `more` are 0. The core's reason follows, as size:u32 text. */
 enum { kBelfryRaftBroken = 4 };
 
 /* The upper half of a term says when the group was recovered last (raft_log.h). */
 enum { kBelfryRaftRecoveryShift = 32 };
 
-/* The same, with a term of the others: they have recovered the group without this member. */
+/* Instead of a role, with only a term of the others: they have recovered the group without this
+ * member. */
 enum { kBelfryRaftReplaced = 5 };
 
 #endif

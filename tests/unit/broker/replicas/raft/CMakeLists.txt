@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_test(replication_test
   SOURCES replicas_test.cc
-  DEPS belfry_agreement
+  DEPS belfry_agreement belfry_replicas_disk
   LABELS unit)
 if(TARGET replication_test)
   add_dependencies(replication_test belfry_raft)
