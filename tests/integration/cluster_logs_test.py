@@ -67,7 +67,7 @@ class ClusterLogs(ClusterCase):
         self.assertIn("cannot be reached", self.fails(1, "pub", topic, "lost", "--ack", "stored",
                                                       "--server", nodes["a"].server))
         self.assertIn("cannot be reached", self.fails(1, "fetch", topic, "--server", nodes["a"].server))
-        self.assertIn("wait for it", nodes["a"].readiness()[1])
+        self.assertIn("node b keeps wait for it", nodes["a"].readiness()[1])
         self.assertIn("absent nodes: b; ", self.belfry("topics", "--server", nodes["a"].server).stderr.decode())
         # What is under way when it comes back is not lost.
         late = self.stage.run("belfry", "pub", topic, "1", "--ack", "stored", "--server", nodes["a"].server)

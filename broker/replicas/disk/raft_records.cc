@@ -153,6 +153,12 @@ void RaftRecords::Truncate(Group& group, LogIndex last) {
   while (runs.size() > 1 && runs.back().first > last) runs.pop_back();
 }
 
+uint64_t RaftRecords::LiveBytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [segment, usage] : usage_) bytes += usage.bytes;
+  return bytes;
+}
+
 uint64_t RaftRecords::LiveBytesIn(uint32_t segment) const {
   const auto found = usage_.find(segment);
   return found == usage_.end() ? 0 : found->second.bytes;
@@ -162,14 +168,12 @@ void RaftRecords::Count(RecordPlace place) {
   Usage& usage = usage_[place.segment];
   ++usage.entries;
   usage.bytes += place.size;
-  live_bytes_ += place.size;
 }
 
 void RaftRecords::Release(RecordPlace place) {
   Usage& usage = usage_.at(place.segment);
   usage.bytes -= place.size;
   if (--usage.entries == 0) usage_.erase(place.segment);
-  live_bytes_ -= place.size;
 }
 
 }  // namespace belfry::replicas

@@ -57,7 +57,7 @@ class RaftRecords {
   const std::map<GroupId, Group>& groups() const { return groups_; }
   uint64_t mark() const { return mark_; }
   // Of the entries that are still needed.
-  uint64_t live_bytes() const { return live_bytes_; }
+  uint64_t LiveBytes() const;
   uint64_t LiveBytesIn(uint32_t segment) const;
   // False: a checkpoint lists entries that no record has brought.
   bool HasAllEntries() const { return !usage_.contains(0); }
@@ -79,7 +79,6 @@ class RaftRecords {
   };
   // Of the segments that have entries.
   std::map<uint32_t, Usage> usage_;
-  uint64_t live_bytes_ = 0;
 };
 
 }  // namespace belfry::replicas

@@ -138,6 +138,7 @@ StatusOr<SegmentFiles::Replayed> SegmentFiles::ReplayFile(uint32_t segment,
 }
 
 Status SegmentFiles::StartSegment(uint64_t reserved_bytes) {
+  BELFRY_CHECK(unwritten_.empty());
   if (writer_ != nullptr) {
     if (Status synced = Sync(); !synced.ok()) return synced;
     if (Status closed = StatusOf(writer_->Close()); !closed.ok()) return closed;
@@ -180,7 +181,6 @@ Status SegmentFiles::Write(bool sync) {
 }
 
 Status SegmentFiles::Sync() {
-  if (!unwritten_.empty()) return Write(/*sync=*/true);
   return std::exchange(is_synced_, true) ? Status() : StatusOf(writer_->Sync());
 }
 

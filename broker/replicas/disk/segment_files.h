@@ -53,7 +53,8 @@ class SegmentFiles {
   // One record of two parts, for the next Write.
   RecordPlace Add(std::string_view head, std::string_view body = {});
   Status Write(bool sync);
-  // Writes and syncs only what needs it.
+  bool has_unwritten() const { return !unwritten_.empty(); }
+  // Syncs what was written since the last sync, if anything.
   Status Sync();
   // Of a record that was written. The view is good until the next Read.
   StatusOr<std::string_view> Read(RecordPlace place);

@@ -177,7 +177,10 @@ void StoredRaftLog::PutNote(std::string_view name, std::string_view value,
 Status StoredRaftLog::WriteRows(rocksdb::WriteBatch& batch) {
   const Status written =
       store::StatusOf(store_->Write(/*sync=*/true, batch, store::RocksStore::ForAWhile()));
-  if (!written.ok()) return written;
+  return written.ok() ? Probe() : written;
+}
+
+Status StoredRaftLog::Probe() const {
   const std::string why = probe_.Look();
   return why.empty() ? Status() : FailedPrecondition(why);
 }
@@ -277,7 +280,7 @@ bool StoredRaftLog::RetireSegments() {
   int retired = 0;
   while (retired < kDeletionsMax && files_.oldest() != files_.newest()) {
     if (const uint64_t live = records_.LiveBytesIn(files_.oldest()); live != 0) {
-      const uint64_t allowed = 2 * records_.live_bytes() + kSpareSegments * segment_bytes_;
+      const uint64_t allowed = 2 * records_.LiveBytes() + kSpareSegments * segment_bytes_;
       // The next segment has to fit, too.
       const bool has_room = live + segment_bytes_ <= free_bytes_;
       if (has_copied || !has_room || files_.bytes() <= allowed) break;
@@ -293,7 +296,7 @@ bool StoredRaftLog::RetireSegments() {
 
 void StoredRaftLog::SyncSegments() {
   // First the records that have moved or removed the entries of retired segments.
-  Require(files_.Sync());
+  Require(files_.has_unwritten() ? files_.Write(/*sync=*/true) : files_.Sync());
   if (is_segment_full()) Require(StartSegment());
   Require(StoreManifest(store::RocksStore::NewBatch(0)));
 }
@@ -314,8 +317,8 @@ void StoredRaftLog::Require(const Status& written) const {
 }
 
 void StoredRaftLog::CheckDisk() const {
-  if (const std::string why = probe_.Look(); !why.empty()) {
-    store::FailStop(log_, "a sync", directory_, why);
+  if (const Status probed = Probe(); !probed.ok()) {
+    store::FailStop(log_, "a sync", directory_, MessageOf(probed));
   }
 }
 

@@ -91,6 +91,8 @@ class StoredRaftLog final : public RaftLog {
   Status StoreManifest(rocksdb::WriteBatch batch);
   void PutNote(std::string_view name, std::string_view value, rocksdb::WriteBatch& batch);
   Status WriteRows(rocksdb::WriteBatch& batch);
+  // Not OK: the disk takes no writes any more, or the files were removed.
+  Status Probe() const;
   // Ends the process unless it is OK.
   void Require(const Status& written) const;
 

@@ -522,6 +522,11 @@ TEST_F(GroupDriverTest, HandsItsGroupsOver) {
   EXPECT_EQ(drivers_.at(leader)->stats().records, 1u);
   EXPECT_EQ(drivers_.at(next)->stats().records, 1u);
   EXPECT_EQ(drivers_.at(next)->stats().topics, 1u);
+
+  drivers_.at(next)->HandOver(kGroup, members_.at(leader));
+  EXPECT_TRUE(WaitFor([&] { return Leader() == leader; }));
+  EXPECT_EQ(Publish("a", 3, 1), "3=2");
+  EXPECT_EQ(drivers_.at(leader)->stats().records, 2u);
 }
 
 // All disks but one are lost, or so their operator says.
