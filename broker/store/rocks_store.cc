@@ -237,8 +237,10 @@ Status RocksStore::CopyTo(const std::string& path) {
   rocksdb::Checkpoint* made = nullptr;
   rocksdb::Status copied = rocksdb::Checkpoint::Create(db_.get(), &made);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
-  // What is in memory goes into tables first, so that no log need be copied while it grows.
-  if (copied.ok()) copied = checkpoint->CreateCheckpoint(path);
+  // What is in memory goes into tables first, so that no log need be copied while it grows. The
+  // checkpoint's own flush would wait until tables are merged.
+  if (copied.ok()) copied = Flush();
+  if (copied.ok()) copied = checkpoint->CreateCheckpoint(path, /*log_size_for_flush=*/UINT64_MAX);
   if (copied.ok()) return {};
   return Unavailable(fmt::format("cannot copy the store to {}: {}", path, copied.ToString()));
 }

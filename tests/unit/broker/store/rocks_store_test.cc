@@ -9,6 +9,7 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <memory>
 #include <random>
 #include <string>
@@ -68,6 +69,29 @@ TEST_F(RocksStoreTest, TablesAreMergedWithRoomThatNobodyWatches) {
   opened->store->merges().Allow(0);
   WriteTables(*opened->store);
   ExpectMerged(*opened->store);
+}
+
+TEST_F(RocksStoreTest, ACopyDoesNotWaitForMergesThatHaveNoRoom) {
+  const auto opened = RocksStore::Open(path_, log_);
+  ASSERT_TRUE(opened.ok());
+  RocksStore& store = *opened->store;
+  store.merges().Watch();
+  store.merges().Allow(0);
+  // RocksDB slows writes down from 20 on.
+  while (store.WaitingTables() < 20) WriteTables(store);
+  rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
+  batch.Put(store.batches(), "key", "last");
+  ASSERT_TRUE(store.WriteUnlogged(batch, RocksStore::ForAWhile()).ok());
+
+  auto copied = std::async(std::launch::async, [&] { return store.CopyTo(folder_.Path("copy")); });
+  EXPECT_EQ(copied.wait_for(std::chrono::minutes(1)), std::future_status::ready);
+  store.merges().Allow(1 << 30);
+  ASSERT_EQ(copied.get(), Status());
+  const auto copy = RocksStore::Open(folder_.Path("copy"), log_);
+  ASSERT_TRUE(copy.ok()) << copy.status();
+  std::string value;
+  EXPECT_TRUE(copy->store->db().Get({}, copy->store->batches(), "key", &value).ok());
+  EXPECT_EQ(value, "last");
 }
 
 TEST_F(RocksStoreTest, AWriteWaitsWhileATableFindsNoRoom) {
