@@ -102,10 +102,11 @@ class ReplicaStore final : public core::MessageLog {
     MutexLock lock(replacing_);
     return store_->CopyTo(path);
   }
-  // On `threads.leads`, while nothing is applied: its place is taken by the copy of another member
-  // in `path`, if that has applied more and has `self` among its members. `began`: so has one that
-  // knows of no change of them. `term`: a copy from before its last recovery is of no use, be it
-  // this one or the other. False: it stays, as it does while a log over it is still closing.
+  // On `threads.leads`, while nothing is applied: another member's copy in `path` replaces this
+  // one. That copy must have `self` among its members; with `began`, it may also know of no change
+  // of members. It must not be from before the last recovery in `term`. It must have applied at
+  // least as much as this copy, unless this one is from before that recovery. False: this copy
+  // stays, as it does while a log over it is still closing.
   bool Replace(const std::string& path, MemberId self, bool began, Term term);
   // The same with an empty one: this node is no member any more.
   bool Clear();

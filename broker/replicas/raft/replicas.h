@@ -110,7 +110,8 @@ class Replicas {
     Vote stored_vote;
     State state{};
     const RaftOutput* output = nullptr;
-    // Forgotten after the other inputs: those may store these entries, or read them. 0: none.
+    // After the other inputs: those may read these entries, or confirm that they are stored. 0:
+    // none.
     LogIndex forget_through = 0;
     bool sent_early = false;
     bool touched = false;

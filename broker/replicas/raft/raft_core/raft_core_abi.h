@@ -76,7 +76,7 @@ typedef void (*belfry_raft_work)(void* argument);
  *                                 from there; 0: none
  *         count:u32 (member:u64 stored:u64)*      of the leader: how far the log of each reaches
  *         count:u32 (place:u32)*  proposals of this call that were dropped
- *         more:u8                 0: the end
+ *         more:u8                 0: the end, but see kBroken
  *         sync:u8 vote:u64        term, vote and commit are to be stored; `sync`: safely
  *         begin:u64 begin_term:u64        not 0: all entries go, the log continues behind it
  *         count:u32 entry*        to be stored, instead of any at and behind their place

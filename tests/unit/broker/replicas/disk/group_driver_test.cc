@@ -514,8 +514,14 @@ TEST_F(GroupDriverTest, HandsItsGroupsOver) {
   EXPECT_EQ(Publish("a", 1, 1), "1=0");
   const size_t leader = Leader();
   const size_t next = (leader + 1) % kNodes;
-  drivers_.at(leader)->HandOver(kGroup, members_.at(next));
-  EXPECT_TRUE(WaitFor([&] { return Leader() == next; }));
+  // Raft gives up a hand-over that takes longer than an election.
+  const auto hand_over = [this](size_t from, size_t to) {
+    EXPECT_TRUE(WaitFor([&] {
+      drivers_.at(from)->HandOver(kGroup, members_.at(to));
+      return Leader() == to;
+    }));
+  };
+  hand_over(leader, next);
   EXPECT_EQ(Publish("a", 2, 1), "2=1");
   // A message counts where it was stored, and a topic where it is led.
   EXPECT_TRUE(WaitFor([&] { return drivers_.at(leader)->stats().topics == 0; }));
@@ -523,8 +529,7 @@ TEST_F(GroupDriverTest, HandsItsGroupsOver) {
   EXPECT_EQ(drivers_.at(next)->stats().records, 1u);
   EXPECT_EQ(drivers_.at(next)->stats().topics, 1u);
 
-  drivers_.at(next)->HandOver(kGroup, members_.at(leader));
-  EXPECT_TRUE(WaitFor([&] { return Leader() == leader; }));
+  hand_over(next, leader);
   EXPECT_EQ(Publish("a", 3, 1), "3=2");
   EXPECT_EQ(drivers_.at(leader)->stats().records, 2u);
 }
