@@ -56,7 +56,8 @@ class Founding {
   // All founders are there, and no other node may know more.
   bool possible() const;
   void Found() { Found(founders_.nodes); }
-  // By an operator, who names the first nodes.
+  // By an operator, who names the first nodes. UNAVAILABLE: other nodes have founded the cluster,
+  // are about to, or may have.
   Status FoundWith(std::set<std::string> homes);
 
  private:
