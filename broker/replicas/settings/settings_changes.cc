@@ -59,6 +59,13 @@ bool MovesLogs(const store::TopicRules& before, const peer::v1::LookSettings& wh
                                                      then.replicas.begin(), then.replicas.end());
 }
 
+// How many copies its topics have after a change of topics; 0: the change is not possible.
+uint64_t CopiesAfter(const store::TopicRules& rules, const peer::v1::LookSettings& what) {
+  const auto change = frontend::admin::ChangeOf(what.change());
+  const auto next = Changed(rules, what);
+  return change.ok() && next.ok() ? store::AnswerOf(*next, *change).settings.replicas : 0;
+}
+
 // Whether it says how many copies topics have, or where they are kept.
 bool SaysCopies(const v1::SetTopicRequest& change) {
   return change.reset() || change.settings().has_replicas() || change.settings().has_replay();
@@ -240,6 +247,12 @@ void SettingsChanges::Begin(const Pointer& change) {
   if (change->kind == Kind::kTopic) {
     *change->what.mutable_change() = change->topic;
     if (change->topic.has_settings()) AddCopies(*change->what.mutable_change());
+    // The new setting would keep the single copy that its topics have until the cluster is formed.
+    if (settings_.forming() && !change->topic.reset() &&
+        CopiesAfter(*node_.topics.rules(), change->what) !=
+            CopiesAfter(*settings_.RulesWhenFormed(), change->what)) {
+      return Wait(change, Unavailable("nothing was changed: " + file_.problem()));
+    }
   } else if (AnyOther(change, changes_rules)) {
     return Wait(change, Unavailable("another change of nodes is in progress; try again"));
   } else if (change->kind == Kind::kFile) {
@@ -460,7 +473,10 @@ void SettingsChanges::Check(const peer::v1::LookSettings& what,
                            next_keepers.empty() ? settings_.nodes() : next_keepers;
                        // It keeps nothing before it knows who does.
                        if (!status.ok() || keepers.empty()) return done(status);
-                       done(settings_.CheckCopies(next, keepers, delete_messages));
+                       // The catalog's check has shown that there are such rules.
+                       const Status enough = settings_.CheckKeepers(
+                           *next(*node_.topics.rules()), keepers, settings_.awaits_copies());
+                       done(enough.ok() ? settings_.CheckCopies(next, delete_messages) : enough);
                      });
 }
 

@@ -2,6 +2,7 @@
 #include "broker/replicas/settings/settings_exchange.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -18,6 +19,11 @@ namespace {
 
 // Between two questions, when the last one brought nothing.
 constexpr Duration kAskAgain = std::chrono::milliseconds(500);
+
+std::vector<std::string> KeepersOf(const peer::v1::SharedRules& rules) {
+  const auto& nodes = rules.nodes().empty() ? rules.homes() : rules.nodes();
+  return {nodes.begin(), nodes.end()};
+}
 
 }  // namespace
 
@@ -233,6 +239,7 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
   peer::v1::SharedSettings news = others;
   bool delete_messages = false;
   std::vector<std::string> joins;
+  SharedSettings merged;
   {
     MutexLock lock(mutex_);
     const std::vector<std::string> theirs(others.rules().homes().begin(),
@@ -241,7 +248,7 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
     const std::vector<std::string> own = Homes();
     if (!own.empty() && !theirs.empty() && own != theirs) return;
     if (own.empty()) joins = theirs;
-    SharedSettings merged = settings_;
+    merged = settings_;
     if (!merged.Take(others)) {
       // That one asks this node for what it lacks.
       const uint64_t own = digest_;
@@ -257,16 +264,14 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
   }
   if (Status owned = CheckOwners(joins); !owned.ok()) return SetProblem(MessageOf(owned));
   taking_ = true;
+  if (!delete_messages) KeepNeededNodes(std::move(merged), news);
   const auto merge = [this, news](store::TopicRules rules) {
     MutexLock lock(mutex_);
-    SharedSettings merged = settings_;
-    merged.Take(news);
-    merged.PutInto(rules);
+    SharedSettings next = settings_;
+    next.Take(news);
+    next.PutInto(rules);
     return rules;
   };
-  std::vector<std::string> keepers(news.rules().nodes().begin(), news.rules().nodes().end());
-  if (keepers.empty()) keepers = nodes();
-  if (keepers.empty()) keepers.assign(news.rules().homes().begin(), news.rules().homes().end());
   const auto done = [this, node_id, news](const Status& status) {
     if (status.ok()) {
       {
@@ -285,30 +290,60 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
     });
   };
   options_.topics.Check(merge, delete_messages, [=, this](const Status& status) {
-    const Status may = status.ok() ? CheckCopies(merge, keepers, delete_messages) : status;
+    const Status may = status.ok() ? CheckCopies(merge, delete_messages) : status;
     if (!may.ok()) return done(may);
     options_.topics.Follow([merge](store::TopicRules& rules) { rules = merge(rules); },
                            delete_messages, done);
   });
 }
 
-Status SettingsExchange::CheckCopies(const store::TopicCatalog::Next& change,
-                                     const std::vector<std::string>& keepers,
-                                     bool delete_messages) const {
-  const auto before = options_.topics.rules();
-  const auto next = change(*before);
-  if (!next.ok()) return next.status();
-  for (const uint64_t replicas : WantedBy(*next).replicas) {
+void SettingsExchange::KeepNeededNodes(SharedSettings merged,
+                                       peer::v1::SharedSettings& others) const {
+  // A node that joins has no say.
+  if (rules_version() == 0) return;
+  peer::v1::SharedRules rules = merged.all().rules();
+  const std::vector<std::string> keepers = KeepersOf(rules);
+  std::vector<std::string> all = nodes();
+  for (const std::string& node_id : KeepersOf(others.rules())) {
+    if (std::find(all.begin(), all.end(), node_id) == all.end()) all.push_back(node_id);
+  }
+  if (keepers.empty() || all.size() == keepers.size()) return;
+  store::TopicRules next = *options_.topics.rules();
+  merged.PutInto(next);
+  const bool awaits = merged.awaits_copies();
+  if (CheckKeepers(next, keepers, awaits).ok() || !CheckKeepers(next, all, awaits).ok()) return;
+  options_.log.Warn(
+      "a removal of nodes is undone, because another part of the cluster gave topics a number of "
+      "copies that needs them; change that number, then remove them again",
+      {{"nodes", fmt::format("{}", fmt::join(all, ", "))}});
+  rules.mutable_nodes()->Assign(all.begin(), all.end());
+  merged.ChangeRules(rules, This());
+  *others.mutable_rules() = merged.all().rules();
+}
+
+Status SettingsExchange::CheckKeepers(store::TopicRules rules,
+                                      const std::vector<std::string>& keepers,
+                                      bool awaits_copies) const {
+  for (const uint64_t replicas : WantedBy(rules).replicas) {
     if (Status enough = EnoughNodes(replicas, keepers.size()); !enough.ok()) return enough;
   }
+  if (awaits_copies && !has_older_nodes_) rules.SetConfiguration(File());
+  if (!OneAlone(rules)) return {};
   for (const std::string& first : homes()) {
     if (std::find(keepers.begin(), keepers.end(), first) != keepers.end()) continue;
-    if (!OneAlone(forming() ? *RulesWhenFormed() : *next)) break;
     return FailedPrecondition(
         fmt::format("node {} was removed, and would keep some of the topics with a single copy; "
                     "first add it again (belfry cluster add {})",
                     first, first));
   }
+  return {};
+}
+
+Status SettingsExchange::CheckCopies(const store::TopicCatalog::Next& change,
+                                     bool delete_messages) const {
+  const auto before = options_.topics.rules();
+  const auto next = change(*before);
+  if (!next.ok()) return next.status();
   // Logs move to where the settings want them; but not those that a node had before it joined.
   const bool joins = rules_version() == 0;
   std::string example;

@@ -122,10 +122,12 @@ class SettingsExchange {
   // ones.
   std::vector<std::string> Others(bool ahead) const;
 
-  // What the change would do to logs that have as many copies as they had, and whether `keepers`
-  // are enough for it. On the catalog's thread.
-  Status CheckCopies(const store::TopicCatalog::Next& change,
-                     const std::vector<std::string>& keepers, bool delete_messages) const;
+  // Whether `keepers` can keep all logs that the rules ask for. With `awaits_copies`, the
+  // [[topics]] that count are those of the file.
+  Status CheckKeepers(store::TopicRules rules, const std::vector<std::string>& keepers,
+                      bool awaits_copies) const;
+  // What the change would do to logs that have as many copies as they had. On the catalog's thread.
+  Status CheckCopies(const store::TopicCatalog::Next& change, bool delete_messages) const;
   // The catalog has made this change: others get it from here. On the catalog's thread.
   void Keep(const peer::v1::LookSettings& what);
 
@@ -142,6 +144,10 @@ class SettingsExchange {
   void AskFor(const std::string& node_id);
   // `digest`: of `others`, when that node was asked.
   void Take(const std::string& node_id, uint64_t digest, const peer::v1::SharedSettings& others);
+  // One part of the cluster may have removed a node that a change in another part needs. Then the
+  // rules in `others` are replaced by later ones, which have the nodes of both parts. `merged`:
+  // this node's settings with `others` in them.
+  void KeepNeededNodes(SharedSettings merged, peer::v1::SharedSettings& others) const;
   // On the catalog's thread: they have changed.
   void Save();
   void TakeDigests();
