@@ -77,7 +77,10 @@ TopicCatalog::TopicCatalog(Options options)
     : options_(std::move(options)),
       rules_(std::make_shared<const TopicRules>()),
       offline_rules_(options_.offline_folder),
-      changes_("topic-changes", 1),
+      changes_(options_.changes
+                   ? options_.changes
+                   : [this](std::function<void()> work) { change_thread_.Post(std::move(work)); }),
+      change_thread_("topic-changes", options_.changes ? 0 : 1),
       lists_("topic-lists", 1) {
   BELFRY_CHECK(options_.memory != nullptr);
 }
@@ -122,7 +125,7 @@ void TopicCatalog::BeginWith(TopicRules rules) {
 
 void TopicCatalog::SetConfiguration(std::vector<FilterSettings> configuration,
                                     std::function<void(Status)> done) {
-  changes_.Post([this, configuration = std::move(configuration), done = std::move(done)]() mutable {
+  changes_([this, configuration = std::move(configuration), done = std::move(done)]() mutable {
     TopicRules next = *rules();
     next.SetConfiguration(std::move(configuration));
     done(Adopt(std::move(next), nullptr, {.persist = false, .may_go = MayGo::kServed}));
@@ -131,7 +134,7 @@ void TopicCatalog::SetConfiguration(std::vector<FilterSettings> configuration,
 
 void TopicCatalog::Change(TopicChange change,
                           std::function<void(StatusOr<TopicRules::Answer>)> done) {
-  changes_.Post([this, change = std::move(change), done = std::move(done)] {
+  changes_([this, change = std::move(change), done = std::move(done)] {
     StatusOr<TopicRules> next = Changed(*rules(), change);
     if (!next.ok()) return done(next.status());
     const std::string* const topic = change.is_filter ? nullptr : &change.name;
@@ -144,7 +147,7 @@ void TopicCatalog::Change(TopicChange change,
 }
 
 void TopicCatalog::Check(Next next, bool delete_messages, std::function<void(Status)> done) {
-  changes_.Post([this, next = std::move(next), delete_messages, done = std::move(done)] {
+  changes_([this, next = std::move(next), delete_messages, done = std::move(done)] {
     const Rules before = rules();
     const StatusOr<TopicRules> after = next(*before);
     if (!after.ok()) return done(after.status());
@@ -154,7 +157,7 @@ void TopicCatalog::Check(Next next, bool delete_messages, std::function<void(Sta
 
 void TopicCatalog::Follow(std::function<void(TopicRules&)> edit, bool delete_messages,
                           std::function<void(Status)> done) {
-  changes_.Post([this, edit = std::move(edit), delete_messages, done = std::move(done)] {
+  changes_([this, edit = std::move(edit), delete_messages, done = std::move(done)] {
     TopicRules next = *rules();
     edit(next);
     done(Adopt(std::move(next), nullptr,
@@ -163,8 +166,7 @@ void TopicCatalog::Follow(std::function<void(TopicRules&)> edit, bool delete_mes
 }
 
 void TopicCatalog::Delete(std::string topic, std::function<void(Status)> done) {
-  changes_.Post(
-      [this, topic = std::move(topic), done = std::move(done)] { done(DeleteNow(topic)); });
+  changes_([this, topic = std::move(topic), done = std::move(done)] { done(DeleteNow(topic)); });
 }
 
 Status TopicCatalog::DeleteNow(const std::string& topic) {

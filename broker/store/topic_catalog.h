@@ -50,6 +50,8 @@ class TopicCatalog final : public core::ReplayCatalog {
     std::string settings_path{};
     // What a change has deleted, as "3 messages of topic orders.eu".
     std::function<void(const std::string&)> on_deleted = [](const std::string&) {};
+    // For simulations: runs changes in place of the thread topic-changes.
+    Executor changes{};
   };
 
   // What operators are shown of one topic.
@@ -158,8 +160,9 @@ class TopicCatalog final : public core::ReplayCatalog {
   // Of the settings file, from the first change on: another broker there would overwrite it. Used
   // by changes_ alone.
   std::unique_ptr<DirectoryLock> settings_lock_;
+  const Executor changes_;
   // Last, so that they end first.
-  Workers changes_;
+  Workers change_thread_;
   mutable Workers lists_;
 };
 

@@ -31,14 +31,14 @@ belfry_library(belfry_replicas_disk_mutants
 
 set(replicas "${PROJECT_SOURCE_DIR}/broker/replicas")
 belfry_library(belfry_replicas_mutants
-  SOURCES ${replicas}/group_recovery.cc ${replicas}/lost_groups.cc "${PROJECT_SOURCE_DIR}/broker/cluster/looks.cc"
-  DEPS belfry_replicas_disk_mutants belfry_proto belfry_rpc)
+  SOURCES ${replicas}/group_recovery.cc ${replicas}/lost_groups.cc
+  DEPS belfry_cluster_mutants belfry_replicas_disk_mutants)
 
 get_target_property(sources belfry_store_catalog BELFRY_SOURCES)
 belfry_library(belfry_replicas_moves_mutants
   SOURCES ${sources} ${replicas}/led_topics.cc ${replicas}/moves/arriving_logs.cc ${replicas}/moves/leaving_logs.cc
-          ${replicas}/moves/waiting_appends.cc ${replicas}/remote/shard_map.cc ${replicas}/remote/wanted_copies.cc
-  DEPS belfry_replicas_disk_mutants belfry_proto belfry_topic)
+          ${replicas}/moves/waiting_appends.cc ${replicas}/remote/wanted_copies.cc
+  DEPS belfry_cluster_mutants belfry_replicas_disk_mutants belfry_topic)
 
 # Sanitizers make a seed several times as expensive.
 if(BELFRY_SANITIZE)
@@ -58,7 +58,15 @@ belfry_library(belfry_copies
 belfry_library(belfry_moves
   SOURCES moves/move_node.cc moves/moves.cc moves/topic_truth.cc
   DEPS belfry_replicas_moves_mutants)
-belfry_executable(belfry_sim SOURCES main.cc DEPS belfry_simulation belfry_agreement belfry_copies belfry_moves)
+get_target_property(sources belfry_replicas BELFRY_SOURCES)
+list(FILTER sources INCLUDE REGEX "/replicas/settings/")
+belfry_library(belfry_settings
+  SOURCES settings/settings.cc settings/settings_node.cc ${sources}
+          "${PROJECT_SOURCE_DIR}/broker/frontend/admin/topic_settings.cc"
+  DEPS belfry_replicas_moves_mutants)
+belfry_executable(belfry_sim
+  SOURCES main.cc
+  DEPS belfry_simulation belfry_agreement belfry_copies belfry_moves belfry_settings)
 if(TARGET belfry_raft)
   add_dependencies(belfry_sim belfry_raft)
 endif()
@@ -95,6 +103,14 @@ belfry_test(copies_sim_test
 if(TARGET copies_sim_test)
   target_compile_definitions(copies_sim_test PRIVATE BELFRY_SIM_SEEDS=${seeds})
   add_dependencies(copies_sim_test belfry_raft)
+endif()
+
+belfry_test(settings_sim_test
+  SOURCES settings/settings_cases_test.cc settings/settings_sim_test.cc
+  DEPS belfry_settings
+  LABELS sim TIMEOUT 300)
+if(TARGET settings_sim_test)
+  target_compile_definitions(settings_sim_test PRIVATE BELFRY_SIM_SEEDS=${seeds})
 endif()
 
 math(EXPR seeds "${seeds} / 4")

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstring>
 #include <string_view>
+#include <utility>
 
 #include "broker/replicas/raft/raft_library.h"
 #include "common/check.h"
@@ -13,6 +14,7 @@
 #include "tests/sim/copies.h"
 #include "tests/sim/failure_notice.h"
 #include "tests/sim/moves/moves.h"
+#include "tests/sim/settings/settings.h"
 #include "tests/sim/simulation.h"
 
 namespace {
@@ -24,9 +26,10 @@ constexpr uint64_t kEventsMax = 1'000'000;
 
 constexpr char kUsage[] =
     "usage: belfry_sim [--seeds N] [--seed S] [--events N] [--coverage]\n"
-    "       belfry_sim --cluster | --moves [--seeds N] [--seed S]\n"
+    "       belfry_sim --cluster | --moves | --settings [--seeds N] [--seed S]\n"
     "  --cluster    three and five nodes that keep copies of topics, instead of one node\n"
     "  --moves      three nodes whose topics get other numbers of copies\n"
+    "  --settings   three to five nodes whose settings and members change\n"
     "  --seeds N    how many seeds (2000)\n"
     "  --seed S     the first one (1); --seeds 1 runs just that\n"
     "  --events N   how many of the last events a failure shows (40)\n"
@@ -100,6 +103,30 @@ int RunMoves(uint64_t first, uint64_t seeds) {
   return 0;
 }
 
+int RunSettings(uint64_t first, uint64_t seeds) {
+  const auto start = std::chrono::steady_clock::now();
+  belfry::sim::SettingsResult all;
+  for (uint64_t seed = first; seed < first + seeds; ++seed) {
+    belfry::sim::NoteSeed(seed);
+    const belfry::sim::SettingsResult result = belfry::sim::RunSettings(seed);
+    if (!result.problem.empty()) {
+      std::printf("sim: seed %llu of settings: %s\n", static_cast<unsigned long long>(seed),
+                  result.problem.c_str());
+      return 1;
+    }
+    all.changes += result.changes;
+    all.refusals += result.refusals;
+    all.faults += result.faults;
+  }
+  std::printf(
+      "sim: %llu seeds of settings from %llu passed, %zu commands succeeded, %zu failed, %zu "
+      "faults, %.1f s\n",
+      static_cast<unsigned long long>(seeds), static_cast<unsigned long long>(first), all.changes,
+      all.refusals, all.faults,
+      std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
+  return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -107,8 +134,8 @@ int main(int argc, char** argv) {
   uint64_t first = 1;
   uint64_t kept = belfry::sim::Trace::kKeptUsually;
   bool show_coverage = false;
-  bool cluster = false;
-  bool moves = false;
+  // None: the simulation of one node.
+  int (*run)(uint64_t first, uint64_t seeds) = nullptr;
   for (int i = 1; i < argc; ++i) {
     const std::string_view option = argv[i];
     bool good = true;
@@ -119,22 +146,23 @@ int main(int argc, char** argv) {
     } else if (option == "--events") {
       good = ParseNumber(argv[++i], &kept) && kept >= 1 && kept <= kEventsMax;
     } else if (option == "--cluster") {
-      cluster = true;
+      good = std::exchange(run, RunClusterInRaftRuntime) == nullptr;
     } else if (option == "--moves") {
-      moves = true;
+      good = std::exchange(run, RunMoves) == nullptr;
+    } else if (option == "--settings") {
+      good = std::exchange(run, RunSettings) == nullptr;
     } else if (option == "--coverage") {
       show_coverage = true;
     } else {
       good = false;
     }
-    if (!good || (cluster && moves)) {
+    if (!good) {
       std::fputs(kUsage, stderr);
       return 2;
     }
   }
   belfry::sim::InstallFailureNotice();
-  if (cluster) return RunClusterInRaftRuntime(first, seeds);
-  if (moves) return RunMoves(first, seeds);
+  if (run != nullptr) return run(first, seeds);
   using belfry::sim::SeedResult;
   belfry::sim::Coverage coverage;
   uint64_t events = 0;
