@@ -147,18 +147,17 @@ void Founding::Found(const std::vector<std::string>& homes) {
 
 Status Founding::FoundWith(std::set<std::string> homes) {
   if (founders_.soon || !ListsOf(mesh_->membership()).empty()) {
-    return Unavailable("this node has not joined its cluster yet; see its /readyz, and try again");
+    return Unavailable(fmt::format(
+        "node {} has not joined its cluster yet; see its /readyz, and try again", node_.node_id));
+  }
+  if (2 * founders_.there.size() < seeds_.size()) {
+    return Unavailable(fmt::format(
+        "node {} reaches fewer than half of cluster.seeds, which may be a cluster already; repair "
+        "the links (see belfry cluster), or take nodes that are lost out of cluster.seeds",
+        node_.node_id));
   }
   // The seeds are founders as well. One name may stand for nodes that are to keep nothing.
-  if (seeds_.size() > 1) {
-    if (2 * founders_.there.size() < seeds_.size()) {
-      return Unavailable(fmt::format(
-          "this node reaches fewer than half of cluster.seeds, which may be a cluster already; "
-          "missing: {}. Repair the link, or take nodes that are lost out of cluster.seeds",
-          founders_.missing));
-    }
-    homes.insert(founders_.there.begin(), founders_.there.end());
-  }
+  if (seeds_.size() > 1) homes.insert(founders_.there.begin(), founders_.there.end());
   for (const std::string& node_id : homes) {
     const auto member = mesh_->membership().members().find(node_id);
     const bool has_logs =

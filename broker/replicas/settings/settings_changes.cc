@@ -59,13 +59,6 @@ bool MovesLogs(const store::TopicRules& before, const peer::v1::LookSettings& wh
                                                      then.replicas.begin(), then.replicas.end());
 }
 
-// How many copies its topics have after a change of topics; 0: the change is not possible.
-uint64_t CopiesAfter(const store::TopicRules& rules, const peer::v1::LookSettings& what) {
-  const auto change = frontend::admin::ChangeOf(what.change());
-  const auto next = Changed(rules, what);
-  return change.ok() && next.ok() ? store::AnswerOf(*next, *change).settings.replicas : 0;
-}
-
 // Whether it says how many copies topics have, or where they are kept.
 bool SaysCopies(const v1::SetTopicRequest& change) {
   return change.reset() || change.settings().has_replicas() || change.settings().has_replay();
@@ -245,14 +238,10 @@ void SettingsChanges::Begin(const Pointer& change) {
     return other.kind != Kind::kTopic && !other.Is({State::kWaiting, State::kForwarded});
   };
   if (change->kind == Kind::kTopic) {
-    *change->what.mutable_change() = change->topic;
-    if (change->topic.has_settings()) AddCopies(*change->what.mutable_change());
-    // The new setting would keep the single copy that its topics have until the cluster is formed.
-    if (settings_.forming() && !change->topic.reset() &&
-        CopiesAfter(*node_.topics.rules(), change->what) !=
-            CopiesAfter(*settings_.RulesWhenFormed(), change->what)) {
+    if (ComesBeforeCopies(change->topic)) {
       return Wait(change, Unavailable("nothing was changed: " + file_.problem()));
     }
+    *change->what.mutable_change() = WithCopies(change->topic, *node_.topics.rules());
   } else if (AnyOther(change, changes_rules)) {
     return Wait(change, Unavailable("another change of nodes is in progress; try again"));
   } else if (change->kind == Kind::kFile) {
@@ -382,30 +371,42 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
       "earlier change; see belfry cluster, and try again");
 }
 
-void SettingsChanges::AddCopies(v1::SetTopicRequest& request) const {
-  v1::TopicSettings& settings = *request.mutable_settings();
+v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
+                                                const store::TopicRules& rules) const {
+  const auto with = [&request](uint64_t copies) {
+    request.mutable_settings()->set_replicas(static_cast<uint32_t>(copies));
+    return request;
+  };
+  const v1::TopicSettings& settings = request.settings();
   const auto kind = ReplayKindOf(settings.replay());
   const bool begins = kind.value_or(ReplayKind::kNone) != ReplayKind::kNone &&
                       settings.durability() != DurabilityName(Durability::kAsync);
-  if (!begins || settings.has_replicas()) return;
-  const auto rules = node_.topics.rules();
-  if (kind == ReplayKind::kMemory && WantedBy(*rules).replicas.empty()) return;
+  if (!begins || settings.has_replicas()) return request;
+  if (kind == ReplayKind::kMemory && WantedBy(rules).replicas.empty()) return request;
   if (request.wildcard()) {
     const FilterView filter{FilterKind::kWildcard, request.topic()};
-    auto own = rules->OfFilter(request.topic());
-    if (!own) own = rules->OfConfiguration(request.topic());
-    if (own && own->replay == kind) return;
+    auto own = rules.OfFilter(request.topic());
+    if (!own) own = rules.OfConfiguration(request.topic());
+    if (own && own->replay == kind) return request;
     // Its topics may have some by another filter.
-    const uint64_t copies = CopiesOf(*rules, filter).value_or(0);
-    if (kind == ReplayKind::kDisk && copies != 0) {
-      return settings.set_replicas(static_cast<uint32_t>(copies));
-    }
-  } else if (rules->ReplayOf(request.topic()) == kind) {
-    return;
+    const uint64_t copies = CopiesOf(rules, filter).value_or(0);
+    if (kind == ReplayKind::kDisk && copies != 0) return with(copies);
+  } else if (rules.ReplayOf(request.topic()) == kind) {
+    return request;
   }
-  const size_t keepers = settings_.nodes().size();
-  if (settings_.copies() > keepers) return;
-  settings.set_replicas(static_cast<uint32_t>(settings_.copies()));
+  return settings_.copies() > settings_.nodes().size() ? request : with(settings_.copies());
+}
+
+bool SettingsChanges::ComesBeforeCopies(const v1::SetTopicRequest& request) const {
+  if (!settings_.forming() || request.reset()) return false;
+  // 0: the change is not possible.
+  const auto copies_under = [&](const store::TopicRules& rules) -> uint64_t {
+    const auto change = frontend::admin::ChangeOf(WithCopies(request, rules));
+    if (!change.ok()) return 0;
+    const auto next = store::Changed(rules, *change);
+    return next.ok() ? store::AnswerOf(*next, *change).settings.replicas : 0;
+  };
+  return copies_under(*node_.topics.rules()) == 1 && copies_under(*settings_.RulesWhenFormed()) > 1;
 }
 
 Status SettingsChanges::AwaitsNodes(std::string_view so_far) const {
@@ -474,8 +475,8 @@ void SettingsChanges::Check(const peer::v1::LookSettings& what,
                        // It keeps nothing before it knows who does.
                        if (!status.ok() || keepers.empty()) return done(status);
                        // The catalog's check has shown that there are such rules.
-                       const Status enough = settings_.CheckKeepers(
-                           *next(*node_.topics.rules()), keepers, settings_.awaits_copies());
+                       const Status enough =
+                           settings_.CheckKeepers(*next(*node_.topics.rules()), keepers);
                        done(enough.ok() ? settings_.CheckCopies(next, delete_messages) : enough);
                      });
 }

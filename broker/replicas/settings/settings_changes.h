@@ -80,8 +80,10 @@ class SettingsChanges {
   void Forward(const Pointer& change);
   // Whether all nodes can take part.
   Status MayAsk(SettingChange& change) const;
-  // To a change that gives topics a log on disk: as many copies as is usual.
-  void AddCopies(v1::SetTopicRequest& request) const;
+  // If the change gives topics a log: with as many copies as is usual under these rules.
+  v1::SetTopicRequest WithCopies(v1::SetTopicRequest request, const store::TopicRules& rules) const;
+  // The change would fix its topics at the single copy that they have until the cluster is formed.
+  bool ComesBeforeCopies(const v1::SetTopicRequest& request) const;
   // Topics wait for nodes that are away and may have their only messages. `so_far`: what has come
   // of the change.
   Status AwaitsNodes(std::string_view so_far) const;

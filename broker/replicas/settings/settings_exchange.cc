@@ -25,6 +25,27 @@ std::vector<std::string> KeepersOf(const peer::v1::SharedRules& rules) {
   return {nodes.begin(), nodes.end()};
 }
 
+Status EnoughKeepers(const store::TopicRules& rules, const std::vector<std::string>& keepers) {
+  for (const uint64_t replicas : WantedBy(rules).replicas) {
+    if (Status enough = EnoughNodes(replicas, keepers.size()); !enough.ok()) return enough;
+  }
+  return {};
+}
+
+// Topics with a single copy need all homes.
+Status CheckHomes(const store::TopicRules& rules, const std::vector<std::string>& homes,
+                  const std::vector<std::string>& keepers) {
+  for (const std::string& first : homes) {
+    if (std::find(keepers.begin(), keepers.end(), first) != keepers.end()) continue;
+    if (!OneAlone(rules)) break;
+    return FailedPrecondition(
+        fmt::format("node {} was removed, and would keep some of the topics with a single copy; "
+                    "first add it again (belfry cluster add {})",
+                    first, first));
+  }
+  return {};
+}
+
 }  // namespace
 
 StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options options) {
@@ -264,7 +285,8 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
   }
   if (Status owned = CheckOwners(joins); !owned.ok()) return SetProblem(MessageOf(owned));
   taking_ = true;
-  if (!delete_messages) KeepNeededNodes(std::move(merged), news);
+  std::vector<std::string> restored;
+  if (!delete_messages) restored = RestoreNeededNodes(std::move(merged), news);
   const auto merge = [this, news](store::TopicRules rules) {
     MutexLock lock(mutex_);
     SharedSettings next = settings_;
@@ -272,13 +294,20 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
     next.PutInto(rules);
     return rules;
   };
-  const auto done = [this, node_id, news](const Status& status) {
+  const auto done = [this, node_id, news, restored](const Status& status) {
     if (status.ok()) {
       {
         MutexLock lock(mutex_);
         settings_.Take(news);
       }
       Save();
+      if (!restored.empty()) {
+        options_.log.Warn(
+            "a removal of nodes is undone, because topics got a number of copies that needs them "
+            "while the cluster was split; add another node or change that number, then remove them "
+            "again",
+            {{"nodes", fmt::format("{}", fmt::join(restored, ", "))}});
+      }
     } else {
       SetProblem(fmt::format("the topic settings of node {} cannot be applied: {}", node_id,
                              MessageOf(status)));
@@ -297,46 +326,43 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
   });
 }
 
-void SettingsExchange::KeepNeededNodes(SharedSettings merged,
-                                       peer::v1::SharedSettings& others) const {
+std::vector<std::string> SettingsExchange::RestoreNeededNodes(
+    SharedSettings merged, peer::v1::SharedSettings& others) const {
   // A node that joins has no say.
-  if (rules_version() == 0) return;
+  if (rules_version() == 0) return {};
   peer::v1::SharedRules rules = merged.all().rules();
-  const std::vector<std::string> keepers = KeepersOf(rules);
-  std::vector<std::string> all = nodes();
-  for (const std::string& node_id : KeepersOf(others.rules())) {
-    if (std::find(all.begin(), all.end(), node_id) == all.end()) all.push_back(node_id);
-  }
-  if (keepers.empty() || all.size() == keepers.size()) return;
+  std::vector<std::string> keepers = KeepersOf(rules);
+  // The later rules of the two are those of `merged`.
+  std::vector<std::string> restored = keepers == nodes() ? KeepersOf(others.rules()) : nodes();
+  for (const std::string& keeper : keepers) std::erase(restored, keeper);
+  if (keepers.empty() || restored.empty()) return {};
   store::TopicRules next = *options_.topics.rules();
   merged.PutInto(next);
-  const bool awaits = merged.awaits_copies();
-  if (CheckKeepers(next, keepers, awaits).ok() || !CheckKeepers(next, all, awaits).ok()) return;
-  options_.log.Warn(
-      "a removal of nodes is undone, because another part of the cluster gave topics a number of "
-      "copies that needs them; change that number, then remove them again",
-      {{"nodes", fmt::format("{}", fmt::join(all, ", "))}});
-  rules.mutable_nodes()->Assign(all.begin(), all.end());
+  // [[topics]] change together with the nodes, so only settings of run time can need others.
+  next.SetConfiguration({});
+  const auto suffice = [&] {
+    return EnoughKeepers(next, keepers).ok() && CheckHomes(next, homes(), keepers).ok();
+  };
+  keepers.insert(keepers.end(), restored.begin(), restored.end());
+  if (!suffice()) return {};
+  std::erase_if(restored, [&](const std::string& node_id) {
+    std::erase(keepers, node_id);
+    if (suffice()) return true;
+    keepers.push_back(node_id);
+    return false;
+  });
+  if (restored.empty()) return {};
+  rules.mutable_nodes()->Assign(keepers.begin(), keepers.end());
   merged.ChangeRules(rules, This());
   *others.mutable_rules() = merged.all().rules();
+  return restored;
 }
 
 Status SettingsExchange::CheckKeepers(store::TopicRules rules,
-                                      const std::vector<std::string>& keepers,
-                                      bool awaits_copies) const {
-  for (const uint64_t replicas : WantedBy(rules).replicas) {
-    if (Status enough = EnoughNodes(replicas, keepers.size()); !enough.ok()) return enough;
-  }
-  if (awaits_copies && !has_older_nodes_) rules.SetConfiguration(File());
-  if (!OneAlone(rules)) return {};
-  for (const std::string& first : homes()) {
-    if (std::find(keepers.begin(), keepers.end(), first) != keepers.end()) continue;
-    return FailedPrecondition(
-        fmt::format("node {} was removed, and would keep some of the topics with a single copy; "
-                    "first add it again (belfry cluster add {})",
-                    first, first));
-  }
-  return {};
+                                      const std::vector<std::string>& keepers) const {
+  if (Status enough = EnoughKeepers(rules, keepers); !enough.ok()) return enough;
+  if (forming()) rules.SetConfiguration(File());
+  return CheckHomes(rules, homes(), keepers);
 }
 
 Status SettingsExchange::CheckCopies(const store::TopicCatalog::Next& change,

@@ -122,10 +122,8 @@ class SettingsExchange {
   // ones.
   std::vector<std::string> Others(bool ahead) const;
 
-  // Whether `keepers` can keep all logs that the rules ask for. With `awaits_copies`, the
-  // [[topics]] that count are those of the file.
-  Status CheckKeepers(store::TopicRules rules, const std::vector<std::string>& keepers,
-                      bool awaits_copies) const;
+  // Whether `keepers` can keep all logs that the rules ask for.
+  Status CheckKeepers(store::TopicRules rules, const std::vector<std::string>& keepers) const;
   // What the change would do to logs that have as many copies as they had. On the catalog's thread.
   Status CheckCopies(const store::TopicCatalog::Next& change, bool delete_messages) const;
   // The catalog has made this change: others get it from here. On the catalog's thread.
@@ -144,10 +142,11 @@ class SettingsExchange {
   void AskFor(const std::string& node_id);
   // `digest`: of `others`, when that node was asked.
   void Take(const std::string& node_id, uint64_t digest, const peer::v1::SharedSettings& others);
-  // One part of the cluster may have removed a node that a change in another part needs. Then the
-  // rules in `others` are replaced by later ones, which have the nodes of both parts. `merged`:
+  // One part of the cluster may have removed nodes that a setting from another part needs. Returns
+  // those nodes, and replaces the rules in `others` by later ones that have them again. `merged`:
   // this node's settings with `others` in them.
-  void KeepNeededNodes(SharedSettings merged, peer::v1::SharedSettings& others) const;
+  std::vector<std::string> RestoreNeededNodes(SharedSettings merged,
+                                              peer::v1::SharedSettings& others) const;
   // On the catalog's thread: they have changed.
   void Save();
   void TakeDigests();

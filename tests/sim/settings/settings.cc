@@ -82,17 +82,24 @@ class SettingsCluster {
     cluster_.RunUntil([] { return true; });
     for (const auto& [id, node] : nodes_) {
       const std::vector<std::string> homes = node->exchange().homes();
-      const size_t keepers = node->exchange().nodes().size();
-      for (const char* topic : {"a.1", "b.1", "file.1"}) {
-        const uint64_t copies = node->rules()->For(topic).settings.replicas;
-        if (homes.empty() || copies <= keepers) continue;
-        Fail(fmt::format("at node {}, {} has {} copies on {} nodes", id, topic, copies, keepers));
-      }
+      if (!homes.empty()) CheckKeepers(id, *node);
       if (homes_.empty()) homes_ = homes;
       if (!homes.empty() && id <= seeds_.back()) founded_at_.try_emplace(id, cluster_.clock.Now());
       if (homes.empty() || homes == homes_) continue;
       Fail(fmt::format("node {} has the homes {}, and another one {}", id, fmt::join(homes, ","),
                        fmt::join(homes_, ",")));
+    }
+  }
+  void CheckKeepers(const std::string& id, const SettingsNode& node) {
+    const std::vector<std::string> keepers = node.exchange().nodes();
+    const bool has_homes = std::ranges::all_of(
+        homes_, [&](const std::string& home) { return std::ranges::count(keepers, home) != 0; });
+    for (const char* filter : kFilters) {
+      const auto settings = node.rules()->OfFilter(filter);
+      if (!settings || (settings->replicas == 1 ? has_homes : settings->replicas <= keepers.size()))
+        continue;
+      Fail(fmt::format("at node {}, {} has {} copies on the nodes {}", id, filter,
+                       settings->replicas, fmt::join(keepers, ",")));
     }
   }
   // `lacks` says what it waits for; empty: nothing.

@@ -4,10 +4,10 @@
 // files through any of them, while nodes are killed and links are cut. What has to hold:
 //
 //     all nodes have the same homes, for ever
-//     no topic has more copies than there are nodes to keep them
+//     no topic has more copies than there are nodes to keep them, or one on a removed node
 //     a node has the same settings after a restart
 //     without faults every command gets an answer, and all nodes get the same settings
-//     a change that was acknowledged stays, unless a later or concurrent one replaces it
+//     with equal clocks, an acknowledged change of topics stays until a later or concurrent one
 //     afterwards settings and nodes can be changed, and concurrent changes do not undo each other
 //
 // Threads: Confined. The same seed does the same each time.
@@ -19,7 +19,7 @@
 
 namespace belfry::sim {
 
-// Planted bugs, each of which has to be found.
+// Planted bugs and broken assumptions, each of which has to be found.
 enum class SettingsFlaw : uint8_t {
   kNone,
   // A restart loses the file with the topic settings, or the one with their versions.
@@ -27,7 +27,7 @@ enum class SettingsFlaw : uint8_t {
   kForgetsVersions,
   // Every node makes changes itself.
   kNoCoordinator,
-  // Each node takes itself and the next one for the founders.
+  // The nodes disagree on who the founders are.
   kOtherFounders,
   // The wall clocks are hours apart.
   kClocksDiffer,

@@ -55,13 +55,19 @@ class SettingsCases : public testing::Test {
     request.set_add(id);
     return ChangeNodes(request, at);
   }
+  std::string Remove(const std::string& id, const std::string& at) {
+    v1::ChangeNodesRequest request;
+    request.set_remove(id);
+    return ChangeNodes(request, at);
+  }
   std::string AwaitAnswer() {
     cluster_.RunUntil([this] { return answer_.has_value(); });
     return MessageOf(answer_.value_or(Unavailable("no answer")));
   }
-  void BeginToSet(const v1::TopicSettings& settings, const std::string& at) {
+  void BeginToSet(const v1::TopicSettings& settings, const std::string& at,
+                  const std::string& filter = "log.>") {
     v1::SetTopicRequest request;
-    request.set_topic("log.>");
+    request.set_topic(filter);
     request.set_wildcard(true);
     *request.mutable_settings() = settings;
     answer_.reset();
@@ -89,8 +95,11 @@ TEST_F(SettingsCases, AnotherNodeTakesThePlaceOfASeedThatNeverCame) {
 
 TEST_F(SettingsCases, ANodeThatReachesNoSeedDoesNotBeginItsOwnCluster) {
   Start({"d"}, {"a", "b", "c"});
-  EXPECT_THAT(Add("d", "d"), HasSubstr("fewer than half of cluster.seeds"));
-  EXPECT_THAT(HomesAt("d"), IsEmpty());
+  Start({"e"}, {"a"});
+  for (const std::string id : {"d", "e"}) {
+    EXPECT_THAT(Add(id, id), HasSubstr("fewer than half of cluster.seeds"));
+    EXPECT_THAT(HomesAt(id), IsEmpty());
+  }
 }
 
 TEST_F(SettingsCases, ANodeThatIsAboutToJoinDoesNotBeginItsOwnCluster) {
@@ -109,7 +118,7 @@ TEST_F(SettingsCases, TheCommandWaitsForSeedsThatAreAboutToDecide) {
   EXPECT_THAT(HomesAt("b"), ElementsAre("a", "b", "c"));
 }
 
-TEST_F(SettingsCases, RetentionThatIsSetWhileTheClusterFormsKeepsThreeCopies) {
+TEST_F(SettingsCases, NoTopicKeepsTheSingleCopyOfAClusterThatIsForming) {
   Start({"a", "b", "c"}, {"a", "b", "c"});
   cluster_.RunUntil([this] { return nodes_.at("a")->exchange().forming(); });
   cluster_.Kill("c");
@@ -117,12 +126,44 @@ TEST_F(SettingsCases, RetentionThatIsSetWhileTheClusterFormsKeepsThreeCopies) {
   retention.set_retain_messages(7);
   BeginToSet(retention, "a");
   EXPECT_THAT(AwaitAnswer(), HasSubstr("missing: c"));
+  for (const auto& [filter, replay] : {std::pair("log.eu.>", "disk"), {"chat.>", "memory"}}) {
+    v1::TopicSettings settings;
+    settings.set_replay(replay);
+    BeginToSet(settings, "a", filter);
+    EXPECT_THAT(AwaitAnswer(), HasSubstr("missing: c")) << filter;
+  }
 
   cluster_.Start("c");
   cluster_.Run(std::chrono::seconds(10));
   BeginToSet(retention, "a");
   EXPECT_EQ(AwaitAnswer(), "");
   EXPECT_EQ(CopiesAt("b"), 3u);
+}
+
+TEST_F(SettingsCases, NodesAreAddedOneByOneForAFileThatNeedsFive) {
+  Start({"a", "b", "c", "d", "e"}, {"a", "b", "c"});
+  for (const auto& [id, node] : nodes_) {
+    node->changes().SetFile({{"log.>", {.replay = ReplayKind::kDisk, .replicas = 5}}});
+  }
+  cluster_.Run(std::chrono::seconds(2));
+  EXPECT_EQ(Add("d", "a"), "");
+  EXPECT_EQ(Add("e", "a"), "");
+  cluster_.Run(std::chrono::seconds(10));
+  EXPECT_EQ(CopiesAt("b"), 5u);
+}
+
+TEST_F(SettingsCases, AFileThatIsNotInForceUndoesNoRemoval) {
+  Start({"a", "b", "c", "d"}, {"a", "b", "c"});
+  cluster_.RunUntil([this] { return nodes_.at("c")->exchange().forming(); });
+  cluster_.Kill("c");
+  cluster_.Kill("a");
+  cluster_.Run(std::chrono::seconds(5));
+  ASSERT_EQ(Add("d", "b"), "");
+  ASSERT_EQ(Remove("a", "b"), "");
+  cluster_.Start("c");
+  nodes_.at("c")->changes().SetFile({{"log.>", {.replay = ReplayKind::kDisk, .replicas = 1}}});
+  cluster_.Run(std::chrono::seconds(10));
+  EXPECT_THAT(nodes_.at("c")->exchange().nodes(), ElementsAre("b", "c", "d"));
 }
 
 // With the number of copies, and the node that it needs.
@@ -142,10 +183,8 @@ TEST_P(ARemovalInAnotherPart, IsUndoneIfTopicsNeedTheNode) {
   BeginToSet(settings, "a");
   cluster_.RunUntil([this] { return CopiesAt("a") != 3; });
   cluster_.Kill("a");
-  v1::ChangeNodesRequest removal;
-  removal.set_remove(needed);
   cluster_.Run(std::chrono::seconds(1));
-  ASSERT_EQ(ChangeNodes(removal, "b"), "");
+  ASSERT_EQ(Remove(needed, "b"), "");
 
   cluster_.Start("a");
   cluster_.Run(std::chrono::seconds(10));
