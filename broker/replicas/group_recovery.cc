@@ -16,6 +16,9 @@ namespace {
 // How long lost nodes may take to be noticed, and groups to choose a leader.
 constexpr Duration kNoticePatience = std::chrono::seconds(15);
 constexpr Duration kBetweenSurveys = std::chrono::milliseconds(100);
+// The second in which a group is recovered identifies the recovery (raft_log.h). An earlier command
+// may just have recovered the group on a node that is missing now, so each command waits this long.
+constexpr Duration kBeforeOrders = std::chrono::seconds(1);
 
 peer::v1::GroupRemains RemainsOf(const GroupHost::Remains& group) {
   peer::v1::GroupRemains remains;
@@ -42,8 +45,10 @@ void GroupRecovery::Recover(const v1::RecoverTopicsRequest& request, Done done) 
     if (run_ != nullptr) {
       return done(Unavailable("another recovery is in progress; try again when it has ended"));
     }
-    run_ = std::make_shared<Run>(
-        Run{.request = request, .done = std::move(done), .until = clock_.Now() + kNoticePatience});
+    run_ = std::make_shared<Run>(Run{.request = request,
+                                     .done = std::move(done),
+                                     .until = clock_.Now() + kNoticePatience,
+                                     .orders_from = clock_.Now() + kBeforeOrders});
     Survey();
   });
 }
@@ -122,6 +127,7 @@ void GroupRecovery::Order(const LostGroups& lost, const LostGroups::ByNode& grou
     if (std::find(given_up.begin(), given_up.end(), node_id) != given_up.end()) continue;
     return Finish(Aborted(fmt::format("{} is missing, too; run the command again", node_id)));
   }
+  if (clock_.Now() < run_->orders_from) return RetryLater({});
   run_->given_up.insert(lost.missing.begin(), lost.missing.end());
   run_->open = groups.size();
   for (const auto& [node_id, some] : groups) {

@@ -69,6 +69,8 @@ class GroupRecovery {
     v1::RecoverTopicsRequest request;
     Done done;
     Instant until;
+    // No group is recovered before then.
+    Instant orders_from;
     // What nodes have answered, how many have not, and what is wrong with one of them.
     std::map<std::string, peer::v1::Remains> remains{};
     size_t open = 0;

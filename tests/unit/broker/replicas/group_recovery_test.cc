@@ -38,7 +38,7 @@ class GroupRecoveryTest : public testing::Test, private GroupRecovery::Nodes {
       result = answer.ok() ? std::to_string(answer->groups()) : MessageOf(answer.status());
     });
     while (!result) {
-      clock_.Advance(std::chrono::seconds(1));
+      clock_.Advance(std::chrono::milliseconds(100));
       recovery_.Tick();
     }
     return *result;
@@ -57,7 +57,7 @@ class GroupRecoveryTest : public testing::Test, private GroupRecovery::Nodes {
       *answer.mutable_remains() = there_.at(node_id);
       return done(&answer);
     }
-    ordered_.push_back(node_id);
+    ordered_.push_back(clock_.WallUnixMicros() / 1'000'000);
     if (loses_ordered_) {
       there_.erase(node_id);
       return done(nullptr);
@@ -76,7 +76,8 @@ class GroupRecoveryTest : public testing::Test, private GroupRecovery::Nodes {
 
   const std::string self_ = "0";
   std::map<std::string, peer::v1::Remains> there_;
-  std::vector<std::string> ordered_;
+  // The second of each order.
+  std::vector<int64_t> ordered_;
   bool loses_ordered_ = false;
   ManualClock clock_;
   observability::Log log_{clock_, observability::LogLevel::kError, observability::LogFormat::kText};
@@ -93,6 +94,14 @@ TEST_F(GroupRecoveryTest, NoOtherNodeContinuesWhatOneMayHaveBegun) {
   loses_ordered_ = true;
   EXPECT_NE(Recover().find("is missing, too"), std::string::npos);
   EXPECT_EQ(ordered_.size(), 1u) << "two of them would have different messages";
+}
+
+TEST_F(GroupRecoveryTest, TwoCommandsNeverRecoverAGroupInTheSameSecond) {
+  EXPECT_EQ(Recover(), "1");
+  there_.erase("1");
+  EXPECT_EQ(Recover(), "1");
+  ASSERT_EQ(ordered_.size(), 2u);
+  EXPECT_LT(ordered_[0], ordered_[1]) << "both copies would have the same terms";
 }
 
 }  // namespace
