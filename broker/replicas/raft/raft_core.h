@@ -57,7 +57,8 @@ struct RaftOutput {
   std::string_view why_broken{};
   // 0: it knows of none.
   MemberId leader = 0;
-  // This one has cut off entries that are missing here: Install a copy from there. 0: none.
+  // This one has cut off entries that are missing here: Install a copy from there. 0: none,
+  // or that member has stopped offering one.
   MemberId lacks = 0;
   // Of the leader: how far the log of each member reaches.
   std::vector<Stored> stored{};

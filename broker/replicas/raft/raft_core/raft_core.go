@@ -341,7 +341,9 @@ type core struct {
 	isNew bool
 	// Whom it needs a copy of, and that member's term.
 	lacks, lacksTerm uint64
-	ticks            int
+	// `ticks` when that member last showed that it leads this one.
+	offeredAt int
+	ticks     int
 	// It is to lead as soon as it has applied what is committed.
 	called *pb.Message
 	// What the host is at work on, if anything.
@@ -447,7 +449,11 @@ func (self *core) take(in input) (dropped []int) {
 		switch in.u8() {
 		case C.kBelfryRaftTick:
 			self.node.Tick()
+			self.ticks++
 			self.remind()
+			if self.ticks-self.offeredAt > offerTicks {
+				self.lacks = 0
+			}
 		case C.kBelfryRaftStep:
 			self.step(in.bytes())
 		case C.kBelfryRaftPropose:
@@ -504,7 +510,7 @@ func (self *core) step(bytes []byte) {
 			// What that one has may lack what was promised since then. The core tells it to step down.
 			_ = self.node.Step(message)
 		} else if fromLeader && message.Term >= self.lacksTerm {
-			self.lacks, self.lacksTerm = message.From, message.Term
+			self.lacks, self.lacksTerm, self.offeredAt = message.From, message.Term, self.ticks
 		}
 		return
 	}
@@ -519,10 +525,16 @@ func (self *core) step(bytes []byte) {
 	_ = self.node.Step(message)
 }
 
+const (
+	// A leader repeats its offer of a copy this often.
+	remindTicks = 10
+	// An offer expires if it is not repeated: the leader is gone, or has removed this member.
+	offerTicks = 3 * remindTicks
+)
+
 // What it said to a member that needs a copy may have been lost.
 func (self *core) remind() {
-	self.ticks++
-	if self.ticks%10 != 0 || self.node.BasicStatus().RaftState != raft.StateLeader {
+	if self.ticks%remindTicks != 0 || self.node.BasicStatus().RaftState != raft.StateLeader {
 		return
 	}
 	var waiting []uint64

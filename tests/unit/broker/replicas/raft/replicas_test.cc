@@ -140,6 +140,26 @@ TEST_F(ReplicasThatForget, EntriesThatCameInTheSameTurnAreForgottenByTheCoreToo)
   EXPECT_EQ(At(kLearner).state(kGroup).lacks, 2u);
 }
 
+// A node gets one copy at a time, so a request that stays would keep its other groups waiting.
+TEST_F(ReplicasThatForget, AMemberWantsACopyOnlyWhileALeaderOffersOne) {
+  const auto tick = [this] {
+    for (const MemberId member : {MemberId{1}, kLearner}) {
+      At(member).Tick();
+      Turn(member);
+    }
+  };
+  At(1).Forget(kGroup, 5);
+  away_ = {2};
+  for (int i = 0; i < 100; ++i) {
+    tick();
+    ASSERT_EQ(At(kLearner).state(kGroup).lacks, 1u) << "after tick " << i;
+  }
+  // As when the group has removed the member.
+  away_ = {2, kLearner};
+  for (int i = 0; i < 100; ++i) tick();
+  EXPECT_EQ(At(kLearner).state(kGroup).lacks, 0u);
+}
+
 TEST_F(ReplicasThatForget, AMemberThatMissesEntriesSaysWhy) {
   nodes_.at(1).log->Forget(kGroup, 5);
   away_.clear();
