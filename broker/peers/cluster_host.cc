@@ -2,21 +2,14 @@
 #include "broker/peers/cluster_host.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
-#include <filesystem>
-#include <set>
 #include <utility>
 
 #include "broker/auth/tls_files.h"
 #include "broker/peers/clock_problems.h"
 #include "broker/peers/peer_limits.h"
-#include "broker/replicas/known_groups.h"
-#include "broker/replicas/remote/wanted_copies.h"
-#include "common/fnv1a.h"
 #include "common/random_id.h"
 
 namespace belfry::peers {
@@ -27,18 +20,8 @@ using cluster::PeerStatus;
 constexpr Duration kTick = std::chrono::milliseconds(50);
 // While there is nobody to look for.
 constexpr Duration kTickAlone = std::chrono::seconds(1);
-// Before groups without a leader count as lost.
-constexpr Duration kLeaderPatience = std::chrono::seconds(5);
 // As that of a reactor (broker_reactor.cc).
 constexpr size_t kPeerInboxCapacity = 16 << 10;
-
-// See MembershipOptions::logs_digest. Never 0, unless nobody keeps logs yet.
-// `homes`: by name.
-uint64_t LogsDigest(const std::vector<std::string>& homes, uint64_t rules) {
-  if (homes.empty()) return 0;
-  const uint64_t of_nodes = Fnv1a(fmt::format("{}", fmt::join(homes, "\n"))) | 1;
-  return of_nodes << 32 | static_cast<uint32_t>(rules);
-}
 
 std::vector<store::FilterSettings> FileRulesOf(const std::vector<config::TopicRule>& topics) {
   std::vector<store::FilterSettings> rules;
@@ -70,29 +53,6 @@ std::vector<config::TopicRule> TopicsOf(const std::vector<store::FilterSettings>
   std::vector<config::TopicRule> topics;
   for (const store::FilterSettings& rule : rules) topics.push_back({rule.match, rule.settings});
   return topics;
-}
-
-// How many nodes have a copy, of topics that ask for more than one.
-std::set<uint64_t> ReplicasOf(const std::vector<config::TopicRule>& topics) {
-  std::set<uint64_t> replicas;
-  for (const config::TopicRule& rule : topics) {
-    if (rule.settings.replicas != 1) replicas.insert(rule.settings.replicas);
-  }
-  return replicas;
-}
-
-// Numbers of copies of the groups that this node has been a member of.
-std::set<uint64_t> CopiesIn(const std::string& directory) {
-  constexpr std::string_view kGroup = "group-";
-  std::set<uint64_t> copies;
-  std::error_code none;
-  for (const auto& entry : std::filesystem::directory_iterator(directory, none)) {
-    const std::string name = entry.path().filename().string();
-    if (!name.starts_with(kGroup)) continue;
-    const int group = std::atoi(name.c_str() + kGroup.size());
-    copies.insert(replicas::ShardMap::ReplicasOf(static_cast<uint32_t>(group)));
-  }
-  return copies;
 }
 
 }  // namespace
@@ -137,7 +97,9 @@ std::vector<config::TopicRule> TopicsInForce(const config::Config& config) {
   return TopicsOf(*settings->rules());
 }
 
-std::vector<config::TopicRule> ClusterHost::topics() const { return TopicsOf(settings_->rules()); }
+std::vector<config::TopicRule> ClusterHost::topics() const {
+  return TopicsOf(topics_->settings().rules());
+}
 
 ClusterHost::~ClusterHost() {
   if (mesh_ != nullptr) reactors_.front()->reactor().RemoveProducer(this);
@@ -187,133 +149,33 @@ Status ClusterHost::Listen() {
 Status ClusterHost::ShareLogs(core::Node& node, store::TopicCatalog& own,
                               store::HolderWatch& holders, core::CommitDispatcher& dispatcher) {
   if (!config_.cluster.any()) return {};
-  if (Status shared = ShareSettings(own); !shared.ok()) return shared;
-  OpenReplicas(node, own, holders, dispatcher);
-  core::ReplayCatalog* const here = replicas_ == nullptr ? &own : &replicas_->topics();
-  logs_ = std::make_unique<replicas::SharedLogs>(
-      node, *here, clock_,
-      replicas::SharedLogsOptions{
-          .node_id = config_.node.id, .nodes = settings_->homes(), .copies = replicas_.get()});
-  if (replicas_ != nullptr) replicas_->ForwardThrough(*logs_);
-  node.replay = logs_.get();
+  auto opened =
+      replicas::SharedTopics::Open({.node_id = config_.node.id,
+                                    .keep_id = config_.node.id_from != config::NodeIdFrom::kProcess,
+                                    .nodes = config_.cluster.nodes,
+                                    .seeds = replicas::DigestOfSeeds(config_.cluster.seeds),
+                                    .file = FileRulesOf(file_topics_),
+                                    .data_dir = config_.node.data_dir,
+                                    .disk = {.free_min = config_.store.free_min,
+                                             .ballast = 0,
+                                             .queue_bytes = config_.store.queue_bytes,
+                                             .readers = 1,
+                                             .budget = &node.memory,
+                                             .holders = &holders},
+                                    .node = node,
+                                    .own = own,
+                                    .listener = dispatcher,
+                                    .announcer = *this,
+                                    .clock = clock_,
+                                    .log = log_,
+                                    .post = [&reactor = reactors_.front()->reactor()](auto work) {
+                                      reactor.Post(std::move(work));
+                                    }});
+  if (!opened.ok()) return opened.status();
+  topics_ = *std::move(opened);
+  if (copies() != nullptr) copies()->SetCopyRate(config_.cluster.copy_rate);
   dispatcher_ = &dispatcher;
   return {};
-}
-
-Status ClusterHost::ShareSettings(store::TopicCatalog& own) {
-  bool has_logs = false;
-  if (own.disk() != nullptr) own.disk()->ForEach([&](const auto&...) { has_logs = true; });
-  // What has messages keeps as many copies as it had until somebody changes that.
-  const bool is_new = config_.cluster.nodes.size() >= 3 && !has_logs;
-  auto settings = replicas::SettingsExchange::Open(
-      {.node_id = config_.node.id,
-       .keep_id = config_.node.id_from != config::NodeIdFrom::kProcess,
-       .nodes = config_.cluster.nodes,
-       .seeds = replicas::DigestOfSeeds(config_.cluster.seeds),
-       .has_logs = has_logs,
-       .file = FileRulesOf(file_topics_),
-       .copies = is_new ? uint64_t{3} : 1,
-       .data_dir = config_.node.data_dir,
-       .topics = own,
-       .logs = *this,
-       .announcer = *this,
-       .clock = clock_,
-       .log = log_,
-       .post = [&reactor = reactors_.front()->reactor()](auto work) {
-         reactor.Post(std::move(work));
-       }});
-  if (!settings.ok()) return settings.status();
-  settings_ = *std::move(settings);
-  changes_ = std::make_unique<replicas::SettingsChanges>(*settings_);
-  UseKeepers();
-  return {};
-}
-
-void ClusterHost::ForEachLed(const store::TopicStore::Visit& visit) const {
-  if (replicas_ != nullptr) replicas_->ForEachLed(visit);
-}
-
-void ClusterHost::Conform() {
-  UseKeepers();
-  if (replicas_ != nullptr) replicas_->Conform();
-}
-
-Status ClusterHost::MayMove(const std::vector<std::string>& keepers) const {
-  return replicas_ == nullptr ? Status() : replicas_->MayMove(keepers);
-}
-
-Status ClusterHost::Prepare(const store::TopicRules& next, bool hold) {
-  if (!no_copies_.empty()) return FailedPrecondition(no_copies_);
-  return replicas_ == nullptr ? Status() : replicas_->Prepare(next, hold);
-}
-
-uint64_t ClusterHost::OwnLogsDigest() const {
-  // Earlier releases keep topics only with cluster.nodes, and let in nodes that keep none.
-  const bool keeps_any = !config_.cluster.nodes.empty() || settings_->options().topics.any_replay();
-  return keeps_any ? LogsDigest(settings_->homes(), settings_->rules_digest()) : 0;
-}
-
-void ClusterHost::UseKeepers() {
-  // They are just being opened.
-  if (settings_ == nullptr) return;
-  const std::vector<std::string> homes = settings_->homes();
-  const std::vector<std::string> keepers = settings_->nodes();
-  if (homes.empty()) return;
-  if (replicas_ != nullptr) {
-    replicas_->SetHomes(homes);
-    replicas_->SetKeepers(keepers);
-  }
-  reactors_.front()->reactor().Post([this, homes, keepers] {
-    if (logs_ != nullptr) {
-      logs_->SetHomes(homes);
-      logs_->SetKeepers(keepers);
-    }
-    for (const std::string& node_id : std::exchange(keepers_, keepers)) {
-      const bool stays = std::find(keepers.begin(), keepers.end(), node_id) != keepers.end();
-      if (!stays && mesh_ != nullptr) mesh_->GiveUp(node_id);
-    }
-  });
-}
-
-void ClusterHost::OpenReplicas(core::Node& node, store::TopicCatalog& own,
-                               store::HolderWatch& holders, core::CommitDispatcher& dispatcher) {
-  const std::string directory = config_.node.data_dir + "/replicas";
-  auto opened = replicas::ReplicaHost::Open({.node_id = config_.node.id,
-                                             .homes = settings_->homes(),
-                                             .keepers = settings_->changed_nodes(),
-                                             .here = CopiesIn(directory),
-                                             .copies = ReplicasOf(file_topics_),
-                                             .directory = directory,
-                                             .disk = {.free_min = config_.store.free_min,
-                                                      .ballast = 0,
-                                                      .queue_bytes = config_.store.queue_bytes,
-                                                      .readers = 1,
-                                                      .budget = &node.memory,
-                                                      .holders = &holders},
-                                             .topics = own,
-                                             .listener = dispatcher,
-                                             .clock = clock_,
-                                             .log = log_,
-                                             .settings = *settings_,
-                                             .announcer = *this,
-                                             .reactor = reactors_.front()->reactor()});
-  if (opened.ok()) {
-    replicas_ = *std::move(opened);
-    replicas_->SetCopyRate(config_.cluster.copy_rate);
-  } else {
-    GoWithoutCopies(opened.status());
-  }
-}
-
-// Others have them, and live topics need none.
-void ClusterHost::GoWithoutCopies(const Status& why) {
-  no_copies_ = fmt::format("this node has no copies of topics: {}", MessageOf(why));
-  if (why.code() == StatusCode::kDataLoss) {
-    no_copies_ +=
-        "; stop it, move its directory with copies away, and start it again: it gets new copies "
-        "from the other nodes";
-  }
-  log_.Error("this node continues without copies of topics", {{"why", MessageOf(why)}});
 }
 
 Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::string& redis_address,
@@ -339,31 +201,20 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
       std::min(membership.peers_max, core::DestinationSet::kMax - size_t{reactors});
   membership.has_replay = [&topics] { return topics.any_replay(); };
   membership.random_seed = RandomId();
-  if (logs_ != nullptr) {
+  if (topics_ != nullptr) {
     membership.has_replay = nullptr;
     membership.shares_logs = true;
-    membership.logs_digest = OwnLogsDigest();
-    membership.rules_version = settings_->rules_version() + 1;
+    membership.logs_digest = topics_->logs_digest();
+    membership.rules_version = topics_->settings().rules_version() + 1;
   }
   const size_t peers_max = membership.peers_max;
   cluster::MeshOptions options;
   options.join_timeout = config_.cluster.join_timeout;
   mesh_ = std::make_unique<cluster::Mesh>(reactors_.front()->broker(), dialer_, clock_,
                                           std::move(membership), options);
-  if (logs_ != nullptr) mesh_->Share(*logs_);
-  if (changes_ != nullptr) changes_->Join(*mesh_);
-  replicas::GroupRecovery::Nodes& nodes = *this;
-  recovery_ = std::make_unique<replicas::GroupRecovery>(nodes, clock_, log_);
   mesh_->AnswerLooksBy([this, answer = std::move(answer_look_)](
                            const peer::v1::LookQuestion& question, cluster::Mesh::Reply reply) {
-    if (question.has_settings() && changes_ != nullptr) {
-      return changes_->Answer(question.settings(), reply);
-    }
-    if (question.has_remains()) return recovery_->Answer(question.remains(), reply);
-    if (question.has_leaving() && replicas_ != nullptr) {
-      return replicas_->AnswerLeaving(question.leaving(), std::move(reply));
-    }
-    answer(question, std::move(reply));
+    if (topics_ == nullptr || !topics_->Answer(question, reply)) answer(question, std::move(reply));
   });
 
   for (size_t peer = reactors; peer < reactors + peers_max; ++peer) {
@@ -381,10 +232,8 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
     dispatcher_->Connect(id, *destinations_.back());
   }
   reactors_.front()->reactor().AddProducer(this);
-  if (replicas_ != nullptr) {
-    const Status joined = replicas_->Join(*mesh_);
-    if (joined.code() == StatusCode::kFailedPrecondition) return joined;
-    if (!joined.ok()) GoWithoutCopies(joined);
+  if (topics_ != nullptr) {
+    if (Status joined = topics_->Join(*mesh_); !joined.ok()) return joined;
   }
   // Before the first Hello.
   AnnounceService();
@@ -393,34 +242,10 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
   return {};
 }
 
-const std::string& ClusterHost::self() const { return config_.node.id; }
-
-std::vector<std::string> ClusterHost::WithCopies() const {
-  std::vector<std::string> nodes;
-  for (const auto& [node_id, member] : mesh_->membership().members()) {
-    const bool has_copies = member.service.replica_id() != 0;
-    if (member.connected() && !member.left && has_copies) nodes.push_back(node_id);
-  }
-  return nodes;
-}
-
-void ClusterHost::Ask(const std::string& node_id, peer::v1::LookQuestion question,
-                      cluster::Looks::Done done) {
-  mesh_->Look(node_id, std::move(question), std::move(done));
-}
-
-replicas::GroupHost* ClusterHost::groups() const {
-  return replicas_ == nullptr ? nullptr : replicas_->groups();
-}
-
-void ClusterHost::Post(std::function<void()> work) {
-  reactors_.front()->reactor().Post(std::move(work));
-}
-
 void ClusterHost::OnTurnEnd() {
   if (phase_ == Phase::kStopped) return;
   // In this order: what is written last is sent first, and publishers wait for outcomes.
-  if (replicas_ != nullptr) replicas_->EndTurn();
+  if (topics_ != nullptr) topics_->EndTurn();
   mesh_->EndTurn();
   if (!mesh_->membership().TakeMoved()) return;
   // Clients that have lost a node ask this one at once who is there.
@@ -436,13 +261,10 @@ void ClusterHost::Tick() {
     if (!found->addresses.empty() || found->problems.empty()) {
       mesh_->membership().SetSeeds(found->addresses, clock_.Now());
     }
-    if (changes_ != nullptr) changes_->SetSeeds(seeds_.all());
+    if (topics_ != nullptr) topics_->changes().SetSeeds(seeds_.all());
   }
   mesh_->Tick();
-  // First: copies are made of what all agree on.
-  if (changes_ != nullptr) changes_->Tick();
-  if (replicas_ != nullptr && no_copies_.empty()) replicas_->Tick();
-  recovery_->Tick();
+  if (topics_ != nullptr) topics_->Tick();
   LogRefusals();
   UpdateView();
   alone_ = mesh_->ready() && config_.cluster.seeds.empty() && mesh_->membership().members().empty();
@@ -474,12 +296,11 @@ void ClusterHost::UpdateView() {
   const bool may_open =
       refusal.empty() && (mesh_->membership().let_in() || !refused_at_ ||
                           clock_.Now() - *refused_at_ >= config_.cluster.join_timeout);
-  std::string lacks = changes_ == nullptr || before->ready ? "" : changes_->waiting_for();
-  const bool has_joined = mesh_->ready() && may_open && lacks.empty();
-  const bool has_copies = replicas_ != nullptr && no_copies_.empty();
-  if (has_joined && has_copies && !before->ready) lacks = replicas_->WaitingFor();
+  const bool has_joined = mesh_->ready() && may_open;
+  const std::string lacks =
+      topics_ == nullptr || before->ready ? "" : topics_->WaitingFor(has_joined);
   now->ready = before->ready || (has_joined && lacks.empty());
-  if (settings_ != nullptr && now->ready && !before->ready) settings_->OnReady();
+  if (topics_ != nullptr && now->ready && !before->ready) topics_->settings().OnReady();
   if (!now->ready) {
     now->waiting_for = !refusal.empty()  ? refusal
                        : !mesh_->ready() ? mesh_->waiting_for()
@@ -497,45 +318,10 @@ void ClusterHost::UpdateView() {
               {{"why", refusal}});
   }
   now->peers = mesh_->Peers();
-  if (settings_ != nullptr) AddNeverSeen(config_.node.id, settings_->nodes(), now->peers);
-  if (logs_ != nullptr) now->log_problems = LogProblems();
-  const std::string why =
-      replicas_ == nullptr || !no_copies_.empty() ? no_copies_ : replicas_->problem();
-  if (!why.empty()) now->log_problems.push_back(why);
-  if (settings_ != nullptr) {
-    now->file_problem = changes_->file_problem();
-    for (std::string& problem : std::vector{settings_->problem(), now->file_problem}) {
-      if (!problem.empty()) now->log_problems.push_back(std::move(problem));
-    }
-    for (PeerStatus& peer : now->peers) {
-      const auto member = membership.members().find(peer.node_id);
-      if (!peer.up() || member == membership.members().end()) continue;
-      if (settings_->DiffersInFile(member->second.service)) {
-        peer.problem = "the [[topics]] in its file are not in force; see its /readyz";
-      }
-    }
-  }
+  if (topics_ != nullptr) DescribeTopics(*now);
   CompareClocks(*now);
-  if (replicas_ != nullptr) now->copies = replicas_->copies();
-  now->caught_up = before->caught_up || HasCaughtUp(*now);
-  // Without a leader nobody knows.
-  const bool known = now->log_problems.empty();
-  for (const auto& [node_id, copies] : now->copies) {
-    const std::string renamed = copies.groups == 0 ? "" : replicas_->RenamedText(node_id);
-    if (!renamed.empty()) {
-      for (PeerStatus& peer : now->peers) {
-        if (peer.node_id != node_id) continue;
-        peer.problem = renamed;
-        // Nobody misses its link.
-        if (peer.left()) now->log_problems.push_back(fmt::format("node {}: {}", node_id, renamed));
-      }
-      continue;
-    }
-    if (!known || copies.whole == copies.groups) continue;
-    now->log_problems.push_back(
-        fmt::format("node {} has all messages of only {} of its {} groups of topics with copies",
-                    node_id, copies.whole, copies.groups));
-  }
+  now->caught_up =
+      before->caught_up || (now->ready && (topics_ == nullptr || topics_->HasCaughtUp()));
   {
     MutexLock lock(view_mutex_);
     view_ = now;
@@ -548,28 +334,37 @@ void ClusterHost::UpdateView() {
   left_ = mesh_->stopped();
 }
 
-bool ClusterHost::HasCaughtUp(const View& now) {
-  if (!now.ready) return false;
-  bool some_to_come = false;
-  if (!no_copies_.empty()) {
-    // An operator has to help, while the others do without this node.
-    some_to_come = !replicas::GroupsOf(mesh_->membership(), peer::v1::Service()).empty();
-  } else if (replicas_ == nullptr || replicas_->Wanted().empty()) {
-    return true;
-  } else if (const auto own = now.copies.find(config_.node.id); own != now.copies.end()) {
-    if (own->second.groups != 0 && own->second.whole == own->second.groups) return true;
-    some_to_come = own->second.to_come != 0;
-  } else if (!now.copies.empty()) {
-    // Other nodes keep them.
-    return true;
+void ClusterHost::DescribeTopics(View& now) const {
+  const replicas::SettingsExchange& settings = topics_->settings();
+  AddNeverSeen(config_.node.id, settings.nodes(), now.peers);
+  now.log_problems = topics_->Problems();
+  now.file_problem = topics_->changes().file_problem();
+  const auto& members = mesh_->membership().members();
+  for (PeerStatus& peer : now.peers) {
+    const auto member = members.find(peer.node_id);
+    if (peer.up() && member != members.end() && settings.DiffersInFile(member->second.service)) {
+      peer.problem = "the [[topics]] in its file are not in force; see its /readyz";
+    }
   }
-  if (some_to_come) {
-    none_to_come_since_.reset();
-    return false;
+  now.copies = topics_->copies();
+  // Without a leader, the numbers of copies are unknown.
+  const bool known = now.log_problems.empty();
+  for (const auto& [node_id, kept] : now.copies) {
+    const std::string renamed = kept.groups == 0 ? "" : copies()->RenamedText(node_id);
+    if (!renamed.empty()) {
+      for (PeerStatus& peer : now.peers) {
+        if (peer.node_id != node_id) continue;
+        peer.problem = renamed;
+        // Nobody misses its link.
+        if (peer.left()) now.log_problems.push_back(fmt::format("node {}: {}", node_id, renamed));
+      }
+      continue;
+    }
+    if (!known || kept.whole == kept.groups) continue;
+    now.log_problems.push_back(
+        fmt::format("node {} has all messages of only {} of its {} groups of topics with copies",
+                    node_id, kept.whole, kept.groups));
   }
-  // Their leaders may just be about to be chosen, or to be heard of.
-  if (!none_to_come_since_) none_to_come_since_ = clock_.Now();
-  return clock_.Now() - *none_to_come_since_ >= kLeaderPatience;
 }
 
 void ClusterHost::CompareClocks(View& now) const {
@@ -584,29 +379,13 @@ void ClusterHost::CompareClocks(View& now) const {
   }
 }
 
-std::vector<std::string> ClusterHost::LogProblems() const {
-  std::vector<std::string> problems =
-      logs_->GroupProblems(replicas_ == nullptr ? std::set<uint64_t>() : replicas_->Wanted());
-  const std::vector<std::string> absent = logs_->AbsentHomes();
-  if (absent.empty() || !replicas::OneAlone(*settings_->options().topics.rules())) return problems;
-  for (const std::string& node_id : absent) {
-    problems.push_back(
-        fmt::format("the topics with replay that node {} keeps wait for it", node_id));
-  }
-  return problems;
-}
-
 void ClusterHost::AnnounceService() {
   if (phase_ == Phase::kStopped) return;
   peer::v1::Service service;
   service.set_clients(*closed_ == ErrorCode::kNone && phase_ == Phase::kServing);
   service.set_drained(*closed_ == ErrorCode::kNodeDrained);
   service.set_relays(config_.relays_redis());
-  if (replicas_ != nullptr && no_copies_.empty()) replicas_->FillService(service);
-  if (settings_ != nullptr) {
-    settings_->FillService(service);
-    mesh_->membership().SetLogs(OwnLogsDigest(), settings_->rules_version() + 1);
-  }
+  if (topics_ != nullptr) topics_->FillService(service);
   mesh_->SetService(std::move(service));
 }
 
@@ -654,7 +433,7 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
   const auto replays = [](const config::TopicRule& rule) {
     return rule.settings.replay != ReplayKind::kNone;
   };
-  if (logs_ == nullptr && !view()->peers.empty() &&
+  if (topics_ == nullptr && !view()->peers.empty() &&
       std::any_of(config.topics.begin(), config.topics.end(), replays)) {
     return FailedPrecondition(
         "[[topics]] cannot have replay, because this node is in a cluster and has no "
@@ -662,9 +441,9 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
   }
   const auto take_settings = [this, rules = FileRulesOf(config.topics),
                               copy_rate = config.cluster.copy_rate] {
-    if (replicas_ != nullptr) replicas_->SetCopyRate(copy_rate);
-    if (changes_ == nullptr) return;
-    reactors_.front()->reactor().Post([this, rules] { changes_->SetFile(rules); });
+    if (topics_ == nullptr) return;
+    if (copies() != nullptr) copies()->SetCopyRate(copy_rate);
+    reactors_.front()->reactor().Post([this, rules] { topics_->changes().SetFile(rules); });
   };
   if (server_tls_ == nullptr) return take_settings;
   const rpc::TlsFiles files = auth::PeerTlsFiles(config.security.peer_tls);
@@ -730,7 +509,7 @@ void ClusterHost::TurnClientsAway() {
   reactors_.front()->reactor().Post([this] {
     phase_ = Phase::kDraining;
     AnnounceService();
-    if (replicas_ != nullptr) replicas_->StepDown();
+    if (copies() != nullptr) copies()->StepDown();
   });
 }
 
@@ -748,13 +527,12 @@ void ClusterHost::Leave() {
 
 void ClusterHost::Stop() {
   if (server_ != nullptr) server_->Stop();
-  if (replicas_ != nullptr) replicas_->Stop();
+  if (topics_ != nullptr) topics_->StopCopies();
   if (mesh_ == nullptr) return;
   reactors_.front()->reactor().Post([this] {
     phase_ = Phase::kStopped;
     tick_.Cancel();
-    if (changes_ != nullptr) changes_->Stop();
-    recovery_->Stop();
+    if (topics_ != nullptr) topics_->Stop();
     mesh_->membership().Leave();
     // For the last time, because the mesh uses the stores at the end of each turn.
     mesh_->EndTurn();

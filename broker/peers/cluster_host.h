@@ -18,7 +18,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,11 +34,7 @@
 #include "broker/peers/peer_service.h"
 #include "broker/peers/seed_resolver.h"
 #include "broker/reactors/broker_reactor.h"
-#include "broker/replicas/group_recovery.h"
-#include "broker/replicas/remote/shared_logs.h"
-#include "broker/replicas/replica_host.h"
-#include "broker/replicas/settings/settings_changes.h"
-#include "broker/replicas/settings/settings_exchange.h"
+#include "broker/replicas/shared_topics.h"
 #include "broker/store/topic_catalog.h"
 #include "common/clock.h"
 #include "common/error_code.h"
@@ -54,10 +49,7 @@ namespace belfry::peers {
 // one and is to be again, whatever its file says by now.
 std::vector<config::TopicRule> TopicsInForce(const config::Config& config);
 
-class ClusterHost final : private reactor::TurnEnd,
-                          private replicas::MovableLogs,
-                          private replicas::ServiceAnnouncer,
-                          private replicas::GroupRecovery::Nodes {
+class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnnouncer {
  public:
   // What others see of it, as of the last tick.
   struct View {
@@ -87,7 +79,7 @@ class ClusterHost final : private reactor::TurnEnd,
   ClusterHost(const config::Config& config, const std::vector<config::TopicRule>& file_topics,
               const std::vector<std::unique_ptr<reactors::BrokerReactor>>& reactors,
               const Clock& clock, observability::Log& log);
-  ~ClusterHost() override;
+  ~ClusterHost();
 
   Status Listen();
   // Topics with replay are of the whole cluster, if cluster.nodes says who keeps them: this node's
@@ -124,23 +116,23 @@ class ClusterHost final : private reactor::TurnEnd,
 
   // Only if topics with replay are of the whole cluster: the [[topics]] that hold in it; and see
   // SettingsChanges::Change.
-  bool shares_settings() const { return settings_ != nullptr; }
+  bool shares_settings() const { return topics_ != nullptr; }
   std::vector<config::TopicRule> topics() const;
   void SetTopic(const v1::SetTopicRequest& request, replicas::SettingsChanges::Done done) {
-    changes_->Change(request, std::move(done));
+    topics_->changes().Change(request, std::move(done));
   }
 
   // For backups: see SettingsExchange and ReplicaHost. settled() on reactor 0, the others
   // Thread-safe.
-  std::vector<std::string> homes() const { return settings_->homes(); }
-  bool settled() const override { return replicas_ == nullptr || replicas_->settled(); }
+  std::vector<std::string> homes() const { return topics_->settings().homes(); }
+  bool settled() const { return topics_ == nullptr || topics_->settled(); }
   std::shared_ptr<store::TopicStore> LedLog(uint32_t group) const {
-    return replicas_ == nullptr ? nullptr : replicas_->LedLog(group);
+    return copies() == nullptr ? nullptr : copies()->LedLog(group);
   }
 
   // This node's logs, with those of groups that it leads; none: there are no such groups.
   core::ReplayCatalog* logs_here() const {
-    return replicas_ == nullptr ? nullptr : &replicas_->topics();
+    return copies() == nullptr ? nullptr : &copies()->topics();
   }
   // It does not have all messages of the groups that it is to keep.
   bool lacks_copies() const {
@@ -150,17 +142,18 @@ class ClusterHost final : private reactor::TurnEnd,
   }
   // See GroupHost::stats. None: this node has no copies.
   std::optional<store::StoreStats> copies_stats() const {
-    return groups() == nullptr ? std::nullopt : std::optional(groups()->stats());
+    const replicas::GroupHost* const groups = topics_ == nullptr ? nullptr : topics_->groups();
+    return groups == nullptr ? std::nullopt : std::optional(groups->stats());
   }
 
   void ChangeNodes(const v1::ChangeNodesRequest& request,
                    const std::function<void(StatusOr<std::vector<std::string>>)>& done) {
-    changes_->ChangeNodes(request, done);
+    topics_->changes().ChangeNodes(request, done);
   }
 
   // See GroupRecovery.
   void RecoverTopics(const v1::RecoverTopicsRequest& request, replicas::GroupRecovery::Done done) {
-    recovery_->Recover(request, std::move(done));
+    topics_->recovery().Recover(request, std::move(done));
   }
 
   const std::string& node_id() const { return config_.node.id; }
@@ -170,8 +163,8 @@ class ClusterHost final : private reactor::TurnEnd,
 
   // Nor do they from now on: a planned stop begins. Other nodes are to lead what this one does.
   void TurnClientsAway();
-  bool leads_any() const { return replicas_ != nullptr && replicas_->leads_any(); }
-  bool gives_logs() const { return replicas_ != nullptr && replicas_->gives_logs(); }
+  bool leads_any() const { return copies() != nullptr && copies()->leads_any(); }
+  bool gives_logs() const { return copies() != nullptr && copies()->gives_logs(); }
   // The logs get nothing more from peers. Before a planned stop looks whether they are idle.
   void HoldLogs();
   // A planned stop, when no session is left: peers get what waits for them, then a Goodbye.
@@ -183,37 +176,15 @@ class ClusterHost final : private reactor::TurnEnd,
   // In this order. kStopped: the stores are about to go, and must not be used.
   enum class Phase : uint8_t { kServing, kDraining, kLeaving, kStopped };
 
-  // ShareLogs' part for what is set at run time.
-  Status ShareSettings(store::TopicCatalog& own);
-  // See MembershipOptions::logs_digest.
-  uint64_t OwnLogsDigest() const;
-  // Those that keep copies, as the settings have them.
-  void UseKeepers();
-  // ShareLogs' part for topics with copies.
-  void OpenReplicas(core::Node& node, store::TopicCatalog& own, store::HolderWatch& holders,
-                    core::CommitDispatcher& dispatcher);
-  void GoWithoutCopies(const Status& why);
-
-  void ForEachLed(const store::TopicStore::Visit& visit) const override;
-  void Conform() override;
-  Status MayMove(const std::vector<std::string>& keepers) const override;
-  Status Prepare(const store::TopicRules& next, bool hold) override;
-
-  const std::string& self() const override;
-  std::vector<std::string> WithCopies() const override;
-  void Ask(const std::string& node_id, peer::v1::LookQuestion question,
-           cluster::Looks::Done done) override;
-  replicas::GroupHost* groups() const override;
-  void Post(std::function<void()> work) override;
+  // Null: this node can keep no copies.
+  replicas::ReplicaHost* copies() const { return topics_ ? topics_->replicas() : nullptr; }
 
   void OnTurnEnd() override;
   void Tick();
   void UpdateView();
   void AnnounceEndpoints();
-  bool HasCaughtUp(const View& now);
+  void DescribeTopics(View& now) const;
   void AnnounceService() override;
-  // What keeps topics with replay away from this node.
-  std::vector<std::string> LogProblems() const;
   void WarnOfCertificate() const;
   void LogRefusals();
   void CompareClocks(View& now) const;
@@ -238,20 +209,10 @@ class ClusterHost final : private reactor::TurnEnd,
 
   SeedResolver seeds_;
   GrpcPeerDialer dialer_;
-  std::unique_ptr<replicas::ReplicaHost> replicas_;       // none: no topic has copies here
-  std::unique_ptr<replicas::SharedLogs> logs_;            // none: cluster.nodes is empty
-  std::unique_ptr<replicas::SettingsExchange> settings_;  // as logs_
-  std::unique_ptr<replicas::SettingsChanges> changes_;    // as settings_
+  std::unique_ptr<replicas::SharedTopics> topics_;  // none: the file has no [cluster]
   core::CommitDispatcher* dispatcher_ = nullptr;
-  // As of the last UseKeepers.
-  std::vector<std::string> keepers_;
-  // Why this node has no copies that it should have.
-  std::string no_copies_;
-  // No other node can give it any. None: one can.
-  std::optional<Instant> none_to_come_since_;
   cluster::Mesh::AnswerLook answer_look_;
   std::unique_ptr<cluster::Mesh> mesh_;
-  std::unique_ptr<replicas::GroupRecovery> recovery_;
   PeerInbox inbox_;
   std::vector<std::unique_ptr<core::Destination>> destinations_;
   reactor::Timer tick_;

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_library(belfry_replicas
   SOURCES group_formation.cc group_recovery.cc known_groups.cc leader_balancer.cc led_topics.cc lost_groups.cc member_marks.cc
-          member_tracker.cc node_members.cc raft_outbox.cc replica_host.cc
+          member_tracker.cc node_members.cc raft_outbox.cc replica_host.cc shared_topics.cc
           remote/wanted_copies.cc moves/arriving_logs.cc moves/leaving_logs.cc moves/waiting_appends.cc
           settings/file_rules.cc settings/founding.cc settings/keeper_rules.cc settings/participants.cc
           settings/settings_changes.cc settings/settings_exchange.cc settings/shared_settings.cc
-  DEPS belfry_cluster belfry_config belfry_frontend_admin belfry_observability belfry_reactor belfry_replicas_disk belfry_store_catalog)
+  DEPS belfry_cluster belfry_config belfry_frontend_admin belfry_observability belfry_replicas_disk belfry_store_catalog)

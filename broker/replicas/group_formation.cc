@@ -67,7 +67,7 @@ template <class Step>
 void GroupFormation::Enter(Phase phase, Step step) {
   phase_ = phase;
   worker_.Post([this, step = std::move(step)] {
-    options_.reactor.Post([this, status = step()] { OnStepDone(status); });
+    options_.post([this, status = step()] { OnStepDone(status); });
   });
 }
 

@@ -33,7 +33,6 @@
 #include "broker/replicas/settings/settings_exchange.h"
 #include "broker/store/on_demand_worker.h"
 #include "common/mutex.h"
-#include "net/reactor/reactor.h"
 
 namespace belfry::replicas {
 
@@ -54,7 +53,8 @@ class GroupFormation {
     const Keepers& keepers;
     MemberTracker& members;
     const SettingsExchange& settings;
-    reactor::Reactor& reactor;
+    // Runs a function on reactor 0.
+    store::Executor post;
     ServiceAnnouncer& announcer;
     Listener& listener;
   };

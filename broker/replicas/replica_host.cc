@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/core/node/mutant.h"
+
 namespace belfry::replicas {
 namespace {
 
@@ -33,7 +35,7 @@ ReplicaHost::ReplicaHost(Options options)
                   .keepers = keepers_,
                   .members = members_,
                   .settings = options_.settings,
-                  .reactor = options_.reactor,
+                  .post = options_.post,
                   .announcer = options_.announcer,
                   .listener = *this}),
       leaving_(*this, options_.topics),
@@ -107,6 +109,11 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
   return prepared.ok() && !settled() ? unfinished : prepared;
 }
 
+uint64_t ReplicaHost::CopiesWhenFormed(std::string_view topic) const {
+  if (core::Mutated(core::Mutant::kOneCopyWhileForming)) return 1;
+  return options_.settings.CopiesWhenFormed(topic);
+}
+
 void ReplicaHost::OnFirstGroups() {
   // From now on groups may have logs of topics that this node is to keep alone.
   for (uint32_t home = ShardMap::kGroups + 1; home <= ShardMap::kPlaces; ++home) {
@@ -123,7 +130,7 @@ Status ReplicaHost::Join(cluster::Mesh& mesh) {
 }
 
 void ReplicaHost::PostAnnouncement() {
-  options_.reactor.Post([this] { options_.announcer.AnnounceService(); });
+  options_.post([this] { options_.announcer.AnnounceService(); });
 }
 
 void ReplicaHost::FillService(peer::v1::Service& service) const {
@@ -345,7 +352,7 @@ void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, con
     const std::string renamed = members_.NewNameOf(home);
     return AskNode(renamed.empty() ? home : renamed, question, done);
   }
-  options_.reactor.Post([this, place, question, done] {
+  options_.post([this, place, question, done] {
     peer::v1::Service own;
     FillService(own);
     const std::string leader = LeaderOf(place, mesh_->membership(), own);
@@ -369,7 +376,7 @@ void ReplicaHost::AskNode(const std::string& node_id, const peer::v1::LookLeavin
       done(&logs);
     });
   }
-  options_.reactor.Post([this, node_id, question, done] {
+  options_.post([this, node_id, question, done] {
     peer::v1::LookQuestion asked;
     *asked.mutable_leaving() = question;
     mesh_->Look(node_id, std::move(asked), [done](const peer::v1::LookAnswer* answer) {
@@ -380,7 +387,7 @@ void ReplicaHost::AskNode(const std::string& node_id, const peer::v1::LookLeavin
 
 void ReplicaHost::OnServed(uint32_t place) {
   if (ShardMap::IsHome(place)) led_.OnArrived();
-  options_.reactor.Post([this] {
+  options_.post([this] {
     led_.RetryWaiting();
     options_.announcer.AnnounceService();
   });
@@ -390,7 +397,7 @@ void ReplicaHost::AnswerLeaving(const peer::v1::LookLeaving& question, cluster::
   leaving_worker_.Post([this, question, reply = std::move(reply)] {
     peer::v1::LookAnswer answer;
     *answer.mutable_leaving() = leaving_.Answer(question);
-    options_.reactor.Post([reply, answer = std::move(answer)] { reply(answer); });
+    options_.post([reply, answer = std::move(answer)] { reply(answer); });
   });
 }
 
@@ -485,7 +492,7 @@ void ReplicaHost::Send(GroupId group, MemberId to, std::string_view message) {
   const std::string node_id = members_.NodeOf(to);
   if (node_id.empty()) return;
   // The reactor's turn ends with EndTurn.
-  if (outbox_.Add(node_id, group, driver().self(), message)) options_.reactor.Post([] {});
+  if (outbox_.Add(node_id, group, driver().self(), message)) options_.post([] {});
 }
 
 void ReplicaHost::Receive(std::string_view message) {

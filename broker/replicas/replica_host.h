@@ -48,7 +48,6 @@
 #include "broker/store/topic_catalog.h"
 #include "common/clock.h"
 #include "common/mutex.h"
-#include "net/reactor/reactor.h"
 
 namespace belfry::replicas {
 
@@ -75,8 +74,8 @@ class ReplicaHost final : private Places,
     observability::Log& log;
     const SettingsExchange& settings;
     ServiceAnnouncer& announcer;
-    // Reactor 0.
-    reactor::Reactor& reactor;
+    // Runs a function on reactor 0.
+    store::Executor post;
   };
   static StatusOr<std::unique_ptr<ReplicaHost>> Open(Options options);
   // cluster.copy_rate. Thread-safe.
@@ -152,9 +151,7 @@ class ReplicaHost final : private Places,
   bool sure_of_leadership() const override { return driver().sure(); }
   std::string NameOf(uint32_t place) const override;
   bool agreed() const override { return options_.settings.agreed(); }
-  uint64_t CopiesWhenFormed(std::string_view topic) const override {
-    return options_.settings.CopiesWhenFormed(topic);
-  }
+  uint64_t CopiesWhenFormed(std::string_view topic) const override;
   Ref<const core::ReplayTopic> HandleAtLeader(std::string_view topic, uint64_t replicas) override {
     return shared_logs_->HandleOf(topic, replicas);
   }

@@ -118,6 +118,9 @@ enum class Mutant : uint8_t {
   // broker/replicas: lost_groups.cc, group_recovery.cc
   kRecoveredWithAnyCopy,
   kRecoveredTwice,
+  // broker/replicas: replica_host.cc, shared_topics.cc
+  kOneCopyWhileForming,
+  kKeepersNotPassedOn,
   // broker/replicas/moves, led_topics.cc; broker/store/moving_log.cc
   kSettledWithoutSource,
   kOldLeaderHasNoLogs,

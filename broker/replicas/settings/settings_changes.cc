@@ -475,9 +475,9 @@ void SettingsChanges::Check(const peer::v1::LookSettings& what,
                        // It keeps nothing before it knows who does.
                        if (!status.ok() || keepers.empty()) return done(status);
                        // The catalog's check has shown that there are such rules.
-                       const Status enough =
-                           settings_.CheckKeepers(*next(*node_.topics.rules()), keepers);
-                       done(enough.ok() ? settings_.CheckCopies(next, delete_messages) : enough);
+                       const store::TopicRules rules = *next(*node_.topics.rules());
+                       const Status enough = settings_.CheckKeepers(rules, keepers);
+                       done(enough.ok() ? settings_.CheckCopies(rules, delete_messages) : enough);
                      });
 }
 

@@ -319,7 +319,8 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
     });
   };
   options_.topics.Check(merge, delete_messages, [=, this](const Status& status) {
-    const Status may = status.ok() ? CheckCopies(merge, delete_messages) : status;
+    const Status may =
+        status.ok() ? CheckCopies(merge(*options_.topics.rules()), delete_messages) : status;
     if (!may.ok()) return done(may);
     options_.topics.Follow([merge](store::TopicRules& rules) { rules = merge(rules); },
                            delete_messages, done);
@@ -345,12 +346,12 @@ std::vector<std::string> SettingsExchange::RestoreNeededNodes(
   };
   keepers.insert(keepers.end(), restored.begin(), restored.end());
   if (!suffice()) return {};
-  std::erase_if(restored, [&](const std::string& node_id) {
+  for (const std::string& node_id : std::exchange(restored, {})) {
     std::erase(keepers, node_id);
-    if (suffice()) return true;
+    if (suffice()) continue;
     keepers.push_back(node_id);
-    return false;
-  });
+    restored.push_back(node_id);
+  }
   if (restored.empty()) return {};
   rules.mutable_nodes()->Assign(keepers.begin(), keepers.end());
   merged.ChangeRules(rules, This());
@@ -365,11 +366,8 @@ Status SettingsExchange::CheckKeepers(store::TopicRules rules,
   return CheckHomes(rules, homes(), keepers);
 }
 
-Status SettingsExchange::CheckCopies(const store::TopicCatalog::Next& change,
-                                     bool delete_messages) const {
+Status SettingsExchange::CheckCopies(const store::TopicRules& next, bool delete_messages) const {
   const auto before = options_.topics.rules();
-  const auto next = change(*before);
-  if (!next.ok()) return next.status();
   // Logs move to where the settings want them; but not those that a node had before it joined.
   const bool joins = rules_version() == 0;
   std::string example;
@@ -377,7 +375,7 @@ Status SettingsExchange::CheckCopies(const store::TopicCatalog::Next& change,
   uint64_t messages = 0;
   const auto check = [&](const Ref<const core::ReplayTopic>& log, const TopicSettings&) {
     const TopicSettings now = before->For(log->name()).settings;
-    const TopicSettings wanted = next->For(log->name()).settings;
+    const TopicSettings wanted = next.For(log->name()).settings;
     const bool goes = now.replay == ReplayKind::kDisk && wanted.replay != ReplayKind::kDisk;
     if (log->head() == log->floor()) return;
     if (joins) {

@@ -57,7 +57,7 @@ class SettingsExchange {
     ServiceAnnouncer& announcer;
     const Clock& clock;
     observability::Log& log;
-    // Runs something on reactor 0.
+    // Runs a function on reactor 0.
     store::Executor post;
   };
   static StatusOr<std::unique_ptr<SettingsExchange>> Open(Options options);
@@ -124,8 +124,9 @@ class SettingsExchange {
 
   // Whether `keepers` can keep all logs that the rules ask for.
   Status CheckKeepers(store::TopicRules rules, const std::vector<std::string>& keepers) const;
-  // What the change would do to logs that have as many copies as they had. On the catalog's thread.
-  Status CheckCopies(const store::TopicCatalog::Next& change, bool delete_messages) const;
+  // What these rules would do to logs that have as many copies as they had. On the catalog's
+  // thread.
+  Status CheckCopies(const store::TopicRules& next, bool delete_messages) const;
   // The catalog has made this change: others get it from here. On the catalog's thread.
   void Keep(const peer::v1::LookSettings& what);
 

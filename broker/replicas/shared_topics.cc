@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/replicas/shared_topics.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <filesystem>
+#include <set>
+#include <utility>
+
+#include "broker/core/node/mutant.h"
+#include "broker/replicas/known_groups.h"
+#include "broker/replicas/remote/wanted_copies.h"
+#include "common/fnv1a.h"
+
+namespace belfry::replicas {
+namespace {
+
+// Before groups without a leader count as lost.
+constexpr Duration kLeaderPatience = std::chrono::seconds(5);
+
+// The numbers of copies that the rules ask for, other than one.
+std::set<uint64_t> CopiesNamedBy(const std::vector<store::FilterSettings>& rules) {
+  std::set<uint64_t> copies;
+  for (const store::FilterSettings& rule : rules) {
+    if (rule.settings.replicas > 1) copies.insert(rule.settings.replicas);
+  }
+  return copies;
+}
+
+// The numbers of copies of the groups that this node has been a member of.
+std::set<uint64_t> CopiesIn(const std::string& directory) {
+  constexpr std::string_view kGroup = "group-";
+  std::set<uint64_t> copies;
+  std::error_code none;
+  for (const auto& entry : std::filesystem::directory_iterator(directory, none)) {
+    const std::string name = entry.path().filename().string();
+    if (!name.starts_with(kGroup)) continue;
+    uint32_t group = 0;
+    std::from_chars(name.data() + kGroup.size(), name.data() + name.size(), group);
+    copies.insert(ShardMap::ReplicasOf(group));
+  }
+  return copies;
+}
+
+}  // namespace
+
+SharedTopics::SharedTopics(Options options)
+    : options_(std::move(options)), recovery_(*this, options_.clock, options_.log) {}
+
+StatusOr<std::unique_ptr<SharedTopics>> SharedTopics::Open(Options options) {
+  std::unique_ptr<SharedTopics> topics(new SharedTopics(std::move(options)));
+  if (Status opened = topics->OpenSettings(); !opened.ok()) return opened;
+  topics->OpenReplicas();
+  return topics;
+}
+
+Status SharedTopics::OpenSettings() {
+  bool has_logs = false;
+  if (store::TopicStore* const disk = options_.own.disk()) {
+    disk->ForEach([&](const auto&...) { has_logs = true; });
+  }
+  // Topics with messages keep their number of copies until an operator changes it.
+  const bool is_new = options_.nodes.size() >= 3 && !has_logs;
+  auto settings = SettingsExchange::Open({.node_id = options_.node_id,
+                                          .keep_id = options_.keep_id,
+                                          .nodes = options_.nodes,
+                                          .seeds = options_.seeds,
+                                          .has_logs = has_logs,
+                                          .file = options_.file,
+                                          .copies = is_new ? uint64_t{3} : 1,
+                                          .data_dir = options_.data_dir,
+                                          .topics = options_.own,
+                                          .logs = *this,
+                                          .announcer = options_.announcer,
+                                          .clock = options_.clock,
+                                          .log = options_.log,
+                                          .post = options_.post});
+  if (!settings.ok()) return settings.status();
+  settings_ = *std::move(settings);
+  changes_ = std::make_unique<SettingsChanges>(*settings_);
+  UseKeepers();
+  return {};
+}
+
+void SharedTopics::OpenReplicas() {
+  const std::string directory = options_.data_dir + "/replicas";
+  auto opened = ReplicaHost::Open({.node_id = options_.node_id,
+                                   .homes = settings_->homes(),
+                                   .keepers = settings_->changed_nodes(),
+                                   .here = CopiesIn(directory),
+                                   .copies = CopiesNamedBy(options_.file),
+                                   .directory = directory,
+                                   .disk = options_.disk,
+                                   .topics = options_.own,
+                                   .listener = options_.listener,
+                                   .clock = options_.clock,
+                                   .log = options_.log,
+                                   .settings = *settings_,
+                                   .announcer = options_.announcer,
+                                   .post = options_.post});
+  if (opened.ok()) {
+    replicas_ = *std::move(opened);
+  } else {
+    GoWithoutCopies(opened.status());
+  }
+  core::ReplayCatalog* const here = replicas_ == nullptr ? &options_.own : &replicas_->topics();
+  logs_ = std::make_unique<SharedLogs>(
+      options_.node, *here, options_.clock,
+      SharedLogsOptions{
+          .node_id = options_.node_id, .nodes = settings_->homes(), .copies = replicas_.get()});
+  if (replicas_ != nullptr) replicas_->ForwardThrough(*logs_);
+  options_.node.replay = logs_.get();
+}
+
+// Other nodes have copies, and live topics need none.
+void SharedTopics::GoWithoutCopies(const Status& why) {
+  no_copies_ = fmt::format("this node has no copies of topics: {}", MessageOf(why));
+  if (why.code() == StatusCode::kDataLoss) {
+    no_copies_ +=
+        "; stop it, move its directory with copies away, and start it again: it gets new copies "
+        "from the other nodes";
+  }
+  options_.log.Error("this node continues without copies of topics", {{"why", MessageOf(why)}});
+}
+
+// ---- with the mesh
+
+Status SharedTopics::Join(cluster::Mesh& mesh) {
+  mesh_ = &mesh;
+  mesh.Share(*logs_);
+  changes_->Join(mesh);
+  if (replicas_ == nullptr) return {};
+  Status joined = replicas_->Join(mesh);
+  if (joined.code() == StatusCode::kFailedPrecondition) return joined;
+  if (!joined.ok()) GoWithoutCopies(joined);
+  return {};
+}
+
+void SharedTopics::Tick() {
+  // Settings first: the groups follow what all nodes agree on.
+  changes_->Tick();
+  if (keeps_copies()) replicas_->Tick();
+  recovery_.Tick();
+}
+
+void SharedTopics::EndTurn() {
+  if (replicas_ != nullptr) replicas_->EndTurn();
+}
+
+void SharedTopics::FillService(peer::v1::Service& service) {
+  if (keeps_copies()) replicas_->FillService(service);
+  settings_->FillService(service);
+  mesh_->membership().SetLogs(logs_digest(), settings_->rules_version() + 1);
+}
+
+bool SharedTopics::Answer(const peer::v1::LookQuestion& question,
+                          const cluster::Mesh::Reply& reply) {
+  if (question.has_settings()) {
+    changes_->Answer(question.settings(), reply);
+  } else if (question.has_remains()) {
+    recovery_.Answer(question.remains(), reply);
+  } else if (question.has_leaving() && replicas_ != nullptr) {
+    replicas_->AnswerLeaving(question.leaving(), reply);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void SharedTopics::StopCopies() {
+  if (replicas_ != nullptr) replicas_->Stop();
+}
+
+void SharedTopics::Stop() {
+  changes_->Stop();
+  recovery_.Stop();
+}
+
+uint64_t SharedTopics::logs_digest() const {
+  const std::vector<std::string> homes = settings_->homes();
+  // Earlier releases keep topics only with cluster.nodes, and let in nodes that keep none.
+  if (homes.empty() || (options_.nodes.empty() && !options_.own.any_replay())) return 0;
+  const uint64_t of_nodes = Fnv1a(fmt::format("{}", fmt::join(homes, "\n"))) | 1;
+  return of_nodes << 32 | static_cast<uint32_t>(settings_->rules_digest());
+}
+
+// ---- for operators
+
+std::string SharedTopics::WaitingFor(bool joined) {
+  const std::string settings = changes_->waiting_for();
+  return settings.empty() && joined && keeps_copies() ? replicas_->WaitingFor() : settings;
+}
+
+bool SharedTopics::HasCaughtUp() {
+  const auto all = copies();
+  const auto own = all.find(self());
+  // No topic has copies, or other nodes keep them.
+  if (keeps_copies() && (replicas_->Wanted().empty() || (own == all.end() && !all.empty()))) {
+    return true;
+  }
+  bool some_to_come = false;
+  if (!keeps_copies()) {
+    // An operator has to help, while the others do without this node.
+    some_to_come = !GroupsOf(mesh_->membership(), peer::v1::Service()).empty();
+  } else if (own != all.end()) {
+    if (own->second.groups != 0 && own->second.whole == own->second.groups) return true;
+    some_to_come = own->second.to_come != 0;
+  }
+  if (some_to_come) {
+    none_to_come_since_.reset();
+    return false;
+  }
+  // Leaders may be about to be elected, or to be announced.
+  const Instant now = options_.clock.Now();
+  if (!none_to_come_since_) none_to_come_since_ = now;
+  return now - *none_to_come_since_ >= kLeaderPatience;
+}
+
+std::vector<std::string> SharedTopics::Problems() const {
+  std::vector<std::string> problems =
+      logs_->GroupProblems(replicas_ == nullptr ? std::set<uint64_t>() : replicas_->Wanted());
+  const std::vector<std::string> absent = logs_->AbsentHomes();
+  if (!absent.empty() && OneAlone(*options_.own.rules())) {
+    for (const std::string& node_id : absent) {
+      problems.push_back(
+          fmt::format("the topics with replay that node {} keeps wait for it", node_id));
+    }
+  }
+  for (const std::string& problem : {keeps_copies() ? replicas_->problem() : no_copies_,
+                                     settings_->problem(), changes_->file_problem()}) {
+    if (!problem.empty()) problems.push_back(problem);
+  }
+  return problems;
+}
+
+std::map<std::string, cluster::CopiesStatus> SharedTopics::copies() const {
+  if (replicas_ == nullptr) return {};
+  return replicas_->copies();
+}
+
+// ---- for settings
+
+void SharedTopics::ForEachLed(const store::TopicStore::Visit& visit) const {
+  if (replicas_ != nullptr) replicas_->ForEachLed(visit);
+}
+
+void SharedTopics::Conform() {
+  UseKeepers();
+  if (replicas_ != nullptr) replicas_->Conform();
+}
+
+Status SharedTopics::MayMove(const std::vector<std::string>& keepers) const {
+  return replicas_ == nullptr ? Status() : replicas_->MayMove(keepers);
+}
+
+Status SharedTopics::Prepare(const store::TopicRules& next, bool hold) {
+  return keeps_copies() ? replicas_->Prepare(next, hold) : FailedPrecondition(no_copies_);
+}
+
+void SharedTopics::UseKeepers() {
+  // The settings are just being opened.
+  if (settings_ == nullptr) return;
+  const std::vector<std::string> homes = settings_->homes();
+  const std::vector<std::string> keepers = settings_->nodes();
+  if (homes.empty()) return;
+  if (replicas_ != nullptr) {
+    replicas_->SetHomes(homes);
+    if (!core::Mutated(core::Mutant::kKeepersNotPassedOn)) replicas_->SetKeepers(keepers);
+  }
+  options_.post([this, homes, keepers] {
+    logs_->SetHomes(homes);
+    logs_->SetKeepers(keepers);
+    for (const std::string& node_id : std::exchange(keepers_, keepers)) {
+      if (std::ranges::count(keepers, node_id) == 0) mesh_->GiveUp(node_id);
+    }
+  });
+}
+
+// ---- for a recovery
+
+std::vector<std::string> SharedTopics::WithCopies() const {
+  std::vector<std::string> nodes;
+  for (const auto& [node_id, member] : mesh_->membership().members()) {
+    const bool has_copies = member.service.replica_id() != 0;
+    if (member.connected() && !member.left && has_copies) nodes.push_back(node_id);
+  }
+  return nodes;
+}
+
+void SharedTopics::Ask(const std::string& node_id, peer::v1::LookQuestion question,
+                       cluster::Looks::Done done) {
+  mesh_->Look(node_id, std::move(question), std::move(done));
+}
+
+}  // namespace belfry::replicas
