@@ -12,6 +12,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -87,6 +88,10 @@ class TopicTable {
     ReaderLock lock(mutex_);
     all.reserve(topics_.size());
     for (const auto& [id, entry] : topics_) all.push_back(entry);
+#ifdef BELFRY_MUTANTS
+    // The order of a hash table differs from run to run, and a simulation has to repeat.
+    std::ranges::sort(all, {}, [](const Entry& entry) { return entry.topic->handle->id(); });
+#endif
     return all;
   }
   size_t size() const {

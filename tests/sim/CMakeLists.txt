@@ -64,9 +64,23 @@ belfry_library(belfry_settings
   SOURCES settings/settings.cc settings/settings_node.cc ${sources}
           "${PROJECT_SOURCE_DIR}/broker/frontend/admin/topic_settings.cc"
   DEPS belfry_replicas_moves_mutants)
+get_target_property(sources belfry_replicas BELFRY_SOURCES)
+list(FILTER sources EXCLUDE REGEX "/replicas/(settings/|moves/|remote/|led_topics|group_recovery|lost_groups)")
+belfry_library(belfry_hosts
+  SOURCES hosts/host_client.cc hosts/host_node.cc hosts/hosts.cc hosts/message_truth.cc hosts/scheduler.cc ${sources}
+  DEPS belfry_settings belfry_replicas_mutants)
+# The calls that hosts/scheduler.cc takes over.
+foreach(symbol
+    pthread_mutex_lock pthread_rwlock_rdlock pthread_rwlock_wrlock
+    pthread_cond_wait pthread_cond_timedwait pthread_cond_signal pthread_cond_broadcast
+    _ZNSt28__atomic_futex_unsigned_base19_M_futex_wait_untilEPjjbNSt6chrono8durationIlSt5ratioILl1ELl1EEEENS2_IlS3_ILl1ELl1000000000EEEE
+    _ZNSt6thread15_M_start_threadESt10unique_ptrINS_6_StateESt14default_deleteIS1_EEPFvvE _ZNSt6thread4joinEv
+    _ZNSt6chrono3_V212steady_clock3nowEv _ZN6belfry8RandomIdEv)
+  target_link_options(belfry_hosts INTERFACE "LINKER:--wrap=${symbol}")
+endforeach()
 belfry_executable(belfry_sim
   SOURCES main.cc
-  DEPS belfry_simulation belfry_agreement belfry_copies belfry_moves belfry_settings)
+  DEPS belfry_simulation belfry_agreement belfry_copies belfry_moves belfry_settings belfry_hosts)
 if(TARGET belfry_raft)
   add_dependencies(belfry_sim belfry_raft)
 endif()
@@ -120,4 +134,13 @@ belfry_test(moves_sim_test
   LABELS sim TIMEOUT 300)
 if(TARGET moves_sim_test)
   target_compile_definitions(moves_sim_test PRIVATE BELFRY_SIM_SEEDS=${seeds})
+endif()
+
+belfry_test(hosts_sim_test
+  SOURCES hosts/hosts_sim_test.cc
+  DEPS belfry_hosts
+  LABELS sim TIMEOUT 600)
+if(TARGET hosts_sim_test)
+  target_compile_definitions(hosts_sim_test PRIVATE BELFRY_SIM_SEEDS=8)
+  add_dependencies(hosts_sim_test belfry_raft)
 endif()

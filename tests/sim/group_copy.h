@@ -21,11 +21,10 @@
 #include "broker/replicas/disk/replica_store.h"
 #include "common/check.h"
 #include "tests/sim/prng.h"
+#include "tests/sim/run_at_once.h"
 #include "tests/sim/task.h"
 
 namespace belfry::sim {
-
-inline void RunAtOnce(const std::function<void()>& work) { work(); }
 
 // What the members of a group have agreed on.
 struct AgreedLog {

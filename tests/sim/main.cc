@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // belfry_sim: runs seeds of the simulation and says what it found.
+#include <fmt/format.h>
+
 #include <charconv>
 #include <chrono>
 #include <cstdio>
 #include <cstring>
+#include <functional>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -13,6 +17,7 @@
 #include "tests/sim/agreement.h"
 #include "tests/sim/copies.h"
 #include "tests/sim/failure_notice.h"
+#include "tests/sim/hosts/hosts.h"
 #include "tests/sim/moves/moves.h"
 #include "tests/sim/settings/settings.h"
 #include "tests/sim/simulation.h"
@@ -26,11 +31,12 @@ constexpr uint64_t kEventsMax = 1'000'000;
 
 constexpr char kUsage[] =
     "usage: belfry_sim [--seeds N] [--seed S] [--events N] [--coverage]\n"
-    "       belfry_sim --cluster | --moves | --settings [--seeds N] [--seed S]\n"
+    "       belfry_sim --cluster | --moves | --settings | --hosts [--seeds N] [--seed S]\n"
     "  --cluster    three and five nodes that keep copies of topics, instead of one node\n"
     "  --moves      three nodes whose topics get other numbers of copies\n"
     "  --settings   three to five nodes whose settings and members change\n"
-    "  --seeds N    how many seeds (2000)\n"
+    "  --hosts      four or five whole nodes with all their threads; seconds for each seed\n"
+    "  --seeds N    how many seeds (2000; 20 of hosts)\n"
     "  --seed S     the first one (1); --seeds 1 runs just that\n"
     "  --events N   how many of the last events a failure shows (40)\n"
     "  --coverage   also how often each thing happened\n";
@@ -41,33 +47,41 @@ bool ParseNumber(const char* text, uint64_t* number) {
   return std::from_chars(text, end, *number).ptr == end && end != text;
 }
 
-// First with logs that are made up, then with the product's on RocksDB.
-int RunCluster(uint64_t first, uint64_t seeds) {
+// Runs seeds until one fails. `run_seed` returns what went wrong, `totals` describes all seeds.
+int RunSeeds(const char* what, uint64_t first, uint64_t seeds,
+             const std::function<std::string(uint64_t)>& run_seed,
+             const std::function<std::string()>& totals) {
   const auto start = std::chrono::steady_clock::now();
-  size_t acknowledged = 0;
-  size_t copies = 0;
-  size_t cuts = 0;
   for (uint64_t seed = first; seed < first + seeds; ++seed) {
     belfry::sim::NoteSeed(seed);
-    const auto agreement = belfry::sim::RunAgreement(belfry::sim::AgreementNodes(seed), seed);
-    const auto stored =
-        agreement.problem.empty() ? belfry::sim::RunCopies(seed) : belfry::sim::CopiesResult();
-    if (!agreement.problem.empty() || !stored.problem.empty()) {
-      std::printf("sim: seed %llu of the cluster: %s%s\n", static_cast<unsigned long long>(seed),
-                  agreement.problem.c_str(), stored.problem.c_str());
+    if (const std::string problem = run_seed(seed); !problem.empty()) {
+      fmt::print("sim: seed {} of {}: {}\n", seed, what, problem);
       return 1;
     }
-    acknowledged += agreement.accepted + stored.acknowledged;
-    copies += agreement.copies + stored.copies;
-    cuts += stored.cuts;
   }
-  std::printf(
-      "sim: %llu seeds of the cluster from %llu passed, %zu messages acknowledged, %zu copies "
-      "given to others, %zu power cuts under RocksDB, %.1f s\n",
-      static_cast<unsigned long long>(seeds), static_cast<unsigned long long>(first), acknowledged,
-      copies, cuts,
-      std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
+  const std::chrono::duration<double> time = std::chrono::steady_clock::now() - start;
+  fmt::print("sim: {} seeds of {} from {} passed, {}, {:.1f} s\n", seeds, what, first, totals(),
+             time.count());
   return 0;
+}
+
+// First with logs that are made up, then with the product's on RocksDB.
+int RunCluster(uint64_t first, uint64_t seeds) {
+  belfry::sim::CopiesResult all;
+  const auto run_seed = [&](uint64_t seed) {
+    const auto agreement = belfry::sim::RunAgreement(belfry::sim::AgreementNodes(seed), seed);
+    if (!agreement.problem.empty()) return agreement.problem;
+    const belfry::sim::CopiesResult stored = belfry::sim::RunCopies(seed);
+    all.acknowledged += agreement.accepted + stored.acknowledged;
+    all.copies += agreement.copies + stored.copies;
+    all.cuts += stored.cuts;
+    return stored.problem;
+  };
+  return RunSeeds("the cluster", first, seeds, run_seed, [&] {
+    return fmt::format(
+        "{} messages acknowledged, {} copies given to others, {} power cuts under RocksDB",
+        all.acknowledged, all.copies, all.cuts);
+  });
 }
 
 // As the broker does it: from outside, each call of the raft core costs several system calls.
@@ -80,57 +94,57 @@ int RunClusterInRaftRuntime(uint64_t first, uint64_t seeds) {
 }
 
 int RunMoves(uint64_t first, uint64_t seeds) {
-  const auto start = std::chrono::steady_clock::now();
   belfry::sim::MovesResult all;
-  for (uint64_t seed = first; seed < first + seeds; ++seed) {
-    belfry::sim::NoteSeed(seed);
+  const auto run_seed = [&](uint64_t seed) {
     const belfry::sim::MovesResult result = belfry::sim::RunMoves(seed);
-    if (!result.problem.empty()) {
-      std::printf("sim: seed %llu of moves: %s\n", static_cast<unsigned long long>(seed),
-                  result.problem.c_str());
-      return 1;
-    }
     all.acknowledged += result.acknowledged;
     all.changes += result.changes;
     all.faults += result.faults;
-  }
-  std::printf(
-      "sim: %llu seeds of moves from %llu passed, %zu messages acknowledged, %zu changes of "
-      "settings, %zu faults while logs moved, %.1f s\n",
-      static_cast<unsigned long long>(seeds), static_cast<unsigned long long>(first),
-      all.acknowledged, all.changes, all.faults,
-      std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
-  return 0;
+    return result.problem;
+  };
+  return RunSeeds("moves", first, seeds, run_seed, [&] {
+    return fmt::format(
+        "{} messages acknowledged, {} changes of settings, {} faults while logs moved",
+        all.acknowledged, all.changes, all.faults);
+  });
 }
 
 int RunSettings(uint64_t first, uint64_t seeds) {
-  const auto start = std::chrono::steady_clock::now();
   belfry::sim::SettingsResult all;
-  for (uint64_t seed = first; seed < first + seeds; ++seed) {
-    belfry::sim::NoteSeed(seed);
+  const auto run_seed = [&](uint64_t seed) {
     const belfry::sim::SettingsResult result = belfry::sim::RunSettings(seed);
-    if (!result.problem.empty()) {
-      std::printf("sim: seed %llu of settings: %s\n", static_cast<unsigned long long>(seed),
-                  result.problem.c_str());
-      return 1;
-    }
     all.changes += result.changes;
     all.refusals += result.refusals;
     all.faults += result.faults;
-  }
-  std::printf(
-      "sim: %llu seeds of settings from %llu passed, %zu commands succeeded, %zu failed, %zu "
-      "faults, %.1f s\n",
-      static_cast<unsigned long long>(seeds), static_cast<unsigned long long>(first), all.changes,
-      all.refusals, all.faults,
-      std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
-  return 0;
+    return result.problem;
+  };
+  return RunSeeds("settings", first, seeds, run_seed, [&] {
+    return fmt::format("{} commands succeeded, {} failed, {} faults", all.changes, all.refusals,
+                       all.faults);
+  });
+}
+
+int RunHosts(uint64_t first, uint64_t seeds) {
+  belfry::sim::HostsResult all;
+  const auto run_seed = [&](uint64_t seed) {
+    const belfry::sim::HostsResult result = belfry::sim::RunHosts(seed);
+    all.acknowledged += result.acknowledged;
+    all.changes += result.changes;
+    all.kills += result.kills;
+    all.lost_disks += result.lost_disks;
+    return result.problem;
+  };
+  return RunSeeds("hosts", first, seeds, run_seed, [&] {
+    return fmt::format("{} messages acknowledged, {} commands succeeded, {} kills, {} disks lost",
+                       all.acknowledged, all.changes, all.kills, all.lost_disks);
+  });
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  uint64_t seeds = 2000;
+  // 0: not given.
+  uint64_t seeds = 0;
   uint64_t first = 1;
   uint64_t kept = belfry::sim::Trace::kKeptUsually;
   bool show_coverage = false;
@@ -151,6 +165,8 @@ int main(int argc, char** argv) {
       good = std::exchange(run, RunMoves) == nullptr;
     } else if (option == "--settings") {
       good = std::exchange(run, RunSettings) == nullptr;
+    } else if (option == "--hosts") {
+      good = std::exchange(run, RunHosts) == nullptr;
     } else if (option == "--coverage") {
       show_coverage = true;
     } else {
@@ -161,6 +177,7 @@ int main(int argc, char** argv) {
       return 2;
     }
   }
+  if (seeds == 0) seeds = run == RunHosts ? 20 : 2000;
   belfry::sim::InstallFailureNotice();
   if (run != nullptr) return run(first, seeds);
   using belfry::sim::SeedResult;

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/mutex.h"
 #include "tests/sim/prng.h"
 
 namespace belfry::sim {
@@ -255,7 +256,7 @@ IOStatus SimDisk::Files::ReopenWritableFile(const std::string& path, const FileO
 SimDisk::SimDisk() : SimDisk(std::make_shared<Files>()) {}
 
 SimDisk::SimDisk(std::shared_ptr<Files> files)
-    : EnvWrapper(rocksdb::NewCompositeEnv(files)), files_(std::move(files)) {
+    : EnvWithoutMerges(rocksdb::NewCompositeEnv(files)), files_(std::move(files)) {
   file_system_ = files_;
   system_clock_ = std::make_shared<Sleepless>();
 }
@@ -266,24 +267,5 @@ void SimDisk::CutPower(uint32_t after, Loss loss) { files_->CutPower(after, loss
 bool SimDisk::cut() const { return files_->cut(); }
 bool SimDisk::ends_soon() const { return files_->ends_soon(); }
 bool SimDisk::Restart(uint64_t seed) { return files_->Restart(seed); }
-
-void SimDisk::Schedule(void (*work)(void*), void* argument, Priority priority, void* tag,
-                       void (*unscheduled)(void*)) {
-  if (priority != Priority::LOW) {
-    return EnvWrapper::Schedule(work, argument, priority, tag, unscheduled);
-  }
-  MutexLock lock(mutex_);
-  merges_.push_back({work, argument, tag, unscheduled});
-}
-
-int SimDisk::UnSchedule(void* tag, Priority priority) {
-  if (priority != Priority::LOW) return EnvWrapper::UnSchedule(tag, priority);
-  MutexLock lock(mutex_);
-  return static_cast<int>(std::erase_if(merges_, [tag](const Job& merge) {
-    if (merge.tag != tag) return false;
-    if (merge.unscheduled != nullptr) merge.unscheduled(merge.argument);
-    return true;
-  }));
-}
 
 }  // namespace belfry::sim

@@ -10,8 +10,7 @@
 // once, as are the names of files: only contents get lost.
 //
 // After the cut nothing reaches a file any more, but the process does not know: whatever it does
-// until its owner looks at `cut` never happened. Merges that RocksDB wants by itself never begin,
-// for they would come when they please.
+// until its owner looks at `cut` never happened.
 //
 // Threads: Thread-safe for RocksDB; the rest is confined to its owner. Ownership: outlives the
 // stores on it.
@@ -21,13 +20,12 @@
 
 #include <cstdint>
 #include <memory>
-#include <vector>
 
-#include "common/mutex.h"
+#include "tests/sim/env_without_merges.h"
 
 namespace belfry::sim {
 
-class SimDisk final : public rocksdb::EnvWrapper {
+class SimDisk final : public EnvWithoutMerges {
  public:
   SimDisk();
   ~SimDisk() override;
@@ -48,24 +46,12 @@ class SimDisk final : public rocksdb::EnvWrapper {
   // All stores on it are closed. `seed`: of what is left. True: pages are missing.
   bool Restart(uint64_t seed);
 
-  void Schedule(void (*work)(void*), void* argument, Priority priority, void* tag,
-                void (*unscheduled)(void*)) override;
-  int UnSchedule(void* tag, Priority priority) override;
-
  private:
   class Files;
-  struct Job {
-    void (*work)(void*);
-    void* argument;
-    void* tag;
-    void (*unscheduled)(void*);
-  };
 
   explicit SimDisk(std::shared_ptr<Files> files);
 
   const std::shared_ptr<Files> files_;
-  Mutex mutex_;
-  std::vector<Job> merges_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::sim

@@ -6,11 +6,11 @@
 // Threads: Confined to the simulation, but for Pause.
 #pragma once
 
-#include <semaphore.h>
-
 #include <functional>
 #include <thread>
 #include <utility>
+
+#include "tests/sim/semaphore.h"
 
 namespace belfry::sim {
 
@@ -41,20 +41,6 @@ class Task {
   }
 
  private:
-  // std::binary_semaphore spins before it sleeps, which takes most of the time on a busy machine.
-  class Semaphore {
-   public:
-    Semaphore() { sem_init(&semaphore_, 0, 0); }
-    ~Semaphore() { sem_destroy(&semaphore_); }
-    void Post() { sem_post(&semaphore_); }
-    void Wait() {
-      while (sem_wait(&semaphore_) != 0) continue;
-    }
-
-   private:
-    sem_t semaphore_;
-  };
-
   void Run() {
     current_ = this;
     to_task_.Wait();

@@ -169,11 +169,11 @@ void FakePeerNetwork::Break(const std::string& a, const std::string& b) {
 }
 
 bool FakePeerNetwork::Deliver() {
-  const bool control = Deliver(PeerStream::kControl);
-  const bool records = Deliver(PeerStream::kRecords);
-  const bool logs = Deliver(PeerStream::kLogs);
-  const bool looks = Deliver(PeerStream::kLooks);
-  return control || records || logs || looks;
+  bool any = false;
+  for (size_t stream = 0; stream < cluster::kPeerStreams; ++stream) {
+    any = Deliver(static_cast<PeerStream>(stream)) || any;
+  }
+  return any;
 }
 
 bool FakePeerNetwork::Deliver(PeerStream stream) {

@@ -56,6 +56,7 @@ class HandDrivenCluster {
       membership.peers_max = kPeersMax;
       membership.random_seed = incarnation;
       membership.logs_digest = cluster.logs_digest;
+      membership.shares_logs = cluster.shares_logs;
       // Clocks of different machines have nothing to do with each other.
       core.clock.Advance(std::chrono::hours(incarnation));
       mesh = std::make_unique<cluster::Mesh>(core.broker(), *dialer, core.clock,
@@ -170,6 +171,7 @@ class HandDrivenCluster {
   std::vector<std::string> seeds{AddressOf("a"), AddressOf("b")};
   std::function<std::unique_ptr<Extension>(Node& node, const std::string& id)> extend{};
   uint64_t logs_digest = 0;
+  bool shares_logs = false;
 
   ManualClock clock;
   FakePeerNetwork network{clock};

@@ -4,6 +4,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "broker/core/replay/replay_lane.h"
@@ -89,7 +90,10 @@ void ReplayLane::OnBeginning(Listing listing) {
     const auto topic = listing.topics.empty() ? Ref<const ReplayTopic>() : listing.topics.front();
     if (const ErrorCode error = BeginIn(topic); error != ErrorCode::kNone) return Refuse(error);
   }
-  for (const auto& [topic, at] : heard_) AskAbout(topic);
+  // By name, so that a simulation repeats.
+  std::set<std::string> heard;
+  for (const auto& [topic, at] : heard_) heard.insert(topic);
+  for (const std::string& topic : heard) AskAbout(topic);
   if (ask_again_) OnHintsMissed();
 }
 

@@ -95,7 +95,9 @@ class SettingsCluster {
     const bool has_homes = std::ranges::all_of(
         homes_, [&](const std::string& home) { return std::ranges::count(keepers, home) != 0; });
     for (const char* filter : kFilters) {
-      const auto settings = node.rules()->OfFilter(filter);
+      auto settings = node.rules()->OfFilter(filter);
+      // The single copy of a cluster that still forms is a placeholder.
+      if (!settings && !node.exchange().forming()) settings = node.rules()->OfConfiguration(filter);
       if (!settings || (settings->replicas == 1 ? has_homes : settings->replicas <= keepers.size()))
         continue;
       Fail(fmt::format("at node {}, {} has {} copies on the nodes {}", id, filter,
@@ -202,7 +204,7 @@ class SettingsCluster {
     } else if (dice < 19) {
       v1::ChangeNodesRequest request;
       if (dice < 16) {
-        // Before, the command says that the missing founders are lost for good.
+        // Any earlier, this command would declare the missing founders lost.
         if (!IsFoundedOnMostSeeds()) return;
         request.set_add(AnyId());
       } else if (dice < 18) {

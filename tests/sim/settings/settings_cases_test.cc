@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Cases that few seeds come upon, step by step: commands while a cluster is founded, and changes in
+// Cases that few seeds reach, step by step: commands while a cluster is founded, and changes in
 // separated parts of one.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,31 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/settings/settings_node.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "broker/store/settings_file.h"
 #include "common/check.h"
+#include "tests/sim/run_at_once.h"
+#include "tests/sim/settings/rules_at_start.h"
 
 namespace belfry::sim {
-namespace {
-
-using replicas::SharedSettings;
-
-void AtOnce(const std::function<void()>& work) { work(); }
-
-// As peers::TopicsInForce.
-std::vector<store::FilterSettings> TopicsInForce(const SettingsNode::Options& options) {
-  const auto shared = SharedSettings::Read(SharedSettings::PathIn(options.folder));
-  BELFRY_CHECK(shared.ok());
-  std::vector<store::FilterSettings> rules = shared->rules().value_or(options.file);
-  for (store::FilterSettings& rule : rules) {
-    rule.settings.replicas = std::max<uint64_t>(rule.settings.replicas, 1);
-  }
-  return rules;
-}
-
-}  // namespace
 
 SettingsNode::SettingsNode(test::HandDrivenCluster::Node& node, const Options& options,
                            Prng& random)
@@ -34,12 +17,13 @@ SettingsNode::SettingsNode(test::HandDrivenCluster::Node& node, const Options& o
       announces_clients_(options.announces_clients),
       log_(node.core.clock, observability::LogLevel::kError, observability::LogFormat::kText,
            [](std::string_view) {}),
-      memory_(*this, node.core.clock, {.dispatcher = AtOnce, .readers = AtOnce}),
+      memory_(*this, node.core.clock, {.dispatcher = RunAtOnce, .readers = RunAtOnce}),
       topics_({.memory = &memory_,
                .open_disk = [this](const auto&) { return &memory_; },
                .settings_path = store::SettingsFilePath(options.folder),
                .changes = ExecutorOf(catalog_)}) {
-  BELFRY_CHECK(topics_.Start(TopicsInForce(options), /*disk_exists=*/false).ok());
+  BELFRY_CHECK(
+      topics_.Start(RulesAtStart(options.folder, options.file), /*disk_exists=*/false).ok());
   auto opened = replicas::SettingsExchange::Open({.node_id = options.id,
                                                   .seeds = 1,
                                                   .file = options.file,

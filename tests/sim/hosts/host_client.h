@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A session that publishes to topics under "log.", and reads all of them from their beginning.
+// Reports what it observes to a MessageTruth. The topics keep all their messages, so a gap or a new
+// epoch is a loss.
+//
+// Lifecycle: ends with the process of its node. Threads: Confined to the broker's thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "broker/core/broker.h"
+#include "tests/sim/hosts/message_truth.h"
+
+namespace belfry::sim {
+
+class HostClient final : private core::SessionSink {
+ public:
+  HostClient(core::Broker& broker, std::string name, MessageTruth& truth);
+
+  // One batch.
+  void Publish(const std::string& topic, size_t messages);
+  void KeepAlive(Instant now) { session_.Heard(now); }
+
+  // What this client still waits for; empty: nothing.
+  std::string Lacks() const;
+  // The error of the last publish that was not acknowledged, since the last call.
+  ErrorCode TakeError() { return std::exchange(error_, ErrorCode::kNone); }
+
+ private:
+  void Fail(std::string_view what);
+  void Read(std::string_view record, core::Offset offset);
+
+  bool writable() const override { return true; }
+  void SendSubscribeResults(std::span<const core::SubscribeResult> results) override;
+  void SendPublishResults(const core::PublishResults& results) override;
+  void SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) override;
+  void SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) override;
+  void SendAttached(uint32_t lane, const core::TopicAttached& attached) override;
+  void SendGap(uint32_t, const core::Gap&) override { Fail("gets a gap"); }
+  void SendHeartbeat() override {}
+  void SendGoAway(ErrorCode, uint32_t) override { Fail("is asked to leave"); }
+  void SendNotice(ErrorCode, uint32_t) override {}
+  void Close(ErrorCode) override { Fail("loses its session"); }
+
+  const std::string name_;
+  MessageTruth& truth_;
+  uint64_t last_ = 0;
+  // Sequences without an outcome.
+  std::set<uint64_t> open_;
+  ErrorCode error_ = ErrorCode::kNone;
+  MessageTruth::Lengths read_;
+  core::Session session_;
+};
+
+}  // namespace belfry::sim

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/hosts/host_node.h"
+
+#include <filesystem>
+#include <utility>
+
+#include "broker/store/disk_log.h"
+#include "broker/store/settings_file.h"
+#include "common/check.h"
+#include "tests/sim/run_at_once.h"
+#include "tests/sim/settings/rules_at_start.h"
+
+namespace belfry::sim {
+namespace {
+
+using test::HandDrivenCluster;
+
+constexpr uint64_t kFreeMin = 1 << 20;
+
+}  // namespace
+
+// Takes committed records from the threads of the stores to the broker, or to the link to a peer.
+class HostNode::Inbox final : public core::Destination {
+ public:
+  Inbox(HostNode& host, core::DestinationId id) : host_(host), id_(id) {}
+
+  size_t Offer(std::span<core::RoutedParcel> records) override {
+    for (core::RoutedParcel& record : records) {
+      host_.posted_.emplace_back(
+          [&node = host_.node_, id = id_, own = std::move(record)]() mutable {
+            if (id == 0) return node.core.broker().Receive(std::move(own));
+            node.mesh->Send(id, {&own, 1});
+          });
+    }
+    return records.size();
+  }
+  void NotifyWhenRoom(std::function<void()> callback) override { callback(); }
+
+ private:
+  HostNode& host_;
+  const core::DestinationId id_;
+};
+
+HostNode::HostNode(HandDrivenCluster::Node& node, Options options)
+    : node_(node),
+      options_(std::move(options)),
+      log_(node.core.clock, observability::LogLevel::kInfo, observability::LogFormat::kText,
+           options_.log),
+      dispatcher_(node.core.node) {
+  for (core::DestinationId id = 0; id <= HandDrivenCluster::Node::kPeersMax; ++id) {
+    dispatcher_.Connect(id, *inboxes_.emplace_back(std::make_unique<Inbox>(*this, id)));
+  }
+  OpenStores();
+  auto opened = replicas::SharedTopics::Open(
+      {.node_id = options_.id,
+       .seeds = 1,
+       .file = options_.file,
+       .data_dir = options_.folder,
+       .disk = {.free_min = kFreeMin, .ballast = 0, .readers = 1},
+       .node = node.core.node,
+       .own = *catalog_,
+       .listener = dispatcher_,
+       .announcer = *this,
+       .clock = node.core.clock,
+       .log = log_,
+       .post = [this](std::function<void()> work) { posted_.push_back(std::move(work)); }});
+  BELFRY_CHECK(opened.ok());
+  topics_ = *std::move(opened);
+  Join();
+}
+
+// As daemon::Application stops, except that reactor 0 does no work meanwhile.
+HostNode::~HostNode() {
+  client_.reset();
+  topics_->StopCopies();
+  topics_->Stop();
+  node_.mesh->membership().Leave();
+  node_.mesh->EndTurn();
+  catalog_.reset();
+  disk_.reset();
+  memory_.reset();
+  node_.mesh.reset();
+}
+
+void HostNode::OpenStores() {
+  std::filesystem::create_directories(options_.folder);
+  const std::string directory = options_.folder + "/store";
+  const auto open_disk = [this, directory](store::MayGoOn may_go_on) {
+    auto opened = store::DiskLog::Open({.directory = directory,
+                                        .free_min = kFreeMin,
+                                        .ballast = 0,
+                                        .readers = 1,
+                                        .may_go_on = std::move(may_go_on)},
+                                       dispatcher_, node_.core.clock, log_);
+    BELFRY_CHECK(opened.ok());
+    disk_ = *std::move(opened);
+    return disk_.get();
+  };
+  memory_ = std::make_unique<store::MemoryLog>(
+      dispatcher_, node_.core.clock,
+      store::MemoryLog::Options{.dispatcher = RunAtOnce, .readers = RunAtOnce});
+  catalog_ = std::make_unique<store::TopicCatalog>(
+      store::TopicCatalog::Options{.memory = memory_.get(),
+                                   .open_disk = open_disk,
+                                   .offline_folder = directory + "/offline",
+                                   .settings_path = store::SettingsFilePath(options_.folder)});
+  const Status started = catalog_->Start(RulesAtStart(options_.folder, options_.file),
+                                         std::filesystem::exists(directory));
+  BELFRY_CHECK(started.ok());
+}
+
+void HostNode::Join() {
+  BELFRY_CHECK(topics_->Join(*node_.mesh).ok());
+  std::vector<cluster::SeedAddresses> seeds;
+  for (const std::string& seed : options_.seeds) {
+    seeds.push_back({.seed = seed, .addresses = {HandDrivenCluster::AddressOf(seed)}});
+  }
+  topics_->changes().SetSeeds(std::move(seeds));
+  node_.mesh->AnswerLooksBy([this](const peer::v1::LookQuestion& question, const auto& reply) {
+    BELFRY_CHECK(topics_->Answer(question, reply));
+  });
+  AnnounceService();
+}
+
+void HostNode::ReplaceClient(const std::string& name) {
+  client_ = std::make_unique<HostClient>(node_.core.broker(), name, options_.truth);
+}
+
+bool HostNode::Run() {
+  if (std::exchange(ticked_, node_.core.clock.Now()) != node_.core.clock.Now()) Tick();
+  for (const auto& work : std::exchange(posted_, {})) work();
+  topics_->EndTurn();
+  return !posted_.empty();
+}
+
+void HostNode::Tick() {
+  options_.scheduler.RunPreemptibly([this] { topics_->Tick(); });
+  const bool joined = node_.mesh->ready();
+  if (client_ == nullptr && topics_->WaitingFor(joined).empty() && joined) {
+    topics_->settings().OnReady();
+    ReplaceClient(options_.client);
+  }
+  AnnounceService();
+  if (ticked_ - broker_ticked_ < std::chrono::seconds(1)) return;
+  broker_ticked_ = ticked_;
+  if (client_ != nullptr) client_->KeepAlive(ticked_);
+  node_.core.broker().Tick();
+}
+
+void HostNode::AnnounceService() {
+  peer::v1::Service service;
+  service.set_clients(client_ != nullptr);
+  topics_->FillService(service);
+  node_.mesh->SetService(std::move(service));
+}
+
+}  // namespace belfry::sim

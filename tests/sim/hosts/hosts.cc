@@ -1,0 +1,354 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/hosts/hosts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/replicas/raft/raft_library.h"
+#include "tests/sim/env_without_merges.h"
+#include "tests/sim/folder.h"
+#include "tests/sim/hosts/host_node.h"
+#include "tests/sim/hosts/scheduler.h"
+
+namespace belfry::sim {
+namespace {
+
+using test::HandDrivenCluster;
+
+void CopyFolder(const std::string& from, const std::string& to) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  // RocksDB's own threads may be deleting files that it needs no longer.
+  do {
+    fs::remove_all(to);
+    fs::copy(from, to, fs::copy_options::recursive, error);
+  } while (error == std::errc::no_such_file_or_directory);
+  BELFRY_CHECK(!error);
+}
+
+class HostCluster {
+ public:
+  explicit HostCluster(uint64_t seed) : random_(seed), loses_disks_(seed % 2 == 0) {
+    const auto library = replicas::RaftLibrary::Load();
+    BELFRY_CHECK(library.ok());
+    (*library)->seed(static_cast<int64_t>(seed));
+    store::RocksStore::AdaptEach([this](store::RocksStore&, rocksdb::DBOptions& options) {
+      options.env = &env_;
+      // Sixteen threads for each family would take most of the time.
+      options.max_file_opening_threads = 1;
+      options.allow_fallocate = false;
+      // What a killed node still writes is thrown away.
+      options.avoid_flush_during_shutdown = true;
+    });
+    if (random_.OneIn(5)) ids_.emplace_back("e");
+    cluster_.seeds.clear();
+    for (const std::string& id : seeds_) cluster_.seeds.push_back(HandDrivenCluster::AddressOf(id));
+    cluster_.shares_logs = true;
+    cluster_.extend = [this](HandDrivenCluster::Node& node, const std::string& id) {
+      return MakeNode(node, id);
+    };
+    for (const std::string& id : ids_) {
+      if (!random_.OneIn(4)) Start(id);
+    }
+  }
+  ~HostCluster() {
+    for (const auto& [id, node] : nodes_) cluster_.Kill(id);
+    store::RocksStore::AdaptEach({});
+  }
+  HostCluster(const HostCluster&) = delete;
+  HostCluster& operator=(const HostCluster&) = delete;
+
+  HostsResult Run() {
+    for (int step = 0; step < kSteps && truth_.problem().empty(); ++step) {
+      // More often while the cluster changes.
+      const bool changes = step < 40 || (command_ && !command_->answer);
+      if (random_.OneIn(changes ? steps_per_fault_ / 2 : steps_per_fault_)) Disturb(AnyId());
+      if (random_.OneIn(steps_per_repair_)) Repair();
+      if (random_.OneIn(25)) Operate(AnyId());
+      if (random_.OneIn(2)) Publish(AnyId(), static_cast<size_t>(1 + step / 60));
+      Tick();
+    }
+    Heal();
+    CheckNextChanges();
+    ReadAgain();
+    result_.problem = truth_.problem();
+    result_.acknowledged = truth_.acknowledged();
+    return result_;
+  }
+
+ private:
+  // Of 50 ms each.
+  static constexpr int kSteps = 800;
+  // Longer than a command waits.
+  static constexpr int kHealingSteps = 4000;
+
+  const std::string& AnyId() { return ids_[random_.Below(ids_.size())]; }
+  std::string FolderOf(const std::string& id) const { return folder_.path() + "/" + id; }
+  void Note(std::string_view id, std::string_view what) const {
+    if (!prints_) return;
+    const std::chrono::duration<double> time = cluster_.clock.Now().time_since_epoch();
+    fmt::print(stderr, "{:7.2f} {} {}{}", time.count(), id, what, what.ends_with('\n') ? "" : "\n");
+  }
+
+  // 50 ms, in which a message travels between nodes a few times.
+  void Tick() {
+    scheduler_.Advance(std::chrono::milliseconds(50));
+    cluster_.RunUntil([] { return true; });
+    for (size_t hops = random_.Between(1, 6); hops > 0; --hops) {
+      scheduler_.RunOthers(random_.Between(10, 500));
+      for (const auto& [id, node] : cluster_.nodes) node->Turn();
+      cluster_.network.Deliver();
+    }
+  }
+  // `lacks` says what is missing; empty: nothing.
+  void TickUntil(const std::function<std::string()>& lacks) {
+    for (int step = 0; truth_.problem().empty() && !lacks().empty(); ++step) {
+      if (step == kHealingSteps) return truth_.Fail(lacks());
+      Tick();
+    }
+  }
+
+  // ---- nodes and faults
+
+  std::unique_ptr<HostNode> MakeNode(HandDrivenCluster::Node& node, const std::string& id) {
+    node.core.clock.SetWall(cluster_.clock.Now() - node.core.clock.Now());
+    auto made = std::make_unique<HostNode>(
+        node, HostNode::Options{.id = id,
+                                .folder = FolderOf(id),
+                                .seeds = seeds_,
+                                .file = {{"log.>", {.replay = ReplayKind::kDisk, .replicas = 0}}},
+                                .client = fmt::format("{}{}", id, cluster_.starts),
+                                .truth = truth_,
+                                .scheduler = scheduler_,
+                                .log = [this, id](std::string_view line) { Note(id, line); }});
+    nodes_[id] = made.get();
+    return made;
+  }
+  void Start(const std::string& id) {
+    if (nodes_.contains(id)) return;
+    Note(id, "starts");
+    cluster_.Start(id);
+  }
+  // The threads of the process have to run to their end. Other nodes hear nothing of that, and the
+  // next process gets the files as they were before.
+  void Kill(const std::string& id) {
+    if (nodes_.erase(id) == 0) return;
+    Note(id, "is killed");
+    ++result_.kills;
+    const std::string left = FolderOf(id) + "-left";
+    CopyFolder(FolderOf(id), left);
+    cluster_.Kill(id);
+    std::filesystem::remove_all(FolderOf(id));
+    std::filesystem::rename(left, FolderOf(id));
+    if (command_ && command_->node == id) command_.reset();
+  }
+  // The first loss may come at any time, the next when all copies are complete again.
+  void LoseDisk(const std::string& id) {
+    if (result_.lost_disks != 0 && !(nodes_.size() == ids_.size() && Unhealthy().empty())) return;
+    Kill(id);
+    Note(id, "loses its disk");
+    ++result_.lost_disks;
+    std::filesystem::remove_all(FolderOf(id));
+  }
+  void Disturb(const std::string& one) {
+    const std::string& other = AnyId();
+    const size_t dice = random_.Below(8);
+    if (dice == 0 || (dice == 1 && !loses_disks_)) {
+      Kill(one);
+    } else if (dice == 1) {
+      LoseDisk(one);
+    } else if (dice == 2 && one != other) {
+      Note(one, "loses its connections to " + other);
+      cluster_.Break(one, other);
+    } else if (dice == 3 && one != other) {
+      Note(one, "cannot send to " + other);
+      cluster_.Cut(one, other);
+    } else if (dice == 4) {
+      Note(one, "is cut off");
+      for (const std::string& id : ids_) {
+        if (id == one) continue;
+        cluster_.Cut(one, id);
+        cluster_.Cut(id, one);
+      }
+    } else {
+      for (int i = 0; i < 4; ++i) {
+        scheduler_.StallOne(std::chrono::milliseconds(random_.Below(2000)));
+      }
+    }
+  }
+  void Repair() {
+    Note("-", "all nodes run and reach each other");
+    for (const std::string& one : ids_) {
+      Start(one);
+      for (const std::string& other : ids_) cluster_.Mend(one, other);
+    }
+  }
+
+  // ---- clients and operators
+
+  // Half of the topics follow the cluster's number of copies, the rest have their own.
+  static std::string TopicOf(size_t number) {
+    return fmt::format("log.{}.{}", number % 2 == 0 ? "usual" : "own", number);
+  }
+  void Publish(const std::string& id, size_t topics) {
+    if (!nodes_.contains(id) || nodes_.at(id)->client() == nullptr) return;
+    topics_ = topics;
+    nodes_.at(id)->client()->Publish(TopicOf(random_.Below(topics)), random_.Between(1, 3));
+  }
+
+  void Operate(const std::string& id) {
+    if (command_ && !command_->answer) return;
+    if (!nodes_.contains(id) || nodes_.at(id)->topics().settings().homes().empty()) return;
+    const auto copies =
+        static_cast<uint32_t>(1 + 2 * random_.Between(loses_disks_ ? 1 : 0, ids_.size() - 3));
+    v1::ChangeNodesRequest request;
+    const size_t dice = random_.Below(6);
+    if (dice < 2) return SetCopies(id, copies);
+    const size_t keepers = nodes_.at(id)->topics().settings().nodes().size();
+    if (dice == 2) {
+      request.set_copies(copies);
+    } else if (keepers > 3 && !random_.OneIn(3)) {
+      request.set_remove(AnyId());
+    } else {
+      request.set_add(AnyId());
+      request.add_add_too(AnyId());
+    }
+    ChangeNodes(id, request);
+  }
+  auto Begin(const std::string& id, const google::protobuf::Message& request) {
+    Note(id, "gets the command " + request.ShortDebugString());
+    command_ = Command{.node = id};
+    return [this, id](const auto& answer) {
+      Note(id, "answers the command: " + (answer.ok() ? "done" : MessageOf(answer.status())));
+      command_->answer = answer.status();
+      if (answer.ok()) ++result_.changes;
+    };
+  }
+  void SetCopies(const std::string& id, uint32_t copies) {
+    v1::SetTopicRequest request;
+    request.set_topic("log.own.>");
+    request.set_wildcard(true);
+    request.mutable_settings()->set_replay("disk");
+    request.mutable_settings()->set_replicas(copies);
+    nodes_.at(id)->topics().changes().Change(request, Begin(id, request));
+  }
+  void ChangeNodes(const std::string& id, const v1::ChangeNodesRequest& request) {
+    nodes_.at(id)->topics().changes().ChangeNodes(request, Begin(id, request));
+  }
+
+  // ---- without faults
+
+  // What /readyz or belfry cluster would report; empty: nothing.
+  std::string Unhealthy() const {
+    for (const auto& [id, node] : nodes_) {
+      const replicas::SharedTopics& topics = node->topics();
+      if (node->client() == nullptr) return fmt::format("node {} is not ready", id);
+      if (const auto problems = topics.Problems(); !problems.empty()) {
+        return fmt::format("node {}: {}", id, problems.front());
+      }
+      if (!topics.settings().agreed()) return fmt::format("node {} has other settings", id);
+      if (!topics.settled()) return fmt::format("node {} still sees topics move", id);
+      for (const auto& [keeper, copies] : topics.copies()) {
+        if (copies.whole == copies.groups && copies.leaves == 0) continue;
+        return fmt::format("node {} sees {} of {} copies on node {}, and {} that are to leave", id,
+                           copies.whole, copies.groups, keeper, copies.leaves);
+      }
+    }
+    return "";
+  }
+  std::string Unfinished() const {
+    if (command_ && !command_->answer) return "a command gets no answer";
+    if (std::string problem = Unhealthy(); !problem.empty()) return problem;
+    for (const auto& [id, node] : nodes_) {
+      const std::string lacks = node->client()->Lacks();
+      if (!lacks.empty()) return fmt::format("the client of node {} lacks {}", id, lacks);
+    }
+    return "";
+  }
+  void Heal() {
+    Repair();
+    // Until the links are up again.
+    const Instant linked = cluster_.clock.Now() + std::chrono::seconds(10);
+    TickUntil([&] { return cluster_.clock.Now() < linked ? "time" : Unfinished(); });
+    RequirePublishes();
+  }
+  void RequirePublishes() {
+    if (!truth_.problem().empty()) return;
+    for (const auto& [id, node] : nodes_) {
+      node->client()->TakeError();
+      for (size_t topic = 0; topic < topics_; ++topic) node->client()->Publish(TopicOf(topic), 1);
+    }
+    TickUntil([this] { return Unfinished(); });
+    for (const auto& [id, node] : nodes_) {
+      const ErrorCode error = node->client()->TakeError();
+      if (error == ErrorCode::kNone) continue;
+      truth_.Fail(
+          fmt::format("node {} is healthy, and a publish fails with {}", id, ErrorCodeName(error)));
+    }
+  }
+  void RequireCommand(std::string_view what) {
+    TickUntil([this] { return Unfinished(); });
+    if (!truth_.problem().empty() || command_->answer->ok()) return;
+    truth_.Fail(fmt::format("{} fails: {}", what, MessageOf(*command_->answer)));
+  }
+  void CheckNextChanges() {
+    if (!truth_.problem().empty()) return;
+    v1::ChangeNodesRequest all;
+    all.set_add(ids_.front());
+    all.mutable_add_too()->Assign(ids_.begin(), ids_.end());
+    ChangeNodes(AnyId(), all);
+    RequireCommand("adding all nodes");
+    if (!truth_.problem().empty()) return;
+    SetCopies(AnyId(), loses_disks_ || random_.OneIn(2) ? 3 : 1);
+    RequireCommand("a change of copies");
+    RequirePublishes();
+  }
+
+  // The logs still have all that any client has read.
+  void ReadAgain() {
+    if (!truth_.problem().empty()) return;
+    for (const auto& [id, node] : nodes_) node->ReplaceClient(id + "-last");
+    TickUntil([this] { return Unfinished(); });
+  }
+
+  // Only one command runs at a time; settings/ has commands that overlap.
+  struct Command {
+    std::string node;
+    // None: it is under way.
+    std::optional<Status> answer{};
+  };
+
+  Prng random_;
+  const bool loses_disks_;
+  const bool prints_ = std::getenv("BELFRY_SIM_LOG") != nullptr;
+  const size_t steps_per_fault_ = random_.Between(15, 80);
+  const size_t steps_per_repair_ = random_.Between(20, 120);
+  Scheduler scheduler_{random_, random_.Between(5, 100)};
+  const Folder folder_;
+  EnvWithoutMerges env_{rocksdb::Env::Default()};
+  HostsResult result_;
+  MessageTruth truth_{/*all_replicated=*/loses_disks_};
+  const std::vector<std::string> seeds_ = {"a", "b", "c"};
+  std::vector<std::string> ids_ = {"a", "b", "c", "d"};
+  size_t topics_ = 1;
+  // The last one.
+  std::optional<Command> command_;
+  // Those that run.
+  std::map<std::string, HostNode*> nodes_;
+  HandDrivenCluster cluster_;
+};
+
+}  // namespace
+
+HostsResult RunHosts(uint64_t seed) { return HostCluster(seed).Run(); }
+
+}  // namespace belfry::sim

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Whole nodes keep their promises to clients, and planted bugs are found.
+// `./dev sim --hosts --seeds 1 --seed S` repeats one seed.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "broker/core/node/mutant.h"
+#include "tests/sim/hosts/hosts.h"
+
+namespace belfry::sim {
+namespace {
+
+TEST(Hosts, KeepWhatWasAcknowledged) {
+  HostsResult all;
+  for (uint64_t seed = 1; seed <= BELFRY_SIM_SEEDS; ++seed) {
+    const HostsResult result = RunHosts(seed);
+    ASSERT_EQ(result.problem, "") << "seed " << seed;
+    if (seed == 2) {
+      ASSERT_EQ(RunHosts(seed), result) << "two runs of seed " << seed << " differ";
+    }
+    all.acknowledged += result.acknowledged;
+    all.changes += result.changes;
+    all.kills += result.kills;
+    all.lost_disks += result.lost_disks;
+  }
+  EXPECT_GT(all.acknowledged, 100u * BELFRY_SIM_SEEDS);
+  EXPECT_GT(all.changes, 2u * BELFRY_SIM_SEEDS);
+  EXPECT_GT(all.kills, all.lost_disks);
+  EXPECT_GT(all.lost_disks, 0u);
+}
+
+struct HostBug {
+  std::string name;
+  core::Mutant mutant;
+  // A seed takes seconds, so the search begins at one that finds the bug.
+  uint64_t first = 1;
+};
+
+class HostsWithAMutant : public testing::TestWithParam<HostBug> {
+ protected:
+  ~HostsWithAMutant() override { core::planted_mutant = core::Mutant::kNone; }
+};
+
+TEST_P(HostsWithAMutant, AreFound) {
+  core::planted_mutant = GetParam().mutant;
+  for (uint64_t seed = GetParam().first; seed < GetParam().first + 30; ++seed) {
+    const std::string problem = RunHosts(seed).problem;
+    if (problem.empty()) continue;
+    std::cout << "seed " << seed << ": " << problem << "\n";
+    core::planted_mutant = core::Mutant::kNone;
+    EXPECT_EQ(RunHosts(seed).problem, "") << "without the bug, too";
+    return;
+  }
+  FAIL() << "no seed finds the bug";
+}
+
+#define BELFRY_BUG(name, ...) \
+  HostBug { #name, core::Mutant::k##name __VA_OPT__(, ) __VA_ARGS__ }
+INSTANTIATE_TEST_SUITE_P(Each, HostsWithAMutant,
+                         testing::Values(BELFRY_BUG(OneCopyWhileForming, 2),
+
+                                         BELFRY_BUG(KeepersNotPassedOn, 3),
+                                         BELFRY_BUG(AckBeforeMajority, 2),
+                                         BELFRY_BUG(SettledWithoutSource, 11)),
+                         [](const auto& info) { return info.param.name; });
+
+}  // namespace
+}  // namespace belfry::sim
