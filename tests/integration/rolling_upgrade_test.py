@@ -98,11 +98,13 @@ class RollingUpgrade(ClusterCase):
         threads = [threading.Thread(target=read), *(threading.Thread(target=write, args=(topic,)) for topic in writers)]
         for thread in threads:
             thread.start()
+        copies, had_copies = self.stage.folder / "a" / "replicas", False
         try:
             for name in NAMES:
                 before = {topic: len(numbers) for topic, numbers in heard.items()}
                 eventually("all topics are read", lambda before=before: all(
                     len(heard[topic]) > before[topic] + 100 for topic in heard))
+                had_copies = had_copies or (name == "a" and copies.exists())
                 self.end_node(nodes[name], ending)
                 nodes[name] = self.start_node(name, "belfryd")
                 self.await_cluster(nodes)
@@ -122,6 +124,9 @@ class RollingUpgrade(ClusterCase):
         for topic, numbers in heard.items():
             self.assertEqual(numbers, sorted(set(numbers)), topic)
         self.assertEqual(gaps, [])
+        # Node a has none of the logs, and must not take the cluster for a new one.
+        self.ok("pub", "log.4", "new", "--ack", "stored", "--timeout", "60s")
+        self.assertEqual(copies.exists(), had_copies, "the upgrade has changed the number of copies")
 
 
 for number, folder in enumerate(RELEASED, 1):

@@ -25,6 +25,11 @@ std::vector<std::string> KeepersOf(const peer::v1::SharedRules& rules) {
   return {nodes.begin(), nodes.end()};
 }
 
+// The node runs a release that does not share settings.
+bool IsOlder(const cluster::Member& node) {
+  return node.connected() && node.service.settings() == 0;
+}
+
 Status EnoughKeepers(const store::TopicRules& rules, const std::vector<std::string>& keepers) {
   for (const uint64_t replicas : WantedBy(rules).replicas) {
     if (Status enough = EnoughNodes(replicas, keepers.size()); !enough.ok()) return enough;
@@ -431,9 +436,7 @@ void SettingsExchange::TakeDigests() {
 
 bool SettingsExchange::HasOlderNodes() const {
   const auto& members = mesh_->membership().members();
-  return std::any_of(members.begin(), members.end(), [](const auto& member) {
-    return member.second.connected() && member.second.service.settings() == 0;
-  });
+  return std::ranges::any_of(members, [](const auto& member) { return IsOlder(member.second); });
 }
 
 uint64_t SettingsExchange::CopiesWhenFormed(std::string_view topic) const {
@@ -507,9 +510,16 @@ void SettingsExchange::OnReady() {
     if (Homes().empty()) return;
     if (settings_.rules_version() != 0 && settings_.homes() == Homes()) return;
   }
+  // This node may have no logs and still be the first of a cluster to be upgraded.
+  const auto& members = mesh_->membership().members();
+  const bool is_upgraded = std::ranges::any_of(options_.nodes, [&](const std::string& node_id) {
+    const auto member = members.find(node_id);
+    return member != members.end() && IsOlder(member->second);
+  });
   // The cluster has let it in with these: they can be left out of its file from now on.
   Edit(
-      [this](SharedSettings& settings) {
+      [this, is_upgraded](SharedSettings& settings) {
+        if (is_upgraded && settings.rules_version() == 0) settings.KeepOneCopy();
         settings.Establish();
         if (!options_.nodes.empty()) settings.SetHomes(options_.nodes);
       },

@@ -167,6 +167,11 @@ void SharedSettings::Establish() {
   if (rules_version() == 0) rules_->set_version(1);
 }
 
+void SharedSettings::KeepOneCopy() {
+  rules_->clear_copies();
+  rules_->clear_awaits_copies();
+}
+
 void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& by) {
   const uint64_t version = std::max(rules_version() + 1, static_cast<uint64_t>(by.time));
   const peer::v1::SharedRules before = rules_.value_or(peer::v1::SharedRules());

@@ -59,6 +59,8 @@ class SharedSettings {
   void Begin(const std::vector<store::FilterSettings>& rules, uint64_t copies = 1);
   // It is all that of a cluster from now on, which new nodes take over.
   void Establish();
+  // The cluster is older than its settings, so its topics keep their single copy.
+  void KeepOneCopy();
   // Without `copies` or `nodes` these stay as they are.
   void ChangeRules(const peer::v1::SharedRules& rules, const By& by);
   // None before Begin.
