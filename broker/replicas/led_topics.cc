@@ -182,6 +182,22 @@ core::ReplayCatalog::Entry LedTopics::FindAlone(std::string_view topic, Entry en
 }
 
 core::ReplayCatalog::Entry LedTopics::Find(std::string_view topic) const {
+  const auto has_no_log = [](const Entry& entry) {
+    return entry.replay && !entry.topic && entry.error == ErrorCode::kNone;
+  };
+  Entry entry = FindOnce(topic);
+  // Readers take that for a RESET. But a log may arrive between the lookup and the check that none
+  // is on its way, or leave with new settings. So it counts if found twice under the same settings.
+  while (has_no_log(entry)) {
+    const CopyRules::Rules rules = own_.rules();
+    entry = FindOnce(topic);
+    if (has_no_log(entry)) entry = FindOnce(topic);
+    if (rules == own_.rules()) break;
+  }
+  return entry;
+}
+
+core::ReplayCatalog::Entry LedTopics::FindOnce(std::string_view topic) const {
   Entry entry = own_.Find(topic);
   if (entry.replicas == 1 && entry.replay) entry.replicas = cluster_.CopiesWhenFormed(topic);
   if (entry.replicas == 1) return FindAlone(topic, std::move(entry));

@@ -86,6 +86,8 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   Entry OpenWaited(std::string_view topic) override;
   // What the store that this node has for itself says, as long as logs may be on their way there.
   Entry FindAlone(std::string_view topic, Entry entry) const;
+  // May miss a log that moves meanwhile.
+  Entry FindOnce(std::string_view topic) const;
   // The topics of groups that are in memory here.
   void ForEachInMemory(
       const std::function<void(const Ref<const core::ReplayTopic>&, uint32_t group)>& visit) const;

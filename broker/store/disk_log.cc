@@ -215,7 +215,10 @@ RocksLog::~RocksLog() {
 void RocksLog::Read(core::ReadRequest request, std::function<void(ReadAnswer)> done) {
   read_([this, request = std::move(request), done = std::move(done)] {
     if (request.topic->moved_away()) return done({.error = ErrorCode::kOwnerAway});
-    done(request.values ? ReadValuesNow(request) : reader_->Read(request));
+    ReadAnswer answer = request.values ? ReadValuesNow(request) : reader_->Read(request);
+    // The log may have moved, and been deleted here, during the read.
+    if (request.topic->moved_away()) answer = {.error = ErrorCode::kOwnerAway};
+    done(std::move(answer));
   });
 }
 

@@ -56,8 +56,11 @@ class PrefixCatalog final : public core::ReplayCatalog {
   Entry Find(std::string_view topic) const override {
     if (!HasReplay(topic)) return {};
     if (offline_) return {.error = ErrorCode::kStoreOffline, .replay = true};
+    if (finds_until_offline_ != 0 && --finds_until_offline_ == 0) offline_ = true;
     return {.topic = log_.Find(topic), .replay = true, .keeps_values = settings_.keys != 0};
   }
+  // The store goes offline after so many more lookups.
+  void GoOfflineAfter(int finds) { finds_until_offline_ = finds; }
   bool OnlyReplay(FilterView filter) const override { return HasReplay(filter.text); }
   void List(FilterView filter, Want want, std::function<void(Listing)> done) const override {
     lists_([this, filter = Filter(filter), want, done = std::move(done)] {
@@ -97,7 +100,8 @@ class PrefixCatalog final : public core::ReplayCatalog {
   store::MemoryLog& log_;
   const store::Executor lists_;
   core::TopicSettings settings_{.replay = core::ReplayKind::kMemory};
-  bool offline_ = false;
+  mutable bool offline_ = false;
+  mutable int finds_until_offline_ = 0;
   bool live_ = false;
   size_t opened_ = 0;
 };

@@ -214,9 +214,11 @@ Ref<const core::ReplayTopic> LogService::Find(const std::string& topic, core::Ep
 }
 
 void LogService::Read(uint64_t id, const peer::v1::LogRead& read) {
-  if (Find(id, read.topic()).error != ErrorCode::kNone) return Refuse(id, ErrorCode::kOwnerAway);
-  const Ref<const core::ReplayTopic> topic = Find(read.topic(), read.epoch());
-  if (!topic) {
+  // One lookup: a second one could miss a log that has just moved, and readers would get RESET.
+  const ReplayCatalog::Entry entry = Find(id, read.topic());
+  if (entry.error != ErrorCode::kNone) return Refuse(id, ErrorCode::kOwnerAway);
+  const Ref<const core::ReplayTopic>& topic = entry.topic;
+  if (!topic || topic->epoch() != read.epoch()) {
     LogsAnswer answer;
     answer.mutable_chunk()->set_gone(true);
     return Answer(id, answer);

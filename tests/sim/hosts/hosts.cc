@@ -75,6 +75,7 @@ class HostCluster {
       if (random_.OneIn(steps_per_repair_)) Repair();
       if (random_.OneIn(25)) Operate(AnyId());
       if (random_.OneIn(2)) Publish(AnyId(), static_cast<size_t>(1 + step / 60));
+      if (random_.OneIn(10)) Reconnect(AnyId(), step);
       Tick();
     }
     Heal();
@@ -106,7 +107,7 @@ class HostCluster {
     for (size_t hops = random_.Between(1, 6); hops > 0; --hops) {
       scheduler_.RunOthers(random_.Between(10, 500));
       for (const auto& [id, node] : cluster_.nodes) node->Turn();
-      cluster_.network.Deliver();
+      scheduler_.RunPreemptibly([this] { cluster_.network.Deliver(); });
     }
   }
   // `lacks` says what is missing; empty: nothing.
@@ -203,6 +204,13 @@ class HostCluster {
     if (!nodes_.contains(id) || nodes_.at(id)->client() == nullptr) return;
     topics_ = topics;
     nodes_.at(id)->client()->Publish(TopicOf(random_.Below(topics)), random_.Between(1, 3));
+  }
+
+  // A new client has much to read, from logs that may be moving.
+  void Reconnect(const std::string& id, int step) {
+    if (!nodes_.contains(id) || nodes_.at(id)->client() == nullptr) return;
+    if (!nodes_.at(id)->client()->Lacks().empty()) return;
+    nodes_.at(id)->ReplaceClient(fmt::format("{}-{}", id, step));
   }
 
   void Operate(const std::string& id) {

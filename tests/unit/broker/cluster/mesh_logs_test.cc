@@ -134,6 +134,22 @@ TEST_F(MeshLogsTest, HistoryIsReadFromAnyNode) {
   EXPECT_EQ(cat->sink.chunks(), 1u) << "what is live came without the log";
 }
 
+// As when another thread moves the log, or another node begins to lead.
+TEST_F(MeshLogsTest, ALogThatGoesAwayDuringAReadIsNoReset) {
+  town_.StartTogether({"a", "b", "c"});
+  const std::string topic = TopicOf("b");
+  const auto ann = ClientOf("a");
+  Publish(*ann, topic, "0");
+  town_.Settle();
+  logs_["b"]->own().GoOfflineAfter(/*finds=*/1);
+  const auto cat = ClientOf("c");
+  Read(*cat, Wildcard("log.>"), At::kEarliest);
+  town_.Settle();
+  EXPECT_THAT(cat->sink.Take(),
+              ElementsAre("subscribed 1 lane 4", "lane 4: attached " + topic + "@0 new",
+                          "lane 4: " + topic + "=0@0"));
+}
+
 TEST_F(MeshLogsTest, NowIsTheSameOnAllNodes) {
   town_.StartTogether({"a", "b", "c"});
   const auto ann = ClientOf("a");
