@@ -63,7 +63,7 @@ INSTANTIATE_TEST_SUITE_P(Each, HostsWithAMutant,
 
                                          BELFRY_BUG(KeepersNotPassedOn, 3),
                                          BELFRY_BUG(AckBeforeMajority, 2),
-                                         BELFRY_BUG(SettledWithoutSource, 11)),
+                                         BELFRY_BUG(SettledWithoutSource, 15)),
                          [](const auto& info) { return info.param.name; });
 
 }  // namespace
