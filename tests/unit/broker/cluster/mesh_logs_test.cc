@@ -144,7 +144,7 @@ TEST_F(MeshLogsTest, ALogThatGoesAwayDuringAReadIsNoReset) {
   logs_["b"]->own().GoOfflineAfter(/*finds=*/1);
   const auto cat = ClientOf("c");
   Read(*cat, Wildcard("log.>"), At::kEarliest);
-  town_.Settle();
+  town_.Run(seconds(1));
   EXPECT_THAT(cat->sink.Take(),
               ElementsAre("subscribed 1 lane 4", "lane 4: attached " + topic + "@0 new",
                           "lane 4: " + topic + "=0@0"));
