@@ -127,9 +127,10 @@ class Mercure(WebCase):
         self.broadcast(["a", "b"], "1")
         self.broadcast(["b"], "2")
         self.broadcast(["c", "a"], "3")
-        self.assertEqual(self.texts(both, 3), ["1", "2", "3"])
+        # Only the messages of one topic have an order.
+        self.assertCountEqual(self.texts(both, 3), ["1", "2", "3"])
         self.assertEqual(self.texts(second, 2), ["1", "2"])
-        self.assertEqual(self.texts(pattern, 3), ["1", "2", "3"])
+        self.assertCountEqual(self.texts(pattern, 3), ["1", "2", "3"])
 
     def test_a_page_that_comes_back_gets_each_update_once(self):
         self.start()

@@ -43,6 +43,8 @@ const stage = new Stage();
 const nodes = {};
 const proxy = new PageProxy(PAGE);
 let page, browser;
+// Texts that were posted again after a 503. The first attempt may have been stored, too.
+const repeated = new Set();
 
 const base64url = value => Buffer.from(JSON.stringify(value)).toString('base64url');
 function sign(action, topics) {
@@ -66,6 +68,7 @@ async function broadcast(channels, text) {
     });
     const answer = await response.text();
     assert.ok(response.ok || response.status === 503, answer);
+    if (!response.ok) repeated.add(text);
     return response.ok;
   });
 }
@@ -122,7 +125,7 @@ test('a page misses nothing and sees nothing twice while its node is killed', as
     await page.evaluate(what);
     await page.waitForFunction(`globalThis.opened > ${opened}`);
   };
-  const seen = () => page.waitForFunction(`globalThis.texts.length >= ${expected.length}`);
+  const seen = () => page.waitForFunction(`new Set(globalThis.texts).size >= ${expected.length}`);
   await open("join('public-a')");
   await say('public-a', 'public-b');
   await seen();
@@ -144,5 +147,7 @@ test('a page misses nothing and sees nothing twice while its node is killed', as
   await seen();
   await say('private-a');
   await seen();
-  assert.deepEqual((await page.evaluate('globalThis.texts')).toSorted((one, other) => one - other), expected);
+  const texts = (await page.evaluate('globalThis.texts'))
+    .filter((text, at, all) => !repeated.has(text) || all.indexOf(text) === at);
+  assert.deepEqual(texts.toSorted((one, other) => one - other), expected);
 });
