@@ -227,7 +227,8 @@ void LedTopics::Delete(std::string topic, std::function<void(Status)> done) {
     return done(Unavailable("topics of the same group wait for a node that is away; see /readyz"));
   }
   const auto log = LogOf(group);
-  if (!entry.topic || log == nullptr || !log->Delete(topic, [done] { done({}); })) {
+  if (log == nullptr) return done(Unavailable(std::string(ErrorCodeText(ErrorCode::kOwnerAway))));
+  if (!entry.topic || !log->Delete(topic, [done] { done({}); })) {
     done(NotFound(fmt::format("topic {} has no log; there is nothing to delete", topic)));
   }
 }
@@ -238,12 +239,11 @@ void LedTopics::List(FilterView filter, Want want, std::function<void(Listing)> 
               // In this order, as ReplayCatalog has it.
               AddCommitted(listing.committed);
               if (filter.kind == FilterKind::kLiteral) {
+                // Only this lookup counts: the log may have moved since the own store's.
                 Entry entry = want == Want::kLogs ? Find(filter.text) : Entry();
-                if (entry.replicas == 1 && entry.error != ErrorCode::kNone)
-                  listing.error = entry.error;
-                if (entry.topic && entry.replicas != 1) {
-                  listing.topics.push_back(std::move(entry.topic));
-                }
+                listing.error = entry.error;
+                listing.topics.clear();
+                if (entry.topic) listing.topics.push_back(std::move(entry.topic));
                 return done(std::move(listing));
               }
               for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {

@@ -208,17 +208,18 @@ ReplayCatalog::Entry LogService::Find(uint64_t id, const std::string& topic) con
   return as_asked || !entry.replay ? entry : ReplayCatalog::Entry{.error = ErrorCode::kOwnerAway};
 }
 
-Ref<const core::ReplayTopic> LogService::Find(const std::string& topic, core::Epoch epoch) const {
-  Ref<const core::ReplayTopic> log = own_.Find(topic).topic;
-  return log && log->epoch() == epoch ? log : Ref<const core::ReplayTopic>();
+ReplayCatalog::Entry LogService::Find(uint64_t id, const std::string& topic,
+                                      core::Epoch epoch) const {
+  ReplayCatalog::Entry entry = Find(id, topic);
+  if (entry.topic && entry.topic->epoch() != epoch) entry.topic = {};
+  return entry;
 }
 
 void LogService::Read(uint64_t id, const peer::v1::LogRead& read) {
-  // One lookup: a second one could miss a log that has just moved, and readers would get RESET.
-  const ReplayCatalog::Entry entry = Find(id, read.topic());
+  const ReplayCatalog::Entry entry = Find(id, read.topic(), read.epoch());
   if (entry.error != ErrorCode::kNone) return Refuse(id, ErrorCode::kOwnerAway);
   const Ref<const core::ReplayTopic>& topic = entry.topic;
-  if (!topic || topic->epoch() != read.epoch()) {
+  if (!topic) {
     LogsAnswer answer;
     answer.mutable_chunk()->set_gone(true);
     return Answer(id, answer);
@@ -252,7 +253,7 @@ void LogService::Read(uint64_t id, const peer::v1::LogRead& read) {
 }
 
 void LogService::Locate(uint64_t id, const peer::v1::LogLocate& locate) {
-  const Ref<const core::ReplayTopic> topic = Find(locate.topic(), locate.epoch());
+  const Ref<const core::ReplayTopic> topic = Find(id, locate.topic(), locate.epoch()).topic;
   // It begins anew, in the log that is there now.
   if (!topic) return Refuse(id, ErrorCode::kOwnerAway);
   core::Landmark landmark{core::Landmark::Kind::kCommit, locate.commit()};
@@ -272,30 +273,31 @@ void LogService::Locate(uint64_t id, const peer::v1::LogLocate& locate) {
       }));
 }
 
+ErrorCode LogService::WhyNotListed(uint64_t id, const Filter& filter) const {
+  // A store that is offline has logs nevertheless.
+  return filter.kind == FilterKind::kLiteral ? Find(id, filter.text).error : own_.health();
+}
+
 Status LogService::List(uint64_t id, const peer::v1::LogList& list) {
   const Filter filter(static_cast<FilterKind>(list.kind()), list.text());
   if (list.kind() > static_cast<uint32_t>(kLastFilterKind)) return Malformed();
-  // A store that is offline has logs nevertheless.
-  const ErrorCode error =
-      filter.kind == FilterKind::kLiteral ? Find(id, filter.text).error : own_.health();
-  if (error != ErrorCode::kNone) {
+  if (const ErrorCode error = WhyNotListed(id, filter); error != ErrorCode::kNone) {
     Refuse(id, error);
     return {};
   }
   own_.List(filter,
             list.positions_only() ? ReplayCatalog::Want::kPositions : ReplayCatalog::Want::kLogs,
-            AtHome([id](LogService& service, const ReplayCatalog::Listing& listing) {
-              service.OnListed(id, listing);
+            AtHome([id, filter](LogService& service, const ReplayCatalog::Listing& listing) {
+              service.OnListed(id, filter, listing);
             }));
   return {};
 }
 
 void LogService::Delete(uint64_t id, const peer::v1::LogDeletion& deletion) {
-  if (Find(id, deletion.topic()).error == ErrorCode::kOwnerAway) {
-    return Refuse(id, ErrorCode::kOwnerAway);
-  }
+  const ReplayCatalog::Entry entry = Find(id, deletion.topic(), deletion.epoch());
+  if (entry.error != ErrorCode::kNone) return Refuse(id, entry.error);
   // It is gone already, and another one may be there.
-  if (!Find(deletion.topic(), deletion.epoch())) {
+  if (!entry.topic) {
     LogsAnswer answer;
     answer.mutable_deleted();
     return Answer(id, answer);
@@ -307,8 +309,12 @@ void LogService::Delete(uint64_t id, const peer::v1::LogDeletion& deletion) {
               }));
 }
 
-void LogService::OnListed(uint64_t id, const ReplayCatalog::Listing& listing) {
-  if (listing.error != ErrorCode::kNone) return Refuse(id, listing.error);
+void LogService::OnListed(uint64_t id, const Filter& filter,
+                          const ReplayCatalog::Listing& listing) {
+  // A log that has moved away since the request would look like a topic without one.
+  const ErrorCode error =
+      listing.error != ErrorCode::kNone ? listing.error : WhyNotListed(id, filter);
+  if (error != ErrorCode::kNone) return Refuse(id, error);
   lists_.push_back({.id = id, .listing = listing});
 }
 

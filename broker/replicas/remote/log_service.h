@@ -24,6 +24,7 @@
 #include "broker/core/publishing/append_waiter.h"
 #include "broker/core/replay/replay_catalog.h"
 #include "common/status.h"
+#include "common/topic/filter.h"
 
 namespace belfry::replicas {
 
@@ -71,14 +72,16 @@ class LogService {
   void Locate(uint64_t id, const peer::v1::LogLocate& locate);
   Status List(uint64_t id, const peer::v1::LogList& list);
   void Delete(uint64_t id, const peer::v1::LogDeletion& deletion);
-  void OnListed(uint64_t id, const core::ReplayCatalog::Listing& listing);
+  ErrorCode WhyNotListed(uint64_t id, const Filter& filter) const;
+  void OnListed(uint64_t id, const Filter& filter, const core::ReplayCatalog::Listing& listing);
   // Of the first of lists_, which is gone with its last part.
   peer::v1::LogsAnswer NextPart();
   // What is here of the topic. kOwnerAway: another node has it, or this one does not know yet that
   // its log has moved here.
   core::ReplayCatalog::Entry Find(uint64_t id, const std::string& topic) const;
-  // The log of that topic and epoch; none: it is gone, or another one is there.
-  Ref<const core::ReplayTopic> Find(const std::string& topic, core::Epoch epoch) const;
+  // The same, without a log of another epoch. Take the error and the log from one call, because the
+  // log may move between two.
+  core::ReplayCatalog::Entry Find(uint64_t id, const std::string& topic, core::Epoch epoch) const;
   void Refuse(uint64_t id, ErrorCode error);
   void Answer(uint64_t id, peer::v1::LogsAnswer& answer);
   // Runs it on reactor 0 if this is still there: function(LogService&, what was answered…).

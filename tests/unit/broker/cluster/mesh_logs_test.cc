@@ -150,6 +150,36 @@ TEST_F(MeshLogsTest, ALogThatGoesAwayDuringAReadIsNoReset) {
                           "lane 4: " + topic + "=0@0"));
 }
 
+TEST_F(MeshLogsTest, ALogThatGoesAwayDuringADeletionIsNotReportedAsDeleted) {
+  town_.StartTogether({"a", "b", "c"});
+  const std::string topic = TopicOf("b");
+  const auto ann = ClientOf("a");
+  for (int finds = 1; finds <= 4; ++finds) {
+    logs_["b"]->own().GoOfflineAfter(0);
+    logs_["b"]->own().set_offline(false);
+    Publish(*ann, topic, "0");
+    town_.Run(seconds(1));
+    ASSERT_TRUE(logs_["b"]->log().Find(topic));
+    logs_["b"]->own().GoOfflineAfter(finds);
+    std::optional<Status> answer;
+    logs_["c"]->shared().Delete(topic, [&](const Status& status) { answer = status; });
+    town_.Run(seconds(1));
+    ASSERT_TRUE(answer);
+    const bool is_kept = static_cast<bool>(logs_["b"]->log().Find(topic));
+    EXPECT_EQ(answer->code(), is_kept ? StatusCode::kUnavailable : StatusCode::kOk) << finds;
+  }
+}
+
+TEST_F(MeshLogsTest, ALogThatGoesAwayDuringAListingIsNotReportedAsMissing) {
+  town_.StartTogether({"a", "b", "c"});
+  logs_["b"]->own().GoOfflineAfter(/*finds=*/1);
+  ErrorCode error = ErrorCode::kNone;
+  logs_["c"]->shared().List({FilterKind::kLiteral, TopicOf("b")}, core::ReplayCatalog::Want::kLogs,
+                            [&](const auto& listing) { error = listing.error; });
+  town_.Run(seconds(1));
+  EXPECT_EQ(error, ErrorCode::kStoreOffline);
+}
+
 TEST_F(MeshLogsTest, NowIsTheSameOnAllNodes) {
   town_.StartTogether({"a", "b", "c"});
   const auto ann = ClientOf("a");

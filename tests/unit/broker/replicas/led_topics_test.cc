@@ -3,8 +3,11 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
+#include <future>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "tests/unit/broker/replicas/moves/one_node_places.h"
 
@@ -25,8 +28,23 @@ class LedTopicsTest : public OneNodePlaces {
             .term = driver_->Find(kGroup)->term(),
             .served = arriving_.times_served(kGroup)};
   }
+  core::ReplayCatalog::Listing List() const {
+    const auto listed = std::make_shared<std::promise<core::ReplayCatalog::Listing>>();
+    auto listing = listed->get_future();
+    led_.List({FilterKind::kLiteral, topic_}, core::ReplayCatalog::Want::kLogs,
+              [listed](auto found) { listed->set_value(std::move(found)); });
+    return listing.get();
+  }
 
   LedTopics led_{*this, topics_, arriving_, around_.listener, around_.clock, around_.log};
+  // Runs once, between a lookup in the own store and the check that no log is on its way.
+  mutable std::function<void()> after_lookup_;
+
+ private:
+  uint64_t CopiesWhenFormed(std::string_view) const override {
+    if (after_lookup_) std::exchange(after_lookup_, nullptr)();
+    return copies_when_formed_;
+  }
 };
 
 TEST_F(LedTopicsTest, TakesWhatWasSentToThisLeadershipAlone) {
@@ -52,6 +70,26 @@ TEST_F(LedTopicsTest, ALogWaitsUntilItMayBegin) {
   copies_when_formed_ = 1;
   EXPECT_TRUE(led_.Open(topic_).topic);
   EXPECT_TRUE(own_.log().Find(topic_));
+}
+
+TEST_F(LedTopicsTest, FindsALogThatArrivesDuringTheLookup) {
+  Begin({.replay = ReplayKind::kDisk});
+  after_lookup_ = [this] { own_.Topic(topic_); };
+  EXPECT_TRUE(led_.Find(topic_).topic);
+}
+
+TEST_F(LedTopicsTest, ListsALogThatArrivesDuringTheLookup) {
+  Begin({.replay = ReplayKind::kDisk});
+  after_lookup_ = [this] { own_.Topic(topic_); };
+  EXPECT_EQ(List().topics.size(), 1u);
+}
+
+TEST_F(LedTopicsTest, AFormerLeaderDoesNotListATopicAsMissing) {
+  Begin({.replay = ReplayKind::kDisk, .replicas = 3});
+  ASSERT_TRUE(led_.Open(topic_).topic);
+  EXPECT_EQ(List().topics.size(), 1u);
+  arriving_.Depose(kGroup);
+  EXPECT_EQ(List().error, ErrorCode::kOwnerAway);
 }
 
 }  // namespace
