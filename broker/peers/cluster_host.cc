@@ -149,28 +149,29 @@ Status ClusterHost::Listen() {
 Status ClusterHost::ShareLogs(core::Node& node, store::TopicCatalog& own,
                               store::HolderWatch& holders, core::CommitDispatcher& dispatcher) {
   if (!config_.cluster.any()) return {};
-  auto opened =
-      replicas::SharedTopics::Open({.node_id = config_.node.id,
-                                    .keep_id = config_.node.id_from != config::NodeIdFrom::kProcess,
-                                    .nodes = config_.cluster.nodes,
-                                    .seeds = replicas::DigestOfSeeds(config_.cluster.seeds),
-                                    .file = FileRulesOf(file_topics_),
-                                    .data_dir = config_.node.data_dir,
-                                    .disk = {.free_min = config_.store.free_min,
-                                             .ballast = 0,
-                                             .queue_bytes = config_.store.queue_bytes,
-                                             .readers = 1,
-                                             .budget = &node.memory,
-                                             .holders = &holders},
-                                    .node = node,
-                                    .own = own,
-                                    .listener = dispatcher,
-                                    .announcer = *this,
-                                    .clock = clock_,
-                                    .log = log_,
-                                    .post = [&reactor = reactors_.front()->reactor()](auto work) {
-                                      reactor.Post(std::move(work));
-                                    }});
+  const auto post = [&reactor = reactors_.front()->reactor()](auto work) {
+    reactor.Post(std::move(work));
+  };
+  auto opened = replicas::SharedTopics::Open(
+      {.settings = {.node_id = config_.node.id,
+                    .keep_id = config_.node.id_from != config::NodeIdFrom::kProcess,
+                    .nodes = config_.cluster.nodes,
+                    .seeds = replicas::DigestOfSeeds(config_.cluster.seeds),
+                    .file = FileRulesOf(file_topics_),
+                    .data_dir = config_.node.data_dir,
+                    .topics = own,
+                    .announcer = *this,
+                    .clock = clock_,
+                    .log = log_,
+                    .post = post},
+       .disk = {.free_min = config_.store.free_min,
+                .ballast = 0,
+                .queue_bytes = config_.store.queue_bytes,
+                .readers = 1,
+                .budget = &node.memory,
+                .holders = &holders},
+       .node = node,
+       .listener = dispatcher});
   if (!opened.ok()) return opened.status();
   topics_ = *std::move(opened);
   if (copies() != nullptr) copies()->SetCopyRate(config_.cluster.copy_rate);

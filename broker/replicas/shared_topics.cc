@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
+#include "broker/core/node_news.h"
 #include "broker/replicas/known_groups.h"
 #include "broker/replicas/remote/wanted_copies.h"
 #include "common/fnv1a.h"
@@ -48,37 +49,20 @@ std::set<uint64_t> CopiesIn(const std::string& directory) {
 
 }  // namespace
 
-SharedTopics::SharedTopics(Options options)
-    : options_(std::move(options)), recovery_(*this, options_.clock, options_.log) {}
+SharedTopics::SharedTopics(const Options& options)
+    : options_(options.settings),
+      node_(options.node),
+      recovery_(*this, options_.clock, options_.log) {}
 
-StatusOr<std::unique_ptr<SharedTopics>> SharedTopics::Open(Options options) {
-  std::unique_ptr<SharedTopics> topics(new SharedTopics(std::move(options)));
+StatusOr<std::unique_ptr<SharedTopics>> SharedTopics::Open(const Options& options) {
+  std::unique_ptr<SharedTopics> topics(new SharedTopics(options));
   if (Status opened = topics->OpenSettings(); !opened.ok()) return opened;
-  topics->OpenReplicas();
+  topics->OpenReplicas(options);
   return topics;
 }
 
 Status SharedTopics::OpenSettings() {
-  bool has_logs = false;
-  if (store::TopicStore* const disk = options_.own.disk()) {
-    disk->ForEach([&](const auto&...) { has_logs = true; });
-  }
-  // Topics with messages keep their number of copies until an operator changes it.
-  const bool is_new = options_.nodes.size() >= 3 && !has_logs;
-  auto settings = SettingsExchange::Open({.node_id = options_.node_id,
-                                          .keep_id = options_.keep_id,
-                                          .nodes = options_.nodes,
-                                          .seeds = options_.seeds,
-                                          .has_logs = has_logs,
-                                          .file = options_.file,
-                                          .copies = is_new ? uint64_t{3} : 1,
-                                          .data_dir = options_.data_dir,
-                                          .topics = options_.own,
-                                          .logs = *this,
-                                          .announcer = options_.announcer,
-                                          .clock = options_.clock,
-                                          .log = options_.log,
-                                          .post = options_.post});
+  auto settings = SettingsExchange::Open(options_, *this);
   if (!settings.ok()) return settings.status();
   settings_ = *std::move(settings);
   changes_ = std::make_unique<SettingsChanges>(*settings_);
@@ -86,7 +70,7 @@ Status SharedTopics::OpenSettings() {
   return {};
 }
 
-void SharedTopics::OpenReplicas() {
+void SharedTopics::OpenReplicas(const Options& options) {
   const std::string directory = options_.data_dir + "/replicas";
   auto opened = ReplicaHost::Open({.node_id = options_.node_id,
                                    .homes = settings_->homes(),
@@ -94,9 +78,9 @@ void SharedTopics::OpenReplicas() {
                                    .here = CopiesIn(directory),
                                    .copies = CopiesNamedBy(options_.file),
                                    .directory = directory,
-                                   .disk = options_.disk,
-                                   .topics = options_.own,
-                                   .listener = options_.listener,
+                                   .disk = options.disk,
+                                   .topics = options_.topics,
+                                   .listener = options.listener,
                                    .clock = options_.clock,
                                    .log = options_.log,
                                    .settings = *settings_,
@@ -107,13 +91,13 @@ void SharedTopics::OpenReplicas() {
   } else {
     GoWithoutCopies(opened.status());
   }
-  core::ReplayCatalog* const here = replicas_ == nullptr ? &options_.own : &replicas_->topics();
+  core::ReplayCatalog* const here = replicas_ == nullptr ? &options_.topics : &replicas_->topics();
   logs_ = std::make_unique<SharedLogs>(
-      options_.node, *here, options_.clock,
+      node_, *here, options_.clock,
       SharedLogsOptions{
           .node_id = options_.node_id, .nodes = settings_->homes(), .copies = replicas_.get()});
   if (replicas_ != nullptr) replicas_->ForwardThrough(*logs_);
-  options_.node.replay = logs_.get();
+  node_.replay = logs_.get();
 }
 
 // Other nodes have copies, and live topics need none.
@@ -143,6 +127,11 @@ Status SharedTopics::Join(cluster::Mesh& mesh) {
 void SharedTopics::Tick() {
   // Settings first: the groups follow what all nodes agree on.
   changes_->Tick();
+  const bool forming = settings_->forming();
+  if (std::exchange(was_forming_, forming) && !forming) {
+    // If topics keep one copy after all, their readers wait for groups that will never answer.
+    for (const std::string& home : settings_->homes()) core::TellLogsBack(node_, home);
+  }
   if (keeps_copies()) replicas_->Tick();
   recovery_.Tick();
 }
@@ -183,7 +172,7 @@ void SharedTopics::Stop() {
 uint64_t SharedTopics::logs_digest() const {
   const std::vector<std::string> homes = settings_->homes();
   // Earlier releases keep topics only with cluster.nodes, and let in nodes that keep none.
-  if (homes.empty() || (options_.nodes.empty() && !options_.own.any_replay())) return 0;
+  if (homes.empty() || (options_.nodes.empty() && !options_.topics.any_replay())) return 0;
   const uint64_t of_nodes = Fnv1a(fmt::format("{}", fmt::join(homes, "\n"))) | 1;
   return of_nodes << 32 | static_cast<uint32_t>(settings_->rules_digest());
 }
@@ -224,7 +213,7 @@ std::vector<std::string> SharedTopics::Problems() const {
   std::vector<std::string> problems =
       logs_->GroupProblems(replicas_ == nullptr ? std::set<uint64_t>() : replicas_->Wanted());
   const std::vector<std::string> absent = logs_->AbsentHomes();
-  if (!absent.empty() && OneAlone(*options_.own.rules())) {
+  if (!absent.empty() && OneAlone(*options_.topics.rules())) {
     for (const std::string& node_id : absent) {
       problems.push_back(
           fmt::format("the topics with replay that node {} keeps wait for it", node_id));

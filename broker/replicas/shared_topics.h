@@ -34,27 +34,14 @@ namespace belfry::replicas {
 class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
  public:
   struct Options {
-    // The first five as in SettingsExchange::Options.
-    std::string node_id;
-    bool keep_id = true;
-    std::vector<std::string> nodes{};
-    uint64_t seeds = 0;
-    std::vector<store::FilterSettings> file;
-    std::string data_dir;
+    SettingsExchange::Options settings;
     // Of each copy.
     store::DiskLogOptions disk{};
     core::Node& node;
-    // The logs that this node keeps alone, and the settings in force.
-    store::TopicCatalog& own;
     core::CommitListener& listener;
-    ServiceAnnouncer& announcer;
-    const Clock& clock;
-    observability::Log& log;
-    // Runs a function on reactor 0.
-    store::Executor post;
   };
   // Before the node's brokers run. They find all topics with replay here from then on.
-  static StatusOr<std::unique_ptr<SharedTopics>> Open(Options options);
+  static StatusOr<std::unique_ptr<SharedTopics>> Open(const Options& options);
 
   // FAILED_PRECONDITION: the copies here belong to other nodes.
   Status Join(cluster::Mesh& mesh);
@@ -90,9 +77,9 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   uint64_t logs_digest() const;
 
  private:
-  explicit SharedTopics(Options options);
+  explicit SharedTopics(const Options& options);
   Status OpenSettings();
-  void OpenReplicas();
+  void OpenReplicas(const Options& options);
   void GoWithoutCopies(const Status& why);
   bool keeps_copies() const { return no_copies_.empty(); }
   // Passes the homes and keepers of the settings on to the other components.
@@ -109,13 +96,16 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
            cluster::Looks::Done done) override;
   void Post(std::function<void()> work) override { options_.post(std::move(work)); }
 
-  const Options options_;
+  const SettingsExchange::Options options_;
+  core::Node& node_;
   std::unique_ptr<ReplicaHost> replicas_;
   std::unique_ptr<SharedLogs> logs_;
   std::unique_ptr<SettingsExchange> settings_;
   std::unique_ptr<SettingsChanges> changes_;
   GroupRecovery recovery_;
   cluster::Mesh* mesh_ = nullptr;
+  // SettingsExchange::forming at the last tick.
+  bool was_forming_ = false;
   // As of the last UseKeepers.
   std::vector<std::string> keepers_;
   // Why this node has none of the copies that it should have; empty: it can keep them.

@@ -105,6 +105,8 @@ class TopicCatalog final : public core::ReplayCatalog {
   void List(FilterView filter, Want want, std::function<void(Listing)> done) const override;
   std::vector<core::StorePosition> committed() const override;
   ErrorCode health() const override;
+  // Makes publishers and waiting requests look their topics up again.
+  void RaiseVersion();
 
  private:
   using Rules = std::shared_ptr<const TopicRules>;
@@ -143,7 +145,6 @@ class TopicCatalog final : public core::ReplayCatalog {
   void ForEachLog(const std::string* topic,
                   const std::function<void(TopicStore&, ReplayKind, std::string_view,
                                            const TopicSettings&)>& visit) const;
-  void RaiseVersion();
   Status DeleteNow(const std::string& topic);
   std::vector<Ref<const core::ReplayTopic>> ListNow(FilterView filter) const;
 

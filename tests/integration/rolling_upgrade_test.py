@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes of each released version, exchanged for this one, one by one, while messages are stored and read.
+"""Three nodes of each released version, exchanged for this one, one by one while messages are stored and read,
+or all at once.
 
 It needs the belfryd of those versions in the folders BELFRY_RELEASED_BIN: `./dev test --long` builds them."""
 import functools
@@ -63,6 +64,35 @@ class RollingUpgrade(ClusterCase):
             "topic", "set", "log.>", "--replay", "disk", "--server", nodes["b"].server).returncode == 0)
         self.ok("pub", "log.1", "kept", "--ack", "replicated", "--server", nodes["c"].server)
 
+    def has_copies(self):
+        return (self.stage.folder / "a" / "replicas").exists()
+
+    def all_are_stopped_first(self, released, first):
+        """Node a has none of the logs. `first`: the nodes that start before the others, and together."""
+        nodes = {name: self.start_node(name, f"{released}/belfryd") for name in NAMES}
+        self.await_cluster(nodes)
+        for node in nodes.values():
+            self.await_ready(node.server)
+        self.ok("pub", "log.1", "old", "--ack", "stored", "--timeout", "60s", "--server", nodes["a"].server)
+        had_copies = self.has_copies()
+        for node in nodes.values():
+            self.end_node(node, "stopped")
+        nodes = {name: self.start_node(name, "belfryd") for name in first}
+        self.await_ready(nodes["a"].server)
+        readers = [self.stage.run("belfry", "sub", topics, "--from", "earliest", "--count", "4", "--json",
+                                  "--server", nodes["a"].server, env=self.environment, stdout=subprocess.PIPE,
+                                  text=True) for topics in ("log.1", "log.>")]
+        eventually("the readers are connected", lambda: len(self.of(nodes["a"], "sessions", "--local")) == 2)
+        nodes.update({name: self.start_node(name, "belfryd") for name in NAMES if name not in first})
+        self.await_cluster(nodes)
+        for name, node in nodes.items():
+            self.await_ready(node.server)
+            self.ok("pub", "log.1", name, "--ack", "stored", "--timeout", "60s", "--server", node.server)
+        for reader in readers:
+            events = self.json_lines(reader.communicate(timeout=PATIENCE)[0])
+            self.assertEqual([each["payload"] for each in events if each["type"] == "message"], ["old", *NAMES])
+        self.assertEqual(self.has_copies(), had_copies, "the upgrade has changed the number of copies")
+
     def nothing_is_lost_or_doubled(self, released, ending):
         nodes = {name: self.start_node(name, f"{released}/belfryd") for name in NAMES}
         self.await_cluster(nodes)
@@ -98,13 +128,13 @@ class RollingUpgrade(ClusterCase):
         threads = [threading.Thread(target=read), *(threading.Thread(target=write, args=(topic,)) for topic in writers)]
         for thread in threads:
             thread.start()
-        copies, had_copies = self.stage.folder / "a" / "replicas", False
         try:
             for name in NAMES:
                 before = {topic: len(numbers) for topic, numbers in heard.items()}
                 eventually("all topics are read", lambda before=before: all(
                     len(heard[topic]) > before[topic] + 100 for topic in heard))
-                had_copies = had_copies or (name == "a" and copies.exists())
+                if name == "a":
+                    had_copies = self.has_copies()
                 self.end_node(nodes[name], ending)
                 nodes[name] = self.start_node(name, "belfryd")
                 self.await_cluster(nodes)
@@ -126,11 +156,14 @@ class RollingUpgrade(ClusterCase):
         self.assertEqual(gaps, [])
         # Node a has none of the logs, and must not take the cluster for a new one.
         self.ok("pub", "log.4", "new", "--ack", "stored", "--timeout", "60s")
-        self.assertEqual(copies.exists(), had_copies, "the upgrade has changed the number of copies")
+        self.assertEqual(self.has_copies(), had_copies, "the upgrade has changed the number of copies")
 
 
 for number, folder in enumerate(RELEASED, 1):
     setattr(RollingUpgrade, f"test_live_{number}", functools.partialmethod(RollingUpgrade.live_topics_go_on, folder))
+    for early in "a", NAMES:
+        setattr(RollingUpgrade, f"test_all_stopped_{early}_first_{number}",
+                functools.partialmethod(RollingUpgrade.all_are_stopped_first, folder, early))
     for how in "stopped", "killed":
         setattr(RollingUpgrade, f"test_{how}_{number}",
                 functools.partialmethod(RollingUpgrade.nothing_is_lost_or_doubled, folder, how))

@@ -120,7 +120,7 @@ if(TARGET copies_sim_test)
 endif()
 
 belfry_test(settings_sim_test
-  SOURCES settings/settings_cases_test.cc settings/settings_sim_test.cc
+  SOURCES settings/first_copies_test.cc settings/settings_cases_test.cc settings/settings_sim_test.cc
   DEPS belfry_settings
   LABELS sim TIMEOUT 300)
 if(TARGET settings_sim_test)

@@ -161,7 +161,7 @@ Status Founding::FoundWith(std::set<std::string> homes) {
   for (const std::string& node_id : homes) {
     const auto member = mesh_->membership().members().find(node_id);
     const bool has_logs =
-        node_id == node_.node_id ? node_.has_logs : member->second.service.has_logs();
+        node_id == node_.node_id ? settings_.had_logs() : member->second.service.has_logs();
     if (has_logs) return FailedPrecondition(founders_.missing);
   }
   Found({homes.begin(), homes.end()});

@@ -80,7 +80,7 @@ bool ChangesReplay(const store::TopicRules& before, const peer::v1::LookSettings
 SettingsChanges::SettingsChanges(SettingsExchange& settings)
     : settings_(settings),
       node_(settings.options()),
-      logs_(node_.logs),
+      logs_(settings.logs()),
       nodes_(settings),
       founding_(settings),
       file_(settings, nodes_) {}

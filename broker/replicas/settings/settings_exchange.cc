@@ -25,9 +25,18 @@ std::vector<std::string> KeepersOf(const peer::v1::SharedRules& rules) {
   return {nodes.begin(), nodes.end()};
 }
 
-// The node runs a release that does not share settings.
+// The node runs a release that does not share settings. A node that has announced nothing yet shows
+// no settings either, nor does one of another cluster.
 bool IsOlder(const cluster::Member& node) {
-  return node.connected() && node.service.settings() == 0;
+  const peer::v1::Service& service = node.service;
+  return node.connected() && service.version() != 0 && service.settings() == 0 &&
+         service.homes().empty();
+}
+
+bool HasLogs(store::TopicStore* disk) {
+  bool any = false;
+  if (disk != nullptr) disk->ForEach([&](const auto&...) { any = true; });
+  return any;
 }
 
 Status EnoughKeepers(const store::TopicRules& rules, const std::vector<std::string>& keepers) {
@@ -53,13 +62,12 @@ Status CheckHomes(const store::TopicRules& rules, const std::vector<std::string>
 
 }  // namespace
 
-StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options options) {
+StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options options,
+                                                                   MovableLogs& logs) {
   std::sort(options.nodes.begin(), options.nodes.end());
-  std::unique_ptr<SettingsExchange> exchange(
-      new SettingsExchange(std::move(options), SharedSettings()));
-  auto settings = SharedSettings::Read(exchange->path());
+  std::unique_ptr<SettingsExchange> exchange(new SettingsExchange(std::move(options), logs));
+  const auto settings = SharedSettings::Read(exchange->path());
   if (!settings.ok()) return settings.status();
-  const SharedSettings before = *settings;
   const bool is_older = settings->rules_version() != 0 && settings->homes().empty();
   if (is_older && exchange->options_.nodes.empty()) {
     return FailedPrecondition(
@@ -67,21 +75,40 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
                     "start each node once: afterwards it can be left out",
                     exchange->path()));
   }
-  settings->Begin(exchange->options_.topics.rules()->configuration(), exchange->options_.copies);
-  settings->Learn(*exchange->options_.topics.rules(), exchange->This());
-  const bool is_new = *settings != before;
-  {
-    MutexLock lock(exchange->mutex_);
-    exchange->settings_ = *std::move(settings);
-  }
-  exchange->SetFile(exchange->options_.file);
+  const bool is_new = exchange->Begin(*settings);
   if (Status owned = exchange->CheckOwners(exchange->homes()); !owned.ok()) return owned;
   if (is_new || !exchange->KeepsId()) exchange->Save();
   return exchange;
 }
 
-SettingsExchange::SettingsExchange(Options options, SharedSettings settings)
-    : options_(std::move(options)), settings_(std::move(settings)) {}
+SettingsExchange::SettingsExchange(Options options, MovableLogs& logs)
+    : options_(std::move(options)),
+      logs_(logs),
+      had_logs_(HasLogs(options_.topics.disk())),
+      file_(options_.file) {}
+
+bool SettingsExchange::Begin(const SharedSettings& stored) {
+  const auto rules = options_.topics.rules();
+  SharedSettings settings = stored;
+  settings.Begin(rules->configuration(), FirstCopiesOf(options_.nodes.size()));
+  const bool is_home = std::ranges::count(options_.nodes, options_.node_id) != 0;
+  if (!stored.rules() && had_logs_ && is_home) settings.KeepOneCopy(options_.node_id);
+  settings.Learn(*rules, This());
+  {
+    MutexLock lock(mutex_);
+    settings_ = settings;
+  }
+  TakeDigests();
+  return settings != stored;
+}
+
+SharedSettings::FirstCopies SettingsExchange::FirstCopiesOf(size_t nodes) const {
+  constexpr uint32_t kUsual = 3;
+  // Topics with messages keep their number of copies until an operator changes it.
+  if (had_logs_ || nodes < kUsual) return {.usual = 1, .awaited = false};
+  const uint64_t in_force = DigestOf(options_.topics.rules()->configuration());
+  return {.usual = kUsual, .awaited = DigestOf(FileWith(kUsual)) != in_force};
+}
 
 std::string SettingsExchange::path() const { return SharedSettings::PathIn(options_.data_dir); }
 
@@ -91,7 +118,7 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_seeds(options_.seeds);
   const std::vector<std::string> own = homes();
   service.mutable_homes()->Assign(own.begin(), own.end());
-  service.set_has_logs(own.empty() && options_.has_logs);
+  service.set_has_logs(own.empty() && had_logs_);
 }
 
 std::vector<std::string> SettingsExchange::changed_nodes() const {
@@ -233,12 +260,13 @@ void SettingsExchange::Tick() {
   const Instant now = options_.clock.Now();
   const uint64_t own = digest_;
   agreed_ = Others(/*ahead=*/false).empty() ? own : 0;
-  const bool has_older_nodes = HasOlderNodes();
-  if (has_older_nodes_.exchange(has_older_nodes) != has_older_nodes) {
-    TakeDigests();
-    // The same again: what was answered by CopiesWhenFormed may be another answer now.
-    options_.topics.SetConfiguration(options_.topics.rules()->configuration(),
-                                     [](const Status&) {});
+  if (!taking_ && FindsOlderCluster()) {
+    taking_ = true;
+    Edit(
+        [this](SharedSettings& settings) {
+          if (settings.assumes_new_cluster()) settings.KeepOneCopy(options_.node_id);
+        },
+        [this] { taking_ = false; });
   }
   if (taking_ || now < ask_after_) return;
   const std::vector<std::string> ahead = Others(/*ahead=*/true);
@@ -390,7 +418,7 @@ Status SettingsExchange::CheckCopies(const store::TopicRules& next, bool delete_
       ends = log->name();
     }
   };
-  options_.logs.ForEachLed(check);
+  logs_.ForEachLed(check);
   if (joins && options_.topics.disk() != nullptr) options_.topics.disk()->ForEach(check);
   if (example.empty() && messages != 0) {
     return Aborted(
@@ -431,12 +459,15 @@ void SettingsExchange::TakeDigests() {
     rules.SetConfiguration(std::move(file));
     when_formed_ = std::make_shared<const store::TopicRules>(std::move(rules));
   }
-  forming_ = when_formed_ != nullptr && !has_older_nodes_;
+  // Publishes that wait for copies may belong elsewhere now.
+  if (forming_.exchange(when_formed_ != nullptr)) options_.topics.RaiseVersion();
 }
 
-bool SettingsExchange::HasOlderNodes() const {
+bool SettingsExchange::FindsOlderCluster() const {
   const auto& members = mesh_->membership().members();
-  return std::ranges::any_of(members, [](const auto& member) { return IsOlder(member.second); });
+  MutexLock lock(mutex_);
+  return settings_.assumes_new_cluster() &&
+         std::ranges::any_of(members, [](const auto& member) { return IsOlder(member.second); });
 }
 
 uint64_t SettingsExchange::CopiesWhenFormed(std::string_view topic) const {
@@ -454,7 +485,7 @@ std::shared_ptr<const store::TopicRules> SettingsExchange::RulesWhenFormed() con
 void SettingsExchange::Save() {
   // Before others hear that they hold here.
   saving_ = true;
-  options_.logs.Conform();
+  logs_.Conform();
   TakeDigests();
   saving_ = false;
   SharedSettings settings;
@@ -510,16 +541,9 @@ void SettingsExchange::OnReady() {
     if (Homes().empty()) return;
     if (settings_.rules_version() != 0 && settings_.homes() == Homes()) return;
   }
-  // This node may have no logs and still be the first of a cluster to be upgraded.
-  const auto& members = mesh_->membership().members();
-  const bool is_upgraded = std::ranges::any_of(options_.nodes, [&](const std::string& node_id) {
-    const auto member = members.find(node_id);
-    return member != members.end() && IsOlder(member->second);
-  });
   // The cluster has let it in with these: they can be left out of its file from now on.
   Edit(
-      [this, is_upgraded](SharedSettings& settings) {
-        if (is_upgraded && settings.rules_version() == 0) settings.KeepOneCopy();
+      [this](SharedSettings& settings) {
         settings.Establish();
         if (!options_.nodes.empty()) settings.SetHomes(options_.nodes);
       },
@@ -528,9 +552,9 @@ void SettingsExchange::OnReady() {
 
 void SettingsExchange::Found(const std::vector<std::string>& homes, std::function<void()> done) {
   Edit(
-      [this, homes](SharedSettings& settings) {
+      [this, homes, copies = FirstCopiesOf(homes.size())](SharedSettings& settings) {
         // Another node may have done it meanwhile.
-        if (settings.homes().empty()) settings.Found(homes, !options_.has_logs, This());
+        if (settings.homes().empty()) settings.Found(homes, copies, This());
       },
       std::move(done));
 }

@@ -45,23 +45,22 @@ class SettingsExchange {
     std::vector<std::string> nodes{};
     // DigestOfSeeds of cluster.seeds.
     uint64_t seeds = 0;
-    // This node has stored topics already.
-    bool has_logs = false;
     // [[topics]] of its file. With 0 for `replicas` a topic has as many copies as is usual.
     std::vector<store::FilterSettings> file;
-    // How many that is if this node begins a cluster.
-    uint64_t copies = 1;
     std::string data_dir;
+    // The logs that this node keeps alone, and the settings in force.
     store::TopicCatalog& topics;
-    MovableLogs& logs;
     ServiceAnnouncer& announcer;
     const Clock& clock;
     observability::Log& log;
     // Runs a function on reactor 0.
     store::Executor post;
   };
-  static StatusOr<std::unique_ptr<SettingsExchange>> Open(Options options);
+  static StatusOr<std::unique_ptr<SettingsExchange>> Open(Options options, MovableLogs& logs);
   const Options& options() const { return options_; }
+  MovableLogs& logs() const { return logs_; }
+  // This node had logs on its disk when it started.
+  bool had_logs() const { return had_logs_; }
 
   void Join(cluster::Mesh& mesh) { mesh_ = &mesh; }
   void FillService(peer::v1::Service& service) const;
@@ -131,8 +130,12 @@ class SettingsExchange {
   void Keep(const peer::v1::LookSettings& what);
 
  private:
-  SettingsExchange(Options options, SharedSettings settings);
+  SettingsExchange(Options options, MovableLogs& logs);
   std::string path() const;
+  // Begins with the settings from the disk. Returns whether this start has added to them.
+  bool Begin(const SharedSettings& stored);
+  // Of a cluster that this node begins with so many nodes.
+  SharedSettings::FirstCopies FirstCopiesOf(size_t nodes) const;
 
   std::vector<std::string> Homes() const BELFRY_REQUIRES(mutex_);
   // Changes nothing but what `edit` does. `done` on reactor 0.
@@ -153,14 +156,16 @@ class SettingsExchange {
   void TakeDigests();
   // There is nothing to note of it, or it is noted.
   bool KeepsId() const;
-  // Nodes of a release without shared settings keep the rules that all have in their files.
-  bool HasOlderNodes() const;
+  // This node has assumed a new cluster, and is connected to a node of a release without copies.
+  bool FindsOlderCluster() const;
   void SetProblem(std::string problem);
   SharedSettings::By This() const { return {options_.node_id, options_.clock.WallUnixMicros()}; }
 
   const Options options_;
+  MovableLogs& logs_;
+  const bool had_logs_;
   cluster::Mesh* mesh_ = nullptr;
-  // A question or its answer is under way.
+  // Other settings are being asked for, or saved.
   bool taking_ = false;
   Instant ask_after_{};
   // Whom to ask next, of those ahead.
@@ -176,7 +181,6 @@ class SettingsExchange {
   // With which digest_ they do.
   std::atomic<uint64_t> agreed_{0};
   std::atomic<bool> forming_{false};
-  std::atomic<bool> has_older_nodes_{false};
   // Others hold already than digest_ says.
   std::atomic<bool> saving_{false};
   mutable Mutex mutex_;

@@ -146,28 +146,35 @@ void SharedSettings::SetHomes(const std::vector<std::string>& nodes) {
   rules_->mutable_homes()->Assign(nodes.begin(), nodes.end());
 }
 
-void SharedSettings::Found(const std::vector<std::string>& homes, bool is_new, const By& by) {
+void SharedSettings::Found(const std::vector<std::string>& homes, FirstCopies copies,
+                           const By& by) {
   peer::v1::SharedRules rules = *rules_;
   rules.mutable_homes()->Assign(homes.begin(), homes.end());
-  const bool has_copies = is_new && homes.size() >= 3;
-  rules.set_copies(has_copies ? 3 : 1);
-  rules.set_awaits_copies(has_copies);
+  rules.set_copies(copies.usual);
+  rules.set_awaits_copies(copies.awaited);
   ChangeRules(rules, by);
 }
 
-void SharedSettings::Begin(const std::vector<store::FilterSettings>& rules, uint64_t copies) {
+void SharedSettings::Begin(const std::vector<store::FilterSettings>& rules, FirstCopies copies) {
   if (rules_) return;
   rules_ = SharedRulesOf(rules);
-  if (copies == 1) return;
-  rules_->set_copies(static_cast<uint32_t>(copies));
-  rules_->set_awaits_copies(true);
+  if (copies.usual == 1) return;
+  rules_->set_copies(copies.usual);
+  rules_->set_awaits_copies(copies.awaited);
 }
 
 void SharedSettings::Establish() {
   if (rules_version() == 0) rules_->set_version(1);
 }
 
-void SharedSettings::KeepOneCopy() {
+bool SharedSettings::assumes_new_cluster() const {
+  return rules_version() == 0 ? copies() != 1 : rules_version() == 1 && awaits_copies();
+}
+
+void SharedSettings::KeepOneCopy(const std::string& node_id) {
+  // The name changes the digest, so that other nodes ask. The version stays: every real change
+  // wins.
+  rules_->set_node_id(node_id);
   rules_->clear_copies();
   rules_->clear_awaits_copies();
 }
@@ -204,12 +211,16 @@ bool SharedSettings::IsNews(const SharedSetting& setting) const {
 }
 
 bool SharedSettings::Take(const peer::v1::SharedSettings& others) {
+  const bool joins = rules_ && rules_version() == 0 && others.rules().version() != 0;
   // What this node had for itself is not that cluster's.
-  if (rules_ && rules_version() == 0 && others.rules().version() != 0) settings_.clear();
+  if (joins) settings_.clear();
   bool any = others.has_rules() && IsLater(others.rules(), rules_);
   if (any) {
     const std::vector<std::string> known = homes();
+    // Before a node joins, only KeepOneCopy sets the name.
+    const std::string keeps_one_copy = joins ? rules_->node_id() : "";
     rules_ = others.rules();
+    if (!keeps_one_copy.empty() && assumes_new_cluster()) KeepOneCopy(keeps_one_copy);
     // An older release does not say them.
     if (rules_->homes().empty()) SetHomes(known);
   }

@@ -55,12 +55,20 @@ class SharedSettings {
               bool delete_messages);
   // The same for all that `rules` have otherwise.
   void Learn(const store::TopicRules& rules, const By& by);
-  // [[topics]] of this node's file, which hold until a node has changed them. `copies`: see below.
-  void Begin(const std::vector<store::FilterSettings>& rules, uint64_t copies = 1);
+  // With which a cluster begins: see copies() and awaits_copies().
+  struct FirstCopies {
+    uint32_t usual;
+    bool awaited;
+  };
+  // [[topics]] of this node's file, which hold until a node has changed them.
+  void Begin(const std::vector<store::FilterSettings>& rules, FirstCopies copies = {1, false});
   // It is all that of a cluster from now on, which new nodes take over.
   void Establish();
-  // The cluster is older than its settings, so its topics keep their single copy.
-  void KeepOneCopy();
+  // This node takes its cluster for a new one, and nothing has confirmed that yet.
+  bool assumes_new_cluster() const;
+  // That node has found the cluster to come from a release without copies. Its topics keep their
+  // single copy, also on nodes that have assumed a new cluster.
+  void KeepOneCopy(const std::string& node_id);
   // Without `copies` or `nodes` these stay as they are.
   void ChangeRules(const peer::v1::SharedRules& rules, const By& by);
   // None before Begin.
@@ -72,9 +80,8 @@ class SharedSettings {
   std::vector<std::string> homes() const;
   // Those of cluster.nodes, which may be left out from now on; by name.
   void SetHomes(const std::vector<std::string>& nodes);
-  // These do from now on. Three or more begin with three copies, if `is_new`: nothing is stored
-  // yet.
-  void Found(const std::vector<std::string>& homes, bool is_new, const By& by);
+  // These do from now on.
+  void Found(const std::vector<std::string>& homes, FirstCopies copies, const By& by);
   // That topics on disk have for which nobody has said how many.
   uint64_t copies() const { return rules_ && rules_->copies() != 0 ? rules_->copies() : 1; }
   // No log has begun without copies: the [[topics]] of the files were not in force yet.

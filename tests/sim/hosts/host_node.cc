@@ -52,18 +52,18 @@ HostNode::HostNode(HandDrivenCluster::Node& node, Options options)
   }
   OpenStores();
   auto opened = replicas::SharedTopics::Open(
-      {.node_id = options_.id,
-       .seeds = 1,
-       .file = options_.file,
-       .data_dir = options_.folder,
+      {.settings = {.node_id = options_.id,
+                    .seeds = 1,
+                    .file = options_.file,
+                    .data_dir = options_.folder,
+                    .topics = *catalog_,
+                    .announcer = *this,
+                    .clock = node.core.clock,
+                    .log = log_,
+                    .post = [this](auto work) { posted_.push_back(std::move(work)); }},
        .disk = {.free_min = kFreeMin, .ballast = 0, .readers = 1},
        .node = node.core.node,
-       .own = *catalog_,
-       .listener = dispatcher_,
-       .announcer = *this,
-       .clock = node.core.clock,
-       .log = log_,
-       .post = [this](std::function<void()> work) { posted_.push_back(std::move(work)); }});
+       .listener = dispatcher_});
   BELFRY_CHECK(opened.ok());
   topics_ = *std::move(opened);
   Join();

@@ -24,16 +24,18 @@ SettingsNode::SettingsNode(test::HandDrivenCluster::Node& node, const Options& o
                .changes = ExecutorOf(catalog_)}) {
   BELFRY_CHECK(
       topics_.Start(RulesAtStart(options.folder, options.file), /*disk_exists=*/false).ok());
+  if (!options.stored_topic.empty()) BELFRY_CHECK(topics_.Open(options.stored_topic).topic);
   auto opened = replicas::SettingsExchange::Open({.node_id = options.id,
+                                                  .nodes = options.nodes,
                                                   .seeds = 1,
                                                   .file = options.file,
                                                   .data_dir = options.folder,
                                                   .topics = topics_,
-                                                  .logs = *this,
                                                   .announcer = *this,
                                                   .clock = node.core.clock,
                                                   .log = log_,
-                                                  .post = ExecutorOf(reactor_)});
+                                                  .post = ExecutorOf(reactor_)},
+                                                 *this);
   BELFRY_CHECK(opened.ok());
   exchange_ = *std::move(opened);
   changes_ = std::make_unique<replicas::SettingsChanges>(*exchange_);

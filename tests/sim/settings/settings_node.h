@@ -2,7 +2,7 @@
 //
 // A node that shares settings: the product's SettingsChanges, SettingsExchange and TopicCatalog on
 // the mesh of a HandDrivenCluster. Queues stand for reactor 0 and for the catalog's thread. The
-// node has no logs; chance says how long they take to move.
+// node moves no logs; chance says how long that would take.
 //
 // Lifecycle: one object for each process; the folder survives it. Threads: Confined.
 #pragma once
@@ -30,6 +30,10 @@ class SettingsNode final : public test::HandDrivenCluster::Extension,
     std::string folder;
     // The nodes in cluster.seeds.
     std::vector<std::string> seeds;
+    // cluster.nodes.
+    std::vector<std::string> nodes{};
+    // The node starts with a log of this topic. Empty: with none.
+    std::string stored_topic{};
     // [[topics]] of its file.
     std::vector<store::FilterSettings> file;
     // False: the other nodes never hear that this one serves clients.

@@ -61,14 +61,15 @@ class Settings final : public HandDrivenCluster::Extension,
                                           .file = file,
                                           .data_dir = folder,
                                           .topics = topics_,
-                                          .logs = *this,
                                           .announcer = *this,
                                           .clock = node.core.clock,
                                           .log = log_,
-                                          .post = [this](std::function<void()> work) {
-                                            const MutexLock lock(mutex_);
-                                            posted_.push_back(std::move(work));
-                                          }});
+                                          .post =
+                                              [this](std::function<void()> work) {
+                                                const MutexLock lock(mutex_);
+                                                posted_.push_back(std::move(work));
+                                              }},
+                                         *this);
     EXPECT_TRUE(opened.ok());
     exchange = *std::move(opened);
     changes = std::make_unique<SettingsChanges>(*exchange);

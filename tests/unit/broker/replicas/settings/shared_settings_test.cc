@@ -168,7 +168,7 @@ TEST(SharedSettings, OfTheFirstFormatAreReadWhole) {
 
 TEST(SharedSettings, ANodeThatHadMessagesIsRightAboutCopies) {
   SharedSettings fresh;
-  fresh.Begin({}, 3);
+  fresh.Begin({}, {.usual = 3, .awaited = true});
   fresh.Establish();
   EXPECT_EQ(fresh.copies(), 3u);
   SharedSettings old;
