@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# From the lowest layer to the highest (docs/reading-the-code.md).
+# From the lowest layer to the highest (docs/internals/code-tour.md).
 add_subdirectory(config)
 add_subdirectory(observability)
 add_subdirectory(rights)

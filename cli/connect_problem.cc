@@ -22,7 +22,7 @@ std::string_view AdviceFor(const Error& refusal) {
     case Error::kPermissionDenied:
       return kRightsAdvice;
     default:
-      return refusal.retryable ? "try again later" : "see docs/errors.md";
+      return refusal.retryable ? "try again later" : "see docs/reference/errors.md";
   }
 }
 

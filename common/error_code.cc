@@ -161,7 +161,7 @@ const Entry& Find(ErrorCode code) {
     if (entry.code == code) return entry;
   }
   static constexpr Entry kUnknown = {ErrorCode::kNone, "UNKNOWN_CODE",
-                                     "a code of a newer release; see its docs/errors.md", false};
+                                     "a code of a newer release; see its docs/reference/errors.md", false};
   return kUnknown;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The closed catalogue of Error.code on the wire; docs/errors.md tells the cause and the cure of
+// The closed catalogue of Error.code on the wire; docs/reference/errors.md tells the cause and the cure of
 // each. Numbers are never reused. 1–99 come from the broker, 100–199 are made by the client
 // library.
 //
@@ -78,7 +78,7 @@ enum class ErrorCode : uint32_t {
   kLeaseLost = 110,
 };
 
-// As it stands in docs/errors.md, for instance "BAD_TOPIC".
+// As it stands in docs/reference/errors.md, for instance "BAD_TOPIC".
 std::string_view ErrorCodeName(ErrorCode code);
 // One sentence: what is wrong and what to do.
 std::string_view ErrorCodeText(ErrorCode code);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Sizes and durations as people write them, the same on a command line and in a configuration. The
-// table of units stands in docs/operating.md.
+// table of units stands in docs/operate/configuration.md.
 //
 // Threads: pure functions. Units: bytes. How they fail: no value for text that has another form or
 // overflows; the caller knows what it is for and says what to write.

@@ -5,7 +5,7 @@
 rule_files: [prometheus/belfry.rules.yml]
 
 scrape_configs:
-  # Addresses of listen.http, or of listen.metrics (docs/tls.md).
+  # Addresses of listen.http, or of listen.metrics (docs/operate/tls.md).
   - job_name: belfry
     static_configs:
       - targets: ["127.0.0.1:7452"]

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares Belfry with redis-server and nats-server, or with an older revision of itself: all on this machine, on
 loopback, with the same load from the same program, in alternating rounds. Prints medians, their spread, and whether the
-goals are met. docs/performance.md explains the method."""
+goals are met. docs/reference/benchmarks.md explains the method."""
 import json
 import os
 import platform

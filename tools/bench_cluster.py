@@ -2,7 +2,7 @@
 """Compares three nodes of Belfry with three of NATS and a Redis Cluster of three, all on this machine, on loopback,
 with the same load from the same program, in alternating rounds. Then measures how much traffic routing saves for
 personal messages in a cluster of ten nodes, and how soon a restarted node knows the subscriptions of the others.
-docs/performance.md explains the method."""
+docs/reference/benchmarks.md explains the method."""
 import time
 
 import bench_copies

@@ -47,7 +47,7 @@ def bench_parser(kind, about, names, after, programs, about_names="only these sc
     parser.add_argument("names", nargs="*", metavar="NAME", help=about_names)
     form = parser.add_mutually_exclusive_group()
     form.add_argument("--json", action="store_true", help="print one JSON object per line, each run when it ends")
-    form.add_argument("--markdown", action="store_true", help="print tables in Markdown, as in docs/performance.md")
+    form.add_argument("--markdown", action="store_true", help="print tables in Markdown, as in docs/reference/benchmarks.md")
     parser.add_argument("--rounds", type=number(int, 1, 1000), default=5, metavar="N", help="rounds (5)")
     parser.add_argument("--bin", type=pathlib.Path, metavar="DIR",
                         default=os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin",

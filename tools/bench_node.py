@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares the client library for Node.js with ioredis on redis-server and nats.js on nats-server: the same programs on
 this machine, on loopback, in alternating rounds. Publisher and subscriber are processes of their own, and only the one
-that a scenario is about counts as the client. docs/performance.md explains the method."""
+that a scenario is about counts as the client. docs/reference/benchmarks.md explains the method."""
 import json
 import pathlib
 from collections.abc import Sequence

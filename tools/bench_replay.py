@@ -2,7 +2,7 @@
 """Topics with replay: compares storing messages and reading them back with Redis Streams, NATS JetStream, and the
 same batches written directly to RocksDB, all on this machine and disk, in alternating rounds. Then measures Belfry
 alone: live delays while a reader catches up, a restart with a long log, the memory of idle topics.
-docs/performance.md explains the method."""
+docs/reference/benchmarks.md explains the method."""
 import json
 import os
 import pathlib

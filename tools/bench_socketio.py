@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares the Socket.IO adapter of Belfry with the Redis adapter on redis-server: four Socket.IO servers and a
-thousand browsers in rooms of five, on this machine, on loopback, in alternating rounds. docs/performance.md explains
+thousand browsers in rooms of five, on this machine, on loopback, in alternating rounds. docs/reference/benchmarks.md explains
 the method."""
 import json
 import pathlib

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Checks who includes whom: includes go downward only, and libraries from outside stay in the folders
-that own them. The table below is the one of docs/reading-the-code.md, kept as data; a new folder or library
+that own them. The table below is the one of docs/internals/code-tour.md, kept as data; a new folder or library
 gets its line here.
 
   tools/check_layers.py [ROOT]     prints each violation as file:line: what and why; exit 1 if any

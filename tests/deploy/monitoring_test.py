@@ -25,7 +25,7 @@ import processes  # noqa: E402
 RULES = ROOT / "deploy/prometheus/belfry.rules.yml"
 ALERTS = [rule for group in yaml.safe_load(RULES.read_text())["groups"] for rule in group["rules"]]
 DASHBOARD = json.loads((ROOT / "deploy/grafana/belfry.json").read_text())
-GUIDE = ROOT / "docs/alerts.md"
+GUIDE = ROOT / "docs/operate/alerts.md"
 
 # One value a minute.
 STEADY, RISING = "{}+0x150", "0+100x150"
@@ -109,7 +109,7 @@ class Alerts(unittest.TestCase):
         explained = re.findall("^### (.*)$", GUIDE.read_text(), re.MULTILINE)
         self.assertEqual(sorted(explained), sorted(rule["alert"] for rule in ALERTS))
         for rule in ALERTS:
-            self.assertEqual(rule["annotations"]["description"], f"docs/alerts.md#{rule['alert'].lower()}")
+            self.assertEqual(rule["annotations"]["description"], f"docs/operate/alerts.md#{rule['alert'].lower()}")
 
     def test_each_comes_when_it_should(self):
         tests = []

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The table for bad days in docs/operating.md: the commands of each line are typed as they stand there, in the test
+"""The table for bad days in docs/operate/configuration.md: the commands of each line are typed as they stand there, in the test
 that is named here."""
 import os
 import unittest

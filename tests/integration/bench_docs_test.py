@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""./dev bench docs: results of a run become the tables and plots of docs/performance.md and docs/measurements.md."""
+"""./dev bench docs: results of a run become the tables and plots of docs/reference/benchmarks.md and docs/reference/measurements.md."""
 import json
 import pathlib
 import shutil
@@ -34,9 +34,9 @@ class Docs(unittest.TestCase):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="belfry-test-"))
         self.addCleanup(shutil.rmtree, self.folder)
         self.page = self.folder / "performance.md"
-        self.page.write_text((ROOT / "docs/performance.md").read_text())
+        self.page.write_text((ROOT / "docs/reference/benchmarks.md").read_text())
         self.whole = self.folder / "measurements.md"
-        self.whole.write_text((ROOT / "docs/measurements.md").read_text())
+        self.whole.write_text((ROOT / "docs/reference/measurements.md").read_text())
         self.results = self.folder / "bench.json"
 
     def docs(self, *lines):

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """There is one catalogue of error codes: common/error_code.h. Its names, the client library's public header and
-docs/errors.md have the same codes, and say the same of them.
+docs/reference/errors.md have the same codes, and say the same of them.
 """
 import pathlib
 import re
@@ -27,7 +27,7 @@ def documented():
     """The rows of all tables that have codes, as {1: ("BAD_TOPIC", False)}; None: nothing to try again."""
     codes = {}
     columns = []
-    for line in (ROOT / "docs/errors.md").read_text().splitlines():
+    for line in (ROOT / "docs/reference/errors.md").read_text().splitlines():
         cells = [cell.strip() for cell in line.strip("|").split("|")]
         if cells[0] == "code":
             columns = cells

@@ -164,7 +164,7 @@ class Examples(unittest.TestCase):
 
     def test_each_is_short_listed_and_built(self):
         self.assertGreaterEqual(len(SOURCES), 5)
-        pages = [(ROOT / page).read_text() for page in ("client-lib/examples/README.md", "docs/client.md")]
+        pages = [(ROOT / page).read_text() for page in ("client-lib/examples/README.md", "docs/connect/cpp.md")]
         for source in SOURCES:
             self.assertLess(len(source.read_text().splitlines()), 60, source)
             for page in pages:

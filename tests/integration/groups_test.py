@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Groups as docs/groups.md shows them: by the command and by HTTP, their rights, and what they store."""
+"""Groups as docs/use/consumer-groups.md shows them: by the command and by HTTP, their rights, and what they store."""
 import base64
 import hashlib
 import json

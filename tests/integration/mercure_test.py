@@ -323,7 +323,7 @@ class Mercure(WebCase):
         examples = ROOT / "conf/examples"
         secret = (examples / "mercure.secret").read_text().strip()
         self.start(config=(examples / "mercure.toml").read_text().replace("conf/examples", str(examples)))
-        self.assertIn(f"MERCURE_JWT_SECRET={secret}\n", (ROOT / "docs/mercure.md").read_text())
+        self.assertIn(f"MERCURE_JWT_SECRET={secret}\n", (ROOT / "docs/connect/mercure.md").read_text())
         signed = functools.partial(token, "http://localhost:8000", f"http://localhost:7454{HUB}", secret)
         page = self.listen([CHANNEL + "a", CHANNEL + "private-a"], by=signed(subscribe=[CHANNEL + "private-a"]),
                            Origin="http://localhost:8000")
@@ -332,7 +332,7 @@ class Mercure(WebCase):
             self.assertEqual(page.next()["data"], channel)
 
     def test_the_configuration_for_symfony_keeps_orders_private(self):
-        section = (ROOT / "docs/mercure.md").read_text().split("## Symfony")[1].split("\n## ")[0]
+        section = (ROOT / "docs/connect/mercure.md").read_text().split("## Symfony")[1].split("\n## ")[0]
         settings = dict(line.split("=", 1) for line in section.split("```\n")[1].splitlines())
         config = section.split("```toml\n")[1].split("```")[0]
         self.assertIn(f'web = "{urllib.parse.urlparse(settings["MERCURE_URL"]).netloc}"', config)

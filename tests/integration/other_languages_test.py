@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """examples/python/follow.py, as it is, keeps what it says: over restarts of the broker, in front of one that stands
-still, and where messages are gone. The Go program of docs/other-languages.md works as printed. What other generators
+still, and where messages are gone. The Go program of docs/connect/grpc.md works as printed. What other generators
 make of the protocol keeps its names."""
 import os
 import re
@@ -126,7 +126,7 @@ class Generators(unittest.TestCase):
                        check=True, env={**os.environ, "PATH": f"{path}:{os.environ['PATH']}"})
 
     def test_the_go_program_of_the_manual(self):
-        page = (ROOT / "docs/other-languages.md").read_text()
+        page = (ROOT / "docs/connect/grpc.md").read_text()
         program = re.search(r"```go\n(.*?)```", page, re.DOTALL)[1]
         app = self.stage.folder / "src/example.com/app"
         app.mkdir(parents=True)

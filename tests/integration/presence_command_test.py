@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""belfry members, join, request and reply, as docs/presence.md and docs/requests.md show them."""
+"""belfry members, join, request and reply, as docs/use/presence.md and docs/use/request-reply.md show them."""
 import json
 import signal
 import subprocess

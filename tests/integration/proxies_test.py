@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""docs/proxies.md: a session lives on behind each proxy that it has a configuration for; and the broker names a proxy
+"""docs/operate/proxies.md: a session lives on behind each proxy that it has a configuration for; and the broker names a proxy
 that ends sessions again and again."""
 import json
 import pathlib
@@ -13,7 +13,7 @@ import unittest
 from pages import blocks
 from processes import BIN, PATIENCE, Stage, eventually
 
-PAGE = "docs/proxies.md"
+PAGE = "docs/operate/proxies.md"
 LINE = "x" * 60_000
 
 
@@ -124,7 +124,7 @@ class Proxies(unittest.TestCase):
         self.start_nginx(self.here(re.sub("client_max_body_size.*", "", server)))
         self.belfry("pub", "town", "--lines", input=f"{LINE}\n" * 100)
         log = pathlib.Path(self.folder) / "a.log"
-        eventually("the log names it", lambda: re.search(r'docs/proxies\.md.* after="1 MiB" times=\d', log.read_text()))
+        eventually("the log names it", lambda: re.search(r'docs/operate/proxies\.md.* after="1 MiB" times=\d', log.read_text()))
 
 
 if __name__ == "__main__":

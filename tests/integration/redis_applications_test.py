@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Packages of Python, Ruby and PHP that stand on Redis, each between two nodes: the table of docs/moving-from-redis.md.
+"""Packages of Python, Ruby and PHP that stand on Redis, each between two nodes: the table of docs/connect/redis.md.
 Each runs at a redis-server first, which shows that the test is right. Those of JavaScript are in
 node/redis_applications.test.mjs."""
 import asyncio

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""docs/state.md as a reader follows it, with the broker of conf/examples/state.toml."""
+"""docs/use/key-value.md as a reader follows it, with the broker of conf/examples/state.toml."""
 import os
 import re
 import subprocess
@@ -9,7 +9,7 @@ import unittest
 from pages import blocks
 from processes import BIN, PATIENCE, ROOT, Stage
 
-PAGE = "docs/state.md"
+PAGE = "docs/use/key-value.md"
 
 
 class StatePage(unittest.TestCase):

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""docs/tls.md as a reader follows it: its commands make the certificates, its configuration uses them."""
+"""docs/operate/tls.md as a reader follows it: its commands make the certificates, its configuration uses them."""
 import os
 import re
 import subprocess
@@ -8,7 +8,7 @@ import unittest
 
 from processes import BIN, PATIENCE, ROOT, Stage, eventually
 
-PAGE = (ROOT / "docs/tls.md").read_text()
+PAGE = (ROOT / "docs/operate/tls.md").read_text()
 
 
 def blocks(language, folder):

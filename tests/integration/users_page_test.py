@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""docs/users.md as a reader follows it: its key file and its [[issuers]] table are good for its token."""
+"""docs/operate/authentication.md as a reader follows it: its key file and its [[issuers]] table are good for its token."""
 import os
 import subprocess
 import unittest
@@ -8,7 +8,7 @@ import unittest
 from pages import blocks
 from processes import BIN, PATIENCE, Stage
 
-PAGE = "docs/users.md"
+PAGE = "docs/operate/authentication.md"
 
 
 class UsersPage(unittest.TestCase):

@@ -44,7 +44,7 @@ void RepeatedBreaks::OnBreak(std::string_view client_id, Duration age, uint64_t 
   warning_.Warn(
       "a client's connections break again and again at the same point; a proxy in between may "
       "limit "
-      "how long a request takes, or how large it is: see docs/proxies.md",
+      "how long a request takes, or how large it is: see docs/operate/proxies.md",
       {{"client_id", client_id}, {"after", after}, {"times", by_age ? same_age : same_bytes}});
 }
 

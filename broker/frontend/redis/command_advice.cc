@@ -14,7 +14,7 @@ struct Advice {
 
 constexpr std::string_view kScripts =
     "Belfry has no scripts: set redis.upstream to a Redis that has them "
-    "(docs/moving-from-redis.md)";
+    "(docs/connect/redis.md)";
 constexpr std::string_view kStreams =
     "Belfry has no Redis streams: set redis.upstream to a Redis that has them, or use Socket.IO's "
     "classic or sharded adapter instead of the streams adapter";

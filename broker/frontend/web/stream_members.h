@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The members that a stream of events holds (docs/presence.md). The stream's session subscribes to
+// The members that a stream of events holds (docs/use/presence.md). The stream's session subscribes to
 // the holder, so the members leave kLeaveAfter after the stream has ended, for whatever reason. A
 // browser that reconnects is back by then.
 //

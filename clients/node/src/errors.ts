@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// All errors of this package. The codes are those of docs/errors.md.
+// All errors of this package. The codes are those of docs/reference/errors.md.
 import type { Message } from './message.js';
 import { Fields } from './protobuf.js';
 import * as wire from './wire.js';

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// docs/node.md: its programs run as they stand there. The first is whole; the others are one program, in their order.
+// docs/connect/node.md: its programs run as they stand there. The first is whole; the others are one program, in their order.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { PACKAGE, Stage } from './stage.mjs';
 
-const guide = readFileSync(join(PACKAGE, '../../docs/node.md'), 'utf8');
+const guide = readFileSync(join(PACKAGE, '../../docs/connect/node.md'), 'utf8');
 const [first, ...others] = [...guide.matchAll(/^```js\n(.*?)^```$/gms)].map(([, program]) => program);
 
 const stage = new Stage();

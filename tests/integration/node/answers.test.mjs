@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// docs/recipes/answers.md: an answer outlives the page, the servers and the patience of those who read it.
+// docs/connect/recipes/answers.md: an answer outlives the page, the servers and the patience of those who read it.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// docs/recipes/configuration.md: each worker has the latest configuration.
+// docs/connect/recipes/configuration.md: each worker has the latest configuration.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

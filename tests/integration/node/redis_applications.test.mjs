@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Packages that use more of Redis than Pub/Sub, at the URL of a Belfry node: the table of docs/moving-from-redis.md.
+// Packages that use more of Redis than Pub/Sub, at the URL of a Belfry node: the table of docs/connect/redis.md.
 // Each test runs against redis-server first, which shows that it is right.
 import assert from "node:assert/strict";
 import { once } from "node:events";

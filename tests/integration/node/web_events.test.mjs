@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// docs/recipes/web-events.md: browsers that move from one server to another miss nothing.
+// docs/connect/recipes/web-events.md: browsers that move from one server to another miss nothing.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -31,7 +31,7 @@ TEST(ConnectProblem, WhoIsThereRefuses) {
                            {.code = Error::kShuttingDown, .text = "stopping", .retryable = true}),
             "a:1,b:2 refuses (SHUTTING_DOWN): stopping; try again later");
   EXPECT_EQ(ConnectProblem(Servers(), {.code = Error::kStaleIncarnation, .text = "older"}),
-            "a:1,b:2 refuses (STALE_INCARNATION): older; see docs/errors.md");
+            "a:1,b:2 refuses (STALE_INCARNATION): older; see docs/reference/errors.md");
 }
 
 TEST(ConnectProblem, ALoginIsRefused) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The code of docs/client.md, compiled and run; and a check that the guide shows nothing else.
+// The code of docs/connect/cpp.md, compiled and run; and a check that the guide shows nothing else.
 // There is no broker here: what needs one ends as it must without one.
 #include <belfry/asio_executor.h>
 #include <belfry/belfry.h>
@@ -309,7 +309,7 @@ TEST(Guide, ShowsOnlyCodeThatIsCompiledHere) {
   int blocks = 0;
   std::string block;
   bool inside = false;
-  for (const std::string& line : LinesOf(belfry::test::SourcePath("docs/client.md"))) {
+  for (const std::string& line : LinesOf(belfry::test::SourcePath("docs/connect/cpp.md"))) {
     if (line == "```cpp") {
       inside = true;
       block = "\n";

@@ -27,7 +27,7 @@ Status CheckPrivate(const Asker& asker, const Update& update) {
   if (!update.is_private || anonymous == nullptr) return {};
   if (anonymous->everything()) {
     return InvalidArgument(
-        "nothing is private on a node without users; add [[issuers]] (docs/mercure.md)");
+        "nothing is private on a node without users; add [[issuers]] (docs/connect/mercure.md)");
   }
   for (const std::string& topic : update.topics) {
     for (const Right right : {Right::kSubscribe, Right::kRead}) {

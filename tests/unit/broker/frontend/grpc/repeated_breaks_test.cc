@@ -27,7 +27,7 @@ TEST_F(RepeatedBreaksTest, TheThirdAtTheSameAgeIsInTheLog) {
   breaks_.OnBreak("web-2", Milliseconds(15'004), 10);
   EXPECT_EQ(lines_.All().size(), 0u);
   breaks_.OnBreak("web-1", Milliseconds(15'011), 500);
-  EXPECT_EQ(lines_.Count("docs/proxies.md"), 1u);
+  EXPECT_EQ(lines_.Count("docs/operate/proxies.md"), 1u);
   EXPECT_EQ(lines_.Count("client_id=web-1 after=15s times=3"), 1u);
 }
 
