@@ -161,7 +161,7 @@ Status AskEach(AllServers& servers, const Ask& ask) {
     if (status.ok()) return status;
     if (!told || IsSilence(*told)) told = std::move(status);
   }
-  return told.value_or(Unavailable("no server given"));
+  return told.value_or(Unavailable("no server specified"));
 }
 
 template <class Request, class Response>
@@ -195,7 +195,7 @@ StatusOr<Response> AskOnce(AllServers& servers, Call<Request, Response> call,
 // The first that says anything is the only one from now on.
 template <class AllServers>
 StatusOr<v1::NodeStatus> ChooseServer(AllServers& servers, Duration patience) {
-  Status silence = Unavailable("no server given");
+  Status silence = Unavailable("no server specified");
   PutSilentLast(servers);
   for (Server& server : servers.all) {
     v1::NodeStatus node;
@@ -213,12 +213,10 @@ StatusOr<v1::NodeStatus> ChooseServer(AllServers& servers, Duration patience) {
 // On the first server that is there, and later on no other. It is asked once: what breaks on the
 // way may have been done.
 template <class Request, class Response, class AllServers>
-StatusOr<Response> ChangeOnce(AllServers& servers, Call<Request, Response> call,
-                              const Request& request, Duration patience,
-                              std::optional<Duration> to_answer = {},
-                              std::string_view advice =
-                                  "it may have been changed: check with "
-                                  "belfry topic show") {
+StatusOr<Response> ChangeOnce(
+    AllServers& servers, Call<Request, Response> call, const Request& request, Duration patience,
+    std::optional<Duration> to_answer = {},
+    std::string_view advice = "the change may have been applied: check with belfry topic show") {
   if (Status chosen = ChooseServer(servers, patience).status(); !chosen.ok()) return chosen;
   Response response;
   const Status status =
@@ -264,7 +262,7 @@ class ListReader {
     grpc::Status status;
     reader.Finish(&status, this);
     Await();
-    if (timed_out_) return {grpc::DEADLINE_EXCEEDED, "no data arrived in time"};
+    if (timed_out_) return {grpc::DEADLINE_EXCEEDED, "timed out waiting for data"};
     return stopped_ ? grpc::Status::OK : status;
   }
 
@@ -357,7 +355,7 @@ StatusOr<v1::ListNodesResponse> Admin::ListNodes(Duration patience, std::string*
   auto cluster =
       AskOnce(*servers_, &v1::Admin::Stub::ListNodes, v1::ListNodesRequest(), patience, server);
   if (cluster.ok() && cluster->nodes().empty()) {
-    return Internal("the broker lists no node; look at its log");
+    return Internal("the broker reported no nodes; check its log");
   }
   return cluster;
 }
@@ -426,7 +424,7 @@ StatusOr<v1::TopicSettings> Admin::SetTopic(const TopicSetCommand& command, Dura
   }
   return ChangeOnce(*servers_, &v1::Admin::Stub::SetTopic, request, patience,
                     command.at_most.value_or(kCopying),
-                    "the nodes may still be working on it; repeat the command to wait for them");
+                    "the nodes may still be working on it; run the command again to wait for them");
 }
 
 StatusOr<v1::Overview> Admin::GetClusterOverview(Duration patience) {
@@ -444,7 +442,7 @@ StatusOr<v1::GroupStatus> Admin::GetGroup(const std::string& group, Duration pat
 StatusOr<v1::GroupStatus> Admin::ChangeGroup(const v1::ChangeGroupRequest& request,
                                              Duration patience) {
   return ChangeOnce(*servers_, &v1::Admin::Stub::ChangeGroup, request, patience, {},
-                    "it may have been changed: check with belfry group show");
+                    "the change may have been applied: check with belfry group show");
 }
 
 Status Admin::DeleteTopic(const std::string& topic, Duration patience) {

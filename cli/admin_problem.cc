@@ -15,20 +15,19 @@ std::string_view Hint(ConnectFailureKind kind) {
     case ConnectFailureKind::kOther:
       return "";
     case ConnectFailureKind::kMayWantTls:
-      return "does the broker speak TLS there? then give --tls-ca";
+      return "if the broker uses TLS on this port, pass --tls-ca";
     case ConnectFailureKind::kMayWantCertificate:
-      return "the broker may need a client certificate, or a different one (its log says why): "
-             "give "
+      return "the broker may need a client certificate, or a different one (see its log): pass "
              "--tls-cert";
     case ConnectFailureKind::kUntrusted:
-      return "the broker's certificate is not signed by one of --tls-ca, has expired or is not for "
-             "servers";
+      return "the broker's certificate is not signed by a CA in --tls-ca, has expired, or is not a "
+             "server certificate";
     case ConnectFailureKind::kNoTls:
-      return "the broker does not speak TLS there: leave --tls-ca out";
+      return "the broker does not use TLS on this port: omit --tls-ca";
     case ConnectFailureKind::kOtherName:
-      return "connect by a name or address in the broker's certificate, with --server";
+      return "set --server to a name or address listed in the broker's certificate";
     case ConnectFailureKind::kNotGrpc:
-      return "give the address of the broker's listen.grpc as --server";
+      return "set --server to the broker's listen.grpc address";
   }
   return "";
 }
@@ -62,18 +61,19 @@ std::string AdminProblem(const Status& status) {
     case StatusCode::kUnavailable:
     case StatusCode::kDeadlineExceeded:
       if (const size_t hint = text.find("; "); hint != std::string::npos) {
-        return fmt::format("no answer ({}){}", text.substr(0, hint), text.substr(hint));
+        return fmt::format("no response ({}){}", text.substr(0, hint), text.substr(hint));
       }
-      return fmt::format("no answer ({}); start the broker or give another --server", text);
+      return fmt::format("no response ({}); start the broker or check --server", text);
     case StatusCode::kUnimplemented:
       if (text.find("; ") != std::string::npos) return text;
-      return fmt::format("the broker cannot tell ({}); is it older than this command?", text);
+      return fmt::format(
+          "the broker does not support this request ({}); it may be older than this command", text);
     case StatusCode::kUnauthenticated:
       return WithAdvice(text, kLoginAdvice);
     case StatusCode::kPermissionDenied:
       return WithAdvice(text, kRightsAdvice);
     default:
-      return WithAdvice(text, "look at the broker's log");
+      return WithAdvice(text, "check the broker's log");
   }
 }
 

@@ -19,9 +19,8 @@ inline std::string WithAdvice(std::string problem, std::string_view advice) {
 }
 
 // About a login that is refused, and a right that is missing.
-inline constexpr std::string_view kLoginAdvice =
-    "give the right --user and password, or --token-file";
-inline constexpr std::string_view kRightsAdvice = "belfry whoami shows your rights";
+inline constexpr std::string_view kLoginAdvice = "check --user and the password, or --token-file";
+inline constexpr std::string_view kRightsAdvice = "belfry whoami shows your permissions";
 
 // What the client library says of a missing right, as the Admin service says it.
 inline std::string RightsProblem(const std::string& text) {

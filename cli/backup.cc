@@ -30,7 +30,7 @@
 namespace belfry::cli {
 namespace {
 
-constexpr char kInterrupted[] = "interrupted, and nothing was saved; run it again";
+constexpr char kInterrupted[] = "interrupted before anything was saved; run the command again";
 constexpr char kSettings[] = "topic-settings";
 constexpr char kWholeStore[] = "store";
 // Parts with what a node alone keeps.
@@ -115,7 +115,7 @@ Status Backup::TakeShare(const v1::BackupShare& share) {
   if (share.parts().empty()) return {};
   if (layout_.value_or(share.layout()) != share.layout()) {
     return Unavailable(
-        "settings of topics changed meanwhile, and some may be missing; run it again");
+        "topic settings changed during the backup, so some may be missing; run the command again");
   }
   layout_ = share.layout();
   for (const v1::BackupPart& part : share.parts()) {
@@ -156,8 +156,7 @@ Status Backup::Take(const std::vector<std::string>& servers, bool cluster) {
   const std::string name = TerminalText(node);
   if (!sent.ok() && copy_.files() != files) {
     return Unavailable(
-        fmt::format("node {} ended the backup before it was complete, and nothing was kept ({}); "
-                    "run it again",
+        fmt::format("node {} aborted the backup, so nothing was saved ({}); run the command again",
                     name, TerminalText(MessageOf(sent))));
   }
   if (!sent.ok()) {
@@ -167,9 +166,10 @@ Status Backup::Take(const std::vector<std::string>& servers, bool cluster) {
     return {};
   }
   if (is_old) {
-    return Unavailable(fmt::format(
-        "node {} runs an older release, which backs up only itself; upgrade it, or add --local",
-        name));
+    return Unavailable(
+        fmt::format("node {} runs an older version that can only back up its own topics; upgrade "
+                    "it, or add --local",
+                    name));
   }
   if (first_node_.empty()) first_node_ = node;
   nodes_.insert(node);
@@ -217,7 +217,7 @@ Status Backup::TakeAll() {
       return std::find(absent.begin(), absent.end(), node) == absent.end();
     });
     if (!only_on.empty() || clock_.Now() >= deadline) return Lacks(only_on, absent);
-    progress_.Show([] { return std::string("waiting for nodes that lead topics with copies"); });
+    progress_.Show([] { return std::string("waiting for the leaders of replicated topics"); });
     if (interrupt_.Wait(kPause) == Interrupt::Cause::kSignal) return Unavailable(kInterrupted);
   }
 }
@@ -230,22 +230,23 @@ Status Backup::Lacks(const std::vector<std::string>& only_on,
   } else if (!problem_.empty()) {
     cure = problem_;
   } else if (moving_) {
-    cure = "they are moving between nodes: wait for belfry cluster balance";
+    cure = "replicas are moving between nodes: wait for belfry cluster balance";
   }
   std::string what = "some topics";
   if (!only_on.empty()) {
-    what = fmt::format("topics that are only on {}", fmt::join(only_on, ", "));
+    what = fmt::format("topics stored only on {}", fmt::join(only_on, ", "));
   } else if (Missing().begin()->starts_with("groups/")) {
-    what = "topics with copies on several nodes";
+    what = "replicated topics";
   }
   return Unavailable(TerminalText(fmt::format(
-      "the backup would lack {}, so nothing was kept; {}, then run it again", what, cure)));
+      "the backup would be missing {}, so nothing was saved; {}, then run the command again", what,
+      cure)));
 }
 
 // The list with which belfry restore knows that all are there (store/restoring.h).
 Status Backup::Finish() {
   if (stores_.empty())
-    return FailedPrecondition("the cluster has no topics on disk; see belfry topics");
+    return FailedPrecondition("the cluster has no persistent topics; see belfry topics");
   if (!stores_.contains(kWholeStore)) {
     const Status listed =
         copy_.Append("parts", fmt::format("belfry-backup 1\n{}\n", fmt::join(stores_, "\n")));

@@ -68,8 +68,9 @@ StatusOr<BackupBroker> BackupBroker::Start(const std::string& backup, Interrupt&
                                            Progress& progress) {
   auto copy = FileCopy::Begin(PlaceFor(backup));
   if (!copy.ok()) {
-    return Unavailable(fmt::format("{}; set TMPDIR to a folder with room for a copy of the backup",
-                                   MessageOf(copy.status())));
+    return Unavailable(
+        fmt::format("{}; set TMPDIR to a directory with enough space for a copy of the backup",
+                    MessageOf(copy.status())));
   }
   auto checked = CopyBackup(backup, *copy, interrupt, progress);
   if (!checked.ok()) return checked.status();

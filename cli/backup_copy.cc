@@ -63,7 +63,7 @@ StatusOr<CheckedBackup> Complete(const std::string& folder, Interrupt& interrupt
   if (!belfryd.ok()) return belfryd.status();
   while (!belfryd->AwaitEnd(interrupt, kCheckLook)) {
     if (interrupt.Ending()) return Unavailable(kRestoreInterrupted);
-    progress.Show([] { return std::string("checking the restored topics"); });
+    progress.Show([] { return std::string("verifying the restored topics"); });
   }
   const bool succeeded = belfryd->Succeeded();
   const std::string said = belfryd->LastLine();
@@ -92,11 +92,12 @@ std::string WhyNoBackup(const std::string& folder) {
   }
   if (fd < 0) {
     return fmt::format(
-        "{} is no backup, because it has no store/db; name a folder that belfry backup has written",
+        "{} is not a backup, because it has no store/db; specify a directory created by belfry "
+        "backup",
         TerminalText(folder));
   }
   if (!IsLocked(backup / "store/lock")) return "";
-  return fmt::format("{} is the data directory of a running broker; copy it with belfry backup",
+  return fmt::format("{} is the data directory of a running broker; back it up with belfry backup",
                      TerminalText(folder));
 }
 

@@ -17,7 +17,8 @@
 
 namespace belfry::cli {
 
-inline constexpr char kRestoreInterrupted[] = "interrupted, and nothing was restored; run it again";
+inline constexpr char kRestoreInterrupted[] =
+    "interrupted before anything was restored; run the command again";
 
 struct CheckedBackup {
   uint64_t topics = 0;

@@ -99,7 +99,7 @@ std::string BelfrydProcess::LastLine() const {
   line.remove_prefix(line.rfind('\n') + 1);
   constexpr std::string_view kName = "belfryd: ";
   if (line.starts_with(kName)) line.remove_prefix(kName.size());
-  return line.empty() ? "belfryd ended without a word" : std::string(line);
+  return line.empty() ? "belfryd exited without any output" : std::string(line);
 }
 
 }  // namespace belfry::cli

@@ -56,9 +56,8 @@ int RunBench(const GlobalOptions& global, const BenchCommand& command) {
     // At a rate far too high the publishers are still busy with the warm-up when the time is over.
     return Fail(
         result->failed > 0 && command.rate
-            ? "no message of the measured time could be published; lower --rate, or look at "
-              "the broker's log"
-            : "no message was published in the measured time; look at the broker's log");
+            ? "every publish failed during the measurement; lower --rate, or check the broker's log"
+            : "no messages were published during the measurement; check the broker's log");
   }
   return 0;
 }

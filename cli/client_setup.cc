@@ -36,7 +36,7 @@ void LastReason::SayFirst(const GlobalOptions& global) {
     said_ = true;
   }
   if (Progress::ForPeople(global) == nullptr) return;
-  Remark(fmt::format("# {} (trying again)", Explain(global)));
+  Remark(fmt::format("# {} (retrying)", Explain(global)));
 }
 
 std::string LastReason::Explain(const GlobalOptions& global) const {

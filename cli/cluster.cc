@@ -35,7 +35,7 @@ constexpr int kWholeAfterLooks = 4;
 constexpr Duration kTurnPatience = std::chrono::seconds(30);
 // Logs that one node has had move meanwhile.
 constexpr Duration kMovePatience = std::chrono::hours(24);
-constexpr char kNoCopies[] = "no topic has copies; see replicas in [[topics]]";
+constexpr char kNoCopies[] = "no topic is replicated; see the replicas setting in [[topics]]";
 
 // As one of its nodes sees it.
 struct Cluster {
@@ -58,7 +58,7 @@ StatusOr<v1::ClusterNode> Find(const Cluster& cluster, const std::string& node_i
   for (const v1::ClusterNode& node : cluster.answer.nodes()) {
     if (node.node_id() == node_id) return node;
   }
-  return NotFound(fmt::format("the cluster has no node '{}'; see who is there: belfry cluster",
+  return NotFound(fmt::format("the cluster has no node '{}'; list the nodes with belfry cluster",
                               TerminalText(node_id)));
 }
 
@@ -71,7 +71,8 @@ StatusOr<std::unique_ptr<Admin>> AdminOf(const GlobalOptions& global, const Clus
                                          const v1::ClusterNode& node) {
   GlobalOptions there = global;
   there.servers = {AddressOf(cluster, node)};
-  if (there.servers.front().empty()) return Unavailable("it does not say where clients reach it");
+  if (there.servers.front().empty())
+    return Unavailable("the node does not advertise a client address");
   return Admin::Create(there);
 }
 
@@ -105,8 +106,8 @@ std::string OtherThatIsAway(const Cluster& cluster, const std::string& node_id) 
 // For that one.
 std::string AwayText(const std::string& away) {
   if (away.empty()) return "";
-  return fmt::format("; {} is away: start it, or take it out (belfry cluster remove {})", away,
-                     away);
+  return fmt::format("; {} is unavailable: start it, or remove it with belfry cluster remove {}",
+                     away, away);
 }
 
 // No copy moves any more, but for those that wait for a node that is away.
@@ -172,14 +173,15 @@ int Follow(const GlobalOptions& global,
     if (const std::optional<int> status = look(*cluster, progress)) return *status;
     const std::string news = progress.now + progress.away;
     if (!progress.now.empty() && news != said) {
-      if (said.empty()) Remark("# the nodes go on also if this command is interrupted");
+      if (said.empty())
+        Remark("# the operation continues on the nodes even if you interrupt this command");
       Remark(progress.now + progress.left + progress.away);
       said = news;
     }
     if (global.timeout_given && std::chrono::steady_clock::now() >= end) {
       return Fail(
-          "not finished within --timeout; the nodes continue, and belfry cluster balance "
-          "shows what they do");
+          "not finished within --timeout; the operation continues on the nodes, and belfry cluster "
+          "balance shows its progress");
     }
     std::this_thread::sleep_for(kProgressLook);
   }
@@ -190,7 +192,7 @@ int Follow(const GlobalOptions& global,
 int AwaitCopies(const GlobalOptions& global, const std::string& node_id, bool replaces) {
   const std::string name = TerminalText(node_id);
   const std::string start = replaces ? fmt::format("start {} with an empty node.data_dir", name)
-                                     : fmt::format("start {} again", name);
+                                     : fmt::format("restart {}", name);
   const auto began = std::chrono::steady_clock::now();
   std::optional<uint64_t> first;
   LeaderWatch leaders;
@@ -203,7 +205,7 @@ int AwaitCopies(const GlobalOptions& global, const std::string& node_id, bool re
     // The node that answers may not know yet.
     idle_looks = copies.groups() == 0 ? idle_looks + 1 : 0;
     if (idle_looks == kLacksAfterLooks) {
-      return Fail(fmt::format("{} does not keep copies; see belfry cluster add", name));
+      return Fail(fmt::format("{} has no replicas assigned; see belfry cluster add", name));
     }
     if (idle_looks != 0) return std::nullopt;
     const uint64_t whole = copies.whole();
@@ -217,16 +219,15 @@ int AwaitCopies(const GlobalOptions& global, const std::string& node_id, bool re
                         .Text("node", node_id)
                         .Number("groups", copies.groups())
                         .Number("whole", whole),
-                    fmt::format("{} has all {} copies", name, copies.groups()));
+                    fmt::format("{} has all {} replicas in sync", name, copies.groups()));
     }
     if (replaces && leaders.MajorityMayBeLost(cluster.answer, whole)) {
       const std::string away = OtherThatIsAway(cluster, node_id);
       return Fail(fmt::format(
-          "{}, so a majority of the disks may be lost; bring {} back with the disk that it had, "
-          "then try again",
-          away.empty() ? "other nodes do not have all messages, either"
-                       : fmt::format("{} is away, too", away),
-          away.empty() ? "one" : "it"));
+          "{}, so quorum may be lost; bring {} back with its original disk, then try again",
+          away.empty() ? "other nodes are also missing messages"
+                       : fmt::format("{} is also unavailable", away),
+          away.empty() ? "a node" : "it"));
     }
     if (!there) {
       progress.now = fmt::format("# waiting for {}: {}", name, start);
@@ -234,8 +235,8 @@ int AwaitCopies(const GlobalOptions& global, const std::string& node_id, bool re
       return std::nullopt;
     }
     if (!first) first = whole;
-    progress.now = fmt::format("# {} has {} of {} copies", name, whole, copies.groups());
-    if (whole == copies.groups()) progress.now += ", other nodes are still getting theirs";
+    progress.now = fmt::format("# {} has {} of {} replicas in sync", name, whole, copies.groups());
+    if (whole == copies.groups()) progress.now += ", other nodes are still catching up";
     progress.away = AwayText(OtherThatIsAway(cluster, node_id));
     progress.left = LeftText(began, whole - std::min(whole, *first), copies.groups() - whole);
     return std::nullopt;
@@ -249,8 +250,9 @@ void TellWhoIsAwaited(const GlobalOptions& global, const std::vector<std::string
   for (const std::string& node_id : node_ids) {
     const auto node = Find(*cluster, node_id);
     if (node.ok() && Runs(*node)) continue;
-    Remark(fmt::format("# waiting for {}: start it with the same [cluster] as the others",
-                       TerminalText(node_id)));
+    Remark(
+        fmt::format("# waiting for {}: start it with the same [cluster] section as the other nodes",
+                    TerminalText(node_id)));
   }
 }
 
@@ -269,16 +271,16 @@ int AwaitNoCopies(const GlobalOptions& global, const std::string& node_id) {
       added_looks = node.copies().groups() == 0 ? 0 : added_looks + 1;
     }
     if (added_looks == kLacksAfterLooks) {
-      return Fail(fmt::format("{} is to keep copies again: it was added meanwhile", name));
+      return Fail(fmt::format("{} was added back to the cluster during the removal", name));
     }
     if (left == 0 && Settled(cluster)) {
       return Answer(global, JsonObject().Text("node", node_id).Number("groups", 0),
-                    fmt::format("{} keeps no copies any more, and can be stopped", name));
+                    fmt::format("{} has no replicas left and can be stopped", name));
     }
     if (!first) first = left;
-    progress.now = left == 0 ? std::string("# other nodes are still getting copies")
-                             : fmt::format("# {} still has {} {}, which other nodes are getting",
-                                           name, left, left == 1 ? "copy" : "copies");
+    progress.now = left == 0 ? std::string("# other nodes are still catching up")
+                             : fmt::format("# {} still has {} {} to move to other nodes", name,
+                                           left, left == 1 ? "replica" : "replicas");
     progress.left = LeftText(began, *first - std::min(left, *first), left);
     progress.away = AwayText(OtherThatIsAway(cluster, node_id));
     return std::nullopt;
@@ -327,8 +329,8 @@ int RunClusterChange(const GlobalOptions& global, const ClusterChangeCommand& co
     if (!any_copies) {
       status =
           Answer(global, JsonObject().Text("node", node_id).Number("groups", 0),
-                 fmt::format("{} {} copies of topics; there are none yet", TerminalText(node_id),
-                             command.remove ? "is not to keep" : "is to keep"));
+                 fmt::format("{} {} replicas; no topic is replicated yet", TerminalText(node_id),
+                             command.remove ? "will not host" : "will host"));
     } else if (command.remove) {
       status = AwaitNoCopies(global, node_id);
     } else {
@@ -352,10 +354,10 @@ int RunClusterCopies(const GlobalOptions& global, const ClusterCopiesCommand& co
   const auto nodes = (*admin)->ChangeNodes(request, std::max(global.timeout, kMovePatience));
   if (!nodes.ok()) return Fail(AdminProblem(nodes.status()));
   return Answer(global, JsonObject().Number("copies", command.copies),
-                fmt::format("topics on disk have {} unless replicas says otherwise",
-                            command.copies == 1   ? "one copy"
-                            : command.copies == 3 ? "three copies"
-                                                  : "five copies"));
+                fmt::format("persistent topics have {} unless their replicas setting overrides it",
+                            command.copies == 1   ? "one replica"
+                            : command.copies == 3 ? "three replicas"
+                                                  : "five replicas"));
 }
 
 int RunClusterBalance(const GlobalOptions& global, const ClusterBalanceCommand& command) {
@@ -381,12 +383,11 @@ int RunClusterBalance(const GlobalOptions& global, const ClusterBalanceCommand& 
     const bool spread = settled && leaders == 0;
     const std::string away = OtherThatIsAway(cluster, "");
     if (spread && away.empty()) {
-      return Answer(global, JsonObject().Number("leaders", 0),
-                    "copies and leaders are spread over the nodes");
+      return Answer(global, JsonObject().Number("leaders", 0), "replicas and leaders are balanced");
     }
-    progress.now = spread    ? "# all is spread over the nodes that are there"
-                   : settled ? fmt::format("# leaders that are still to move: {}", leaders)
-                             : "# copies are still moving; see belfry cluster";
+    progress.now = spread    ? "# replicas and leaders are balanced across the available nodes"
+                   : settled ? fmt::format("# leaders still to move: {}", leaders)
+                             : "# replicas are still moving; see belfry cluster";
     progress.away = AwayText(away);
     return std::nullopt;
   });
@@ -422,10 +423,10 @@ int RunNodeDrain(const GlobalOptions& global, const NodeDrainCommand& command) {
   const auto admin = AdminOf(global, *cluster, *node);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
   if (!command.undrain && !AnotherServes(global, *cluster, command.node_id)) {
-    return Fail(fmt::format(
-        "no other node of the cluster serves clients, so those of {} have nowhere to go; take "
-        "another back first: belfry node undrain",
-        TerminalText(command.node_id)));
+    return Fail(
+        fmt::format("no other node accepts clients, so the clients of {} have nowhere to go; first "
+                    "undrain another node with belfry node undrain",
+                    TerminalText(command.node_id)));
   }
   const auto window = (*admin)->DrainNode(command.node_id, command.undrain, global.timeout);
   if (!window.ok()) return Fail(AdminProblem(window.status()));
@@ -440,15 +441,15 @@ int RunNodeDrain(const GlobalOptions& global, const NodeDrainCommand& command) {
     json.Text("node", command.node_id).Bool("drained", !command.undrain).Number("left", left);
     if (!PrintBlock(json.Line() + "\n")) return Fail(kCannotWrite);
   } else {
-    const std::string_view now = command.undrain ? "serves clients again" : "serves no clients now";
+    const std::string_view now = command.undrain ? "accepts clients again" : "is drained";
     if (!PrintBlock(fmt::format("{} {}\n", TerminalText(command.node_id), now))) {
       return Fail(kCannotWrite);
     }
   }
   if (left == 0) return 0;
   return Fail(
-      fmt::format("{} of its sessions have not left; belfry sessions --server {} shows them", left,
-                  AddressOf(*cluster, *node)));
+      fmt::format("{} sessions are still on the node; list them with belfry sessions --server {}",
+                  left, AddressOf(*cluster, *node)));
 }
 
 }  // namespace belfry::cli

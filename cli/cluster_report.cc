@@ -64,11 +64,11 @@ JsonObject JsonOf(const v1::ClusterNode& node) {
 }  // namespace
 
 std::string CopiesText(const v1::NodeCopies& copies) {
-  std::string text =
-      copies.whole() == copies.groups()
-          ? fmt::format("{}, leads {}", copies.groups(), copies.leads())
-          : fmt::format("{} of {}, leads {}", copies.whole(), copies.groups(), copies.leads());
-  if (copies.leaves() != 0) text += fmt::format(", gives up {}", copies.leaves());
+  std::string text = copies.whole() == copies.groups()
+                         ? fmt::format("{}, leads {}", copies.groups(), copies.leads())
+                         : fmt::format("{} of {} in sync, leads {}", copies.whole(),
+                                       copies.groups(), copies.leads());
+  if (copies.leaves() != 0) text += fmt::format(", {} outgoing", copies.leaves());
   return text;
 }
 
@@ -97,7 +97,7 @@ std::vector<std::string> AbsentNodes(const v1::ListNodesResponse& cluster,
 }
 
 std::vector<Table::Column> BalanceColumns() {
-  return {{"NODE"}, {"LEADS", true}, {"WILL LEAD", true}, {"TO GET", true}, {"TO GIVE UP", true}};
+  return {{"NODE"}, {"LEADS", true}, {"WILL LEAD", true}, {"INCOMING", true}, {"OUTGOING", true}};
 }
 
 void AddBalanceTo(Table& table, const v1::ClusterNode& node) {
@@ -121,7 +121,7 @@ std::string BalanceJson(const v1::ClusterNode& node) {
 std::vector<Table::Column> ClusterColumns() {
   return {{"NODE"},           {"STATE"},        {"SINCE", true}, {"ROUND TRIP", true},
           {"SENT", true},     {"QUEUED", true}, {"LOST", true},  {"RECEIVED", true},
-          {"INTEREST", true}, {"COPIES"},       {"CLIENTS"},     {"PEERS"},
+          {"INTEREST", true}, {"REPLICAS"},     {"CLIENTS"},     {"PEERS"},
           {"PROBLEM"}};
 }
 
@@ -149,31 +149,31 @@ std::string ClusterNodeJson(const v1::ClusterNode& node) { return JsonOf(node).L
 std::string NodeShowText(const v1::ClusterNode& node, const std::string& own,
                          const std::string& seen_from, const Style& style) {
   std::string text = !own.empty() ? own
-                                  : fmt::format("node          {}, which does not answer\n",
+                                  : fmt::format("node          {}, not responding\n",
                                                 style.Bold(TerminalText(node.node_id())));
-  text += fmt::format("addresses     {} for clients, {} for its peers\n",
-                      OrDash(node.client_address()), OrDash(node.peer_address()));
+  text += fmt::format("addresses     {} for clients, {} for peers\n", OrDash(node.client_address()),
+                      OrDash(node.peer_address()));
   if (node.has_copies()) {
-    text += fmt::format("copies        {}\n", CopiesText(node.copies()));
+    text += fmt::format("replicas      {}\n", CopiesText(node.copies()));
   }
   if (!node.has_sending() || !node.has_receiving()) return text;
   const std::string state = TerminalText(node.state());
   text +=
-      fmt::format("in cluster    {}, as {} sees it\n",
+      fmt::format("in cluster    {}, as seen by {}\n",
                   IsFine(node) ? style.Green(state) : style.Red(state), TerminalText(seen_from));
   if (!node.problem().empty()) {
-    text += fmt::format("because       {}\n", TerminalText(node.problem()));
+    text += fmt::format("reason        {}\n", TerminalText(node.problem()));
   }
   const v1::LinkFrom& to = node.sending();
   const std::string lost = fmt::format("{} lost", to.lost());
-  text += fmt::format("link to it    {} for {}, round trip {}, wants {}\n",
+  text += fmt::format("link out      {} for {}, round trip {}, subscribed to {}\n",
                       TerminalText(to.state()), AgeText(to.since_ms()),
                       RoundTripText(to.round_trip_us()), Plural(to.filters(), "filter"));
-  text += fmt::format("sent to it    {}, {} waiting ({}), {}\n", Plural(to.sent(), "message"),
+  text += fmt::format("sent          {}, {} queued ({}), {}\n", Plural(to.sent(), "message"),
                       to.queued_messages(), BytesText(to.queued_bytes()),
                       to.lost() > 0 ? style.Red(lost) : lost);
   const v1::LinkTo& from = node.receiving();
-  text += fmt::format("link from it  {} for {}, {} received{}\n", TerminalText(from.state()),
+  text += fmt::format("link in       {} for {}, {} received{}\n", TerminalText(from.state()),
                       AgeText(from.since_ms()), Plural(from.received(), "message"),
                       from.interest_lag_ms() > 0
                           ? fmt::format(", new subscriptions not acknowledged for {}",

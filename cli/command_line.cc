@@ -42,7 +42,7 @@ std::string CommandInstead(const CommandTree& tree, const std::vector<std::strin
   if (!nearest.empty()) {
     return fmt::format("did you mean belfry {}?", OurCommand(path + nearest));
   }
-  return group.empty() ? "" : fmt::format("belfry {} has {}", group, ours);
+  return group.empty() ? "" : fmt::format("the subcommands of belfry {} are {}", group, ours);
 }
 
 std::string OptionInstead(const CommandTree& tree, const std::string& unknown) {
@@ -127,7 +127,7 @@ std::variant<Invocation, Exit> ParseCommandLine(int argc, const char* const* arg
   // In other words than ours: which of our commands it is, before it changes anything.
   if (invocation.remark.empty() && ChangesSomething(invocation.command) &&
       fmt::format("{}", fmt::join(given, " ")).find(tree.Given()) == std::string::npos) {
-    invocation.remark = fmt::format("# this is belfry {}", tree.Given());
+    invocation.remark = fmt::format("# alias for belfry {}", tree.Given());
   }
   return invocation;
 }

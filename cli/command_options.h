@@ -77,7 +77,7 @@ class CommandOptions {
         known += choice.first;
       }
       return InvalidArgument(
-          fmt::format("{} '{}' is not known; use {}", name, TerminalText(text), known));
+          fmt::format("{} '{}' is not valid; use {}", name, TerminalText(text), known));
     };
     return Add(name, type, value, parse, description);
   }
@@ -103,7 +103,7 @@ class CommandOptions {
       return parse(text, options.IsOn("--literal"));
     };
     Add("TOPIC", "TEXT", topic, read, description)->required();
-    return AddFlag("--literal", "treat TOPIC literally, also with * or >");
+    return AddFlag("--literal", "treat TOPIC as a literal name, even if it contains * or >");
   }
 
   bool IsOn(const char* flag) const {

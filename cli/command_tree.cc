@@ -22,7 +22,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr char kLocal[] = "only this node, not the whole cluster";
+constexpr char kLocal[] = "show only this node, not the whole cluster";
 
 // As many as a command line can hold.
 constexpr int kFiltersMax = 1 << 20;
@@ -53,10 +53,10 @@ auto OneTopic(const char* instead) {
 
 Status CheckTls(const GlobalOptions& global) {
   if (global.tls_cert.empty() != global.tls_key.empty()) {
-    return InvalidArgument("--tls-cert and --tls-key belong together; give both or neither");
+    return InvalidArgument("--tls-cert and --tls-key must be used together; pass both or neither");
   }
   if (global.tls_ca.empty() && !global.tls_cert.empty()) {
-    return InvalidArgument("--tls-cert needs --tls-ca, the certificates to trust; give it too");
+    return InvalidArgument("--tls-cert needs --tls-ca; pass the CA certificates to trust");
   }
   return Status();
 }
@@ -64,11 +64,11 @@ Status CheckTls(const GlobalOptions& global) {
 Status CheckLogin(const GlobalOptions& global) {
   if (!global.user.empty() && !global.token_file.empty()) {
     return InvalidArgument(
-        "--user and --token-file exclude each other, also as BELFRY_USER and BELFRY_TOKEN_FILE; "
-        "leave out one");
+        "--user (BELFRY_USER) and --token-file (BELFRY_TOKEN_FILE) are mutually exclusive; use "
+        "only one");
   }
   if (global.user.empty() && !global.password_file.empty()) {
-    return InvalidArgument("--password-file needs --user; give it too");
+    return InvalidArgument("--password-file needs --user; pass both");
   }
   return Status();
 }
@@ -82,42 +82,45 @@ void AddGlobalOptions(CLI::App& app, Parsed& parsed) {
   });
   options
       .Add("--server", "ADDRESS", global.servers, ParseServers,
-           "HOST:PORT[,HOST:PORT] of the cluster (127.0.0.1:7450)")
+           "broker addresses, HOST:PORT[,HOST:PORT] (default 127.0.0.1:7450)")
       ->envname("BELFRY_SERVER");
   const auto add_file = [&app](const char* name, std::string& file, const char* variable,
                                const char* description) {
     // An empty name must not switch TLS or the login off.
-    const auto check = [](const std::string& text) { return text.empty() ? "no file named" : ""; };
+    const auto check = [](const std::string& text) {
+      return text.empty() ? "the file name is empty" : "";
+    };
     app.add_option(name, file, description)
         ->check(CLI::Validator(check, ""))
         ->envname(variable)
         ->type_name("FILE");
   };
-  add_file("--tls-ca", global.tls_ca, "BELFRY_TLS_CA", "trusted certificates; turns TLS on");
-  add_file("--tls-cert", global.tls_cert, "BELFRY_TLS_CERT", "client certificate");
-  add_file("--tls-key", global.tls_key, "BELFRY_TLS_KEY", "private key of the client certificate");
+  add_file("--tls-ca", global.tls_ca, "BELFRY_TLS_CA", "CA certificates to trust; enables TLS");
+  add_file("--tls-cert", global.tls_cert, "BELFRY_TLS_CERT", "client certificate for mutual TLS");
+  add_file("--tls-key", global.tls_key, "BELFRY_TLS_KEY", "private key for the client certificate");
   options.Add("--user", "NAME", global.user, ParseUser, "log in as this user")
       ->envname("BELFRY_USER");
   add_file(
       "--password-file", global.password_file, "BELFRY_PASSWORD_FILE",
-      "file with the password in its first line, - for standard input; otherwise you are asked");
+      "read the password from the first line of FILE, or - for standard input (default: prompt)");
   add_file("--token-file", global.token_file, "BELFRY_TOKEN_FILE",
-           "file with a token in its first line; read again for each connection");
+           "read a token from the first line of FILE, on every connection");
   options.Add("--timeout", "DUR", global.timeout, ParseDuration,
-              "how long to wait for an answer (10s)");
+              "how long to wait for a response (default 10s)");
   options.AddFlag("--json", global.json, "print one JSON object per line");
 }
 
 Status CheckPub(const PubCommand& pub) {
   if (pub.lines && pub.payload.value_or("-") != "-") {
-    return InvalidArgument("--lines takes the messages from standard input; leave out PAYLOAD");
+    return InvalidArgument("--lines reads messages from standard input; omit PAYLOAD");
   }
   if (pub.lines && pub.count > 1) {
-    return InvalidArgument("--lines and --count exclude each other; leave out one");
+    return InvalidArgument("--lines and --count are mutually exclusive; use only one");
   }
   if (!pub.lines && !pub.payload) {
     return InvalidArgument(
-        "no payload given; write it after the topic, or - or --lines for standard input");
+        "no payload specified; pass it after the topic, or use - or --lines to read standard "
+        "input");
   }
   return Status();
 }
@@ -125,25 +128,27 @@ Status CheckPub(const PubCommand& pub) {
 void AddPub(CLI::App& app, Parsed& parsed) {
   const CommandOptions options(app, parsed, "pub", "publish a message", kPubHelp);
   auto& pub = options.Fill<PubCommand>(CheckPub);
-  options.AddTopic(pub.topic, "the topic", OneTopic("name a single topic"));
+  options.AddTopic(pub.topic, "topic to publish to", OneTopic("specify a single topic"));
   options.Add("PAYLOAD", "TEXT", pub.payload, AsItIs,
-              "the message; - reads it from standard input");
-  CLI::Option* lines = options.AddFlag("--lines", pub.lines, "publish each line of standard input");
-  options.AddFlag("--raw", pub.raw, "with --lines: byte by byte, however the text is saved")
+              "message payload, or - to read it from standard input");
+  CLI::Option* lines =
+      options.AddFlag("--lines", pub.lines, "publish each line of standard input as a message");
+  options.AddFlag("--raw", pub.raw, "with --lines, send the bytes without decoding them as text")
       ->needs(lines);
-  options.AddNumber("--count", pub.count, {uint64_t{1}, kCountMax}, "publish it this many times");
-  options.Add<Words>("--header", "K=V", pub.headers, ParseHeaders, "add a header; may be repeated")
+  options.AddNumber("--count", pub.count, {uint64_t{1}, kCountMax}, "publish the message N times");
+  options.Add<Words>("--header", "K=V", pub.headers, ParseHeaders, "add a header (repeatable)")
       ->allow_extra_args(false);
-  options.Add("--key", "K", pub.key, AsItIs, "key within the topic");
-  options.AddChoice<AckLevel>("--ack", "LEVEL", pub.ack,
-                              {{"none", AckLevel::kNone},
-                               {"accepted", AckLevel::kAccepted},
-                               {"stored", AckLevel::kStored},
-                               {"replicated", AckLevel::kReplicated}},
-                              "wait for: none, accepted (the default), stored, replicated");
+  options.Add("--key", "K", pub.key, AsItIs, "message key");
+  options.AddChoice<AckLevel>(
+      "--ack", "LEVEL", pub.ack,
+      {{"none", AckLevel::kNone},
+       {"accepted", AckLevel::kAccepted},
+       {"stored", AckLevel::kStored},
+       {"replicated", AckLevel::kReplicated}},
+      "acknowledgement to wait for: none, accepted (default), stored or replicated");
 }
 
-constexpr char kSkipDamaged[] = "pass over parts of a log that are damaged";
+constexpr char kSkipDamaged[] = "skip corrupt parts of a log";
 
 void AddKeys(const CommandOptions& options, Words& keys, const char* help) {
   const auto as_they_are = [](const Words& given) { return StatusOr<Words>(given); };
@@ -157,7 +162,8 @@ StatusOr<std::string> ParseGroupName(const std::string& name) {
 
 Status NoGroupStart() {
   return InvalidArgument(
-      "a group cannot begin there; use --from earliest, now, age:2h or time:2026-05-01T12:00:00Z");
+      "invalid start position for a consumer group; use --from earliest, now, age:2h or "
+      "time:2026-05-01T12:00:00Z");
 }
 
 Status CheckGroupStart(const std::optional<Start>& from) {
@@ -190,19 +196,20 @@ auto Milliseconds(bool never) {
 
 CLI::Option* AddExpiry(const CommandOptions& options, GroupSettings& settings) {
   return options.Add("--expire-after", "DUR", settings.expire_after, Milliseconds(true),
-                     "delete the group when it has had no worker for so long (never)");
+                     "delete the group after this long without workers (default: never)");
 }
 
 // Only a topic has offsets.
 Status CheckSub(SubCommand& sub) {
   if (sub.skip_damaged && sub.from) sub.from = sub.from->SkipDamaged();
   if (sub.group && sub.filters.size() > 1) {
-    return InvalidArgument("a group reads one filter; use a wildcard, or a group for each");
+    return InvalidArgument(
+        "a consumer group has a single filter; use a wildcard, or one group per filter");
   }
   if (sub.group) return CheckGroupStart(sub.from);
   if (!sub.keys.empty() && !sub.filters.empty()) {
     if (sub.filters.size() > 1 || sub.filters.front().kind != FilterKind::kLiteral) {
-      return InvalidArgument("--key selects messages of one topic; name one, without wildcards");
+      return InvalidArgument("--key works on a single topic; specify one topic, without wildcards");
     }
     // Only logs are read by key.
     if (!sub.from) sub.from = Start::Now();
@@ -210,16 +217,17 @@ Status CheckSub(SubCommand& sub) {
   if (!sub.from || sub.from->kind() != Start::Kind::kOffset) return Status();
   for (const Filter& filter : sub.filters) {
     if (filter.kind == FilterKind::kLiteral) continue;
-    return InvalidArgument(fmt::format(
-        "--from offset:N is a place in one topic, and '{}' matches many; name one topic, or use "
-        "last:N, time: or age:",
-        TerminalText(filter.text)));
+    return InvalidArgument(
+        fmt::format("--from offset:N applies to a single topic, but '{}' is a pattern; specify one "
+                    "topic, or use last:N, time: or age:",
+                    TerminalText(filter.text)));
   }
   return Status();
 }
 
 void AddSub(CLI::App& app, Parsed& parsed) {
-  const CommandOptions options(app, parsed, "sub", "print messages", kSubHelp);
+  const CommandOptions options(app, parsed, "sub", "subscribe to topics and print their messages",
+                               kSubHelp);
   auto& sub = options.Fill<SubCommand>([&app](SubCommand& given) {
     given.ends_by_time = app.count("--timeout") > 0;
     return CheckSub(given);
@@ -235,7 +243,7 @@ void AddSub(CLI::App& app, Parsed& parsed) {
   // fewer no mistake.
   options
       .Add<Words>("FILTER", "TEXT", sub.filters, parse,
-                  "wildcard: * is one segment, a last > one or more")
+                  "topic or wildcard: * matches one segment, a trailing > matches one or more")
       ->required()
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->expected(kFiltersMax, CLI::detail::expected_max_vector_size)
@@ -243,21 +251,23 @@ void AddSub(CLI::App& app, Parsed& parsed) {
       ->option_text("TEXT ... REQUIRED");
   CLI::Option* from =
       options.Add("--from", "START", sub.from, ParseStart,
-                  "with history, from: now, earliest, state, last:N, offset:N, time:RFC3339, age:DUR");
+                  "replay from: now, earliest, state, last:N, offset:N, time:RFC3339 or age:DUR");
   options.AddFlag("--skip-damaged", sub.skip_damaged, kSkipDamaged)->needs(from);
-  AddKeys(options, sub.keys, "only messages with this key, of one topic with replay; may be repeated");
-  CLI::Option* literal = options.AddFlag("--literal", "FILTER is a topic, as it stands");
-  options.AddFlag("--glob", "FILTER is a pattern with * ? [a-c]")->excludes(literal);
-  options.AddNumber("--count", sub.count, {uint64_t{1}, kCountMax}, "end after this many messages");
+  AddKeys(options, sub.keys,
+          "receive only messages with this key from a single replay topic (repeatable)");
+  CLI::Option* literal = options.AddFlag("--literal", "treat FILTER as a literal topic name");
+  options.AddFlag("--glob", "treat FILTER as a glob pattern with *, ? and [a-c]")
+      ->excludes(literal);
+  options.AddNumber("--count", sub.count, {uint64_t{1}, kCountMax}, "exit after N messages");
   options.AddChoice<OverflowPolicy>(
       "--overflow", "POLICY", sub.overflow,
       {{"drop-oldest", OverflowPolicy::kDropOldest},
        {"drop-newest", OverflowPolicy::kDropNewest},
        {"conflate", OverflowPolicy::kConflate},
        {"disconnect", OverflowPolicy::kDisconnect}},
-      "when too slow: drop-oldest (the default), drop-newest, conflate, disconnect");
+      "slow consumer policy: drop-oldest (default), drop-newest, conflate or disconnect");
   CLI::Option* group = options.Add("--group", "NAME", sub.group, ParseGroupName,
-                                   "share the messages with the other workers of this group");
+                                   "consume as a worker in this consumer group");
   group->excludes("--key", "--literal", "--glob", "--overflow");
   AddExpiry(options, sub.group_settings)->needs(group);
 }
@@ -266,119 +276,130 @@ Status CheckFetch(FetchCommand& fetch) {
   if (fetch.skip_damaged) fetch.from = fetch.from.SkipDamaged();
   const bool offset = fetch.from.kind() == Start::Kind::kOffset;
   if (!offset || fetch.to_offset == 0 || fetch.from.number() <= fetch.to_offset) return Status();
-  return InvalidArgument(fmt::format("--from offset:{} is behind --to offset:{}; exchange them",
+  return InvalidArgument(fmt::format("--from offset:{} is after --to offset:{}; swap them",
                                      fetch.from.number(), fetch.to_offset));
 }
 
 void AddFetch(CLI::App& app, Parsed& parsed) {
-  const CommandOptions options(app, parsed, "fetch", "print a topic's history", kFetchHelp);
+  const CommandOptions options(app, parsed, "fetch", "print the stored messages of a replay topic",
+                               kFetchHelp);
   auto& fetch = options.Fill<FetchCommand>(CheckFetch);
-  options.AddTopic(fetch.topic, "the topic",
-                   OneTopic("read several with: belfry sub FILTER --from"));
-  options.Add("--from", "START", fetch.from, ParseStart,
-              "earliest (the default), state, last:N, offset:N, time:RFC3339, age:DUR, now");
-  AddKeys(options, fetch.keys, "only messages with this key; may be repeated");
+  options.AddTopic(fetch.topic, "replay topic to read",
+                   OneTopic("to read several topics, use belfry sub FILTER --from"));
+  options.Add(
+      "--from", "START", fetch.from, ParseStart,
+      "start at: earliest (default), state, last:N, offset:N, time:RFC3339, age:DUR or now");
+  AddKeys(options, fetch.keys, "print only messages with this key (repeatable)");
   options.AddFlag("--skip-damaged", fetch.skip_damaged, kSkipDamaged);
-  options.Add("--to", "END", fetch.to_offset, ParseEnd, "stop before this offset: offset:N");
-  options.AddNumber("--count", fetch.count, {uint64_t{1}, kFetchCountMax},
-                    "end after this many messages");
+  options.Add("--to", "END", fetch.to_offset, ParseEnd,
+              "stop before this offset, written as offset:N");
+  options.AddNumber("--count", fetch.count, {uint64_t{1}, kFetchCountMax}, "exit after N messages");
 }
 
 Status CheckPut(const PutCommand& put) {
   if (put.value.has_value() + put.add.has_value() + put.remove != 1) {
-    return InvalidArgument("give either VALUE, --add or --remove; see belfry put --help");
+    return InvalidArgument(
+        "specify exactly one of VALUE, --add and --remove; see belfry put --help");
   }
   if (put.remove && put.options.ttl.count() != 0) {
-    return InvalidArgument("--ttl has no meaning with --remove; leave out one");
+    return InvalidArgument("--ttl and --remove are mutually exclusive; use only one");
   }
   return Status();
 }
 
 void AddPut(CLI::App& app, Parsed& parsed) {
-  const CommandOptions options(app, parsed, "put", "set the value of a key", kPutHelp);
+  const CommandOptions options(app, parsed, "put", "set, increment or remove a key-value entry",
+                               kPutHelp);
   auto& put = options.Fill<PutCommand>(CheckPut);
-  options.AddTopic(put.topic, "the topic", OneTopic("name a single topic"));
-  options.Add("KEY", "TEXT", put.key, AsItIs, "the key")->required();
-  options.Add("VALUE", "TEXT", put.value, AsItIs, "its value; - reads it from standard input");
+  options.AddTopic(put.topic, "topic that holds the key-value store",
+                   OneTopic("specify a single topic"));
+  options.Add("KEY", "TEXT", put.key, AsItIs, "key to write")->required();
+  options.Add("VALUE", "TEXT", put.value, AsItIs, "new value, or - to read it from standard input");
   options.Add("--add", "N", put.add, ParseAddend,
-              "add to the value, a whole number, and print the sum");
-  options.AddFlag("--remove", put.remove, "remove the value");
+              "add the integer N to the value and print the result");
+  options.AddFlag("--remove", put.remove, "remove the entry");
   options.Add("--ttl", "DUR", put.options.ttl, Milliseconds(false),
-              "remove the value after this time");
+              "expire the entry after this time");
   CLI::Option* absent =
-      options.AddFlag("--if-absent", put.options.if_absent, "only if the key has no value");
+      options.AddFlag("--if-absent", put.options.if_absent, "write only if the key does not exist");
   options
       .Add("--if", "ID", put.options.if_value, ParseValueId,
-           "only if the value still is the one with this id")
+           "write only if the current value has this id (compare-and-set)")
       ->excludes(absent);
   options
-      .Add<Words>("--header", "K=V", put.options.headers, ParseHeaders,
-                  "add a header; may be repeated")
+      .Add<Words>("--header", "K=V", put.options.headers, ParseHeaders, "add a header (repeatable)")
       ->allow_extra_args(false);
 }
 
 void AddGet(CLI::App& app, Parsed& parsed) {
-  const CommandOptions options(app, parsed, "get", "print the values of keys", kGetHelp);
+  const CommandOptions options(app, parsed, "get", "read key-value entries", kGetHelp);
   auto& get = options.Fill<GetCommand>([](GetCommand& given) {
     return given.key && given.count
-               ? InvalidArgument("--count counts all keys that have a value; leave out KEY")
+               ? InvalidArgument("--count counts all entries in the topic; omit KEY")
                : Status();
   });
-  options.AddTopic(get.topic, "the topic",
-                   OneTopic("read several with: belfry sub FILTER --from state"));
-  options.Add("KEY", "TEXT", get.key, AsItIs, "only the value of this key");
-  options.AddFlag("--count", get.count, "print how many keys have a value");
+  options.AddTopic(get.topic, "topic that holds the key-value store",
+                   OneTopic("to read several topics, use belfry sub FILTER --from state"));
+  options.Add("KEY", "TEXT", get.key, AsItIs, "key to read (default: all keys)");
+  options.AddFlag("--count", get.count, "print only the number of entries");
 }
 
 void AddPresence(CLI::App& app, Parsed& parsed) {
-  const CommandOptions list(app, parsed, "members", "print who is in a topic", kMembersHelp);
+  const CommandOptions list(app, parsed, "members", "list the members present in a topic",
+                            kMembersHelp);
   auto& members = list.Fill<MembersCommand>();
-  list.AddTopic(members.topic, "the topic", OneTopic("name a single topic"));
-  list.AddFlag("--watch", members.watch, "go on with each join and leave, until Ctrl-C");
-  list.AddFlag("--count", members.count, "print only how many there are");
+  list.AddTopic(members.topic, "topic whose members to list", OneTopic("specify a single topic"));
+  list.AddFlag("--watch", members.watch, "keep printing joins and leaves until you press Ctrl-C");
+  list.AddFlag("--count", members.count, "print only the number of members");
 
-  const CommandOptions options(app, parsed, "join", "be a member of a topic", kJoinHelp);
+  const CommandOptions options(app, parsed, "join", "join a topic as a member", kJoinHelp);
   auto& join = options.Fill<JoinCommand>([](JoinCommand& given) {
     if (given.member.empty()) return InvalidArgument("MEMBER is empty; give the member a name");
     const bool valid =
         given.leave_after >= std::chrono::seconds(1) && given.leave_after <= std::chrono::hours(1);
     return valid ? Status() : InvalidArgument("--leave-after is out of range; use 1s to 1h");
   });
-  options.AddTopic(join.topic, "the topic", OneTopic("name a single topic"));
-  options.Add("MEMBER", "TEXT", join.member, AsItIs, "its name")->required();
-  options.Add("DATA", "TEXT", join.data, AsItIs, "what others see of it ({})");
+  options.AddTopic(join.topic, "topic to join", OneTopic("specify a single topic"));
+  options.Add("MEMBER", "TEXT", join.member, AsItIs, "member name")->required();
+  options.Add("DATA", "TEXT", join.data, AsItIs,
+              "member data that other clients can see (default {})");
   options.Add("--leave-after", "DUR", join.leave_after, ParseDuration,
-              "leave so long after this command has lost its connection (10s)");
+              "how long the member stays after the connection is lost (default 10s)");
 }
 
 void AddRequests(CLI::App& app, Parsed& parsed) {
-  const CommandOptions ask(app, parsed, "request", "ask, and print the reply", kRequestHelp);
+  const CommandOptions ask(app, parsed, "request", "send a request and print the reply",
+                           kRequestHelp);
   auto& request = ask.Fill<RequestCommand>([](RequestCommand& given) {
     return given.all && given.options.replies != 1
-               ? InvalidArgument("--all and --replies exclude each other; leave out one")
+               ? InvalidArgument("--all and --replies are mutually exclusive; use only one")
                : Status();
   });
-  ask.AddTopic(request.topic, "the topic", OneTopic("name a single topic"));
-  ask.Add("PAYLOAD", "TEXT", request.payload, AsItIs, "the request; - reads standard input");
-  ask.Add("--key", "K", request.options.key, AsItIs, "ask the clients that hold this key");
+  ask.AddTopic(request.topic, "topic to send the request to", OneTopic("specify a single topic"));
+  ask.Add("PAYLOAD", "TEXT", request.payload, AsItIs,
+          "request payload, or - to read it from standard input");
+  ask.Add("--key", "K", request.options.key, AsItIs,
+          "send the request to the clients that hold this ephemeral key");
   ask.AddNumber("--replies", request.options.replies, {uint64_t{1}, kCountMax},
-                "wait for this many replies (1)");
-  ask.AddFlag("--all", request.all, "wait for a reply of each subscriber");
+                "wait for N replies (default 1)");
+  ask.AddFlag("--all", request.all, "wait for a reply from every subscriber");
   ask.Add<Words>("--header", "K=V", request.options.headers, ParseHeaders,
-                 "add a header; may be repeated")
+                 "add a header (repeatable)")
       ->allow_extra_args(false);
 
-  const CommandOptions options(app, parsed, "reply", "answer requests", kReplyHelp);
+  const CommandOptions options(app, parsed, "reply", "reply to requests", kReplyHelp);
   auto& reply = options.Fill<ReplyCommand>();
   const auto parse = [](const std::string& text) -> StatusOr<std::string> {
     const auto filters = ParseFilters({text}, FilterKind::kWildcard);
     if (!filters.ok()) return filters.status();
     return text;
   };
-  options.Add("FILTER", "TEXT", reply.filter, parse, "a topic, or a wildcard")->required();
-  options.Add("PAYLOAD", "TEXT", reply.payload, AsItIs, "the reply; without it, the request's");
+  options.Add("FILTER", "TEXT", reply.filter, parse, "topic or wildcard to receive requests on")
+      ->required();
+  options.Add("PAYLOAD", "TEXT", reply.payload, AsItIs,
+              "reply payload (default: echo the request)");
   options.Add("--group", "NAME", reply.group, ParseGroupName,
-              "each request goes to only one worker of this group");
+              "join this consumer group, so that only one worker gets each request");
 }
 
 Status CheckGroupSet(const GroupCommand& set) {
@@ -392,77 +413,82 @@ Status CheckGroupSet(const GroupCommand& set) {
 
 void AddGroupSettings(const CommandOptions& options, GroupSettings& settings) {
   options.Add("--deadline", "DUR", settings.deadline, Milliseconds(false),
-              "a message that is not done after this time comes again (30s)");
-  options.AddNumber("--tries", settings.tries, {uint32_t{0}, UINT32_MAX},
-                    "then a message goes to the dead letters (5); 0 for no limit");
+              "redeliver messages that are not acknowledged within this time (default 30s)");
+  options.AddNumber(
+      "--tries", settings.tries, {uint32_t{0}, UINT32_MAX},
+      "delivery attempts before a message is dead-lettered (default 5; 0 for no limit)");
   options.Add("--backoff", "DUR", settings.backoff, Milliseconds(true),
-              "pause before the second try; doubles with each further one (1s)");
+              "wait before the first redelivery; doubles with each attempt (default 1s)");
   const auto parse_topic = [](const std::string& text) -> StatusOr<std::string> {
     if (LooksLikeFilter(text))
-      return InvalidArgument("--dead-letter is a filter; name a single topic");
+      return InvalidArgument("--dead-letter cannot be a filter; specify a single topic");
     return ParseTopic(text, /*literal=*/true, "");
   };
   options.Add("--dead-letter", "TOPIC", settings.dead_letter, parse_topic,
-              "a topic with replay (belfry.dead.NAME)");
+              "replay topic for dead letters (default belfry.dead.NAME)");
   options.AddChoice<bool>("--order", "HOW", settings.order_by_key, {{"key", true}, {"none", false}},
-                          "key: one message of each topic and key at a time; none (the default)");
+                          "key (one message in flight per topic and key) or none (default)");
   AddExpiry(options, settings);
 }
 
 void AddWorkerGroups(CLI::App& app, Parsed& parsed) {
   using Action = GroupCommand::Action;
-  CommandOptions(app, parsed, "groups", "list groups of workers and their lag", kGroupsHelp)
+  CommandOptions(app, parsed, "groups", "list consumer groups and their lag", kGroupsHelp)
       .Fill<GroupsCommand>();
-  CLI::App* group = AddGroup(app, "group", "one group of workers", kGroupHelp);
+  CLI::App* group = AddGroup(app, "group", "manage a consumer group", kGroupHelp);
   const auto fill = [](const CommandOptions& options, Action action,
                        const std::function<Status(GroupCommand&)>& check) -> GroupCommand& {
     auto& command = options.Fill<GroupCommand>(check);
     command.action = action;
-    options.Add("NAME", "TEXT", command.group, ParseGroupName, "the group")->required();
+    options.Add("NAME", "TEXT", command.group, ParseGroupName, "consumer group name")->required();
     return command;
   };
-  fill({*group, parsed, "show", "show its lag, settings and workers", kGroupShowHelp},
-       Action::kShow, nullptr);
+  fill(
+      {*group, parsed, "show", "show a consumer group's lag, settings and workers", kGroupShowHelp},
+      Action::kShow, nullptr);
 
-  const CommandOptions set(*group, parsed, "set", "change its settings, or create it",
+  const CommandOptions set(*group, parsed, "set", "create a consumer group or change its settings",
                            kGroupSetHelp);
   GroupCommand& changed = fill(set, Action::kSet, CheckGroupSet);
-  CLI::Option* filter =
-      set.Add("--filter", "FILTER", changed.filter, ParseWildcard, "the topics of a new group");
+  CLI::Option* filter = set.Add("--filter", "FILTER", changed.filter, ParseWildcard,
+                                "topics that a new group consumes");
   set.Add("--from", "START", changed.from, ParseGroupStart,
-          "where a new group begins: earliest (the default), now, time:RFC3339, age:DUR")
+          "start position of a new group: earliest (default), now, time:RFC3339 or age:DUR")
       ->needs(filter);
   AddGroupSettings(set, changed.settings);
   set.AddFlag("--skip-damaged", changed.skip_damaged, kSkipDamaged);
 
-  const CommandOptions replay(*group, parsed, "replay", "begin again, from a time",
+  const CommandOptions replay(*group, parsed, "replay", "reset a consumer group to a point in time",
                               kGroupReplayHelp);
   GroupCommand& again = fill(replay, Action::kReplay, nullptr);
   replay
-      .Add("--from", "START", again.from, ParseGroupStart, "earliest, now, time:RFC3339, age:DUR")
+      .Add("--from", "START", again.from, ParseGroupStart,
+           "new position: earliest, now, time:RFC3339 or age:DUR")
       ->required();
-  replay.AddFlag("--yes", again.yes, "do not ask");
+  replay.AddFlag("--yes", again.yes, "skip the confirmation prompt");
 
-  const CommandOptions erase(*group, parsed, "delete", "delete it", kGroupDeleteHelp);
-  erase.AddFlag("--yes", fill(erase, Action::kDelete, nullptr).yes, "do not ask");
+  const CommandOptions erase(*group, parsed, "delete", "delete a consumer group", kGroupDeleteHelp);
+  erase.AddFlag("--yes", fill(erase, Action::kDelete, nullptr).yes, "skip the confirmation prompt");
 }
 
 Status CheckTopicSet(const TopicSetCommand& set) {
   const bool any = set.replay || set.durability || set.retain_age || set.retain_bytes ||
                    set.retain_messages || set.replicas || set.keys;
   if (any && set.reset) {
-    return InvalidArgument("--reset takes no settings; give one or the other");
+    return InvalidArgument("--reset cannot be combined with settings; use one or the other");
   }
   if (!any && !set.reset) {
     return InvalidArgument(
-        "nothing to set; give --replay, --durability, --retain-age, --retain-bytes, "
-        "--retain-messages, --replicas, --keys or --reset (a topic need not be created)");
+        "nothing to set; pass --replay, --durability, --retain-age, --retain-bytes, "
+        "--retain-messages, --replicas, --keys or --reset (you do not need to create topics)");
   }
   return Status();
 }
 
 void AddTopicSet(CLI::App& app, CLI::App& topic, Parsed& parsed) {
-  const CommandOptions options(topic, parsed, "set", "change what it keeps", kTopicSetHelp);
+  const CommandOptions options(topic, parsed, "set",
+                               "change a topic's replay, retention and replication settings",
+                               kTopicSetHelp);
   auto& set = options.Fill<TopicSetCommand>([&app, &parsed](TopicSetCommand& given) {
     if (app.count("--timeout") > 0) given.at_most = parsed.invocation.global.timeout;
     return CheckTopicSet(given);
@@ -473,129 +499,137 @@ void AddTopicSet(CLI::App& app, CLI::App& topic, Parsed& parsed) {
     DoubtWildcard(parsed, text);
     return ParseWildcard(text);
   };
-  CLI::Option* literal = options.AddTopic(set.topic, "the topic; with --wildcard a filter", parse);
+  CLI::Option* literal =
+      options.AddTopic(set.topic, "topic to change, or a filter with --wildcard", parse);
   options
       .AddFlag("--wildcard", set.wildcard,
-               "TOPIC is a filter, for all topics that match; the default if it has * or >")
+               "apply to all topics that match TOPIC (default if TOPIC contains * or >)")
       ->excludes(literal);
   options.AddChoice<ReplayKind>(
       "--replay", "WHERE", set.replay,
       {{"none", ReplayKind::kNone}, {"memory", ReplayKind::kMemory}, {"disk", ReplayKind::kDisk}},
-      "where to keep messages: none, memory, disk");
+      "where to store messages for replay: none, memory or disk");
   options.AddChoice<Durability>("--durability", "HOW", set.durability,
                                 {{"sync", Durability::kSync}, {"async", Durability::kAsync}},
-                                "for disk: sync, async");
+                                "durability of a persistent topic: sync or async");
   options.Add("--retain-age", "DUR", set.retain_age, ParseRetainAge,
-              "how long to keep messages, or none for no limit");
+              "maximum age of stored messages, or none for no limit");
   options.Add("--retain-bytes", "SIZE", set.retain_bytes, ParseRetainBytes,
-              "how many bytes to keep, or none for no limit");
+              "maximum size of stored messages, or none for no limit");
   options.Add("--retain-messages", "N", set.retain_messages, ParseRetainMessages,
-              "how many messages to keep, or none for no limit");
-  options.Add("--replicas", "N", set.replicas, ParseReplicas,
-              "how many nodes keep a copy: 1, 3 or 5");
+              "maximum number of stored messages, or none for no limit");
+  options.Add("--replicas", "N", set.replicas, ParseReplicas, "replication factor: 1, 3 or 5");
   options.Add("--keys", "N", set.keys, ParseKeys,
-              "how many keys may have a value (their latest message), or none");
+              "maximum number of keys in the topic's key-value store, or none to disable it");
   options.AddFlag("--reset", set.reset,
-                  "remove these settings; the configuration file applies again");
-  options.AddFlag("--yes", set.yes, "do not ask before a log is deleted");
+                  "remove these settings and revert to the configuration file");
+  options.AddFlag("--yes", set.yes, "delete stored messages without asking for confirmation");
 }
 
 void AddTopics(CLI::App& app, Parsed& parsed) {
-  const CommandOptions list(app, parsed, "topics",
-                            "list topics in use and topics that keep messages", kTopicsHelp);
+  const CommandOptions list(app, parsed, "topics", "list active topics and replay topics",
+                            kTopicsHelp);
   const auto parse = [&parsed](const std::string& filter) {
     DoubtWildcard(parsed, filter);
     return ParseWildcard(filter);
   };
   auto& topics = list.Fill<TopicsCommand>();
-  list.Add("FILTER", "TEXT", topics.filter, parse, "only topics that match this wildcard filter");
+  list.Add("FILTER", "TEXT", topics.filter, parse,
+           "list only topics that match this wildcard filter");
   list.AddFlag("--local", topics.local, kLocal);
-  CLI::App* topic = AddGroup(app, "topic", "one topic", kTopicHelp);
+  CLI::App* topic = AddGroup(app, "topic", "manage a topic", kTopicHelp);
   const CommandOptions show(*topic, parsed, "show",
-                            "show its subscribers, traffic and stored messages", kTopicShowHelp);
-  show.AddTopic(show.Fill<TopicShowCommand>().topic, "the topic", ParseShownTopic);
+                            "show a topic's subscribers, traffic and stored messages",
+                            kTopicShowHelp);
+  show.AddTopic(show.Fill<TopicShowCommand>().topic, "topic to show", ParseShownTopic);
   AddTopicSet(app, *topic, parsed);
-  const CommandOptions erase(*topic, parsed, "delete", "delete the messages it keeps",
-                             kTopicDeleteHelp);
+  const CommandOptions erase(*topic, parsed, "delete",
+                             "delete a topic's stored messages and settings", kTopicDeleteHelp);
   auto& erased = erase.Fill<TopicDeleteCommand>();
-  erase.AddTopic(erased.topic, "the topic", OneTopic("delete one after the other"));
-  erase.AddFlag("--yes", erased.yes, "do not ask");
+  erase.AddTopic(erased.topic, "topic to delete", OneTopic("delete topics one at a time"));
+  erase.AddFlag("--yes", erased.yes, "skip the confirmation prompt");
 }
 
 void AddSessions(CLI::App& app, Parsed& parsed) {
   const CommandOptions list(app, parsed, "sessions",
-                            "list connected clients, their queues and losses", kSessionsHelp);
+                            "list client sessions with their queues and lost messages",
+                            kSessionsHelp);
   auto& sessions = list.Fill<SessionsCommand>();
-  list.AddFlag("--slow", sessions.slow_only, "only clients that do not keep up");
+  list.AddFlag("--slow", sessions.slow_only, "list only slow consumers");
   list.AddFlag("--local", sessions.local, kLocal);
-  CLI::App* session = AddGroup(app, "session", "one session", kSessionHelp);
+  CLI::App* session = AddGroup(app, "session", "manage a client session", kSessionHelp);
   const auto add_id = [](const CommandOptions& options, std::string& id) {
-    options.Add("ID", "TEXT", id, ParseSessionId, "an id from belfry sessions")->required();
+    options.Add("ID", "TEXT", id, ParseSessionId, "session id, as shown by belfry sessions")
+        ->required();
   };
-  const CommandOptions show(*session, parsed, "show", "show its details", kSessionShowHelp);
+  const CommandOptions show(*session, parsed, "show", "show the details of a session",
+                            kSessionShowHelp);
   add_id(show, show.Fill<SessionShowCommand>().session_id);
-  const CommandOptions kick(*session, parsed, "kick", "end it", kSessionKickHelp);
+  const CommandOptions kick(*session, parsed, "kick", "end a session and disconnect its client",
+                            kSessionKickHelp);
   add_id(kick, kick.Fill<SessionKickCommand>().session_id);
 }
 
 void AddNodes(CLI::App& app, Parsed& parsed) {
-  CommandOptions(app, parsed, "status", "show the state of the node", kStatusHelp)
+  CommandOptions(app, parsed, "status", "show the status of a node", kStatusHelp)
       .Fill<StatusCommand>();
   CLI::App* cluster = AddCommand(
-      app, "cluster", "show the nodes of the cluster and the links between them", kClusterHelp);
+      app, "cluster", "show the cluster's nodes and the links between them", kClusterHelp);
   cluster->callback([&app, &parsed, cluster] {
     parsed.invocation.global.timeout_given = app.count("--timeout") > 0;
     // Those below it have said what they are.
     if (cluster->get_subcommands().empty()) parsed.invocation.command = ClusterCommand();
   });
   const auto add_id = [](const CommandOptions& options, std::string& id) {
-    options.Add("ID", "TEXT", id, AsItIs, "a node from belfry cluster")->required();
+    options.Add("ID", "TEXT", id, AsItIs, "node id, as shown by belfry cluster")->required();
   };
   const CommandOptions replace(*cluster, parsed, "replace",
-                               "wait until a node with a new disk has all messages again",
+                               "wait until a node with a new disk has rebuilt its replicas",
                                kClusterReplaceHelp);
   add_id(replace, replace.Fill<ClusterReplaceCommand>().node_id);
-  const CommandOptions added(*cluster, parsed, "add", "let another node keep copies of topics",
+  const CommandOptions added(*cluster, parsed, "add", "add nodes and move replicas to them",
                              kClusterAddHelp);
   const auto add_ids = [](const CommandOptions& options, std::vector<std::string>& ids) {
     const auto parse = [](const Words& words) -> StatusOr<Words> { return words; };
-    options.Add<Words>("ID", "TEXT", ids, parse, "one or more nodes from belfry cluster")
+    options
+        .Add<Words>("ID", "TEXT", ids, parse, "one or more node ids, as shown by belfry cluster")
         ->required();
   };
   add_ids(added, added.Fill<ClusterChangeCommand>().node_ids);
-  const CommandOptions removed(*cluster, parsed, "remove", "move its copies to the other nodes",
+  const CommandOptions removed(*cluster, parsed, "remove",
+                               "remove nodes and move their replicas to the other nodes",
                                kClusterRemoveHelp);
   auto& removal = removed.Fill<ClusterChangeCommand>();
   removal.remove = true;
   add_ids(removed, removal.node_ids);
-  const CommandOptions copies(*cluster, parsed, "copies", "say how many copies topics on disk have",
+  const CommandOptions copies(*cluster, parsed, "copies",
+                              "set the default replication factor for persistent topics",
                               kClusterCopiesHelp);
   copies
       .Add("N", "1|3|5", copies.Fill<ClusterCopiesCommand>().copies, ParseReplicas,
-           "1, 3 or 5, each on a node of its own")
+           "replication factor: 1, 3 or 5; each replica is on a different node")
       ->required();
-  const CommandOptions confirm(*cluster, parsed, "confirm-format", "the same as copies 3",
-                               kClusterConfirmHelp);
+  const CommandOptions confirm(*cluster, parsed, "confirm-format",
+                               "same as belfry cluster replicas 3", kClusterConfirmHelp);
   confirm.Fill<ClusterCopiesCommand>();
   const CommandOptions balance(*cluster, parsed, "balance",
-                               "wait until copies and leaders are spread over the nodes",
+                               "wait until replicas and leaders are balanced across the nodes",
                                kClusterBalanceHelp);
   balance.AddFlag("--dry-run", balance.Fill<ClusterBalanceCommand>().dry_run,
-                  "only show what still has to move");
-  const CommandOptions recover(*cluster, parsed, "recover",
-                               "save topics that have lost a majority of their copies",
+                  "show the remaining moves without waiting");
+  const CommandOptions recover(*cluster, parsed, "recover", "recover topics that have lost quorum",
                                kClusterRecoverHelp);
   auto& recovery = recover.Fill<ClusterRecoverCommand>();
-  recover.AddFlag("--yes", recovery.yes, "do not ask");
+  recover.AddFlag("--yes", recovery.yes, "skip the confirmation prompt");
   recover.AddFlag("--begin-empty", recovery.begin_empty,
-                  "also topics of which no copy is left: they begin again without messages");
-  CLI::App* node = AddGroup(app, "node", "one node of the cluster", kNodeHelp);
-  const CommandOptions show(*node, parsed, "show", "show its state and links", kNodeShowHelp);
+                  "also recover topics with no surviving replica, as empty topics");
+  CLI::App* node = AddGroup(app, "node", "manage a node", kNodeHelp);
+  const CommandOptions show(*node, parsed, "show", "show a node's status and links", kNodeShowHelp);
   add_id(show, show.Fill<NodeShowCommand>().node_id);
-  const CommandOptions drain(*node, parsed, "drain", "send its clients to the other nodes",
+  const CommandOptions drain(*node, parsed, "drain", "move a node's clients to the other nodes",
                              kNodeDrainHelp);
   add_id(drain, drain.Fill<NodeDrainCommand>().node_id);
-  const CommandOptions undrain(*node, parsed, "undrain", "let it serve clients again",
+  const CommandOptions undrain(*node, parsed, "undrain", "let a drained node accept clients again",
                                kNodeUndrainHelp);
   auto& undrained = undrain.Fill<NodeDrainCommand>();
   undrained.undrain = true;
@@ -607,26 +641,28 @@ void AddWait(CLI::App& app, Parsed& parsed) {
   const auto parse = [options](const std::string& text) {
     auto wanted = ParseTopicCount(text);
     if (!wanted.ok()) return wanted;
-    const auto topic =
-        ParseTopic(wanted->topic, options.IsOn("--literal"),
-                   "name a topic that it matches: every subscription counts that matches");
+    const auto topic = ParseTopic(
+        wanted->topic, options.IsOn("--literal"),
+        "specify a topic that the filter matches, since every matching subscription is counted");
     return topic.ok() ? wanted : topic.status();
   };
   auto& wait = options.Fill<WaitCommand>();
   CLI::Option* subscribers = options.Add("--subscribers", "TOPIC=N", wait.subscribers, parse,
-                                         "until a topic has N subscribers");
+                                         "wait until TOPIC has N subscribers");
   options
-      .AddFlag("--copies", wait.copies, "also until no node of the cluster lacks copies of topics")
+      .AddFlag("--copies", wait.copies, "also wait until the replicas on every node are in sync")
       ->excludes(subscribers);
-  options.AddFlag("--literal", "treat TOPIC literally, also with * or >");
+  options.AddFlag("--literal", "treat TOPIC as a literal name, even if it contains * or >");
 }
 
 void AddTop(CLI::App& app, Parsed& parsed) {
-  const CommandOptions options(
-      app, parsed, "top", "watch rates, the busiest topics and the slowest sessions", kTopHelp);
+  const CommandOptions options(app, parsed, "top",
+                               "monitor message rates, the busiest topics and the slowest sessions",
+                               kTopHelp);
   auto& top = options.Fill<TopCommand>();
-  options.Add("--interval", "DUR", top.interval, ParseInterval, "time between updates (1s)");
-  options.AddNumber("--count", top.count, {uint64_t{1}, kCountMax}, "end after this many updates");
+  options.Add("--interval", "DUR", top.interval, ParseInterval,
+              "time between updates (default 1s)");
+  options.AddNumber("--count", top.count, {uint64_t{1}, kCountMax}, "exit after N updates");
 }
 
 StatusOr<Duration> FromSeconds(double seconds) {
@@ -637,44 +673,50 @@ void AddLoad(const CommandOptions& options, BenchCommand::Kind kind, uint32_t su
   auto& bench = options.Fill<BenchCommand>();
   bench.kind = kind;
   bench.subscribers = subscribers;
-  options.AddNumber("--publishers", bench.publishers, {1, 1000}, "publishing clients (1)");
+  options.AddNumber("--publishers", bench.publishers, {1, 1000},
+                    "number of publishers (default 1)");
   options.AddNumber("--subscribers", bench.subscribers, {1, 10000},
-                    fmt::format("subscribing clients ({})", subscribers));
-  options.AddNumber("--topics", bench.topics, {1, 1000000}, "topics (1)");
+                    fmt::format("number of subscribers (default {})", subscribers));
+  options.AddNumber("--topics", bench.topics, {1, 1000000}, "number of topics (default 1)");
   options.Add("--size", "BYTES", bench.payload_bytes, ParsePayloadBytes,
-              "bytes of a payload (128)");
-  options.Add("--rate", "N|max", bench.rate, ParseRate, "messages a second in total, or max");
-  options.Add<double>("--seconds", "S", bench.measured, FromSeconds, "how long to measure (5)")
+              "payload size in bytes (default 128)");
+  options.Add("--rate", "N|max", bench.rate, ParseRate, "total messages per second, or max");
+  options
+      .Add<double>("--seconds", "S", bench.measured, FromSeconds,
+                   "duration of the measurement in seconds (default 5)")
       ->check(CLI::Range(0.1, 86400.0));
   options
       .Add<double>("--warmup", "S", bench.warmup, FromSeconds,
-                   "how long to publish before that (1)")
+                   "duration of the warm-up in seconds (default 1)")
       ->check(CLI::Range(0.0, 3600.0));
 }
 
 void AddReplayBench(CLI::App& group, Parsed& parsed) {
   const CommandOptions options(group, parsed, "replay",
-                               "measure storing messages, then reading them", kReplayBenchHelp);
+                               "measure write and read throughput of a replay topic",
+                               kReplayBenchHelp);
   auto& bench = options.Fill<ReplayBenchCommand>();
   bench::ReplayLoad& load = bench.load;
   options.AddNumber("--messages", load.messages, {uint64_t{1}, uint64_t{1} << 40},
-                    "of all publishers together (100000)");
-  options.Add("--size", "BYTES", load.payload_bytes, ParsePayloadBytes, "bytes of a payload (128)");
-  options.AddNumber("--publishers", load.publishers, {1, 1000}, "publishing clients (1)");
-  options.AddNumber("--readers", load.readers, {0, 10000}, "clients that read everything (1)");
+                    "total messages across all publishers (default 100000)");
+  options.Add("--size", "BYTES", load.payload_bytes, ParsePayloadBytes,
+              "payload size in bytes (default 128)");
+  options.AddNumber("--publishers", load.publishers, {1, 1000}, "number of publishers (default 1)");
+  options.AddNumber("--readers", load.readers, {0, 10000},
+                    "number of readers, each reading the whole topic (default 1)");
   options.AddNumber("--window", load.window, {uint64_t{1}, uint64_t{1} << 20},
-                    "messages without an outcome at a time (8192)");
+                    "maximum number of publishes in flight (default 8192)");
   options.AddChoice<bool>("--ack", "LEVEL", load.stored, {{"stored", true}, {"accepted", false}},
-                          "what an outcome waits for: stored, accepted");
+                          "acknowledgement to wait for: stored (default) or accepted");
   options.Add("--topic-prefix", "PREFIX", bench.topic_prefix, ParseTopicPrefix,
-              "a topic of its own below it (belfry.bench)");
+              "prefix of the temporary topic (default belfry.bench)");
 }
 
 void AddBench(CLI::App& app, Parsed& parsed) {
-  CLI::App* bench = AddGroup(app, "bench", "put a running broker under load", kBenchHelp);
-  AddLoad({*bench, parsed, "fanout", "measure deliveries per second and their delay", kFanoutHelp},
+  CLI::App* bench = AddGroup(app, "bench", "benchmark a running broker", kBenchHelp);
+  AddLoad({*bench, parsed, "fanout", "measure fan-out throughput and latency", kFanoutHelp},
           BenchCommand::Kind::kFanout, 10);
-  AddLoad({*bench, parsed, "latency", "measure the delay of single messages", kLatencyHelp},
+  AddLoad({*bench, parsed, "latency", "measure the latency of individual messages", kLatencyHelp},
           BenchCommand::Kind::kLatency, 1);
   AddReplayBench(*bench, parsed);
 }
@@ -682,53 +724,56 @@ void AddBench(CLI::App& app, Parsed& parsed) {
 Status CheckRestore(const RestoreCommand& restore) {
   if (restore.data_dir.empty() == restore.filter.empty()) {
     return InvalidArgument(
-        "give either DATA_DIR, for all topics, or --topic, for some of a running broker");
+        "specify either DATA_DIR to restore everything, or --topic to restore topics to a running "
+        "broker");
   }
   return Status();
 }
 
 void AddBackup(CLI::App& app, Parsed& parsed) {
-  const CommandOptions backup(app, parsed, "backup", "copy the topics that are kept on disk",
-                              kBackupHelp);
+  const CommandOptions backup(app, parsed, "backup", "back up persistent topics", kBackupHelp);
   auto& to = backup.Fill<BackupCommand>();
-  backup.Add("FOLDER", "FOLDER", to.folder, ParseFolder, "a new folder on this machine")
-      ->required();
-  backup.AddFlag("--local", to.local, "only topics that this node alone keeps");
-  const CommandOptions restore(app, parsed, "restore", "create a data directory from a backup, or bring topics back",
+  backup.Add("DIR", "DIR", to.folder, ParseFolder, "new directory on this machine")->required();
+  backup.AddFlag("--local", to.local, "back up only the unreplicated topics of this node");
+  const CommandOptions restore(app, parsed, "restore",
+                               "restore a data directory or individual topics from a backup",
                                kRestoreHelp);
   auto& from = restore.Fill<RestoreCommand>(CheckRestore);
-  restore.Add("BACKUP", "FOLDER", from.backup, ParseFolder, "a folder written by belfry backup")
+  restore.Add("BACKUP", "DIR", from.backup, ParseFolder, "directory created by belfry backup")
       ->required();
-  restore.Add("DATA_DIR", "FOLDER", from.data_dir, ParseFolder, "the new data directory");
+  restore.Add("DATA_DIR", "DIR", from.data_dir, ParseFolder, "data directory to create");
   CLI::Option* const topic =
       restore.Add("--topic", "FILTER", from.filter, ParseWildcard,
-                  "publish the messages of these topics to a running broker instead");
+                  "republish the matching topics to a running broker instead");
   restore
-      .AddFlag("--append", from.append, "with --topic: also to topics that have new messages")
+      .AddFlag("--append", from.append,
+               "with --topic, also restore to topics that have newer messages")
       ->needs(topic);
 }
 
 StatusOr<CanCommand> ParseCan(const Words& words) {
-  if (words.size() < 2) return InvalidArgument("give a right and a topic; see belfry can --help");
+  if (words.size() < 2)
+    return InvalidArgument("specify a permission and a topic; see belfry can --help");
   CanCommand can;
   can.topic = words.back();
   can.right = words[words.size() - 2];
   if (words.size() > 2) can.user = words.front();
   if (RightOf(can.right)) return can;
-  return InvalidArgument(fmt::format("'{}' is no right; use {}", TerminalText(can.right),
+  return InvalidArgument(fmt::format("'{}' is not a permission; use {}", TerminalText(can.right),
                                      fmt::join(kRightNames, ", ")));
 }
 
 void AddRights(CLI::App& app, Parsed& parsed) {
-  CommandOptions(app, parsed, "whoami", "show your user and its rights", kWhoAmIHelp)
+  CommandOptions(app, parsed, "whoami", "show your user and permissions", kWhoAmIHelp)
       .Fill<WhoAmICommand>();
-  const CommandOptions options(app, parsed, "can", "check whether a user may do something, and why",
+  const CommandOptions options(app, parsed, "can",
+                               "check whether a user has a permission, and which rule decides",
                                kCanHelp);
   auto& can = options.Fill<CanCommand>();
   // One option of up to three words, because CLI11 would take the right for the user.
   options
-      .Add<Words>("[USER] RIGHT TOPIC", "TEXT", can, ParseCan,
-                  "publish, subscribe, read, operate or administer, and a topic or filter")
+      .Add<Words>("[USER] PERMISSION TOPIC", "TEXT", can, ParseCan,
+                  "publish, subscribe, read, operate or administer, followed by a topic or filter")
       ->required()
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->type_size(3)
@@ -738,10 +783,12 @@ void AddRights(CLI::App& app, Parsed& parsed) {
 }
 
 void AddCompletion(CLI::App& app, Parsed& parsed) {
-  const CommandOptions options(app, parsed, "completion", "print a script that completes commands",
+  const CommandOptions options(app, parsed, "completion", "print a shell completion script",
                                kCompletionHelp);
   auto& completion = options.Fill<CompletionCommand>();
-  options.AddChoice<std::string>("SHELL", "TEXT", completion.shell, {{"bash", "bash"}}, "bash")
+  options
+      .AddChoice<std::string>("SHELL", "TEXT", completion.shell, {{"bash", "bash"}},
+                              "shell to complete for: bash")
       ->required();
 }
 
@@ -754,7 +801,7 @@ const CLI::App* Innermost(const CLI::App* at) {
 }  // namespace
 
 CommandTree::CommandTree()
-    : app_(std::make_unique<CLI::App>("Talks to a Belfry broker", "belfry")) {
+    : app_(std::make_unique<CLI::App>("Command-line client for the Belfry broker", "belfry")) {
   app_->require_subcommand(1);
   app_->fallthrough();  // global options may stand after the command, too
   app_->set_version_flag("--version", "belfry " BELFRY_VERSION, "print the version");

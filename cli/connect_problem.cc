@@ -31,11 +31,11 @@ std::string_view AdviceFor(const Error& refusal) {
 std::string ConnectProblem(const GlobalOptions& global, const Error& reason) {
   const std::string servers = TerminalText(fmt::format("{}", fmt::join(global.servers, ",")));
   if (IsRefusal(reason.code)) {
-    return fmt::format("{} refuses ({}): {}", servers,
+    return fmt::format("{} refused the connection ({}): {}", servers,
                        ErrorCodeName(static_cast<ErrorCode>(reason.code)),
                        WithAdvice(TerminalText(reason.text), AdviceFor(reason)));
   }
-  return fmt::format("cannot reach {}{}; start the broker or give another --server", servers,
+  return fmt::format("cannot reach {}{}; start the broker or check --server", servers,
                      reason.text.empty() ? "" : fmt::format(" ({})", TerminalText(reason.text)));
 }
 

@@ -108,9 +108,8 @@ std::string CodeName(const Error& error) {
 // With what to do, where that is not for the broker's operator.
 std::string CauseText(GapCause cause) {
   if (cause != GapCause::kLocalOverflow) return std::string(CauseName(cause));
-  return "local_overflow: what shows these lines is too slow; write them to a file, or subscribe "
-         "to "
-         "less";
+  return "local_overflow: the output is not being read fast enough; redirect it to a file, or "
+         "subscribe to fewer topics";
 }
 
 }  // namespace
@@ -197,9 +196,10 @@ std::vector<std::string> GapText(const Gap& gap, const Style& style) {
   std::vector<std::string> lines;
   for (const TopicGap& topic : gap.topics) {
     if (gap.cause == GapCause::kTopicReset) {
-      lines.push_back(fmt::format(
-          "# gap: the log of {} is gone; what it had from offset {} on is lost here ({})",
-          TerminalText(topic.topic), topic.from_offset, CauseText(gap.cause)));
+      lines.push_back(
+          fmt::format("# gap: the log of {} no longer exists; messages from offset {} onward are "
+                      "lost here ({})",
+                      TerminalText(topic.topic), topic.from_offset, CauseText(gap.cause)));
       continue;
     }
     const std::string offsets =
@@ -257,9 +257,10 @@ std::string VerdictJson(std::string_view filter, Verdict verdict) {
 }
 
 std::string AttachedText(const TopicAttached& attached) {
-  const std::string kept = attached.head > attached.floor
-                               ? fmt::format("it keeps {} to {}", attached.floor, attached.head - 1)
-                               : "it keeps none";
+  const std::string kept =
+      attached.head > attached.floor
+          ? fmt::format("stored offsets {} to {}", attached.floor, attached.head - 1)
+          : "no stored messages";
   return fmt::format("# {} from offset {} of epoch {}; {} ({})", TerminalText(attached.topic),
                      attached.next.offset, EpochText(attached.next.epoch), kept,
                      ToString(attached.verdict));
@@ -374,13 +375,14 @@ std::string OutcomeProblem(const PublishOutcome& outcome) {
         return "not published: " + RightsProblem(why);
       }
       return "not published: " +
-             WithAdvice(why, !outcome.error.retryable ? "correct the message"
-                             : IsSaidByBroker(outcome.error.code)
-                                 ? "publish it again later"
-                                 : "is the broker running at --server? then publish it again");
+             WithAdvice(
+                 why, !outcome.error.retryable ? "correct the message"
+                      : IsSaidByBroker(outcome.error.code)
+                          ? "publish it again later"
+                          : "check that the broker is running at --server, then publish it again");
     case PublishOutcome::Kind::kUnknown:
-      return fmt::format("it is not known whether this was published: {}; {}", why,
-                         "publish it again if a second copy does no harm");
+      return fmt::format("the message may or may not have been published: {}; {}", why,
+                         "publish it again if a duplicate is harmless");
   }
   return "";
 }

@@ -85,17 +85,17 @@ std::string FetchRun::Problem(const FetchResult& result) const {
   }
   if (result.error.code == Error::kNoReplay) {
     return fmt::format(
-        "{} is not a replay topic; give it replay in [[topics]] or with belfry topic set", topic);
+        "{} is not a replay topic; enable replay in [[topics]] or with belfry topic set", topic);
   }
   if (result.error.code == Error::kStoreDamaged) {
-    return fmt::format("a part of {} is damaged{}; {}", topic,
-                       next_ ? fmt::format(", from offset {} on", *next_) : "",
+    return fmt::format("part of {} is corrupt{}; {}", topic,
+                       next_ ? fmt::format(", starting at offset {}", *next_) : "",
                        command_.skip_damaged
-                           ? "upgrade the node that keeps the topic to pass over it"
-                           : "read what is behind it with --skip-damaged");
+                           ? "upgrade the node that stores the topic to skip the corrupt part"
+                           : "use --skip-damaged to read past it");
   }
   if (result.messages > 0 && next_ && command_.from.kind() != Start::Kind::kState) {
-    return fmt::format("{} broke off: {}; go on with --from offset:{}", topic,
+    return fmt::format("reading {} was interrupted: {}; resume with --from offset:{}", topic,
                        TerminalText(result.error.text), *next_);
   }
   return ConnectProblem(global_, result.error);

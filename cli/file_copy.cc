@@ -48,9 +48,10 @@ StatusOr<FileCopy> FileCopy::Begin(const std::string& folder, Owner owner) {
   const std::string plain = path.ends_with('/') ? path.substr(0, path.size() - 1) : path;
   const bool exists = fs::exists(plain, error);
   if (exists && !fs::is_empty(plain, error)) {
-    return error ? Cannot("read", plain, error.message())
-                 : FailedPrecondition(fmt::format("{} is there and not empty; name a new folder",
-                                                  TerminalText(folder)));
+    return error
+               ? Cannot("read", plain, error.message())
+               : FailedPrecondition(fmt::format(
+                     "{} exists and is not empty; specify a new directory", TerminalText(folder)));
   }
   const std::string around = fs::path(plain).parent_path().string();
   if (!exists) fs::create_directories(around, error);
@@ -147,7 +148,7 @@ Status FileCopy::MoveIntoFolder() {
   std::error_code error;
   for (const fs::directory_entry& entry : fs::directory_iterator(partial_, error)) {
     const fs::path name = fs::path(folder_) / entry.path().filename();
-    if (fs::exists(name, error)) return Cannot("make", name.string(), "it is there by now");
+    if (fs::exists(name, error)) return Cannot("make", name.string(), "it already exists");
     fs::rename(entry.path(), name, error);
     if (error) return Cannot("make", name.string(), error.message());
   }

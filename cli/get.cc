@@ -74,7 +74,7 @@ int GetRun::Run() {
     return Fail(none.empty() ? ConnectProblem(global_, result.error) : none);
   }
   if (!command_.key || count_ > 0) return 0;
-  return Fail(fmt::format("{0} has no value in {1}; belfry get {1} lists those that are there",
+  return Fail(fmt::format("key {0} does not exist in {1}; belfry get {1} lists the entries",
                           TerminalText(*command_.key), TerminalText(command_.topic)));
 }
 

@@ -16,16 +16,20 @@ namespace {
 std::string SettingText(uint64_t ms) { return FormatDuration(std::chrono::milliseconds(ms)); }
 
 std::string RetriesText(const v1::GroupSettings& settings) {
-  const std::string pauses = fmt::format("pauses from {}", SettingText(settings.backoff_ms()));
+  const std::string pauses = fmt::format("initial backoff {}", SettingText(settings.backoff_ms()));
   if (settings.tries() == 0) return "no limit, " + pauses;
-  return fmt::format("{}, {}, then to {}", settings.tries(), pauses,
+  return fmt::format("{}, {}, dead letters to {}", settings.tries(), pauses,
                      TerminalText(settings.dead_letter()));
 }
 
 std::string WorkersText(const v1::GroupStatus& group, const Style& style) {
-  Table table(
-      {{"WORKER"}, {"STATE"}, {"OPEN", true}, {"OLDEST", true}, {"DONE", true}, {"FAILED", true}},
-      style);
+  Table table({{"WORKER"},
+               {"STATE"},
+               {"IN FLIGHT", true},
+               {"OLDEST", true},
+               {"ACKED", true},
+               {"FAILED", true}},
+              style);
   for (const v1::WorkerStatus& worker : group.workers()) {
     const bool is_slow = worker.state() == "silent" || worker.state() == "overdue" ||
                          2 * worker.oldest_open_ms() > group.settings().deadline_ms();
@@ -42,8 +46,8 @@ std::string WorkersText(const v1::GroupStatus& group, const Style& style) {
 }  // namespace
 
 std::vector<Table::Column> GroupColumns() {
-  return {{"GROUP"},      {"FILTER"},       {"WORKERS", true}, {"LAG", true},
-          {"OPEN", true}, {"OLDEST", true}, {"DEAD", true},    {"NODE"}};
+  return {{"GROUP"},           {"FILTER"},       {"WORKERS", true}, {"LAG", true},
+          {"IN FLIGHT", true}, {"OLDEST", true}, {"DEAD", true},    {"NODE"}};
 }
 
 void AddTo(Table& table, const v1::GroupStatus& group) {
@@ -66,11 +70,11 @@ std::string GroupText(const v1::GroupStatus& group, const Style& style) {
   text += fmt::format("lag        {}{}", group.problem().empty() ? "" : "at least ",
                       Plural(group.lag(), "message"));
   if (group.lag() != 0) {
-    text += fmt::format(": {} open, {} to be tried again; the oldest is {} old", group.open(),
-                        group.retrying(), AgeText(group.oldest_ms()));
+    text += fmt::format(": {} in flight, {} awaiting redelivery; the oldest is {} old",
+                        group.open(), group.retrying(), AgeText(group.oldest_ms()));
   }
-  text += fmt::format("\ndone       {}; {} failed {}, {}, since this node runs the group\n",
-                      group.done(), group.failed(), group.failed() == 1 ? "try" : "tries",
+  text += fmt::format("\nacked      {}; {} failed {}, {}, since this node took over the group\n",
+                      group.done(), group.failed(), group.failed() == 1 ? "attempt" : "attempts",
                       Plural(group.dead(), "dead letter"));
   if (group.gaps() != 0) {
     const std::string lost = fmt::format("at least {}, in {}", Plural(group.lost(), "message"),
@@ -78,7 +82,7 @@ std::string GroupText(const v1::GroupStatus& group, const Style& style) {
     text += fmt::format("lost       {}\n", style.Red(lost));
   }
   text += fmt::format("deadline   {}\n", SettingText(settings.deadline_ms()));
-  text += fmt::format("tries      {}\n", RetriesText(settings));
+  text += fmt::format("attempts   {}\n", RetriesText(settings));
   text += fmt::format("order      {}\n", settings.order_by_key() ? "by key" : "none");
   text += settings.expire_after_ms() == 0 ? "expires    never\n"
                                           : fmt::format("expires    after {} without a worker\n",

@@ -66,14 +66,14 @@ std::optional<int> AskFirst(const GroupCommand& command) {
     return std::nullopt;
   }
   const std::string what =
-      fmt::format("group {} would {}", TerminalText(command.group),
-                  deletes ? "be deleted with its positions" : "forget which messages are done");
+      fmt::format("consumer group {} will {}", TerminalText(command.group),
+                  deletes ? "be deleted along with its positions" : "discard its acknowledgements");
   if (!CanAsk()) {
-    Fail(fmt::format("{}, and there is no terminal to ask; add --yes", what));
+    Fail(fmt::format("{}, but there is no terminal to confirm on; add --yes", what));
     return kCannotAsk;
   }
-  if (Confirmed(fmt::format("belfry: {}. Go on?", what))) return std::nullopt;
-  return Fail("nothing was changed; answer y to change it");
+  if (Confirmed(fmt::format("belfry: {}. Continue?", what))) return std::nullopt;
+  return Fail("nothing was changed; answer y to confirm");
 }
 
 }  // namespace
@@ -90,9 +90,9 @@ int RunGroups(const GlobalOptions& global) {
     if (!printed) break;
   }
   if (!list.End()) return Fail(kCannotWrite);
-  if (list.count() == 0) Remark("# no groups");
+  if (list.count() == 0) Remark("# no consumer groups");
   for (const v1::MissingNode& node : overview->missing_nodes()) {
-    Remark(fmt::format("# node {} does not answer, so groups may be missing",
+    Remark(fmt::format("# node {} is not responding, so the list may be incomplete",
                        TerminalText(node.node_id())));
   }
   return 0;
@@ -108,7 +108,7 @@ int RunGroup(const GlobalOptions& global, const GroupCommand& command) {
           : (*admin)->ChangeGroup(ChangeOf(command), global.timeout);
   if (group.status().code() == StatusCode::kNotFound &&
       command.action == GroupCommand::Action::kSet) {
-    return Fail(fmt::format("there is no group {}; add --filter FILTER to create it",
+    return Fail(fmt::format("consumer group {} does not exist; add --filter FILTER to create it",
                             TerminalText(command.group)));
   }
   if (!group.ok()) return Fail(AdminProblem(group.status()));

@@ -24,10 +24,10 @@ std::string LossTally::Text() const {
   std::vector<std::string> causes;
   for (const auto& [cause, count] : lost_) {
     total += count;
-    causes.push_back(fmt::format("{} by {}", count, cause));
+    causes.push_back(fmt::format("{} due to {}", count, cause));
   }
   for (const auto& [cause, gaps] : uncounted_) {
-    causes.push_back(fmt::format("{} of unknown size by {}", Plural(gaps, "gap"), cause));
+    causes.push_back(fmt::format("{} of unknown size due to {}", Plural(gaps, "gap"), cause));
   }
   const std::string received = Plural(received_, "message");
   if (total == 0) {

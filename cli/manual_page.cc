@@ -8,67 +8,66 @@ namespace {
 
 constexpr std::string_view kDescription =
     R"(.B belfry
-publishes to and subscribes at a Belfry broker, shows what the broker does, and loads it.
-A topic is a name of segments that are separated by dots, as in
+publishes and subscribes to messages on a Belfry broker, and inspects, administers and benchmarks
+the broker.
+A topic is a name made of dot\-separated segments, such as
 .IR town.square .
-A filter says which topics a subscription wants: in wildcard syntax
+A filter selects the topics of a subscription. In a wildcard filter,
 .B *
-stands for one segment and a last
+matches one segment and a trailing
 .B >
-for one or more.
+matches one or more segments.
 .PP
-What is printed for people may change between versions. With
-.B \-\-json
-every command prints one JSON object a line, whose names and forms stay. Lines are written whole and at once;
+Human\-readable output can change between versions. With
+.BR \-\-json ,
+every command prints one JSON object per line, with stable field names and types.
+Each line is written whole and without delay;
 .B belfry sub
-writes those that wait together.
+batches lines that are ready at the same time.
 .PP
-Words of other tools work, too: publish, subscribe, consume, topic list, info, help and more.
+Aliases from other tools also work: publish, subscribe, consume, topic list, info, help and more.
 )";
 
 constexpr std::string_view kPageEnd =
     R"(.SH "EXIT STATUS"
 .TP
 .B 0
-Done.
+Success.
 .B belfry sub
 and
 .B belfry top
-end so by Ctrl\-C, too.
+also exit with 0 when you press Ctrl\-C.
 .TP
 .B 1
-The operation failed; standard error says what is wrong and what to do.
+The operation failed. Standard error describes the problem and how to fix it.
 .TP
 .B 2
-Wrong usage.
+Usage error.
 .TP
 .B 3
 .B belfry can
-was answered with no.
+found that the permission is denied.
 .SH ENVIRONMENT
 .TP
 .B BELFRY_SERVER
-The addresses, where
-.B \-\-server
-is not given.
+Default for
+.BR \-\-server .
 .TP
 .BR BELFRY_TLS_CA ", " BELFRY_TLS_CERT ", " BELFRY_TLS_KEY
-The files, where
-.BR \-\-tls\-ca ", " \-\-tls\-cert " and " \-\-tls\-key
-are not given.
+Defaults for
+.BR \-\-tls\-ca ", " \-\-tls\-cert " and " \-\-tls\-key .
 .TP
 .BR BELFRY_USER ", " BELFRY_PASSWORD_FILE ", " BELFRY_TOKEN_FILE
-The user and the files, where
-.BR \-\-user ", " \-\-password\-file " and " \-\-token\-file
-are not given.
+Defaults for
+.BR \-\-user ", " \-\-password\-file " and " \-\-token\-file .
 .TP
 .B NO_COLOR
-If it is set and not empty, nothing is coloured. Without it there are colours on terminals only.
+Disables colours if set to a non\-empty value. Otherwise, colours are used only on terminals.
 .TP
 .B TERM
-If it is not set or
+If unset or
 .IR dumb ,
-there are neither colours nor progress, and
+colours and progress indicators are disabled, and
 .B belfry top
 prints JSON.
 )";
@@ -159,22 +158,30 @@ std::string TroffText(std::string_view text) {
 
 std::string ManualPage(const CommandReference& belfry, std::string_view version) {
   std::string page = fmt::format(
-      ".\\\" Made from the tree of commands; do not edit.\n"
+      ".\\\" Generated from the command tree; do not edit.\n"
       ".TH BELFRY 1 \"\" \"Belfry {}\" \"User Commands\"\n"
-      ".SH NAME\nbelfry \\- publish, subscribe, and look at a Belfry broker\n"
-      ".SH SYNOPSIS\n\\fBbelfry\\fR [\\fIoptions\\fR] \\fIcommand\\fR [\\fIarguments\\fR]\n"
+      ".SH NAME\n"
+      "belfry \\- command\\-line client for the Belfry broker\n"
+      ".SH SYNOPSIS\n"
+      "\\fBbelfry\\fR [\\fIoptions\\fR] \\fIcommand\\fR [\\fIarguments\\fR]\n"
       ".SH DESCRIPTION\n",
       version);
   page += kDescription;
-  page += ".SH OPTIONS\nThese may stand before or after any command.\n";
+  page += ".SH OPTIONS\nYou can put these options before or after any command.\n";
   for (const OptionReference& each : belfry.options) AddOption(each, page);
   page +=
-      ".PP\nDurations are a number and a unit: us, ms, s, m, h or d, as in 250ms. Sizes are bytes, "
-      "or have a unit, as in 64KiB.\n"
+      ".PP\n"
+      "A duration is a number with a unit (us, ms, s, m, h or d), such as 250ms. A size is a "
+      "number of bytes, optionally with a unit, such as 64KiB.\n"
       ".SH COMMANDS\n";
   for (const CommandReference& each : belfry.commands) AddCommand(each, page);
   page += kPageEnd;
-  page += ".SH EXAMPLES\nA broker that is starting, a subscriber and a message:\n.PP\n.nf\n.RS\n";
+  page +=
+      ".SH EXAMPLES\n"
+      "Wait for a broker to start, subscribe, and publish a message:\n"
+      ".PP\n"
+      ".nf\n"
+      ".RS\n";
   for (const std::string& example : belfry.examples) page += TroffText(example) + "\n";
   page += ".RE\n.fi\n.SH \"SEE ALSO\"\n.BR belfryd (8)\n";
   return page;

@@ -30,7 +30,7 @@ std::string MemberLine(const GlobalOptions& global, MemberEvent event, const Mes
   }
   if (is_there) return fmt::format("{:<8}{}", what, ValueText(FieldsOf(message)));
   return fmt::format("{:<8}{}{}", what, TerminalText(message.key()),
-                     event == MemberEvent::kGone ? " (gone: its client has no connection)" : "");
+                     event == MemberEvent::kGone ? " (gone: its client disconnected)" : "");
 }
 
 int WatchMembers(const GlobalOptions& global, const MembersCommand& command) {
@@ -81,8 +81,8 @@ int RunJoin(const GlobalOptions& global, const JoinCommand& command) {
   return run.UntilInterrupted(
       command.topic, [&] { return member.WaitUntilHeld({}); }, [&] { return member.error(); },
       [&] {
-        Remark(fmt::format("# {} has joined {}; Ctrl-C leaves", TerminalText(command.member),
-                           TerminalText(command.topic)));
+        Remark(fmt::format("# {} has joined {}; press Ctrl-C to leave",
+                           TerminalText(command.member), TerminalText(command.topic)));
       });
 }
 

@@ -34,7 +34,7 @@ std::string Loss(uint64_t count, std::string_view what, const Style& style) {
 
 std::string HoldersText(const v1::StoreStatus& store) {
   if (store.holders() == 0 && store.holders_gone() == 0) return "";
-  return fmt::format("holders       {} with members or leases here, {} gone since the start\n",
+  return fmt::format("holders       {} with members or leases here, {} expired since startup\n",
                      Plural(store.holders(), "client"), store.holders_gone());
 }
 
@@ -43,18 +43,19 @@ std::string StoreText(const v1::StoreStatus& store, bool shared, const Style& st
   if (store.state().empty() || store.state() == "none") return "store         not in use\n";
   const std::string state = TerminalText(store.state());
   if (store.state() == "offline") {
-    return fmt::format("store         {} in {}\nbecause       {}\n", style.Red(state),
+    return fmt::format("store         {} in {}\nreason        {}\n", style.Red(state),
                        TerminalText(store.data_dir()), TerminalText(store.reason()));
   }
   std::string text = fmt::format(
       "store         {} in {}, {} free, {}{}\n"
-      "stored        {} in {}, {}, {} waiting\n",
+      "stored        {} in {}, {}, {} queued\n",
       store.state() == "serving" ? style.Green(state) : style.Red(state),
       TerminalText(store.data_dir()), BytesText(store.free_bytes()),
-      shared ? "takes messages of " : "", Plural(store.topics(), "topic"), Plural(store.messages(), "message"),
-      Plural(store.commits(), "commit"), BytesText(store.bytes()), BytesText(store.queued_bytes()));
+      shared ? "accepts writes for " : "", Plural(store.topics(), "topic"),
+      Plural(store.messages(), "message"), Plural(store.commits(), "commit"),
+      BytesText(store.bytes()), BytesText(store.queued_bytes()));
   if (!store.reason().empty()) {
-    text += fmt::format("because       {}\n", TerminalText(store.reason()));
+    text += fmt::format("reason        {}\n", TerminalText(store.reason()));
   }
   return text;
 }
@@ -94,7 +95,7 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
   if (!node.cluster_id().empty()) {
     const std::string up = fmt::format("{} of {} nodes up", NodesUp(node), Nodes(node));
     text += fmt::format("cluster       {}, {}\n", TerminalText(node.cluster_id()),
-                        Nodes(node) == 1               ? "this node alone"
+                        Nodes(node) == 1               ? "single node"
                         : NodesUp(node) == Nodes(node) ? up
                                                        : style.Red(up));
   }
@@ -102,12 +103,12 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
                       node.ready() ? style.Green("ready") : style.Red("not ready"),
                       AgeText(node.uptime_ms()));
   for (const std::string& reason : node.reasons()) {
-    text += fmt::format("because       {}\n", TerminalText(reason));
+    text += fmt::format("reason        {}\n", TerminalText(reason));
   }
   text +=
       fmt::format("clients       {}, {}, {}\n", Plural(node.connections(), "connection"),
                   Plural(node.sessions(), "session"), Plural(node.subscriptions(), "subscription"));
-  text += fmt::format("sessions      {} waiting for their client, {} resumed after a break\n",
+  text += fmt::format("sessions      {} waiting for their client, {} resumed after a disconnect\n",
                       node.sessions_parked(), node.sessions_resumed());
   text +=
       fmt::format("messages in   {} ({:.1f}/s)\n", node.messages_in(), node.messages_in_per_s());
@@ -115,7 +116,7 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
                       node.deliveries_out_per_s(), Loss(node.dropped(), "lost", style),
                       fmt::format("{} replaced", node.conflated()));
   text += fmt::format("topics        {} tracked, {}\n", node.topics_tracked(),
-                      Loss(node.messages_untracked(), "messages to others", style));
+                      Loss(node.messages_untracked(), "messages to untracked topics", style));
   const std::string memory = MemoryText(node);
   text += fmt::format("memory        {}, {}\n",
                       UsedPart(node) >= kSheddingFrom ? style.Red(memory) : memory,
@@ -123,7 +124,7 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
   text += StoreText(node.store(), copies != nullptr, style) + HoldersText(node.store());
   if (copies != nullptr) {
     const std::string groups = CopiesText(*copies);
-    text += fmt::format("copies        {} (groups of topics)\n",
+    text += fmt::format("replicas      {} (counted in shards)\n",
                         copies->whole() < copies->groups() ? style.Yellow(groups) : groups);
   }
   text += fmt::format("process       {} resident, {:.2f} s of CPU, {}\n",

@@ -66,19 +66,19 @@ StatusOr<Duration> ParseDuration(std::string_view text) {
   if (duration && *duration > Duration(0) && *duration <= kLongest) return *duration;
   std::string_view problem = "is not a duration";
   if (duration) {
-    problem = *duration > kLongest ? "is longer than 10000d" : "is no time at all";
+    problem = *duration > kLongest ? "is longer than 10000d" : "is not greater than zero";
   } else if (belfry::ParseSize(text)) {
-    problem = "has no unit of time";
+    problem = "has no time unit";
   }
   return InvalidArgument(
-      fmt::format("'{}' {}; write a number and a unit (us, ms, s, m, h, d), as in 250ms",
+      fmt::format("'{}' {}; use a number and a unit (us, ms, s, m, h, d), such as 250ms",
                   TerminalText(text), problem));
 }
 
 StatusOr<uint64_t> ParseSize(std::string_view text) {
   if (const std::optional<uint64_t> bytes = belfry::ParseSize(text)) return *bytes;
   return InvalidArgument(fmt::format(
-      "'{}' is not a size; write a number of bytes, as in 128, or one with a unit, as in 64KiB",
+      "'{}' is not a size; use a number of bytes, such as 128, or add a unit, such as 64KiB",
       TerminalText(text)));
 }
 
@@ -86,7 +86,7 @@ StatusOr<std::optional<uint64_t>> ParseRate(std::string_view text) {
   if (text == "max") return std::optional<uint64_t>();
   const auto rate = NumberIn(text);
   if (rate.value_or(0) > 0 && *rate <= kHighestRate) return rate;
-  return InvalidArgument(fmt::format("'{}' is not a rate; write messages a second, 1 to {}, or max",
+  return InvalidArgument(fmt::format("'{}' is not a rate; use messages per second (1 to {}) or max",
                                      TerminalText(text), kHighestRate));
 }
 
@@ -96,8 +96,9 @@ StatusOr<std::vector<std::string>> ParseServers(std::string_view text) {
     const size_t comma = text.find(',');
     const std::string_view server = text.substr(0, comma);
     if (!IsServer(server)) {
-      return InvalidArgument(fmt::format(
-          "'{}' is not a server; write HOST:PORT, as in 127.0.0.1:7450", TerminalText(server)));
+      return InvalidArgument(
+          fmt::format("'{}' is not a server address; use HOST:PORT, such as 127.0.0.1:7450",
+                      TerminalText(server)));
     }
     servers.emplace_back(server);
     if (comma == std::string_view::npos) return servers;
@@ -112,19 +113,20 @@ StatusOr<TopicCount> ParseTopicCount(std::string_view text) {
     if (count) return TopicCount{std::string(text.substr(0, split)), *count};
   }
   return InvalidArgument(fmt::format(
-      "'{}' is not a topic with a count; write TOPIC=N, as in town.square=1", TerminalText(text)));
+      "'{}' is not a topic with a count; use TOPIC=N, such as town.square=1", TerminalText(text)));
 }
 
 StatusOr<std::string> ParseFolder(const std::string& text) {
   if (!text.empty()) return text;
-  return InvalidArgument("a folder has no name; is a variable empty?");
+  return InvalidArgument("the directory name is empty; check for an unset shell variable");
 }
 
 StatusOr<std::string> ParseUser(const std::string& text) {
   const Status wrong = PasswordAuthorization(text, "").status();
   if (wrong.ok()) return text;
-  return InvalidArgument(fmt::format("'{}' is no user: {}; is a variable empty?",
-                                     TerminalText(text), MessageOf(wrong)));
+  return InvalidArgument(
+      fmt::format("'{}' is not a valid user name: {}; check for an unset shell variable",
+                  TerminalText(text), MessageOf(wrong)));
 }
 
 bool LooksLikeFilter(std::string_view topic) {
@@ -140,8 +142,8 @@ bool LooksLikeFilter(std::string_view topic) {
 StatusOr<std::string> ParseTopic(const std::string& text, bool literal, std::string_view instead) {
   if (!literal && LooksLikeFilter(text)) {
     return InvalidArgument(
-        fmt::format("'{}' is a filter, and this is about one topic; {} (or, if that is its name, "
-                    "add --literal)",
+        fmt::format("'{}' is a filter, but this command takes one topic; {} (or add --literal if "
+                    "this is the topic's name)",
                     TerminalText(text), instead));
   }
   return IfValid(ValidateTopic(text, kTopicBytesMax), text);
@@ -149,7 +151,7 @@ StatusOr<std::string> ParseTopic(const std::string& text, bool literal, std::str
 
 StatusOr<std::string> ParseShownTopic(const std::string& text, bool literal) {
   if (IsHidden(text)) return IfValid(ValidateShownTopic(text, kTopicBytesMax), text);
-  return ParseTopic(text, literal, "list what matches it: belfry topics FILTER");
+  return ParseTopic(text, literal, "list the matching topics with belfry topics FILTER");
 }
 
 StatusOr<std::string> ParseTopicPrefix(const std::string& text) {
@@ -183,7 +185,7 @@ StatusOr<std::vector<std::pair<std::string, std::string>>> ParseHeaders(
     const size_t split = text.find('=');
     if (split == std::string::npos || split == 0) {
       return InvalidArgument(
-          fmt::format("'{}' is not a header; write KEY=VALUE", TerminalText(text)));
+          fmt::format("'{}' is not a header; use KEY=VALUE", TerminalText(text)));
     }
     headers.emplace_back(text.substr(0, split), text.substr(split + 1));
   }
@@ -194,9 +196,9 @@ StatusOr<uint64_t> ParseEnd(std::string_view text) {
   constexpr std::string_view kOffset = "offset:";
   const auto offset = NumberIn(text.starts_with(kOffset) ? text.substr(kOffset.size()) : text);
   if (offset.value_or(0) > 0) return *offset;
-  return InvalidArgument(
-      fmt::format("--to '{}' is no end; write the offset before which to end, as in offset:100",
-                  TerminalText(text)));
+  return InvalidArgument(fmt::format(
+      "--to '{}' is not an offset; specify the offset to stop before, such as offset:100",
+      TerminalText(text)));
 }
 
 StatusOr<Duration> ParseRetainAge(std::string_view text) {
@@ -204,7 +206,8 @@ StatusOr<Duration> ParseRetainAge(std::string_view text) {
   auto age = ParseDuration(text);
   // The wire speaks of milliseconds.
   if (age.ok() && *age % std::chrono::milliseconds(1) != Duration(0)) {
-    return InvalidArgument("--retain-age is finer than a millisecond; choose a longer one");
+    return InvalidArgument(
+        "--retain-age is finer than a millisecond; use a whole number of milliseconds");
   }
   return age;
 }
@@ -218,7 +221,7 @@ StatusOr<uint64_t> ParseRetainMessages(std::string_view text) {
   const auto count = NumberIn(text);
   if (count && *count <= kRetainMessagesMax) return *count;
   return InvalidArgument(
-      fmt::format("--retain-messages '{}' is not a number of messages; write one, or none",
+      fmt::format("--retain-messages '{}' is not a number of messages; use an integer or none",
                   TerminalText(text)));
 }
 
@@ -227,7 +230,7 @@ StatusOr<uint32_t> ParseKeys(std::string_view text) {
   const auto count = NumberIn(text);
   if (count && *count <= kKeysMax) return static_cast<uint32_t>(*count);
   return InvalidArgument(
-      fmt::format("--keys '{}' is not a number of keys up to {}; write one, or none",
+      fmt::format("--keys '{}' is not a valid number of keys; use an integer up to {}, or none",
                   TerminalText(text), kKeysMax));
 }
 
@@ -237,23 +240,22 @@ StatusOr<int64_t> ParseAddend(std::string_view text) {
   const char* const end = digits.data() + digits.size();
   const auto [rest, error] = std::from_chars(digits.data(), end, number);
   if (error == std::errc() && rest == end) return number;
-  return InvalidArgument(
-      fmt::format("--add '{}' is not a whole number of at most 64 bits; write one, such as 1 or -5",
-                  TerminalText(text)));
+  return InvalidArgument(fmt::format(
+      "--add '{}' is not a 64-bit integer; use a number such as 1 or -5", TerminalText(text)));
 }
 
 StatusOr<Position> ParseValueId(std::string_view text) {
   if (const auto position = ParseMessageId<Position>(text)) return *position;
-  return InvalidArgument(
-      fmt::format("--if '{}' is not the id of a value; belfry put prints it, and belfry get --json",
-                  TerminalText(text)));
+  return InvalidArgument(fmt::format(
+      "--if '{}' is not a value id; use an id printed by belfry put or belfry get --json",
+      TerminalText(text)));
 }
 
 StatusOr<uint64_t> ParseReplicas(std::string_view text) {
   const auto count = NumberIn(text);
   if (count && (*count == 1 || *count == 3 || *count == 5)) return *count;
   return InvalidArgument(
-      fmt::format("topics cannot have '{}' copies; write 1, 3 or 5", TerminalText(text)));
+      fmt::format("'{}' is not a valid replication factor; use 1, 3 or 5", TerminalText(text)));
 }
 
 StatusOr<std::string> ParseSessionId(const std::string& text) {
@@ -266,7 +268,7 @@ StatusOr<std::string> ParseSessionId(const std::string& text) {
 StatusOr<Duration> ParseInterval(std::string_view text) {
   auto interval = ParseDuration(text);
   if (interval.ok() && *interval < kIntervalMin) {
-    return InvalidArgument("--interval must be at least 100ms; choose a longer one");
+    return InvalidArgument("--interval must be at least 100ms; use a longer interval");
   }
   return interval;
 }
@@ -275,7 +277,7 @@ StatusOr<uint64_t> ParsePayloadBytes(std::string_view text) {
   auto size = ParseSize(text);
   if (size.ok() && (*size < bench::kPayloadBytesMin || *size > bench::kPayloadBytesMax)) {
     return InvalidArgument(
-        fmt::format("--size must be {} bytes to 64MiB; choose another", bench::kPayloadBytesMin));
+        fmt::format("--size is out of range; use {} bytes to 64MiB", bench::kPayloadBytesMin));
   }
   return size;
 }

@@ -139,40 +139,40 @@ constexpr Row kOurs[] = {
 };
 
 constexpr std::string_view kKeys =
-    "keys belong to a topic: see belfry put --help and belfry get --help";
+    "keys belong to a topic's key-value store: see belfry put --help and belfry get --help";
 constexpr std::string_view kLogs =
-    "a topic keeps its messages: see belfry pub --help and belfry fetch --help";
+    "use a replay topic: see belfry pub --help and belfry fetch --help";
 constexpr std::string_view kWhere =
-    "--server and --tls-ca say where to connect, or BELFRY_SERVER and BELFRY_TLS_CA";
+    "choose the broker with --server and --tls-ca, or BELFRY_SERVER and BELFRY_TLS_CA";
 constexpr std::string_view kWho =
-    "--user and --password-file, or --token-file, say who you are to every command";
+    "pass --user and --password-file, or --token-file, to each command";
 constexpr std::string_view kEarliest = "use --from earliest";
 constexpr std::string_view kCount = "use --count N";
 constexpr std::string_view kServer = "use --server HOST:PORT";
-constexpr std::string_view kPurge = "belfry topic delete TOPIC deletes what a topic keeps";
+constexpr std::string_view kPurge = "belfry topic delete TOPIC deletes a topic's stored messages";
 
 constexpr std::string_view kLog =
-    "journalctl -u belfry shows the log of the node on this machine, docker logs that of a "
-    "container";
+    "read a node's log with journalctl -u belfry, or with docker logs in a container";
 constexpr std::string_view kUsers =
-    "belfry whoami shows your user; all of them are in the configuration file of the nodes";
+    "belfry whoami shows your user; users are defined in each node's configuration file";
 constexpr std::string_view kReaders =
-    "belfry groups lists groups of workers, belfry topic show TOPIC names the slowest reader";
+    "belfry groups lists consumer groups, and belfry topic show TOPIC shows the slowest reader";
 constexpr std::string_view kStop =
-    "SIGTERM stops a node; belfry node drain ID sends its clients to others first";
+    "stop a node with SIGTERM; to move its clients first, run belfry node drain ID";
 constexpr std::string_view kStart = "belfryd starts a node";
 constexpr std::string_view kConfig =
     "belfryd --config FILE --print-config shows the configuration of a node";
-constexpr std::string_view kLatency = "belfry bench latency measures it";
-constexpr std::string_view kPartitions = "leave it out: a topic has no partitions";
+constexpr std::string_view kLatency = "belfry bench latency measures latency";
+constexpr std::string_view kPartitions = "omit it: topics have no partitions";
 
 constexpr Row kInstead[] = {
-    {"stream", "what keeps messages is a topic here: belfry topic --help"},
-    {"server", "belfry status shows one, belfry cluster all"},
-    {"client", "belfry sessions shows them"},
-    {"monitor", "belfry sub '>' prints every message, belfry top shows the load"},
-    {"unsubscribe", "Ctrl-C ends belfry sub"},
-    {"create", "a topic need not be created; belfry topic set TOPIC says what it keeps"},
+    {"stream", "Belfry stores messages in replay topics: see belfry topic --help"},
+    {"server", "belfry status shows one node, and belfry cluster shows all nodes"},
+    {"client", "belfry sessions lists clients"},
+    {"monitor", "belfry sub '>' prints every message, and belfry top shows the load"},
+    {"unsubscribe", "press Ctrl-C to stop belfry sub"},
+    {"create",
+     "you do not need to create topics; belfry topic set TOPIC configures replay and retention"},
     {"delete", kPurge},
     {"purge", kPurge},
     {"flushall", kPurge},
@@ -184,12 +184,12 @@ constexpr Row kInstead[] = {
     {"consumers", kReaders},
     {"consumer-groups", kReaders},
     {"lag", kReaders},
-    {"slowlog", "belfry sessions --slow shows the clients that do not keep up"},
-    {"account", "belfry whoami shows your user and its rights"},
+    {"slowlog", "belfry sessions --slow lists slow consumers"},
+    {"account", "belfry whoami shows your user and permissions"},
     {"config", kConfig},
     {"environment", kConfig},
-    {"apply", "belfryd --reload takes over a changed configuration file"},
-    {"reload", "belfryd --reload takes over a changed configuration file"},
+    {"apply", "belfryd --reload applies a changed configuration file"},
+    {"reload", "belfryd --reload applies a changed configuration file"},
     {"log", kLog},
     {"logs", kLog},
     {"events", kLog},
@@ -210,7 +210,7 @@ constexpr Row kInstead[] = {
     {"connect", kWhere},
     {"context", kWhere},
     {"login", kWho},
-    {"acl", "belfry whoami shows your rights, belfry can those of others"},
+    {"acl", "belfry whoami shows your permissions, and belfry can checks another user's"},
     {"set", kKeys},
     {"del", kKeys},
     {"keys", kKeys},
@@ -242,12 +242,12 @@ constexpr Row kInstead[] = {
     {"--replication-factor", "use --replicas N"},
     {"--partitions", kPartitions},
     {"-a", "use --user NAME --password-file FILE"},
-    {"--password", "use --password-file FILE: others can read a command line"},
-    {"--token", "use --token-file FILE: others can read a command line"},
-    {"--topic", "write the topic by itself, behind the command"},
-    {"-t", "write the topic by itself, behind the command"},
-    {"--message", "write the message behind the topic"},
-    {"-m", "write the message behind the topic"},
+    {"--password", "use --password-file FILE: other users can see your command line"},
+    {"--token", "use --token-file FILE: other users can see your command line"},
+    {"--topic", "pass the topic as an argument after the command"},
+    {"-t", "pass the topic as an argument after the command"},
+    {"--message", "pass the message as an argument after the topic"},
+    {"-m", "pass the message as an argument after the topic"},
 };
 
 std::string_view Find(std::span<const Row> rows, std::string_view theirs) {

@@ -19,7 +19,7 @@ bool WriteFile(const std::string& path, const std::string& text) {
 
 int Main(int argc, char** argv) {
   if (argc != 2) {
-    std::fprintf(stderr, "belfry_pages: no folder given; name where the pages go\n");
+    std::fprintf(stderr, "belfry_pages: no directory specified; pass the output directory\n");
     return 2;
   }
   const std::string folder = argv[1];
@@ -28,7 +28,8 @@ int Main(int argc, char** argv) {
       WriteFile(folder + "/belfry.bash", BashCompletion(belfry))) {
     return 0;
   }
-  std::fprintf(stderr, "belfry_pages: cannot write to %s; is it a folder?\n", folder.c_str());
+  std::fprintf(stderr, "belfry_pages: cannot write to %s; check that it is a directory\n",
+               folder.c_str());
   return 1;
 }
 

@@ -30,7 +30,8 @@ StatusOr<std::string> FirstLine(std::FILE* file, std::string_view name) {
   if (!lines.problem().empty()) {
     return InvalidArgument(fmt::format("{} {}", name, lines.problem()));
   }
-  return InvalidArgument(fmt::format("{} has no password; it is the first line that counts", name));
+  return InvalidArgument(
+      fmt::format("{} contains no password; put the password on the first line", name));
 }
 
 void Show(int terminal, std::string_view text) {
@@ -82,17 +83,17 @@ StatusOr<std::string> Ask(const std::string& user) {
   const int terminal = open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC);
   if (terminal < 0) {
     return InvalidArgument(
-        "--user needs a password, and there is no terminal to ask; give --password-file FILE, or - "
-        "for standard input");
+        "--user needs a password, but there is no terminal to prompt on; pass --password-file "
+        "FILE, or - for standard input");
   }
-  Show(terminal, fmt::format("Password of {}: ", TerminalText(user)));
+  Show(terminal, fmt::format("Password for {}: ", TerminalText(user)));
   std::string line;
   const bool typed = ReadLine(terminal, line);
   close(terminal);
   if (!typed) raise(SIGINT);
   while (line.ends_with('\n') || line.ends_with('\r')) line.pop_back();
   if (line.empty())
-    return InvalidArgument("no password was typed; type it, or give --password-file");
+    return InvalidArgument("no password entered; enter one, or pass --password-file");
   return line;
 }
 

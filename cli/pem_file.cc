@@ -30,7 +30,7 @@ StatusOr<std::string> ReadPem(const std::string& path) {
   }
   std::fclose(file);
   if (text.empty() || text.size() > kPemBytesMax) {
-    return InvalidArgument(fmt::format("{} is not a PEM file; give another", TerminalText(path)));
+    return InvalidArgument(fmt::format("{} is not a PEM file; check the path", TerminalText(path)));
   }
   return text;
 }

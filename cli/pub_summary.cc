@@ -63,10 +63,10 @@ std::string SummaryProblem(const PubSummary& summary) {
   const std::string first = OutcomeProblem(summary.first_problem);
   if (summary.unknown == 0) {
     constexpr std::string_view kSaid = "not published: ";
-    return fmt::format("{} of {} messages were not published, the first: {}", summary.failed, all,
+    return fmt::format("{} of {} messages were not published, first error: {}", summary.failed, all,
                        first.substr(kSaid.size()));
   }
-  return fmt::format("{} of {} messages are not certain, the first: {}",
+  return fmt::format("{} of {} messages were not confirmed, first error: {}",
                      summary.failed + summary.unknown, all, first);
 }
 

@@ -28,7 +28,7 @@ int RunPut(const GlobalOptions& global, const PutCommand& command) {
     value = *std::move(all);
   }
   if (value.empty() && !command.add && !command.remove) {
-    return Fail("an empty value is none; remove the key with --remove");
+    return Fail("a value cannot be empty; use --remove to remove the key");
   }
   PutOptions options = command.options;
   options.timeout = Millis(global.timeout);

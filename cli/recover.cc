@@ -26,15 +26,15 @@ constexpr Duration kLookPatience = std::chrono::seconds(30);
 constexpr Duration kRecoverPatience = std::chrono::minutes(10);
 
 std::string GroupsText(const v1::RecoverTopicsResponse& lost) {
-  return fmt::format("{} of {} groups of topics", lost.groups(), lost.groups_in_all());
+  return fmt::format("{} of {} shards", lost.groups(), lost.groups_in_all());
 }
 
 int Answer(const GlobalOptions& global, const v1::RecoverTopicsResponse& recovered) {
-  std::string text = "nothing to recover: no topic has lost a majority of its copies";
+  std::string text = "nothing to recover: no topic has lost quorum";
   if (recovered.groups_in_all() == 0) {
-    text = "nothing to recover: the nodes that are up know of no topics with copies";
+    text = "nothing to recover: the available nodes know of no replicated topics";
   } else if (recovered.groups() != 0) {
-    text = fmt::format("recovered {}; other nodes get new copies as soon as they are there",
+    text = fmt::format("recovered {}; other nodes receive new replicas when they join",
                        GroupsText(recovered));
   }
   std::vector<std::string> missing;
@@ -51,29 +51,28 @@ std::string Explain(const v1::RecoverTopicsResponse& lost) {
   std::vector<std::string> nodes;
   for (const std::string& node_id : lost.missing()) nodes.push_back(TerminalText(node_id));
   std::string missing = fmt::format("{}", fmt::join(nodes, ", "));
-  Remark("# missing, or without the disks that they had: " + missing);
+  Remark("# nodes that are unavailable or have lost their disks: " + missing);
   if (lost.groups_without_copy() != 0) {
-    Remark(fmt::format("# {} of {} groups of topics have no copy on the nodes that are up.",
+    Remark(fmt::format("# {} of {} shards have no replica on any available node.",
                        lost.groups_without_copy(), lost.groups_in_all()));
   }
   if (lost.groups() == 0) return missing;
-  Remark(fmt::format("# {} have lost a majority of their copies, and take no messages.",
-                     GroupsText(lost)));
-  Remark("# If one of these nodes can come back with its disk, wait for it: then nothing is lost.");
+  Remark(fmt::format("# {} have lost quorum and reject publishes.", GroupsText(lost)));
+  Remark("# If one of these nodes can come back with its disk, wait for it, and you lose nothing.");
   Remark(
-      "# If not, these topics can continue with the newest copy that is left. Messages that only "
-      "the missing nodes had are then lost, and readers get RESET.");
+      "# Otherwise, the affected topics can continue from the most recent surviving replica. "
+      "Messages that only the missing nodes had are lost, and readers receive RESET.");
   Remark(
-      "# Make sure that the missing nodes are stopped, and empty node.data_dir before one starts "
-      "again.");
+      "# Make sure that the missing nodes are stopped, and empty node.data_dir before you restart "
+      "them.");
   return missing;
 }
 
 int FailWithoutCopy(const v1::RecoverTopicsResponse& lost) {
-  return Fail(fmt::format(
-      "{} of {} groups of topics have no copy on the nodes that are up; start a node that has one, "
-      "or add --begin-empty to continue without their messages",
-      lost.groups_without_copy(), lost.groups_in_all()));
+  return Fail(
+      fmt::format("{} of {} shards have no replica on any available node; start a node that has a "
+                  "replica, or add --begin-empty to continue without their messages",
+                  lost.groups_without_copy(), lost.groups_in_all()));
 }
 
 }  // namespace
@@ -91,7 +90,7 @@ int RunClusterRecover(const GlobalOptions& global, const ClusterRecoverCommand& 
   if (!command.yes) {
     const std::string missing = Explain(*lost);
     if (!CanAsk()) {
-      Fail("nothing was changed, because there is no terminal to ask; add --yes to recover");
+      Fail("nothing was changed, because there is no terminal to confirm on; add --yes to recover");
       return kCannotAsk;
     }
     if (!Confirmed(fmt::format("Continue without {}?", missing))) {

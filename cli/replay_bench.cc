@@ -48,10 +48,10 @@ int RunReplayBench(const GlobalOptions& global, const ReplayBenchCommand& comman
       global.json ? bench::ReplayResultJson(*result) : ReplayResultText(command.load, *result);
   if (text.back() == '\n') text.pop_back();
   if (!Printer().Line(text)) return Fail(kCannotWrite);
-  if (result->published == 0) return Fail("no message was stored; look at the broker's log");
+  if (result->published == 0) return Fail("no messages were stored; check the broker's log");
   if (Status gone = (*admin)->DeleteTopic(plan.name(), global.timeout); !gone.ok()) {
-    return Fail(fmt::format("the topic {} of this run could not be deleted: {}", plan.name(),
-                            AdminProblem(gone)));
+    return Fail(
+        fmt::format("cannot delete the benchmark topic {}: {}", plan.name(), AdminProblem(gone)));
   }
   return 0;
 }

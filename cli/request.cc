@@ -26,15 +26,15 @@ std::string RequestProblem(const GlobalOptions& global, const Replies& replies) 
     case Error::kRequestFailed:
       return "the request failed: " + why;
     case Error::kTimeout:
-      return fmt::format("{} within {}; a subscriber is slow, or does not reply, as belfry sub",
-                         replies.messages.empty()
-                             ? "no reply"
-                             : "only " + std::to_string(replies.messages.size()) + " replied",
-                         FormatDuration(global.timeout));
+      return fmt::format(
+          "{} within {}; a subscriber is slow or does not send replies (belfry sub never replies)",
+          replies.messages.empty() ? "no reply"
+                                   : "only " + std::to_string(replies.messages.size()) + " replied",
+          FormatDuration(global.timeout));
     case Error::kPermissionDenied:
-      return "not asked: " + RightsProblem(why);
+      return "request not delivered: " + RightsProblem(why);
     default:
-      return "not asked: " + why;
+      return "request not delivered: " + why;
   }
 }
 
@@ -85,7 +85,7 @@ int RunReply(const GlobalOptions& global, const ReplyCommand& command) {
   return run.UntilInterrupted(
       command.filter, [&] { return serving.confirmed() || worker.WaitUntilConfirmed({}); },
       [&] { return command.group ? worker.error() : serving.error(); },
-      [&] { Remark("# answering " + TerminalText(command.filter)); });
+      [&] { Remark("# replying to requests on " + TerminalText(command.filter)); });
 }
 
 }  // namespace belfry::cli

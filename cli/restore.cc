@@ -29,7 +29,7 @@ int RunRestore(const GlobalOptions& global, const RestoreCommand& command) {
   if (Status finished = copy->Finish(); !finished.ok()) return Fail(MessageOf(finished));
   if (!checked->damage.empty()) {
     Remark(fmt::format(
-        "some messages are damaged, and readers stop there unless they use --skip-damaged: {}",
+        "some messages are corrupt, and readers stop at them unless they use --skip-damaged: {}",
         TerminalText(checked->damage)));
   }
   if (global.json) {
@@ -41,8 +41,8 @@ int RunRestore(const GlobalOptions& global, const RestoreCommand& command) {
     return PrintBlock(json.Line()) ? 0 : Fail(kCannotWrite);
   }
   const std::string text = fmt::format(
-      "restored {}, {}, to {}; start the broker with it. They begin new epochs, and readers that "
-      "return get RESET",
+      "restored {}, {}, to {}; start the broker with this data directory. The topics start new "
+      "epochs, and returning readers receive RESET",
       Plural(checked->topics, "topic"), BytesText(copy->bytes()), TerminalText(command.data_dir));
   return PrintBlock(text) ? 0 : Fail(kCannotWrite);
 }

@@ -112,7 +112,7 @@ Status RestoredTopics::Select(const GlobalOptions& backup) {
       });
   if (!listed.ok()) return Unavailable(AdminProblem(listed));
   if (!topics_.empty()) return {};
-  return NotFound(fmt::format("no topic of the backup matches {}; it has {}",
+  return NotFound(fmt::format("no topic in the backup matches {}; the backup contains {}",
                               TerminalText(command_.filter),
                               others.empty() ? "none" : NamesText(others)));
 }
@@ -150,20 +150,20 @@ Status RestoredTopics::Check() {
     if (*found == Found::kNoReplay) live.push_back(topic.name);
     if (*found == Found::kOtherLog) used.push_back(topic.name);
     if (interrupt_.Ending())
-      return Unavailable("interrupted, and nothing was published; run it again");
-    progress_.Show([] { return std::string("looking at what the broker has"); });
+      return Unavailable("interrupted before anything was published; run the command again");
+    progress_.Show([] { return std::string("checking the broker's existing messages"); });
   }
   if (!live.empty()) {
-    return FailedPrecondition(fmt::format(
-        "nothing was published, because the broker does not keep the messages of {}; give them "
-        "replay in [[topics]] or with belfry topic set, and run this again",
-        NamesText(live)));
+    return FailedPrecondition(
+        fmt::format("nothing was published, because replay is not enabled for {}; enable it in "
+                    "[[topics]] or with belfry topic set, then run the command again",
+                    NamesText(live)));
   }
   if (used.empty() || command_.append) return {};
-  return FailedPrecondition(fmt::format(
-      "nothing was published, because there are new messages in {}; add --append to put those of "
-      "the backup behind them",
-      NamesText(used)));
+  return FailedPrecondition(
+      fmt::format("nothing was published, because there are newer messages in {}; add --append to "
+                  "restore the backup's messages after them",
+                  NamesText(used)));
 }
 
 bool RestoredTopics::Settle(Topic& topic, size_t left) {
@@ -221,10 +221,10 @@ Status RestoredTopics::Publish(Topic& topic) {
   if (result.ok() && problem_.empty()) result = backup_->Fetch(topic.name, options, take);
   progress_.Clear();
   Settle(topic, 0);
-  if (interrupt_.Ending()) return Unavailable("interrupted; run it again to continue");
+  if (interrupt_.Ending()) return Unavailable("interrupted; run the command again to resume");
   if (!problem_.empty()) return Unavailable(problem_);
   if (!result.ok()) {
-    return Unavailable(fmt::format("the backup cannot be read: {}; run it again to continue",
+    return Unavailable(fmt::format("cannot read the backup: {}; run the command again to resume",
                                    TerminalText(result.error.text)));
   }
   return {};
@@ -246,13 +246,14 @@ int RestoredTopics::Report() const {
                   .Line();
     } else {
       text += fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
-      if (topic.present != 0) text += fmt::format(", {} already there", topic.present);
+      if (topic.present != 0) text += fmt::format(", {} already present", topic.present);
     }
     text += '\n';
   }
-  if (!global_.json && messages == 0) text += "nothing to restore: all messages are there";
+  if (!global_.json && messages == 0)
+    text += "nothing to restore: all messages are already present";
   if (!global_.json && messages != 0) {
-    text += fmt::format("restored {} of {}; they have new offsets and the time of now",
+    text += fmt::format("restored {} in {}; the messages have new offsets and timestamps",
                         Plural(messages, "message"), Plural(topics, "topic"));
   }
   return text.empty() || PrintBlock(text) ? 0 : Fail(kCannotWrite);
@@ -264,7 +265,7 @@ int RestoredTopics::Run() {
   const auto backup = BackupBroker::Start(command_.backup, interrupt_, progress_);
   if (!backup.ok()) return Fail(MessageOf(backup.status()));
   if (!backup->damage().empty()) {
-    Remark(fmt::format("# some messages of the backup are damaged, and left out: {}",
+    Remark(fmt::format("# skipped corrupt messages in the backup: {}",
                        TerminalText(backup->damage())));
   }
   Status done = Select(backup->access());
@@ -280,7 +281,8 @@ int RestoredTopics::Run() {
     }
   }
   if (kept != 0)
-    Remark(fmt::format("# {} still there, with their messages", Plural(kept, "topic")));
+    Remark(
+        fmt::format("# skipped {} whose messages are still on the broker", Plural(kept, "topic")));
   const int status = Report();
   return done.ok() ? status : Fail(MessageOf(done));
 }

@@ -44,18 +44,19 @@ std::string LimitJson(const v1::UserLimit& limit) {
 }
 
 std::string LoginText(const v1::WhoAmIResponse& who, int64_t now_unix_ms) {
-  if (who.login() == "none") return "without a login";
+  if (who.login() == "none") return "not logged in";
   std::string text = fmt::format("by {}", TerminalText(who.login()));
   if (who.expires_unix_ms() == 0) return text;
   const int64_t left = who.expires_unix_ms() - now_unix_ms;
-  return left > 0 ? fmt::format("{}, which ends in {}", text, AgeText(static_cast<uint64_t>(left)))
-                  : text + ", which has ended";
+  return left > 0 ? fmt::format("{}, expires in {}", text, AgeText(static_cast<uint64_t>(left)))
+                  : text + ", expired";
 }
 
 }  // namespace
 
 std::string WhoAmIText(const v1::WhoAmIResponse& who, int64_t now_unix_ms, const Style& style) {
-  if (who.user().empty()) return "this broker has no users: everybody may do everything\n";
+  if (who.user().empty())
+    return "this broker has no users configured: every client has all permissions\n";
   std::string text =
       fmt::format("user          {}, {}\n", TerminalText(who.user()), LoginText(who, now_unix_ms));
   for (const v1::RightRules& right : who.rights()) {
@@ -66,7 +67,7 @@ std::string WhoAmIText(const v1::WhoAmIResponse& who, int64_t now_unix_ms, const
       name.clear();
     }
   }
-  if (who.rights().empty()) text += "rights        none: no rule permits anything\n";
+  if (who.rights().empty()) text += "permissions   none: no rule allows anything\n";
   std::string name = "limits";
   for (const v1::UserLimit& limit : who.limits()) {
     text += fmt::format("{:<14}{}\n", name, LimitText(limit));
@@ -102,12 +103,12 @@ std::string CanText(const std::string& user, const CanCommand& asked,
                     const v1::CheckRightResponse& answer, const Style& style) {
   const std::string name = user.empty() ? "everybody" : TerminalText(user);
   const std::string may = answer.allowed() ? "may" : style.Yellow("may not");
-  std::string why = "no rule permits it";
+  std::string why = "no rule allows it";
   if (answer.has_rule()) {
     why = fmt::format("{}{} ({})", TerminalText(answer.rule().pattern()),
                       answer.rule().deny() ? " is denied" : "", TerminalText(answer.rule().from()));
   } else if (answer.allowed()) {
-    why = "this broker has no users";
+    why = "this broker has no users configured";
   }
   return fmt::format("{} {} {} {}: {}\n", name, may, asked.right, TerminalText(asked.topic), why);
 }

@@ -58,15 +58,13 @@ std::string SessionText(const v1::SessionStatus& session, const Style& style) {
   if (session.incarnation() != 0) {
     text += fmt::format("incarnation     {}\n", session.incarnation());
   }
-  text += fmt::format("age             {}{}\n", AgeText(session.age_ms()),
-                      IsParked(session)
-                          ? fmt::format(", without its client for {}", AgeText(session.parked_ms()))
-                          : "");
+  text += fmt::format(
+      "age             {}{}\n", AgeText(session.age_ms()),
+      IsParked(session) ? fmt::format(", disconnected for {}", AgeText(session.parked_ms())) : "");
   text += fmt::format("subscriptions   {}\n", session.subscriptions());
-  text +=
-      fmt::format("queued          {}, {}{}\n", Plural(session.queued_messages(), "message"),
-                  BytesText(session.queued_bytes()),
-                  session.queued_messages() > 0 ? ", the oldest for " + OldestText(session) : "");
+  text += fmt::format("queued          {}, {}{}\n", Plural(session.queued_messages(), "message"),
+                      BytesText(session.queued_bytes()),
+                      session.queued_messages() > 0 ? ", oldest " + OldestText(session) : "");
   text += fmt::format("unacknowledged  {}\n", BytesText(session.unacknowledged_bytes()));
   const std::string lost = fmt::format("{} lost", session.dropped());
   text += fmt::format("delivered       {}, {}\n", Plural(session.delivered(), "message"),

@@ -25,8 +25,8 @@ std::string NodeOf(Admin& admin, const SessionKickCommand& command, Duration pat
   if (!session.ok() || !cluster.ok()) return "";
   for (const v1::ClusterNode& node : cluster->nodes()) {
     if (node.node_id() != session->node_id() || node.client_address().empty()) continue;
-    return fmt::format("the session is on node {}; ask that one: add --server {}",
-                       TerminalText(node.node_id()), TerminalText(node.client_address()));
+    return fmt::format("the session is on node {}; add --server {}", TerminalText(node.node_id()),
+                       TerminalText(node.client_address()));
   }
   return "";
 }
@@ -53,7 +53,7 @@ int RunSessions(const GlobalOptions& global, const SessionsCommand& command) {
     Remark(command.slow_only ? "# no slow sessions" : "# no sessions");
   }
   for (const v1::MissingNode& node : missing.missing_nodes()) {
-    Remark(fmt::format("# without the sessions of node {}: {}", TerminalText(node.node_id()),
+    Remark(fmt::format("# sessions on node {} are not listed: {}", TerminalText(node.node_id()),
                        TerminalText(node.reason())));
   }
   return 0;

@@ -18,7 +18,9 @@ StatusOr<std::string> ReadStandardInput() {
   while ((got = std::fread(buffer, 1, sizeof buffer, stdin)) > 0) {
     text.append(buffer, got);
     if (text.size() > kPayloadBytesMax) {
-      return InvalidArgument("standard input is over 64 MiB; send less, or lines with --lines");
+      return InvalidArgument(
+          "standard input exceeds 64 MiB; send less, or use --lines to publish each line "
+          "separately");
     }
   }
   // What was read is not the whole message.

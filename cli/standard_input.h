@@ -13,7 +13,7 @@
 namespace belfry::cli {
 
 inline constexpr std::string_view kCannotRead =
-    "cannot read standard input to its end; is it a file that can be read?";
+    "cannot read standard input; check that it is a readable file or pipe";
 
 StatusOr<std::string> ReadStandardInput();
 

@@ -25,9 +25,8 @@ Start::Time TimeOf(int64_t unix_micros) {
 
 Status Wrong(std::string_view text) {
   return InvalidArgument(
-      fmt::format("--from '{}' is not a start; use now, earliest, state, last:N, offset:N, "
-                  "time:2026-11-25T20:00:00Z or "
-                  "age:15m",
+      fmt::format("--from '{}' is not a start position; use now, earliest, state, last:N, "
+                  "offset:N, time:2026-11-25T20:00:00Z or age:15m",
                   TerminalText(text)));
 }
 
@@ -37,11 +36,12 @@ StatusOr<int64_t> ParseTime(std::string_view text) {
   bool lacks_zone = false;
   if (const auto micros = ParseRfc3339(text, &lacks_zone)) return *micros;
   if (lacks_zone) {
-    return InvalidArgument(
-        fmt::format("'{}' has no time zone; add Z for UTC, or one as +01:00", TerminalText(text)));
+    return InvalidArgument(fmt::format(
+        "'{}' has no time zone; add Z for UTC, or an offset such as +01:00", TerminalText(text)));
   }
   return InvalidArgument(
-      fmt::format("'{}' is not a time; write it as 2026-11-25T20:00:00Z or with a zone, +01:00",
+      fmt::format("'{}' is not a time; use the form 2026-11-25T20:00:00Z, or an offset such as "
+                  "+01:00 in place of Z",
                   TerminalText(text)));
 }
 

@@ -133,12 +133,14 @@ SubscribeOptions SubRun::OptionsOf(size_t index) {
   options.on_refused = [this, index](const Error& error) {
     const std::string filter = TerminalText(command_.filters[index].text);
     if (error.code == Error::kSlowSubscriber) {
-      return End(fmt::format("{} was too slow and ended; read faster, or choose another --overflow",
-                             filter));
+      return End(
+          fmt::format("the subscription to {} was too slow and has ended; read faster, or choose "
+                      "another --overflow",
+                      filter));
     }
     if (error.code == Error::kNoReplay) {
       return End(
-          fmt::format("{} keeps no history; leave out --from, or give it replay, in [[topics]] or "
+          fmt::format("{} is not a replay topic; omit --from, or enable replay in [[topics]] or "
                       "with belfry topic set",
                       filter));
     }
@@ -249,8 +251,8 @@ void SubRun::OnNotice(const Error& notice) {
   Error told = notice;
   if (notice.code == Error::kStoreDamaged) {
     told.text =
-        "a part of a topic's log is damaged, and the topic is not read any further; read what is "
-        "behind it with --skip-damaged";
+        "part of a topic's log is corrupt, so delivery from that topic has stopped; use "
+        "--skip-damaged to read past it";
   }
   Tell(NoticeText(told), NoticeJson(told));
 }
@@ -302,9 +304,8 @@ std::string SubRun::Wait() {
 
 std::string SubRun::Missing() const {
   if (!time_is_over_ || left_.value_or(0) == 0) return "";
-  return fmt::format("{} of {} came within {}; give it a longer --timeout",
-                     *command_.count - *left_, Plural(*command_.count, "message"),
-                     FormatDuration(global_.timeout));
+  return fmt::format("received {} of {} within {}; increase --timeout", *command_.count - *left_,
+                     Plural(*command_.count, "message"), FormatDuration(global_.timeout));
 }
 
 int SubRun::Run() {

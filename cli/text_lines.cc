@@ -47,7 +47,7 @@ bool TextLines::Next(std::string& line) {
   if (!problem_.empty() || !Read()) return false;
   const std::optional<std::string> text = ToUtf8(bytes_, *encoding_);
   if (!text) {
-    problem_ = "begins as UTF-16, and goes on otherwise; save it as UTF-8";
+    problem_ = "starts as UTF-16 but contains invalid UTF-16; save it as UTF-8";
     return false;
   }
   std::string_view rest = raw_ ? *text : WithoutMark(*text);

@@ -19,7 +19,7 @@ std::string ProblemOf(const Status& status) {
   if (status.ok()) return "";
   const bool silent =
       status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kDeadlineExceeded;
-  return silent ? fmt::format("no answer ({})", MessageOf(status)) : MessageOf(status);
+  return silent ? fmt::format("no response ({})", MessageOf(status)) : MessageOf(status);
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ class Screen {
     }
     if (comfortable()) {
       while (lines_.size() + 1 < size_.rows) lines_.emplace_back();
-      Add("q quits   " + ClockText(view_.time_unix_us), &Style::Dim);
+      Add("q to quit   " + ClockText(view_.time_unix_us), &Style::Dim);
     }
     if (lines_.size() > size_.rows) lines_.resize(size_.rows);
     return std::move(lines_);
@@ -97,7 +97,7 @@ class Screen {
       Add("belfry top", &Style::Bold);
     }
     if (!view_.problem.empty()) {
-      Add(fmt::format("trying again: {}", TerminalText(view_.problem)), &Style::Red);
+      Add(fmt::format("retrying: {}", TerminalText(view_.problem)), &Style::Red);
     } else if (overview_.has_node() && !node_.ready() && !node_.reasons().empty()) {
       Add(TerminalText(node_.reasons(0)), &Style::Yellow);
     }

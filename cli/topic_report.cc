@@ -24,7 +24,7 @@ std::string LastText(const v1::TopicStatus& topic, int64_t now_unix_ms) {
 
 std::string SourceText(const v1::TopicStatus& topic) {
   const std::string filter = TerminalText(topic.settings_filter());
-  if (topic.settings_from() == "configuration") return "by the configuration for " + filter;
+  if (topic.settings_from() == "configuration") return "from the configuration for " + filter;
   if (topic.settings_from() == "run_time_filter") return "set for the filter " + filter;
   if (topic.settings_from() == "run_time") return "set for this topic";
   return "by default";
@@ -34,7 +34,8 @@ std::string LogText(const v1::TopicLog& log) {
   const std::string offsets = log.floor() == log.head()
                                   ? fmt::format("empty, the next offset is {}", log.head())
                                   : fmt::format("offsets {} to {}", log.floor(), log.head() - 1);
-  return fmt::format("id {}, {}, {}", TerminalText(log.epoch()), offsets, BytesText(log.bytes()));
+  return fmt::format("epoch {}, {}, {}", TerminalText(log.epoch()), offsets,
+                     BytesText(log.bytes()));
 }
 
 std::string ReadersText(const v1::TopicLog& log) {
@@ -84,13 +85,12 @@ void AddReaders(JsonObject& json, const v1::TopicLog& log) {
 }  // namespace
 
 const char kTopicsIncomplete[] =
-    "# incomplete: more topics were published to in the last ten minutes than the node keeps "
-    "numbers "
-    "of; raise limits.topics";
+    "# incomplete: more topics received messages in the last ten minutes than the node can track; "
+    "raise limits.topics";
 
 std::vector<Table::Column> TopicColumns() {
   return {{"SUBSCRIBERS", true}, {"NODES", true}, {"MESSAGES", true}, {"RATE/S", true},
-          {"LAST", true},        {"LOG ID"},      {"OLDEST", true},   {"NEXT", true},
+          {"LAST", true},        {"EPOCH"},       {"OLDEST", true},   {"NEXT", true},
           {"BYTES", true},       {"TOPIC"}};
 }
 
@@ -113,14 +113,14 @@ std::string TopicText(const v1::TopicStatus& topic, int64_t now_unix_ms, const S
     text += "published    nothing in the last ten minutes\n";
   } else {
     text +=
-        fmt::format("published    {}{} ({:.1f}/s), the last {}\n",
+        fmt::format("published    {}{} ({:.1f}/s), most recently {}\n",
                     topic.incomplete() ? "at least " : "", Plural(topic.messages_in(), "message"),
                     topic.messages_in_per_s(), LastText(topic, now_unix_ms));
   }
   text += fmt::format("replay       {}, {}\n", KeepsText(topic.settings()), SourceText(topic));
   if (topic.has_log()) text += fmt::format("log          {}\n", LogText(topic.log()));
   if (topic.settings().keys() != 0) {
-    text += fmt::format("values       {} of up to {} keys\n", topic.log().values(),
+    text += fmt::format("entries      {} (at most {} keys)\n", topic.log().values(),
                         topic.settings().keys());
   }
   if (topic.log().readers() != 0) {
@@ -129,9 +129,10 @@ std::string TopicText(const v1::TopicStatus& topic, int64_t now_unix_ms, const S
   if (!topic.owner().empty()) {
     text += fmt::format("{}node {}{}\n", IsReplicated(topic) ? "leader       " : "owner        ",
                         TerminalText(topic.owner()),
-                        topic.has_log()       ? ""
-                        : IsReplicated(topic) ? ", which has no log of it, or does not answer"
-                                              : ", which has no log of it yet, or does not answer");
+                        topic.has_log() ? ""
+                        : IsReplicated(topic)
+                            ? ", which has no log for this topic or is not responding"
+                            : ", which has no log for this topic yet or is not responding");
   }
   if (!topic.problem().empty()) {
     text += fmt::format("problem      {}\n", style.Red(TerminalText(topic.problem())));
@@ -146,7 +147,7 @@ std::string KeepsText(const v1::TopicSettings& settings) {
   if (replay == "disk") text += ", " + TerminalText(DurabilityOf(settings));
   if (settings.replicas() > 1) {
     text += fmt::format(", {}{}", replay == "disk" ? "" : "on one of ", settings.replicas());
-    text += replay == "disk" ? " copies" : " nodes";
+    text += replay == "disk" ? " replicas" : " nodes";
   }
   if (settings.retain_age_ms() != 0) {
     text += ", for " + FormatDuration(std::chrono::milliseconds(settings.retain_age_ms()));
@@ -155,7 +156,7 @@ std::string KeepsText(const v1::TopicSettings& settings) {
   if (settings.retain_messages() != 0) {
     text += ", up to " + Plural(settings.retain_messages(), "message");
   }
-  if (settings.keys() != 0) text += ", values of up to " + Plural(settings.keys(), "key");
+  if (settings.keys() != 0) text += ", key-value with at most " + Plural(settings.keys(), "key");
   return text;
 }
 

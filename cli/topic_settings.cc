@@ -24,7 +24,9 @@ StatusOr<v1::TopicSettings> Set(Admin& admin, const TopicSetCommand& command, Du
   if (!command.replicas) return admin.SetTopic(command, patience);
   auto keeps = std::async(std::launch::async, [&] { return admin.SetTopic(command, patience); });
   if (keeps.wait_for(kRemarkAfter) != std::future_status::ready) {
-    Remark("# the nodes copy what the topics have kept, also if this command is interrupted");
+    Remark(
+        "# the nodes are copying the stored messages, and continue even if you interrupt this "
+        "command");
   }
   return keeps.get();
 }
@@ -40,11 +42,11 @@ int RunTopicSet(const GlobalOptions& global, const TopicSetCommand& command) {
     const std::string text = TerminalText(MessageOf(keeps.status()));
     const std::string what = text.substr(0, text.rfind("; "));
     if (!CanAsk()) {
-      Fail(fmt::format("{}, and there is no terminal to ask; add --yes", what));
+      Fail(fmt::format("{}, but there is no terminal to confirm on; add --yes", what));
       return kCannotAsk;
     }
-    if (!Confirmed(fmt::format("belfry: {}. Go on?", what))) {
-      return Fail("nothing was changed; answer y to change it");
+    if (!Confirmed(fmt::format("belfry: {}. Continue?", what))) {
+      return Fail("nothing was changed; answer y to confirm");
     }
     TopicSetCommand confirmed = command;
     confirmed.yes = true;
@@ -52,23 +54,23 @@ int RunTopicSet(const GlobalOptions& global, const TopicSetCommand& command) {
   }
   if (!keeps.ok()) return Fail(AdminProblem(keeps.status()));
   const bool says_one = command.replicas == 1 && keeps->replicas() <= 1;
-  const std::string text =
-      fmt::format("{}: {} {}: {}", command.reset ? "reset" : "set",
-                  command.wildcard ? "filter" : "topic", TerminalText(command.topic),
-                  // Of its topics each has what other filters say.
-                  command.wildcard && command.reset
-                      ? "back to the configuration file, or other filters that were set"
-                      : KeepsText(*keeps) + (says_one ? ", 1 copy" : ""));
+  const std::string text = fmt::format(
+      "{}: {} {}: {}", command.reset ? "reset" : "set", command.wildcard ? "filter" : "topic",
+      TerminalText(command.topic),
+      // Of its topics each has what other filters say.
+      command.wildcard && command.reset
+          ? "reverted to the configuration file, or to the settings of other matching filters"
+          : KeepsText(*keeps) + (says_one ? ", 1 replica" : ""));
   return PrintBlock(global.json ? KeepsJson(command.topic, *keeps) : text) ? 0 : Fail(kCannotWrite);
 }
 
 int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& command) {
   if (!command.yes && !CanAsk()) {
-    Fail("deleting a topic cannot be undone, and there is no terminal to ask; add --yes");
+    Fail("deleting a topic cannot be undone, and there is no terminal to confirm on; add --yes");
     return kCannotAsk;
   }
   if (!command.yes &&
-      !Confirmed(fmt::format("Delete topic {} and all messages that {} keeps of it?",
+      !Confirmed(fmt::format("Delete topic {} and all of its stored messages on {}?",
                              TerminalText(command.topic), fmt::join(global.servers, " or ")))) {
     return Fail("nothing was deleted; answer y to delete the topic");
   }

@@ -24,7 +24,7 @@ int64_t NowUnixMs() { return SystemClock().WallUnixMicros() / 1000; }
 void WarnOfIncomplete() { Remark(kTopicsIncomplete); }
 
 void TellNotCounted(const v1::MissingNode& node) {
-  Remark(fmt::format("# without what was published through node {}: {}",
+  Remark(fmt::format("# messages published through node {} are not counted: {}",
                      TerminalText(node.node_id()), TerminalText(node.reason())));
 }
 
@@ -36,7 +36,7 @@ void TellAbsentNodes(Admin& admin, Duration patience, const v1::TopicStatus& mis
   if (keepers.status().code() == StatusCode::kPermissionDenied) keepers.emplace();
   if (!cluster.ok() || !keepers.ok()) {
     const Status& why = cluster.ok() ? keepers.status() : cluster.status();
-    return Remark("# whether nodes are absent is not known: " + AdminProblem(why));
+    return Remark("# cannot check for unavailable nodes: " + AdminProblem(why));
   }
   const std::vector<std::string> absent = AbsentNodes(*cluster, *keepers);
   for (const v1::MissingNode& node : missing.missing_nodes()) {
@@ -44,9 +44,10 @@ void TellAbsentNodes(Admin& admin, Duration patience, const v1::TopicStatus& mis
     if (!told) TellNotCounted(node);
   }
   if (absent.empty()) return;
-  Remark(fmt::format(
-      "# absent nodes: {}; what they alone have is not in this list (belfry cluster tells more)",
-      TerminalText(fmt::format("{}", fmt::join(absent, ", ")))));
+  Remark(
+      fmt::format("# unavailable nodes: {}; topics that exist only on these nodes are not listed "
+                  "(see belfry cluster)",
+                  TerminalText(fmt::format("{}", fmt::join(absent, ", ")))));
 }
 
 }  // namespace
@@ -70,8 +71,9 @@ int RunTopics(const GlobalOptions& global, const TopicsCommand& command) {
   if (!list.End()) return Fail(kCannotWrite);
   if (!status.ok()) return Fail(AdminProblem(status));
   if (!global.json && list.count() == 0) {
-    Remark(command.filter.empty() ? "# no topics"
-                                  : "# no topics match this filter; belfry topics lists all");
+    Remark(command.filter.empty()
+               ? "# no topics"
+               : "# no topics match this filter; belfry topics lists all topics");
   }
   if (incomplete) WarnOfIncomplete();
   if (!command.local) TellAbsentNodes(**admin, global.timeout, missing);

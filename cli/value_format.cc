@@ -23,10 +23,10 @@ std::string Joined(std::string line, const JsonObject& more) {
 std::string ConditionProblem(const PutCommand& command, const PublishOutcome& outcome) {
   const std::string key = TerminalText(command.key);
   if (!outcome.position) {
-    return fmt::format("not changed: {} has no value any more; leave out --if to set one", key);
+    return fmt::format("not changed: key {} no longer exists; omit --if to create it", key);
   }
-  return fmt::format("not changed: {} has {} value, with the id {}; belfry get shows it", key,
-                     command.options.if_absent ? "a" : "another", MessageId(*outcome.position));
+  return fmt::format("not changed: key {} has {} value (id {}); belfry get shows it", key,
+                     command.options.if_absent ? "a" : "a different", MessageId(*outcome.position));
 }
 
 }  // namespace
@@ -64,13 +64,13 @@ std::string ChangeProblem(const PutCommand& command, const PublishOutcome& outco
       return ConditionProblem(command, outcome);
     case Error::kTooManyKeys:
       return fmt::format(
-          "not changed: as many keys of {0} have a value as its setting allows; remove some, or "
-          "raise it with belfry topic set {0} --keys N",
+          "not changed: {0} has reached its maximum number of keys; remove some keys, or raise the "
+          "limit with belfry topic set {0} --keys N",
           topic);
     case Error::kNotANumber:
       return fmt::format(
-          "not changed: the value of {} is not a whole number, or the sum is out of range; put a "
-          "number first",
+          "not changed: the value of {} is not an integer, or the sum is out of range; put an "
+          "integer first",
           TerminalText(command.key));
     default:
       break;
@@ -86,8 +86,9 @@ std::string CountLine(uint64_t count, bool json) {
 std::string NoValuesProblem(std::string_view topic, const Error& error) {
   const bool live = error.code == Error::kNoReplay;
   if (!live && error.code != Error::kNoKeys) return "";
-  return fmt::format("{0} keeps no values; change that with belfry topic set {0} {1}--keys 1000",
-                     TerminalText(topic), live ? "--replay disk " : "");
+  return fmt::format(
+      "{0} has no key-value store; enable it with belfry topic set {0} {1}--keys 1000",
+      TerminalText(topic), live ? "--replay disk " : "");
 }
 
 }  // namespace belfry::cli

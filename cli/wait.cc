@@ -55,8 +55,8 @@ std::string LackOf(const v1::ListNodesResponse& cluster, const v1::NodeStatus& n
   for (const v1::ClusterNode& one : cluster.nodes()) {
     any = any || one.copies().groups() != 0;
     if (one.copies().whole() < one.copies().groups()) {
-      return fmt::format("node {} lacks copies of topics: {}", TerminalText(one.node_id()),
-                         CopiesText(one.copies()));
+      return fmt::format("node {} has replicas that are not in sync: {}",
+                         TerminalText(one.node_id()), CopiesText(one.copies()));
     }
   }
   // There are none before all nodes that are to keep them have come.
@@ -118,9 +118,9 @@ int RunWait(const GlobalOptions& global, const WaitCommand& command) {
     if (now >= deadline) {
       const std::string why =
           told.heard
-              ? WithAdvice(told.text, "give it a longer --timeout")
-              : told.text + "; is the broker running at --server? Give it a longer --timeout";
-      return Fail(fmt::format("gave up after {} ms: {}", Millis(global.timeout).count(), why));
+              ? WithAdvice(told.text, "increase --timeout")
+              : told.text + "; check that the broker is running at --server, or increase --timeout";
+      return Fail(fmt::format("timed out after {} ms: {}", Millis(global.timeout).count(), why));
     }
     std::this_thread::sleep_for(std::min(pause, deadline - now));
     pause = std::min(pause * 2, kLongestPause);

@@ -18,8 +18,8 @@ constexpr size_t kMessageBytes = 512;
 std::string WhatToConfigure(const std::string& topic) {
   const std::string above = topic.substr(0, topic.rfind('.'));
   return fmt::format(
-      "topic {} has no replay, so nothing can be stored there; configure it: belfry topic set "
-      "'{}.>' --wildcard --replay disk, or [[topics]] in the broker's configuration",
+      "{} is not a replay topic, so it cannot store messages; enable replay with belfry topic set "
+      "'{}.>' --wildcard --replay disk, or in [[topics]] in the broker's configuration",
       topic, above);
 }
 

@@ -94,7 +94,7 @@ Status BelfrySystem::Connect(const Plan& plan, const Tallies& tallies, Duration 
     const Error refusal =
         client < listeners_.size() ? listeners_[client]->subscription.error() : Error();
     if (refusal.ok()) return Unavailable(door_.explain_absence(client));
-    return Unavailable("the broker refuses the topic " +
+    return Unavailable("the broker rejected the topic " +
                        listeners_[client]->subscription.filter().text + ": " + refusal.text);
   };
   const auto confirmed = [&](size_t client) {

@@ -16,7 +16,7 @@ std::optional<double> Sum(std::optional<double> a, std::optional<double> b) {
 }
 
 std::string CpuText(std::string_view who, std::optional<double> cpu_s, uint64_t messages) {
-  if (!cpu_s) return fmt::format("{} CPU not known", who);
+  if (!cpu_s) return fmt::format("{} CPU unknown", who);
   if (messages == 0) return fmt::format("{} CPU {:.2f} s", who, *cpu_s);
   return fmt::format("{} CPU {:.2f} s ({:.3f} us per message)", who, *cpu_s,
                      *cpu_s * 1e6 / static_cast<double>(messages));
@@ -61,10 +61,10 @@ std::string ReplayResultText(const ReplayLoad& load, const ReplayResult& result)
                         result.publishing.seconds,
                         PerSecond(result.published, result.publishing.seconds));
     if (result.failed + result.unknown > 0) {
-      text += fmt::format("not certain {} failed, {} unknown\n", result.failed, result.unknown);
+      text += fmt::format("errors      {} failed, {} unknown\n", result.failed, result.unknown);
     }
     text += fmt::format(
-        "outcome     p50 {:.1f} us, p99 {:.1f} us, p99.9 {:.1f} us, max {:.1f} us; {} in flight\n",
+        "latency     p50 {:.1f} us, p99 {:.1f} us, p99.9 {:.1f} us, max {:.1f} us; {} in flight\n",
         Micros(result.delays.Percentile(0.5)), Micros(result.delays.Percentile(0.99)),
         Micros(result.delays.Percentile(0.999)), Micros(result.delays.Max()), load.window);
     text += PartText(result.publishing, result.published);

@@ -51,28 +51,28 @@ std::string ResultText(const Load& load, const Result& result) {
   text += fmt::format("published   {} in {:.2f} s: {:.0f}/s\n", result.published,
                       result.publish_seconds, PerSecond(result.published, result.publish_seconds));
   if (result.failed + result.unknown > 0) {
-    text += fmt::format("not certain {} failed, {} unknown\n", result.failed, result.unknown);
+    text += fmt::format("errors      {} failed, {} unknown\n", result.failed, result.unknown);
   }
   text += fmt::format("delivered   {} of {}, {} gaps; {:.0f}/s for {:.2f} s\n", result.delivered,
                       result.expected, result.gaps, PerSecond(result.arrived, result.seconds),
                       result.seconds);
-  text += fmt::format("delay       p50 {:.1f} us, p99 {:.1f} us, p99.9 {:.1f} us, max {:.1f} us\n",
+  text += fmt::format("latency     p50 {:.1f} us, p99 {:.1f} us, p99.9 {:.1f} us, max {:.1f} us\n",
                       Micros(result.delays.Percentile(0.5)), Micros(result.delays.Percentile(0.99)),
                       Micros(result.delays.Percentile(0.999)), Micros(result.delays.Max()));
   if (result.stalls > 0) {
-    text += fmt::format("stalls      {} times deliveries stopped and publishing continued\n",
+    text += fmt::format("stalls      {} times, deliveries stopped while publishing continued\n",
                         result.stalls);
   }
   if (const auto late = LateMicros(result)) {
     text += fmt::format(
-        "publisher   at most {:.1f} us behind schedule; delays count from the scheduled time\n",
+        "publisher   at most {:.1f} us behind schedule; latency counts from the scheduled time\n",
         *late);
   }
   text += fmt::format("client CPU  {:.2f} s{}\n", result.client_cpu_s,
                       PerDelivery(result.client_cpu_s, result.arrived));
   text += result.broker_cpu_s ? fmt::format("broker CPU  {:.2f} s{}\n", *result.broker_cpu_s,
                                             PerDelivery(*result.broker_cpu_s, result.arrived))
-                              : "broker CPU  not known\n";
+                              : "broker CPU  unknown\n";
   return text;
 }
 

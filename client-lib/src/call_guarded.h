@@ -18,7 +18,7 @@ void CallGuarded(Call&& call, const Report& report) {
   } catch (const std::exception& exception) {
     report(exception.what());
   } catch (...) {
-    report("something that is no std::exception");
+    report("an exception not derived from std::exception");
   }
 }
 

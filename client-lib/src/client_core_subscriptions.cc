@@ -45,7 +45,7 @@ LocalSubscription::Calls ClientCore::CallsOf() {
 Error ClientCore::CheckSubscribe(const TopicFilter& filter, SubscribeOptions* options) {
   if (options->parallel < 1 || options->parallel > kParallelMax) {
     options->parallel = 1;
-    return Invalid("parallel: 1 to 1024");
+    return Invalid("parallel: must be 1 to 1024");
   }
   if (options->start && options->start->kind() == Start::Kind::kOffset &&
       filter.kind != TopicFilter::Kind::kLiteral) {
@@ -53,9 +53,10 @@ Error ClientCore::CheckSubscribe(const TopicFilter& filter, SubscribeOptions* op
   }
   if (options->name.empty()) return Error();
   if (options->name.size() > kNameBytesMax || !IsPlainText(options->name)) {
-    return Invalid("name: at most 128 bytes of UTF-8 without control characters");
+    return Invalid("name: must be at most 128 bytes of UTF-8 without control characters");
   }
-  if (!options->start) return Invalid("name: needs a start, for the first time");
+  if (!options->start)
+    return Invalid("name: needs a start position to use when no position is saved yet");
   if (saver_ == nullptr) return Invalid("name: needs ClientOptions::position_store");
   std::optional<Positions> kept;
   const Error error = saver_->Load(options->name, &kept);
@@ -97,7 +98,8 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
       std::make_shared<LocalSubscription>(std::move(filter), std::move(handler), std::move(options),
                                           std::move(keys), runner, counts_, std::move(calls));
   if (wrong.ok() && !name.empty() && !saver_->Add(name, local)) {
-    wrong = Invalid("name: another subscription of this client has it; end it first");
+    wrong = Invalid(
+        "name: already used by another subscription of this client; end that subscription first");
   }
   if (!wrong.ok()) {
     local->Refuse(std::move(wrong));

@@ -11,19 +11,19 @@ std::string_view Hint(ConnectFailureKind kind) {
     case ConnectFailureKind::kOther:
       return "";
     case ConnectFailureKind::kMayWantTls:
-      return "does the broker speak TLS there? then give tls.ca_file";
+      return "if the broker uses TLS on this port, set tls.ca_file";
     case ConnectFailureKind::kMayWantCertificate:
-      return "the broker may want a client certificate, or another one (its log says why): see "
+      return "the broker may need a client certificate, or a different one (see its log): set "
              "tls.cert_file";
     case ConnectFailureKind::kUntrusted:
-      return "the broker's certificate is not signed by one of tls.ca_file, has expired or is not "
-             "for servers";
+      return "the broker's certificate is not signed by a CA in tls.ca_file, has expired, or is "
+             "not a server certificate";
     case ConnectFailureKind::kNoTls:
-      return "the broker does not speak TLS there";
+      return "the broker does not use TLS on this port";
     case ConnectFailureKind::kOtherName:
-      return "connect by a name or address in the broker's certificate";
+      return "connect with a name or address listed in the broker's certificate";
     case ConnectFailureKind::kNotGrpc:
-      return "connect to the broker's listen.grpc";
+      return "connect to the broker's listen.grpc address";
   }
   return "";
 }

@@ -35,7 +35,7 @@ Error Problem(const std::string& path, std::string_view what) {
 }
 
 Error SystemProblem(const std::string& path, std::string_view doing, int number) {
-  return Problem(path, fmt::format("cannot {}: {}; is the directory there and may it be written?",
+  return Problem(path, fmt::format("cannot {}: {}; check that the directory exists and is writable",
                                    doing, std::strerror(number)));
 }
 
@@ -133,7 +133,7 @@ bool ParseLine(std::string_view line, Positions* positions) {
 // What is wrong, or empty.
 std::string_view Decode(std::string_view text, Positions* positions) {
   constexpr std::string_view kDamaged =
-      "damaged; restore it, or delete it to begin with the subscription's start";
+      "corrupt; restore it, or delete it to use the subscription's start position";
   if (!text.starts_with(kFirstLine)) return kDamaged;
   const size_t end = text.rfind("end ");
   if (end == std::string_view::npos || end == 0 || text[end - 1] != '\n') return kDamaged;
@@ -144,7 +144,7 @@ std::string_view Decode(std::string_view text, Positions* positions) {
   uint64_t number = 0;
   if (!ParseNumber(version, 10, &number)) return kDamaged;
   if (version != kVersion)
-    return "of a newer version; use the library that wrote it, or a newer one";
+    return "written by a newer version; use the library that wrote it, or a newer one";
   if (text.substr(end) != fmt::format("end {:016x}\n", Fnv1a(text.substr(0, end)))) {
     return kDamaged;
   }

@@ -38,7 +38,8 @@ Error CheckMembership(const Membership& membership) {
   const Start::Kind start = options.start.kind();
   if (options.start.with_values() || (start != Start::Kind::kEarliest &&
                                       start != Start::Kind::kNow && start != Start::Kind::kTime)) {
-    return MakeError(ErrorCode::kBadStart, "a group begins at Earliest, Now, AtTime or Age");
+    return MakeError(ErrorCode::kBadStart,
+                     "a consumer group must start at Earliest, Now, AtTime or Age");
   }
   if (options.parallel < 1 || options.parallel > kWorkerParallelMax ||
       options.prefetch.value_or(0) > kPrefetchMax) {
@@ -46,13 +47,14 @@ Error CheckMembership(const Membership& membership) {
                      "parallel must be 1 to 1024, and prefetch at most 1000");
   }
   if (!IsPlainText(options.settings.dead_letter.value_or(""))) {
-    return MakeError(ErrorCode::kBadTopic, "dead_letter is no topic");
+    return MakeError(ErrorCode::kBadTopic, "dead_letter is not a valid topic");
   }
   return Error();
 }
 
 Error BrokerWithoutGroups() {
-  return MakeError(ErrorCode::kUnsupported, "the broker is too old for groups; upgrade it");
+  return MakeError(ErrorCode::kUnsupported,
+                   "the broker is too old for consumer groups; upgrade it");
 }
 
 }  // namespace

@@ -26,10 +26,11 @@ Error CheckClaim(const Claim::Wanted& wanted, std::string_view data) {
   }
   const auto leave_after = wanted.options.leave_after;
   if (leave_after < std::chrono::seconds(1) || leave_after > std::chrono::hours(1)) {
-    return MakeError(ErrorCode::kInvalidOption, "leave_after: 1 s to 1 h");
+    return MakeError(ErrorCode::kInvalidOption, "leave_after: must be 1 s to 1 h");
   }
   if (data.size() <= kDataBytesMax) return Error();
-  return MakeError(ErrorCode::kPayloadTooLarge, "the data of a held value has at most 16 KiB");
+  return MakeError(ErrorCode::kPayloadTooLarge,
+                   "the data of a member or lease must be at most 16 KiB");
 }
 
 // Another try may succeed.
@@ -244,7 +245,7 @@ void HeldValues::TakeSeen(Key& key) {
   if (!seen || seen->position.epoch != key.as_of.epoch) return;
   if (seen->position.offset <= key.as_of.offset) return;
   if (key.stage == Key::Stage::kHeld && !seen->is_mine) {
-    Lose(key, "the broker has removed the lease, or given it to another client");
+    Lose(key, "the broker removed the lease or granted it to another client");
     Doubt(key);
   } else if (key.stage == Key::Stage::kTaken && (!seen->has_value || seen->is_mine)) {
     Doubt(key);
@@ -329,7 +330,7 @@ void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
   if (is_taken) key.written = false;
   const auto number = static_cast<uint64_t>(outcome.sum.value_or(0));
   if (std::exchange(key.lease_number, number) != number) {
-    Lose(key, "the broker has removed the lease, or given it to another client");
+    Lose(key, "the broker removed the lease or granted it to another client");
   }
   // A waiter may see no message for a long time, so only own writes have to come back.
   Topic& topic = topics_.at(name.topic);
@@ -391,7 +392,7 @@ void HeldValues::GiveUpLeases(Duration offline) {
       if (key.claimants.empty()) continue;
       const Claim& claim = *key.claimants.front().claim;
       if (!claim.lease_number() || offline < claim.wanted().options.leave_after * 3 / 4) continue;
-      Lose(key, "the client has had no connection for nearly leave_after");
+      Lose(key, "the client has been disconnected for almost leave_after");
       Doubt(key);
       Reconcile({topic_name, key_name});
     }

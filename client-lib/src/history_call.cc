@@ -132,7 +132,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
           call.Finish(Status());
           return std::make_unique<Handler>(*this);
         });
-    if (!opened) End(Unavailable("the broker accepts no calls"));
+    if (!opened) End(Unavailable("the broker is not accepting calls"));
   }
   void OnClosed(const Status& how) override {
     // NOT_FOUND would say that the topic has no log; here it says that nobody listens.
@@ -204,7 +204,7 @@ class HistoryCall final : public FetchCall {
     }
     if (late) {
       stream_->Cancel();
-      answer.error = MakeError(ErrorCode::kTimeout, "the broker did not answer in time");
+      answer.error = MakeError(ErrorCode::kTimeout, "the broker did not respond in time");
       return answer;
     }
     answer.error = stream_->no_login();
@@ -213,7 +213,8 @@ class HistoryCall final : public FetchCall {
     answer.no_log = status.code() == StatusCode::kNotFound;
     if (!status.ok()) answer.error = FromStatus(status);
     if (status.code() == StatusCode::kUnimplemented) {
-      answer.error = MakeError(ErrorCode::kUnsupported, "the broker has no replay topics");
+      answer.error =
+          MakeError(ErrorCode::kUnsupported, "the broker does not support replay topics");
     } else if (!status.ok() && !heard_ && answer.error.code == Error::kConnectionLost) {
       answer.error.text = ExplainConnectFailure(answer.error.text, stream_->tls());
     }

@@ -40,7 +40,7 @@ FetchResult HistoryReader::Fetch(std::string_view topic, const std::vector<std::
                                  const Visitors& visitors, const std::string& first) {
   FetchResult result;
   if (options.start.kind() == Start::Kind::kResume) {
-    result.error = MakeError(ErrorCode::kBadStart, "a fetch begins at an offset, not at a Resume");
+    result.error = MakeError(ErrorCode::kBadStart, "a fetch cannot start at a Resume position");
     return result;
   }
   v1::FetchRequest request;

@@ -260,8 +260,9 @@ Error LocalSubscription::SetKeys(std::vector<std::string> keys) {
   {
     MutexLock lock(mutex_);
     if (!keys_) {
-      return MakeError(ErrorCode::kInvalidOption,
-                       "keys: this subscription began without, and receives all messages");
+      return MakeError(
+          ErrorCode::kInvalidOption,
+          "keys: this subscription was created without keys and receives all messages");
     }
     keys_.emplace(std::make_move_iterator(keys.begin()), std::make_move_iterator(keys.end()));
     // The application does not hear that the subscription resumes.

@@ -28,12 +28,13 @@ Credentials ReadToken(const std::string& path) {
   // At the end of a short file there are fewer; what cannot be read has none.
   if (!file.eof() && !file) return Nothing(path, "cannot be read");
   bytes.resize(static_cast<size_t>(file.gcount()));
-  if (bytes.size() > kSecretBytesMax) return Nothing(path, "is no token file: it is over 64 KiB");
+  if (bytes.size() > kSecretBytesMax)
+    return Nothing(path, "is larger than 64 KiB, so it cannot be a token file");
   const StatusOr<std::string> text = DecodeSavedText(bytes);
   if (!text.ok()) return Nothing(path, MessageOf(text.status()));
   const std::string_view line = std::string_view(*text).substr(0, text->find('\n'));
   const size_t end = line.find_last_not_of(" \t\r");
-  if (end == std::string_view::npos) return Nothing(path, "has no token in its first line");
+  if (end == std::string_view::npos) return Nothing(path, "has no token on its first line");
   Credentials credentials;
   credentials.token = line.substr(0, end + 1);
   return credentials;

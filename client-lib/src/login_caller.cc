@@ -24,7 +24,7 @@ struct LoginCaller::Asked {
     if (credentials.error) return {.error = std::move(credentials.error)};
     if (credentials.user.empty() == credentials.token.empty()) {
       return {.error = MakeError(ErrorCode::kInvalidOption,
-                                 "login: give a user and a password, or a token")};
+                                 "login: provide a user and a password, or a token")};
     }
     StatusOr<std::string> authorization =
         credentials.token.empty() ? PasswordAuthorization(credentials.user, credentials.password)

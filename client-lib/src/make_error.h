@@ -26,7 +26,7 @@ inline Error FromWire(const v1::Error& error) {
 // Why something failed: never nothing, even if the broker gives no code.
 inline Error ReasonFromWire(const v1::Error& error) {
   if (error.code() != 0) return FromWire(error);
-  return MakeError(ErrorCode::kProtocolError, "the broker did not say why: " + error.text());
+  return MakeError(ErrorCode::kProtocolError, "the broker sent no error code: " + error.text());
 }
 
 // The broker ends a session with a gRPC status whose text is "NAME: text", the name as in the

@@ -21,10 +21,11 @@ Error InvalidOption(std::string text) { return MakeError(ErrorCode::kInvalidOpti
 
 Error CheckTls(const TlsOptions& tls) {
   if (tls.cert_file.empty() != tls.key_file.empty()) {
-    return InvalidOption("tls.cert_file and tls.key_file: give both or neither");
+    return InvalidOption("tls.cert_file and tls.key_file: set both or neither");
   }
   if (!tls.cert_file.empty() && tls.ca_file.empty()) {
-    return InvalidOption("tls.ca_file: needed to know the broker when a certificate is given");
+    return InvalidOption(
+        "tls.ca_file: required to verify the broker when a client certificate is set");
   }
   return CheckTlsFiles(tls);
 }
@@ -52,10 +53,11 @@ Error CheckOptions(const ClientOptions& options) {
       return InvalidOption("endpoints: \"" + endpoint + "\" is not HOST:PORT");
   }
   if (options.client_id.size() > kClientIdBytesMax || !IsPlainText(options.client_id)) {
-    return InvalidOption("client_id: at most 128 bytes of UTF-8 without control characters");
+    return InvalidOption(
+        "client_id: must be at most 128 bytes of UTF-8 without control characters");
   }
   if (options.handler_threads < 1 || options.handler_threads > kHandlerThreadsMax) {
-    return InvalidOption("handler_threads: 1 to 1024");
+    return InvalidOption("handler_threads: must be 1 to 1024");
   }
   if (options.publish_in_flight_bytes_max == 0) {
     return InvalidOption("publish_in_flight_bytes_max: must be greater than 0");

@@ -20,13 +20,14 @@ Error PositionSaver::Load(const std::string& name, std::optional<Positions>* pos
     const auto found = named_.find(name);
     if (found != named_.end()) before = found->second;
     if (before != nullptr && !before->removed) {
-      return MakeError(ErrorCode::kInvalidOption,
-                       "name: another subscription of this client has it; end it first");
+      return MakeError(
+          ErrorCode::kInvalidOption,
+          "name: already used by another subscription of this client; end that subscription first");
     }
   }
   if (before != nullptr && !SaveOne(name, *before)) {
     return MakeError(ErrorCode::kPositionStore,
-                     "the positions of the subscription that had the name before cannot be saved");
+                     "cannot save the positions of the previous subscription with this name");
   }
   {
     MutexLock lock(mutex_);

@@ -165,7 +165,7 @@ std::optional<OutFrame> PublishQueue::TakeAgain(size_t frame_bytes_max,
         // An earlier session may have taken it in.
         SettleNot(pending, PublishOutcome::Kind::kUnknown,
                   MakeError(ErrorCode::kPayloadTooLarge,
-                            "the message is larger than the largest frame the broker reads"),
+                            "the message exceeds the broker's maximum frame size"),
                   settled);
       }
       if (pending.settled) {
@@ -238,7 +238,7 @@ PublishQueue::Chunk PublishQueue::SplitFront(size_t bytes_max,
       front.settled_bytes += pending.size;
       SettleNot(pending, PublishOutcome::Kind::kFailed,
                 MakeError(ErrorCode::kPayloadTooLarge,
-                          "the message is larger than the largest frame the broker reads"),
+                          "the message exceeds the broker's maximum frame size"),
                 settled);
       continue;
     }

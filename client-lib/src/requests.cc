@@ -27,7 +27,8 @@ void Requests::Ask(std::string_view topic, std::string_view payload, const Reque
     }
     request.deadline = core_.SetAlarm(
         ToDuration(request.options.timeout), Queued([this, id] {
-          Finish(id, MakeError(ErrorCode::kTimeout, "no reply came within the request's timeout"));
+          Finish(id,
+                 MakeError(ErrorCode::kTimeout, "no reply arrived within the request's timeout"));
         }));
     if (Open()) return Send(id);
     unsent_.push_back(id);
@@ -99,7 +100,8 @@ void Requests::FinishIfAnswered(const std::string& id) {
   const size_t answers = request.replies.messages.size() + request.failed;
   if (answers == 0 && request.subscribers == 0u) {
     const std::string key = request.options.key ? "key " + *request.options.key + " of " : "";
-    return Finish(id, MakeError(ErrorCode::kNobodyThere, "nobody answers " + key + request.topic));
+    return Finish(id,
+                  MakeError(ErrorCode::kNobodyThere, "no responders for " + key + request.topic));
   }
   const bool enough = request.options.replies != 0 && answers >= request.options.replies;
   if (enough || (request.subscribers && answers >= *request.subscribers)) Finish(id, Error());

@@ -102,7 +102,8 @@ class SessionCall final : public Transport,
           call_ = &call;
           return std::make_unique<Handler>(*this);
         });
-    if (!opened) return End(MakeError(ErrorCode::kConnectionLost, "the broker accepts no calls"));
+    if (!opened)
+      return End(MakeError(ErrorCode::kConnectionLost, "the broker is not accepting calls"));
     WriteNow();
   }
 

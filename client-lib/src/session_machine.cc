@@ -89,9 +89,10 @@ void SessionMachine::Tick(Instant now, SessionEffects* effects) {
       return;
     case Phase::kOpening:
       if (now < give_up_at_) return;
-      EndNow(MakeError(ErrorCode::kConnectionLost, give_up_at_ < welcome_by_
-                                                       ? "the node does not answer"
-                                                       : "no welcome within connect_timeout"),
+      EndNow(MakeError(ErrorCode::kConnectionLost,
+                       give_up_at_ < welcome_by_
+                           ? "the node is not responding"
+                           : "the broker did not complete the handshake within connect_timeout"),
              effects);
       ++silent_attempts_;
       return;
@@ -257,7 +258,7 @@ bool SessionMachine::OnSubscribeResult(const v1::SubscribeResult& result, Instan
   } else if (subscribe_again_at_ == Instant::max()) {
     // One notice for all that are refused together.
     Error why = FromWire(result.error());
-    why.text = "subscriptions are refused for now, and tried again: " + why.text;
+    why.text = "the broker is temporarily refusing subscriptions, retrying: " + why.text;
     effects->notices.push_back(std::move(why));
     subscribe_again_at_ = DeadlineAfter(now, subscribe_backoff_.Next());
   }
@@ -307,7 +308,7 @@ void SessionMachine::OnFreshLogin(const LoginAnswer& login, Instant now, Session
   if (phase_ != Phase::kLive) return;
   if (login.error) {
     Error why = login.error;
-    why.text = "cannot renew the login, trying again: " + why.text;
+    why.text = "cannot renew the login, retrying: " + why.text;
     effects->notices.push_back(std::move(why));
   }
   fresh_token_ = login.token;

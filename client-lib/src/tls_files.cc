@@ -20,11 +20,11 @@ Error CheckTlsFile(std::string_view field, const std::string& path) {
   };
   std::error_code unknown;
   // Opening a directory succeeds, and only reading it fails.
-  if (!std::filesystem::is_regular_file(path, unknown)) return wrong("no regular file");
+  if (!std::filesystem::is_regular_file(path, unknown)) return wrong("not a regular file");
   std::ifstream file(path, std::ios::binary);
   if (!file) return wrong("cannot read");
   if (file.peek() == std::ifstream::traits_type::eof()) {
-    return wrong(file.bad() ? "cannot read" : "nothing in");
+    return wrong(file.bad() ? "cannot read" : "empty file");
   }
   return Error();
 }

@@ -54,7 +54,7 @@ Error TopicPositionStore::Load(const std::string& name, std::optional<Positions>
   *positions = client::PositionsFromJson(value->payload());
   if (*positions) return {};
   error.text =
-      "the value is damaged; repair it, or remove it to begin with the subscription's start";
+      "the value is corrupt; repair it, or remove it to use the subscription's start position";
   return StoreError(topic_, name, error);
 }
 

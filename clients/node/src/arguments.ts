@@ -16,7 +16,7 @@ export function isGiven<T>(value: T | null | undefined): value is T {
 
 /** Options that nobody knows are spelled wrongly. */
 export function checkNames(of: string, options: object, known: ReadonlySet<string>): void {
-  if (typeof options !== 'object') throw new InvalidOption(`${of}: takes its options as an object, not ${describe(options)}`);
+  if (typeof options !== 'object') throw new InvalidOption(`${of}: options must be an object, not ${describe(options)}`);
   for (const name in options) {
     if (!known.has(name)) throw new InvalidOption(`${of} has no option "${name}"; it has ${[...known].join(', ')}`);
   }
@@ -25,7 +25,7 @@ export function checkNames(of: string, options: object, known: ReadonlySet<strin
 export function checkWhole(name: string, value: unknown, least = 0): number {
   const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
   if (typeof number === 'number' && Number.isSafeInteger(number) && number >= least) return number;
-  throw new InvalidOption(`${name}: must be a whole number${least > 0 ? ` from ${least} on` : ''}, not ${describe(value)}`);
+  throw new InvalidOption(`${name}: must be an integer${least > 0 ? ` of at least ${least}` : ''}, not ${describe(value)}`);
 }
 
 export function checkAboveZero(name: string, value: unknown): void {

@@ -176,7 +176,7 @@ export class Call {
       this.#session.destroy();
     }
     if (error === undefined && this.#status === undefined) {
-      error = new BelfryError('CONNECTION_LOST', `${this.#address} ended the connection`, { retryable: true });
+      error = new BelfryError('CONNECTION_LOST', `${this.#address} closed the connection`, { retryable: true });
     }
     if (this.#status !== undefined && this.#status !== 0) error = errorOfStatus(this.#status, this.#message);
     this.#events.onEnd(error);

@@ -150,7 +150,7 @@ export class Claim {
     }
   }
   lose(why: string, cause?: Error): void {
-    this.#end(new BelfryError('LEASE_LOST', `${this.name} is lost: ${why}`, { retryable: true, cause }));
+    this.#end(new BelfryError('LEASE_LOST', `${this.name} was lost: ${why}`, { retryable: true, cause }));
   }
 
   #end(why: Error): void {
@@ -170,7 +170,7 @@ export class Claim {
 function checkData(data: unknown): Buffer {
   const bytes = Buffer.from(data === undefined ? '' : encodePayload(data));
   if (bytes.length > DATA_BYTES_MAX) {
-    throw new BelfryError('PAYLOAD_TOO_LARGE', `the data of a member or lease has at most 16 KiB, not ${bytes.length} bytes`, { told: true });
+    throw new BelfryError('PAYLOAD_TOO_LARGE', `the data of a member or lease must be at most 16 KiB, not ${bytes.length} bytes`, { told: true });
   }
   // An empty message would be a release.
   return bytes.length === 0 ? Buffer.from('{}') : bytes;

@@ -25,7 +25,7 @@ export function checkTopic(topic: string): void {
 export function addressOf(topic: string, key: string): string {
   const address = `$k${Buffer.from(key).toString('hex')}.${topic}`;
   if (Buffer.byteLength(address) <= TOPIC_BYTES_MAX) return address;
-  throw new InvalidOption(`key: is too long for requests; the topic and twice the key must fit into ${TOPIC_BYTES_MAX - 3} bytes`);
+  throw new InvalidOption(`key: too long for requests; the topic length plus twice the key length must be at most ${TOPIC_BYTES_MAX - 3} bytes`);
 }
 
 export function isMailbox(topic: string): boolean {

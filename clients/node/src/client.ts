@@ -132,7 +132,7 @@ export class Client implements AsyncDisposable {
       const options = (handler === undefined ? (handlerOrOptions as SubscribeOptions) : more) ?? {};
       const checked = new CheckedFilter(filter);
       checkSubscribe(options);
-      if (isGiven(options.keys) && !checked.literal) throw new InvalidOption('keys: need a single topic');
+      if (isGiven(options.keys) && !checked.literal) throw new InvalidOption('keys: requires a single topic');
       if (handler === undefined && more !== undefined) {
         throw new InvalidOption(`subscribe: the handler must be a function, not ${describe(handlerOrOptions)}`);
       }
@@ -144,8 +144,8 @@ export class Client implements AsyncDisposable {
   }
   async #continue(name: string, filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions): Promise<Subscription> {
     const { start } = options;
-    if (start === undefined || start === null) throw new InvalidOption('name: needs a start, for the first time');
-    if (this.#saver === undefined) throw new InvalidOption('name: needs `positions` among the options of connect');
+    if (start === undefined || start === null) throw new InvalidOption('name: needs a start position to use when no position is saved yet');
+    if (this.#saver === undefined) throw new InvalidOption('name: needs the `positions` option of connect()');
     const positions = await this.#saver.begin(name);
     checkSignal(options.signal);
     // The library for C++ does not store this flag.
@@ -370,7 +370,7 @@ async function within(timeout: number, work: Promise<unknown>): Promise<void> {
 function checkPublish(options: PublishOptions): void {
   checkNames('publish', options, PUBLISH_OPTIONS);
   const { ack, timeout } = options;
-  if (ack !== undefined && !ACKS.includes(ack)) throw new InvalidOption(`ack: ${describe(ack)} is none of ${ACKS.join(', ')}`);
+  if (ack !== undefined && !ACKS.includes(ack)) throw new InvalidOption(`ack: ${describe(ack)} is not one of ${ACKS.join(', ')}`);
   if (timeout !== undefined) checkAboveZero('timeout', timeout);
 }
 
@@ -378,7 +378,7 @@ function checkSubscribe(options: SubscribeOptions): void {
   checkNames('subscribe', options, SUBSCRIBE_OPTIONS);
   const { overflow, queueMessages, queueBytes, signal } = options;
   if (overflow !== undefined && !OVERFLOWS.includes(overflow)) {
-    throw new InvalidOption(`overflow: ${describe(overflow)} is none of ${OVERFLOWS.join(', ')}`);
+    throw new InvalidOption(`overflow: ${describe(overflow)} is not one of ${OVERFLOWS.join(', ')}`);
   }
   if (queueMessages !== undefined) checkWhole('queueMessages', queueMessages, 1);
   if (queueBytes !== undefined) checkWhole('queueBytes', queueBytes, 1);

@@ -80,7 +80,7 @@ function welcomed(connection: Connection, { servers, timeout, signal }: CheckedO
     const give = (why: string): void => {
       end();
       const { problem } = connection;
-      reject(new ConnectError(problem?.code ?? 'CONNECTION_LOST', `cannot connect${why}: ${problem?.message ?? `no answer from ${servers.join(', ')}`}`, {
+      reject(new ConnectError(problem?.code ?? 'CONNECTION_LOST', `cannot connect${why}: ${problem?.message ?? `no response from ${servers.join(', ')}`}`, {
         retryable: problem?.retryable ?? true,
         told: problem !== undefined,
         cause: problem,

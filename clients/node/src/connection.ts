@@ -156,7 +156,7 @@ export class Connection {
     try {
       target = await targetOf(this.#endpoint, this.#options);
     } catch (error) {
-      return this.#onEnd(error instanceof BelfryError ? error : new BelfryError('UNAUTHENTICATED', `there is no token: ${toError(error).message}`, { cause: error }));
+      return this.#onEnd(error instanceof BelfryError ? error : new BelfryError('UNAUTHENTICATED', `cannot get a token: ${toError(error).message}`, { cause: error }));
     }
     if (this.#closing) {
       this.#phase = 'closed';
@@ -166,9 +166,9 @@ export class Connection {
     const patience = this.#endpoints.size === 1 ? CONNECT_TIMEOUT : Math.min(CONNECT_TIMEOUT, ANSWER_PATIENCE * 2 ** round);
     this.#setTimer('answer', patience, () => {
       ++this.#silentAttempts;
-      this.#endNow(new BelfryError('CONNECTION_LOST', `${this.#endpoint} does not answer`, { retryable: true }));
+      this.#endNow(new BelfryError('CONNECTION_LOST', `${this.#endpoint} is not responding`, { retryable: true }));
     });
-    this.#setTimer('welcome', CONNECT_TIMEOUT, () => this.#endNow(new BelfryError('CONNECTION_LOST', `${this.#endpoint} does not welcome this client`, { retryable: true })));
+    this.#setTimer('welcome', CONNECT_TIMEOUT, () => this.#endNow(new BelfryError('CONNECTION_LOST', `${this.#endpoint} did not complete the handshake`, { retryable: true })));
     let call: Call | undefined;
     try {
       call = new Call('Session', target, {
@@ -282,7 +282,7 @@ export class Connection {
     if (kind === ServerFrame.subscribed) {
       const refusal = this.routes.onResults(body);
       if (refusal === undefined) return;
-      this.notices.report(new BelfryError(refusal.code, `the broker refuses subscriptions for now; retrying: ${refusal.message}`, { told: true }));
+      this.notices.report(new BelfryError(refusal.code, `the broker is temporarily refusing subscriptions; retrying: ${refusal.message}`, { told: true }));
       this.#setTimer('subscribe', this.#refusals.next(), () => this.routes.tryAgain());
     } else if (kind === ServerFrame.attached) {
       this.routes.onAttached(body);
@@ -339,7 +339,7 @@ export class Connection {
     // This process stood still, or was suspended: what the broker has sent meanwhile has not been read yet.
     if (now - this.#pinged > 2 * this.#heartbeat) this.#heard = Math.max(this.#heard, now - (SILENT_INTERVALS - 1) * this.#heartbeat);
     if (now - this.#heard >= SILENT_INTERVALS * this.#heartbeat) {
-      return this.#endNow(new BelfryError('HEARTBEAT_TIMEOUT', `${this.#endpoint} has been silent for ${SILENT_INTERVALS * this.#heartbeat} ms`, { retryable: true }));
+      return this.#endNow(new BelfryError('HEARTBEAT_TIMEOUT', `${this.#endpoint} has been unresponsive for ${SILENT_INTERVALS * this.#heartbeat} ms`, { retryable: true }));
     }
     this.#pinged = now;
     this.#unacknowledged = 0;
@@ -382,7 +382,7 @@ export class Connection {
       const authorization = await authorizationOf(this.#options);
       if (this.#phase === 'live') this.#write([[ClientFrame.auth, [[wire.Auth.token, authorization!.slice('Bearer '.length)]]]]);
     } catch (error) {
-      this.notices.report(new BelfryError('UNAUTHENTICATED', `cannot renew the login, trying again: ${toError(error).message}`, { cause: error }));
+      this.notices.report(new BelfryError('UNAUTHENTICATED', `cannot renew the login, retrying: ${toError(error).message}`, { cause: error }));
     }
     // The answer says when the new one ends. If it is the same token again, it is asked for more and more often.
     this.#planRenewal();

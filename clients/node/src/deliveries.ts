@@ -148,7 +148,7 @@ export function readMessages(
     // A number, which is in `size` now: the lane.
     if ((tag & 7) === 0) continue;
     const next = at + size;
-    if (next > end || size < 0) throw new Malformed('a message is cut off');
+    if (next > end || size < 0) throw new Malformed('a message is truncated');
     if (tag !== tagOfMessages) {
       at = next;
       continue;
@@ -168,7 +168,7 @@ export function readMessages(
           size |= (byte & 127) << shift;
         }
       }
-      if (at + size > next) throw new Malformed('a message is cut off');
+      if (at + size > next) throw new Malformed('a message is truncated');
       if (field === 0x0a) {
         target = topics.find(buffer, at, at + size);
       } else {

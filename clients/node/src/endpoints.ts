@@ -12,7 +12,7 @@ export function checkAddress(address: unknown): string {
   const [, name, port] = /^(\[[0-9a-f:.%]+\]|[^\s:/@]+)(?::(\d{1,5}))?$/i.exec(text) ?? [];
   if (name !== undefined && (port === undefined || (Number(port) > 0 && Number(port) < 65_536))) return `${name}:${port ?? DEFAULT_PORT}`;
   if (/^[0-9a-f:]+$/i.test(text) && text.split(':').length > 2) return `[${text}]:${DEFAULT_PORT}`;
-  throw new InvalidOption(`servers: ${JSON.stringify(address)} is not an address; write HOST:PORT, for instance 127.0.0.1:${DEFAULT_PORT}`);
+  throw new InvalidOption(`servers: ${JSON.stringify(address)} is not an address; use HOST:PORT, such as 127.0.0.1:${DEFAULT_PORT}`);
 }
 
 export class Endpoints {

@@ -22,9 +22,9 @@ const HALF_A_CHARACTER = /\p{Surrogate}/u;
 export function whyNoTopic(topic: unknown): string | undefined {
   if (typeof topic !== 'string') return `is ${describe(topic)}, not a string`;
   if (topic === '') return 'is empty';
-  if (topic.startsWith('$')) return 'begins with "$", which is reserved for the broker';
+  if (topic.startsWith('$')) return 'starts with "$", which is reserved for the broker';
   if (CONTROL.test(topic)) return 'has a control character';
-  if (HALF_A_CHARACTER.test(topic)) return 'has half a character (a lone surrogate)';
+  if (HALF_A_CHARACTER.test(topic)) return 'contains a lone surrogate';
   const bytes = Buffer.byteLength(topic);
   return bytes > TOPIC_BYTES_MAX ? `is ${bytes} bytes long; the limit is ${TOPIC_BYTES_MAX}` : undefined;
 }

@@ -29,7 +29,7 @@ export interface KeyOwner {
 
 // In ms, after a write that has failed for now.
 const WRITE_AGAIN = 250;
-const REMOVED = 'the broker has removed it, or given it to another client';
+const REMOVED = 'the broker removed it or granted it to another client';
 
 export class HeldKey implements ClaimOwner {
   readonly topic: string;
@@ -137,7 +137,7 @@ export class HeldKey implements ClaimOwner {
   /** Gives up a lease before the broker gives it to another client. `away`: for so many ms the broker may have missed this client. */
   onAway(away: number): void {
     const [first] = this.#claims;
-    if (first?.state === 'held' && away >= first.leaveAfter * 0.75) first.lose('the client has had no connection for nearly leaveAfter');
+    if (first?.state === 'held' && away >= first.leaveAfter * 0.75) first.lose('the client has been disconnected for almost leaveAfter');
   }
 
   // ---- writing

@@ -74,7 +74,7 @@ export class HeldTopic implements KeyOwner {
     }, why => {
       this.#log = undefined;
       this.#confirmed = false;
-      const error = why.code === 'NO_REPLAY' ? new BelfryError('NO_KEYS', `${this.#name} keeps no values`) : why;
+      const error = why.code === 'NO_REPLAY' ? new BelfryError('NO_KEYS', `${this.#name} has no key-value store`) : why;
       for (const key of [...this.keys.values()]) key.fail(error);
     });
   }

@@ -72,7 +72,7 @@ async function* fetchBatches(context: FetchContext, topic: string, options: Fetc
   checkSignal(signal);
   if (typeof start === 'object' && 'positions' in start) throw new InvalidOption('start: a fetch reads one topic; use { offset } or { after }');
   const checked = checkStart(start, topic, true);
-  if (checked.kind === 'state' && to > 0) throw new InvalidOption("to: the values are those of now; leave it out with start: 'state'");
+  if (checked.kind === 'state' && to > 0) throw new InvalidOption("to: start: 'state' always reads the current entries; omit `to`");
   // Behind a message, of this program or of this fetch: its log may have been replaced since.
   let next = checked.kind === 'resume' ? checked.positions.topics[topic] : undefined;
   let left = limit;
@@ -195,7 +195,7 @@ class Reader {
       if (this.#ended !== undefined) return undefined;
       this.#call.resume();
       await new Promise<void>(resolve => {
-        const timer = setTimeout(() => this.end(new BelfryError('TIMEOUT', 'the broker did not answer in time', { retryable: true })), PATIENCE);
+        const timer = setTimeout(() => this.end(new BelfryError('TIMEOUT', 'the broker did not respond in time', { retryable: true })), PATIENCE);
         this.#wake = () => {
           clearTimeout(timer);
           resolve();

@@ -66,7 +66,7 @@ export function checkOptions(given: string | string[] | ConnectOptions | undefin
   const { servers = '127.0.0.1:7450', timeout = 10_000, publishBytes = 64 << 20, user, password, token, tls, name } = options;
   if (typeof servers !== 'string' && !Array.isArray(servers)) throw new InvalidOption(`servers: must be HOST:PORT, or a list, not ${describe(servers)}`);
   const addresses = (typeof servers === 'string' ? servers.split(',') : servers).map(checkAddress);
-  if (addresses.length === 0) throw new InvalidOption('servers: name at least one');
+  if (addresses.length === 0) throw new InvalidOption('servers: specify at least one address');
   checkAboveZero('timeout', timeout);
   checkAboveZero('publishBytes', publishBytes);
   checkFunctions(options, ['onNotice', 'onState']);
@@ -79,8 +79,8 @@ export function checkOptions(given: string | string[] | ConnectOptions | undefin
   }
   if (typeof token === 'string') checkToken(token);
   else if (token !== undefined && typeof token !== 'function') throw new InvalidOption(`token: must be a string or a function, not ${describe(token)}`);
-  if (token !== undefined && user !== undefined) throw new InvalidOption('user: give a token, or a user and password, not both');
-  if ((user === undefined) !== (password === undefined)) throw new InvalidOption('user: needs a password, and a password needs a user');
+  if (token !== undefined && user !== undefined) throw new InvalidOption('user: provide a token, or a user and password, not both');
+  if ((user === undefined) !== (password === undefined)) throw new InvalidOption('user: user and password must be set together');
   if (user?.includes(':')) throw new InvalidOption('user: cannot contain ":"');
   if (tls !== undefined && typeof tls !== 'boolean') checkTls(tls);
   return { ...options, servers: addresses, timeout, publishBytes, name: name ?? nameOfProcess(), named: name !== undefined };
@@ -99,7 +99,7 @@ function checkTls(tls: TlsFiles): void {
   try {
     createSecureContext(files);
   } catch (error) {
-    throw new InvalidOption(`tls: the files must be certificates and a key that belong together, as PEM: ${toError(error).message}`);
+    throw new InvalidOption(`tls: the files must be PEM certificates and a matching key: ${toError(error).message}`);
   }
 }
 
@@ -141,6 +141,6 @@ export async function authorizationOf({ user, password, token }: ConnectOptions)
 function checkToken(token: unknown): string {
   if (typeof token !== 'string') throw new InvalidOption(`token: must be a string, not ${describe(token)}`);
   const text = token.trim();
-  if (!/^[\x21-\x7e]+$/.test(text)) throw new InvalidOption(`token: ${text === '' ? 'is empty' : 'has a space, a line break or another character that no token has'}`);
+  if (!/^[\x21-\x7e]+$/.test(text)) throw new InvalidOption(`token: ${text === '' ? 'is empty' : 'contains a space, a line break or another invalid character'}`);
   return text;
 }

@@ -16,12 +16,12 @@ export function encodePayload(payload: unknown): string | Uint8Array {
   try {
     text = JSON.stringify(payload);
   } catch (error) {
-    throw new InvalidOption(`payload: cannot be written as JSON: ${toError(error).message}`);
+    throw new InvalidOption(`payload: cannot be serialized as JSON: ${toError(error).message}`);
   }
   const kind = typeof payload === 'object' ? describe(payload) : typeof payload;
   // JSON has nothing to say of a Promise, a Map, a Blob or an Error.
   if (text === undefined || (text === '{}' && kind !== 'Object')) {
-    throw new InvalidOption(`payload: must be a string, bytes, or what JSON can hold, not ${kind}${kind === 'Promise' ? '; await it first' : ''}`);
+    throw new InvalidOption(`payload: must be a string, bytes, or a JSON-serializable value, not ${kind}${kind === 'Promise' ? '; await it first' : ''}`);
   }
   return text;
 }

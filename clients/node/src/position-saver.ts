@@ -66,7 +66,7 @@ export class PositionSaver {
       subscription.replay!.keepNews();
       if (this.#told) return;
       this.#told = true;
-      this.#notice(new BelfryError('POSITION_STORE', `the positions of ${name} cannot be saved, trying again: ${toError(error).message}`, { cause: error }));
+      this.#notice(new BelfryError('POSITION_STORE', `the positions of ${name} cannot be saved, retrying: ${toError(error).message}`, { cause: error }));
     }
   }
 }

@@ -77,7 +77,7 @@ export function filePositions(folder: string): PositionStore {
       try {
         return checkPositions(JSON.parse(text));
       } catch (error) {
-        throw new Error(`${fileOf(name)} is damaged (${toError(error).message}); repair or delete it`, { cause: error });
+        throw new Error(`${fileOf(name)} is corrupt (${toError(error).message}); repair or delete it`, { cause: error });
       }
     },
     async save(name, positions) {

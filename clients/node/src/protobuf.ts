@@ -21,7 +21,7 @@ export class Fields {
         value += (byte & 127) * scale;
         if (byte < 128) return value;
       }
-      throw new Malformed('a number is cut off');
+      throw new Malformed('a number is truncated');
     };
     while (at < end) {
       const tag = varint();
@@ -32,7 +32,7 @@ export class Fields {
         if (value > Number.MAX_SAFE_INTEGER) value = exactly(bytes.subarray(begin, at));
       } else {
         const size = (tag & 7) === 1 ? 8 : (tag & 7) === 5 ? 4 : (tag & 7) === 2 ? varint() : Infinity;
-        if (at + size > end) throw new Malformed(`field ${tag >>> 3} is cut off`);
+        if (at + size > end) throw new Malformed(`field ${tag >>> 3} is truncated`);
         value = bytes.subarray(at, at + size);
         at += size;
       }

@@ -144,7 +144,7 @@ export class Publishes {
   // One error for all that are refused in the same turn: there may be very many.
   #refuseAsFull(): Promise<never> {
     if (this.#full === undefined) {
-      this.#full = this.refuse('IN_FLIGHT_FULL', `${Math.round(this.bytes / 1024)} KiB wait for outcomes already`, true);
+      this.#full = this.refuse('IN_FLIGHT_FULL', `${Math.round(this.bytes / 1024)} KiB of publishes are already in flight`, true);
       setImmediate(() => (this.#full = undefined));
     }
     return this.#full;
@@ -282,7 +282,7 @@ export class Publishes {
   /** A session has begun that knows nothing of what was in flight. */
   onNewSession(): void {
     const again: Batch[] = [];
-    const error = new BelfryError('CONNECTION_LOST', 'the connection was lost before the outcome arrived', { retryable: true });
+    const error = new BelfryError('CONNECTION_LOST', 'the connection was lost before the publish result arrived', { retryable: true });
     for (const batch of this.#inFlight) {
       if (batch.ack === 'stored' || batch.ack === 'replicated') {
         batch.again = true;
@@ -308,7 +308,7 @@ export class Publishes {
     const late = (batch: Batch): boolean => {
       if (batch.deadline > now) return false;
       const unknown = batch.state !== 'waiting' || batch.again;
-      const error = new BelfryError('TIMEOUT', why === undefined ? 'no outcome arrived in time' : `no outcome arrived in time: ${why.message}`, {
+      const error = new BelfryError('TIMEOUT', why === undefined ? 'no publish result arrived in time' : `no publish result arrived in time: ${why.message}`, {
         retryable: true,
         cause: why,
       });

@@ -138,7 +138,7 @@ export class Requests {
 function finishIfAnswered(request: Request): void {
   const answers = request.replies.length + request.failures.length;
   if (answers < Math.min(request.wanted, request.subscribers)) return;
-  request.finish(answers > 0 ? failureOf(request) : new RequestError('NOBODY_THERE', `nobody answers ${request.to}`, [], { retryable: true }));
+  request.finish(answers > 0 ? failureOf(request) : new RequestError('NOBODY_THERE', `no responders for ${request.to}`, [], { retryable: true }));
 }
 
 function failureOf({ failures, replies }: Request): RequestError | undefined {

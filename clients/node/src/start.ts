@@ -37,7 +37,7 @@ export function millisecondsOf(name: string, age: number | string): number {
   const [, number, unit] = /^\s*(\d+(?:\.\d+)?)\s*([a-z]*)\s*$/i.exec(String(age)) ?? [];
   const scale = UNITS[(unit || 'ms').toLowerCase()];
   if (number === undefined || scale === undefined) {
-    throw new InvalidOption(`${name}: ${describe(age)} is not a length of time; write milliseconds, or for instance '90s', '15m' or '2h'`);
+    throw new InvalidOption(`${name}: ${describe(age)} is not a duration; use milliseconds, or a string such as '90s', '15m' or '2h'`);
   }
   return Number(number) * scale;
 }

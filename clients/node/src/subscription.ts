@@ -225,7 +225,7 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
     }
   }
   #nextItem(): Item | undefined {
-    if (this.#handler !== undefined) throw new BelfryError('INVALID_OPTION', 'this subscription has a handler; leave it out to iterate');
+    if (this.#handler !== undefined) throw new BelfryError('INVALID_OPTION', 'this subscription has a handler; omit the handler to iterate');
     if (this.#current !== undefined) this.#handled(this.#current);
     return (this.#current = this.#queue.shift());
   }

@@ -46,7 +46,7 @@ export function changeOf(call: keyof typeof OPTIONS, key: unknown, options: PutO
   if (call !== 'add') {
     headers['belfry-if'] = conditionOf(given);
   } else {
-    if (!Number.isSafeInteger(add)) throw new InvalidOption(`add: adds a whole number, not ${describe(add)}`);
+    if (!Number.isSafeInteger(add)) throw new InvalidOption(`add: must be an integer, not ${describe(add)}`);
     headers['belfry-add'] = String(add);
   }
   if (isGiven(given.ttl)) headers['belfry-ttl'] = `${lifetimeOf(given.ttl)}ms`;
@@ -65,7 +65,7 @@ function conditionOf(options: PutOptions): string {
   if (ifAbsent) throw new InvalidOption('ifId: cannot be combined with ifAbsent');
   // Of a value that is not there: to write in any case would be the opposite of what is meant.
   if (typeof ifId !== 'string' || ifId === '') {
-    throw new InvalidOption(`ifId: must be the id of a message, not ${describe(ifId)}; if the key had no value, use ifAbsent`);
+    throw new InvalidOption(`ifId: must be the id of a message, not ${describe(ifId)}; if the key did not exist, use ifAbsent`);
   }
   return ifId;
 }

@@ -54,18 +54,18 @@ const START_FIELDS = new Map<number, number>([
 ]);
 
 export function checkMembership(group: string, filter: string, options: WorkOptions): Membership {
-  if (typeof group !== 'string') throw new InvalidOption(`group: must be a text, not ${describe(group)}`);
-  if (typeof filter !== 'string') throw new InvalidOption(`a group reads a topic or a wildcard, as a text, not ${describe(filter)}`);
+  if (typeof group !== 'string') throw new InvalidOption(`group: must be a string, not ${describe(group)}`);
+  if (typeof filter !== 'string') throw new InvalidOption(`filter: must be a topic or wildcard string, not ${describe(filter)}`);
   const { text } = new CheckedFilter(filter);
   checkNames('work', options, OPTIONS);
   checkFunctions(options, ['onGap', 'onEnd']);
   checkSignal(options.signal);
   const concurrency = checkWhole('concurrency', options.concurrency ?? 1, 1);
   const prefetch = isGiven(options.prefetch) ? checkWhole('prefetch', options.prefetch) : undefined;
-  if (concurrency > 1024 || (prefetch ?? 0) > 1000) throw new InvalidOption('concurrency may be at most 1024, and prefetch 1000');
+  if (concurrency > 1024 || (prefetch ?? 0) > 1000) throw new InvalidOption('concurrency must be at most 1024, and prefetch at most 1000');
   const given = options.start ?? 'earliest';
   if (given !== 'earliest' && given !== 'now' && !(typeof given === 'object' && ('time' in given || 'age' in given))) {
-    throw new InvalidOption("start: a group begins at 'earliest', 'now', { time: new Date(…) } or { age: '2h' }");
+    throw new InvalidOption("start: a consumer group must start at 'earliest', 'now', { time: new Date(…) } or { age: '2h' }");
   }
   const start = checkStart(given, text, true);
   const { GroupRequest } = wire;

@@ -154,7 +154,7 @@ export class Worker implements AsyncDisposable {
       });
     }
     for (const gap of reply.messages(wire.GroupReply.gaps).map(gapFrom)) {
-      const what = `group ${this.#membership.group} has lost ${gap.count ?? 'some'} messages (${gap.cause}); give work() an onGap`;
+      const what = `group ${this.#membership.group} has lost ${gap.count ?? 'some'} messages (${gap.cause}); pass onGap to work()`;
       this.#call(this.#membership.onGap, gap, new Error(what));
     }
     const beginBy = performance.now() + reply.number(wire.GroupReply.deadlineMs);
@@ -246,7 +246,7 @@ export class Worker implements AsyncDisposable {
     } catch (error) {
       // They go with the next heartbeat.
       this.#results.push(...results);
-      if (error instanceof PublishError && error.code === 'BAD_TOPIC') this.#refuse(new BelfryError('UNSUPPORTED', 'the broker is too old for groups'));
+      if (error instanceof PublishError && error.code === 'BAD_TOPIC') this.#refuse(new BelfryError('UNSUPPORTED', 'the broker is too old for consumer groups'));
       if (error instanceof PublishError && error.code === 'RATE_LIMITED') this.#notice(error);
       return false;
     }

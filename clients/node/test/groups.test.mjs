@@ -125,7 +125,7 @@ test('a new group begins where its start says', async () => {
 test('mistakes are refused with their cause', async () => {
   const work = (...rest) => failure(client.work(...rest));
   await client.work(group, topic, () => {});
-  assert.match((await work(group, 'other', () => {})).message, /reads jobs\.\d+, not other/);
+  assert.match((await work(group, 'other', () => {})).message, /consumes jobs\.\d+, not other/);
   assert.equal((await work('a b', topic, () => {})).code, 'BAD_GROUP');
   assert.match((await work(group, topic, () => {}, { deadline: 1 })).message, /100ms to 1d/);
   for (const options of [{ retries: 3 }, { concurrency: 0 }, { start: { last: 1 } }, { deadline: 'soon' }, { orderByKey: 'yes' }]) {

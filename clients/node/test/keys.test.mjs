@@ -149,7 +149,7 @@ test('positions move on with the messages that others get', async () => {
 
 test('wrong keys are refused at once', async () => {
   const client = await stage.connect(broker);
-  await assert.rejects(client.subscribe('log.>', () => {}, { keys: ['a'] }), /keys: need a single topic/);
+  await assert.rejects(client.subscribe('log.>', () => {}, { keys: ['a'] }), /keys: requires a single topic/);
   for (const keys of [[1], 5, false, {}]) await assert.rejects(client.subscribe(topic, () => {}, { keys }), InvalidOption);
   await assert.rejects(client.subscribe(topic, () => {}, { keys: ['a'], start: '' }), InvalidOption);
   await (await client.subscribe(topic, () => {}, { keys: null })).close();

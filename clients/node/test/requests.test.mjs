@@ -36,7 +36,7 @@ test('each request gets its own reply', async () => {
   await one.publish('town.square', 'the broker has the end of the subscription');
   const error = await failure(client.request(`${topic}.a`, '', NO_LIMIT));
   assert.ok(error instanceof RequestError);
-  assert.deepEqual([error.code, error.retryable, error.message.split(';')[0]], ['NOBODY_THERE', true, `nobody answers ${topic}.a`]);
+  assert.deepEqual([error.code, error.retryable, error.message.split(';')[0]], ['NOBODY_THERE', true, `no responders for ${topic}.a`]);
 });
 
 test('a handler that returns nothing, fails, or returns what cannot be sent', async () => {

@@ -57,11 +57,11 @@ test('one name in a certificate is enough for all addresses', async () => {
 });
 
 for (const [what, broker, tls, cure] of [
-  ['a certificate for another name', 'elsewhere', { ca: file('ca.pem') }, /127\.0\.0\.3.*connect by/],
+  ['a certificate for another name', 'elsewhere', { ca: file('ca.pem') }, /127\.0\.0\.3.*connect with/],
   ['an authority that nobody knows', 'right', true, /tls\.ca/],
   ['another authority', 'right', { ca: file('stranger.pem') }, /tls\.ca/],
   ['no certificate of the client', 'strict', { ca: file('ca.pem') }, /tls\.cert/],
-  ['a broker without TLS', 'plain', { ca: file('ca.pem') }, /does not speak TLS/],
+  ['a broker without TLS', 'plain', { ca: file('ca.pem') }, /does not use TLS/],
   ['a client without TLS', 'right', undefined, /`?tls`?/],
 ]) {
   test(`${what}: the error says what to do`, () => assert.rejects(login(broker, tls, { timeout: 500 }), error => {

@@ -83,6 +83,6 @@ export class Recorder {
   }
   #onError(error: unknown): void {
     if (this.#forEmitter && error instanceof BelfryError && error.code === 'NO_REPLAY') this.#missingUntil = Date.now() + RETRY;
-    else report('browsers cannot recover all that they miss', error);
+    else report('browsers cannot recover all missed packets', error);
   }
 }

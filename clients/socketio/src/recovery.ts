@@ -98,7 +98,7 @@ export class Recovery {
     const { client, packetsTopic } = this.#parts;
     if (this.#closed || client.state === 'closed') return;
     await this.#begin().catch(error => {
-      report(`browsers cannot recover what they miss without ${packetsTopic}`, error);
+      report(`browsers cannot recover missed packets without ${packetsTopic}`, error);
       setTimeout(() => void this.#tryToBegin(), RETRY).unref();
     });
   }
@@ -148,7 +148,7 @@ export class Recovery {
         if (requests.length === 0) await this.#repair();
         else await this.#restore(requests);
       } catch (error) {
-        report('browsers do not recover what they missed', error);
+        report('browsers could not recover missed packets', error);
         repair.release();
       }
       this.#passed = undefined;
@@ -163,7 +163,7 @@ export class Recovery {
     await roomTopics.renewed();
     const { recorded } = await this.#settle();
     const log = await this.#read([repair.begin!], recorded);
-    if (!log.continues(repair.begin!, recorded)) report('browsers have missed packets', new Error('the log does not have them'));
+    if (!log.continues(repair.begin!, recorded)) report('browsers have missed packets', new Error('the packets are not in the log'));
     repair.finish(log);
   }
   /** Resolves when the log has all packets that were sent before, with what each server has sent. */
@@ -171,7 +171,7 @@ export class Recovery {
     const { name, cluster, packetsTopic, recorder } = this.#parts;
     const answers = [this.sent];
     const missing = await cluster.ask(name, 'settled', null, ANSWER_TIMEOUT, sent => answers.push(sent as Sent), true);
-    if (missing > 0) throw new Error(`${missing} servers do not answer`);
+    if (missing > 0) throw new Error(`${missing} servers are not responding`);
     // Emitters send packets, too, but cannot be asked. What they sent before this mark is stored when the mark is.
     recorder.write(packetsTopic, writeFrame(cluster.id, { order: 'note' }, ['']));
     await recorder.settled;

@@ -72,7 +72,7 @@ export class RoomTopics {
     try {
       return await this.#client.subscribe({ topic }, this.#receive, { onGap: this.#onLoss });
     } catch (error) {
-      report('sockets miss what other servers send to a room', error);
+      report('sockets are missing room broadcasts from other servers', error);
       return undefined;
     }
   }

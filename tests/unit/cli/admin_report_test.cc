@@ -38,9 +38,9 @@ TEST(SessionReport, Text) {
             "node            south\n"
             "client          web\\x1b at 127.0.0.1:4\n"
             "incarnation     18446744073709551615\n"
-            "age             8.0 s, without its client for 900 ms\n"
+            "age             8.0 s, disconnected for 900 ms\n"
             "subscriptions   2\n"
-            "queued          3 messages, 4.0 KiB, the oldest for 1.5 s\n"
+            "queued          3 messages, 4.0 KiB, oldest 1.5 s\n"
             "unacknowledged  5 B\n"
             "delivered       6 messages, 7 lost\n");
 }
@@ -80,12 +80,13 @@ TEST(TopicReport, Text) {
             "replay       none, by default\n");
   topic.set_messages_in(1);
   topic.set_last_published_unix_ms(kNow - 2500);
-  EXPECT_NE(TopicText(topic, kNow, Style()).find("1 message (0.0/s), the last 2.5 s ago"),
+  EXPECT_NE(TopicText(topic, kNow, Style()).find("1 message (0.0/s), most recently 2.5 s ago"),
             std::string::npos);
   topic.set_incomplete(true);
   topic.set_last_published_unix_ms(kNow + 5000);
-  EXPECT_NE(TopicText(topic, kNow, Style()).find("at least 1 message (0.0/s), the last 0 ms ago"),
-            std::string::npos)
+  EXPECT_NE(
+      TopicText(topic, kNow, Style()).find("at least 1 message (0.0/s), most recently 0 ms ago"),
+      std::string::npos)
       << "a clock ahead of ours is no age below zero";
 }
 
@@ -111,7 +112,7 @@ TEST(TopicReport, OfATopicWithCopies) {
   topic.set_owner("b");
   topic.mutable_log()->set_epoch("1");
   const std::string text = TopicText(topic, kNow, Style());
-  EXPECT_NE(text.find("disk, sync, 3 copies"), std::string::npos) << text;
+  EXPECT_NE(text.find("disk, sync, 3 replicas"), std::string::npos) << text;
   EXPECT_NE(text.find("leader       node b\n"), std::string::npos) << text;
   EXPECT_NE(TopicJson(topic).find(R"("owner":"b","replicas":3,"leader":"b"})"), std::string::npos);
 }
@@ -127,9 +128,9 @@ TEST(TopicReport, OfATopicThatKeepsMessages) {
       std::string::npos)
       << TopicJson(topic);
   const std::string text = TopicText(topic, kNow, Style());
-  EXPECT_NE(text.find("replay       disk, async, for 1d, up to 1.0 MiB, up to 1 message, by the "
+  EXPECT_NE(text.find("replay       disk, async, for 1d, up to 1.0 MiB, up to 1 message, from the "
                       "configuration for orders*\n"
-                      "log          id 00c5a80f3b9e2d17, offsets 3 to 9, 2.0 KiB\n"
+                      "log          epoch 00c5a80f3b9e2d17, offsets 3 to 9, 2.0 KiB\n"
                       "readers      2, the slowest 7 messages behind: client slow, session 00c5\n"),
             std::string::npos)
       << text;
@@ -147,7 +148,7 @@ TEST(TopicReport, RowsShowTheLog) {
   AddTo(table, FromText<v1::TopicStatus>(R"(topic: "live")"), kNow);
   const auto lines = table.Take();
   ASSERT_EQ(lines.size(), 3u);
-  EXPECT_EQ(lines[0].find("LOG ID"), lines[1].find("00c5a80f3b9e2d17"));
+  EXPECT_EQ(lines[0].find("EPOCH"), lines[1].find("00c5a80f3b9e2d17"));
   EXPECT_EQ(lines[0].find("TOPIC"), lines[1].find("orders"));
   EXPECT_EQ(lines[0].find("TOPIC"), lines[2].find("live"));
 }

@@ -81,23 +81,22 @@ TEST(ClusterReport, OneNodeWithItsLinks) {
   const std::string text = NodeShowText(Other(), own, "bell-1", Style());
   for (const char* part :
        {"node          bell-2 at 127.0.0.1:7460", "state         ready",
-        "addresses     - for clients, 127.0.0.1:7461 for its peers",
-        "in cluster    joining, as bell-1 sees it", "because       connection refused",
-        "link to it    up for 3.0 s, round trip 0.2 ms, wants 16 filters",
-        "sent to it    14 messages, 11 waiting (12 B), 15 lost",
-        "link from it  down for 4.0 s, 17 messages received, new subscriptions not acknowledged "
+        "addresses     - for clients, 127.0.0.1:7461 for peers",
+        "in cluster    joining, as seen by bell-1", "reason        connection refused",
+        "link out      up for 3.0 s, round trip 0.2 ms, subscribed to 16 filters",
+        "sent          14 messages, 11 queued (12 B), 15 lost",
+        "link in       down for 4.0 s, 17 messages received, new subscriptions not acknowledged "
         "for 18 ms"}) {
     EXPECT_THAT(text, HasSubstr(part));
   }
-  EXPECT_THAT(NodeShowText(Other(), "", "bell-1", Style()),
-              HasSubstr("bell-2, which does not answer"));
+  EXPECT_THAT(NodeShowText(Other(), "", "bell-1", Style()), HasSubstr("bell-2, not responding"));
   EXPECT_THAT(NodeShowText(Self(), own, "bell-1", Style()), Not(HasSubstr("in cluster")));
 }
 
 TEST(NodeReport, NamesTheClusterAndHowMuchOfItIsUp) {
   v1::NodeStatus node;
   node.set_cluster_id("town");
-  EXPECT_THAT(NodeText(node, "", Style()), HasSubstr("cluster       town, this node alone\n"));
+  EXPECT_THAT(NodeText(node, "", Style()), HasSubstr("cluster       town, single node\n"));
   EXPECT_THAT(NodeJson(node, ""), HasSubstr(R"("cluster_nodes":1,"cluster_nodes_up":1)"))
       << "a node of an older version does not count";
   node.set_cluster_nodes(3);

@@ -72,10 +72,12 @@ TEST(CommandLine, WhoWeAre) {
   EXPECT_EQ(user.password_file, "-");
   EXPECT_EQ(GlobalOf({"--token-file", "t", "status"}).token_file, "t");
   EXPECT_NE(ErrorOf({"status", "--password-file", "p"}).find("needs --user; "), std::string::npos);
-  EXPECT_NE(ErrorOf({"status", "--user", "a", "--token-file", "t"}).find("leave out one"),
+  EXPECT_NE(ErrorOf({"status", "--user", "a", "--token-file", "t"}).find("use only one"),
             std::string::npos);
   for (const char* name : {"", "a:b"}) {
-    EXPECT_NE(ErrorOf({"status", "--user", name}).find("is no user"), std::string::npos) << name;
+    EXPECT_NE(ErrorOf({"status", "--user", name}).find("is not a valid user name"),
+              std::string::npos)
+        << name;
   }
   // Others on the machine could read it.
   EXPECT_NE(ErrorOf({"status", "--password", "x"}).find("--password-file"), std::string::npos);
@@ -101,8 +103,9 @@ TEST(CommandLine, Can) {
   EXPECT_EQ(theirs.user, "chat");
   EXPECT_EQ(theirs.right, "read");
   EXPECT_EQ(theirs.topic, "glob:[a,b]*");
-  EXPECT_NE(ErrorOf({"can", "publish"}).find("give a right and a topic; "), std::string::npos);
-  EXPECT_NE(ErrorOf({"can", "write", "a"}).find("'write' is no right; use publish, "),
+  EXPECT_NE(ErrorOf({"can", "publish"}).find("specify a permission and a topic; "),
+            std::string::npos);
+  EXPECT_NE(ErrorOf({"can", "write", "a"}).find("'write' is not a permission; use publish, "),
             std::string::npos);
   EXPECT_NE(ErrorOf({"can", "chat", "publish", "a", "b"}), "");
 }
@@ -242,16 +245,17 @@ TEST(CommandLine, TopicSetSaysWhatIsWrong) {
     words.insert(words.end(), more.begin(), more.end());
     return ErrorOf(words);
   };
-  EXPECT_NE(error({}).find("nothing to set; give --replay"), std::string::npos);
+  EXPECT_NE(error({}).find("nothing to set; pass --replay"), std::string::npos);
   EXPECT_NE(error({"--replay", "tape"}).find("use none, memory or disk"), std::string::npos);
   EXPECT_NE(error({"--durability", "x"}).find("use sync or async"), std::string::npos);
   EXPECT_NE(error({"--retain-age", "7"}), "");
   EXPECT_NE(error({"--retain-age", "5us"}).find("finer than a millisecond"), std::string::npos);
   EXPECT_NE(error({"--retain-messages", "-1"}), "");
-  EXPECT_NE(error({"--retain-messages", "1k"}).find("write one, or none"), std::string::npos);
-  EXPECT_NE(error({"--reset", "--replay", "disk"}).find("takes no settings"), std::string::npos);
+  EXPECT_NE(error({"--retain-messages", "1k"}).find("use an integer or none"), std::string::npos);
+  EXPECT_NE(error({"--reset", "--replay", "disk"}).find("cannot be combined with settings"),
+            std::string::npos);
   EXPECT_EQ(CommandOf<TopicSetCommand>({"topic", "set", "a", "--replicas", "3"}).replicas, 3u);
-  EXPECT_NE(error({"--replicas", "2"}).find("write 1, 3 or 5"), std::string::npos);
+  EXPECT_NE(error({"--replicas", "2"}).find("use 1, 3 or 5"), std::string::npos);
   EXPECT_FALSE(CommandOf<TopicSetCommand>({"topic", "set", "a", "--reset"}).wildcard);
   EXPECT_TRUE(CommandOf<TopicSetCommand>({"topic", "set", "a.>", "--replicas", "3"}).wildcard);
   EXPECT_FALSE(
@@ -263,8 +267,7 @@ TEST(CommandLine, TopicDelete) {
   EXPECT_EQ(CommandOf<TopicDeleteCommand>({"topic", "delete", "a"}).topic, "a");
   EXPECT_FALSE(CommandOf<TopicDeleteCommand>({"topic", "delete", "a"}).yes);
   EXPECT_TRUE(CommandOf<TopicDeleteCommand>({"topic", "delete", "a", "--yes"}).yes);
-  EXPECT_NE(ErrorOf({"topic", "delete", "a.>", "--yes"}).find("one after the other"),
-            std::string::npos);
+  EXPECT_NE(ErrorOf({"topic", "delete", "a.>", "--yes"}).find("one at a time"), std::string::npos);
 }
 
 TEST(CommandLine, Top) {
@@ -386,7 +389,8 @@ TEST(CommandLine, WrongUsageSaysWhatIsWrongAndWhatToDo) {
 TEST(CommandLine, UnknownCommandsAndArgumentsAreNamed) {
   EXPECT_EQ(ErrorOf({"nonsense"}), "belfry: unknown command 'nonsense'; see belfry --help");
   EXPECT_EQ(ErrorOf({"topic", "move", "t"}),
-            "belfry: unknown command 'topic move'; belfry topic has show, set, delete");
+            "belfry: unknown command 'topic move'; the subcommands of belfry topic are show, set, "
+            "delete");
   EXPECT_EQ(ErrorOf({"topic", "--nonsense"}),
             "belfry: unknown argument '--nonsense'; see belfry topic --help");
   EXPECT_EQ(ErrorOf({"sub", "a", "--nonsense", "now"}),
@@ -449,7 +453,7 @@ TEST(CommandLine, SubFrom) {
   EXPECT_EQ(CommandOf<SubCommand>({"sub", "a.>", "--from", "now"}).filters[0].kind,
             FilterKind::kWildcard);
   EXPECT_EQ(CommandOf<SubCommand>({"sub", "a.b"}).filters[0].kind, FilterKind::kLiteral);
-  EXPECT_NE(ErrorOf({"sub", "a.>", "--from", "offset:7"}).find("name one topic"),
+  EXPECT_NE(ErrorOf({"sub", "a.>", "--from", "offset:7"}).find("specify one topic"),
             std::string::npos);
   EXPECT_NE(ErrorOf({"sub", "--glob", "a*", "--from", "offset:7"}), "");
   for (const char* wrong : {"yesterday", "last", "last:", "last:0", "last:-1", "last:x", "offset:",

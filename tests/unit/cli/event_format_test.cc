@@ -64,7 +64,7 @@ TEST(EventFormat, ALocalOverflowSaysWhoIsTooSlow) {
   gap.cause = GapCause::kLocalOverflow;
   gap.count = 3;
   ASSERT_EQ(GapText(gap).size(), 1u);
-  EXPECT_NE(GapText(gap)[0].find("what shows these lines is too slow"), std::string::npos);
+  EXPECT_NE(GapText(gap)[0].find("the output is not being read fast enough"), std::string::npos);
   EXPECT_NE(GapJson(gap)[0].find(R"("cause":"local_overflow")"), std::string::npos);
 }
 
@@ -186,7 +186,7 @@ TEST(EventFormat, AnOutcomeThatIsNot) {
   EXPECT_EQ(OutcomeProblem(outcome), "not published: the disk is full; publish it again later");
   outcome.kind = PublishOutcome::Kind::kUnknown;
   EXPECT_EQ(OutcomeText(outcome), "unknown");
-  EXPECT_NE(OutcomeProblem(outcome).find("it is not known"), std::string::npos);
+  EXPECT_NE(OutcomeProblem(outcome).find("may or may not have been published"), std::string::npos);
 }
 
 TEST(MessageText, NoTopicMakesALineAboutTheMessages) {
@@ -203,7 +203,7 @@ TEST(EventFormat, VerdictsAndTopicsOfAReplaySubscription) {
             R"("floor":null})");
   const TopicAttached attached{"log.a", Verdict::kNew, {18446744073709551615u, 5}, 2, 9};
   EXPECT_EQ(AttachedText(attached),
-            "# log.a from offset 5 of epoch ffffffffffffffff; it keeps 2 to 8 (new)");
+            "# log.a from offset 5 of epoch ffffffffffffffff; stored offsets 2 to 8 (new)");
   EXPECT_EQ(AttachedJson("log.>", attached),
             R"({"type":"subscribed","filter":"log.>","verdict":"new",)"
             R"("epoch":"ffffffffffffffff","head":9,"floor":2,"topic":"log.a","next":5})");
@@ -234,7 +234,7 @@ TEST(EventFormat, GapsOfReplayTopics) {
   gap.count.reset();
   gap.topics[0] = {"log.a", 0, 7, 6, 0};
   EXPECT_EQ(GapText(gap)[0],
-            "# gap: the log of log.a is gone; what it had from offset 6 on is lost here "
+            "# gap: the log of log.a no longer exists; messages from offset 6 onward are lost here "
             "(topic_reset)");
   EXPECT_EQ(GapJson(gap)[0], R"({"type":"gap","topic":"log.a","from":6,"to":null,"count":null,)"
                              R"("cause":"topic_reset"})");

@@ -57,7 +57,8 @@ TEST(FileCopy, ReplacesNothing) {
   std::ofstream(folder.Path("file")) << "mine";
   const auto copy = FileCopy::Begin(folder.Path(""));
   ASSERT_FALSE(copy.ok());
-  EXPECT_THAT(std::string(copy.status().message()), HasSubstr("not empty; name a new folder"));
+  EXPECT_THAT(std::string(copy.status().message()),
+              HasSubstr("not empty; specify a new directory"));
 }
 
 TEST(FileCopy, BelongsToTheOwnerOfTheEmptyFolder) {

@@ -28,7 +28,7 @@ TEST(LossTally, SumsUpByCause) {
   Gap topics = GapOf(GapCause::kMemory, 100);
   topics.topics = {{.topic = "a", .count = 4}, {.topic = "b", .count = 1}};
   tally.AddGap(topics);
-  EXPECT_EQ(tally.Text(), "# received 10 messages, lost 10 (5 by memory, 5 by overflow)")
+  EXPECT_EQ(tally.Text(), "# received 10 messages, lost 10 (5 due to memory, 5 due to overflow)")
       << "the topics shown count, not the broker's total";
 }
 
@@ -36,9 +36,10 @@ TEST(LossTally, DoesNotHideWhatItCannotCount) {
   LossTally tally;
   tally.AddGap(GapOf(GapCause::kReconnect, std::nullopt));
   tally.AddGap(GapOf(GapCause::kOverflow, 7));
-  EXPECT_EQ(tally.Text(),
-            "# received 0 messages, lost at least 7 (7 by overflow, 1 gap of unknown size by "
-            "reconnect)");
+  EXPECT_EQ(
+      tally.Text(),
+      "# received 0 messages, lost at least 7 (7 due to overflow, 1 gap of unknown size due to "
+      "reconnect)");
 }
 
 TEST(LossTally, AnUnknownNumberIsNotNone) {
@@ -47,12 +48,13 @@ TEST(LossTally, AnUnknownNumberIsNotNone) {
   gap.topics = {{.topic = "a", .count = 0}};
   tally.AddGap(gap);
   EXPECT_EQ(tally.Text(),
-            "# received 0 messages, may have lost others (1 gap of unknown size by retention)");
+            "# received 0 messages, may have lost others (1 gap of unknown size due to retention)");
   gap.topics = {{.topic = "a", .count = 2}};
   tally.AddGap(gap);
-  EXPECT_EQ(tally.Text(),
-            "# received 0 messages, lost at least 2 (2 by retention, 2 gaps of unknown size by "
-            "retention)");
+  EXPECT_EQ(
+      tally.Text(),
+      "# received 0 messages, lost at least 2 (2 due to retention, 2 gaps of unknown size due to "
+      "retention)");
 }
 
 }  // namespace

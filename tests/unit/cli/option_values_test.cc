@@ -37,8 +37,8 @@ TEST(OptionValues, DurationsWithoutASense) {
 
 TEST(OptionValues, ADurationWithoutASenseSaysWhy) {
   const auto problem = [](const char* text) { return MessageOf(ParseDuration(text).status()); };
-  EXPECT_NE(problem("5").find("'5' has no unit of time; "), std::string::npos) << problem("5");
-  EXPECT_NE(problem("0s").find("is no time at all; "), std::string::npos);
+  EXPECT_NE(problem("5").find("'5' has no time unit; "), std::string::npos) << problem("5");
+  EXPECT_NE(problem("0s").find("is not greater than zero; "), std::string::npos);
   EXPECT_NE(problem("10001d").find("is longer than 10000d; "), std::string::npos);
   EXPECT_NE(problem("soon").find("is not a duration; "), std::string::npos);
 }

@@ -60,7 +60,7 @@ TEST(OtherWords, ErrorsNameWhatWasProbablyMeant) {
            {{"subscirbe", "a"}, "did you mean belfry sub?"},
            {{"topic", "shwo", "a"}, "did you mean belfry topic show?"},
            {{"topic", "lsit"}, "did you mean belfry topics?"},
-           {{"session", "purge"}, "belfry session has show, kick"},
+           {{"session", "purge"}, "the subcommands of belfry session are show, kick"},
            {{"topic", "purge", "a"}, "belfry topic delete TOPIC deletes"},
            {{"monitor"}, "belfry sub '>' prints every message"},
            {{"sub", "a", "--form", "now"}, "did you mean --from?"},
@@ -172,8 +172,8 @@ TEST(OtherWords, WhatChangesSomethingIsNamed) {
     const auto parsed = Parse(words);
     return std::get<Invocation>(parsed).remark;
   };
-  EXPECT_EQ(remark({"drain", "a"}), "# this is belfry node drain");
-  EXPECT_EQ(remark({"rm", "topic", "a"}), "# this is belfry topic delete");
+  EXPECT_EQ(remark({"drain", "a"}), "# alias for belfry node drain");
+  EXPECT_EQ(remark({"rm", "topic", "a"}), "# alias for belfry topic delete");
   EXPECT_EQ(remark({"node", "drain", "a"}), "");
   EXPECT_EQ(remark({"topic delete", "a"}), "");
   EXPECT_EQ(remark({"get", "nodes"}), "");

@@ -15,45 +15,48 @@ GlobalOptions Servers() {
 
 TEST(ConnectProblem, NobodyIsThere) {
   EXPECT_EQ(ConnectProblem(Servers(), Error()),
-            "cannot reach a:1,b:2; start the broker or give another --server");
+            "cannot reach a:1,b:2; start the broker or check --server");
   EXPECT_EQ(ConnectProblem(Servers(), {.code = Error::kConnectionLost, .text = "refused\x1b"}),
-            "cannot reach a:1,b:2 (refused\\x1b); start the broker or give another --server");
+            "cannot reach a:1,b:2 (refused\\x1b); start the broker or check --server");
   EXPECT_EQ(ConnectProblem(Servers(), {.code = Error::kHeartbeatTimeout, .text = "silent"}),
-            "cannot reach a:1,b:2 (silent); start the broker or give another --server");
+            "cannot reach a:1,b:2 (silent); start the broker or check --server");
 }
 
 TEST(ConnectProblem, WhoIsThereRefuses) {
   EXPECT_EQ(ConnectProblem(Servers(), {.code = Error::kNodeMemory,
                                        .text = "near its limit; try again later",
                                        .retryable = true}),
-            "a:1,b:2 refuses (NODE_MEMORY): near its limit; try again later");
+            "a:1,b:2 refused the connection (NODE_MEMORY): near its limit; try again later");
   EXPECT_EQ(ConnectProblem(Servers(),
                            {.code = Error::kShuttingDown, .text = "stopping", .retryable = true}),
-            "a:1,b:2 refuses (SHUTTING_DOWN): stopping; try again later");
-  EXPECT_EQ(ConnectProblem(Servers(), {.code = Error::kStaleIncarnation, .text = "older"}),
-            "a:1,b:2 refuses (STALE_INCARNATION): older; see docs/reference/errors.md");
+            "a:1,b:2 refused the connection (SHUTTING_DOWN): stopping; try again later");
+  EXPECT_EQ(
+      ConnectProblem(Servers(), {.code = Error::kStaleIncarnation, .text = "older"}),
+      "a:1,b:2 refused the connection (STALE_INCARNATION): older; see docs/reference/errors.md");
 }
 
 TEST(ConnectProblem, ALoginIsRefused) {
-  EXPECT_EQ(ConnectProblem(Servers(), {.code = Error::kUnauthenticated, .text = "who?"}),
-            "a:1,b:2 refuses (UNAUTHENTICATED): who?; give the right --user and password, or "
-            "--token-file");
+  EXPECT_EQ(
+      ConnectProblem(Servers(), {.code = Error::kUnauthenticated, .text = "who?"}),
+      "a:1,b:2 refused the connection (UNAUTHENTICATED): who?; check --user and the password, or "
+      "--token-file");
   EXPECT_EQ(ConnectProblem(Servers(), {.code = Error::kPermissionDenied, .text = "not you"}),
-            "a:1,b:2 refuses (PERMISSION_DENIED): not you; belfry whoami shows your rights");
+            "a:1,b:2 refused the connection (PERMISSION_DENIED): not you; belfry whoami shows your "
+            "permissions");
 }
 
 TEST(AdminProblem, SaysWhatToDo) {
   EXPECT_EQ(AdminProblem(Unavailable("a:1: refused")),
-            "no answer (a:1: refused); start the broker or give another --server");
+            "no response (a:1: refused); start the broker or check --server");
   EXPECT_EQ(AdminProblem(Unavailable("a:1: reset; does it speak TLS?")),
-            "no answer (a:1: reset); does it speak TLS?");
+            "no response (a:1: reset); does it speak TLS?");
   EXPECT_EQ(AdminProblem(NotFound("a:1: no session; it may have ended")),
             "a:1: no session; it may have ended");
-  EXPECT_EQ(AdminProblem(Internal("a:1: odd")), "a:1: odd; look at the broker's log");
+  EXPECT_EQ(AdminProblem(Internal("a:1: odd")), "a:1: odd; check the broker's log");
   EXPECT_EQ(AdminProblem(MakeStatus(StatusCode::kUnauthenticated, "a:1: who?")),
-            "a:1: who?; give the right --user and password, or --token-file");
+            "a:1: who?; check --user and the password, or --token-file");
   EXPECT_EQ(AdminProblem(MakeStatus(StatusCode::kPermissionDenied, "a:1: not you")),
-            "a:1: not you; belfry whoami shows your rights");
+            "a:1: not you; belfry whoami shows your permissions");
   EXPECT_NE(AdminProblem(Unimplemented("a:1: what?")).find("older"), std::string::npos);
   EXPECT_EQ(AdminProblem(Unimplemented("a:1: what?; ask b:1")), "a:1: what?; ask b:1");
 }
@@ -62,20 +65,19 @@ TEST(ConnectFailure, IsTheLastReasonAndWhatItMeans) {
   const std::string words = "failed to connect to all addresses; last error: ";
   EXPECT_EQ(ConnectFailure(words + "UNKNOWN: ipv4:127.0.0.1:1: Connection refused", false),
             "Connection refused");
-  EXPECT_EQ(
-      ConnectFailure(words + "UNAVAILABLE: ipv4:127.0.0.1:1: recvmsg:Connection reset by peer",
-                     false),
-      "recvmsg:Connection reset by peer; does the broker speak TLS there? then give --tls-ca");
+  EXPECT_EQ(ConnectFailure(
+                words + "UNAVAILABLE: ipv4:127.0.0.1:1: recvmsg:Connection reset by peer", false),
+            "recvmsg:Connection reset by peer; if the broker uses TLS on this port, pass --tls-ca");
   EXPECT_NE(ConnectFailure(words + "UNAVAILABLE: ipv6:%5B::1%5D:1: Socket closed", true)
                 .find("Socket closed; the broker may need a client certificate"),
             std::string::npos);
   EXPECT_NE(
       ConnectFailure("Ssl handshake failed: CERTIFICATE_VERIFY_FAILED", true).find("--tls-ca"),
       std::string::npos);
-  EXPECT_EQ(ConnectFailure(
-                words + "INTERNAL: ipv4:127.0.0.1:1: Trying to connect an http1.x server", false),
-            "Trying to connect an http1.x server; give the address of the broker's listen.grpc as "
-            "--server");
+  EXPECT_EQ(
+      ConnectFailure(words + "INTERNAL: ipv4:127.0.0.1:1: Trying to connect an http1.x server",
+                     false),
+      "Trying to connect an http1.x server; set --server to the broker's listen.grpc address");
   EXPECT_EQ(ConnectFailure("stopping", true), "stopping") << "what a broker says stays";
 }
 

@@ -55,9 +55,9 @@ TEST(PubSummary, TellsTheFirstProblemAndTheLeastCertainOutcome) {
             R"({"outcome":"unknown","achieved":null,"epoch":null,"offset":null,"subscribers":null,)"
             R"("nodes":null,"error":"too large","messages":3,"ok":1,"failed":1,"unknown":1,)"
             R"("seconds":0.000})");
-  EXPECT_EQ(
-      SummaryProblem(summary),
-      "2 of 3 messages are not certain, the first: not published: too large; correct the message");
+  EXPECT_EQ(SummaryProblem(summary),
+            "2 of 3 messages were not confirmed, first error: not published: too large; correct "
+            "the message");
 }
 
 TEST(PubSummary, WhatFailedForCertainIsNotCalledUncertain) {
@@ -65,7 +65,7 @@ TEST(PubSummary, WhatFailedForCertainIsNotCalledUncertain) {
   summary.Add(Outcome(PublishOutcome::Kind::kOk, ""));
   summary.Add(Outcome(PublishOutcome::Kind::kFailed, "too large"));
   EXPECT_EQ(SummaryProblem(summary),
-            "1 of 2 messages were not published, the first: too large; correct the message");
+            "1 of 2 messages were not published, first error: too large; correct the message");
 }
 
 TEST(NodeReport, Json) {
@@ -90,9 +90,9 @@ TEST(NodeReport, AllThatIsKnownIsShown) {
     EXPECT_NE(json.find(part), std::string::npos) << part << " in " << json;
   }
   const std::string text = NodeText(node, "", Style());
-  for (const char* const part :
-       {"11 waiting for their client, 12 resumed", "13 lost, 15 replaced",
-        "17 tracked, 18 messages to others", "16.0 MiB of 64.0 MiB (25 %), 14 messages shed"}) {
+  for (const char* const part : {"11 waiting for their client, 12 resumed", "13 lost, 15 replaced",
+                                 "17 tracked, 18 messages to untracked topics",
+                                 "16.0 MiB of 64.0 MiB (25 %), 14 messages shed"}) {
     EXPECT_NE(text.find(part), std::string::npos) << part << " in " << text;
   }
   node.set_memory_limit(0);
@@ -107,8 +107,8 @@ TEST(NodeReport, TheStoreIsShown) {
       bytes: 3 topics: 4 queued_bytes: 5)");
   EXPECT_NE(NodeText(node, "", Style())
                 .find("store         full in ./d, 1.0 MiB free, 4 topics\n"
-                      "stored        2 messages in 1 commit, 3 B, 5 B waiting\n"
-                      "because       no room\n"),
+                      "stored        2 messages in 1 commit, 3 B, 5 B queued\n"
+                      "reason        no room\n"),
             std::string::npos)
       << NodeText(node, "", Style());
   EXPECT_NE(
@@ -121,7 +121,8 @@ TEST(NodeReport, TheStoreIsShown) {
 
 TEST(NodeReport, CopiesOfTopicsAreShownIfTheyAreKnown) {
   const auto copies = FromText<v1::NodeCopies>("groups: 16 whole: 13 leads: 5");
-  EXPECT_NE(NodeText({}, "", Style(), &copies).find("copies        13 of 16, leads 5 (groups of topics)\n"),
+  EXPECT_NE(NodeText({}, "", Style(), &copies)
+                .find("replicas      13 of 16 in sync, leads 5 (counted in shards)\n"),
             std::string::npos);
   EXPECT_NE(NodeJson({}, "", &copies).find(R"("copies":{"groups":16,"whole":13,"leads":5,)"),
             std::string::npos);
@@ -132,7 +133,7 @@ TEST(NodeReport, TextSaysWhyItIsNotReady) {
   const auto node = FromText<v1::NodeStatus>(R"(reasons: "draining" uptime_ms: 3661000)");
   const std::string text = NodeText(node, "", Style());
   EXPECT_NE(text.find("not ready, up 1 h 1 min"), std::string::npos) << text;
-  EXPECT_NE(text.find("because       draining"), std::string::npos) << text;
+  EXPECT_NE(text.find("reason        draining"), std::string::npos) << text;
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ TEST(RightsReport, WhoIAmAndWhatIMayDo) {
       limits { name: "connections" most: 10 now: 3 }
       limits { name: "bytes_per_second" most: 4096 })");
   EXPECT_EQ(WhoAmIText(who, 1'000'000, Style()),
-            "user          chat, by token, which ends in 3.0 s\n"
+            "user          chat, by token, expires in 3.0 s\n"
             "publish       rooms.> (user chat)\n"
             "              not rooms.staff (group gateways)\n"
             "read          glob:a\\n* (token)\n"
@@ -33,17 +33,17 @@ TEST(RightsReport, WhoIAmAndWhatIMayDo) {
             R"("read":[{"pattern":"glob:a\n*","deny":false,"from":"token"}]},)"
             R"("limits":[{"name":"connections","most":10,"now":3},)"
             R"({"name":"bytes_per_second","most":4096,"now":null}]})");
-  EXPECT_NE(WhoAmIText(who, 1'003'000, Style()).find("which has ended"), std::string::npos);
+  EXPECT_NE(WhoAmIText(who, 1'003'000, Style()).find(", expired"), std::string::npos);
 }
 
 TEST(RightsReport, WhoHasNoRulesOrNoUser) {
   EXPECT_EQ(
       WhoAmIText(FromText<v1::WhoAmIResponse>(R"(user: "default" login: "none")"), 0, Style()),
-      "user          default, without a login\n"
-      "rights        none: no rule permits anything\n");
+      "user          default, not logged in\n"
+      "permissions   none: no rule allows anything\n");
   const auto nobody = FromText<v1::WhoAmIResponse>(R"(login: "none")");
   EXPECT_EQ(WhoAmIText(nobody, 0, Style()),
-            "this broker has no users: everybody may do everything\n");
+            "this broker has no users configured: every client has all permissions\n");
   EXPECT_EQ(WhoAmIJson(nobody),
             R"({"user":null,"login":"none","expires_unix_ms":null,"rights":{},"limits":[]})");
 }
@@ -56,9 +56,9 @@ TEST(RightsReport, WhichRuleDecides) {
             "chat may publish rooms.1: rooms.> (user chat)\n");
   EXPECT_EQ(says(R"(rule { pattern: "rooms.*" deny: true from: "group gateways" })"),
             "chat may not publish rooms.1: rooms.* is denied (group gateways)\n");
-  EXPECT_EQ(says(""), "chat may not publish rooms.1: no rule permits it\n");
+  EXPECT_EQ(says(""), "chat may not publish rooms.1: no rule allows it\n");
   EXPECT_EQ(CanText("", kPublishRooms, FromText<v1::CheckRightResponse>("allowed: true"), Style()),
-            "everybody may publish rooms.1: this broker has no users\n");
+            "everybody may publish rooms.1: this broker has no users configured\n");
 }
 
 TEST(RightsReport, WhichRuleDecidesAsJson) {

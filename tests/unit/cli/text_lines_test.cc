@@ -63,7 +63,7 @@ TEST(TextLines, SayWhatIsWrongWithTheText) {
   EXPECT_EQ(LinesOf("\xFF\xFE"
                     "a\0\n\0"
                     "b"s),
-            (Lines{"a", "! begins as UTF-16, and goes on otherwise; save it as UTF-8"}));
+            (Lines{"a", "! starts as UTF-16 but contains invalid UTF-16; save it as UTF-8"}));
   EXPECT_NE(LinesOf("1\0\n\0"
                     "2\0\n\0"s)[0]
                 .find("without a byte-order mark"),

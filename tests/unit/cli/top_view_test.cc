@@ -53,7 +53,7 @@ TEST(TopScreen, FillsTheUsualTerminal) {
   EXPECT_TRUE(Holds(lines, "OLDEST"));
   EXPECT_EQ(Count(lines, "topic."), 8u) << "half of what is left";
   EXPECT_EQ(Count(lines, "session"), 7u + 1) << "and the figures";
-  EXPECT_EQ(lines.back(), "q quits   22:13:20Z");
+  EXPECT_EQ(lines.back(), "q to quit   22:13:20Z");
 }
 
 TEST(TopScreen, FitsAnyWindow) {
@@ -91,9 +91,9 @@ TEST(TopScreen, SaysThatTheBrokerIsAway) {
   view.problem = "refused\x1b";
   const auto lines = TopScreen(view, ScreenSize{24, 80}, Style());
   EXPECT_EQ(lines.size(), 24u);
-  EXPECT_EQ(lines[1], "trying again: refused\\x1b");
+  EXPECT_EQ(lines[1], "retrying: refused\\x1b");
   EXPECT_TRUE(Holds(lines, "topic.0")) << "what was known last stays";
-  EXPECT_FALSE(Holds(TopScreen(Busy(), ScreenSize{24, 80}, Style()), "trying again"));
+  EXPECT_FALSE(Holds(TopScreen(Busy(), ScreenSize{24, 80}, Style()), "retrying"));
 }
 
 TEST(TopScreen, SaysWhatIsNotFreshOrNotComplete) {

@@ -48,19 +48,19 @@ TEST(ValueFormat, ProblemsNameTheCure) {
   put.topic = "rooms.1";
   put.key = "topic";
   EXPECT_EQ(ChangeProblem(put, Failed(Error::kNoKeys)),
-            "rooms.1 keeps no values; change that with belfry topic set rooms.1 --keys 1000");
+            "rooms.1 has no key-value store; enable it with belfry topic set rooms.1 --keys 1000");
   EXPECT_EQ(ChangeProblem(put, Failed(Error::kNoReplay)),
-            "rooms.1 keeps no values; change that with belfry topic set rooms.1 --replay disk "
+            "rooms.1 has no key-value store; enable it with belfry topic set rooms.1 --replay disk "
             "--keys 1000");
   AddOutcome taken = Failed(Error::kConditionFailed);
   EXPECT_EQ(ChangeProblem(put, taken),
-            "not changed: topic has no value any more; leave out --if to set one");
+            "not changed: key topic no longer exists; omit --if to create it");
   taken.position = Position{0x7f, 3};
   EXPECT_EQ(ChangeProblem(put, taken),
-            "not changed: topic has another value, with the id 7f-3; belfry get shows it");
+            "not changed: key topic has a different value (id 7f-3); belfry get shows it");
   put.options.if_absent = true;
   EXPECT_EQ(ChangeProblem(put, taken),
-            "not changed: topic has a value, with the id 7f-3; belfry get shows it");
+            "not changed: key topic has a value (id 7f-3); belfry get shows it");
   for (const uint32_t code : {Error::kTooManyKeys, Error::kNotANumber, Error::kStoreFull}) {
     EXPECT_NE(ChangeProblem(put, Failed(code)).find("; "), std::string::npos) << code;
   }

@@ -330,7 +330,7 @@ TEST(ClientSession, ANodeThatFellSilentHasASecondToResumeTheSessionThenOthersAre
   client.AwaitAttempt();
   EXPECT_EQ(client.transport().endpoint(), "localhost:1");
   Hang(client, seconds(1));
-  EXPECT_EQ(client.changes.back().reason.text, "the node does not answer");
+  EXPECT_EQ(client.changes.back().reason.text, "the node is not responding");
   client.AwaitAttempt();
   // Not the same node by its other name.
   EXPECT_EQ(client.transport().endpoint(), "b:1");

@@ -22,14 +22,14 @@ TEST(ConnectFailure, AddsWhatItMostlyMeans) {
   const Case cases[] = {
       {"127.0.0.1:1: the connection was lost: Connection reset by peer; perhaps the server wants "
        "TLS",
-       false, "Connection reset by peer; does the broker speak TLS there?"},
+       false, "Connection reset by peer; if the broker uses TLS on this port"},
       {"127.0.0.1:1: the server closed the connection; perhaps the server wants TLS", false,
-       "speak TLS there?"},
+       "uses TLS on this port"},
       {"127.0.0.1:1: the server closed the connection", true, "tls.cert_file"},
       {"127.0.0.1:1: the TLS handshake failed: its certificate is refused: certificate has expired",
        true, "tls.ca_file"},
       {"127.0.0.1:1: the TLS handshake failed: it does not speak TLS", true,
-       "the broker does not speak TLS"},
+       "the broker does not use TLS"},
       {"127.0.0.1:1: the TLS handshake failed: its certificate is refused: hostname mismatch", true,
        "a name or address"},
       {"127.0.0.1:1: the server speaks HTTP/1, not gRPC", false,

@@ -175,7 +175,8 @@ TEST(Fanout, ARefusalForNowIsANoticeAndTriedAgain) {
   }
   ASSERT_EQ(refused.subscribed().results_size(), 2);
   client.transport().Say(refused);
-  EXPECT_EQ(notices, Lines{"subscriptions are refused for now, and tried again: near its limit"});
+  EXPECT_EQ(notices,
+            Lines{"the broker is temporarily refusing subscriptions, retrying: near its limit"});
   EXPECT_FALSE(b.confirmed());
   b.Unsubscribe();
 

@@ -168,7 +168,7 @@ TEST_F(FilePositionStoreTest, AnyDamageIsAnError) {
     Write("n.positions", good.substr(0, at));
     EXPECT_EQ(Load().code, Error::kPositionStore) << at;
   }
-  EXPECT_NE(Load().text.find("n.positions: damaged; restore it"), std::string::npos);
+  EXPECT_NE(Load().text.find("n.positions: corrupt; restore it"), std::string::npos);
 }
 
 TEST_F(FilePositionStoreTest, ANewerVersionIsAnError) {
@@ -179,7 +179,7 @@ TEST_F(FilePositionStoreTest, ANewerVersionIsAnError) {
 TEST_F(FilePositionStoreTest, ADirectoryThatIsNotThereIsAnError) {
   const Error error = FilePositionStore(folder_.Path("none")).Save("n", Positions());
   EXPECT_EQ(error.code, Error::kPositionStore);
-  EXPECT_NE(error.text.find("is the directory there"), std::string::npos);
+  EXPECT_NE(error.text.find("check that the directory exists"), std::string::npos);
 }
 
 }  // namespace

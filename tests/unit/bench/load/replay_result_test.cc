@@ -32,12 +32,12 @@ TEST(ReplayResult, WhatIsNotKnownIsNull) {
   const std::string json = ReplayResultJson(result);
   EXPECT_NE(json.find("\"broker_cpu_s\":null"), std::string::npos);
   EXPECT_NE(json.find("\"read_broker_cpu_s\":null"), std::string::npos);
-  EXPECT_NE(ReplayResultText(ReplayLoad(), result).find("broker CPU not known"), std::string::npos);
+  EXPECT_NE(ReplayResultText(ReplayLoad(), result).find("broker CPU unknown"), std::string::npos);
 }
 
 TEST(ReplayResult, TextSaysWhatWentWrong) {
   ReplayResult result = Sample();
-  EXPECT_EQ(ReplayResultText(ReplayLoad(), result).find("not certain"), std::string::npos);
+  EXPECT_EQ(ReplayResultText(ReplayLoad(), result).find("errors"), std::string::npos);
   result.failed = 3;
   result.gaps = 2;
   const std::string text = ReplayResultText(ReplayLoad(), result);
