@@ -12,7 +12,7 @@ StatusOr<std::string> PasswordAuthorization(std::string_view user, std::string_v
     return c == ':' || static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
   };
   if (user.empty() || std::any_of(user.begin(), user.end(), ends_a_name)) {
-    return InvalidArgument("a user's name is not empty, and has no ':' or control characters");
+    return InvalidArgument("a user name must not be empty or contain ':' or control characters");
   }
   return "Basic " + Base64(std::string(user).append(":").append(password));
 }
@@ -20,7 +20,8 @@ StatusOr<std::string> PasswordAuthorization(std::string_view user, std::string_v
 StatusOr<std::string> TokenAuthorization(std::string_view token) {
   const auto visible = [](char c) { return c > 0x20 && c < 0x7f; };
   if (token.empty() || !std::all_of(token.begin(), token.end(), visible)) {
-    return InvalidArgument("a token is not empty, and has visible ASCII characters alone");
+    return InvalidArgument(
+        "a token must not be empty, and may contain only visible ASCII characters");
   }
   return std::string("Bearer ").append(token);
 }

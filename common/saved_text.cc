@@ -90,7 +90,7 @@ StatusOr<std::string> DecodeSavedText(std::string_view bytes) {
   const StatusOr<TextEncoding> encoding = EncodingOf(bytes);
   if (!encoding.ok()) return encoding.status();
   const std::optional<std::string> text = ToUtf8(bytes, *encoding);
-  if (!text) return InvalidArgument("begins as UTF-16, and goes on otherwise; save it as UTF-8");
+  if (!text) return InvalidArgument("starts as UTF-16 but is not valid UTF-16; save it as UTF-8");
   return std::string(WithoutMark(*text));
 }
 

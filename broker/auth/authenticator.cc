@@ -73,14 +73,15 @@ StatusOr<std::shared_ptr<const rights::Grants>> GrantsOf(const ClaimedRights& cl
     const std::string_view name = std::string_view(key).substr(deny ? kDeny.size() : 0);
     const std::optional<Right> right = RightOf(name);
     if (!right) {
-      return InvalidArgument(fmt::format("the token's claim belfry has an unknown key {}",
+      return InvalidArgument(fmt::format("the token's claim \"belfry\" has an unknown key {}",
                                          config::Quoted(key, kShownBytesMax)));
     }
     for (const std::string& text : patterns) {
       StatusOr<TopicPattern> pattern = config::PatternFor(user, text);
       if (!pattern.ok()) {
         return InvalidArgument(
-            fmt::format("the token's claim belfry, {}: {}", key, MessageOf(pattern.status())));
+            fmt::format("the token's claim \"belfry\" has an invalid {} rule: {}", key,
+                        MessageOf(pattern.status())));
       }
       grants->Add(*right, deny ? rights::Grants::Effect::kDeny : rights::Grants::Effect::kAllow,
                   *std::move(pattern), "token");
@@ -96,7 +97,7 @@ StatusOr<std::shared_ptr<const rights::Grants>> GrantsOf(const MercureGrants& me
       StatusOr<TopicPattern> pattern = TopicPattern::Parse(rule);
       if (!pattern.ok()) {
         return InvalidArgument(
-            fmt::format("the token permits a topic that is none: {}", MessageOf(pattern.status())));
+            fmt::format("the token permits an invalid topic: {}", MessageOf(pattern.status())));
       }
       grants->Add(right, rights::Grants::Effect::kAllow, *std::move(pattern), "token");
     }
@@ -122,10 +123,10 @@ StatusOr<std::string> ReadSharedSecret(const config::IssuerConfig& issuer) {
   if (issuer.secret_file.empty()) return std::string();
   StatusOr<std::string> secret = ReadSecret("issuers.secret_file", issuer.secret_file);
   if (!secret.ok() || secret->size() >= kBytesMin) return secret;
-  return FailedPrecondition(fmt::format(
-      "issuers.secret_file = \"{}\": the secret has less than {} bytes and can be guessed; "
-      "`openssl rand -hex 32` makes one",
-      issuer.secret_file, kBytesMin));
+  return FailedPrecondition(
+      fmt::format("issuers.secret_file = \"{}\": the secret is shorter than {} bytes and can be "
+                  "guessed; generate one with `openssl rand -hex 32`",
+                  issuer.secret_file, kBytesMin));
 }
 
 StatusOr<PasswordHashes> ReadHashes(const config::Config& config) {
@@ -156,15 +157,17 @@ Authenticator::Result Authenticator::LoginOf(rights::Identity identity) const {
   if (!login->Current()->nobody()) return login;
   switch (login->identity().proof) {
     case rights::Proof::kNone:
-      return Refuse("this node has users; log in with a password, a token or a certificate");
+      return Refuse(
+          "this node requires authentication; log in with a password, a token or a certificate");
     case rights::Proof::kCertificate:
-      return Refuse(fmt::format("no user has the certificate {}; name it in one of [[users]]",
-                                login->identity().certificate));
+      return Refuse(fmt::format(
+          "no user has the certificate {}; set it as the certificate of a user in [[users]]",
+          login->identity().certificate));
     default:
       return Refuse(login->identity().issuer.empty()
                         ? "the user is not in [[users]]"
-                        : "the token's user is also in [[users]], or has a name that rules with "
-                          "{user} do not allow, such as one with a dot");
+                        : "the token's user is also in [[users]], or its name cannot be used in "
+                          "rules with {user}, for example because it contains a dot");
   }
 }
 
@@ -197,7 +200,7 @@ Authenticator::Result Authenticator::LoginByToken(const Known& known, const std:
     identity.user = *user;
     return LoginOf(std::move(identity));
   }
-  if (known.issuers.empty() || !IsSigned(token)) return Refuse("the token is not known here");
+  if (known.issuers.empty() || !IsSigned(token)) return Refuse("unknown token");
   const StatusOr<Jwt> jwt = Jwt::Parse(token);
   if (!jwt.ok()) return Refuse(MessageOf(jwt.status()));
   StatusOr<TokenClaims> claims = Verify(known, *jwt, may_be_shared, identity.issuer);
@@ -235,8 +238,8 @@ StatusOr<TokenClaims> Authenticator::Verify(const Known& known, const Jwt& token
     const TokenIssuer& its_own = named->second;
     if (its_own.keys != nullptr) return its_own.keys->Verify(token, its_own.audiences);
     return refused(token.is_shared()
-                       ? "tokens that are signed with a secret count on listen.web alone"
-                       : "the issuer of the token has no issuers.keys here");
+                       ? "tokens signed with a shared secret are accepted only on listen.web"
+                       : "issuers.keys is not set for the token's issuer");
   }
   const int64_t now_unix_ms = clock_.WallUnixMicros() / 1000;
   for (const auto& [name, other] : known.issuers) {
@@ -274,7 +277,7 @@ std::optional<Authenticator::Result> Authenticator::Authenticate(
     return LoginOf(std::move(identity));
   }
   const auto answer = [this, identity = std::move(identity), done = std::move(done)](bool good) {
-    done(good ? LoginOf(identity) : Refuse("the user is not known, or the password is wrong"));
+    done(good ? LoginOf(identity) : Refuse("unknown user or wrong password"));
   };
   {
     const MutexLock lock(mutex_);
@@ -284,7 +287,7 @@ std::optional<Authenticator::Result> Authenticator::Authenticate(
       return std::nullopt;
     }
     if (checking_.size() >= kWaitingMax) {
-      return Result(ResourceExhausted("too many clients log in at a time; try again"));
+      return Result(ResourceExhausted("too many logins are in progress; try again"));
     }
     checking_[digest].push_back(answer);
   }
@@ -372,22 +375,23 @@ std::vector<std::string> Authenticator::DoubtsAbout(const config::Config& config
   for (const config::IssuerConfig& issuer : config.issuers) {
     if (issuer.secret_file.empty()) continue;
     if (IsOpenToAll(issuer.secret_file)) {
-      doubts.push_back(fmt::format(
-          "issuers.secret_file = \"{}\" can be read by everybody on this machine, who can then "
-          "sign tokens; chmod 640 it",
-          issuer.secret_file));
+      doubts.push_back(
+          fmt::format("issuers.secret_file = \"{}\" is world-readable, so any local user can sign "
+                      "tokens; chmod 640 it",
+                      issuer.secret_file));
     }
     if (config.listen.web.empty()) {
-      doubts.push_back(fmt::format("issuers.secret_file = \"{}\" is for listen.web, which is off",
-                                   issuer.secret_file));
+      doubts.push_back(
+          fmt::format("issuers.secret_file = \"{}\" applies only to listen.web, which is disabled",
+                      issuer.secret_file));
     }
   }
   if (!path.empty()) {
     if (IsOpenToAll(path)) {
-      doubts.push_back(fmt::format(
-          "security.password_file = \"{}\" can be read by everybody on this machine, who can then "
-          "guess passwords; chmod 640 it",
-          path));
+      doubts.push_back(
+          fmt::format("security.password_file = \"{}\" is world-readable, so any local user can "
+                      "try to crack the passwords; chmod 640 it",
+                      path));
     }
     StatusOr<PasswordHashes> read = PasswordHashes::Read(path);
     // Prepare says what is wrong.
@@ -397,8 +401,8 @@ std::vector<std::string> Authenticator::DoubtsAbout(const config::Config& config
   if (!config.has_users()) {
     if (!path.empty()) {
       doubts.push_back(
-          "security.password_file is set, and there are no [[users]]: everybody who can connect "
-          "may do everything");
+          "security.password_file is set, but there are no [[users]]: every client that can "
+          "connect has all permissions");
     }
     return doubts;
   }
@@ -407,7 +411,7 @@ std::vector<std::string> Authenticator::DoubtsAbout(const config::Config& config
                                    [&](const auto& table) { return table.name == user; });
     if (known) continue;
     doubts.push_back(fmt::format(
-        "{} has a password of {}, who is not in [[users]] and cannot log in", path, user));
+        "{} has a password for {}, who is not in [[users]] and cannot log in", path, user));
   }
   const bool has_default =
       std::any_of(config.users.begin(), config.users.end(),
@@ -420,9 +424,10 @@ std::vector<std::string> Authenticator::DoubtsAbout(const config::Config& config
         config::IsLoopback(*address) || !config.security.redis_password_file.empty()) {
       continue;
     }
-    doubts.push_back(fmt::format(
-        "{} = \"{}\": everybody who can reach it is the user default, which has no password", key,
-        text));
+    doubts.push_back(
+        fmt::format("{} = \"{}\": any client that can reach it is logged in as the user default, "
+                    "which has no password",
+                    key, text));
   }
   for (const config::UserConfig& user : config.users) {
     if (!user.certificate.empty() || hashes.Has(user.name) || user.name == rights::kDefaultUser) {

@@ -34,8 +34,8 @@ StatusOr<Credentials> ParseAuthorization(std::string_view header) {
   const size_t colon = pair.find(':');
   if (!decoded || colon == std::string::npos || colon == 0) {
     return InvalidArgument(
-        "authorization is neither \"Basic \" with the base64 of user:password nor \"Bearer \" with "
-        "a token");
+        "authorization must be \"Basic \" with the base64 of user:password, or \"Bearer \" with a "
+        "token");
   }
   credentials.user = pair.substr(0, colon);
   credentials.password = pair.substr(colon + 1);

@@ -75,7 +75,7 @@ StatusOr<std::optional<std::string>> JoinChunks(std::string_view chunks) {
     const size_t line = chunks.find(kLineEnd);
     if (line == chunks.npos) return std::nullopt;
     const std::optional<uint64_t> bytes = NumberIn(chunks.substr(0, line), 16);
-    if (!bytes.has_value()) return Unavailable("sends a malformed answer");
+    if (!bytes.has_value()) return Unavailable("sent a malformed response");
     if (*bytes == 0) return body;
     chunks.remove_prefix(line + kLineEnd.size());
     if (*bytes > chunks.size() || chunks.size() - *bytes < kLineEnd.size()) return std::nullopt;
@@ -95,9 +95,9 @@ StatusOr<std::optional<std::string>> BodyOf(const AnswerHead& head, std::string_
 }
 
 Status NotOk(const AnswerHead& head) {
-  std::string text = fmt::format("answers {}", observability::JsonField(head.status, 64));
+  std::string text = fmt::format("responded with {}", observability::JsonField(head.status, 64));
   if (!head.location.empty()) {
-    text += fmt::format(" and names another address, which is not followed: {}",
+    text += fmt::format(" and a redirect, which Belfry does not follow: {}",
                         observability::JsonField(head.location));
   }
   return Unavailable(text);
@@ -114,7 +114,7 @@ StatusOr<std::optional<std::string>> ReadHttpAnswer(std::string_view received, b
     const size_t end = received.find(kHeadEnd);
     if (end == received.npos) break;
     const std::optional<AnswerHead> head = ReadHead(received.substr(0, end));
-    if (!head.has_value()) return Unavailable("sends a malformed answer");
+    if (!head.has_value()) return Unavailable("sent a malformed response");
     received.remove_prefix(end + kHeadEnd.size());
     interim = head->status.starts_with('1');
     if (interim) continue;
@@ -122,7 +122,7 @@ StatusOr<std::optional<std::string>> ReadHttpAnswer(std::string_view received, b
     body = BodyOf(*head, received, ended);
   }
   if (ended && body.ok() && !body->has_value()) {
-    return Unavailable("closes the connection before its answer is whole");
+    return Unavailable("closed the connection before the response was complete");
   }
   return body;
 }

@@ -18,8 +18,7 @@ namespace belfry::auth {
 namespace {
 
 constexpr size_t kReadBytes = size_t{16} << 10;
-constexpr char kTrust[] =
-    " (this system trusts the authorities that update-ca-certificates gathers)";
+constexpr char kTrust[] = " (this system trusts the CAs that update-ca-certificates installs)";
 
 StatusOr<std::unique_ptr<rpc::Transport>> TransportTo(const WebAddress& address, int fd) {
   if (!address.tls) return std::make_unique<rpc::SocketTransport>(fd);
@@ -29,7 +28,7 @@ StatusOr<std::unique_ptr<rpc::Transport>> TransportTo(const WebAddress& address,
   if (!context.ok()) return context.status();
   std::unique_ptr<rpc::Transport> transport = rpc::TlsTransport::MakeClient(
       *std::move(context), fd, {address.host}, rpc::TlsTransport::Inside::kOther);
-  if (transport == nullptr) return Unavailable("cannot be asked: no memory for TLS");
+  if (transport == nullptr) return Unavailable("cannot be fetched: out of memory for TLS");
   return transport;
 }
 
@@ -40,10 +39,9 @@ HttpGet::HttpGet(reactor::Reactor& reactor, WebAddress address, Bounds bounds, O
       address_(std::move(address)),
       bounds_(bounds),
       on_outcome_(std::move(on_outcome)),
-      patience_(reactor,
-                [this] {
-                  Fail(fmt::format("has not answered within {}", FormatDuration(bounds_.time)));
-                }),
+      patience_(
+          reactor,
+          [this] { Fail(fmt::format("did not respond within {}", FormatDuration(bounds_.time))); }),
       watch_(reactor, *this) {
   request_.Append(
       fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: belfryd/{}\r\n"
@@ -67,7 +65,8 @@ void HttpGet::Dial(const reactor::NameLookup::Addresses& addresses) {
   if (!address_.tls) {
     std::erase_if(wanted, [](const auto& address) { return !reactor::IsLoopback(address); });
   }
-  if (wanted.empty()) return Fail("is not on this machine, and http:// may not go further");
+  if (wanted.empty())
+    return Fail("is not on this machine, and http:// is allowed only for loopback");
   dialer_.emplace(reactor_, std::move(wanted), [this](const auto& outcome) { Connect(outcome); });
 }
 
@@ -77,7 +76,8 @@ void HttpGet::Connect(const StatusOr<reactor::Dialer::Connected>& outcome) {
   StatusOr<std::unique_ptr<rpc::Transport>> transport = TransportTo(address_, fd_);
   if (!transport.ok()) return Finish(transport.status());
   transport_ = *std::move(transport);
-  if (!watch_.Begin(fd_)) return Fail("cannot be asked: the system watches no more connections");
+  if (!watch_.Begin(fd_))
+    return Fail("cannot be fetched: the system cannot watch any more connections");
   Proceed();
 }
 
@@ -99,7 +99,7 @@ void HttpGet::Receive() {
     const bool ended = result.outcome == rpc::IoOutcome::kEnd;
     if (!ended && !IsDone(result.outcome)) return;
     if (received_.size() > bounds_.bytes) {
-      return Fail(fmt::format("sends more than {}", FormatSize(bounds_.bytes)));
+      return Fail(fmt::format("sent more than {}", FormatSize(bounds_.bytes)));
     }
     StatusOr<std::optional<std::string>> body = ReadHttpAnswer(received_, ended);
     if (!body.ok()) return Finish(body.status());
@@ -118,7 +118,7 @@ bool HttpGet::IsDone(rpc::IoOutcome outcome) {
       watch_.WaitWritable();
       return false;
     case rpc::IoOutcome::kEnd:
-      Fail("closes the connection");
+      Fail("closed the connection");
       return false;
     case rpc::IoOutcome::kFailed:
       break;

@@ -32,14 +32,14 @@ StatusOr<PublicKey> KeyOf(const nlohmann::json& json) {
     return PublicKey::P256(BytesOf(json, "x"), BytesOf(json, "y"));
   }
   if (type == "OKP" && curve == "Ed25519") return PublicKey::Ed25519(BytesOf(json, "x"));
-  return InvalidArgument(
-      fmt::format("is of the type {}{}", Shown(type), curve.empty() ? "" : " " + Shown(curve)));
+  return InvalidArgument(fmt::format("has the unsupported type {}{}", Shown(type),
+                                     curve.empty() ? "" : " " + Shown(curve)));
 }
 
 // The key, if it is there to check signatures.
 StatusOr<PublicKey> UsableKeyOf(const nlohmann::json& json) {
   if (const std::string use = TextOf(json, "use"); !use.empty() && use != "sig") {
-    return InvalidArgument(fmt::format("has the use {}", Shown(use)));
+    return InvalidArgument(fmt::format("has the unsupported use {}", Shown(use)));
   }
   if (const nlohmann::json* const field = FieldOf(json, "key_ops")) {
     const auto uses = TextsOf(*field);
@@ -50,7 +50,7 @@ StatusOr<PublicKey> UsableKeyOf(const nlohmann::json& json) {
   StatusOr<PublicKey> key = KeyOf(json);
   const std::string algorithm = TextOf(json, "alg");
   if (key.ok() && !algorithm.empty() && ParseSignatureAlgorithm(algorithm) != key->algorithm()) {
-    return InvalidArgument(fmt::format("is for the algorithm {}", Shown(algorithm)));
+    return InvalidArgument(fmt::format("is for the unsupported algorithm {}", Shown(algorithm)));
   }
   return key;
 }
@@ -85,8 +85,8 @@ StatusOr<Jwks> Jwks::Parse(std::string_view json) {
   }
   if (!set.keys_.empty()) return set;
   return InvalidArgument(
-      fmt::format("has no key that tokens can be checked with: RSA of 2048 bits or more (RS256), "
-                  "P-256 (ES256) or Ed25519 (EdDSA){}",
+      fmt::format("has no key that can verify tokens: RSA of 2048 bits or more (RS256), P-256 "
+                  "(ES256) or Ed25519 (EdDSA){}",
                   refused == 0 ? "; it is empty" : reasons));
 }
 

@@ -46,9 +46,9 @@ std::string Excerpts(const std::vector<std::string>& texts) {
 
 // `more`: what else is accepted.
 Status RefusedAlgorithm(std::string_view name, std::string_view more = "") {
-  return Refused(
-      fmt::format("the token is signed by the algorithm {}; RS256, ES256 and EdDSA are accepted{}",
-                  Excerpt(name), more));
+  return Refused(fmt::format(
+      "the token is signed with the algorithm {}; RS256, ES256 and EdDSA are accepted{}",
+      Excerpt(name), more));
 }
 
 bool IsAccessToken(std::string_view type) {
@@ -90,7 +90,8 @@ StatusOr<Jwt> Jwt::Parse(std::string_view token) {
   auto signature = DecodeBase64Url(token.substr(signature_at));
   if (!header.has_value() || !claims.has_value() || !signature.has_value()) {
     return Refused(
-        "the token is not a JSON Web Token, or was cut or changed: it is not in base64url");
+        "the token is not a JSON Web Token, or was truncated or altered: it is not valid "
+        "base64url");
   }
   Jwt jwt;
   jwt.signed_text_ = token.substr(0, signature_at - 1);
@@ -181,14 +182,14 @@ StatusOr<TokenClaims> Jwt::VerifyShared(std::string_view secret, std::string_vie
        reinterpret_cast<const uint8_t*>(signed_text_.data()), signed_text_.size(), expected.data(),
        &size);
   if (signature_.size() != size || CRYPTO_memcmp(signature_.data(), expected.data(), size) != 0) {
-    return NotFound("the token is signed with another secret than that of issuers.secret_file");
+    return NotFound("the token is not signed with the secret in issuers.secret_file");
   }
   if (!claims_.mercure.has_value()) {
-    return Refused("the token permits nothing (claim \"authorization_details\")");
+    return Refused("the token grants no permissions (claim \"authorization_details\")");
   }
   if (!claims_.mercure->is_old) {
     if (!IsAccessToken(type_)) {
-      return Refused(fmt::format("the token is of the type {}, not at+jwt", Excerpt(type_)));
+      return Refused(fmt::format("the token has the type {}, not at+jwt", Excerpt(type_)));
     }
     if (Status status = CheckIssuer(issuer); !status.ok()) return status;
     if (Status status = CheckAudience(audiences); !status.ok()) return status;
@@ -200,7 +201,7 @@ StatusOr<TokenClaims> Jwt::VerifyShared(std::string_view secret, std::string_vie
 Status Jwt::CheckIssuer(std::string_view issuer) const {
   if (issuer_ == issuer) return {};
   return Refused(
-      fmt::format("the token is of the issuer {}, not of {}", Excerpt(issuer_), Excerpt(issuer)));
+      fmt::format("the token was issued by {}, not by {}", Excerpt(issuer_), Excerpt(issuer)));
 }
 
 Status Jwt::CheckSignature(const Jwks& keys) const {
@@ -219,16 +220,16 @@ Status Jwt::CheckSignature(const Jwks& keys) const {
     if (candidate.key.Verifies(signed_text_, signature_)) return {};
     named = named || its_own;
   }
-  if (named) return Refused("the token's signature is wrong");
+  if (named) return Refused("the token's signature is invalid");
   if (other.has_value()) {
-    return Refused(fmt::format("the token is signed by {}, but its key {} is for {}",
+    return Refused(fmt::format("the token is signed with {}, but its key {} is for {}",
                                NameOf(*algorithm_), Excerpt(key_id_), NameOf(*other)));
   }
   if (!key_id_.empty()) {
     return NotFound(fmt::format(
         "the token is signed with the key {}, which its issuer does not have", Excerpt(key_id_)));
   }
-  return NotFound("the token is not signed with a key of its issuer, and names none (\"kid\")");
+  return NotFound("the token has no key ID (\"kid\"), and no key of its issuer verifies it");
 }
 
 Status Jwt::CheckAudience(const std::vector<std::string>& wanted) const {
@@ -242,11 +243,11 @@ Status Jwt::CheckAudience(const std::vector<std::string>& wanted) const {
 
 Status Jwt::CheckTimes(int64_t now_unix_ms) const {
   if (claims_.ends_unix_ms != 0 && now_unix_ms >= claims_.ends_unix_ms) {
-    return Refused(fmt::format("the token expired at {}; here it is {}", TimeText(expires_unix_ms_),
-                               TimeText(now_unix_ms)));
+    return Refused(fmt::format("the token expired at {}; this node's time is {}",
+                               TimeText(expires_unix_ms_), TimeText(now_unix_ms)));
   }
   if (now_unix_ms + kClockSkewMs < begins_unix_ms_) {
-    return Refused(fmt::format("the token is not valid before {}; here it is {}",
+    return Refused(fmt::format("the token is not valid before {}; this node's time is {}",
                                TimeText(begins_unix_ms_), TimeText(now_unix_ms)));
   }
   return {};

@@ -112,7 +112,8 @@ Status KeySource::Miss(const Jwt& token, const Status& why) {
   const Instant first =
       missed_.try_emplace(std::hash<std::string>()(name), clock_.Now()).first->second;
   if (first < *fetched_) return refused;
-  return Unavailable(MessageOf(why) + "; newer keys are fetched within a minute, try again");
+  return Unavailable(MessageOf(why) +
+                     "; this node refreshes the keys within a minute, so try again");
 }
 
 StatusOr<std::function<void()>> KeySource::PrepareReload() {
@@ -157,14 +158,14 @@ void KeySource::Warn(std::string_view why) {
   }
   if (!fetched.has_value()) {
     return failures_.Warn(
-        "cannot fetch the keys of an issuer, so its tokens are refused; correct issuers.keys, or "
-        "save the keys to a file and name it there",
+        "cannot fetch an issuer's keys, so its tokens are refused; fix issuers.keys, or save the "
+        "keys to a file and point issuers.keys at it",
         {{"issuer", issuer_}, {"address", place_}, {"why", why}});
   }
   const auto age = std::chrono::floor<std::chrono::minutes>(clock_.Now() - *fetched);
   failures_.Warn(
-      "cannot fetch new keys of an issuer, so the old ones stay in force, withdrawn ones too; "
-      "correct issuers.keys, or save the keys to a file and name it there",
+      "cannot refresh an issuer's keys, so the old keys stay in effect, even revoked ones; fix "
+      "issuers.keys, or save the keys to a file and point issuers.keys at it",
       {{"issuer", issuer_}, {"address", place_}, {"why", why}, {"age", FormatDuration(age)}});
 }
 

@@ -39,12 +39,13 @@ Status AddMatcher(std::string_view text, PatternParser parse, std::vector<std::s
   }
   const StatusOr<UrlPattern> pattern = parse(text);
   if (!pattern.ok())
-    return BadClaim(fmt::format("is not known here: {}", MessageOf(pattern.status())));
+    return BadClaim(fmt::format("is not supported: {}", MessageOf(pattern.status())));
   // Its glob would permit more topics than the pattern.
   if (!pattern->is_glob()) {
-    return BadClaim(fmt::format("permits {}; name the topics, or write {} for the last part",
-                                observability::JsonField(text, 128),
-                                parse == &UrlPattern::ParseTemplate ? "{+name}" : "*"));
+    return BadClaim(fmt::format(
+        "permits {}, which is not supported; list the topics, or write {} for the last part",
+        observability::JsonField(text, 128),
+        parse == &UrlPattern::ParseTemplate ? "{+name}" : "*"));
   }
   add(pattern->Glob());
   return {};
@@ -69,7 +70,7 @@ Status AddDetail(const nlohmann::json& detail, MercureGrants& grants) {
   const auto actions = named == nullptr ? std::nullopt : TextsOf(*named);
   const nlohmann::json* const topics = FieldOf(detail, "topics");
   if (!actions || actions->empty() || topics == nullptr || !topics->is_array() || topics->empty()) {
-    return BadClaim("authorization_details has a detail without actions or topics");
+    return BadClaim("authorization_details has an entry without actions or topics");
   }
   const nlohmann::json* const data = FieldOf(detail, "payload");
   const std::string payload = data == nullptr ? std::string() : data->dump();
@@ -78,7 +79,7 @@ Status AddDetail(const nlohmann::json& detail, MercureGrants& grants) {
     if (match.empty()) return BadClaim("authorization_details has a topic without match");
     const std::string type = topic.contains("match_type") ? TextOf(topic, "match_type") : "exact";
     if (type != "exact" && type != "urlpattern") {
-      return BadClaim(fmt::format("authorization_details has the match_type {}",
+      return BadClaim(fmt::format("authorization_details has the unsupported match_type {}",
                                   observability::JsonField(type, 64)));
     }
     const PatternParser parse = type == "exact" ? nullptr : &UrlPattern::Parse;

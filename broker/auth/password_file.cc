@@ -31,10 +31,9 @@ StatusOr<PasswordFile> PasswordFile::Read(const std::string& path) {
     good = std::from_chars(digits, digits + 2, password.digest_[i], 16).ptr == digits + 2;
   }
   if (good) return password;
-  return Wrong(
-      path,
-      "it must begin with the SHA-256 of the password, as 64 hexadecimal digits: printf %s "
-      "\"$PASSWORD\" | sha256sum");
+  return Wrong(path,
+               "the file must start with the SHA-256 of the password, as 64 hexadecimal digits: "
+               "printf %s \"$PASSWORD\" | sha256sum");
 }
 
 PasswordFile PasswordFile::Of(std::string_view password) {

@@ -76,12 +76,15 @@ StatusOr<PasswordHashes> PasswordHashes::Parse(std::string_view text, const std:
     };
     const size_t colon = line.find(':');
     if (colon == std::string_view::npos || colon == 0) {
-      return wrong("write user:hash, as \"chat:\" and what `openssl passwd -6` prints");
+      return wrong(
+          "expected user:hash, such as \"chat:\" followed by the output of `openssl passwd -6`");
     }
     const std::string user(Trimmed(line.substr(0, colon)));
     if (hashes.Has(user)) {
-      return wrong(fmt::format(
-          "the user {} has a line already; put all its hashes into one, separated by \":\"", user));
+      return wrong(
+          fmt::format("the user {} already has a line; put all of the user's hashes on one line, "
+                      "separated by \":\"",
+                      user));
     }
     for (line.remove_prefix(colon); !line.empty();) {
       line.remove_prefix(1);
@@ -90,8 +93,8 @@ StatusOr<PasswordHashes> PasswordHashes::Parse(std::string_view text, const std:
       const std::string_view first = Trimmed(hash).substr(0, Trimmed(hash).find(' '));
       if (!hashes.Add(user, first)) {
         return wrong(fmt::format(
-            "that is no hash of a password of {}, or a token that stands here already; `openssl "
-            "passwd -6` makes one, and for a long random token `printf %s \"$TOKEN\" | sha256sum`",
+            "invalid password hash or duplicate token for the user {}; hash a password with "
+            "`openssl passwd -6`, or a long random token with `printf %s \"$TOKEN\" | sha256sum`",
             user));
       }
       line.remove_prefix(hash.size());

@@ -131,7 +131,7 @@ StatusOr<PublicKey> PublicKey::Rsa(std::string_view modulus, std::string_view ex
 
 StatusOr<PublicKey> PublicKey::P256(std::string_view x, std::string_view y) {
   if (x.size() != kP256Bytes || y.size() != kP256Bytes) {
-    return InvalidArgument("has coordinates that are not of 32 bytes, as those of P-256 are");
+    return InvalidArgument("has coordinates that are not 32 bytes long, as P-256 requires");
   }
   std::string point = "\x04";  // both coordinates follow
   point.append(x).append(y);
@@ -143,7 +143,8 @@ StatusOr<PublicKey> PublicKey::P256(std::string_view x, std::string_view y) {
 }
 
 StatusOr<PublicKey> PublicKey::Ed25519(std::string_view x) {
-  if (x.size() != kEd25519Bytes) return InvalidArgument("is not of 32 bytes, as Ed25519's are");
+  if (x.size() != kEd25519Bytes)
+    return InvalidArgument("is not 32 bytes long, as Ed25519 requires");
   return Make(SignatureAlgorithm::kEdDsa,
               EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nullptr, Bytes(x), x.size()));
 }
@@ -156,8 +157,8 @@ StatusOr<PublicKey> PublicKey::Pem(std::string_view text) {
   ERR_clear_error();
   if (key == nullptr) {
     return InvalidArgument(
-        "is not a public key in PEM, which begins with -----BEGIN PUBLIC KEY-----; `openssl pkey "
-        "-pubout` writes it from the private key");
+        "is not a PEM public key, which starts with -----BEGIN PUBLIC KEY-----; `openssl pkey "
+        "-pubout` derives it from the private key");
   }
   if (EVP_PKEY_is_a(key.get(), "RSA") == 1) {
     return Rsa(NumberIn(key.get(), OSSL_PKEY_PARAM_RSA_N),

@@ -26,11 +26,11 @@ StatusOr<WebAddress> WebAddress::Parse(std::string_view text) {
   WebAddress address;
   address.tls = text.starts_with(kSecure);
   if (!address.tls && !text.starts_with(kPlain)) {
-    return InvalidArgument("does not begin with https://");
+    return InvalidArgument("does not start with https://");
   }
   if (!std::all_of(text.begin(), text.end(), &IsVisible) || text.find('#') != text.npos) {
     return InvalidArgument(
-        "has characters that are not allowed in a web address; write them as %20");
+        "has characters that are not allowed in a URL; percent-encode them, as in %20");
   }
   text.remove_prefix(address.tls ? kSecure.size() : kPlain.size());
   const size_t end = std::min(text.find_first_of("/?"), text.size());
@@ -40,7 +40,7 @@ StatusOr<WebAddress> WebAddress::Parse(std::string_view text) {
   const std::string_view server = text.substr(0, end);
   address.server = server;
   if (server.find('@') != server.npos) {
-    return InvalidArgument("has a user or a password in it, which is not supported");
+    return InvalidArgument("contains a user name or password, which is not supported");
   }
   // The colons of an IPv6 address stand in brackets.
   const size_t colon = server.find(':', server.find(']') == server.npos ? 0 : server.find(']'));
@@ -53,14 +53,15 @@ StatusOr<WebAddress> WebAddress::Parse(std::string_view text) {
                          ? !bare.empty()
                          : reactor::HostPort::Parse(address.host_port).ok();
   if (!sound || number == 0 || number > UINT16_MAX) {
-    return InvalidArgument("has no host and port, as in https://login.example:8443/keys.json");
+    return InvalidArgument(
+        "has no valid host and port, as in https://login.example:8443/keys.json");
   }
   address.host = reactor::HostOf(address.host_port);
   if (address.tls || address.host == "localhost" || reactor::IsLoopback(address.host)) {
     return address;
   }
   return InvalidArgument(
-      "begins with http://, and on the way somebody could exchange the keys; use https://");
+      "uses http://, so an attacker could replace the keys in transit; use https://");
 }
 
 }  // namespace belfry::auth

@@ -73,7 +73,7 @@ void Mesh::Calling::OnMessage(PeerStream stream, std::string_view message) {
 
 Status Mesh::Calling::OnControl(const peer::v1::ControlFrame& frame) {
   if ((peer_ != nullptr) == frame.has_hello()) {
-    return InvalidArgument("a peer's first control frame is a Hello, and no other");
+    return InvalidArgument("a peer must send Hello as its first control frame, and only once");
   }
   if (frame.has_hello()) return OnHello(frame.hello());
   if (frame.has_counts_question()) {
@@ -155,7 +155,7 @@ Status Mesh::Calling::OnRecords(std::string_view frame) {
 
 Status Mesh::Calling::OnLogs(std::string_view request) {
   if (!logs_) {
-    return FailedPrecondition("this node does not share its logs, and the peer asks for them");
+    return FailedPrecondition("the peer requested logs, but this node does not share its logs");
   }
   return logs_->OnRequest(request);
 }
@@ -169,7 +169,7 @@ Status Mesh::Calling::OnLook(std::string_view message) {
   peer::v1::LookQuestion question;
   const bool parsed = question.ParseFromArray(message.data(), static_cast<int>(message.size()));
   if (!parsed || peer_ == nullptr || !mesh_.answer_look_) {
-    return InvalidArgument("the peer asks for something that this node does not offer");
+    return InvalidArgument("the peer requested a service that this node does not offer");
   }
   if (answers_to_ == nullptr) answers_to_ = std::make_shared<PeerConnection*>(connection_.get());
   mesh_.answer_look_(

@@ -60,7 +60,7 @@ void Mesh::Dialled::OnMessage(PeerStream stream, std::string_view message) {
 
 Status Mesh::Dialled::OnControl(const peer::v1::ControlFrame& frame) {
   if (greeted_ == frame.has_hello()) {
-    return InvalidArgument("a peer's first control frame is a Hello, and no other");
+    return InvalidArgument("a peer must send Hello as its first control frame, and only once");
   }
   const Instant now = mesh_.clock_.Now();
   if (frame.has_hello()) return OnAnswer(frame.hello());

@@ -40,8 +40,8 @@ std::string_view Difference(uint64_t one, uint64_t other) {
 
 std::string ProblemOf(const Status& how) {
   if (how.code() == StatusCode::kUnimplemented) {
-    return "a gRPC server answers there, but no peer of a Belfry cluster; name the address of its "
-           "listen.peer, not of its listen.grpc";
+    return "the gRPC server at that address is not a Belfry peer; use the node's listen.peer "
+           "address, not its listen.grpc";
   }
   return MessageOf(how);
 }
@@ -74,8 +74,8 @@ Status Membership::CheckHomes(std::string_view node_id, const peer::v1::Service&
     return {};
   }
   return FailedPrecondition(fmt::format(
-      "nodes {} and {} belong to different clusters: topics are kept by {} there, and by {} here; "
-      "take the wrong one out of cluster.seeds, or start it with an empty node.data_dir",
+      "nodes {} and {} belong to different clusters: topics are stored on {} there, and on {} "
+      "here; remove the wrong node from cluster.seeds, or start it with an empty node.data_dir",
       Shown(node_id), Shown(options_.node_id), fmt::join(theirs, ", "), fmt::join(own, ", ")));
 }
 
@@ -163,7 +163,7 @@ Status Membership::CheckHello(const peer::v1::Hello& hello, std::string_view hea
   if (hello.cluster_id() != options_.cluster_id) {
     return FailedPrecondition(fmt::format(
         "node {} at {} belongs to cluster {}, node {} to cluster {}; set the same cluster.id on "
-        "both, or take the other's address out of cluster.seeds, and restart",
+        "both, or remove the other node's address from cluster.seeds, and restart",
         Shown(node_id), address, Shown(hello.cluster_id()), Shown(options_.node_id),
         Shown(options_.cluster_id)));
   }
@@ -172,36 +172,36 @@ Status Membership::CheckHello(const peer::v1::Hello& hello, std::string_view hea
         fmt::format("the node at {} has no valid node.id: {}", address, Shown(node_id)));
   }
   if (node_id == options_.node_id && !IsSelf(hello)) {
-    return MakeStatus(
-        StatusCode::kAlreadyExists,
-        fmt::format("two nodes have the node.id {}: the one at {} and the one whose listen.peer is "
-                    "{}; give each node of a cluster its own node.id",
-                    Shown(node_id), address, options_.peer_address));
+    return MakeStatus(StatusCode::kAlreadyExists,
+                      fmt::format("two nodes have the node.id {}: the one at {} and the one whose "
+                                  "listen.peer is {}; each node needs a unique node.id",
+                                  Shown(node_id), address, options_.peer_address));
   }
   if (const std::string twin = NodeWithDiskOf(hello.self()); !twin.empty()) {
     return MakeStatus(
         StatusCode::kAlreadyExists,
-        fmt::format("nodes {} and {} have the same data in node.data_dir, so one is a copy of the "
-                    "other: start the copy with an empty node.data_dir (a node that was only given "
-                    "another node.id is accepted as soon as its old connection is found dead)",
+        fmt::format("nodes {} and {} have the same data in node.data_dir, so one is a clone of the "
+                    "other: start the clone with an empty node.data_dir (a node that only changed "
+                    "its node.id is accepted once its old connection times out)",
                     Shown(twin), Shown(node_id)));
   }
   if (!IsSelf(hello) && (hello.has_replay() || keeps_replay())) {
     return FailedPrecondition(fmt::format(
-        "node {} keeps topics with replay for itself alone; give it the same cluster.seeds as the "
-        "others, and restart it: its topics are then those of the cluster",
+        "node {} stores its replay topics as a standalone node; give it the same cluster.seeds as "
+        "the other nodes and restart it: its topics then belong to the cluster",
         Shown(keeps_replay() ? options_.node_id : node_id)));
   }
   if (Status same = CheckHomes(node_id, hello.self().service()); !IsSelf(hello) && !same.ok()) {
     return same;
   }
   if (!IsSelf(hello) && !AgreesOnLogs(hello)) {
-    return FailedPrecondition(fmt::format(
-        "nodes {} and {} have different {}, so they would keep different messages; give the one "
-        "that is new what the nodes of the cluster have, and restart it. If [[topics]] of their "
-        "files are the same, move shared-settings out of node.data_dir of the one that is wrong",
-        Shown(node_id), Shown(options_.node_id),
-        Difference(hello.logs_digest(), options_.logs_digest)));
+    return FailedPrecondition(
+        fmt::format("nodes {} and {} have different {}, so they would store different messages; "
+                    "give the new node the same settings as the cluster, and restart it. If "
+                    "[[topics]] is already the same in both files, move shared-settings out of "
+                    "node.data_dir on the node with the wrong settings",
+                    Shown(node_id), Shown(options_.node_id),
+                    Difference(hello.logs_digest(), options_.logs_digest)));
   }
   return {};
 }
@@ -220,8 +220,8 @@ Status Membership::OnAnswer(const Dial& dial, const peer::v1::Hello& hello, Inst
   if (Status status = CheckHello(hello, dial.address); !status.ok()) return status;
   const std::string& node_id = hello.self().node_id();
   if (!dial.node_id.empty() && dial.node_id != node_id) {
-    return NotFound(
-        fmt::format("at {} is node {}, not {}", dial.address, Shown(node_id), Shown(dial.node_id)));
+    return NotFound(fmt::format("the node at {} is {}, not {}", dial.address, Shown(node_id),
+                                Shown(dial.node_id)));
   }
   if (const auto seed = seeds_.find(dial.address); dial.node_id.empty() && seed != seeds_.end()) {
     seed->second.node_id = node_id;
@@ -287,7 +287,7 @@ Status Membership::LetIn(const peer::v1::Hello& hello, std::string_view address,
   if (Status status = CheckHello(hello, address); !status.ok()) return status;
   if (!hello.to().empty() && hello.to() != options_.node_id) {
     return NotFound(
-        fmt::format("here is node {}, not {}", Shown(options_.node_id), Shown(hello.to())));
+        fmt::format("this is node {}, not {}", Shown(options_.node_id), Shown(hello.to())));
   }
   // Its own address is among its seeds.
   if (IsSelf(hello)) return {};
@@ -311,31 +311,30 @@ StatusOr<Member*> Membership::Learn(const peer::v1::Hello& hello, std::string_vi
   const peer::v1::Member& self = hello.self();
   const std::string peer_address = ReachableAddress(self.peer_address(), address);
   if (peer_address.empty()) {
-    return InvalidArgument(fmt::format("node {} at {} does not say where its peers reach it: {}",
+    return InvalidArgument(fmt::format("node {} at {} advertises no valid peer address: {}",
                                        Shown(self.node_id()), address, Shown(self.peer_address())));
   }
   if (IsClosedToUs(self.peer_address(), address)) {
     return FailedPrecondition(fmt::format(
-        "node {} came from {}, and its listen.peer = {} cannot be reached from other machines; set "
-        "it to \"0.0.0.0\" with the same port, or to an address of its machine",
+        "node {} connected from {}, but its listen.peer = {} cannot be reached from other "
+        "machines; set it to \"0.0.0.0\" with the same port, or to an address of its machine",
         Shown(self.node_id()), address, Shown(self.peer_address())));
   }
   auto found = members_.find(self.node_id());
   Member* member = found == members_.end() ? nullptr : &found->second;
   if (member != nullptr && member->incarnation != self.incarnation() && member->connected()) {
-    return MakeStatus(
-        StatusCode::kAlreadyExists,
-        fmt::format("node.id {} is in use by the node at {}, so the one at {} is refused; give "
-                    "each node of a cluster its own node.id (a node that has just restarted is "
-                    "accepted as soon as its old connection is found dead)",
-                    Shown(self.node_id()), member->peer_address, address));
+    return MakeStatus(StatusCode::kAlreadyExists,
+                      fmt::format("node.id {} is in use by the node at {}, so the node at {} is "
+                                  "refused; each node needs a unique node.id (a node that has just "
+                                  "restarted is accepted once its old connection times out)",
+                                  Shown(self.node_id()), member->peer_address, address));
   }
   if (member == nullptr) {
     member = Add(self.node_id(), now);
     if (member == nullptr && Displace()) member = Add(self.node_id(), now);
     if (member == nullptr) {
       return ResourceExhausted(
-          fmt::format("node {} has {} peers already, and a cluster can have no more",
+          fmt::format("node {} already has {} peers, the maximum for a cluster",
                       Shown(options_.node_id), options_.peers_max));
     }
   }
@@ -498,7 +497,7 @@ std::string Membership::searching_for() const {
   std::string problem;
   for (const auto& [address, seed] : seeds_) {
     if (address == options_.peer_address) continue;
-    if (!seed.attempt.tried) return fmt::format("an answer from {}", address);
+    if (!seed.attempt.tried) return fmt::format("a response from {}", address);
     if (seed.node_id == options_.node_id) continue;
     others = true;
     problem = fmt::format("{}: {}", address, seed.problem);
@@ -510,7 +509,7 @@ std::string Membership::searching_for() const {
       return fmt::format("node {} to connect back to {}", node_id, options_.peer_address);
     }
   }
-  return others && !let_in_ ? fmt::format("any node of cluster.seeds ({})", problem) : "";
+  return others && !let_in_ ? fmt::format("any node in cluster.seeds ({})", problem) : "";
 }
 
 bool Membership::asked_all() const {

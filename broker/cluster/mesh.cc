@@ -323,7 +323,7 @@ void Mesh::AskSilentLogs(Instant now) {
 
 // Its settings have changed since they were made, and messages of its logs would not cross them.
 void Mesh::EndLinks() {
-  const Status why = FailedPrecondition("this node keeps topics with replay now");
+  const Status why = FailedPrecondition("this node now stores replay topics");
   for (const auto& connection : dialled_) connection->End(why);
   for (const auto& connection : calling_) connection->End(why);
 }
@@ -350,7 +350,7 @@ std::string Mesh::waiting_for() const {
     if (member.left) continue;
     if (!member.connected()) {
       const bool was_here = member.met && clock_.Now() - member.last_seen < options_.dead_after;
-      if (was_here) return fmt::format("node {} to come back", node_id);
+      if (was_here) return fmt::format("node {} to reconnect", node_id);
       continue;
     }
     const auto peer = peers_.find(node_id);
@@ -358,7 +358,7 @@ std::string Mesh::waiting_for() const {
       return fmt::format("the subscriptions of node {}", node_id);
     }
     if (peer->second->receiving.state() != LinkState::kUp) {
-      return fmt::format("node {} to take over the subscriptions of this one", node_id);
+      return fmt::format("node {} to acknowledge this node's subscriptions", node_id);
     }
   }
   return "";
@@ -393,7 +393,7 @@ void Mesh::HoldLogs() {
 void Mesh::Stop() {
   if (std::exchange(stopping_, true)) return;
   peer::v1::ControlFrame frame;
-  frame.mutable_goodbye()->set_reason("the node stops");
+  frame.mutable_goodbye()->set_reason("the node is stopping");
   for (const auto& connection : calling_) connection->Tell(frame);
   for (const auto& [node_id, peer] : peers_) peer->sending.Stop();
 }

@@ -105,7 +105,7 @@ Status ReceivingLink::OnRecords(std::string_view bytes, Instant now) {
 
   uint64_t sequence = frame_.first_sequence();
   if (sequence > received_through_ + 1) {
-    return InvalidArgument(fmt::format("records {} to {} of a peer's link did not come",
+    return InvalidArgument(fmt::format("records {} to {} on a peer's link did not arrive",
                                        received_through_ + 1, sequence - 1));
   }
   // What has come before is passed over.
@@ -162,8 +162,9 @@ void ReceivingLink::OnInterestSent(uint64_t through, Instant now) {
 
 Status ReceivingLink::OnInterestAck(uint64_t version, Instant now) {
   if (version > interest_sent_) {
-    return InvalidArgument(fmt::format(
-        "a peer acknowledged version {} of this node's interest, of {}", version, interest_sent_));
+    return InvalidArgument(
+        fmt::format("a peer acknowledged version {} of this node's interest, but the latest is {}",
+                    version, interest_sent_));
   }
   acknowledged_ = std::max(acknowledged_, version);
   // A sign of life, at least.

@@ -32,7 +32,7 @@ void SendingLink::FillHello(peer::v1::Hello& hello, bool open) {
 Status SendingLink::OnAnswer(const peer::v1::Hello& hello, PeerConnection& connection,
                              Instant now) {
   if (told_link_id_ != link_id_) {
-    return Unavailable("the answer came too late; connecting again");
+    return Unavailable("the response arrived too late; reconnecting");
   }
   if (incarnation_ != hello.self().incarnation()) {
     // What its last life wanted died with it.
@@ -128,7 +128,7 @@ void SendingLink::EndTurn() {
   }
   queue_.SendTo(*connection_);
   if (stopping_ && !goodbye_sent_ && queue_.empty()) {
-    WriteGoodbye(*connection_, "the node stops");
+    WriteGoodbye(*connection_, "the node is stopping");
     goodbye_sent_ = true;
   }
 }

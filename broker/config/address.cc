@@ -64,7 +64,7 @@ StatusOr<Address> ParseAddress(std::string_view text) {
   in_addr ignored;
   if (!ParseIpv4(address.host, ignored)) {
     return InvalidArgument(
-        "the host is not a numeric IP address; names are not looked up, write 127.0.0.1 for "
+        "the host is not a numeric IP address; names are not resolved here, so write 127.0.0.1 for "
         "localhost");
   }
   return address;

@@ -198,15 +198,16 @@ std::string AllowedNonEmpty(const Key& key) {
     case KeyKind::kName:
       return "1 to 64 of the characters A-Z, a-z, 0-9, \".\", \"_\" and \"-\"";
     case KeyKind::kPath:
-      return "the path of a file or folder, in UTF-8 without control characters";
+      return "the path of a file or directory, in UTF-8 without control characters";
     case KeyKind::kAddress:
-      return "a numeric address as \"127.0.0.1:7450\" (write that instead of localhost), "
+      return "a numeric address such as \"127.0.0.1:7450\" (use this instead of localhost), "
              "\"[::1]:7450\" or \"0.0.0.0:7450\", port 0 to 65535";
     case KeyKind::kHost:
-      return "an address or a name with its port, as \"10.0.0.1:6379\" or \"redis.internal:6379\"";
+      return "an address or host name with a port, such as \"10.0.0.1:6379\" or "
+             "\"redis.internal:6379\"";
     case KeyKind::kHosts:
       return fmt::format(
-          "a list of at most {} addresses or names with their ports, as [\"10.0.0.1:7451\", "
+          "a list of at most {} addresses or host names with ports, such as [\"10.0.0.1:7451\", "
           "\"belfry.internal:7451\"]",
           kListItemsMax);
     case KeyKind::kNames:
@@ -215,15 +216,17 @@ std::string AllowedNonEmpty(const Key& key) {
           "and \"-\"",
           kListItemsMax);
     case KeyKind::kTexts:
-      return fmt::format("a text, or a list of at most {}, as [\"web\", \"mobile\"]",
+      return fmt::format("a string, or a list of at most {} strings, such as [\"web\", \"mobile\"]",
                          kListItemsMax);
     case KeyKind::kSize:
-      return fmt::format("a size from {} to {}, as 65536 or \"64KiB\" (units KiB, MiB, GiB, TiB)",
-                         FormatSize(key.min), FormatSize(key.max));
+      return fmt::format(
+          "a size from {} to {}, such as 65536 or \"64KiB\" (units KiB, MiB, GiB, TiB)",
+          FormatSize(key.min), FormatSize(key.max));
     case KeyKind::kDuration:
-      return fmt::format("a duration from {} to {}, as \"250ms\" or \"5s\" (units ms, s, m, h, d)",
-                         FormatDuration(Duration(static_cast<int64_t>(key.min))),
-                         FormatDuration(Duration(static_cast<int64_t>(key.max))));
+      return fmt::format(
+          "a duration from {} to {}, such as \"250ms\" or \"5s\" (units ms, s, m, h, d)",
+          FormatDuration(Duration(static_cast<int64_t>(key.min))),
+          FormatDuration(Duration(static_cast<int64_t>(key.max))));
     case KeyKind::kInteger:
       return fmt::format("a whole number from {} to {}", key.min, key.max);
     case KeyKind::kBoolean:
@@ -231,13 +234,12 @@ std::string AllowedNonEmpty(const Key& key) {
     case KeyKind::kChoice:
       return ChoicesOf(key);
     case KeyKind::kFilter:
-      return "a wildcard filter as \"orders.eu\", \"orders.*\" (one segment) or \"orders.>\" (one "
-             "or "
-             "more)";
+      return "a wildcard filter such as \"orders.eu\", \"orders.*\" (one segment) or \"orders.>\" "
+             "(one or more)";
     case KeyKind::kTopicPatterns:
       return fmt::format(
-          "a list of at most {} wildcard filters, as \"rooms.1\", \"rooms.*\" (one segment) or "
-          "\"rooms.>\" (one or more), and of Redis patterns, as \"glob:chat:*\"",
+          "a list of at most {} wildcard filters, such as \"rooms.1\", \"rooms.*\" (one segment) "
+          "or \"rooms.>\" (one or more), or Redis patterns, such as \"glob:chat:*\"",
           kListItemsMax);
   }
   BELFRY_CHECK(false);

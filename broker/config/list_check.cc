@@ -30,7 +30,7 @@ Status CheckTopics(const Config& config, const ElementPlaces& places) {
     for (size_t earlier = 0; earlier < i; ++earlier) {
       if (config.topics[earlier].match != rule.match) continue;
       return InvalidArgument(fmt::format(
-          "{} match = {} stands already in line {}, and the first match wins; remove one of them",
+          "{} match = {} already appears on line {}, and the first match wins; remove one of them",
           where, Quoted(rule.match), places.lines.at("topics")[earlier]));
     }
   }
@@ -52,7 +52,7 @@ Status CheckUnique(std::string_view list, const std::vector<Element>& elements,
     }
     const auto [earlier, is_new] = seen.emplace(value, i);
     if (is_new) continue;
-    return InvalidArgument(fmt::format("{} {} = {} stands already in line {}; remove one of them",
+    return InvalidArgument(fmt::format("{} {} = {} already appears on line {}; remove one of them",
                                        places.Of(list, i), key, Quoted(value),
                                        places.lines.at(std::string(list))[earlier->second]));
   }
@@ -65,10 +65,10 @@ Status CheckGroups(const Config& config, const std::vector<std::string>& groups,
     const bool known = std::any_of(config.groups.begin(), config.groups.end(),
                                    [&](const GroupConfig& group) { return group.name == name; });
     if (known) continue;
-    return InvalidArgument(fmt::format(
-        "{} is in the group {}, and there is no such group; write a table [[groups]] with name = "
-        "{}, or take it out of groups",
-        where, Quoted(name), Quoted(name)));
+    return InvalidArgument(
+        fmt::format("{} has the role {}, which is not defined; add a [[roles]] table with name = "
+                    "{}, or remove it from roles",
+                    where, Quoted(name), Quoted(name)));
   }
   return {};
 }
@@ -107,8 +107,8 @@ Status CheckUsers(const Config& config, const ElementPlaces& places) {
       return InvalidArgument(fmt::format(
           "{} has no {}", where,
           issuer.audiences.empty()
-              ? "audience; write audience = \"belfry\", or what the tokens have as their claim aud"
-              : "keys; name the JWKS file of the issuer, or its https:// address"));
+              ? "audience; write audience = \"belfry\", or the value of the tokens' aud claim"
+              : "keys; set it to the issuer's JWKS file or its https:// URL"));
     }
     if (Status status = CheckGroups(config, issuer.groups, where); !status.ok()) return status;
   }

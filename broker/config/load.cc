@@ -158,10 +158,10 @@ Status ApplySet(std::string_view set, Config& config) {
   const std::string_view name = Trimmed(set.substr(0, equals));
   const Key* key = FindKey(name);
   if (const TableList* list = ListOf(name); key == nullptr && list != nullptr) {
-    return InvalidArgument(fmt::format(
-        "--set {}: the tables of [[{}]] cannot be written on the command line; put them into a "
-        "file and name it with --config",
-        Quoted(name, kShownBytesMax), list->name));
+    return InvalidArgument(
+        fmt::format("--set {}: [[{}]] tables cannot be set on the command line; put them in a file "
+                    "and pass it with --config",
+                    Quoted(name, kShownBytesMax), list->name));
   }
   if (key == nullptr) return UnknownKey("--set", name, NearestKey(name));
   const Literal literal{Literal::Type::kAny, std::string(Trimmed(set.substr(equals + 1)))};

@@ -119,11 +119,11 @@ StatusOr<std::vector<TomlEntry>> ParseTomlEntries(std::string_view text, const s
     return entries;
   } catch (const toml::parse_error& error) {
     const uint32_t line = error.source().begin.line;
-    return InvalidArgument(fmt::format("{}:{}: {}{}", file, line, std::string(error.description()),
-                                       LacksQuotes(text, line)
-                                           ? "; words, and numbers with a unit, belong in quotes, "
-                                             "as \"disk\" and \"64KiB\""
-                                           : ""));
+    return InvalidArgument(fmt::format(
+        "{}:{}: {}{}", file, line, std::string(error.description()),
+        LacksQuotes(text, line)
+            ? "; words and numbers with a unit need quotes, as in \"disk\" and \"64KiB\""
+            : ""));
   }
 }
 

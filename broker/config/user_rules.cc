@@ -22,27 +22,28 @@ Status CheckName(std::string_view user, std::string_view rule) {
     const size_t open = rule.find('{');
     if (open == std::string_view::npos || rule.find('}', open) == std::string_view::npos) return {};
     return InvalidArgument(
-        fmt::format("the rule {} has braces, and the only placeholder is {{user}}", Quoted(rule)));
+        fmt::format("the rule {} has braces, but the only placeholder is {{user}}", Quoted(rule)));
   }
   if (user.find_first_of(kSigns) != std::string_view::npos) {
-    return InvalidArgument(fmt::format(
-        "the rule {} cannot take the name {}, which has one of the characters {}; rename the user",
-        Quoted(rule), Quoted(user), kSigns));
+    return InvalidArgument(
+        fmt::format("the rule {} cannot be used with the name {}, which contains one of the "
+                    "characters {}; rename the user",
+                    Quoted(rule), Quoted(user), kSigns));
   }
   if (rule.starts_with(kGlobMark)) {
     const size_t behind = rule.find(kPlace) + kPlace.size();
     const char separator = behind < rule.size() ? rule[behind] : '\0';
     if (separator != '\0' && kSigns.find(separator) != std::string_view::npos && separator != '.') {
       return InvalidArgument(
-          fmt::format("the rule {} would permit what belongs to users whose names are longer; "
-                      "write a separator "
-                      "behind {{user}}, as \"glob:chat:{{user}}:*\"",
+          fmt::format("the rule {} would also match the topics of users with longer names; put a "
+                      "separator after {{user}}, as in \"glob:chat:{{user}}:*\"",
                       Quoted(rule)));
     }
     if (separator != '\0' && user.find(separator) != std::string_view::npos) {
-      return InvalidArgument(fmt::format(
-          "the rule {} cannot take the name {}, which has its separator in it; rename the user",
-          Quoted(rule), Quoted(user)));
+      return InvalidArgument(
+          fmt::format("the rule {} cannot be used with the name {}, which contains the rule's "
+                      "separator; rename the user",
+                      Quoted(rule), Quoted(user)));
     }
   }
   return {};

@@ -18,15 +18,15 @@ namespace {
 
 Status ValidateTlsFiles(const TlsConfig& tls) {
   if (tls.cert.empty() != tls.key.empty()) {
-    return InvalidArgument(fmt::format(
-        "security.tls.{} is set without security.tls.{}; a certificate and its private key come "
-        "together",
-        tls.cert.empty() ? "key" : "cert", tls.cert.empty() ? "cert" : "key"));
+    return InvalidArgument(
+        fmt::format("security.tls.{} is set without security.tls.{}; set both the certificate and "
+                    "its private key",
+                    tls.cert.empty() ? "key" : "cert", tls.cert.empty() ? "cert" : "key"));
   }
   if (!tls.client_ca.empty() && tls.cert.empty()) {
     return InvalidArgument(
-        "security.tls.client_ca is set without security.tls.cert and security.tls.key; clients can "
-        "show a certificate only over TLS");
+        "security.tls.client_ca is set without security.tls.cert and security.tls.key; client "
+        "certificates require TLS");
   }
   return {};
 }
@@ -34,8 +34,8 @@ Status ValidateTlsFiles(const TlsConfig& tls) {
 Status ValidatePeerTlsFiles(const PeerTlsConfig& tls) {
   if (tls.cert.empty() == tls.key.empty() && tls.key.empty() == tls.ca.empty()) return {};
   return InvalidArgument(
-      "security.peer_tls.cert, security.peer_tls.key and security.peer_tls.ca come together: a "
-      "node shows its certificate to the others, and checks theirs");
+      "security.peer_tls.cert, security.peer_tls.key and security.peer_tls.ca must be set "
+      "together: each node presents its own certificate and verifies its peers' certificates");
 }
 
 Status ValidateNodes(const Config& config) {
@@ -43,15 +43,15 @@ Status ValidateNodes(const Config& config) {
   if (nodes.empty()) return {};
   if (config.listen.peer.empty()) {
     return InvalidArgument(
-        "cluster.nodes is set, and listen.peer = \"\" lets no other node connect; give it an "
-        "address, because the nodes ask each other for messages");
+        "cluster.nodes is set, but with listen.peer = \"\" no other node can connect; give it an "
+        "address, because nodes fetch messages from each other");
   }
   for (size_t i = 0; i < nodes.size(); ++i) {
     if (std::find(nodes.begin(), nodes.begin() + static_cast<ptrdiff_t>(i), nodes[i]) ==
         nodes.begin() + static_cast<ptrdiff_t>(i)) {
       continue;
     }
-    return InvalidArgument(fmt::format("cluster.nodes names {} twice", Quoted(nodes[i])));
+    return InvalidArgument(fmt::format("cluster.nodes lists {} twice", Quoted(nodes[i])));
   }
   return {};
 }
@@ -61,8 +61,8 @@ Status ValidateReplicas(const Config& config) {
     const uint64_t replicas = rule.settings.replicas;
     if (replicas == 1 || config.cluster.any()) continue;
     return InvalidArgument(
-        fmt::format("[[topics]] match = {} asks for {} copies, and cluster.seeds is empty; list "
-                    "the nodes of the cluster there, the same on each node",
+        fmt::format("[[topics]] match = {} asks for {} replicas, but cluster.seeds is empty; list "
+                    "the cluster's nodes in cluster.seeds, the same on every node",
                     Quoted(rule.match), replicas));
   }
   return {};
@@ -73,17 +73,17 @@ Status ValidateSeeds(const Config& config) {
   if (config.cluster.seeds.empty()) return {};
   if (config.listen.peer.empty()) {
     return InvalidArgument(
-        "cluster.seeds is set, and listen.peer = \"\" lets no other node connect; give it an "
-        "address, because each node of a cluster connects to all others");
+        "cluster.seeds is set, but with listen.peer = \"\" no other node can connect; give it an "
+        "address, because every node connects to all other nodes");
   }
   const StatusOr<Address> own = ParseAddress(config.listen.peer);
   for (const std::string& seed : config.cluster.seeds) {
     const StatusOr<Address> address = ParseAddress(seed);
     if (!own.ok() || !IsLoopback(*own) || !address.ok() || IsLoopback(*address)) continue;
-    return InvalidArgument(fmt::format(
-        "cluster.seeds names {}, which is not on loopback, and from there listen.peer "
-        "= {} cannot be reached; set listen.peer = \"0.0.0.0:{}\", or an address of this machine",
-        Quoted(seed), Quoted(config.listen.peer), own->port));
+    return InvalidArgument(
+        fmt::format("cluster.seeds lists {}, which is not on loopback and cannot reach listen.peer "
+                    "= {}; set listen.peer = \"0.0.0.0:{}\", or an address of this machine",
+                    Quoted(seed), Quoted(config.listen.peer), own->port));
   }
   return {};
 }
@@ -142,39 +142,43 @@ Status ValidateUpstream(const Config& config) {
         {"key", redis.upstream_key}};
     for (const auto& [name, value] : others) {
       if (value.empty()) continue;
-      return InvalidArgument(fmt::format(
-          "redis.upstream_{} is set without redis.upstream; name the Redis that it is for", name));
+      return InvalidArgument(
+          fmt::format("redis.upstream_{} is set without redis.upstream; set redis.upstream to the "
+                      "address of your Redis server",
+                      name));
     }
     if (redis.relay == RedisRelay::kBoth) {
       return InvalidArgument(
-          "redis.relay = \"both\" is set without redis.upstream; name the Redis that it is for");
+          "redis.relay = \"both\" is set without redis.upstream; set redis.upstream to the address "
+          "of your Redis server");
     }
     return {};
   }
   if (config.listen.redis.empty()) {
-    return InvalidArgument(fmt::format(
-        "redis.upstream = {} is for clients of listen.redis, and there is no such listener; set "
-        "listen.redis = \"127.0.0.1:6379\"",
-        Quoted(redis.upstream)));
+    return InvalidArgument(
+        fmt::format("redis.upstream = {} serves clients of listen.redis, which is disabled; set "
+                    "listen.redis = \"127.0.0.1:6379\"",
+                    Quoted(redis.upstream)));
   }
   const StatusOr<Address> own = ParseAddress(config.listen.redis);
   const StatusOr<Address> upstream = ParseHostPort(redis.upstream);
   if (own.ok() && upstream.ok() && own->port == upstream->port &&
       (own->host == upstream->host || (IsAnyInterface(*own) && IsLoopback(*upstream)))) {
-    return InvalidArgument(fmt::format(
-        "redis.upstream = {} is this node's own listen.redis; name the Redis that has the data",
-        Quoted(redis.upstream)));
+    return InvalidArgument(
+        fmt::format("redis.upstream = {} is this node's own listen.redis; set it to the Redis "
+                    "server that has the data",
+                    Quoted(redis.upstream)));
   }
   if (redis.upstream_cert.empty() != redis.upstream_key.empty()) {
     return InvalidArgument(
-        "redis.upstream_cert and redis.upstream_key come together: a certificate and its private "
-        "key");
+        "redis.upstream_cert and redis.upstream_key must be set together: a certificate needs its "
+        "private key");
   }
   if (!redis.upstream_cert.empty() && redis.upstream_ca.empty()) {
     return InvalidArgument(
-        "redis.upstream_cert is set without redis.upstream_ca, so there is no TLS to "
-        "redis.upstream; name who signs its certificate, or "
-        "/etc/ssl/certs/ca-certificates.crt for all public authorities");
+        "redis.upstream_cert is set without redis.upstream_ca, so TLS to redis.upstream is off; "
+        "set it to the CA that signs the server's certificate, or to "
+        "/etc/ssl/certs/ca-certificates.crt for all public CAs");
   }
   return {};
 }
@@ -183,11 +187,11 @@ Status ValidateGrpcReach(const Config& config, const Address& grpc) {
   const bool has_tls = !config.security.tls.cert.empty();
   if (has_tls && (!config.security.tls.client_ca.empty() || config.has_users())) return {};
   if (has_tls) {
-    return InvalidArgument(fmt::format(
-        "listen.grpc = {} can be reached from other machines, and clients do not have to say who "
-        "they are; set security.tls.client_ca for client certificates, or [[users]] with "
-        "passwords, or set security.insecure = true to let everyone in",
-        Quoted(config.listen.grpc)));
+    return InvalidArgument(
+        fmt::format("listen.grpc = {} can be reached from other machines, and clients do not have "
+                    "to authenticate; set security.tls.client_ca for client certificates, or "
+                    "[[users]] with passwords, or set security.insecure = true to let everyone in",
+                    Quoted(config.listen.grpc)));
   }
   return InvalidArgument(fmt::format(
       "listen.grpc = {} can be reached from other machines, without TLS and client certificates; "
@@ -292,10 +296,10 @@ Status ValidateZeroOrEnough(std::string_view key, uint64_t size, uint64_t enough
 
 Status ValidateSizes(const Config& config) {
   const Status rate = ValidateZeroOrEnough("cluster.copy_rate", config.cluster.copy_rate,
-                                           kCopyRateMin, "a copy needs to arrive", "no limit");
+                                           kCopyRateMin, "a replica needs to catch up", "no limit");
   if (!rate.ok()) return rate;
   const Status memory = ValidateZeroOrEnough("limits.memory", config.limits.memory, kMemoryMin,
-                                             "a node needs", "half of what the machine has");
+                                             "a node needs", "half of the machine's memory");
   if (!memory.ok()) return memory;
   const uint64_t frame_min = config.limits.payload_bytes + kFrameOverheadBytes;
   if (config.limits.frame_bytes < frame_min) {
@@ -330,7 +334,7 @@ Status Validate(const Config& config) {
   if (Status status = ValidateUpstream(config); !status.ok()) return status;
   if (config.listen.metrics.empty() && !config.security.metrics_token_file.empty()) {
     return InvalidArgument(
-        "security.metrics_token_file is for listen.metrics, and there is no such listener; set "
+        "security.metrics_token_file applies to listen.metrics, which is disabled; set "
         "listen.metrics = \"0.0.0.0:7453\"");
   }
   if (Status status = ValidateReach(config); !status.ok()) return status;
@@ -346,11 +350,11 @@ std::vector<std::string> DoubtsAbout(const Config& config) {
     // One seed may stand for many nodes.
     const bool knows_nodes = named || nodes > 1;
     if (knows_nodes && rule.settings.replicas > nodes && rule.settings.replicas != 1) {
-      doubts.push_back(fmt::format(
-          "[[topics]] match = {} asks for {} copies, and cluster.{} lists {} node{}: it takes no "
-          "messages until others are added (belfry cluster add)",
-          Quoted(rule.match), rule.settings.replicas, named ? "nodes" : "seeds", nodes,
-          nodes == 1 ? "" : "s"));
+      doubts.push_back(
+          fmt::format("[[topics]] match = {} asks for {} replicas, but cluster.{} lists {} node{}: "
+                      "its topics reject publishes until you add nodes (belfry cluster add)",
+                      Quoted(rule.match), rule.settings.replicas, named ? "nodes" : "seeds", nodes,
+                      nodes == 1 ? "" : "s"));
     }
     if (!HasMqttWildcard(rule.match)) continue;
     doubts.push_back(fmt::format("[[topics]] match = {} has no wildcard: {}", Quoted(rule.match),
@@ -362,10 +366,10 @@ std::vector<std::string> DoubtsAbout(const Config& config) {
     open.push_back(fmt::format("{} = {}", listener.key, Quoted(config.listen.*listener.address)));
   }
   if (!open.empty()) {
-    doubts.push_back(fmt::format(
-        "security.insecure = true: every machine that can reach {} gets in, without TLS or without "
-        "having to say who it is",
-        fmt::join(open, " or ")));
+    doubts.push_back(
+        fmt::format("security.insecure = true: any machine that can reach {} can connect without "
+                    "TLS or without authentication",
+                    fmt::join(open, " or ")));
   }
   return doubts;
 }

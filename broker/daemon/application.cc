@@ -78,14 +78,16 @@ void TellKeptId(const config::Config& config, observability::Log& log) {
   if (config.node.id_from != config::NodeIdFrom::kDataDirectory) return;
   const std::string machine = config::MachineName();
   if (config.node.id == config::DefaultNodeId(machine, config)) return;
-  log.Info("node.id is not set, so the node keeps the one that is noted in its node.data_dir",
+  log.Info("node.id is not set, so the node uses the ID recorded in its node.data_dir",
            {{"node", config.node.id}, {"machine", machine}});
 }
 
 void WarnOfCertificate(const auth::TlsReloader& tls, observability::Log& log) {
   if (rpc::MayServe(*tls.Current())) return;
-  log.Warn("clients will refuse this node's certificate",
-           {{"why", "security.tls.cert is not for servers; it needs extendedKeyUsage serverAuth"}});
+  log.Warn(
+      "clients will refuse this node's certificate",
+      {{"why",
+        "security.tls.cert is not a server certificate; it needs extendedKeyUsage serverAuth"}});
 }
 
 template <class Message>
@@ -306,7 +308,7 @@ Status Application::StartGrpc() {
   };
   if (tls_ != nullptr) options.tls_context = [this] { return tls_->Current(); };
   options.on_tls_failure = [this](const std::string& address, const std::string& why) {
-    tls_failures_.Warn("no TLS with a client", {{"address", address}, {"why", why}});
+    tls_failures_.Warn("TLS handshake with a client failed", {{"address", address}, {"why", why}});
   };
   const reactor::Acceptor::Options accept = options.accept;
   options.accept.spare_places = kOperatorPlaces;
@@ -435,18 +437,19 @@ void Application::FillMetrics() {
   AddNodeMetrics(metrics_, meter_, node_, *grpc_server_);
   AddStoreMetrics(metrics_, stores_);
   groups::AddGroupMetrics(metrics_, *groups_);
-  metrics_.AddCounter(
-      "belfry_daemon_log_lines_dropped_total",
-      "Log lines that stderr did not take: its reader stopped, or its disk is full.",
-      [this] { return static_cast<double>(log_.dropped()); });
+  metrics_.AddCounter("belfry_daemon_log_lines_dropped_total",
+                      "Log lines dropped because stderr did not accept them: its reader stalled or "
+                      "its disk is full.",
+                      [this] { return static_cast<double>(log_.dropped()); });
   logins_.AddMetrics(metrics_);
   if (cluster_ != nullptr) peers::AddClusterMetrics(metrics_, *cluster_);
   if (redis_ != nullptr) AddRedisMetrics(metrics_, *redis_);
   if (web_ != nullptr) web_->AddMetrics(metrics_);
-  metrics_.AddCounter("belfry_daemon_reloads_refused_total",
-                      "Reloads that failed and kept the old configuration.",
-                      [this] { return static_cast<double>(reloads_refused_.load()); });
-  metrics_.AddGauge("belfry_daemon_ready", "1 while the node is ready for clients.",
+  metrics_.AddCounter(
+      "belfry_daemon_reloads_refused_total",
+      "Configuration reloads that failed and left the previous configuration in effect.",
+      [this] { return static_cast<double>(reloads_refused_.load()); });
+  metrics_.AddGauge("belfry_daemon_ready", "1 if the node is ready for clients, otherwise 0.",
                     [this] { return Readiness().ready ? 1.0 : 0.0; });
 }
 
@@ -485,7 +488,7 @@ Status Application::StartHttp() {
     const Status status = metrics_listener_->Listen(
         auth::ClientTlsFiles(config_), Pages(),
         [this](const std::string& address, const std::string& why) {
-          metrics_tls_failures_.Warn("no TLS with a client of listen.metrics",
+          metrics_tls_failures_.Warn("TLS handshake with a client of listen.metrics failed",
                                      {{"address", address}, {"why", why}});
         });
     if (!status.ok()) return status;
@@ -516,10 +519,11 @@ observability::Readiness Application::Readiness() const {
       return {false, {fmt::format("joining the cluster: {}", cluster_->view()->waiting_for)}};
     case Phase::kReady:
       if (services_.closed == ErrorCode::kNodeDrained) {
-        return {false,
-                {fmt::format("an operator has taken the node out of service; belfry node undrain "
-                             "{} puts it back",
-                             services_.node_id)}};
+        return {
+            false,
+            {fmt::format(
+                "an operator has drained the node; belfry node undrain {} returns it to service",
+                services_.node_id)}};
       }
       if (node_.memory.level() < core::MemoryLevel::kRefuseSubscribers) {
         std::vector<std::string> reasons = stores_.Reasons();
@@ -536,7 +540,7 @@ observability::Readiness Application::Readiness() const {
                            "are refused; raise the limit or add a node",
                            node_.memory.used() >> 20, node_.memory.limit() >> 20)}};
     case Phase::kDraining:
-      return {false, {"draining: asked to stop"}};
+      return {false, {"draining: shutdown requested"}};
   }
   return {};
 }
@@ -581,7 +585,7 @@ void Application::LookAround() {
   meter_.Observe(node_.memory.used());
   stores_.LookAround();
   for (const std::string& host : reactor::NarrowPaths::OfProcess().TakeNews()) {
-    narrow_paths_.Warn("small packets for a host",
+    narrow_paths_.Warn("sending small packets to a host",
                        {{"host", host}, {"why", reactor::kLargePacketsLost}});
   }
   reactors_turn_ = watchdog_.AllTurned();
@@ -589,7 +593,7 @@ void Application::LookAround() {
   if (phase_ == Phase::kStarting) TellJoining();
   if (phase_ == Phase::kReady && !systemd_knows_ready_) {
     NotifySystemd(kMoreTime);
-    NotifySystemdStatus("ready, and gets the messages that it missed from other nodes");
+    NotifySystemdStatus("ready; catching up on missed messages from other nodes");
   }
   ChooseRelay();
   if (redis_ != nullptr) redis_->LookAround();
@@ -645,7 +649,8 @@ void Application::Reload() {
   if (status.ok() && !shares_topics) status = stores_.Reload(plan->config.topics);
   if (!status.ok()) {
     reloads_refused_.fetch_add(1);
-    constexpr std::string_view kRefused = "reload failed, the old configuration stays in force";
+    constexpr std::string_view kRefused =
+        "reload failed, the previous configuration stays in effect";
     log_.Error(kRefused, {{"why", MessageOf(status)}});
     askers->SetAnswer(false, fmt::format("{}: {}", kRefused, MessageOf(status)));
   } else {
@@ -653,7 +658,7 @@ void Application::Reload() {
     std::string answer = "reloaded";
     if (shares_topics && plan->config.topics != config_.topics) {
       constexpr std::string_view kWait =
-          "[[topics]] take effect when all nodes of the cluster have them";
+          "[[topics]] changes take effect once every node in the cluster has them";
       answer += fmt::format("; {}", kWait);
       log_.Info(kWait);
     }
@@ -700,7 +705,7 @@ bool Application::SetDrained(bool drained) {
   const ErrorCode after = drained ? ErrorCode::kNodeDrained : ErrorCode::kNone;
   // Asked for again, it is so already.
   if (!services_.closed.compare_exchange_strong(before, after)) return before == after;
-  log_.Info(drained ? "drained by an operator: clients are asked to leave" : "back in service");
+  log_.Info(drained ? "drained by an operator: asking clients to disconnect" : "back in service");
   for (const auto& reactor : reactors_) {
     reactor->reactor().Post([this, &broker = reactor->broker()] {
       // As it is by now: it may have been drained and taken back in one moment.
@@ -721,7 +726,7 @@ void Application::Drain() {
   // Clients that cannot return to a node which stops are not gone.
   stores_.holders().Stop();
   reload_socket_.Close();
-  NotifySystemdStatus("draining: sessions are asked to leave");
+  NotifySystemdStatus("draining: asking sessions to disconnect");
   const Duration window = config_.session.drain_window;
   log_.Info("draining", {{"sessions", meter_.Sum(&BrokerCounters::sessions)}});
   if (cluster_ != nullptr) cluster_->TurnClientsAway();

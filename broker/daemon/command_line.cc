@@ -12,8 +12,8 @@ std::variant<CommandLine, int> ParseCommandLine(int argc, char** argv) {
   CommandLine line;
   CLI::App app("belfryd: the Belfry broker", "belfryd");
   app.footer(
-      "Without --config the built-in defaults hold: one node on loopback.\n"
-      "Signals: TERM and INT drain and stop, HUP reloads the configuration.\n\n"
+      "Without --config, belfryd uses its built-in defaults: one node on loopback.\n"
+      "Signals: TERM and INT drain and stop the node, HUP reloads the configuration.\n\n"
       "Example:\n"
       "  belfryd --config /etc/belfry/belfry.toml --set log.level=debug");
   CLI::Option* const config =
@@ -24,14 +24,14 @@ std::variant<CommandLine, int> ParseCommandLine(int argc, char** argv) {
                                ->type_name("KEY=VALUE")
                                ->allow_extra_args(false);
   app.add_option("--ports-file", line.ports_path,
-                 "write the listeners' ports to this file as JSON once all are up")
+                 "write the listeners' ports to this file as JSON once all are listening")
       ->type_name("FILE");
   app.add_flag("--check-config", line.check_config, "check the configuration and exit");
   app.add_flag("--print-config", line.print_config,
-               "print the configuration in force, every key, and exit");
+               "print the effective configuration with every key, and exit");
   app.add_flag("--reload", line.reload,
-               "make the running broker with the same $RUNTIME_DIRECTORY reload its configuration, "
-               "and wait for the result")
+               "reload the configuration of the running broker that has the same "
+               "$RUNTIME_DIRECTORY, and wait for the result")
       ->excludes(config)
       ->excludes(set);
   // For `belfry restore`, and not for people: no group lists it.

@@ -14,16 +14,16 @@ std::string TextOf(const reactor::Acceptor::Full& full) {
   switch (full.limit) {
     case reactor::Acceptor::Limit::kConnections:
       return fmt::format(
-          "new clients are refused: {} are connected, as many as limits.connections and "
+          "new clients are refused: {} are connected, the maximum that limits.connections and "
           "LimitNOFILE allow; raise them, or add a node",
           full.most);
     case reactor::Acceptor::Limit::kPerAddress:
       return fmt::format(
-          "new clients from {} are refused: {} are connected from there, as many as "
-          "limits.connections_per_address allows; raise it if they come through a proxy or NAT",
+          "new clients from {} are refused: {} are connected from that address, the maximum that "
+          "limits.connections_per_address allows; raise it if they connect through a proxy or NAT",
           reactor::HostOf(full.peer_address), full.most);
     case reactor::Acceptor::Limit::kDescriptors:
-      return "new clients are refused: the process cannot open more descriptors; raise LimitNOFILE";
+      return "new clients are refused: the process is out of file descriptors; raise LimitNOFILE";
   }
   return {};
 }

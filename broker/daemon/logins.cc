@@ -38,16 +38,17 @@ StatusOr<std::shared_ptr<const rights::Login>> Logins::Await(const std::string& 
 }
 
 void Logins::AddMetrics(observability::MetricsPage& page) const {
-  page.AddCounter("belfry_auth_logins_refused_total",
-                  "Logins refused: an unknown user, or a wrong password or token.",
-                  [this] { return static_cast<double>(authenticator_.refused()); });
+  page.AddCounter(
+      "belfry_auth_logins_refused_total",
+      "Logins refused because of an unknown user, a wrong password or an invalid token.",
+      [this] { return static_cast<double>(authenticator_.refused()); });
   page.AddCounter("belfry_auth_permissions_denied_total",
-                  "Operations refused because the user has no right to the topic.",
+                  "Operations denied because the user lacks permission for the topic.",
                   [this] { return static_cast<double>(denied_.load()); });
-  page.AddCounter("belfry_auth_rate_limited_total",
-                  "Connections, subscriptions and publishes refused because the user has reached a "
-                  "limit.",
-                  [this] { return static_cast<double>(limited_.load()); });
+  page.AddCounter(
+      "belfry_auth_rate_limited_total",
+      "Connections, subscriptions and publishes refused because the user reached a per-user limit.",
+      [this] { return static_cast<double>(limited_.load()); });
 }
 
 void Logins::OnRefused(const rights::Login&, std::string_view user, Right right, FilterView what,

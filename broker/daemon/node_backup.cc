@@ -70,7 +70,7 @@ StatusOr<frontend::grpc::NodeBackup> MakeBackup(const BackupAround& around,
 
   if (!has_parts) {
     if (*disk == nullptr && !request.cluster()) {
-      return FailedPrecondition("this node has no topics on disk of its own");
+      return FailedPrecondition("this node has no unreplicated persistent topics");
     }
     share.add_needs("store");
     give("store", own);

@@ -34,47 +34,54 @@ void AddNodeMetrics(observability::MetricsPage& page, const NodeMeter& meter,
     bounds.push_back(std::chrono::duration<double>(bound).count());
   }
   page.AddHistogram("belfry_core_delivery_delay_seconds",
-                    "Time from a message's arrival to the write of its last delivery, for a sample "
-                    "of messages.",
+                    "Latency from a message's arrival to the write of its last delivery, measured "
+                    "on a sample of messages.",
                     std::move(bounds), [&delays = node.delivery_delays] {
                       const auto counts = delays.counts();
                       return observability::MetricHistogram{
                           {counts.begin(), counts.end()},
                           std::chrono::duration<double>(delays.sum()).count()};
                     });
-  page.AddGauge("belfry_core_topics_tracked", "Topics whose publishes are counted.",
+  page.AddGauge("belfry_core_topics_tracked",
+                "Topics for which the node tracks publish statistics (at most limits.topics).",
                 [&node] { return static_cast<double>(node.topics_tracked.load()); });
-  page.AddGauge("belfry_core_memory_used_bytes", "Memory that counts against limits.memory.",
+  page.AddGauge("belfry_core_memory_used_bytes", "Memory in use that counts against limits.memory.",
                 [&node] { return static_cast<double>(node.memory.used()); });
-  page.AddGauge("belfry_core_memory_limit_bytes", "limits.memory; 0 if there is no limit.",
+  page.AddGauge("belfry_core_memory_limit_bytes",
+                "Effective value of limits.memory; 0 if there is no limit.",
                 [&node] { return static_cast<double>(node.memory.limit()); });
   page.AddGauge("belfry_rpc_connections", "Open gRPC connections.",
                 [&grpc_server] { return static_cast<double>(grpc_server.connections()); });
   const rpc::ConnectionCounters& rpc_counters = grpc_server.counters();
   const reactor::Acceptor::Counters& accepts = grpc_server.accept_counters();
-  server("belfry_rpc_connections_accepted_total", "Connections accepted.", accepts.accepted);
-  server("belfry_rpc_connections_refused_total", "Connections closed at once because of a limit.",
+  server("belfry_rpc_connections_accepted_total", "Accepted gRPC connections.", accepts.accepted);
+  server("belfry_rpc_connections_refused_total",
+         "gRPC connections closed on accept because a connection limit was reached.",
          accepts.refused);
-  server(
-      "belfry_rpc_accept_pauses_total",
-      "Pauses in accepting connections, because of too few file descriptors or limits.accept_rate.",
-      accepts.pauses);
-  server("belfry_rpc_calls_total", "Calls started.", rpc_counters.calls_started);
-  server("belfry_rpc_floods_cut_total", "Connections closed for flooding the node.",
+  server("belfry_rpc_accept_pauses_total",
+         "Times the gRPC listener paused accepting connections because it ran out of file "
+         "descriptors or reached limits.accept_rate.",
+         accepts.pauses);
+  server("belfry_rpc_calls_total", "gRPC calls started.", rpc_counters.calls_started);
+  server("belfry_rpc_floods_cut_total", "gRPC connections closed by flood protection.",
          rpc_counters.floods_cut);
-  server("belfry_rpc_timeouts_total", "Connections ended for silence.", rpc_counters.timeouts);
+  server("belfry_rpc_timeouts_total",
+         "gRPC connections closed because the client was unresponsive.", rpc_counters.timeouts);
   server("belfry_rpc_unacknowledged_total",
-         "Connections ended because nothing of what was sent arrived.",
+         "gRPC connections closed because the client acknowledged none of the data sent to it.",
          rpc_counters.unacknowledged);
   page.AddCounter("belfry_small_packets_total",
-                  "How often large packets to a host were lost, so that small ones are sent there.",
+                  "Times the node switched to small packets for a host because large packets were "
+                  "lost (an MTU problem).",
                   [] { return static_cast<double>(reactor::NarrowPaths::OfProcess().found()); });
-  server("belfry_rpc_tls_failures_total", "TLS handshakes that failed.", rpc_counters.tls_failures);
+  server("belfry_rpc_tls_failures_total", "Failed TLS handshakes on gRPC connections.",
+         rpc_counters.tls_failures);
   server("belfry_rpc_protocol_errors_total",
-         "Connections closed because the client violated HTTP/2.", rpc_counters.protocol_errors);
-  server("belfry_rpc_received_bytes_total", "Bytes read from connections.",
+         "gRPC connections closed because of an HTTP/2 protocol error by the client.",
+         rpc_counters.protocol_errors);
+  server("belfry_rpc_received_bytes_total", "Bytes received on gRPC connections.",
          rpc_counters.bytes_received);
-  server("belfry_rpc_sent_bytes_total", "Bytes written to connections.", rpc_counters.bytes_sent);
+  server("belfry_rpc_sent_bytes_total", "Bytes sent on gRPC connections.", rpc_counters.bytes_sent);
   observability::AddProcessMetrics(page);
 }
 

@@ -18,26 +18,28 @@ void AddRedisMetrics(observability::MetricsPage& page, const RedisDoor& door) {
                            core::Counter ReactorPart::*which) {
     page.AddCounter(name, help, [&door, which] { return static_cast<double>(door.Sum(which)); });
   };
-  page.AddGauge("belfry_redis_connections", "Open connections of Redis clients.",
-                read(accepts.open));
-  page.AddCounter("belfry_redis_connections_accepted_total", "Connections accepted.",
+  page.AddGauge("belfry_redis_connections", "Open Redis client connections.", read(accepts.open));
+  page.AddCounter("belfry_redis_connections_accepted_total", "Accepted Redis client connections.",
                   read(accepts.accepted));
-  page.AddCounter("belfry_redis_connections_refused_total",
-                  "Connections closed at once because of a limit.", read(accepts.refused));
-  counter("belfry_redis_commands_total", "Commands, including invalid ones.",
+  page.AddCounter(
+      "belfry_redis_connections_refused_total",
+      "Redis client connections closed on accept because a connection limit was reached.",
+      read(accepts.refused));
+  counter("belfry_redis_commands_total", "Redis commands received, including invalid commands.",
           &ReactorPart::commands);
   counter("belfry_redis_commands_unknown_total",
-          "Commands that Belfry does not support; the log names them.",
+          "Redis commands received that Belfry does not support. The log names them.",
           &ReactorPart::unknown_commands);
-  counter("belfry_redis_commands_forwarded_total", "Commands forwarded to redis.upstream.",
+  counter("belfry_redis_commands_forwarded_total", "Redis commands forwarded to redis.upstream.",
           &ReactorPart::forwarded_commands);
   counter("belfry_redis_messages_in_total", "Messages published by Redis clients.",
           &ReactorPart::messages_in);
   counter("belfry_redis_deliveries_out_total",
-          "Messages delivered to Redis clients, one for each subscription that matched.",
+          "Messages delivered to Redis clients, counted once per matching subscription.",
           &ReactorPart::deliveries_out);
-  counter("belfry_redis_wrong_passwords_total", "Logins refused.", &ReactorPart::wrong_passwords);
-  counter("belfry_redis_tls_failures_total", "TLS handshakes that failed.",
+  counter("belfry_redis_wrong_passwords_total", "Failed logins by Redis clients.",
+          &ReactorPart::wrong_passwords);
+  counter("belfry_redis_tls_failures_total", "Failed TLS handshakes with Redis clients.",
           &ReactorPart::tls_failures);
   if (door.upstream() == nullptr) return;
   using frontend::redis::UpstreamServer;
@@ -48,25 +50,25 @@ void AddRedisMetrics(observability::MetricsPage& page, const RedisDoor& door) {
   page.AddGauge("belfry_redis_upstream_connections", "Open connections to redis.upstream.",
                 read_upstream(&UpstreamServer::connections));
   page.AddCounter("belfry_redis_upstream_connections_lost_total",
-                  "Connections to redis.upstream that failed or broke.",
+                  "Connections to redis.upstream that failed or were lost.",
                   read_upstream(&UpstreamServer::lost));
   if (door.may_relay()) {
-    page.AddGauge(
-        "belfry_redis_upstream_relays",
-        "1 while this node relays messages from redis.upstream; one node of the cluster does.",
-        [&upstream = *door.upstream()] { return upstream.relays() ? 1.0 : 0.0; });
+    page.AddGauge("belfry_redis_upstream_relays",
+                  "1 if this node relays messages from redis.upstream, otherwise 0. One node per "
+                  "cluster relays.",
+                  [&upstream = *door.upstream()] { return upstream.relays() ? 1.0 : 0.0; });
   }
   page.AddCounter("belfry_redis_upstream_messages_in_total",
-                  "Messages from redis.upstream that were published here.",
+                  "Messages relayed from redis.upstream and published on this node.",
                   read_upstream(&UpstreamServer::heard));
   page.AddCounter("belfry_redis_upstream_messages_refused_total",
-                  "Messages from redis.upstream that were refused; the log gives the reason.",
+                  "Messages from redis.upstream that this node refused. The log gives the reason.",
                   read_upstream(&UpstreamServer::unheard));
   page.AddCounter("belfry_redis_upstream_messages_out_total",
-                  "Messages also published to redis.upstream (redis.relay).",
+                  "Messages relayed to redis.upstream (redis.relay).",
                   read_upstream(&UpstreamServer::sent));
   page.AddCounter("belfry_redis_upstream_messages_unsent_total",
-                  "Messages that could not be published to redis.upstream (redis.relay); the log "
+                  "Messages that could not be relayed to redis.upstream (redis.relay). The log "
                   "gives the reason.",
                   read_upstream(&UpstreamServer::unsent));
 }

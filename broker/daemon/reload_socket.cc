@@ -95,8 +95,8 @@ int AskForReload() {
   const std::string path = SocketPath();
   if (path.empty()) {
     return Refuse(
-        "--reload finds the broker by $RUNTIME_DIRECTORY, which is not set; without systemd, set "
-        "it to the same folder for both, or use kill -HUP and read the log");
+        "--reload finds the broker through $RUNTIME_DIRECTORY, which is not set; without systemd, "
+        "set it to the same directory for both processes, or use kill -HUP and read the log");
   }
   sockaddr_un address = {};
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -114,7 +114,7 @@ int AskForReload() {
   }
   const std::string answer = ReadAll(fd);
   close(fd);
-  if (answer.empty()) return Refuse("the broker ended before it reloaded");
+  if (answer.empty()) return Refuse("the broker exited before it reloaded");
   if (answer.front() != '0') return Refuse(std::string_view(answer).substr(1));
   std::puts(answer.c_str() + 1);
   return 0;

@@ -59,7 +59,7 @@ Status CheckFolder(std::string_view key, const std::string& path) {
   }
   std::string why;
   if (!std::filesystem::is_directory(there, unknown)) {
-    why = "is not a folder";
+    why = "is not a directory";
   } else if (access(there.c_str(), W_OK | X_OK) != 0) {
     why = fmt::format("cannot be written to: {}", std::strerror(errno));
   } else {

@@ -80,7 +80,7 @@ Status StoreHost::Start() {
     if (!IsOfTheDisk(status) || MayEndStart(began)) return status;
     catalog_->StartOffline(
         RulesOf(topics_),
-        fmt::format("{}; repair that, then start the broker again", MessageOf(status)));
+        fmt::format("{}; fix the cause, then restart the broker", MessageOf(status)));
   }
   if (const auto why = catalog_->offline()) log_.Error("the store stays offline", {{"why", *why}});
   WarnOfIdleLogs();
@@ -102,8 +102,8 @@ StatusOr<store::TopicStore*> StoreHost::OpenStore(store::MayGoOn may_go_on) {
   if (!crashes.ok()) return crashes.status();
   if (crashes->too_many()) {
     return Unavailable(
-        fmt::format("it has stopped this broker {} times in a row; see the log for what failed in "
-                    "{}, repair it, wait a minute, and start the broker again",
+        fmt::format("it has crashed this broker {} times in a row; see the log for what failed in "
+                    "{}, fix it, wait a minute, and restart the broker",
                     crashes->recent(), node_.data_dir));
   }
   if (Status status = store::MakeFolder(node_.data_dir); !status.ok()) return status;
@@ -140,7 +140,7 @@ void StoreHost::WarnOfIdleLogs() {
   if (idle == 0) return;
   log_.Warn(
       "topics have a log on disk, but neither [[topics]] nor belfry topic set gives them replay = "
-      "\"disk\": the logs are kept and not served; restart with this setting to serve them, or "
+      "\"disk\": the logs are retained but not served; restart with this setting to serve them, or "
       "delete them with belfry topic delete",
       {{"topics", idle}, {"names", names}});
 }
@@ -201,8 +201,8 @@ StoreTotals StoreHost::Totals() const {
   if (copies->full && totals.state == StoreTotals::State::kServing) {
     totals.state = StoreTotals::State::kFull;
     totals.reason = fmt::format(
-        "{} MiB are free, too little for store.free_min: other nodes take the messages of topics "
-        "with copies while they have room; free space on the disk with {}",
+        "{} MiB are free, too little for store.free_min: other nodes accept publishes to "
+        "replicated topics while they have space; free space on the disk that holds {}",
         MiB(totals.stats.free_bytes), node_.data_dir);
   }
   return totals;
@@ -222,8 +222,8 @@ StoreTotals StoreHost::TotalsAlone() const {
   totals.state = totals.stats.full ? StoreTotals::State::kFull : StoreTotals::State::kServing;
   if (totals.stats.full) {
     totals.reason = fmt::format(
-        "publishes to topics on disk are refused: {} MiB are free, less than {} MiB "
-        "(store.free_min); free space on the disk with {}",
+        "publishes to persistent topics are refused: {} MiB are free, less than {} MiB "
+        "(store.free_min); free space on the disk that holds {}",
         MiB(totals.stats.free_bytes), MiB(totals.stats.free_min), node_.data_dir);
   }
   return totals;

@@ -40,22 +40,27 @@ class AllStores {
 
 void AddDiskMetrics(observability::MetricsPage& page, const StoreHost& host) {
   const auto disk = [&host] { return host.Totals().stats; };
-  page.AddCounter("belfry_store_syncs_total", "Synced writes to the logs on disk.",
+  page.AddCounter("belfry_store_syncs_total", "Synced writes to the logs of persistent topics.",
                   [disk] { return static_cast<double>(disk().synced_groups); });
-  page.AddCounter("belfry_store_sync_seconds_total", "Time spent syncing the log.",
+  page.AddCounter("belfry_store_sync_seconds_total",
+                  "Time spent syncing the logs of persistent topics to disk.",
                   [disk] { return ToSeconds(disk().sync_time); });
-  page.AddGauge("belfry_store_queue_bytes", "Bytes published and waiting for the disk.",
+  page.AddGauge("belfry_store_queue_bytes",
+                "Bytes of published messages waiting to be written to disk.",
                 [disk] { return static_cast<double>(disk().queued_bytes); });
   page.AddGauge("belfry_store_buffer_bytes",
-                "Memory for logs on disk: write buffers, a cache and recent values; bounded.",
+                "Memory used for persistent topics: write buffers, a cache and recent key-value "
+                "entries. Its size is bounded.",
                 [disk] { return static_cast<double>(disk().buffer_bytes); });
-  page.AddGauge("belfry_store_free_bytes",
-                "Free disk space at node.data_dir; 0 while nothing is stored there.",
-                [disk] { return static_cast<double>(disk().free_bytes); });
-  page.AddGauge("belfry_store_full",
-                "1 while publishes to topics on disk are refused because the disk is full.",
-                [&host] { return host.Totals().state == State::kFull ? 1.0 : 0.0; });
-  page.AddGauge("belfry_store_offline", "1 while the store on disk cannot be used.",
+  page.AddGauge(
+      "belfry_store_free_bytes",
+      "Free space on the disk that holds node.data_dir; 0 until something is stored there.",
+      [disk] { return static_cast<double>(disk().free_bytes); });
+  page.AddGauge(
+      "belfry_store_full",
+      "1 if publishes to persistent topics are refused because the disk is full, otherwise 0.",
+      [&host] { return host.Totals().state == State::kFull ? 1.0 : 0.0; });
+  page.AddGauge("belfry_store_offline", "1 if the disk store is offline, otherwise 0.",
                 [&host] { return host.Totals().state == State::kOffline ? 1.0 : 0.0; });
 }
 
@@ -63,30 +68,40 @@ void AddDiskMetrics(observability::MetricsPage& page, const StoreHost& host) {
 
 void AddStoreMetrics(observability::MetricsPage& page, const StoreHost& host) {
   AllStores all(page, host);
-  all.Counter("belfry_store_commits_total", "Batches stored.", &StoreStats::commits);
-  all.Counter("belfry_store_messages_total", "Messages stored.", &StoreStats::records);
-  all.Counter("belfry_store_bytes_total", "Bytes stored.", &StoreStats::bytes);
-  all.Counter("belfry_store_duplicates_total", "Repeated messages that were already stored.",
+  all.Counter("belfry_store_commits_total", "Batches of messages committed to the store.",
+              &StoreStats::commits);
+  all.Counter("belfry_store_messages_total", "Messages written to the store.",
+              &StoreStats::records);
+  all.Counter("belfry_store_bytes_total", "Bytes written to the store.", &StoreStats::bytes);
+  all.Counter("belfry_store_duplicates_total",
+              "Retried messages that were deduplicated because they were already stored.",
               &StoreStats::duplicates);
-  all.Counter("belfry_store_refused_full_total", "Messages refused with STORE_FULL.",
+  all.Counter("belfry_store_refused_full_total",
+              "Messages refused with STORE_FULL because the store had no space.",
               &StoreStats::refused_full);
-  all.Counter("belfry_store_refused_busy_total", "Messages refused with STORE_BUSY.",
+  all.Counter("belfry_store_refused_busy_total",
+              "Messages refused with STORE_BUSY because the store's write queue was full.",
               &StoreStats::refused_busy);
-  all.Counter("belfry_store_reads_total", "Reads of history.", &StoreStats::reads);
-  all.Counter("belfry_store_read_bytes_total", "Bytes read from history.", &StoreStats::read_bytes);
+  all.Counter("belfry_store_reads_total", "Reads of message history from the store.",
+              &StoreStats::reads);
+  all.Counter("belfry_store_read_bytes_total", "Bytes of message history read from the store.",
+              &StoreStats::read_bytes);
   all.Counter("belfry_store_damaged_reads_total",
-              "Reads that found corrupt data, which was not delivered.",
+              "Reads that found corrupt data. Corrupt data is never delivered.",
               &StoreStats::damaged_reads);
-  all.Counter("belfry_store_trimmed_total", "Messages removed by retention.",
+  all.Counter("belfry_store_trimmed_total", "Messages deleted by retention limits.",
               &StoreStats::trimmed_records);
-  all.Gauge("belfry_store_topics", "Topics that have a log.", &StoreStats::topics);
-  all.Gauge("belfry_store_values", "Keys of topics that have a value.", &StoreStats::values);
+  all.Gauge("belfry_store_topics", "Replay topics that have a log in the store.",
+            &StoreStats::topics);
+  all.Gauge("belfry_store_values", "Key-value entries across all topics in the store.",
+            &StoreStats::values);
   const store::HolderWatch& holders = host.holders();
   page.AddGauge("belfry_holders",
-                "Client processes with members or leases in topics that this node leads.",
+                "Client processes that hold ephemeral keys (presence members or leases) in topics "
+                "that this node leads.",
                 [&holders] { return static_cast<double>(holders.holders()); });
   page.AddCounter("belfry_holders_gone_total",
-                  "Client processes whose members and leases were removed after leave_after.",
+                  "Client processes whose ephemeral keys were removed because leave_after expired.",
                   [&holders] { return static_cast<double>(holders.gone_total()); });
   AddDiskMetrics(page, host);
 }

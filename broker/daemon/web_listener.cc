@@ -39,17 +39,20 @@ void WebListener::AddMetrics(observability::MetricsPage& page) const {
     return [&value] { return static_cast<double>(value.load()); };
   };
   const reactor::Acceptor::Counters& accepts = accept_counters();
-  page.AddGauge("belfry_web_connections", "Open connections of listen.web.", read(accepts.open));
-  page.AddCounter("belfry_web_connections_accepted_total", "Connections accepted.",
+  page.AddGauge("belfry_web_connections", "Open connections on listen.web.", read(accepts.open));
+  page.AddCounter("belfry_web_connections_accepted_total", "Accepted connections on listen.web.",
                   read(accepts.accepted));
-  page.AddCounter("belfry_web_connections_refused_total",
-                  "Connections closed at once because of a limit.", read(accepts.refused));
+  page.AddCounter(
+      "belfry_web_connections_refused_total",
+      "Connections on listen.web closed on accept because a connection limit was reached.",
+      read(accepts.refused));
   const rpc::ConnectionCounters& http2 = server_->http2_counters();
-  page.AddCounter("belfry_web_floods_cut_total", "Connections closed for flooding the node.",
-                  read(http2.floods_cut));
-  page.AddCounter("belfry_web_protocol_errors_total",
-                  "Connections closed because the client violated HTTP/2.",
-                  read(http2.protocol_errors));
+  page.AddCounter("belfry_web_floods_cut_total",
+                  "Connections on listen.web closed by flood protection.", read(http2.floods_cut));
+  page.AddCounter(
+      "belfry_web_protocol_errors_total",
+      "Connections on listen.web closed because of an HTTP/2 protocol error by the client.",
+      read(http2.protocol_errors));
 }
 
 }  // namespace belfry::daemon

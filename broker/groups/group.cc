@@ -35,7 +35,7 @@ void SendError(core::Broker& broker, const std::string& mailbox, ErrorCode code,
 }
 
 std::string NoGroupText(const std::string& name) {
-  return fmt::format("there is no group {}; belfry groups lists them", name);
+  return fmt::format("there is no consumer group {}; belfry groups lists them", name);
 }
 
 Group::Group(const Context& context, std::string name)
@@ -92,16 +92,17 @@ void Group::Create(const v1::GroupRequest& request) {
   group.mutable_settings()->MergeFrom(request.settings());
   was_used_ = true;
   BeginAt(request.start());
-  context_.log.Info("group created", {{"group", name_}, {"filter", request.filter()}});
+  context_.log.Info("consumer group created", {{"group", name_}, {"filter", request.filter()}});
 }
 
 void Group::Handle(const v1::GroupRequest& request) {
   using Request = v1::GroupRequest;
   const std::string& filter = store_.group().filter();
   if (!request.filter().empty() && request.filter() != filter) {
-    return SendError(broker(), request.mailbox(), ErrorCode::kBadGroup,
-                     fmt::format("group {} reads {}, not {}; use that filter, or another group",
-                                 name_, filter, request.filter()));
+    return SendError(
+        broker(), request.mailbox(), ErrorCode::kBadGroup,
+        fmt::format("consumer group {} consumes {}, not {}; use that filter, or another group",
+                    name_, filter, request.filter()));
   }
   was_used_ = was_used_ || request.kind() <= Request::KIND_ACKNOWLEDGE;
   switch (request.kind()) {
@@ -109,10 +110,11 @@ void Group::Handle(const v1::GroupRequest& request) {
       if (dispatcher_->workers() == 0) return Delete(request.mailbox());
       return SendError(
           broker(), request.mailbox(), ErrorCode::kBadGroup,
-          fmt::format("group {} has workers, which would create it again; stop them first", name_));
+          fmt::format("consumer group {} has workers, which would recreate it; stop them first",
+                      name_));
     case Request::KIND_REPLAY:
       if (std::exchange(replayed_for_, request.mailbox()) == request.mailbox()) break;
-      context_.log.Info("group begins again",
+      context_.log.Info("consumer group restarts from a new position",
                         {{"group", name_}, {"start", request.start().ShortDebugString()}});
       BeginAt(request.start());
       break;
@@ -151,7 +153,7 @@ void Group::ChangeSettings(const v1::GroupSettings& given) {
   v1::GroupSettings after = before;
   after.MergeFrom(given);
   if (after.SerializeAsString() == before.SerializeAsString()) return;
-  context_.log.Info("group settings changed",
+  context_.log.Info("consumer group settings changed",
                     {{"group", name_}, {"settings", after.ShortDebugString()}});
   *store_.Change().mutable_settings() = after;
   next_save_ = next_dead_letters_ = {};
@@ -292,11 +294,11 @@ void Group::Tick() {
   if (phase_ != Phase::kRunning) return;
   const std::string problem = Problem();
   if (std::exchange(logged_problem_, problem) != problem && !problem.empty()) {
-    context_.log.Warn("a group has a problem", {{"group", name_}, {"why", problem}});
+    context_.log.Warn("a consumer group has a problem", {{"group", name_}, {"why", problem}});
   }
   if (std::exchange(logged_gaps_, totals_.gaps()) != totals_.gaps()) {
     context_.log.Warn(
-        "a group has lost messages",
+        "a consumer group has lost messages",
         {{"group", name_}, {"gaps", totals_.gaps()}, {"lost_at_least", totals_.lost()}});
   }
   if (reader_ && reader_->state() == GroupReader::State::kRefused) Restart();
@@ -326,7 +328,8 @@ void Group::CountUnused(Instant now) {
 void Group::Delete(const std::string& mailbox) {
   phase_ = Phase::kDeleting;
   reader_.reset();
-  context_.log.Info(mailbox.empty() ? "group expired" : "group deleted", {{"group", name_}});
+  context_.log.Info(mailbox.empty() ? "consumer group expired" : "consumer group deleted",
+                    {{"group", name_}});
   const auto finish = [mailbox](Group& group, const Status& status) {
     if (!mailbox.empty() && (status.ok() || status.code() == StatusCode::kNotFound)) {
       group.Send(mailbox, "");
@@ -357,7 +360,7 @@ void Group::End(ErrorCode code, const std::string& why) {
 std::string Group::Problem() const {
   if (!store_.error().empty()) return store_.error();
   if (!reader_ || reader_->trouble() == ErrorCode::kNone) return dead_letter_error_;
-  return fmt::format("topics of {} cannot be read: {}", store_.group().filter(),
+  return fmt::format("topics matching {} cannot be read: {}", store_.group().filter(),
                      ErrorCodeText(reader_->trouble()));
 }
 

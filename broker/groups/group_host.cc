@@ -129,11 +129,11 @@ void GroupHost::CompleteRules(v1::GroupRequest request) {
 }
 
 void GroupHost::OnRulesSet(const std::optional<std::string>& error) {
-  if (!error) context_.log.Info("the topics belfry.group.> and belfry.dead.> have replay now");
+  if (!error) context_.log.Info("enabled replay for the topics belfry.group.> and belfry.dead.>");
   for (v1::GroupRequest& request : std::exchange(waiting_for_rules_, {})) {
     if (error) {
       SendError(broker(), request.mailbox(), ErrorCode::kGroupUnavailable,
-                "groups need replay for belfry.group.> and belfry.dead.>: " + *error);
+                "consumer groups need replay for belfry.group.> and belfry.dead.>: " + *error);
     } else {
       Route(std::move(request), Origin::kClient);
     }

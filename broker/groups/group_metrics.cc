@@ -34,23 +34,31 @@ observability::MetricSamplesReader ForEachGroup(const GroupHost& host, Read read
 
 void AddGroupMetrics(observability::MetricsPage& page, const GroupHost& host) {
   using Numbers = v1::GroupStatus;
-  page.AddGauges("belfry_group_lag_messages", "Messages of the group that are not done.",
+  page.AddGauges("belfry_group_lag_messages",
+                 "Messages that the consumer group has not acknowledged yet (consumer lag).",
                  ForEachGroup(host, &Numbers::lag));
-  page.AddGauges("belfry_group_lag_seconds", "Age of the group's oldest message that is not done.",
+  page.AddGauges("belfry_group_lag_seconds",
+                 "Age of the consumer group's oldest unacknowledged message.",
                  ForEachGroup(host, [](const Numbers& group) {
                    return static_cast<double>(group.oldest_ms()) / 1000;
                  }));
-  page.AddGauges("belfry_group_open_messages", "Messages that the group's workers have.",
-                 ForEachGroup(host, &Numbers::open));
-  page.AddGauges("belfry_group_workers", "Workers of the group.",
+  page.AddGauges(
+      "belfry_group_open_messages",
+      "Messages in flight: delivered to a worker of the consumer group and not acknowledged yet.",
+      ForEachGroup(host, &Numbers::open));
+  page.AddGauges("belfry_group_workers", "Workers in the consumer group.",
                  ForEachGroup(host, &Numbers::workers_total));
-  page.AddCounters("belfry_group_done_total", "Messages that the group's workers have done.",
+  page.AddCounters("belfry_group_done_total",
+                   "Messages acknowledged by the consumer group's workers.",
                    ForEachGroup(host, &Numbers::done));
-  page.AddCounters("belfry_group_failed_total", "Tries that failed, or ended without a result.",
+  page.AddCounters("belfry_group_failed_total",
+                   "Delivery attempts that failed or ended without a result.",
                    ForEachGroup(host, &Numbers::failed));
-  page.AddCounters("belfry_group_dead_letters_total", "Messages that went to the dead letters.",
+  page.AddCounters("belfry_group_dead_letters_total",
+                   "Messages that the consumer group moved to its dead-letter topic.",
                    ForEachGroup(host, &Numbers::dead));
-  page.AddCounters("belfry_group_gaps_total", "Gaps: the group has lost messages.",
+  page.AddCounters("belfry_group_gaps_total",
+                   "Gaps (reports of lost messages) that the consumer group received.",
                    ForEachGroup(host, &Numbers::gaps));
 }
 

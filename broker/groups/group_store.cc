@@ -54,8 +54,8 @@ GroupStore::State GroupStore::TakeValues() {
                  !ValidateSettings(group_.settings()).ok() ||
                  !ValidateFilter({FilterKind::kWildcard, group_.filter()}, kTopicBytesMax).ok())) {
     error_ = fmt::format(
-        "{0} was written by a newer version, or by a client; upgrade this node, or begin again "
-        "after belfry topic delete {0}",
+        "{0} was written by a newer version, or by a client; upgrade this node, or start over with "
+        "belfry topic delete {0}",
         topic_);
     return State::kFailed;
   }
@@ -132,7 +132,7 @@ void GroupStore::OnSaved(uint64_t version, const std::vector<std::string>& topic
     if (i < first_position) saved_version_ = version;
     if (epoch_ == 0) epoch_ = outcome.position.epoch;
     if (epoch_ != outcome.position.epoch) {
-      error_ = fmt::format("{} was deleted or replaced; the group begins again", topic_);
+      error_ = fmt::format("{} was deleted or replaced; the consumer group starts over", topic_);
       state_ = State::kFailed;
     }
   }

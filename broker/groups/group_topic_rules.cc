@@ -68,7 +68,7 @@ void GroupTopicRules::Set(const v1::SetTopicRequest& request,
   if (sources_.set_topic) return sources_.set_topic(request, answer);
   if (sources_.peers && !sources_.peers().empty()) {
     return done(FailedPrecondition(
-        "this node is in a cluster and has no cluster.seeds; set them as on the other nodes"));
+        "this node is in a cluster but has no cluster.seeds; set it as on the other nodes"));
   }
   sources_.topics->Change(*frontend::admin::ChangeOf(request), answer);
 }

@@ -17,7 +17,8 @@ Status Validate(const v1::GroupRequest& request) {
   using Request = v1::GroupRequest;
   constexpr size_t kWorkerBytesMax = 256;
   if (!Request::Kind_IsValid(request.kind()) || request.worker().size() > kWorkerBytesMax) {
-    return InvalidArgument("the request is malformed, or of a newer client; upgrade the broker");
+    return InvalidArgument(
+        "the request is malformed, or comes from a newer client; upgrade the broker");
   }
   if (Status valid = ValidateGroupName(request.group()); !valid.ok()) return valid;
   // Without a filter there would be nothing to check the right to read against.
@@ -65,7 +66,7 @@ std::optional<Refusal> CheckRequest(const v1::GroupRequest& request, std::string
   if (sets && !dead_letter.empty() && !dead_letter.starts_with(kDeadLetterPrefix) &&
       !rules.HasReplay(dead_letter)) {
     return Refusal{ErrorCode::kBadGroup,
-                   fmt::format("the dead-letter topic {0} keeps no messages; give it replay: "
+                   fmt::format("the dead-letter topic {0} does not store messages; enable replay: "
                                "belfry topic set {0} --replay disk",
                                dead_letter)};
   }

@@ -34,12 +34,12 @@ Status ValidateSettings(const v1::GroupSettings& settings) {
   }
   if (settings.expire_after_ms() != 0 &&
       (settings.expire_after_ms() < 1000 || settings.expire_after_ms() > 3650 * kDayMs)) {
-    return InvalidArgument("the time to expire is out of range; use 1s to 3650d, or 0 for never");
+    return InvalidArgument("the expiry time is out of range; use 1s to 3650d, or 0 for never");
   }
   if (!settings.has_dead_letter()) return {};
   if (settings.dead_letter().starts_with(kGroupStatePrefix)) {
     return InvalidArgument(
-        "groups keep their state in that topic; choose another for dead letters");
+        "consumer groups store their state in that topic; choose another dead-letter topic");
   }
   return ValidateDoorText("dead-letter topic", settings.dead_letter(), kTopicBytesMax);
 }

@@ -38,7 +38,7 @@ spdlog::level::level_enum ToSpdlog(LogLevel level) {
 }
 
 constexpr std::string_view kMissing =
-    "log lines are missing here: their reader did not take them in time, or the disk was full";
+    "log lines were dropped here: the log's reader was too slow, or the disk was full";
 
 // RFC 3339, in UTC with microseconds.
 std::string Timestamp(int64_t unix_micros) {

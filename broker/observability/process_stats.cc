@@ -56,10 +56,9 @@ StatusOr<ProcessStats> ReadProcessStats() {
 }
 
 void AddProcessMetrics(MetricsPage& page) {
-  page.AddGauge("belfry_process_resident_bytes", "Memory of the process held in RAM.",
+  page.AddGauge("belfry_process_resident_bytes", "Resident memory of the process.",
                 [] { return OrNan(ResidentBytes()); });
-  page.AddCounter("belfry_process_cpu_seconds_total",
-                  "Processor time of the process, user and system.",
+  page.AddCounter("belfry_process_cpu_seconds_total", "User and system CPU time of the process.",
                   [] { return static_cast<double>(CpuMicros()) / 1e6; });
   page.AddGauge("belfry_process_open_fds", "Open file descriptors of the process.",
                 [] { return OrNan(OpenFds()); });

@@ -14,7 +14,7 @@ namespace {
 using cluster::PeerStatus;
 
 constexpr std::string_view kCure =
-    "keep the clocks of all nodes right with chrony or systemd-timesyncd";
+    "synchronize the clocks of all nodes with chrony or systemd-timesyncd";
 
 // "2h ahead of": in whole units, of which there are two or more.
 std::string TextOf(Duration ahead) {
@@ -42,7 +42,7 @@ ClockProblems FindClockProblems(const std::vector<PeerStatus>& peers) {
   const auto different = std::count_if(peers.begin(), peers.end(), Differs);
   if (up > 1 && 2 * different > up) {
     const auto one = std::find_if(peers.begin(), peers.end(), Differs);
-    problems.own = fmt::format("this node's clock is {} those of most other nodes; {}",
+    problems.own = fmt::format("this node's clock is {} the clocks of most other nodes; {}",
                                TextOf(-one->clock_ahead), kCure);
     return problems;
   }

@@ -122,7 +122,8 @@ Status ClusterHost::Listen() {
   options.limits = PeerConnectionLimits();
   if (server_tls_ != nullptr) options.tls_context = [this] { return server_tls_->Current(); };
   options.on_tls_failure = [this](const std::string& address, const std::string& why) {
-    tls_failures_.Warn("no TLS with a node that connects", {{"address", address}, {"why", why}});
+    tls_failures_.Warn("TLS handshake with a connecting node failed",
+                       {{"address", address}, {"why", why}});
   };
   const auto listen = [&] {
     server_ = std::make_unique<rpc::Server>(options, std::vector{&reactors_.front()->reactor()},
@@ -137,8 +138,8 @@ Status ClusterHost::Listen() {
     status = listen();
     if (status.ok()) {
       log_.Info(
-          "the default port for peers is in use, so this node uses another one; listen.peer sets "
-          "it",
+          "the default peer port is in use, so this node uses another port; set listen.peer to "
+          "choose it",
           {{"peer", address().ToString()}});
     }
   }
@@ -257,7 +258,7 @@ void ClusterHost::OnTurnEnd() {
 void ClusterHost::Tick() {
   if (const auto found = seeds_.Poll(clock_.Now())) {
     for (const std::string& problem : found->problems) {
-      unknown_names_.Warn("a name in cluster.seeds cannot be looked up", {{"why", problem}});
+      unknown_names_.Warn("a name in cluster.seeds cannot be resolved", {{"why", problem}});
     }
     if (!found->addresses.empty() || found->problems.empty()) {
       mesh_->membership().SetSeeds(found->addresses, clock_.Now());
@@ -276,7 +277,7 @@ void ClusterHost::LogRefusals() {
   constexpr size_t kReasonsMax = 64;
   for (const std::string& why : mesh_->membership().TakeRefusals()) {
     if (refused_.size() >= kReasonsMax && !refused_.contains(why)) refused_.clear();
-    refused_.try_emplace(why, log_, clock_).first->second.Warn("a node is refused", {{"why", why}});
+    refused_.try_emplace(why, log_, clock_).first->second.Warn("refused a node", {{"why", why}});
   }
 }
 
@@ -306,15 +307,15 @@ void ClusterHost::UpdateView() {
     now->waiting_for = !refusal.empty()  ? refusal
                        : !mesh_->ready() ? mesh_->waiting_for()
                        : !lacks.empty()  ? lacks
-                                         : "the node that refused this one, which does not answer";
+                                         : "a response from the node that refused this node";
   }
   const cluster::Membership& membership = mesh_->membership();
   if (now->ready && !before->ready && !membership.let_in() && membership.searching()) {
-    log_.Warn("no other node found, serving alone", {{"missing", membership.searching_for()}});
+    log_.Warn("no other node found, serving standalone", {{"missing", membership.searching_for()}});
   }
   now->refusal = refusal;
   if (!refusal.empty() && refusal != before->refusal) {
-    log_.Warn(now->ready ? "the cluster refuses this node, which continues alone"
+    log_.Warn(now->ready ? "the cluster refuses this node, which continues standalone"
                          : "the cluster refuses this node",
               {{"why", refusal}});
   }
@@ -344,7 +345,7 @@ void ClusterHost::DescribeTopics(View& now) const {
   for (PeerStatus& peer : now.peers) {
     const auto member = members.find(peer.node_id);
     if (peer.up() && member != members.end() && settings.DiffersInFile(member->second.service)) {
-      peer.problem = "the [[topics]] in its file are not in force; see its /readyz";
+      peer.problem = "the [[topics]] in its file are not in effect; see its /readyz";
     }
   }
   now.copies = topics_->copies();
@@ -362,9 +363,9 @@ void ClusterHost::DescribeTopics(View& now) const {
       continue;
     }
     if (!known || kept.whole == kept.groups) continue;
-    now.log_problems.push_back(
-        fmt::format("node {} has all messages of only {} of its {} groups of topics with copies",
-                    node_id, kept.whole, kept.groups));
+    now.log_problems.push_back(fmt::format(
+        "node {} is in sync for only {} of its {} shards: the rest are under-replicated", node_id,
+        kept.whole, kept.groups));
   }
 }
 
@@ -403,9 +404,9 @@ void ClusterHost::AnnounceEndpoints() {
 
 void ClusterHost::LogChanges(const View& before, const View& now) {
   if (before.clock_problems.empty() && !now.clock_problems.empty()) {
-    log_.Warn("clocks of nodes differ", {{"why", now.clock_problems.front()}});
+    log_.Warn("node clocks differ", {{"why", now.clock_problems.front()}});
   } else if (!before.clock_problems.empty() && now.clock_problems.empty()) {
-    log_.Info("clocks of nodes agree again");
+    log_.Info("node clocks agree again");
   }
   for (const PeerStatus& peer : now.peers) {
     const auto last =
@@ -437,8 +438,8 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
   if (topics_ == nullptr && !view()->peers.empty() &&
       std::any_of(config.topics.begin(), config.topics.end(), replays)) {
     return FailedPrecondition(
-        "[[topics]] cannot have replay, because this node is in a cluster and has no "
-        "cluster.seeds; set them as on the other nodes, and restart it");
+        "[[topics]] cannot enable replay, because this node is in a cluster but has no "
+        "cluster.seeds; set it as on the other nodes, and restart the node");
   }
   const auto take_settings = [this, rules = FileRulesOf(config.topics),
                               copy_rate = config.cluster.copy_rate] {
@@ -463,10 +464,11 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
 void ClusterHost::WarnOfCertificate() const {
   const std::shared_ptr<SSL_CTX> tls = server_tls_->Current();
   if (rpc::MayServe(*tls) && rpc::MayConnect(*tls)) return;
-  log_.Warn("other nodes will refuse this node's certificate",
-            {{"why",
-              "security.peer_tls.cert is not for both directions; issue it with extendedKeyUsage = "
-              "serverAuth, clientAuth and keyUsage = digitalSignature"}});
+  log_.Warn(
+      "other nodes will refuse this node's certificate",
+      {{"why",
+        "security.peer_tls.cert must be valid as both a server and a client certificate; issue it "
+        "with extendedKeyUsage = serverAuth, clientAuth and keyUsage = digitalSignature"}});
 }
 
 bool ClusterHost::AskCounts(std::function<void()> done) {

@@ -51,41 +51,46 @@ void AddClusterMetrics(observability::MetricsPage& page, const ClusterHost& host
     page.AddCounters(name, help, OfPeers(host, value));
   };
   gauge("belfry_cluster_link_up",
-        "1 while the peer is linked in both directions; 0 also after a planned stop.",
+        "1 if the link to the peer is up in both directions, otherwise 0 (also after a planned "
+        "stop).",
         [](const PeerStatus& peer) { return peer.up() ? 1 : 0; });
   counter("belfry_cluster_sent_total", "Messages sent to the peer.",
           [](const PeerStatus& peer) { return peer.sent; });
   counter("belfry_cluster_received_total", "Messages received from the peer.",
           [](const PeerStatus& peer) { return peer.received; });
   counter("belfry_cluster_lost_total",
-          "Messages lost on the way to the peer; its subscribers get gaps.",
+          "Messages lost in transit to the peer. Its subscribers receive gaps.",
           [](const PeerStatus& peer) { return peer.lost; });
-  gauge("belfry_cluster_queue_messages", "Messages waiting to be sent to the peer.",
+  gauge("belfry_cluster_queue_messages", "Messages queued for the peer.",
         [](const PeerStatus& peer) { return peer.queued; });
-  gauge("belfry_cluster_queue_bytes", "Bytes waiting to be sent to the peer.",
+  gauge("belfry_cluster_queue_bytes", "Bytes queued for the peer.",
         [](const PeerStatus& peer) { return peer.queued_bytes; });
-  gauge("belfry_cluster_unacknowledged", "Messages sent that the peer has not acknowledged yet.",
+  gauge("belfry_cluster_unacknowledged", "Messages sent to the peer and not acknowledged yet.",
         [](const PeerStatus& peer) { return peer.unacknowledged; });
-  gauge("belfry_cluster_round_trip_seconds", "Last measured round-trip time to the peer.",
+  gauge("belfry_cluster_round_trip_seconds", "Most recently measured round-trip time to the peer.",
         [](const PeerStatus& peer) { return Seconds(peer.round_trip); });
   gauge("belfry_cluster_clock_ahead_seconds",
-        "How far the peer's clock is ahead of this node's, at least; below 0, it is behind.",
+        "Lower bound on how far the peer's clock is ahead of this node's clock; negative if it is "
+        "behind.",
         [](const PeerStatus& peer) { return Seconds(peer.clock_ahead); });
-  gauge("belfry_cluster_small_packets",
-        "1 while large packets to the peer are lost, so that small ones are sent.",
-        [](const PeerStatus& peer) { return peer.packet_bytes != 0 ? 1 : 0; });
-  gauge("belfry_cluster_interest_filters", "Different filters that the peer's subscribers want.",
+  gauge(
+      "belfry_cluster_small_packets",
+      "1 if the node sends small packets to the peer because large packets are lost, otherwise 0.",
+      [](const PeerStatus& peer) { return peer.packet_bytes != 0 ? 1 : 0; });
+  gauge("belfry_cluster_interest_filters",
+        "Distinct filters to which the peer's clients subscribe.",
         [](const PeerStatus& peer) { return peer.interest; });
   gauge("belfry_cluster_interest_lag_seconds",
-        "How long new subscriptions of this node have waited for the peer's acknowledgement.",
+        "How long this node's new subscriptions have been waiting for the peer's acknowledgement.",
         [](const PeerStatus& peer) { return Seconds(peer.interest_lag); });
-  page.AddGauges("belfry_copies_groups", "Groups of topics with copies that the node belongs to.",
+  page.AddGauges("belfry_copies_groups", "Shards of which the node is a member.",
                  OfCopies(host, [](const CopiesStatus& copies) { return copies.groups; }));
   page.AddGauges(
       "belfry_copies_missing",
-      "Groups whose copies on the node are incomplete, because it is away or still copying.",
+      "Shards whose replica on the node is incomplete, because the node is unavailable or still "
+      "catching up.",
       OfCopies(host, [](const CopiesStatus& copies) { return copies.groups - copies.whole; }));
-  page.AddGauges("belfry_copies_leads", "Groups that the node leads.",
+  page.AddGauges("belfry_copies_leads", "Shards that the node leads.",
                  OfCopies(host, [](const CopiesStatus& copies) { return copies.leads; }));
 }
 

@@ -47,7 +47,7 @@ class GrpcPeerConnection::Side final : public rpc::CallHandler {
   rpc::Call& call_;
 };
 
-GrpcPeerConnection::~GrpcPeerConnection() { LetGo(Unavailable("the connection was given up")); }
+GrpcPeerConnection::~GrpcPeerConnection() { LetGo(Unavailable("the connection was abandoned")); }
 
 void GrpcPeerConnection::Start(cluster::PeerConnectionHandler& handler) { handler_ = &handler; }
 

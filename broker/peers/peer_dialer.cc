@@ -15,7 +15,7 @@ class DialledConnection final : public GrpcPeerConnection, private rpc::ClientCo
  public:
   DialledConnection(reactor::Reactor& reactor, rpc::ClientOptions options)
       : GrpcPeerConnection(options.address), connection_(reactor, std::move(options), *this) {}
-  ~DialledConnection() override { LetGo(Cancelled("the connection was given up")); }
+  ~DialledConnection() override { LetGo(Cancelled("the connection was abandoned")); }
 
   Duration round_trip() const override { return connection_.round_trip().value_or(Duration(0)); }
 

@@ -48,7 +48,8 @@ void PeerService::AddTo(rpc::ServiceTable& table) {
 std::unique_ptr<rpc::CallHandler> PeerService::BeginControl(rpc::Call& call) {
   if (connections_.contains(call.peer().address)) {
     return rpc::RefuseCall(
-        call, FailedPrecondition("this connection has a Control call; open another connection"));
+        call,
+        FailedPrecondition("this connection already has a Control call; open another connection"));
   }
   auto connection = std::make_unique<Answered>(*this, call.peer().address);
   std::unique_ptr<rpc::CallHandler> handler = connection->Attach(PeerStream::kControl, call);
@@ -60,7 +61,7 @@ std::unique_ptr<rpc::CallHandler> PeerService::Join(PeerStream stream, rpc::Call
   const auto found = connections_.find(call.peer().address);
   if (found == connections_.end() || found->second->attached(stream)) {
     return rpc::RefuseCall(
-        call, FailedPrecondition("this call comes once, after Control, on the same connection"));
+        call, FailedPrecondition("this call is allowed once per connection, after Control"));
   }
   return found->second->Attach(stream, call);
 }

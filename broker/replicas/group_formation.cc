@@ -53,8 +53,8 @@ Status GroupFormation::Resume(const cluster::Membership& membership, const Sizes
     if (members.empty()) continue;
     if (!options_.keepers.changed() && NodesOf(members) != homes->nodes()) {
       return FailedPrecondition(
-          fmt::format("the copies of topics in {} belong to the nodes {}, but cluster.nodes has "
-                      "other names; restore those names",
+          fmt::format("the replicas in {} belong to the nodes {}, but cluster.nodes lists other "
+                      "names; restore the original names",
                       options_.driver.directory, fmt::join(NodesOf(members), ", ")));
     }
     founders_.emplace(size, std::move(members));
@@ -97,9 +97,10 @@ void GroupFormation::OnStepDone(const Status& status) {
   if (status.ok()) return options_.announcer.AnnounceService();
   SetProblem(MessageOf(status));
   const bool has_groups = started_ != nullptr;
-  options_.driver.log.Error(has_groups ? "no copies here of topics that ask for another number"
-                                       : "no copies of replicated topics here",
-                            {{"why", MessageOf(status)}});
+  options_.driver.log.Error(
+      has_groups ? "this node has no replicas of topics with a different replication factor"
+                 : "this node has no replicas of replicated topics",
+      {{"why", MessageOf(status)}});
   if (has_groups) {
     retry_at_ = options_.driver.clock.Now() + kRetryFormationAfter;
   } else {
@@ -129,10 +130,10 @@ MembersByNode GroupFormation::FindFounders(uint64_t size) {
   if (const Status enough = EnoughNodes(size, keepers->nodes().size()); !enough.ok()) {
     SetProblem(MessageOf(enough));
   } else if (!absent.empty()) {
-    SetProblem(fmt::format(
-        "topics with copies wait until all nodes that keep them have joined for the first time; "
-        "missing: {}",
-        fmt::join(absent, ", ")));
+    SetProblem(
+        fmt::format("replicated topics are unavailable until all of their nodes have joined for "
+                    "the first time; missing: {}",
+                    fmt::join(absent, ", ")));
   } else if (keepers->nodes().front() == options_.node_id) {
     std::erase_if(connected, [&](const auto& node) { return !keepers->Has(node.first); });
     return connected;
@@ -148,7 +149,7 @@ Status GroupFormation::StoreAndStart(const Founders& founders) {
   }
   if (Status status = Start(founders); !status.ok()) return status;
   for (const auto& [size, members] : founders) {
-    options_.driver.log.Info("keeps copies of replicated topics",
+    options_.driver.log.Info("storing replicas of replicated topics",
                              {{"copies", size}, {"nodes", members.size()}});
   }
   return {};

@@ -43,7 +43,7 @@ peer::v1::GroupRemains RemainsOf(const GroupHost::Remains& group) {
 void GroupRecovery::Recover(const v1::RecoverTopicsRequest& request, Done done) {
   nodes_.Post([this, request, done = std::move(done)]() mutable {
     if (run_ != nullptr) {
-      return done(Unavailable("another recovery is in progress; try again when it has ended"));
+      return done(Unavailable("another recovery is in progress; try again when it has finished"));
     }
     run_ = std::make_shared<Run>(Run{.request = request,
                                      .done = std::move(done),
@@ -82,10 +82,10 @@ void GroupRecovery::Survey() {
 void GroupRecovery::Take(const std::string& node_id, const peer::v1::LookAnswer* answer) {
   if (answer == nullptr) {
     run_->problem = Unavailable(
-        fmt::format("node {} is there but does not answer; wait for it, or stop it", node_id));
+        fmt::format("node {} is connected but does not respond; wait for it, or stop it", node_id));
   } else if (!answer->has_remains()) {
-    run_->problem = FailedPrecondition(
-        fmt::format("node {} runs an earlier release, which cannot do that; upgrade it", node_id));
+    run_->problem = FailedPrecondition(fmt::format(
+        "node {} runs an earlier release, which does not support recovery; upgrade it", node_id));
   } else if (answer->remains().replica_id() != 0) {
     run_->remains[node_id] = answer->remains();
     run_->seen.insert(node_id);
@@ -104,7 +104,7 @@ void GroupRecovery::Judge() {
       if (is_there || core::Mutated(core::Mutant::kRecoveredTwice)) continue;
       // Groups may continue there already. That it is to be given up may be said of its last disk.
       return RetryLater(
-          Unavailable(fmt::format("{} is missing, too; run the command again", node_id)));
+          Unavailable(fmt::format("{} is also unavailable; run the command again", node_id)));
     }
     if (!lost.at.empty()) return Order(lost, lost.at);
     if (!lost.empty.empty() && request.begin_empty()) return Order(lost, lost.empty);
@@ -125,7 +125,7 @@ void GroupRecovery::Order(const LostGroups& lost, const LostGroups::ByNode& grou
   const auto& given_up = run_->request.give_up();
   for (const std::string& node_id : lost.missing) {
     if (std::find(given_up.begin(), given_up.end(), node_id) != given_up.end()) continue;
-    return Finish(Aborted(fmt::format("{} is missing, too; run the command again", node_id)));
+    return Finish(Aborted(fmt::format("{} is also unavailable; run the command again", node_id)));
   }
   if (clock_.Now() < run_->orders_from) return RetryLater({});
   run_->given_up.insert(lost.missing.begin(), lost.missing.end());
@@ -136,7 +136,7 @@ void GroupRecovery::Order(const LostGroups& lost, const LostGroups::ByNode& grou
     run_->recovered.insert(some.begin(), some.end());
     Ask(node_id, question, [this, node_id = node_id](const peer::v1::LookAnswer* answer) {
       if (answer == nullptr) {
-        run_->problem = Unavailable(fmt::format("node {} does not answer any more", node_id));
+        run_->problem = Unavailable(fmt::format("node {} has stopped responding", node_id));
       } else if (const Status status = cluster::StatusOf(*answer); !status.ok()) {
         run_->problem =
             MakeStatus(status.code(), fmt::format("node {}: {}", node_id, MessageOf(status)));
@@ -153,7 +153,7 @@ void GroupRecovery::RetryLater(const Status& why) {
   const Instant now = clock_.Now();
   const bool may_pass = why.ok() || why.code() == StatusCode::kUnavailable;
   if (!may_pass || now >= run_->until) {
-    return Finish(why.ok() ? Unavailable("some groups have no leader yet; try again") : why);
+    return Finish(why.ok() ? Unavailable("some shards have no leader yet; try again") : why);
   }
   run_->survey_at = now + kBetweenSurveys;
 }
@@ -203,8 +203,8 @@ void GroupRecovery::Answer(const peer::v1::LookRemains& question, const Reply& r
           if (--orders->open != 0) return;
           if (orders->problem.ok()) {
             log.Warn(
-                "groups of topics continue with the copies of this node alone: what "
-                "only missing nodes had is lost, and readers get RESET",
+                "shards continue from this node's replicas alone: messages that only the "
+                "unavailable nodes had are lost, and readers get RESET",
                 {{"groups", size}});
           }
           peer::v1::LookAnswer answer;

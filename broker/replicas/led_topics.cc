@@ -39,8 +39,8 @@ void LedTopics::Conform(uint32_t group, bool may_end) const {
   });
   if (unserved == 0) return;
   lines_.Warn(
-      "topics have copies on disk, but their settings no longer have replay = \"disk\": the copies "
-      "are kept and not served; restore the setting to get the messages back",
+      "topics have replicas on disk, but their settings no longer have replay = \"disk\": the "
+      "replicas are retained but not served; restore the setting to get the messages back",
       {{"topics", unserved}, {"example", example}});
 }
 
@@ -224,7 +224,8 @@ void LedTopics::Delete(std::string topic, std::function<void(Status)> done) {
   if (entry.in_memory) return own_.Delete(std::move(topic), std::move(done));
   const uint32_t group = ShardMap::GroupOf(topic, entry.replicas);
   if (!has_all()) {
-    return done(Unavailable("topics of the same group wait for a node that is away; see /readyz"));
+    return done(
+        Unavailable("topics in the same shard are waiting for an unavailable node; see /readyz"));
   }
   const auto log = LogOf(group);
   if (log == nullptr) return done(Unavailable(std::string(ErrorCodeText(ErrorCode::kOwnerAway))));

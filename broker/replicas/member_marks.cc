@@ -29,10 +29,8 @@ bool MemberMarks::Meet(const cluster::Member& node) {
   Mark& last = marks_[service.replica_id()];
   if (last.life != node.incarnation && service.replica_began() <= last.mark) {
     if (forgetful_.insert(service.replica_id()).second) {
-      log_.Warn(
-          "a node has returned with an old copy of its disk and is excluded from topics with "
-          "copies",
-          {{"node", node.node_id}});
+      log_.Warn("a node has rejoined with an outdated disk and is excluded from replicated topics",
+                {{"node", node.node_id}});
     }
     return false;
   }

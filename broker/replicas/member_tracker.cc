@@ -34,7 +34,7 @@ void MemberTracker::Reconcile(const cluster::Membership& membership, GroupHost& 
     connected.emplace(node_id, member);
     MemberId& last = last_seen_.try_emplace(node_id, member).first->second;
     if (std::exchange(last, member) != member) {
-      log_.Info("a node has returned with different copies of topics and gets the missing messages",
+      log_.Info("a node has rejoined with different replicas and is catching up",
                 {{"node", node_id}});
     }
   }

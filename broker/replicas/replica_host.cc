@@ -79,8 +79,8 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
   const auto rules = std::make_shared<const store::TopicRules>(next);
   const std::set<uint64_t> wanted = WantedBy(next).replicas;
   if (!formation_.failure().ok()) {
-    return FailedPrecondition(fmt::format("node {} cannot keep copies of topics: {}",
-                                          options_.node_id, MessageOf(formation_.failure())));
+    return FailedPrecondition(fmt::format("node {} cannot store replicas: {}", options_.node_id,
+                                          MessageOf(formation_.failure())));
   }
   {
     MutexLock lock(mutex_);
@@ -98,8 +98,8 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
     if (now - *lacking_since_ < kFormPatience) return unfinished;
     lacking_since_.reset();
     return FailedPrecondition(
-        fmt::format("node {} has not joined the groups of nodes that will keep the topics; see "
-                    "belfry cluster and the /readyz of each node, and try again",
+        fmt::format("node {} has not joined the shards that will store the topics; see belfry "
+                    "cluster and each node's /readyz, and try again",
                     options_.node_id));
   }
   lacking_since_.reset();
@@ -196,8 +196,7 @@ Status ReplicaHost::MayMove(const std::vector<std::string>& next) const {
   if (wanted.empty() || !keepers_.HasThisNode()) return {};
   if (groups() == nullptr) {
     if (now->nodes().size() < *wanted.rbegin() || formation_.WaitsForAbsentKeeper()) return {};
-    return Unavailable(
-        "the groups of nodes that keep copies are not ready yet; see /readyz, and try again");
+    return Unavailable("the shards are not ready yet; see /readyz, and try again");
   }
   // Groups change their members one by one, and give no copy up before the new ones are complete.
   // But a node that is removed may still have the only copy of a topic.
@@ -208,16 +207,14 @@ Status ReplicaHost::MayMove(const std::vector<std::string>& next) const {
     if (!now->Has(home) || std::find(next.begin(), next.end(), home) != next.end()) continue;
     const auto found = known.find(group);
     if (found == known.end()) {
-      return Unavailable(
-          "a group of nodes that keeps copies of topics has no leader: start its nodes with their "
-          "disks, then try again");
+      return Unavailable("a shard has no leader: start its nodes with their disks, then try again");
     }
     if (IsSettled(found->second.led, *rules)) continue;
-    return Unavailable(fmt::format(
-        "node {} may have the only copy of topics that are moving to other nodes: start it with "
-        "its disk, or, if that is lost, start a node with its node.id and an empty node.data_dir; "
-        "then try again",
-        home));
+    return Unavailable(
+        fmt::format("node {} may have the only replica of topics that are moving to other nodes: "
+                    "start it with its disk or, if the disk is lost, start a node with its node.id "
+                    "and an empty node.data_dir; then try again",
+                    home));
   }
   return {};
 }
@@ -267,21 +264,22 @@ std::string ReplicaHost::WaitingFor() {
   if (is_ready || !formation_.problem().empty()) return "";
   const Instant now = options_.clock.Now();
   if (!waiting_since_) waiting_since_ = now;
-  return now - *waiting_since_ < kFirstPatience ? "its first copies of topics" : "";
+  return now - *waiting_since_ < kFirstPatience ? "its initial replicas" : "";
 }
 
 std::string ReplicaHost::problem() const {
   const GroupDriver* const opened = formation_.opened_driver();
   if (opened != nullptr && opened->outdated()) {
     return fmt::format(
-        "{} is older than the data that this node had confirmed to other nodes, which continue "
-        "without it; stop the node, move that directory away, and start it again: it gets new "
-        "copies from the others",
+        "{} is older than the data that this node acknowledged to other nodes, which continue "
+        "without it; stop the node, move that directory aside, and restart it: it rebuilds its "
+        "replicas from the other nodes",
         options_.directory);
   }
   if (opened != nullptr && opened->full()) {
-    return fmt::format("the disk with {} is full, and other nodes lead its topics; free some space",
-                       options_.directory);
+    return fmt::format(
+        "the disk that holds {} is full, and other nodes lead its topics; free some space",
+        options_.directory);
   }
   if (std::string waiting = arriving_.problem(); !waiting.empty()) return waiting;
   return formation_.problem();
@@ -293,8 +291,8 @@ std::string ReplicaHost::RenamedText(const std::string& node_id) const {
   const std::string add =
       keepers_.map()->Has(name) ? "" : fmt::format("belfry cluster add {}, then ", name);
   return fmt::format(
-      "its disk is in use by node {}: run {}belfry cluster remove {}, or set the node.id of {} to "
-      "{} again",
+      "its disk is in use by node {}: run {}belfry cluster remove {}, or set the node.id of {} "
+      "back to {}",
       name, add, node_id, name, node_id);
 }
 
@@ -336,7 +334,7 @@ void ReplicaHost::OnSure(GroupId group, bool sure) {
 std::string ReplicaHost::NameOf(uint32_t place) const {
   if (ShardMap::IsHome(place))
     return fmt::format("node {}", keepers_.homes().get()->OwnerOf(place));
-  return fmt::format("the nodes with {} copies", ShardMap::ReplicasOf(place));
+  return fmt::format("the shards with {} replicas", ShardMap::ReplicasOf(place));
 }
 
 ReplicaStore* ReplicaHost::CopyOf(uint32_t group) const {

@@ -102,13 +102,13 @@ void SharedTopics::OpenReplicas(const Options& options) {
 
 // Other nodes have copies, and live topics need none.
 void SharedTopics::GoWithoutCopies(const Status& why) {
-  no_copies_ = fmt::format("this node has no copies of topics: {}", MessageOf(why));
+  no_copies_ = fmt::format("this node has no replicas: {}", MessageOf(why));
   if (why.code() == StatusCode::kDataLoss) {
     no_copies_ +=
-        "; stop it, move its directory with copies away, and start it again: it gets new copies "
+        "; stop it, move its directory of replicas aside, and restart it: it rebuilds its replicas "
         "from the other nodes";
   }
-  options_.log.Error("this node continues without copies of topics", {{"why", MessageOf(why)}});
+  options_.log.Error("this node continues without replicas", {{"why", MessageOf(why)}});
 }
 
 // ---- with the mesh
@@ -215,8 +215,8 @@ std::vector<std::string> SharedTopics::Problems() const {
   const std::vector<std::string> absent = logs_->AbsentHomes();
   if (!absent.empty() && OneAlone(*options_.topics.rules())) {
     for (const std::string& node_id : absent) {
-      problems.push_back(
-          fmt::format("the topics with replay that node {} keeps wait for it", node_id));
+      problems.push_back(fmt::format(
+          "the replay topics stored on node {} are unavailable until it returns", node_id));
     }
   }
   for (const std::string& problem : {keeps_copies() ? replicas_->problem() : no_copies_,

@@ -67,8 +67,8 @@ Status CheckOwner(const std::string& folder) {
   }
   if (!S_ISDIR(status.st_mode) || status.st_uid != geteuid()) {
     return FailedPrecondition(
-        fmt::format("the runtime directory {} is not a folder of this user; set node.runtime_dir "
-                    "to one that is",
+        fmt::format("the runtime directory {} is not a directory owned by this user; set "
+                    "node.runtime_dir to one that is",
                     folder));
   }
   return {};

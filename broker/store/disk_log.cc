@@ -169,8 +169,8 @@ void RocksLog::Begin() {
   for (const std::string& name : recent_->Load(topics_)) {
     DiskCounters::Add(counters_.damaged_reads);
     log_.Warn(
-        "the values of a topic are corrupt and can be neither read nor changed; restore the store "
-        "from a backup, or set keys to 0 and back to begin without values",
+        "a topic's key-value entries are corrupt and cannot be read or changed; restore the store "
+        "from a backup, or set keys to 0 and back to start with no entries",
         {{"topic", name}});
   }
   writer_ = std::make_unique<DiskWriter>(
@@ -367,14 +367,14 @@ Status RocksLog::Export(std::string_view name, size_t bytes_max, MovingPlace& pl
   if (!topic) return NotFound(fmt::format("topic {} has no log", name));
   const Status exported = ExportLog(Moving(), *topic, bytes_max, place, rows);
   // As in ReadValuesNow.
-  return writer_->stepped_down() ? Unavailable("another node leads") : exported;
+  return writer_->stepped_down() ? Unavailable("another node is the leader") : exported;
 }
 
 StatusOr<std::vector<MovingLog>> RocksLog::Import(std::string_view rows,
                                                   const SettingsFor& settings) {
   if (space_->full()) {
     return ResourceExhausted(
-        fmt::format("the disk with {} is full; free some space there", options_.directory));
+        fmt::format("the disk that holds {} is full; free some space there", options_.directory));
   }
   auto whole = ImportLogs(Moving(), rows, settings);
   if (!whole.ok()) return whole;
@@ -392,7 +392,7 @@ Status RocksLog::Keep(std::string_view name, uint64_t number) {
       },
       /*sync=*/true, [&] { kept.set_value(); });
   kept.get_future().wait();
-  return writer_->stepped_down() ? Unavailable("another node leads") : Status();
+  return writer_->stepped_down() ? Unavailable("another node is the leader") : Status();
 }
 
 uint64_t RocksLog::Kept(std::string_view name) const { return KeptIn(*rocks_, name); }
@@ -427,8 +427,8 @@ void RocksLog::ForEach(const Visit& visit) const {
 Status RocksLog::CopyTo(const std::string& path) {
   if (!space_->full()) return rocks_->CopyTo(path);
   return FailedPrecondition(
-      fmt::format("the disk of {} is full, and a copy of the store needs space there; free "
-                  "some first",
+      fmt::format("the disk that holds {} is full, and a snapshot of the store needs space there; "
+                  "free some space first",
                   options_.directory));
 }
 

@@ -28,8 +28,9 @@ inline std::function<void()> end_process;
   if (end_process) end_process();
 #endif
   log.Error(
-      "the store failed, and the process exits at once so that it cannot report a wrong outcome; "
-      "free space on the disk or repair it, and the store recovers at the next start",
+      "the store failed, and the process exits immediately so that it cannot report a wrong "
+      "publish result; free space on the disk or repair it, and the store recovers at the next "
+      "start",
       {{"what", what}, {"file", file}, {"error", error}});
   log.Flush();
   std::abort();

@@ -51,7 +51,7 @@ std::string FolderOf(const std::string& path) {
 
 Status SyncFolder(const std::string& folder) {
   const Descriptor file(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (file.get() < 0 || fsync(file.get()) != 0) return Failed("sync the folder", folder, errno);
+  if (file.get() < 0 || fsync(file.get()) != 0) return Failed("sync the directory", folder, errno);
   return {};
 }
 

@@ -53,7 +53,9 @@ struct Arrival {
 };
 
 Status Broken() {
-  return DataLoss("a log that moves here is damaged, or of a newer release; it stays where it is");
+  return DataLoss(
+      "a log that is moving to this node is damaged, or was written by a newer release; it stays "
+      "where it is");
 }
 
 class Import {
@@ -101,7 +103,8 @@ class Import {
     std::promise<void> written;
     around_.writer.Remove(std::move(change), /*sync=*/true, [&] { written.set_value(); });
     written.get_future().wait();
-    return around_.writer.stepped_down() ? Unavailable("another node leads by now") : Status();
+    return around_.writer.stepped_down() ? Unavailable("another node has become the leader")
+                                         : Status();
   }
 
   Status Begin(std::string_view key, std::string_view value) {
@@ -111,7 +114,7 @@ class Import {
     if (const Ref<DiskTopic> here = around_.topics.Find(row->name)) {
       if (here->handle->epoch() != row->epoch) {
         return FailedPrecondition(fmt::format(
-            "topic {} has a log here and another one where it was before; delete one of them",
+            "topic {} has a log here and another at its previous location; delete one of them",
             row->name));
       }
       // It came before, and the old store does not know that yet.
@@ -313,7 +316,7 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
   if (got.IsNotFound()) end_row = EncodeEnd(end_key, {});
   if (!got.ok() && !got.IsNotFound()) return unreadable(got);
   const std::optional<EndRow> end = DecodeEnd(end_key, end_row);
-  if (!end) return unreadable(rocksdb::Status::Corruption("where it ends"));
+  if (!end) return unreadable(rocksdb::Status::Corruption("its end position"));
   PutRow(rows, Kind::kEnd, end_key, end_row);
 
   rocksdb::ReadOptions options = CheckedReads();
@@ -362,7 +365,7 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
     return true;
   };
   if (!ScanValues(store, around.recent, topic.id(), place.value, bytes_max, put)) {
-    return unreadable(rocksdb::Status::Corruption("its values"));
+    return unreadable(rocksdb::Status::Corruption("its key-value entries"));
   }
   if (full) return {};
   PutRow(rows, Kind::kWhole, {}, {});

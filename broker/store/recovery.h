@@ -45,20 +45,20 @@ struct Findings {
 
 inline Findings Judge(const Evidence& evidence) {
   if (evidence.cut) return {false, false, "the write-ahead log was damaged"};
-  if (!evidence.tip) return {false, false, "the tip is missing or damaged"};
+  if (!evidence.tip) return {false, false, "the tip file is missing or damaged"};
   const Tip& tip = *evidence.tip;
-  if (tip.store != evidence.store) return {false, false, "the tip is another store's"};
-  if (evidence.sequence < tip.sequence) return {false, false, "the store is behind its tip"};
+  if (tip.store != evidence.store) return {false, false, "the tip file belongs to another store"};
+  if (evidence.sequence < tip.sequence) return {false, false, "the store is behind its tip file"};
   if (evidence.visible && evidence.sequence < evidence.visible->synced) {
-    return {false, false, "the store is behind what was seen of it"};
+    return {false, false, "the store is behind what readers have seen"};
   }
   const bool all_seen = evidence.visible && evidence.sequence >= evidence.visible->sequence;
   if (evidence.visible && !all_seen) {
-    return {true, false, "commits that were seen and not synced are lost"};
+    return {true, false, "unsynced commits that readers had seen are lost"};
   }
   const bool clean = tip.clean && tip.sequence == evidence.sequence;
   if (clean || all_seen) return {true, true, {}};
-  return {true, false, "nothing proves that no commit was lost that was not synced yet"};
+  return {true, false, "unsynced commits may have been lost"};
 }
 
 }  // namespace belfry::store

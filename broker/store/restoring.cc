@@ -40,7 +40,7 @@ StatusOr<std::set<std::string>> FindParts(const std::string& data_dir) {
   if (!text.ok()) return text.status();
   std::string_view rest = *text;
   if (!rest.starts_with(kPartsMagic) || !rest.ends_with('\n')) {
-    return DataLoss("its file parts is damaged, or was written by a newer release");
+    return DataLoss("its file \"parts\" is damaged, or was written by a newer release");
   }
   for (const std::string kind : {"groups", "nodes"}) {
     std::error_code none;

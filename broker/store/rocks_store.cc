@@ -328,8 +328,8 @@ Status RocksStore::Create(const std::string& path, uint64_t store_id, observabil
   auto store = TryOpen(path, size, /*create=*/true, /*up_to_damage=*/false, log);
   if (!store.ok()) {
     return Internal(fmt::format(
-        "cannot make a store at {}: {}; check the disk and the permissions of the folder", path,
-        MessageOf(store.status())));
+        "cannot create a store at {}: {}; check the disk and the permissions of the directory",
+        path, MessageOf(store.status())));
   }
   rocksdb::WriteBatch batch = NewBatch(0);
   batch.Put((*store)->state(), SliceOf(kFormatKey),
@@ -344,8 +344,8 @@ Status RocksStore::Create(const std::string& path, uint64_t store_id, observabil
   }
   if (written.ok()) return absl::OkStatus();
   return Internal(
-      fmt::format("cannot write to {}: {}; check the disk and the permissions of the folder", path,
-                  written.ToString()));
+      fmt::format("cannot write to {}: {}; check the disk and the permissions of the directory",
+                  path, written.ToString()));
 }
 
 void RocksStore::RaiseFormat(rocksdb::WriteBatch& batch) {
@@ -364,13 +364,13 @@ StatusOr<RocksStore::Opened> RocksStore::Open(const std::string& path, observabi
   const std::string first = MessageOf(store.status());
   if (store.status().code() == StatusCode::kUnavailable) {
     return Unavailable(fmt::format(
-        "the disk of the store in {} is full: {}; free space there, then start the broker again",
-        path, first));
+        "the disk of the store in {} is full: {}; free space there, then restart the broker", path,
+        first));
   }
   if (store.status().code() == StatusCode::kFailedPrecondition) {
     return FailedPrecondition(fmt::format(
-        "cannot open the store in {}: {}; check the disk and the permissions of the folder", path,
-        first));
+        "cannot open the store in {}: {}; check the disk and the permissions of the directory",
+        path, first));
   }
   if (store.status().code() == StatusCode::kDataLoss) {
     auto cut = TryOpen(path, size, /*create=*/false, /*up_to_damage=*/true, log);
@@ -384,8 +384,8 @@ StatusOr<RocksStore::Opened> RocksStore::Open(const std::string& path, observabi
   }
   // Of damage and of whatever RocksDB says in other words: a second start would find the same.
   return DataLoss(fmt::format(
-      "the store in {} cannot be opened: {}; nothing was changed: put back what is missing or "
-      "broken from a backup, or move the directory away to start with an empty store",
+      "the store in {} cannot be opened: {}; nothing was changed: restore the missing or damaged "
+      "files from a backup, or move the directory aside to start with an empty store",
       path, first));
 }
 

@@ -24,7 +24,7 @@ constexpr uint64_t kNanosPerMilli = 1'000'000;
 
 Status Damaged(const std::string& path, std::string_view what) {
   return DataLoss(
-      fmt::format("{} is damaged: {}; restore it from a copy, or move it away to do without the "
+      fmt::format("{} is damaged: {}; restore it from a backup, or move it aside to discard the "
                   "topic settings that were made at run time",
                   path, what));
 }
@@ -129,20 +129,21 @@ Status Parse(const std::string& path, std::string_view text, TopicRules& rules) 
   const std::string_view whole = text;
   const auto first = Take(text, '\n');
   if (!first || first->substr(0, kMagic.size()) != kMagic) {
-    return Damaged(path, "it does not begin as a file of topic settings");
+    return Damaged(path, "it does not start with the header of a topic settings file");
   }
   uint64_t format = 0;
   if (!ParseNumber(first->substr(kMagic.size()), &format) || format == 0 || format > kFormatMax) {
-    return DataLoss(fmt::format(
-        "{} is of format {}, and this belfryd knows formats up to {}; run the version that wrote it",
-        path, first->substr(kMagic.size(), 20), kFormatMax));
+    return DataLoss(
+        fmt::format("{} has format {}, and this belfryd supports formats up to {}; run the version "
+                    "that wrote it",
+                    path, first->substr(kMagic.size(), 20), kFormatMax));
   }
   std::vector<FilterSettings> filters;
   TopicRules read = rules;
   for (uint64_t lines = 0;; ++lines) {
     const size_t begin = whole.size() - text.size();
     const auto line = Take(text, '\n');
-    if (!line) return Damaged(path, fmt::format("it ends in line {}", lines + 2));
+    if (!line) return Damaged(path, fmt::format("it is truncated at line {}", lines + 2));
     if (*line == fmt::format("end {} {:016x}", lines, Fnv1a(whole.substr(0, begin)))) break;
     Line parsed;
     if (!ParseLine(*line, format, &parsed)) {

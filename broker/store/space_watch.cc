@@ -106,11 +106,11 @@ SpaceWatch::News SpaceWatch::LookNow(uint64_t about_to_write) {
 void SpaceWatch::Tell(News news) {
   if (news == News::kFull) {
     log_.Error(
-        "the disk of the store is full: messages to replay topics on disk are refused "
-        "(STORE_FULL) until there is space again; free some, or reduce retention",
+        "the store's disk is full: publishes to persistent topics are refused (STORE_FULL) until "
+        "there is space again; free some space, or reduce retention",
         {{"directory", directory_}, {"free_bytes", free_bytes()}, {"free_bytes_min", watermark()}});
   } else if (news == News::kRoom) {
-    log_.Info("disk space recovered; accepting publishes to topics on disk",
+    log_.Info("disk space recovered; accepting publishes to persistent topics",
               {{"directory", directory_}, {"free_bytes", free_bytes()}});
   }
 }

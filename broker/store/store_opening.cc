@@ -40,7 +40,7 @@ struct Found {
 Status Damaged(const std::string& directory, std::string_view what) {
   return DataLoss(
       fmt::format("the store in {} is damaged: {}; nothing was removed: restore it from a backup, "
-                  "or move the directory away to start with an empty store",
+                  "or move the directory aside to start with an empty store",
                   directory, what));
 }
 
@@ -49,7 +49,7 @@ Status Damaged(const std::string& directory, std::string_view what) {
 Status Unreadable(const std::string& directory, const rocksdb::Status& error) {
   if (!error.IsIOError()) return Damaged(directory, error.ToString());
   return Internal(fmt::format(
-      "cannot read the store in {}: {}; check the disk and the permissions of the folder",
+      "cannot read the store in {}: {}; check the disk and the permissions of the directory",
       directory, error.ToString()));
 }
 
@@ -144,7 +144,7 @@ Status ReadMoved(RocksStore& store, const std::string& directory, std::vector<Fo
     const std::optional<uint64_t> id = DecodeMovedKey(key);
     if (!id) break;
     const std::optional<core::Moved> moved = DecodeMoved(key, ViewOf(row->value()));
-    if (!moved) return Damaged(directory, fmt::format("where topic {} came from", *id));
+    if (!moved) return Damaged(directory, fmt::format("the origin of moved topic {}", *id));
     if (Found* const topic = find_moved(*id)) topic->moved = *moved;
   }
   auto find_ahead = find;
@@ -153,7 +153,7 @@ Status ReadMoved(RocksStore& store, const std::string& directory, std::vector<Fo
     const std::optional<uint64_t> id = DecodeMovedAheadKey(key);
     if (!id) break;
     const std::optional<uint64_t> ahead = DecodeNumber(key, ViewOf(row->value()));
-    if (!ahead) return Damaged(directory, fmt::format("when topic {} came", *id));
+    if (!ahead) return Damaged(directory, fmt::format("the arrival time of moved topic {}", *id));
     if (Found* const topic = find_ahead(*id)) {
       topic->moved_ahead_us = static_cast<int64_t>(*ahead);
     }
@@ -171,7 +171,7 @@ Status Write(RocksStore& store, const std::string& directory, rocksdb::WriteBatc
   const rocksdb::Status written = store.db().Write(RocksStore::Writing(true), &batch);
   if (written.ok()) return absl::OkStatus();
   return Internal(fmt::format(
-      "cannot write to the store in {}: {}; check the disk and the permissions of the folder",
+      "cannot write to the store in {}: {}; check the disk and the permissions of the directory",
       directory, written.ToString()));
 }
 
@@ -201,7 +201,7 @@ Status ApplyFindings(RocksStore& store, const DiskLogOptions& options, const Fin
         !options.may_go_on || options.may_go_on(topic.row.name, topic.row.settings);
     if (whole && may_go_on) continue;
     BeginEpoch(topic, options.random, lines,
-               whole ? "messages went past its log" : findings.reason);
+               whole ? "messages were published without being stored in its log" : findings.reason);
     const std::string key = TopicKey(topic.id);
     batch.Put(store.topics(), key, EncodeTopic(key, topic.row));
     if (!whole) ++renewed;
@@ -269,10 +269,10 @@ StatusOr<FormatRow> ReadFormat(RocksStore& store, const std::string& directory) 
   const std::optional<FormatRow> format = *value ? DecodeFormat(**value) : std::nullopt;
   if (!format) return Damaged(directory, "its row \"format\"");
   if (format->version > kFormatVersion) {
-    return DataLoss(fmt::format(
-        "the store in {} was written by a newer release (format {}, this one knows {}); start that "
-        "release, or give this one a directory of its own",
-        directory, format->version, kFormatVersion));
+    return DataLoss(
+        fmt::format("the store in {} was written by a newer release (format {}, this release "
+                    "supports {}); run that release, or give this one a directory of its own",
+                    directory, format->version, kFormatVersion));
   }
   return *format;
 }
@@ -324,9 +324,9 @@ Status MakeStore(const std::string& directory, uint64_t id, observability::Log& 
   if (!made.ok()) return made;
   std::filesystem::rename(fresh, path, error);
   if (error) {
-    return Internal(
-        fmt::format("cannot rename {} to {}: {}; check the disk and the permissions of the folder",
-                    fresh, path, error.message()));
+    return Internal(fmt::format(
+        "cannot rename {} to {}: {}; check the disk and the permissions of the directory", fresh,
+        path, error.message()));
   }
   return SyncFolder(directory);
 }
@@ -348,7 +348,7 @@ Status BeginEpochs(RocksStore& store, const std::string& directory, rocksdb::Wri
   for (Found& topic : *found) {
     // The rest of it comes from where it was.
     if (topic.moved.end == kStillArriving) continue;
-    BeginEpoch(topic, random, lines, "its group was recovered with the copy of one node");
+    BeginEpoch(topic, random, lines, "its shard was recovered from a single replica");
     const std::string key = TopicKey(topic.id);
     batch.Put(store.topics(), key, EncodeTopic(key, topic.row));
   }
@@ -391,12 +391,12 @@ StatusOr<OpenedStore> OpenStore(const DiskLogOptions& options, core::MessageLog&
   const bool fresh = stat(path.c_str(), &there) != 0;
   if (fresh && errno != ENOENT) {
     return Internal(
-        fmt::format("cannot read {}: {}; check the disk and the permissions of the folder", path,
+        fmt::format("cannot read {}: {}; check the disk and the permissions of the directory", path,
                     std::strerror(errno)));
   }
   if (fresh) {
     if (*tip && (*tip)->sequence != 0) {
-      lines.Error("the store is missing, but its tip is there; an empty store is created",
+      lines.Error("the store is missing, but its tip file exists; creating an empty store",
                   {{"directory", directory}, {"tip", (*tip)->sequence}});
     }
     Status made = MakeStore(directory, RandomId(), lines, RocksStore::Size::kOnlyOne);

@@ -54,7 +54,7 @@ void TipKeeper::Run() {
 
 void TipKeeper::Write(uint64_t sequence, bool clean) {
   const Status written = file_->Write(store_, sequence, clean);
-  if (!written.ok()) FailStop(log_, "writing the tip", path_, MessageOf(written));
+  if (!written.ok()) FailStop(log_, "writing the tip file", path_, MessageOf(written));
 }
 
 void TipKeeper::End() {

@@ -102,7 +102,7 @@ void TopicCatalog::StartOffline(std::vector<FilterSettings> configuration, std::
   rules.SetConfiguration(std::move(configuration));
   if (!ReadSettingsFile(options_.settings_path, rules).ok()) {
     why += fmt::format(
-        "; topic settings made at run time cannot be read ({}) and are not in force until then",
+        "; topic settings made at run time cannot be read ({}) and are not in effect meanwhile",
         options_.settings_path);
   }
   offline_rules_.Read();
@@ -227,9 +227,9 @@ void TopicCatalog::KeepOffline(const TopicRules& rules) {
   if (status.ok()) return;
   MutexLock lock(mutex_);
   *offline_ += fmt::format(
-      "; and the list of topics that are live until then cannot be saved ({}): before a start that "
-      "gives any of them replay again, remove the store's tip file, or their readers miss messages "
-      "without a gap",
+      "; and the list of topics that are live-only meanwhile cannot be saved ({}): remove the "
+      "store's tip file before any of them has replay again after a restart, or their readers miss "
+      "messages without a gap",
       MessageOf(status));
 }
 

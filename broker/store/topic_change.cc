@@ -72,10 +72,10 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change)
   }
   const TopicSettings settings = Applied(Base(rules, change), change);
   if (change.replicas && settings.replay == ReplayKind::kNone) {
-    return InvalidArgument(fmt::format(
-        "{} keeps no messages, so there is nothing to have copies of; set replay to \"disk\" as "
-        "well",
-        change.name));
+    return InvalidArgument(
+        fmt::format("{} does not store messages, so there is nothing to replicate; set replay to "
+                    "\"disk\" as well",
+                    change.name));
   }
   if (Status status = ValidateTopicSettings(settings); !status.ok()) return status;
   if (change.is_filter) {

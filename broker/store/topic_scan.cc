@@ -117,7 +117,7 @@ Offset TopicScan::NextWhole(Offset from, Offset to) {
 }
 
 std::string TopicScan::problem() const {
-  return at_->status().ok() ? "not what was written" : at_->status().ToString();
+  return at_->status().ok() ? "corrupt data" : at_->status().ToString();
 }
 
 DamagedScan::DamagedScan(RocksStore& store, const DiskTopic& topic) {

@@ -78,7 +78,7 @@ class TopicStore : public core::MessageLog {
   // Puts a copy of what it has into this folder, which is not there yet, and must be on the same
   // disk. Blocks.
   virtual Status CopyTo(const std::string& /*path*/) {
-    return FailedPrecondition("this store keeps its topics in memory");
+    return FailedPrecondition("this store holds its topics in memory");
   }
 
   // A log moves to another store as it stands: see moving_log.h. Seal ends its appends; `done` when
@@ -90,13 +90,13 @@ class TopicStore : public core::MessageLog {
   // it goes on. NOT_FOUND: there is no such log.
   virtual Status Export(std::string_view /*name*/, size_t /*bytes_max*/, MovingPlace& /*place*/,
                         std::string& /*rows*/) {
-    return FailedPrecondition("logs in memory do not move");
+    return FailedPrecondition("in-memory logs cannot be moved");
   }
   // Takes such rows in, and returns which logs are here as a whole. `settings`: of a topic that
   // becomes one. Blocks.
   virtual StatusOr<std::vector<MovingLog>> Import(std::string_view /*rows*/,
                                                   const SettingsFor& /*settings*/) {
-    return FailedPrecondition("logs do not move to memory");
+    return FailedPrecondition("logs cannot be moved to memory");
   }
   // Those of which a part is here.
   virtual std::vector<MovingLog> Arriving() const { return {}; }
@@ -107,7 +107,7 @@ class TopicStore : public core::MessageLog {
   // UNAVAILABLE: another node leads.
   virtual uint64_t Kept(std::string_view /*name*/) const { return 0; }
   virtual Status Keep(std::string_view /*name*/, uint64_t /*number*/) {
-    return FailedPrecondition("a store in memory keeps nothing");
+    return FailedPrecondition("an in-memory store persists nothing");
   }
 
   virtual StoreStats stats() const = 0;

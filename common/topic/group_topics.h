@@ -33,7 +33,7 @@ inline Status ValidateGroupName(std::string_view name) {
     return {};
   }
   return InvalidArgument(
-      "that cannot be the name of a group; use 1 to 128 bytes of text without spaces, * and >");
+      "invalid consumer group name; use 1 to 128 bytes of text without spaces, * or >");
 }
 
 // As much of a failure's reason as a dead letter keeps. The cut splits no UTF-8 character.

@@ -22,6 +22,6 @@ inline bool HasMqttWildcard(std::string_view filter) {
 }
 
 inline constexpr std::string_view kMqttWildcardAdvice =
-    "# and + stand for themselves here; write * for one segment, a last > for one or more";
+    "# and + are literal characters here; write * for one segment, or a final > for one or more";
 
 }  // namespace belfry

@@ -66,7 +66,7 @@ StatusOr<TopicPattern> TopicPattern::Parse(std::string_view text) {
     return status;
   }
   if (glob && pattern.filter().text.empty()) {
-    return InvalidArgument("there is no pattern behind \"glob:\"; write one, as \"glob:chat:*\"");
+    return InvalidArgument("there is no pattern after \"glob:\"; write one, as in \"glob:chat:*\"");
   }
   if (!glob && HasMqttWildcard(text)) return InvalidArgument(kMqttWildcardAdvice);
   return pattern;

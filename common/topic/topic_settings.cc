@@ -51,7 +51,8 @@ Status ValidateTopicSettings(const TopicSettings& settings) {
   }
   if (settings.replicas != 1 && settings.replicas != 3 && settings.replicas != 5) {
     return InvalidArgument(
-        "replicas is not 1, 3 or 5; an even number of copies survives no more than one less");
+        "replicas is not 1, 3 or 5; an even number tolerates no more failures than the odd number "
+        "below it");
   }
   if (settings.replicas != 1 && settings.replay == ReplayKind::kNone) {
     return InvalidArgument(
@@ -60,8 +61,8 @@ Status ValidateTopicSettings(const TopicSettings& settings) {
   }
   if (settings.replicas != 1 && settings.durability != Durability::kSync) {
     return InvalidArgument(
-        "replicas needs durability = \"sync\": a copy that a power cut takes is none; set replicas "
-        "to 1, or durability to \"sync\"");
+        "replicas needs durability = \"sync\": an unsynced replica does not survive a power "
+        "failure; set replicas to 1, or durability to \"sync\"");
   }
   if (settings.keys != 0 && settings.replay == ReplayKind::kNone) {
     return InvalidArgument(

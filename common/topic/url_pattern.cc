@@ -14,7 +14,7 @@ bool IsName(char c) { return IsNameStart(c) || absl::ascii_isdigit(static_cast<u
 
 Status Unknown(std::string_view pattern, std::string_view part, std::string_view known) {
   return InvalidArgument(
-      fmt::format("the pattern {} has \"{}\"; Belfry knows {}", pattern, part, known));
+      fmt::format("the pattern {} has \"{}\"; Belfry supports {}", pattern, part, known));
 }
 
 }  // namespace

@@ -92,10 +92,10 @@ NameLookup::NameLookup(Reactor& reactor, const std::string& address, OnAnswer on
   } else if (Ask(*wanted)) {
     return;
   } else {
-    answer = Unavailable(fmt::format(
-        "cannot look up the name {}: too many look-ups wait for the name server, or the system has "
-        "no more threads or descriptors",
-        wanted->name));
+    answer =
+        Unavailable(fmt::format("cannot look up the name {}: too many lookups are waiting for the "
+                                "name server, or the system is out of threads or file descriptors",
+                                wanted->name));
   }
   reactor.Post([on_answer = std::weak_ptr<const OnAnswer>(on_answer_), answer = std::move(answer)] {
     if (const auto wanted = on_answer.lock()) (*wanted)(answer);

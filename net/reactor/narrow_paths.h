@@ -24,8 +24,8 @@ namespace belfry::reactor {
 
 // Cause and cure, for the log and for operators.
 inline constexpr std::string_view kLargePacketsLost =
-    "large packets are lost on the way there, as with a tunnel or VPN whose MTU is smaller; small "
-    "ones are sent now. Lower the MTU of the network interface to that of the tunnel";
+    "large packets to this host are lost, as happens on a tunnel or VPN with a smaller MTU; small "
+    "packets are sent instead. Lower the MTU of the network interface to match the tunnel";
 
 class NarrowPaths {
  public:

@@ -39,7 +39,7 @@ void CallStream::TakeMessages() {
     }
   }
   if (!ended_ && outcome == MessageReader::Outcome::kTooLarge) {
-    Fail(ResourceExhausted("the message is larger than this method takes"));
+    Fail(ResourceExhausted("the message is larger than this method accepts"));
   } else if (!ended_ && outcome == MessageReader::Outcome::kCompressed) {
     // By the gRPC protocol: the flag without a grpc-encoding is the peer's mistake.
     Fail(Internal("the message is marked as compressed, but the call names no grpc-encoding"));
@@ -98,7 +98,7 @@ void CallStream::SetPartialBytes(size_t bytes) {
 
 void CallStream::EndIfStalled(Instant before) {
   if (!partial_ || paused_ || ended_ || progress_at_ > before) return;
-  Fail(DeadlineExceeded("a message began and then made no progress"));
+  Fail(DeadlineExceeded("a message was started and then made no progress"));
 }
 
 // ---- out ----

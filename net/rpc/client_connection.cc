@@ -122,7 +122,7 @@ class ClientConnection::Link final : public Http2Connection::Host {
     std::unique_ptr<Transport> transport = MakeTransport(outcome->fd);
     if (transport == nullptr) {
       close(outcome->fd);
-      return End(Unavailable(fmt::format("{}: OpenSSL cannot begin TLS", options_.address)));
+      return End(Unavailable(fmt::format("{}: OpenSSL cannot start TLS", options_.address)));
     }
     connection_ = std::make_shared<Http2Connection>(*this, outcome->fd, std::move(transport),
                                                     outcome->address.ToString());
@@ -153,10 +153,11 @@ class ClientConnection::Link final : public Http2Connection::Host {
     if (!dialer_.has_value())
       return End(NotReached(Unavailable("the name lookup has not finished")));
     if (connection_ == nullptr) return End(NotReached(Unavailable(dialer_->Story())));
-    connection_->Stop(Unavailable(fmt::format(
-        "{}: {} within {}", connection_->peer_address(),
-        connection_->session() == nullptr ? "the TLS handshake was not done" : "no HTTP/2 came",
-        seconds)));
+    connection_->Stop(Unavailable(fmt::format("{}: {} within {}", connection_->peer_address(),
+                                              connection_->session() == nullptr
+                                                  ? "the TLS handshake did not finish"
+                                                  : "no HTTP/2 response arrived",
+                                              seconds)));
   }
 
   void OnInput(Http2Connection& connection) override {

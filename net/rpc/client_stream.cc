@@ -63,7 +63,7 @@ void ClientStream::OnHeaders() {
 
 void ClientStream::OnInputEnds(bool whole) {
   Status status = head_.End();
-  if (status.ok() && !whole) status = Internal("the answer ended inside a message");
+  if (status.ok() && !whole) status = Internal("the response ended inside a message");
   End(status);
 }
 
@@ -87,7 +87,7 @@ void ClientStream::OnWireClosed(uint32_t error_code) {
   const std::string_view name = nghttp2_http2_strerror(error_code);
   if (reset_) return End(Internal(fmt::format("the answer does not keep to HTTP/2 ({})", name)));
   if (error_code == NGHTTP2_REFUSED_STREAM) {
-    return End(Unavailable("the server did not take the call; it can be made again"));
+    return End(Unavailable("the server did not accept the call; it is safe to retry"));
   }
   End(MakeStatus(CodeOfReset(error_code), fmt::format("the server reset the call ({})", name)));
 }

@@ -52,8 +52,9 @@ Status ParseGrpcStatus(std::string_view code, std::string_view encoded_message) 
   int number = -1;
   const auto [end, error] = std::from_chars(code.data(), code.data() + code.size(), number);
   if (error != std::errc() || end != code.data() + code.size() || number < 0 || number > 16) {
-    return MakeStatus(StatusCode::kUnknown,
-                      fmt::format("grpc-status \"{}\" is none of 0 to 16: {}", code, message));
+    return MakeStatus(
+        StatusCode::kUnknown,
+        fmt::format("grpc-status \"{}\" is not in the range 0 to 16: {}", code, message));
   }
   return MakeStatus(static_cast<StatusCode>(number), message);
 }

@@ -175,7 +175,7 @@ void Http2Connection::OnInputTaken(bool sound) {
   if (MayStay()) timeouts_.OnRequest();
   if (session_->TakePingAnswer()) timeouts_.OnPingAnswered(reactor().now());
   if (state_ != State::kOpen) return;  // if moving, the session will say again that it is not sound
-  if (!sound) return Linger(Lost("the connection was cut for breaking the protocol"));
+  if (!sound) return Linger(Lost("the connection was closed after a protocol violation"));
   if (session_->drain_notice_answered()) SendDrainGoaway();
   host_->OnInput(*this);
 }
@@ -275,7 +275,7 @@ void Http2Connection::OnTick() {
       break;
     case ConnectionTimeouts::Due::kPeerSilent:
       counters.timeouts.fetch_add(1, std::memory_order_relaxed);
-      return Close(Lost(serves() ? "the client does not answer" : "the server does not answer"));
+      return Close(Lost(serves() ? "the client does not respond" : "the server does not respond"));
     case ConnectionTimeouts::Due::kDrainNotice:
       SendDrainGoaway();
       break;
@@ -300,8 +300,8 @@ bool Http2Connection::LookAtPath(Instant now) {
                                 : environment().limits.unacknowledged_timeout;
   if (path_.unacknowledged(now) < patience) return true;
   environment().counters.unacknowledged.fetch_add(1, std::memory_order_relaxed);
-  Close(Lost(serves() ? "the client acknowledges nothing of what was sent"
-                      : "the server acknowledges nothing of what was sent"));
+  Close(Lost(serves() ? "the client acknowledges none of the data sent to it"
+                      : "the server acknowledges none of the data sent to it"));
   return false;
 }
 

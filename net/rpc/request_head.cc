@@ -30,7 +30,7 @@ void RequestHead::Finish() {
 std::optional<RequestHead::Refusal> RequestHead::Judge() const {
   if (metadata_.over_limit()) {
     return Refusal{
-        200, ResourceExhausted("the request's metadata is larger than this server takes"), false};
+        200, ResourceExhausted("the request's metadata is larger than this server accepts"), false};
   }
   if (method_ != "POST") {
     return Refusal{405, Internal("gRPC requests use the method POST"), false};

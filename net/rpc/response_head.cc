@@ -22,7 +22,7 @@ void ResponseHead::Add(std::string_view name, std::string_view value,
 Status ResponseHead::Judge() {
   metadata_.Finish();
   if (metadata_.over_limit()) {
-    return ResourceExhausted("the answer's metadata is larger than this client takes");
+    return ResourceExhausted("the response's metadata is larger than this client accepts");
   }
   // Informational: the response proper follows.
   if (http_status_ / 100 == 1) return Status();
@@ -30,16 +30,16 @@ Status ResponseHead::Judge() {
   if (!Find("grpc-status").empty()) return Status();
   if (http_status_ != 200) {
     return MakeStatus(CodeOfHttpStatus(http_status_),
-                      fmt::format("the answer is no gRPC, but HTTP status {}", http_status_));
+                      fmt::format("the response is not gRPC, but HTTP status {}", http_status_));
   }
   if (!metadata_.OfGrpc()) {
     return MakeStatus(StatusCode::kUnknown,
-                      fmt::format("the answer is no gRPC, but \"{}\"", Find("content-type")));
+                      fmt::format("the response is not gRPC, but \"{}\"", Find("content-type")));
   }
   const std::string_view encoding = Find("grpc-encoding");
   if (!encoding.empty() && encoding != "identity") {
     return Internal(
-        fmt::format("the answer comes in grpc-encoding \"{}\", which was not offered", encoding));
+        fmt::format("the response uses grpc-encoding \"{}\", which was not offered", encoding));
   }
   return Status();
 }

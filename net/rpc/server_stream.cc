@@ -65,7 +65,7 @@ void ServerStream::Start(const ServiceTable::Method& method) {
   if (const auto timeout = head_.timeout()) StartDeadline(*timeout);
   handler_ = method.make_handler(*this);
   if (handler_ == nullptr) {
-    if (!finished_) Finish(Internal("the method made no handler"));
+    if (!finished_) Finish(Internal("the method created no handler"));
     return;
   }
   if (options.long_lived && !headers_sent_) SendHeaders();
@@ -144,7 +144,7 @@ void ServerStream::OnDeadline() {
 
 void ServerStream::OnFinishStalled() {
   if (handler_ != nullptr && !close_due_) {
-    status_ = Cancelled("the client did not take the rest of the call");
+    status_ = Cancelled("the client did not read the rest of the call");
   }
   CloseLater();
 }
@@ -159,7 +159,7 @@ void ServerStream::OnWireClosed(uint32_t error_code) {
             ? Cancelled("the client cancelled the call")
             : Cancelled(fmt::format("the client reset the stream (HTTP/2 error {})", error_code));
   } else if (!trailers_sent_ && !close_due_ && handler_ != nullptr) {
-    status_ = Cancelled("the client left before it had the status");
+    status_ = Cancelled("the client disconnected before it received the status");
   }
   CloseLater();
 }

@@ -45,8 +45,8 @@ std::string_view NextRecord(const ByteChain& chain, char (&record)[kRecordBytes]
 
 // What a certificate must say of its uses, if it says anything.
 std::string UseNeeded(bool of_server) {
-  return of_server ? "; a server's needs the extended key usage serverAuth"
-                   : "; a client's needs the extended key usage clientAuth";
+  return of_server ? "; a server certificate needs the extended key usage serverAuth"
+                   : "; a client certificate needs the extended key usage clientAuth";
 }
 
 // Why OpenSSL has given up, from what it left behind; errno must still be its.

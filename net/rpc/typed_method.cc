@@ -20,7 +20,7 @@ void WriteMessage(Call& call, const google::protobuf::MessageLite& message) {
   message.SerializeWithCachedSizesToArray(reinterpret_cast<uint8_t*>(room));
 }
 
-UnaryAnswer::~UnaryAnswer() { Fail(Internal("the method gave no answer")); }
+UnaryAnswer::~UnaryAnswer() { Fail(Internal("the method returned no response")); }
 
 void UnaryAnswer::Answer(const google::protobuf::MessageLite& response) {
   Call* const call = std::exchange(call_, nullptr);
@@ -39,7 +39,7 @@ bool OneRequest::OnMessage(std::string_view bytes, google::protobuf::MessageLite
   Status status;
   if (received_) {
     status =
-        InvalidArgument(fmt::format("more than one {} came; this method takes one", type_name_));
+        InvalidArgument(fmt::format("more than one {} arrived; this method takes one", type_name_));
   } else {
     status = ParseMessage(bytes, request);
   }
@@ -54,7 +54,7 @@ bool OneRequest::OnHalfClose() {
   if (failed_) return false;
   if (received_) return true;
   failed_ = true;
-  call_.Finish(InvalidArgument(fmt::format("no {} came; this method takes one", type_name_)));
+  call_.Finish(InvalidArgument(fmt::format("no {} arrived; this method takes one", type_name_)));
   return false;
 }
 

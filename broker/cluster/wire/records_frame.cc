@@ -123,7 +123,7 @@ Status IncomingRecords::Parse(std::string_view frame) {
     std::string_view bytes;
     if (field >= kGapField && field <= kGoodbyeField) {
       if (type != WireType::kBytes || !reader.ReadBytes(&bytes)) {
-        return Malformed(fmt::format("field {} is cut off or of another type", field));
+        return Malformed(fmt::format("field {} is truncated or has the wrong type", field));
       }
     }
     bool ok = true;
@@ -152,7 +152,7 @@ Status IncomingRecords::Parse(std::string_view frame) {
       default:
         ok = reader.Skip(type);
     }
-    if (!ok) return Malformed(fmt::format("field {} is cut off or of another type", field));
+    if (!ok) return Malformed(fmt::format("field {} is truncated or has the wrong type", field));
   }
   if (first_sequence_ == 0 && (records_ != 0 || gap_)) return Malformed("no sequence");
   return CheckRuns();
@@ -188,7 +188,7 @@ bool IncomingRecords::ParseRun(std::string_view bytes, Run* run) {
 Status IncomingRecords::ParseGap(std::string_view bytes) {
   peer::v1::LinkGap encoded;
   if (gap_ || !encoded.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return Malformed("its gap");
+    return Malformed("an invalid gap");
   }
   if (encoded.topics_size() > static_cast<int>(core::Gap::kTopicsMax)) {
     return Malformed(fmt::format("its gap has {} topics", encoded.topics_size()));
@@ -212,7 +212,7 @@ Status IncomingRecords::CheckRuns() const {
   for (const Run& run : runs_) {
     const bool fits = run.base.epoch != 0 && run.count != 0 && run.first_index >= end &&
                       run.first_index + uint64_t{run.count} <= records_;
-    if (!fits) return Malformed("positions that do not fit its records");
+    if (!fits) return Malformed("positions that do not match its records");
     end = run.first_index + uint64_t{run.count};
   }
   return {};

@@ -38,7 +38,8 @@ StatusOr<Answer> Await(const NodeSources& sources, const std::string& name, Dura
             [answer](const StatusOr<Answer>& found) { answer->set_value(found); });
   });
   if (answered.wait_for(patience) != std::future_status::ready) {
-    return DeadlineExceeded("the node does not answer in time: a reactor may hang, see /healthz");
+    return DeadlineExceeded(
+        "the node did not respond in time: a reactor may be stuck, see /healthz");
   }
   return answered.get();
 }

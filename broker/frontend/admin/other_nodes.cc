@@ -22,7 +22,7 @@ struct OthersGathering {
 }  // namespace
 
 v1::MissingNode Silent(const std::string& node_id) {
-  return Missing(node_id, "it does not answer");
+  return Missing(node_id, "it does not respond");
 }
 
 OtherNodes OthersOf(const NodeSources& sources) {
@@ -33,7 +33,8 @@ OtherNodes OthersOf(const NodeSources& sources) {
     if (peer.answers_looks) {
       others.ids.push_back(peer.node_id);
     } else if (peer.sending == cluster::LinkState::kUp) {
-      others.missing.push_back(Missing(peer.node_id, "it is joining, or an older version"));
+      others.missing.push_back(
+          Missing(peer.node_id, "it is still joining, or runs an older version"));
     } else {
       others.missing.push_back(Missing(peer.node_id, "there is no link to it"));
     }

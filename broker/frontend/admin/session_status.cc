@@ -24,8 +24,8 @@ StatusOr<core::SessionId> ParseSessionId(std::string_view text) {
   const auto [parsed_to, error] = std::from_chars(text.data(), end, id, kHexadecimal);
   if (text.size() == kIdDigits && error == std::errc() && parsed_to == end) return id;
   return InvalidArgument(
-      "a session id has 16 hexadecimal digits, such as 00c5a80f3b9e2d17; ListSessions shows those "
-      "of this node");
+      "a session id has 16 hexadecimal digits, such as 00c5a80f3b9e2d17; ListSessions lists this "
+      "node's sessions");
 }
 
 v1::SessionStatus StatusOf(const core::Session& session, Instant now) {

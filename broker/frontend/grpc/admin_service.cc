@@ -106,7 +106,7 @@ std::unique_ptr<rpc::CallHandler> ListTopics(const ServiceContext& context,
   if (valid.ok() && lists->fetch_add(1) >= kTopicListsMax) {
     lists->fetch_sub(1);
     valid = ResourceExhausted(
-        fmt::format("{} lists of topics are in progress; finish reading them, or try again later",
+        fmt::format("{} topic listings are in progress; finish reading them, or try again later",
                     kTopicListsMax));
   }
   if (!valid.ok()) {
@@ -152,8 +152,8 @@ void DrainNode(const ServiceContext& context, const v1::DrainNodeRequest& reques
   }
   if (!request.undrain() && context.endpoints.Get()->others.empty()) {
     return responder.Fail(
-        FailedPrecondition("no other node of the cluster serves clients, so the clients of this "
-                           "one have nowhere to go; to stop the node anyway, send SIGTERM"));
+        FailedPrecondition("no other node in the cluster serves clients, so this node's clients "
+                           "have nowhere to go; to stop the node anyway, send SIGTERM"));
   }
   if (!context.set_drained(!request.undrain())) {
     return responder.Fail(

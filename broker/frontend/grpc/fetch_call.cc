@@ -29,8 +29,9 @@ void FetchCall::Begin(const ServiceContext& context, const v1::FetchRequest& req
     auto start = FromProto(request.from(), broker);
     if (!start) return call_.Finish(ToStatus(ErrorCode::kBadStart));
     if (start->at == core::ReplayStart::At::kResume) {
-      return call_.Finish(InvalidArgument(
-          "a Fetch cannot start with a resume, which is for subscriptions; use an offset"));
+      return call_.Finish(
+          InvalidArgument("a Fetch cannot start from a resume position, which only subscriptions "
+                          "support; use an offset"));
     }
     wanted.start = *std::move(start);
   }
@@ -71,7 +72,7 @@ void FetchCall::OnCount(uint64_t values) {
 }
 
 void FetchCall::OnNoLog() {
-  call_.Finish(NotFound(fmt::format("'{}' has no message yet", topic_)));
+  call_.Finish(NotFound(fmt::format("'{}' has no messages yet", topic_)));
 }
 
 void FetchCall::OnEnd(ErrorCode error) {

@@ -55,7 +55,7 @@ std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
                                               rpc::Call& call) {
   using Change = v1::ChangeGroupRequest;
   if (!Change::Action_IsValid(change.action())) {
-    return rpc::RefuseCall(call, InvalidArgument("this broker does not know that action"));
+    return rpc::RefuseCall(call, InvalidArgument("this broker does not support that action"));
   }
   v1::GroupRequest request;
   request.set_group(change.group());
@@ -69,9 +69,9 @@ std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
                                                               : v1::GroupRequest::KIND_DELETE);
   }
   if (context.log != nullptr) {
-    context.log->Info("group to be changed", {{"request", change.ShortDebugString()},
-                                              {"by", call.peer().principal},
-                                              {"by_address", call.peer().address}});
+    context.log->Info("consumer group change requested", {{"request", change.ShortDebugString()},
+                                                          {"by", call.peer().principal},
+                                                          {"by_address", call.peer().address}});
   }
   return std::make_unique<GroupCallHandler>(context, call, std::move(request));
 }

@@ -70,7 +70,7 @@ class ReflectionStream final : public rpc::CallHandler {
         AnswerError(StatusCode::kNotFound, "Belfry's messages have no extensions", response);
         return;
       default:
-        AnswerError(StatusCode::kUnimplemented, "this server does not know this kind of request",
+        AnswerError(StatusCode::kUnimplemented, "this server does not support this kind of request",
                     response);
     }
   }

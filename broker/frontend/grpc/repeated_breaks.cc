@@ -42,9 +42,8 @@ void RepeatedBreaks::OnBreak(std::string_view client_id, Duration age, uint64_t 
   const std::string after = by_age ? FormatDuration(std::chrono::round<std::chrono::seconds>(age))
                                    : fmt::format("{} MiB", (bytes + (1 << 19)) >> 20);
   warning_.Warn(
-      "a client's connections break again and again at the same point; a proxy in between may "
-      "limit "
-      "how long a request takes, or how large it is: see docs/operate/proxies.md",
+      "a client's connections repeatedly break at the same point; a proxy in between may limit the "
+      "duration or size of a request: see docs/operate/proxies.md",
       {{"client_id", client_id}, {"after", after}, {"times", by_age ? same_age : same_bytes}});
 }
 

@@ -109,8 +109,8 @@ void CheckRight(const v1::CheckRightRequest& request,
                 const rpc::Responder<v1::CheckRightResponse>& responder) {
   const std::optional<Right> right = RightOf(request.right());
   if (!right) {
-    return responder.Fail(
-        InvalidArgument(fmt::format("unknown right; use one of {}", fmt::join(kRightNames, ", "))));
+    return responder.Fail(InvalidArgument(
+        fmt::format("unknown permission; use one of {}", fmt::join(kRightNames, ", "))));
   }
   const FilterView what = FilterOf(*right, request.topic());
   if (Status status = ValidateFilter(what, kTopicBytesMax); !status.ok()) {

@@ -129,7 +129,7 @@ Status SessionStream::CheckHello(const v1::Hello& hello) const {
   }
   const size_t token_size = hello.resume_token().size();
   if (token_size != 0 && token_size != kResumeTokenBytes) {
-    return ProtocolError("Hello.resume_token must be the 16 bytes of a Welcome, or empty");
+    return ProtocolError("Hello.resume_token must be the 16-byte token from a Welcome, or empty");
   }
   return Status();
 }

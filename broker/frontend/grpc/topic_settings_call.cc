@@ -17,12 +17,13 @@ namespace belfry::frontend::grpc {
 namespace {
 
 Status NoCatalog() {
-  return Unimplemented("this node keeps no topics: it was built without a store");
+  return Unimplemented("this node cannot store topics: it was built without a store");
 }
 
 Status NoCluster() {
   return FailedPrecondition(
-      "this node is not in a cluster; list its nodes in cluster.seeds, the same on each");
+      "this node is not in a cluster; list the cluster's nodes in cluster.seeds, the same on every "
+      "node");
 }
 
 Status MayChange(const rpc::Call& call, FilterView what) {
@@ -72,16 +73,16 @@ void SetTopic(const ServiceContext& context, const v1::SetTopicRequest& request,
   core::Broker& home = context.broker(responder.call()->reactor());
   const bool wants_replay = change->replay && *change->replay != ReplayKind::kNone;
   if (wants_replay && !context.set_topic && context.peers && !context.peers().empty()) {
-    return responder.Fail(FailedPrecondition(
-        "this node is in a cluster and has no cluster.seeds; set them as on the other nodes, and "
-        "restart it"));
+    return responder.Fail(
+        FailedPrecondition("this node is in a cluster but has no cluster.seeds; set it as on the "
+                           "other nodes, and restart the node"));
   }
   if (change->replicas.value_or(1) != 1 && !context.set_topic) {
     return responder.Fail(
-        FailedPrecondition("copies need a cluster, and this node has no cluster.seeds; list the "
-                           "nodes there, the same on each"));
+        FailedPrecondition("replication needs a cluster, and this node has no cluster.seeds; list "
+                           "the cluster's nodes there, the same on every node"));
   }
-  Log(context, "topic settings to be changed", request, *responder.call());
+  Log(context, "topic settings change requested", request, *responder.call());
   using Answer = StatusOr<store::TopicRules::Answer>;
   auto answer_home = AtHome<v1::TopicSettings, Answer>(
       home, responder, [](const Answer& answer, const rpc::Responder<v1::TopicSettings>& out) {
@@ -101,7 +102,7 @@ void DeleteTopic(const ServiceContext& context, const v1::DeleteTopicRequest& re
   if (!valid.ok()) return responder.Fail(valid);
   if (context.topics == nullptr) return responder.Fail(NoCatalog());
   core::Broker& home = context.broker(responder.call()->reactor());
-  Log(context, "topic to be deleted", request, *responder.call());
+  Log(context, "topic deletion requested", request, *responder.call());
   core::ReplayCatalog& topics = SharesLogs(home) ? *home.node().replay : *context.topics;
   auto answer = AtHome<v1::DeleteTopicResponse, Status>(
       home, responder,
@@ -132,9 +133,10 @@ void ChangeNodes(const ServiceContext& context, const v1::ChangeNodesRequest& re
                  const rpc::Responder<v1::ChangeNodesResponse>& responder) {
   if (!context.change_nodes) return responder.Fail(NoCluster());
   if (request.change_case() == v1::ChangeNodesRequest::CHANGE_NOT_SET) {
-    return responder.Fail(InvalidArgument("no change is given: add, remove or copies"));
+    return responder.Fail(
+        InvalidArgument("the request names no change: set add, remove or copies"));
   }
-  Log(context, "nodes that keep copies to be changed", request, *responder.call());
+  Log(context, "change of replica nodes requested", request, *responder.call());
   using Nodes = StatusOr<std::vector<std::string>>;
   context.change_nodes(
       request, AtHome<v1::ChangeNodesResponse, Nodes>(
@@ -151,7 +153,8 @@ void RecoverTopics(const ServiceContext& context, const v1::RecoverTopicsRequest
                    const rpc::Responder<v1::RecoverTopicsResponse>& responder) {
   if (!context.recover_topics) return responder.Fail(NoCluster());
   if (!request.give_up().empty()) {
-    Log(context, "topics to be recovered without some of their nodes", request, *responder.call());
+    Log(context, "recovery of topics without some of their nodes requested", request,
+        *responder.call());
   }
   using Recovered = StatusOr<v1::RecoverTopicsResponse>;
   context.recover_topics(request, AtHome<v1::RecoverTopicsResponse, Recovered>(

@@ -47,7 +47,7 @@ void LogTrace(const ServiceContext& context, const wire::PublishView& publish,
     if (header.key == "traceparent") parent = header.value;
   });
   if (!IsSampled(parent)) return;
-  context.log->Info("message of a trace",
+  context.log->Info("traced message",
                     {{"trace", parent.substr(kTraceAt, kTraceDigits)},
                      {"span", parent.substr(kSpanAt, kSpanDigits)},
                      {"topic", publish.topic},

@@ -19,18 +19,21 @@ constexpr char kMetricsText[] = "text/plain; version=0.0.4; charset=utf-8";
 constexpr char kJson[] = "application/json";
 
 constexpr char kPageList[] =
-    "no such page; this broker has:\n  /             the status page, for your browser\n  "
-    "/status.json  the same data for scripts\n  /topic.json?name=TOPIC, /session.json?id=ID  one "
-    "topic or session\n  /metrics      metrics in Prometheus' text format\n  /healthz      200 "
-    "while the process is working\n  /readyz       200 when the node is ready for clients, "
-    "otherwise 503 with the reasons (?json for JSON; ?copies: also "
-    "503 while it lacks copies of topics; ?copies=first: only until it has got them after its start)\n";
+    "no such page; this broker has:\n"
+    "  /             the status page, for your browser\n"
+    "  /status.json  the same data for scripts\n"
+    "  /topic.json?name=TOPIC, /session.json?id=ID  one topic or session\n"
+    "  /metrics      metrics in Prometheus' text format\n"
+    "  /healthz      200 while the process is working\n"
+    "  /readyz       200 when the node is ready for clients, otherwise 503 with the reasons "
+    "(?json for JSON; ?copies: also 503 while its replicas are incomplete; ?copies=first: only "
+    "until they first catch up after a start)\n";
 
 constexpr char kMetricsPageList[] =
     "no such page; this listener has /metrics, /healthz and /readyz\n";
 
 constexpr char kNoToken[] =
-    "send the token of security.metrics_token_file, as in \"Authorization: Bearer TOKEN\"\n";
+    "send the token from security.metrics_token_file, as in \"Authorization: Bearer TOKEN\"\n";
 
 constexpr char kOtherName[] =
     "this broker listens on loopback and shows its status only for requests to localhost or an IP "
@@ -108,7 +111,7 @@ bool LacksCopies(const observability::Readiness& readiness, const httplib::Reque
 
 std::string ReadinessText(const observability::Readiness& readiness, bool lacks_copies) {
   std::string text = !readiness.ready ? "not ready\n"
-                     : lacks_copies   ? "ready, but lacks copies of topics\n"
+                     : lacks_copies   ? "ready, but its replicas are incomplete\n"
                                       : "ready\n";
   for (const std::string& reason : readiness.reasons) text += "- " + reason + "\n";
   return text;

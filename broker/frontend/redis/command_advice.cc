@@ -13,15 +13,16 @@ struct Advice {
 };
 
 constexpr std::string_view kScripts =
-    "Belfry has no scripts: set redis.upstream to a Redis that has them "
+    "Belfry does not run scripts: set redis.upstream to a Redis server that does "
     "(docs/connect/redis.md)";
 constexpr std::string_view kStreams =
     "Belfry has no Redis streams: set redis.upstream to a Redis that has them, or use Socket.IO's "
     "classic or sharded adapter instead of the streams adapter";
 constexpr std::string_view kOthers =
-    "Belfry has Redis Pub/Sub, and no keys: set redis.upstream to a Redis that has the data";
+    "Belfry implements Redis Pub/Sub, not Redis keys: set redis.upstream to a Redis server that "
+    "has the data";
 constexpr std::string_view kReplicas =
-    "replicas must connect to the Redis itself: use the address of redis.upstream";
+    "replicas must connect directly to Redis: use the address of redis.upstream";
 
 // The first that fits.
 constexpr Advice kAdvice[] = {

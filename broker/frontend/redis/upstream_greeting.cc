@@ -110,7 +110,7 @@ std::string UpstreamGreeting::ProblemWithServer(std::string_view info) {
   constexpr std::string_view kCure = "set redis.upstream to the Redis that has the data";
   if (!node.empty() && cluster == options_.cluster_id) {
     return node == options_.node_id
-               ? fmt::format("it is this very node; {}", kCure)
+               ? fmt::format("it is this node itself; {}", kCure)
                : fmt::format("it is {}, another node of this cluster; {}", node, kCure);
   }
   if (!InfoValue(info, "belfry_version").empty()) {

@@ -24,7 +24,7 @@ void UpstreamServer::NoteOpen(std::string_view version) {
     if (problem_.empty()) return;
     problem_.clear();
   }
-  log_.Info("redis.upstream answers again", {{"address", options_.address}});
+  log_.Info("redis.upstream is responding again", {{"address", options_.address}});
 }
 
 void UpstreamServer::NoteLoss(const UpstreamLoss& loss) {
@@ -36,7 +36,7 @@ void UpstreamServer::NoteLoss(const UpstreamLoss& loss) {
     problem_ = loss.why;
     if (!away_since_) away_since_ = clock_.Now();
   }
-  losses_.Warn(loss.kind == UpstreamLoss::Kind::kAway ? "redis.upstream does not answer"
+  losses_.Warn(loss.kind == UpstreamLoss::Kind::kAway ? "redis.upstream is not responding"
                                                       : "redis.upstream cannot be used",
                {{"why", loss.why}});
 }
@@ -47,7 +47,8 @@ bool UpstreamServer::MayBeBack() const {
 }
 
 void UpstreamServer::NoteCut(std::string_view why) {
-  cuts_.Warn("redis client disconnected: redis.upstream broke off its command", {{"why", why}});
+  cuts_.Warn("redis client disconnected: its command to redis.upstream was interrupted",
+             {{"why", why}});
 }
 
 void UpstreamServer::NoteReplica(bool is_replica) {
@@ -75,7 +76,7 @@ void UpstreamServer::NoteRelay(bool active, std::string_view problem) {
   if (!problem.empty()) {
     log_.Warn("messages from redis.upstream are not relayed", {{"why", problem}});
   } else if (active) {
-    log_.Info("this node relays the messages of redis.upstream", {{"address", options_.address}});
+    log_.Info("this node relays messages from redis.upstream", {{"address", options_.address}});
   }
 }
 

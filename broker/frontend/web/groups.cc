@@ -71,7 +71,8 @@ class GroupExchange final : public Exchange {
 StatusOr<Query> ParametersOf(const Request& request, const Query& query) {
   if (request.body.empty()) return query;
   if (request.body.find_first_of("{[") == 0) {
-    return InvalidArgument("the body is JSON; send the parameters in the address, or as a form");
+    return InvalidArgument(
+        "the body is JSON; send the parameters in the query string, or as a form");
   }
   const std::string_view address = request.parameters();
   return Query::Parse(address.empty() ? request.body : fmt::format("{}&{}", address, request.body));
@@ -79,7 +80,7 @@ StatusOr<Query> ParametersOf(const Request& request, const Query& query) {
 
 Status ReadGroup(const Query& query, v1::GroupRequest& request) {
   const auto group = query.Find("group");
-  if (!group) return InvalidArgument("name the group: group=NAME");
+  if (!group) return InvalidArgument("specify the consumer group: group=NAME");
   request.set_group(std::string(*group));
   return ValidateGroupName(*group);
 }
@@ -90,7 +91,7 @@ Status ReadPull(const Query& query, const core::Broker& broker, v1::GroupRequest
   if (valid.ok()) valid = ReadGroup(query, pull);
   if (!valid.ok()) return valid;
   const auto filter = query.Find("topic");
-  if (!filter) return InvalidArgument("name the topics of the group: topic=FILTER");
+  if (!filter) return InvalidArgument("specify the consumer group's topics: topic=FILTER");
   valid = ValidateFilter({FilterKind::kWildcard, *filter}, kTopicBytesMax);
   if (!valid.ok()) return valid;
   pull.set_filter(std::string(*filter));
@@ -102,7 +103,7 @@ Status ReadPull(const Query& query, const core::Broker& broker, v1::GroupRequest
   const std::string_view wait_text = query.Find("wait").value_or("0");
   const auto time = wait_text == "0" ? Duration(0) : ParseDuration(wait_text);
   if (!time || *time > kPullWaitMax)
-    return InvalidArgument("wait must be a time with its unit, from 0s to 60s");
+    return InvalidArgument("wait must be a duration with a unit, from 0s to 60s");
   wait = *time;
   const auto start = ParseStart(query.Find("from").value_or("earliest"), broker);
   if (!start.ok()) return start.status();
@@ -112,7 +113,7 @@ Status ReadPull(const Query& query, const core::Broker& broker, v1::GroupRequest
   } else if (start->at == At::kTime) {
     pull.mutable_start()->set_time_unix_us(static_cast<int64_t>(start->value));
   } else if (start->at != At::kEarliest) {
-    return InvalidArgument("a group begins from earliest, now, time: or age:");
+    return InvalidArgument("a consumer group starts from earliest, now, time: or age:");
   }
   return {};
 }
@@ -126,7 +127,7 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
     const absl::string_view receipts(list.data(), list.size());
     for (const absl::string_view text : absl::StrSplit(receipts, ',', absl::SkipEmpty())) {
       const auto id = config::ParseInteger({text.data(), text.size()});
-      if (!id) return InvalidArgument("that is no receipt; send the field receipt of each message");
+      if (!id) return InvalidArgument("invalid receipt; send the receipt field of each message");
       if (error.empty()) {
         request.add_done(*id);
         continue;
@@ -138,7 +139,7 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
   }
   const auto receipts = static_cast<uint64_t>(request.done_size() + request.failed_size());
   if (receipts != 0 && receipts <= kPullLimitMax) return {};
-  return InvalidArgument("name 1 to 1000 messages: receipt=A,B");
+  return InvalidArgument("specify 1 to 1000 messages: receipt=A,B");
 }
 
 }  // namespace

@@ -55,7 +55,8 @@ void Http2Request::OnData(std::string_view bytes) {
   if (finished_) return;
   const size_t size = builder_.request().body.size() + bytes.size();
   if (!session_.PartialFits(held_bytes_, size)) {
-    builder_.Refuse(503, "the requests on this connection are too large together; try again later");
+    builder_.Refuse(
+        503, "the combined size of the requests on this connection is too large; try again later");
   }
   if (!builder_.AddBody(bytes)) return Refuse();
   Hold(size);
@@ -89,7 +90,7 @@ void Http2Request::Refuse() {
 void Http2Request::EndIfStalled(Instant before) {
   if (state_ != State::kReceiving || begun_at_ > before) return;
   if (finished_) return Reset(NGHTTP2_NO_ERROR);
-  builder_.Refuse(408, "the request did not come to its end in time");
+  builder_.Refuse(408, "the request was not completed in time");
   Refuse();
 }
 

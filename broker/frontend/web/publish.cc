@@ -32,7 +32,7 @@ StatusOr<v1::AckLevel> AckOf(std::string_view name) {
     if (kAcks[level] == name) return static_cast<v1::AckLevel>(level);
   }
   return InvalidArgument(
-      fmt::format("ack = \"{}\" is none of none, accepted, stored and replicated", name));
+      fmt::format("ack = \"{}\" is invalid; use none, accepted, stored or replicated", name));
 }
 
 // What becomes of the value of the message's key. The core reads it from a header.
@@ -44,7 +44,7 @@ struct ValueOption {
 constexpr std::array<ValueOption, 3> kValueOptions = {
     {{"if", core::kValueIfHeader, "absent, any or the id of a message"},
      {"add", core::kValueAddHeader, "a whole number"},
-     {"ttl", core::kValueTtlHeader, "a time such as 30s or 5m, up to 3650 days"}}};
+     {"ttl", core::kValueTtlHeader, "a duration such as 30s or 5m, up to 3650 days"}}};
 
 bool IsValid(const v1::Header& header) {
   v1::Publish message;
@@ -97,7 +97,7 @@ StatusOr<v1::Publish> ReadMessage(const Json& json) {
       message.set_payload(text());
     } else if (name == "base64") {
       if (!absl::Base64Unescape(text(), message.mutable_payload())) {
-        return InvalidArgument("base64 does not hold the bytes of a payload");
+        return InvalidArgument("the base64 field is not valid base64");
       }
     } else if (name == "key") {
       message.set_key(text());
@@ -116,10 +116,10 @@ StatusOr<v1::Publish> ReadMessage(const Json& json) {
           std::find_if(kValueOptions.begin(), kValueOptions.end(),
                        [&name = name](const auto& each) { return each.name == name; });
       if (option == kValueOptions.end()) {
-        return InvalidArgument(fmt::format(
-            "a message has no \"{}\"; it has topic, payload or base64, key, if, add, ttl, headers "
-            "and ack",
-            name));
+        return InvalidArgument(
+            fmt::format("unknown message field \"{}\"; the fields are topic, payload or base64, "
+                        "key, if, add, ttl, headers and ack",
+                        name));
       }
       if (Status status = SetValueOption(*option, text(), message); !status.ok()) return status;
     }
@@ -137,8 +137,7 @@ StatusOr<Messages> FromJson(std::string_view body) {
   const Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
   if (json.is_discarded()) {
     return InvalidArgument(
-        "the body is no JSON; name the topic in the address (/publish?topic=...) to publish it as "
-        "it is");
+        "the body is not JSON; to publish it as is, put the topic in the URL (/publish?topic=...)");
   }
   Messages messages{.is_list = json.is_array()};
   for (const Json& each : messages.is_list ? json : Json::array({json})) {
@@ -158,7 +157,7 @@ StatusOr<Messages> Read(const Request& request, const Query& query) {
   const std::string_view type = request.Header("content-type");
   Messages messages;
   if (query.All("topic").size() > 1) {
-    return InvalidArgument("publish takes one topic in the address; send a list as JSON");
+    return InvalidArgument("publish takes one topic in the URL; send a list as JSON");
   }
   if (const auto topic = query.Find("topic")) {
     messages.all.emplace_back();
@@ -169,7 +168,7 @@ StatusOr<Messages> Read(const Request& request, const Query& query) {
     const auto form = Query::Parse(request.body);
     if (!form.ok()) return form.status();
     if (!form->Has("topic")) {
-      return InvalidArgument("name the topic: /publish?topic=..., or topic=... in the form");
+      return InvalidArgument("specify the topic: /publish?topic=..., or topic=... in the form");
     }
     const Status taken =
         form->Check("a form", {}, {"topic", "payload", "key", "if", "add", "ttl", "ack"});

@@ -24,7 +24,7 @@ bool RequestBuilder::Refuse(int status, std::string why) {
 bool RequestBuilder::AddTarget(std::string_view part) {
   if (refusal_) return false;
   if (request_.target.size() + part.size() > kTargetBytesMax) {
-    return Refuse(414, fmt::format("the address is over {} KiB long", kTargetBytesMax >> 10));
+    return Refuse(414, fmt::format("the URL is over {} KiB long", kTargetBytesMax >> 10));
   }
   request_.target += part;
   return true;

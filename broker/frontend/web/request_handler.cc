@@ -27,8 +27,8 @@ void RequestHandler::Begin() {
   }
   if (page_.trust == SenderPage::Trust::kNone) {
     return Answer(Response::Refusal(
-        403,
-        fmt::format("pages of {} may not use this node; add the site to web.origins", page_.site)));
+        403, fmt::format("the origin {} is not allowed on this node; add it to web.origins",
+                         page_.site)));
   }
   if (request_.method == "OPTIONS") {
     return Answer({.status = 204,
@@ -112,10 +112,10 @@ void RequestHandler::Route() {
   const bool publishes = path == "/publish";
   const bool posts = publishes || path == "/pull" || path == "/ack";
   if (!posts && path != "/subscribe" && path != "/fetch") {
-    return Answer(Response::Refusal(
-        404,
-        "there are POST /publish?topic=..., GET /subscribe?topic=..., GET /fetch?topic=..., "
-        "POST /pull?group=... and POST /ack?group=... here"));
+    return Answer(
+        Response::Refusal(404,
+                          "this listener serves POST /publish?topic=..., GET /subscribe?topic=..., "
+                          "GET /fetch?topic=..., POST /pull?group=... and POST /ack?group=..."));
   }
   if (const std::string_view method = posts ? "POST" : "GET"; request_.method != method) {
     Response response = Response::Refusal(405, fmt::format("use {} for {}", method, path));

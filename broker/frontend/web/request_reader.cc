@@ -58,7 +58,7 @@ size_t RequestReader::Read(std::string_view bytes) {
   const http_errno error = HTTP_PARSER_ERRNO(&parser_);
   if (error != HPE_OK && error != HPE_PAUSED) {
     builder_.Refuse(400,
-                    fmt::format("this is no HTTP request ({})", http_errno_description(error)));
+                    fmt::format("this is not an HTTP request ({})", http_errno_description(error)));
   }
   return taken;
 }

@@ -44,8 +44,8 @@ StatusOr<core::ReplayStart> ParseStart(std::string_view text, const core::Broker
     }
   }
   return InvalidArgument(
-      fmt::format("from = \"{}\" is not a start; use now, earliest, state, last:N, offset:N, "
-                  "time:2026-11-25T20:00:00Z or age:15m",
+      fmt::format("from = \"{}\" is not a start position; use now, earliest, state, last:N, "
+                  "offset:N, time:2026-11-25T20:00:00Z or age:15m",
                   text));
 }
 

@@ -66,7 +66,7 @@ StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query
   }
   if (wanted.subscriptions.empty()) {
     return InvalidArgument(
-        "name a topic: /subscribe?topic=..., or several with topic=...&topic=...");
+        "specify a topic: /subscribe?topic=..., or several with topic=...&topic=...");
   }
   if (wanted.subscriptions.size() > kFiltersMax) {
     return InvalidArgument(
@@ -76,7 +76,8 @@ StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query
   if (!wanted.keys.more.empty()) {
     StreamRequest::Subscription& only = wanted.subscriptions.front();
     if (wanted.subscriptions.size() > 1 || only.filter.kind != FilterKind::kLiteral) {
-      return InvalidArgument("key selects messages of one topic; name one, without wildcards");
+      return InvalidArgument(
+          "key selects messages of one topic; specify a single topic without wildcards");
     }
     // Only logs are read by key.
     if (!only.start) only.start.emplace();
@@ -85,7 +86,7 @@ StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query
     const auto* const policy = std::find(kPolicies.begin(), kPolicies.end(), *overflow);
     if (policy == kPolicies.end()) {
       return InvalidArgument(
-          fmt::format("overflow = \"{}\" is none of {}", *overflow, fmt::join(kPolicies, ", ")));
+          fmt::format("overflow = \"{}\" is not one of {}", *overflow, fmt::join(kPolicies, ", ")));
     }
     wanted.overflow = static_cast<core::OverflowPolicy>(policy - kPolicies.begin());
   }

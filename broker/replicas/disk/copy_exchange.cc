@@ -74,7 +74,7 @@ void CopyExchange::CheckTimeouts() {
   const Instant now = options_.clock.Now();
   ticked_ = now;
   if (arriving_ && now - arriving_->came > kGiveUp) {
-    GiveUp(Unavailable("the other node does not answer"));
+    GiveUp(Unavailable("the other node does not respond"));
   } else if (arriving_ && !arriving_->asked) {
     AskIfAllowed();
   } else if (arriving_ && now - *arriving_->asked > kAskAgain) {
@@ -135,14 +135,14 @@ void CopyExchange::TakePiece(GroupId group, std::string_view message) {
   if (Status done = whole ? Finish() : Write(name, piece.rest()); !done.ok()) return GiveUp(done);
   if (!whole) return;
   const Arriving here = *std::exchange(arriving_, std::nullopt);
-  options_.log.Info("got a copy of a group of topics from another node",
+  options_.log.Info("received a shard snapshot from another node",
                     {{"group", here.group}, {"bytes", here.bytes}});
   options_.owner.OnCopy(here.group, here.from, true);
 }
 
 Status CopyExchange::Write(std::string_view name, std::string_view bytes) {
   options_.space.Look();
-  if (options_.space.full()) return Unavailable("the disk has no room for it; free some");
+  if (options_.space.full()) return Unavailable("the disk has no space for it; free some space");
   return store::AppendToFile(
       fmt::format("{}/{}", ArrivingIn(options_.owner.FolderOf(arriving_->group)), name), bytes);
 }
@@ -161,7 +161,7 @@ void CopyExchange::GiveUp(const Status& why) {
   const Arriving gone = *std::exchange(arriving_, std::nullopt);
   std::error_code ignored;
   std::filesystem::remove_all(ArrivingIn(options_.owner.FolderOf(gone.group)), ignored);
-  options_.log.Warn("a copy of a group of topics did not arrive; it will be asked for again",
+  options_.log.Warn("a shard snapshot did not arrive; it will be requested again",
                     {{"group", gone.group}, {"bytes", gone.bytes}, {"why", MessageOf(why)}});
   options_.owner.OnCopy(gone.group, gone.from, false);
 }
@@ -179,7 +179,7 @@ void CopyExchange::Answer(GroupId group, MemberId to, std::string_view message) 
     const StatusOr<std::optional<store::FolderPieces::Piece>> next =
         leaving->files->Next(kPieceBytes);
     if (!next.ok()) {
-      options_.log.Warn("cannot read a copy of a group of topics for another node",
+      options_.log.Warn("cannot read a shard snapshot for another node",
                         {{"group", group}, {"why", MessageOf(next.status())}});
       leaving_.erase(copy);
       return;
@@ -208,7 +208,7 @@ CopyExchange::Leaving* CopyExchange::Find(GroupId group, uint64_t copy, uint64_t
   Status copied = options_.owner.CopyTo(group, made.files->folder());
   if (copied.ok()) copied = made.files->List();
   if (!copied.ok()) {
-    options_.log.Warn("cannot copy a group of topics for another node",
+    options_.log.Warn("cannot create a shard snapshot for another node",
                       {{"group", group}, {"why", MessageOf(copied)}});
     return nullptr;
   }

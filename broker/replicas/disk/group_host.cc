@@ -86,7 +86,7 @@ Status GroupHost::Open() {
   raft_log_ = *std::move(opened);
   if (!Note(kOutdatedNote).empty()) {
     return DataLoss(
-        fmt::format("{} is older than the data that this node had confirmed to other nodes, which "
+        fmt::format("{} is older than the data that this node acknowledged to other nodes, which "
                     "continue without it",
                     directory));
   }
@@ -132,7 +132,7 @@ Status GroupHost::Check(GroupId group, const ReplicaStore& store) {
   const LogIndex begin = stored.runs.front().first;
   if (store.applied() >= begin) return {};
   return DataLoss(
-      fmt::format("a part of the copies in {} is missing: of group {} the first {} entries",
+      fmt::format("the replicas in {} are incomplete: shard {} lacks its first {} log entries",
                   options_.directory, group, begin));
 }
 
@@ -235,7 +235,7 @@ void GroupHost::SetOutdated(GroupId group, std::string_view why) {
   // A leader of tomorrow may have nothing to hold against it.
   SetNote(kOutdatedNote, "yes");
   options_.log.Error(
-      "copies of topics are older than the data that this node had confirmed to other nodes, which "
+      "this node's replicas are older than the data that it acknowledged to other nodes, which "
       "continue without it",
       {{"directory", options_.directory}, {"group", group}, {"why", why}});
 }
@@ -308,7 +308,7 @@ void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
         own.forgotten = own.bytes = 0;
         ForgetLog(group);
         replicas_->Reopen(group, self(), {});
-        options_.log.Info("other nodes now keep a group of topics, and its copy here is deleted",
+        options_.log.Info("a shard has moved to other nodes, and its local replica was deleted",
                           {{"group", group}});
       });
     });
@@ -326,7 +326,7 @@ void GroupHost::ForgetLog(GroupId group, Term term) {
 void GroupHost::Supersede(GroupId group, Copy& copy, Term term) {
   if (copy.store->applied() != 0) {
     options_.log.Warn(
-        "other nodes have recovered a group of topics without this one, which gets a new copy",
+        "other nodes recovered a shard without this node, which will rebuild its replica",
         {{"group", group}});
   }
   copy.superseded = true;
@@ -367,8 +367,9 @@ void GroupHost::Recover(GroupId group, const std::string& node,
     const auto found = copies_.find(group);
     const bool idle = found != copies_.end() && found->second.state == CopyState::kActive &&
                       replicas_->state(group).leader == 0;
-    if (!idle) return done(Unavailable("a group of topics has a leader, or had one until now"));
-    if (full_) return done(ResourceExhausted("the disk with the copies is full; free some space"));
+    if (!idle) return done(Unavailable("a shard has a leader, or had one a moment ago"));
+    if (full_)
+      return done(ResourceExhausted("the disk that holds the replicas is full; free some space"));
     RecoverCopy(group, {.node = node, .id = self()}, done);
   });
 }
@@ -402,7 +403,7 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
       own.state = CopyState::kActive;
       if (!recovered) {
         replicas_->Resume(group);
-        return done(Unavailable("a group of topics had a leader until now"));
+        return done(Unavailable("a shard had a leader a moment ago"));
       }
       own.superseded = false;
       own.unheard = true;

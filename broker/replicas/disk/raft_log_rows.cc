@@ -33,7 +33,7 @@ Status ForEachRow(store::RocksStore& store, rocksdb::ColumnFamilyHandle* family,
     if (!key.starts_with(prefix)) break;
     const std::string_view bytes = store::ViewOf(row->value());
     const auto value = family == store.state() ? store::Unseal(key, bytes) : bytes;
-    if (!value) return DataLoss("a row of a raft log is not what was written");
+    if (!value) return DataLoss("a row of a raft log is corrupt");
     Status visited =
         visit(store::BytesReader(key.substr(prefix.size())), store::BytesReader(*value));
     if (!visited.ok()) return visited;

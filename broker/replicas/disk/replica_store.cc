@@ -90,7 +90,7 @@ StatusOr<ReplicaStore::Opened> ReplicaStore::OpenCopy(const std::string& path,
     const rocksdb::Status got = copy.store->db().Get(rocksdb::ReadOptions(), copy.store->state(),
                                                      store::SliceOf(key), &value);
     if (got.IsNotFound() || (got.ok() && take(value))) return {};
-    return DataLoss(fmt::format("the copy in {} is damaged: its row \"{}\"", path, key));
+    return DataLoss(fmt::format("the replica in {} is damaged: its row \"{}\"", path, key));
   };
   const auto number = [](std::string_view key, uint64_t* out) {
     return [key, out](const std::string& value) {
@@ -163,10 +163,12 @@ bool ReplicaStore::Replace(const std::string& path, MemberId self, bool began, T
         RecoveryOf(arrived->applied_term) < RecoveryOf(term) ||
         !(arrived->members.empty() ? began : Contains(arrived->members, self))) {
       around_.log.Info(
-          "a copy of a group of topics from another node is not needed or cannot be used",
+          "a shard snapshot from another node is not needed or cannot be used",
           {{"path", path},
-           {"why", arrived.ok() ? "it is older than what is here, or without this node"
-                                : MessageOf(arrived.status())}});
+           {"why",
+            arrived.ok()
+                ? "it is older than the local replica, or does not list this node as a member"
+                : MessageOf(arrived.status())}});
       return false;
     }
   }
@@ -186,7 +188,7 @@ bool ReplicaStore::Clear() {
                             store::RocksStore::Size::kOneOfMany);
   }
   if (!made.ok()) {
-    around_.log.Warn("cannot delete a copy of a group of topics that other nodes keep now",
+    around_.log.Warn("cannot delete the replica of a shard that has moved to other nodes",
                      {{"directory", around_.directory}, {"why", MessageOf(made)}});
     return false;
   }
@@ -287,7 +289,7 @@ bool ReplicaStore::Flush() {
                                       ? store_->db().Flush({}, store_->state())
                                       : store_->Flush();
   if (flushed.ok()) return true;
-  around_.log.Warn("cannot write a copy of a group of topics to its tables yet",
+  around_.log.Warn("cannot flush a shard's replica to its tables yet",
                    {{"directory", around_.directory}, {"why", flushed.ToString()}});
   return false;
 }

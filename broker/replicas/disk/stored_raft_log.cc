@@ -70,14 +70,14 @@ StatusOr<std::unique_ptr<StoredRaftLog>> StoredRaftLog::Open(
   if (!format) return DataLoss(fmt::format("{} is damaged: its row \"format\"", directory));
   if (format->version > kFormatWithSegments) {
     return FailedPrecondition(
-        fmt::format("{} was written by a newer release; start that one", directory));
+        fmt::format("{} was written by a newer release; run that release", directory));
   }
   std::unique_ptr<StoredRaftLog> own(new StoredRaftLog(
       directory, *std::move(lock), *std::move(opened), format->store, segment_bytes, log));
   const Status read = format->version == kFormatWithSegments ? own->Replay() : own->Migrate();
   if (!read.ok()) return MustNotVote(directory, read);
   if (Status freed = FreeRaftLogRows(*own->store_); !freed.ok()) {
-    log.Warn("cannot free the room of migrated raft logs yet; the next start tries again",
+    log.Warn("cannot free the space of migrated raft logs yet; the next start tries again",
              {{"directory", directory}, {"why", MessageOf(freed)}});
   }
   own->mark_ = own->records_.mark();
@@ -106,7 +106,7 @@ Status StoredRaftLog::Replay() {
   if (!status.ok()) return status;
   // A checkpoint is synced before its segment is listed.
   if (files_.newest_bytes() == 0) return DataLoss("its newest segment is empty");
-  if (!records_.HasAllEntries()) return DataLoss("entries are missing in its segments");
+  if (!records_.HasAllEntries()) return DataLoss("entries are missing from its segments");
   status = StartSegment();
   return status.ok() ? StoreManifest(store::RocksStore::NewBatch(0)) : status;
 }
@@ -139,7 +139,7 @@ Status StoredRaftLog::CopyRows() {
   if (status.ok()) status = StartSegment();
   if (!status.ok()) return status;
   status = ReadRaftLogRows(*store_, [this](const Change& change) {
-    if (!Add(change)) return DataLoss(fmt::format("the log of group {} has a hole", change.group));
+    if (!Add(change)) return DataLoss(fmt::format("the log of shard {} has a hole", change.group));
     const Status written = files_.Write(/*sync=*/false);
     return written.ok() && is_segment_full() ? StartSegment() : written;
   });
@@ -158,7 +158,7 @@ std::string StoredRaftLog::Note(std::string_view name) {
   if (got.IsNotFound()) return {};
   if (!got.ok()) store::FailStop(log_, "a read", directory_, got.ToString());
   const std::optional<std::string_view> row = store::Unseal(key, value);
-  if (!row) store::FailStop(log_, "a read", directory_, key + " is not what was written");
+  if (!row) store::FailStop(log_, "a read", directory_, key + " is corrupt");
   return std::string(*row);
 }
 

@@ -23,8 +23,8 @@ constexpr Duration kHeld = std::chrono::seconds(2);
 constexpr Duration kOwnerPatience = std::chrono::seconds(3);
 
 std::string SilentText(uint32_t place) {
-  if (!ShardMap::IsHome(place)) return "they do not answer";
-  return "it does not answer; start it with its disk, or, if that is lost, with an empty "
+  if (!ShardMap::IsHome(place)) return "they do not respond";
+  return "it does not respond; start it with its disk or, if the disk is lost, with an empty "
          "node.data_dir";
 }
 
@@ -318,7 +318,8 @@ store::SettingsFor ArrivingLogs::SettingsNow() const {
 
 Status ArrivingLogs::FetchAhead(uint32_t place, uint64_t wanted) {
   const auto log = LogOf(place);
-  if (log == nullptr) return ShardMap::IsHome(place) ? Status() : Unavailable("another node leads");
+  if (log == nullptr)
+    return ShardMap::IsHome(place) ? Status() : Unavailable("another node is the leader");
   for (const uint32_t from : SourcesOf(place)) {
     while (true) {
       peer::v1::LookLeaving question = QuestionFor(*log, place, from, wanted, {});
@@ -358,7 +359,7 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
       GoOnWithout(
           place, from,
           fmt::format(
-              "new messages of topic {} were stored there in the meantime; delete the topic there",
+              "new messages were stored in topic {} there in the meantime; delete the topic there",
               whole.front().name));
       return false;
     }
@@ -366,7 +367,7 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
     if (left == 0) {
       if (moved != 0) {
         lines_.Info(
-            "new settings have moved topics",
+            "moved topics after a settings change",
             {{"from", cluster_.NameOf(from)}, {"to", cluster_.NameOf(place)}, {"topics", moved}});
       }
       return true;
@@ -422,13 +423,14 @@ void ArrivingLogs::GoOnWithout(uint32_t place, uint32_t from, const std::string&
   {
     MutexLock lock(mutex_);
     problem_ = fmt::format(
-        "new settings move topics from {} to {}, but the topics wait because their messages cannot "
-        "be fetched: {}",
+        "a settings change is moving topics from {} to {}, but the topics are paused because their "
+        "messages cannot be fetched: {}",
         source, cluster_.NameOf(place), why);
   }
   if (one.served == Served::kNot) {
-    lines_.Warn("topics with new settings wait until their old messages have arrived",
-                {{"at", source}, {"for", cluster_.NameOf(place)}, {"why", why}});
+    lines_.Warn(
+        "topics with new settings are paused until their existing messages have been transferred",
+        {{"at", source}, {"for", cluster_.NameOf(place)}, {"why", why}});
   }
   Serve(place, Served::kPartly);
 }

@@ -41,9 +41,9 @@ StatusOr<RaftLibrary> Open() {
       !Find(handle, "belfry_raft_enter", library.enter) ||
       !Find(handle, "belfry_raft_limit", library.limit) ||
       !Find(handle, "belfry_raft_seed", library.seed)) {
-    return FailedPrecondition(
-        fmt::format("cannot load what replicated topics need: {}; install the belfry package again",
-                    dlerror()));
+    return FailedPrecondition(fmt::format(
+        "cannot load the library for replicated topics: {}; reinstall the belfry package",
+        dlerror()));
   }
   library.limit(kProcessors, kBytes);
   return library;

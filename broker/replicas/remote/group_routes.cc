@@ -104,7 +104,7 @@ void GroupRoutes::OnDown(std::string_view node_id, Instant now) {
 Status GroupRoutes::OnAnswer(peer::v1::LogsAnswer answer) {
   const uint32_t group = RemoteLog::GroupOf(answer.id());
   if (group == 0 || group >= groups_.size()) {
-    return InvalidArgument("a peer answered for a group that there is not");
+    return InvalidArgument("a peer responded for an unknown shard");
   }
   return groups_[group]->log->requests().OnAnswer(std::move(answer));
 }
@@ -143,12 +143,12 @@ std::vector<std::string> GroupRoutes::Problems(const std::set<uint64_t>& replica
     if (replicas.contains(ShardMap::ReplicasOf(id)) && !group.log->requests().up()) ++waiting;
   }
   if (waiting == 0) return {};
-  return {fmt::format(
-      "{} of the groups that keep copies of topics have no leader that this node reaches. That is "
-      "normal in the first seconds, and while topics move there; if it lasts, a majority of their "
-      "nodes is missing: start them, with the disks that they had; if these are lost, run belfry "
-      "cluster recover",
-      waiting)};
+  return {
+      fmt::format("{} of the shards have no leader that this node can reach. This is normal for a "
+                  "few seconds after a start, and while topics are moving; if it lasts, quorum is "
+                  "lost: start the unavailable nodes with their original disks; if the disks are "
+                  "lost, run belfry cluster recover",
+                  waiting)};
 }
 
 }  // namespace belfry::replicas

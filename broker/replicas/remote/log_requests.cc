@@ -120,7 +120,7 @@ void LogRequests::OnDown(Instant now) {
 Status LogRequests::OnAnswer(std::string_view message) {
   peer::v1::LogsAnswer answer;
   if (!answer.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-    return InvalidArgument("malformed answer of a peer's logs");
+    return InvalidArgument("malformed log response from a peer");
   }
   return OnAnswer(std::move(answer));
 }
@@ -146,7 +146,8 @@ Status LogRequests::OnAnswer(peer::v1::LogsAnswer answer) {
   if (answer.listing().more()) {
     const LogRequest& request = found->second.request;
     if (request.kind != LogRequest::Kind::kList) {
-      return InvalidArgument("a peer's logs answered in parts what has one answer");
+      return InvalidArgument(
+          "a peer sent a multi-part log response where a single response was expected");
     }
     request.done(answer);
   } else {

@@ -28,7 +28,7 @@ void SetRemoved(const core::ReplayTopic& topic, peer::v1::LogRemoved& out) {
   out.set_since(removed.since);
 }
 
-Status Malformed() { return InvalidArgument("malformed request of a peer to the logs"); }
+Status Malformed() { return InvalidArgument("malformed log request from a peer"); }
 
 }  // namespace
 

@@ -285,7 +285,7 @@ void RemoteLog::Delete(std::string_view topic, std::function<void(Status)> done)
   const auto ended = [](ErrorCode error) {
     if (error == ErrorCode::kUnsupported) {
       return FailedPrecondition(
-          "the node that keeps the topic's log runs an older release; upgrade it first");
+          "the node that stores the topic's log runs an older release; upgrade it first");
     }
     return error == ErrorCode::kNone ? Status() : Unavailable(std::string(ErrorCodeText(error)));
   };

@@ -248,7 +248,7 @@ bool SharedLogs::Answers(std::string_view node_id) const {
 Status SharedLogs::OnAnswer(std::string_view node_id, std::string_view message) {
   peer::v1::LogsAnswer answer;
   if (!answer.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-    return InvalidArgument("malformed answer of a peer's logs");
+    return InvalidArgument("malformed log response from a peer");
   }
   return OnAnswer(node_id, std::move(answer));
 }
@@ -260,7 +260,7 @@ void SharedLogs::OnAnswer(peer::v1::LogsAnswer answer) {
 Status SharedLogs::OnAnswer(std::string_view node_id, peer::v1::LogsAnswer answer) {
   if (RemoteLog::GroupOf(answer.id()) != 0) return groups_.OnAnswer(std::move(answer));
   RemoteLog* const other = node_id == options_.node_id ? here_.get() : FindOther(node_id);
-  if (other == nullptr) return InvalidArgument("a node that keeps no logs answered for them");
+  if (other == nullptr) return InvalidArgument("log response from a node that stores no logs");
   return other->requests().OnAnswer(std::move(answer));
 }
 

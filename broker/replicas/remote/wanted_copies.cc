@@ -90,9 +90,10 @@ std::optional<std::string> OneAlone(const store::TopicRules& rules) {
 
 Status EnoughNodes(uint64_t replicas, size_t nodes) {
   if (nodes >= replicas) return {};
-  return FailedPrecondition(fmt::format(
-      "{} copies need as many nodes, but only {} keep{} any; first add others (belfry cluster add)",
-      replicas, nodes, nodes == 1 ? "s" : ""));
+  return FailedPrecondition(
+      fmt::format("{} replicas need as many nodes, but only {} store{} replay topics; add nodes "
+                  "first (belfry cluster add)",
+                  replicas, nodes, nodes == 1 ? "s" : ""));
 }
 
 std::shared_ptr<const WantedCopies> CopyRules::Of(const Rules& rules) {

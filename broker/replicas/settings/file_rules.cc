@@ -57,7 +57,7 @@ bool FileRules::due() const {
 void FileRules::OnMade(const Status& status) {
   again_at_ = node_.clock.Now() + kTryAgain;
   refusal_ = MessageOf(status);
-  if (status.ok()) node_.log.Info("the [[topics]] in the files of all nodes are now in force");
+  if (status.ok()) node_.log.Info("the [[topics]] in the files of all nodes are now in effect");
 }
 
 bool FileRules::soon() const {
@@ -66,7 +66,7 @@ bool FileRules::soon() const {
 
 std::string FileRules::problem() const {
   if (settings_.file_holds()) return "";
-  constexpr std::string_view kWaits = "the [[topics]] in this node's file are not in force yet";
+  constexpr std::string_view kWaits = "the [[topics]] in this node's file are not in effect yet";
   if (!refusal_.empty()) return fmt::format("{}: {}", kWaits, refusal_);
   std::vector<std::string> others = nodes_.missing(/*moves_logs=*/false);
   for (const auto& [node_id, member] : nodes_.members()) {
@@ -75,17 +75,17 @@ std::string FileRules::problem() const {
   }
   if (settings_.forming() && !others.empty()) {
     return fmt::format(
-        "publishes to topics on disk wait until all nodes that are to keep copies have been there "
-        "once; missing: {}. If one will not come, start another node and run belfry cluster add "
-        "with its id, then belfry cluster remove {}",
+        "publishes to persistent topics wait until all nodes that will store replicas have joined "
+        "for the first time; missing: {}. If a node will never join, start another node, run "
+        "belfry cluster add with its id, then run belfry cluster remove {}",
         fmt::join(others, ", "), others.front());
   }
   if (others.empty() && First() == node_.node_id) {
-    return fmt::format("{}: this node is about to put them in force", kWaits);
+    return fmt::format("{}: this node is about to apply them", kWaits);
   }
   if (others.empty()) return fmt::format("{}; /readyz of node {} says why", kWaits, First());
-  return fmt::format("{}: they wait until all nodes have the same; missing: {}", kWaits,
-                     fmt::join(others, ", "));
+  return fmt::format("{}: they take effect once all nodes have the same tables; missing: {}",
+                     kWaits, fmt::join(others, ", "));
 }
 
 }  // namespace belfry::replicas

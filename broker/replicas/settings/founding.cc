@@ -49,8 +49,8 @@ Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::Seed
     if (lists.size() == 1) return {.missing = "the settings of the other nodes"};
     std::vector<std::string> clusters;
     for (const Nodes& homes : lists) clusters.push_back(fmt::format("{}", fmt::join(homes, ", ")));
-    return {.missing = fmt::format("a single cluster: cluster.seeds lead to several, in which "
-                                   "these nodes keep topics: {}",
+    return {.missing = fmt::format("a single cluster: cluster.seeds leads to several clusters, "
+                                   "which store topics on these nodes: {}",
                                    fmt::join(clusters, " / "))};
   }
   Founders found;
@@ -79,19 +79,20 @@ Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::Seed
     }
     if (here.empty()) missing.push_back(fmt::format("the node at {}", seed));
     if (here.size() > 1) {
-      missing.push_back(fmt::format("one node at {}, which stands for {}", seed, here.size()));
+      missing.push_back(
+          fmt::format("a single node at {}, which resolves to {} nodes", seed, here.size()));
     }
     nodes.insert(here.begin(), here.end());
   }
   found.there.assign(nodes.begin(), nodes.end());
   if (!others_with_logs.empty()) {
-    found.missing = fmt::format("node {}, which has messages already, to begin the cluster",
+    found.missing = fmt::format("node {}, which already has messages, to bootstrap the cluster",
                                 others_with_logs.front());
     found.soon = others_with_logs.size() == 1 && !membership.service().has_logs();
     if (membership.service().has_logs()) {
       found.missing = fmt::format(
-          "a decision: this node and {} both have messages, and only one "
-          "node of a new cluster can; back up and empty the others",
+          "a decision: this node and {} both have messages, but only one node of a new cluster "
+          "may; back up and empty the others",
           fmt::join(others_with_logs, ", "));
     }
     return found;
@@ -100,17 +101,17 @@ Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::Seed
     // Others may just be about to say that they are of a cluster.
     if (mesh.ready()) found.nodes = {self};
     found.soon = true;
-    found.missing = "an answer of the other nodes";
+    found.missing = "a response from the other nodes";
     return found;
   }
   if (seeds.size() == 1) {
     found.missing =
-        "their names, because cluster.seeds has a single address; name all that are to keep "
-        "topics at once (belfry cluster add a b c)";
+        "the node names, because cluster.seeds has a single address; add all nodes that will store "
+        "topics in one command (belfry cluster add a b c)";
     return found;
   }
   if (missing.empty() && nodes.size() != seeds.size()) {
-    missing.push_back("another node for each of cluster.seeds");
+    missing.push_back("a separate node for each address in cluster.seeds");
   }
   found.missing = fmt::format("{}", fmt::join(missing, ", "));
   if (missing.empty()) found.nodes = found.there;
@@ -140,7 +141,7 @@ void Founding::Found(const std::vector<std::string>& homes) {
   if (std::exchange(deciding_, true)) return;
   settings_.Found(homes, [this, homes] {
     deciding_ = false;
-    node_.log.Info("the nodes that keep topics with replay are decided",
+    node_.log.Info("cluster bootstrapped: these nodes store replay topics",
                    {{"nodes", fmt::format("{}", fmt::join(homes, ", "))}});
   });
 }
@@ -152,8 +153,8 @@ Status Founding::FoundWith(std::set<std::string> homes) {
   }
   if (2 * founders_.there.size() < seeds_.size()) {
     return Unavailable(fmt::format(
-        "node {} reaches fewer than half of cluster.seeds, which may be a cluster already; repair "
-        "the links (see belfry cluster), or take nodes that are lost out of cluster.seeds",
+        "node {} reaches fewer than half of cluster.seeds, and the others may already form a "
+        "cluster; fix the links (see belfry cluster), or remove lost nodes from cluster.seeds",
         node_.node_id));
   }
   // The seeds are founders as well. One name may stand for nodes that are to keep nothing.

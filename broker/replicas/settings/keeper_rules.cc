@@ -20,7 +20,7 @@ bool Has(const std::vector<std::string>& nodes, const std::string& node_id) {
 // How many copies topics get for which nobody has said a number.
 Rules WithCopies(uint64_t copies, const SettingsExchange& settings, const FileRules& files) {
   if (copies != 1 && copies != 3 && copies != 5) {
-    return InvalidArgument(fmt::format("topics can have 1, 3 or 5 copies, not {}", copies));
+    return InvalidArgument(fmt::format("the replication factor must be 1, 3 or 5, not {}", copies));
   }
   if (Status enough = EnoughNodes(copies, settings.nodes().size()); !enough.ok()) return enough;
   if (settings.forming()) return FailedPrecondition(files.problem());
@@ -37,15 +37,15 @@ Status MayRemove(const std::string& node_id, size_t left, const SettingsExchange
   for (const uint64_t replicas : WantedBy(*rules).replicas) {
     if (left >= replicas) continue;
     return FailedPrecondition(
-        fmt::format("topics have {} copies, and only {} nodes would be left to keep them; first "
-                    "add another node (belfry cluster add)",
+        fmt::format("topics have {} replicas, and only {} nodes would be left to store them; add "
+                    "another node first (belfry cluster add)",
                     replicas, left));
   }
   const auto alone = OneAlone(*rules);
   if (!Has(settings.homes(), node_id) || !alone) return {};
   return FailedPrecondition(
-      fmt::format("{} may have the only copy of topics, because {} has one copy; first give it "
-                  "three (belfry topic set '{}' --replicas 3)",
+      fmt::format("{} may have the only replica of topics, because {} has a replication factor of "
+                  "1; raise it to 3 first (belfry topic set '{}' --replicas 3)",
                   node_id, *alone, *alone));
 }
 

@@ -61,8 +61,8 @@ Status Participants::MustBePresent(const std::string& node_id) const {
                            member->second.service.settings() != 0);
   if (is_present) return {};
   return Unavailable(
-      fmt::format("no link to a node {}: start it with the same [cluster] as the others, and wait "
-                  "until belfry cluster shows it as up",
+      fmt::format("no link to node {}: start it with the same [cluster] as the other nodes, and "
+                  "wait until belfry cluster shows it as up",
                   node_id));
 }
 

@@ -26,7 +26,7 @@ constexpr Duration kTopicPatience = std::chrono::seconds(3);
 constexpr Duration kNodesPatience = std::chrono::seconds(20);
 
 constexpr std::string_view kDeletes = "this deletes ";
-constexpr char kFounding[] = "the first nodes to say who keeps topics";
+constexpr char kFounding[] = "the seed nodes to bootstrap the cluster";
 constexpr char kStopping[] = "this node is stopping";
 
 // Of a refusal by TopicCatalog, what would go.
@@ -243,7 +243,7 @@ void SettingsChanges::Begin(const Pointer& change) {
     }
     *change->what.mutable_change() = WithCopies(change->topic, *node_.topics.rules());
   } else if (AnyOther(change, changes_rules)) {
-    return Wait(change, Unavailable("another change of nodes is in progress; try again"));
+    return Wait(change, Unavailable("another membership change is in progress; try again"));
   } else if (change->kind == Kind::kFile) {
     *change->what.mutable_rules() = SharedRulesOf(settings_.File());
   } else {
@@ -257,19 +257,19 @@ void SettingsChanges::Begin(const Pointer& change) {
 }
 
 Status SettingsChanges::Found(const SettingChange& change) {
-  const Status undecided = Unavailable("the nodes that keep topics are not decided yet");
+  const Status undecided = Unavailable("the cluster has not been bootstrapped yet");
   if (change.kind == Kind::kTopic) {
     // These may be the first settings of a cluster whose topics were all live.
     if (founding_.possible()) {
       founding_.Found();
       return undecided;
     }
-    return FailedPrecondition(fmt::format("no node keeps topics with replay yet; missing: {}",
-                                          founding_.founders().missing));
+    return FailedPrecondition(
+        fmt::format("no node stores replay topics yet; missing: {}", founding_.founders().missing));
   }
   if (!change.nodes.has_add()) {
     return FailedPrecondition(
-        "no node keeps topics with replay yet; first say which do (belfry cluster add)");
+        "no node stores replay topics yet; choose the nodes first (belfry cluster add)");
   }
   const std::set<std::string> homes = AddedBy(change.nodes);
   for (const std::string& node_id : homes) {
@@ -283,12 +283,12 @@ Status SettingsChanges::IsUpToDate() const {
   // Before it has joined, it would lose the change to the settings of the cluster.
   if (!mesh_->ready() || settings_.rules_version() == 0) {
     return Unavailable(
-        "this node has not joined its cluster yet; belfry wait says what it waits for");
+        "this node has not joined its cluster yet; belfry wait shows what it is waiting for");
   }
   if (settings_.Others(/*ahead=*/true).empty()) return {};
   return Unavailable(
-      "this node does not have the settings of the other nodes yet; see its /readyz, or ask "
-      "another node");
+      "this node has not received the cluster's settings yet; see its /readyz, or use another "
+      "node");
 }
 
 void SettingsChanges::Forward(const Pointer& change) {
@@ -306,10 +306,11 @@ void SettingsChanges::Forward(const Pointer& change) {
   mesh_->Look(coordinator, std::move(question),
               [this, coordinator, change](const peer::v1::LookAnswer* answer) {
                 if (answer == nullptr) {
-                  return Finish(change, FailedPrecondition(fmt::format(
-                                            "node {}, which makes such changes, did not answer; "
-                                            "check whether the change was made, and try again",
-                                            coordinator)));
+                  return Finish(change,
+                                FailedPrecondition(fmt::format(
+                                    "node {}, which coordinates these changes, did not respond; "
+                                    "check whether the change was made, and try again",
+                                    coordinator)));
                 }
                 const Status made = cluster::StatusOf(*answer);
                 if (!made.ok()) return Finish(change, made);
@@ -333,8 +334,7 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
     const std::string lacks = nodes_.FirstWithout([](const auto& node) { return node.values(); });
     if (!lacks.empty()) {
       return FailedPrecondition(fmt::format(
-          "node {} runs an older version, which does not keep values of keys; upgrade it, then try "
-          "again",
+          "node {} runs an older version, which has no key-value store; upgrade it, then try again",
           lacks));
     }
   }
@@ -344,8 +344,8 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
         nodes_.FirstWithout([](const auto& node) { return node.arrivals() != 0; });
     if (!keeps.empty()) {
       return FailedPrecondition(
-          fmt::format("node {} cannot hand over topics with copies: it runs an older version, or "
-                      "has no copies itself (see its /readyz)",
+          fmt::format("node {} cannot hand over replicated topics: it runs an older version, or "
+                      "has no replicas itself (see its /readyz)",
                       keeps));
     }
   }
@@ -367,8 +367,8 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
   if (!change.awaits_moves || logs_.settled()) return {};
   if (!moves) return AwaitsNodes("nothing was changed");
   return Unavailable(
-      "groups of nodes that keep copies of topics have no leader, or still receive topics from an "
-      "earlier change; see belfry cluster, and try again");
+      "some shards have no leader, or are still receiving topics from an earlier change; see "
+      "belfry cluster, and try again");
 }
 
 v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
@@ -412,10 +412,10 @@ bool SettingsChanges::ComesBeforeCopies(const v1::SetTopicRequest& request) cons
 Status SettingsChanges::AwaitsNodes(std::string_view so_far) const {
   const std::vector<std::string> missing = nodes_.missing(/*moves_logs=*/true);
   if (missing.empty()) return {};
-  return FailedPrecondition(fmt::format(
-      "{}, and some topics have not moved yet: node {} is away and may have the only copy of their "
-      "messages; bring it back with its disk",
-      so_far, fmt::join(missing, ", ")));
+  return FailedPrecondition(
+      fmt::format("{}, and some topics have not moved yet: node {} is unavailable and may have the "
+                  "only replica of their messages; bring it back with its disk",
+                  so_far, fmt::join(missing, ", ")));
 }
 
 // ---- what all nodes say
@@ -435,7 +435,7 @@ void SettingsChanges::Ask(const Pointer& change, State state) {
     mesh_->Look(
         node_id, question, [this, change, node_id, prepares](const peer::v1::LookAnswer* answer) {
           if (answer == nullptr) {
-            const std::string why = fmt::format("node {} did not answer; try again", node_id);
+            const std::string why = fmt::format("node {} did not respond; try again", node_id);
             return OnAnswer(change, prepares ? Unavailable(why) : FailedPrecondition(why));
           }
           const Status status = cluster::StatusOf(*answer);
@@ -575,9 +575,9 @@ bool SettingsChanges::MayCopy(const Pointer& change) {
   const std::vector<std::string> missing = nodes_.missing(/*moves_logs=*/true);
   if (!stopped_ && missing.empty()) return true;
   Finish(change,
-         FailedPrecondition(fmt::format(
-             "nothing was changed, because {} was missing while logs were copied; try again",
-             stopped_ ? "this node" : "node " + missing.front())));
+         FailedPrecondition(fmt::format("nothing was changed, because {} became unavailable while "
+                                        "logs were being copied; try again",
+                                        stopped_ ? "this node" : "node " + missing.front())));
   return false;
 }
 
@@ -673,22 +673,21 @@ std::string SettingsChanges::waiting_for() const {
   const std::vector<std::string> ahead = settings_.Others(/*ahead=*/true);
   if (!ahead.empty()) {
     const std::string why = settings_.problem();
-    return !why.empty() ? why
-                        : fmt::format("the settings of topics that node {} has", ahead.front());
+    return !why.empty() ? why : fmt::format("the topic settings from node {}", ahead.front());
   }
   const Founders& founders = founding_.founders();
   if (!founding_.done() && founders.soon) {
     return founders.missing.empty() ? kFounding : founders.missing;
   }
-  return file_.soon() ? "the [[topics]] of its file, which all nodes have, to take effect" : "";
+  return file_.soon() ? "the [[topics]] in its file, which all nodes have, to take effect" : "";
 }
 
 std::string SettingsChanges::file_problem() const {
   if (founding_.done()) return file_.problem();
   if (!node_.topics.any_replay()) return "";
   return fmt::format(
-      "topics with replay take no messages until all nodes in cluster.seeds have been there "
-      "together once; missing: {}",
+      "replay topics reject publishes until all nodes in cluster.seeds have been up together once; "
+      "missing: {}",
       founding_.founders().missing);
 }
 

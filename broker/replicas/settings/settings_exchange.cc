@@ -53,8 +53,8 @@ Status CheckHomes(const store::TopicRules& rules, const std::vector<std::string>
     if (std::find(keepers.begin(), keepers.end(), first) != keepers.end()) continue;
     if (!OneAlone(rules)) break;
     return FailedPrecondition(
-        fmt::format("node {} was removed, and would keep some of the topics with a single copy; "
-                    "first add it again (belfry cluster add {})",
+        fmt::format("node {} was removed, but would store some of the topics that have a single "
+                    "replica; add it again first (belfry cluster add {})",
                     first, first));
   }
   return {};
@@ -151,18 +151,18 @@ Status SettingsExchange::CheckOwners(const std::vector<std::string>& homes) cons
   if (strangers == 0) return {};
   if (!owners.Has(options_.node_id) && nodes.size() == 1) {
     return FailedPrecondition(
-        fmt::format("{} has the only copy of {} topics of node {} (for instance {}), and this node "
-                    "is {}. If it was {} before, set node.id = \"{}\" again. If not, start it with "
-                    "an empty node.data_dir",
+        fmt::format("{} has the only replica of {} topics of node {} (for example {}), but this "
+                    "node is {}. If it used to be {}, set node.id = \"{}\" again. Otherwise, start "
+                    "it with an empty node.data_dir",
                     options_.data_dir, strangers, *nodes.begin(), example, options_.node_id,
                     *nodes.begin(), *nodes.begin()));
   }
-  return FailedPrecondition(fmt::format(
-      "{} has messages of topics that other nodes of the cluster keep ({}, for instance {} of node "
-      "{}). Only one node of a new cluster can have messages. Back them up (start this node "
-      "without [cluster], on other ports, and run belfry backup), then start it with an empty "
-      "node.data_dir",
-      options_.data_dir, strangers, example, owners.OwnerOf(example)));
+  return FailedPrecondition(
+      fmt::format("{} has messages of topics that belong to other nodes of the cluster ({} in all, "
+                  "for example {} of node {}). Only one node of a new cluster may have messages. "
+                  "Back them up (start this node without [cluster], on other ports, and run belfry "
+                  "backup), then start it with an empty node.data_dir",
+                  options_.data_dir, strangers, example, owners.OwnerOf(example)));
 }
 
 std::vector<std::string> SettingsExchange::nodes() const {
@@ -336,9 +336,9 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
       Save();
       if (!restored.empty()) {
         options_.log.Warn(
-            "a removal of nodes is undone, because topics got a number of copies that needs them "
-            "while the cluster was split; add another node or change that number, then remove them "
-            "again",
+            "a removal of nodes was undone: while the cluster was partitioned, topics were given a "
+            "replication factor that needs those nodes; add another node or lower the replication "
+            "factor, then remove them again",
             {{"nodes", fmt::format("{}", fmt::join(restored, ", "))}});
       }
     } else {
@@ -422,14 +422,14 @@ Status SettingsExchange::CheckCopies(const store::TopicRules& next, bool delete_
   if (joins && options_.topics.disk() != nullptr) options_.topics.disk()->ForEach(check);
   if (example.empty() && messages != 0) {
     return Aborted(
-        fmt::format("this deletes {} message{} with copies, for instance of topic {}; set "
+        fmt::format("this deletes {} replicated message{}, for example in topic {}; set "
                     "delete_messages to allow it",
                     messages, messages == 1 ? "" : "s", ends));
   }
   if (example.empty()) return {};
   return FailedPrecondition(
-      fmt::format("topic {} has messages here, and copies in the cluster that this node joins; "
-                  "first delete it here (belfry topic delete)",
+      fmt::format("topic {} has messages on this node and replicas in the cluster that it is "
+                  "joining; delete it on this node first (belfry topic delete)",
                   example));
 }
 
@@ -502,7 +502,7 @@ void SettingsExchange::Save() {
     written =
         store::ReplaceFile(config::KeptNodeIdPath(options_.data_dir), options_.node_id + "\n");
   }
-  SetProblem(written.ok() ? "" : fmt::format("settings of topics: {}", MessageOf(written)));
+  SetProblem(written.ok() ? "" : fmt::format("topic settings: {}", MessageOf(written)));
 }
 
 bool SettingsExchange::KeepsId() const {

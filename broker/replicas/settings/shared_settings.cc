@@ -90,8 +90,8 @@ StatusOr<SharedSettings> SharedSettings::Read(const std::string& path) {
                      message.ParseFromString(std::string(rest.substr(head)));
   if (!whole) {
     return DataLoss(
-        fmt::format("{} is damaged, or of a newer version of belfryd: move it away, and the node "
-                    "gets the settings of topics from the other nodes",
+        fmt::format("{} is damaged, or was written by a newer belfryd: move it aside, and the node "
+                    "fetches the topic settings from the other nodes",
                     path));
   }
   read.Take(message);

@@ -136,7 +136,7 @@ test("the view of a topic counts its values", async () => {
   const view = await open();
   await view.locator("#topics input").fill("rooms.1");
   await view.locator("#topics input").press("Enter");
-  await see(line(view, "Values").filter({ hasText: "1 of up to 10 keys" }));
+  await see(line(view, "Entries").filter({ hasText: "1 of up to 10 keys" }));
   await view.close();
 });
 
@@ -181,8 +181,8 @@ test("it asks this node alone, and nothing of it fails", () => {
 
 test("when the broker has gone the page says so, and goes on when it is back", async () => {
   assert.equal(await broker.end(), 0);
-  await see(page.locator("#notices", { hasText: "has not answered" }));
-  await see(page.locator("#state", { hasText: "no answer" }));
+  await see(page.locator("#notices", { hasText: "has not responded" }));
+  await see(page.locator("#state", { hasText: "no response" }));
   assert.equal(await row("topics", TOPIC).isVisible(), true, "what was seen last stays");
   broker = await stage.startBroker(0, ["node.id=town-1", `listen.http=${new URL(url).host}`]);
   await see(page.locator("#state", { hasText: /^ready$/ }));
@@ -210,8 +210,8 @@ test("the page of any node shows the topics and sessions of all", async () => {
   await see(shown("topics", "town.square").filter({ hasText: "320" }));
   await see(shown("nodes", "south").filter({ hasText: "up" }));
   // What is of one node says so.
-  await see(here.locator("#own h2", { hasText: "Node north" }).filter({ hasText: "this node alone" }));
-  await see(here.locator("#sums .figure", { hasText: "of 2 nodes" }));
+  await see(here.locator("#own h2", { hasText: "Node north" }).filter({ hasText: "this node only" }));
+  await see(here.locator("#sums .figure", { hasText: "across 2 nodes" }));
   await here.setViewportSize({ width: 360, height: 700 });
   const tops = await here.evaluate(() =>
     ["notices", "topics", "replay", "nodes", "own"].map((id) => document.getElementById(id).getBoundingClientRect().top));
@@ -231,7 +231,7 @@ test("the page of any node shows the topics and sessions of all", async () => {
 
   await south.kill();
   await here.goBack();
-  await see(here.locator("#notices", { hasText: "The topics and sessions of node south are missing" }));
+  await see(here.locator("#notices", { hasText: "The topics and sessions of node south are not shown" }));
   await see(shown("topics", "town.square").filter({ hasText: "20" }));
   await here.close();
 });

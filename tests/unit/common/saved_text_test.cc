@@ -43,7 +43,7 @@ TEST(SavedText, SaysWhatItCannotRead) {
                                     "\xFF\xFE\x3D\xD8"
                                     "a\0"s,
                                     "\xFF\xFE\x00\xDE\x3D\xD8"s}) {
-    EXPECT_EQ(Decoded(broken), "! begins as UTF-16, and goes on otherwise; save it as UTF-8");
+    EXPECT_EQ(Decoded(broken), "! starts as UTF-16 but is not valid UTF-16; save it as UTF-8");
   }
 }
 

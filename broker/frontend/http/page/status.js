@@ -93,7 +93,7 @@ class Table {
     this.table.hidden = all.length === 0;
     this.section.querySelector(".empty").hidden = all.length !== 0;
     this.more.hidden = all.length <= ROWS_AT_FIRST;
-    setText(this.more, this.whole ? "show fewer" : `show ${all.length}`);
+    setText(this.more, this.whole ? "show fewer" : `show all ${all.length}`);
     setText(this.section.querySelector("h2 small"),
             [rows.length < total ? `${rows.length} of ${this.atMost ? "up to " : ""}${count(total)}` : "", this.remark]
               .filter(Boolean).join(", "));
@@ -206,18 +206,18 @@ const perS = (n) => `${rate(n)} /s`;
 const figures = {
   in: new Graph("Messages in", " /s", perS),
   out: new Graph("Deliveries", " /s", perS),
-  lost: new Graph("Lost", " /s", perS),
+  lost: new Graph("Messages lost", " /s", perS),
   memory: new Graph("Memory", "", bytes, 1024),
   sessions: new Figure("Sessions"),
   cpu: new Figure("CPU", " %"),
   store: new Figure("Store"),
-  holders: new Figure("Holders"),
+  holders: new Figure("Ephemeral key holders"),
 };
 const sums = {
   in: new Figure("Messages in", " /s", "sums"),
   out: new Figure("Deliveries", " /s", "sums"),
   sessions: new Figure("Sessions", "", "sums"),
-  copies: new Figure("Copies of topics", "", "sums"),
+  copies: new Figure("Replicas", "", "sums"),
 };
 
 const topicName = { label: "Topic", kind: "name", show: (t) => visible(t.topic), link: (t) => addressOf("topic", t.topic) };
@@ -226,16 +226,16 @@ const topics = new Table("topics", [
   { label: "Rate", show: (t) => `${rate(t.messages_in_per_s)} /s` },
   { label: "Messages", show: (t) => count(t.messages_in) },
   { label: "Subscribers", show: (t) => count(t.subscribers) },
-  { label: "Last", kind: "quiet", show: (t) => (t.ago_ms < 3000 ? "now" : `${age(t.ago_ms)} ago`) },
+  { label: "Last publish", kind: "quiet", show: (t) => (t.ago_ms < 3000 ? "now" : `${age(t.ago_ms)} ago`) },
 ]);
 
 const replay = new Table("replay", [
   topicName,
-  { label: "Oldest", kind: "offset", show: (t) => count(t.log.floor) },
-  { label: "Next", kind: "offset", show: (t) => count(t.log.head) },
+  { label: "First offset", kind: "offset", show: (t) => count(t.log.floor) },
+  { label: "Next offset", kind: "offset", show: (t) => count(t.log.head) },
   { label: "Size", show: (t) => bytes(t.log.bytes) },
-  { label: "Copies", kind: "node", show: (t) => count(Math.max(1, t.settings.replicas)) },
-  { label: "Log ID", kind: "code", show: (t) => t.log.epoch },
+  { label: "Replicas", kind: "node", show: (t) => count(Math.max(1, t.settings.replicas)) },
+  { label: "Epoch", kind: "code", show: (t) => t.log.epoch },
   { label: "Readers", show: (t) => count(t.log.readers) },
   {
     label: "Slowest reader",
@@ -253,13 +253,13 @@ const groups = new Table("groups", [
   { label: "Node", kind: "text node", show: (g) => visible(g.node_id) },
   { label: "Workers", show: (g) => count(g.workers_total) },
   { label: "Lag", show: (g) => count(g.lag) },
-  { label: "Oldest", show: (g) => (g.lag === 0 ? "–" : age(g.oldest_ms)), tone: (g) => (g.oldest_ms > 60_000 ? "warn" : "") },
-  { label: "Open", show: (g) => count(g.open) },
+  { label: "Oldest unacked", show: (g) => (g.lag === 0 ? "–" : age(g.oldest_ms)), tone: (g) => (g.oldest_ms > 60_000 ? "warn" : "") },
+  { label: "In flight", show: (g) => count(g.open) },
   { label: "Dead letters", show: (g) => count(g.dead), tone: () => "warn" },
   { label: "Problem", kind: "text", show: (g) => visible(g.problem) || "–", tone: () => "warn" },
 ]);
 
-const stateOf = (s) => (s.state === "SESSION_STATE_PARKED" ? "waiting for its client" : "connected") + (s.slow ? ", slow" : "");
+const stateOf = (s) => (s.state === "SESSION_STATE_PARKED" ? "awaiting reconnect" : "connected") + (s.slow ? ", slow" : "");
 const sessions = new Table("sessions", [
   { label: "Client", kind: "name", show: (s) => visible(s.client_id), link: (s) => addressOf("session", s.session_id) },
   { label: "Node", kind: "text node", show: (s) => visible(s.node_id) },
@@ -272,7 +272,7 @@ const sessions = new Table("sessions", [
   },
   { label: "Subscriptions", show: (s) => count(s.subscriptions) },
   { label: "Queued", show: (s) => count(s.queued_messages) },
-  { label: "Size", show: (s) => bytes(s.queued_bytes) },
+  { label: "Queue size", show: (s) => bytes(s.queued_bytes) },
   { label: "Oldest", show: (s) => (s.queued_messages > 0 ? age(s.oldest_ms) : "–") },
   { label: "Lost", show: (s) => count(s.dropped), tone: (s) => (s.dropped > 0 ? "warn" : "") },
 ]);
@@ -292,7 +292,7 @@ const nodes = new Table("nodes", [
   { label: "Sessions", show: (n) => ofLink(n.status, (s) => count(s.sessions)) },
   { label: "Memory", show: (n) => ofLink(n.status, (s) => bytes(s.memory_used)) },
   {
-    label: "Copies",
+    label: "Shards in sync",
     show: ({ copies }) => ofLink(copies, ({ whole, groups }) => (whole < groups ? `${whole} of ${groups}` : count(groups))),
     tone: ({ copies }) => (copies?.whole < copies?.groups ? "warn" : ""),
   },
@@ -322,13 +322,13 @@ function showNode(status, before) {
 
   const { history } = status;
   const draw = (graph, values) => graph.draw(history.uptime_ms, values, node.uptime_ms, status.time_unix_ms);
-  figures.in.show(rate(node.messages_in_per_s), `${count(node.messages_in)} since the start`);
+  figures.in.show(rate(node.messages_in_per_s), `${count(node.messages_in)} since startup`);
   draw(figures.in, history.messages_in_per_s);
-  figures.out.show(rate(node.deliveries_out_per_s), `${count(node.deliveries_out)} since the start`);
+  figures.out.show(rate(node.deliveries_out_per_s), `${count(node.deliveries_out)} since startup`);
   draw(figures.out, history.deliveries_out_per_s);
   const lost = history.dropped_per_s.at(-1) ?? 0;
   const gaps = node.dropped > 0 ? `, reported in ${plural(node.gaps_out, "gap")}` : "";
-  figures.lost.show(rate(lost), `${count(node.dropped)} since the start${gaps}`, lost > 0 ? "warn" : "");
+  figures.lost.show(rate(lost), `${count(node.dropped)} since startup${gaps}`, lost > 0 ? "warn" : "");
   draw(figures.lost, history.dropped_per_s);
 
   const limit = node.memory_limit;
@@ -337,17 +337,17 @@ function showNode(status, before) {
   figures.memory.show(bytes(node.memory_used), limit > 0 ? `of ${bytes(limit)}` : "no limit", full ? "warn" : "");
   draw(figures.memory, history.memory_used);
 
-  const parked = node.sessions_parked > 0 ? `, ${count(node.sessions_parked)} waiting for their client` : "";
+  const parked = node.sessions_parked > 0 ? `, ${count(node.sessions_parked)} awaiting reconnect` : "";
   figures.sessions.show(count(node.sessions), plural(node.subscriptions, "subscription") + parked);
-  figures.cpu.show(whole.format(perSecond(status, before, (n) => n.cpu_us) / 1e4), `of one core, ${plural(node.reactors, "reactor")}`);
+  figures.cpu.show(whole.format(perSecond(status, before, (n) => n.cpu_us) / 1e4), `of one CPU core, ${plural(node.reactors, "reactor")}`);
   const { store } = node;
   figures.store.box.hidden = store.state === "none";
   // Topics with copies count on the node that leads them.
-  const takes = status.nodes[0]?.copies ? "takes messages of " : "";
+  const takes = status.nodes[0]?.copies ? "leader of " : "";
   figures.store.show(store.state, `${takes}${plural(store.topics, "topic")}, ${bytes(store.free_bytes)} free`,
                      store.state === "serving" ? "" : "bad");
   figures.holders.box.hidden = !(store.holders > 0 || store.holders_gone > 0);
-  figures.holders.show(count(store.holders), `clients with members or leases, ${count(store.holders_gone)} gone`);
+  figures.holders.show(count(store.holders), `clients with presence or leases, ${count(store.holders_gone)} timed out`);
 }
 
 // What the nodes that answer say, together.
@@ -357,15 +357,15 @@ function showSums({ node, nodes, statuses }) {
   setText(byId("own").querySelector("span"), `Node ${visible(node.node_id)}`);
   byId("all").hidden = alone;
   const sum = (items, read) => items.reduce((all, item) => all + read(item), 0);
-  const show = (figure, write, read) => figure.show(write(sum(statuses, read)), `of ${plural(statuses.length, "node")}`);
+  const show = (figure, write, read) => figure.show(write(sum(statuses, read)), `across ${plural(statuses.length, "node")}`);
   show(sums.in, rate, (s) => s.messages_in_per_s);
   show(sums.out, rate, (s) => s.deliveries_out_per_s);
   show(sums.sessions, count, (s) => s.sessions);
   const copies = nodes.map((one) => one.copies).filter(Boolean);
   const missing = sum(copies, ({ groups, whole }) => groups - whole);
   sums.copies.box.hidden = copies.length === 0;
-  sums.copies.show(missing > 0 ? "incomplete" : "complete",
-                   missing > 0 ? `${count(missing)} of ${count(sum(copies, (c) => c.groups))} are missing` : `on ${plural(copies.length, "node")}`,
+  sums.copies.show(missing > 0 ? "degraded" : "in sync",
+                   missing > 0 ? `${count(missing)} of ${count(sum(copies, (c) => c.groups))} shard replicas are out of sync` : `on ${plural(copies.length, "node")}`,
                    missing > 0 ? "warn" : "");
 }
 
@@ -400,16 +400,16 @@ function noticesOf(status) {
     notices.push([`The store of node ${visible(node_id)} is ${store.state}: ${visible(store.reason)}.`, "warn"]);
   }
   if (status.lists_age_ms === null) {
-    notices.push(["Topics and sessions are still being collected.", "warn"]);
+    notices.push(["Topics and sessions are still loading.", "warn"]);
   } else if (status.lists_age_ms > 10_000) {
     const asOf = clock(status.time_unix_ms - status.lists_age_ms);
-    notices.push([`Topics and sessions were last updated at ${asOf}: there are many, or a reactor is stuck (see healthz).`, "warn"]);
+    notices.push([`Topics and sessions were last updated at ${asOf}: the node has very many of them, or an I/O thread is stuck (see healthz).`, "warn"]);
   }
   for (const { node_id, reason } of status.missing_nodes) {
-    notices.push([`The topics and sessions of node ${visible(node_id)} are missing: ${reason}.`, "warn"]);
+    notices.push([`The topics and sessions of node ${visible(node_id)} are not shown: ${reason}.`, "warn"]);
   }
   if (status.busiest_topics.some((topic) => topic.incomplete)) {
-    notices.push(["A node has more topics than it keeps figures for: raise limits.topics to see all.", "warn"]);
+    notices.push(["A node has more topics than it tracks statistics for. Raise limits.topics to see them all.", "warn"]);
   }
   return notices;
 }
@@ -418,18 +418,18 @@ function noticesOf(status) {
 
 function keepsOf({ settings, settings_from, settings_filter }) {
   const source = {
-    configuration: `by the configuration for ${visible(settings_filter)}`,
+    configuration: `from the configuration for ${visible(settings_filter)}`,
     run_time_filter: `set for the filter ${visible(settings_filter)}`,
     run_time: "set for this topic",
   };
   const keeps = [settings.replay];
   if (settings.replay === "disk") keeps.push(settings.durability);
-  if (settings.replicas > 1) keeps.push(settings.replay === "disk" ? `${settings.replicas} copies` : `on one of ${settings.replicas} nodes`);
+  if (settings.replicas > 1) keeps.push(settings.replay === "disk" ? `${settings.replicas} replicas` : `on one of ${settings.replicas} nodes`);
   if (settings.replay !== "none") {
-    if (settings.retain_age_ms > 0) keeps.push(`for ${age(settings.retain_age_ms)}`);
+    if (settings.retain_age_ms > 0) keeps.push(`retained for ${age(settings.retain_age_ms)}`);
     if (settings.retain_bytes > 0) keeps.push(`up to ${bytes(settings.retain_bytes)}`);
     if (settings.retain_messages > 0) keeps.push(`up to ${plural(settings.retain_messages, "message")}`);
-    if (settings.keys > 0) keeps.push(`values of up to ${plural(settings.keys, "key")}`);
+    if (settings.keys > 0) keeps.push(`key-value store of up to ${plural(settings.keys, "key")}`);
   }
   return [...keeps, source[settings_from] ?? "by default"].join(", ");
 }
@@ -437,29 +437,29 @@ function keepsOf({ settings, settings_from, settings_filter }) {
 function linesOfTopic(topic, now) {
   const { log } = topic;
   const ago = age(Math.max(0, now - topic.last_published_unix_ms));
-  const published = `${topic.incomplete ? "at least " : ""}${plural(topic.messages_in, "message")}, ${perS(topic.messages_in_per_s)}, the last ${ago} ago`;
+  const published = `${topic.incomplete ? "at least " : ""}${plural(topic.messages_in, "message")}, ${perS(topic.messages_in_per_s)}, most recent ${ago} ago`;
   const lines = [
     ["Subscribers", `${count(topic.subscribers)} on ${plural(topic.nodes, "node")}`],
     ["Published", topic.last_published_unix_ms > 0 ? published : "nothing in the last ten minutes"],
     ["Replay", keepsOf(topic)],
   ];
   if (log) {
-    const offsets = log.floor === log.head ? `empty, the next offset is ${count(log.head)}` : `offsets ${count(log.floor)} to ${count(log.head - 1)}`;
-    lines.push(["Log", `id ${log.epoch}, ${offsets}, ${bytes(log.bytes)}`]);
+    const offsets = log.floor === log.head ? `empty, next offset ${count(log.head)}` : `offsets ${count(log.floor)} to ${count(log.head - 1)}`;
+    lines.push(["Log", `epoch ${log.epoch}, ${offsets}, ${bytes(log.bytes)}`]);
     const { keys } = topic.settings;
-    if (keys > 0) lines.push(["Values", `${count(log.values)} of up to ${plural(keys, "key")}`, log.values >= keys ? "warn" : undefined]);
+    if (keys > 0) lines.push(["Entries", `${count(log.values)} of up to ${plural(keys, "key")}`, log.values >= keys ? "warn" : undefined]);
   }
   if (log?.readers > 0) {
     const { slowest } = log;
-    lines.push(["Readers", count(log.readers) + (slowest ? "" : ", none behind")]);
+    lines.push(["Readers", count(log.readers) + (slowest ? "" : ", all up to date")]);
     if (slowest) {
       lines.push(["Slowest reader", `${visible(slowest.client_id)}, ${plural(slowest.behind, "message")} behind`, "warn",
                   addressOf("session", slowest.session_id)]);
     }
   }
-  if (topic.owner) lines.push([topic.settings.replicas > 1 ? "Leader" : "Kept by", `node ${visible(topic.owner)}${log ? "" : ", which has no log of it yet, or does not answer"}`]);
+  if (topic.owner) lines.push([topic.settings.replicas > 1 ? "Leader" : "Stored on", `node ${visible(topic.owner)}${log ? "" : ", which has no log for this topic yet or is not responding"}`]);
   if (topic.problem) lines.push(["Problem", topic.problem, "bad"]);
-  for (const { node_id, reason } of topic.missing_nodes) lines.push(["Not counted", `node ${visible(node_id)}: ${reason}`, "warn"]);
+  for (const { node_id, reason } of topic.missing_nodes) lines.push(["Not included", `node ${visible(node_id)}: ${reason}`, "warn"]);
   return lines;
 }
 
@@ -473,9 +473,9 @@ function linesOfSession(session) {
     ["Principal", visible(session.principal)],
     ["Library", visible(session.library)],
     ["Incarnation", session.incarnation > 0 ? String(session.incarnation) : ""],
-    ["Age", age(session.age_ms) + (session.parked_ms > 0 ? `, without its client for ${age(session.parked_ms)}` : "")],
+    ["Age", age(session.age_ms) + (session.parked_ms > 0 ? `, disconnected for ${age(session.parked_ms)}` : "")],
     ["Subscriptions", count(session.subscriptions)],
-    ["Queued", queued + (session.queued_messages > 0 ? `, the oldest for ${age(session.oldest_ms)}` : "")],
+    ["Queued", queued + (session.queued_messages > 0 ? `, oldest ${age(session.oldest_ms)}` : "")],
     ["Unacknowledged", bytes(session.unacknowledged_bytes)],
     ["Delivered", plural(session.delivered, "message")],
     ["Lost", plural(session.dropped, "message"), session.dropped > 0 ? "warn" : ""],
@@ -500,7 +500,7 @@ function viewed() {
 }
 
 function showOne({ kind, name }, { answer, refusal }, now) {
-  const lines = !answer ? [["", refusal || "no answer", "bad"]] : kind === "topic" ? linesOfTopic(answer, now) : linesOfSession(answer);
+  const lines = !answer ? [["", refusal || "no response", "bad"]] : kind === "topic" ? linesOfTopic(answer, now) : linesOfSession(answer);
   setText(byId("one").querySelector("h2"), visible(answer?.client_id ?? name));
   setChildren(byId("one").querySelector("dl"), lines.flatMap(([label, text, tone = "", address]) => {
     const value = element("dd", tone, address ? undefined : text);
@@ -529,9 +529,9 @@ function showStatus(status) {
 function showNothingNew(refusal) {
   setClass(byId("content"), "stale");
   setClass(byId("state"), "state bad");
-  setText(byId("state"), refusal ? "refused" : "no answer");
-  const silence = last ? `has not answered since ${clock(last.time_unix_ms)}. This page shows its state at that time.` : "does not answer.";
-  showNotices([[refusal || `This node ${silence} Trying again.`, "bad"]]);
+  setText(byId("state"), refusal ? "refused" : "no response");
+  const silence = last ? `has not responded since ${clock(last.time_unix_ms)}. This page shows its state at that time.` : "is not responding.";
+  showNotices([[refusal || `This node ${silence} Retrying.`, "bad"]]);
   setText(byId("time"), "");
 }
 

@@ -172,7 +172,7 @@ std::unique_ptr<Exchange> ListSubscriptions(Asker& asker, const Request& request
   if (!permitted.ok()) return Refuse(asker, 403, MessageOf(permitted));
   if (!AreRecorded(*topic, asker)) {
     return Refuse(asker, 501,
-                  fmt::format("presence needs replay and the setting keys for the topics {}>",
+                  fmt::format("presence needs the settings replay and keys on the topics {}>",
                               kSubscriptionsTopics));
   }
   wanted.topic = topic->text;

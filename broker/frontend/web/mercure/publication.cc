@@ -27,7 +27,8 @@ Status CheckPrivate(const Asker& asker, const Update& update) {
   if (!update.is_private || anonymous == nullptr) return {};
   if (anonymous->everything()) {
     return InvalidArgument(
-        "nothing is private on a node without users; add [[issuers]] (docs/connect/mercure.md)");
+        "private updates need a node with authentication; add [[issuers]] "
+        "(docs/connect/mercure.md)");
   }
   for (const std::string& topic : update.topics) {
     for (const Right right : {Right::kSubscribe, Right::kRead}) {

@@ -58,8 +58,7 @@ StatusOr<std::optional<Matcher>> Read(std::string_view name, std::string_view va
   const bool is_template = name == "topic" && value.find('{') != std::string_view::npos;
   if (!is_exact && !is_pattern && name != "topic") {
     if (!absl::StartsWithIgnoreCase({name.data(), name.size()}, "match")) return std::nullopt;
-    return InvalidArgument(
-        fmt::format("{} is no matcher; there are match and match_urlpattern", name));
+    return InvalidArgument(fmt::format("{} is not a matcher; use match or match_urlpattern", name));
   }
   if (IsHubTopic(value)) {
     const std::optional<Filter> subscriptions = SubscriptionsAt(value, is_pattern);
@@ -211,7 +210,7 @@ std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request,
     if (!known) matchers.push_back(**std::move(matcher));
   }
   if (matchers.empty())
-    return Refuse(asker, 400, "name a topic: ?match=..., or several with &match=...");
+    return Refuse(asker, 400, "specify a topic: ?match=..., or several with &match=...");
   if (matchers.size() > kMatchersMax) {
     return Refuse(asker, 400, fmt::format("a stream has at most {} matchers", kMatchersMax));
   }

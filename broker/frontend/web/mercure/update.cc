@@ -22,10 +22,9 @@ constexpr size_t kTopicsMax = 100;
 constexpr size_t kTopicBytesMax = 24 << 10;
 
 Status CheckTopic(std::string_view topic, size_t bytes_max) {
-  if (topic == "*") return InvalidArgument("\"*\" stands for all topics; name one");
+  if (topic == "*") return InvalidArgument("\"*\" matches all topics; specify a single topic");
   if (IsHubTopic(topic) || topic.starts_with(kSubscriptionsTopics)) {
-    return InvalidArgument(
-        fmt::format("{} belongs to the hub itself; choose another topic", topic));
+    return InvalidArgument(fmt::format("{} is reserved for the hub; choose another topic", topic));
   }
   return ValidateTopic(topic, bytes_max);
 }
@@ -59,10 +58,10 @@ StatusOr<Update> Update::Read(const Query& form, size_t topic_bytes_max) {
     update.topics.emplace_back(topic);
     bytes += topic.size() + 1;
   }
-  if (update.topics.empty()) return InvalidArgument("name the topic: topic=... in the form");
+  if (update.topics.empty()) return InvalidArgument("specify the topic: topic=... in the form");
   if (update.topics.size() > kTopicsMax || bytes > kTopicBytesMax) {
     return MakeStatus(StatusCode::kOutOfRange,
-                      fmt::format("an update has at most {} topics, of {} bytes together",
+                      fmt::format("an update has at most {} topics, with a total of {} bytes",
                                   kTopicsMax, kTopicBytesMax));
   }
   const auto take = [&form](std::string_view name) {
@@ -77,10 +76,10 @@ StatusOr<Update> Update::Read(const Query& form, size_t topic_bytes_max) {
     if (Status status = CheckWord(name, *value); !status.ok()) return status;
   }
   if (IsOwnType(update.type)) {
-    return InvalidArgument(fmt::format("the type {} belongs to the hub itself", update.type));
+    return InvalidArgument(fmt::format("the type {} is reserved for the hub", update.type));
   }
   if (update.id.starts_with('#') || update.id == "earliest") {
-    return InvalidArgument("id may be neither earliest nor begin with #");
+    return InvalidArgument("id must not be earliest or start with #");
   }
   if (update.retry.find_first_not_of("0123456789") != std::string::npos) {
     return InvalidArgument("retry is not a number of milliseconds");

@@ -54,7 +54,7 @@ TEST(Authenticator, ATokenIsCheckedAtOnce) {
   EXPECT_EQ(UserOf(authenticator.Authenticate({.user = "chat", .password = "chat"}, "", nullptr)),
             "chat");
   EXPECT_THAT(UserOf(authenticator.Authenticate({.token = "x"}, "", nullptr)),
-              HasSubstr("token is not known"));
+              HasSubstr("unknown token"));
   EXPECT_THAT(UserOf(authenticator.Authenticate({}, "", nullptr)), HasSubstr("log in"));
   EXPECT_THAT(UserOf(authenticator.Authenticate({}, "gateway", nullptr)),
               HasSubstr("no user has the certificate gateway"));
@@ -80,7 +80,7 @@ TEST(Authenticator, APasswordIsCheckedElsewhereAndRemembered) {
                                    {.user = "nobody", .password = "secret"}}) {
     EXPECT_FALSE(users.authenticator().Authenticate(wrong, "", done));
     users.CheckPasswords();
-    EXPECT_THAT(UserOf(late), HasSubstr("password is wrong"));
+    EXPECT_THAT(UserOf(late), HasSubstr("wrong password"));
   }
 }
 
@@ -240,16 +240,18 @@ TEST_F(MercurePublisher, IsRefused) {
     return UserOf(LogIn(token, by_web));
   };
   const std::string good = test::SignBySecret(kSecret, Claims(""));
-  EXPECT_THAT(why(good, false), HasSubstr("count on listen.web alone"));
-  EXPECT_THAT(why(test::SignBySecret("another", Claims(""))), HasSubstr("another secret"));
+  EXPECT_THAT(why(good, false), HasSubstr("accepted only on listen.web"));
+  EXPECT_THAT(why(test::SignBySecret("another", Claims(""))),
+              HasSubstr("not signed with the secret"));
   EXPECT_THAT(why(test::SignBySecret(kSecret, Claims(""), "JWT")), HasSubstr("not at+jwt"));
   EXPECT_THAT(why(test::SignBySecret(kSecret, Claims(R"(,"aud":"x")"))), HasSubstr("not for"));
   EXPECT_THAT(why(test::SignBySecret(kSecret, Claims(R"(,"exp":1)"))), HasSubstr("expired"));
-  EXPECT_THAT(why(test::SignBySecret(kSecret, Claims(R"(,"iss":"x")"))), HasSubstr("issuer"));
+  EXPECT_THAT(why(test::SignBySecret(kSecret, Claims(R"(,"iss":"x")"))),
+              HasSubstr("was issued by"));
   EXPECT_THAT(
       why(test::SignBySecret(
           kSecret, R"({"iss":"https://shop.example","aud":"hub","sub":"7","exp":99999999999})")),
-      HasSubstr("permits nothing"));
+      HasSubstr("grants no permissions"));
   std::ofstream(folder_.Path("secret")) << "short\n";
   EXPECT_THAT(MessageOf(Authenticator::Check(config_)), HasSubstr("can be guessed"));
   chmod(folder_.Path("secret").c_str(), 0644);
@@ -265,8 +267,9 @@ TEST(Authenticator, DoubtsNameWhoCannotLogIn) {
   EXPECT_THAT(Authenticator::DoubtsAbout(config), IsEmpty());
   config.security.password_file = path;
   config.users = {{.name = "chat"}, {.name = "default"}, {.name = "a", .certificate = "a"}};
-  EXPECT_THAT(Authenticator::DoubtsAbout(config),
-              ElementsAre(HasSubstr("a password of gone"), HasSubstr("the user chat has neither")));
+  EXPECT_THAT(
+      Authenticator::DoubtsAbout(config),
+      ElementsAre(HasSubstr("a password for gone"), HasSubstr("the user chat has neither")));
   chmod(path.c_str(), 0644);
   EXPECT_THAT(Authenticator::DoubtsAbout(config),
               ElementsAre(HasSubstr("chmod 640"), HasSubstr("gone"), HasSubstr("chat")));

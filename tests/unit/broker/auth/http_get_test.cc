@@ -61,9 +61,9 @@ TEST(HttpGet, SaysWhyThereIsNone) {
   KeyServer server;
   EXPECT_THAT(WhyNot(server.address()), HasSubstr("404 Not Found"));
   server.Serve(std::string(2 << 20, 'k'));
-  EXPECT_THAT(WhyNot(server.address()), HasSubstr("sends more than 1MiB"));
+  EXPECT_THAT(WhyNot(server.address()), HasSubstr("sent more than 1MiB"));
   server.Say("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nshort");
-  EXPECT_THAT(WhyNot(server.address()), HasSubstr("before its answer is whole"));
+  EXPECT_THAT(WhyNot(server.address()), HasSubstr("before the response was complete"));
 }
 
 TEST(HttpGet, GivesUpServersThatKeepItWaiting) {
@@ -71,11 +71,11 @@ TEST(HttpGet, GivesUpServersThatKeepItWaiting) {
   for (const char* const words : {"", "HTTP/1.1 200 OK\r\n", "HTTP/1.1 200 OK\r\nA: b\r\n\r\n{"}) {
     test::RawListener slow({.bytes = words});
     const std::string address = fmt::format("http://127.0.0.1:{}/", slow.port());
-    EXPECT_EQ(WhyNot(address, hasty), "has not answered within 20ms");
+    EXPECT_EQ(WhyNot(address, hasty), "did not respond within 20ms");
   }
   test::RawListener silent({.bytes = ""});
   const std::string address = fmt::format("https://127.0.0.1:{}/", silent.port());
-  EXPECT_EQ(WhyNot(address, hasty), "has not answered within 20ms");
+  EXPECT_EQ(WhyNot(address, hasty), "did not respond within 20ms");
 }
 
 TEST(HttpGet, SaysThatAServerHasNoTls) {

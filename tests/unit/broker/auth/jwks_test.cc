@@ -70,7 +70,7 @@ TEST(Jwks, PassesOverWhatIsNotForIt) {
     ASSERT_TRUE(set.ok()) << set.status();
     ASSERT_EQ(set->keys().size(), 1) << key;
     EXPECT_EQ(set->keys()[0].id, "good");
-    EXPECT_THAT(Problem(SetOf(key)), HasSubstr("has no key that tokens can be checked with"));
+    EXPECT_THAT(Problem(SetOf(key)), HasSubstr("has no key that can verify tokens"));
   }
   const auto said =
       Jwks::Parse(SetOf(other.Jwk(R"("use":"sig","key_ops":["verify"],"alg":"ES256","x5t":"AA")")));

@@ -104,7 +104,7 @@ TEST_F(JwtTest, RefusesRightsOfAnotherForm) {
 TEST_F(JwtTest, SaysWhichClaimIsWrong) {
   EXPECT_THAT(
       Refusal(R"({"iss":"https://evil.example","aud":"belfry","sub":"c","exp":1900000000})"),
-      HasSubstr("issuer \"https://evil.example\", not of \"https://login.example\""));
+      HasSubstr("issued by \"https://evil.example\", not by \"https://login.example\""));
   const std::string iss = R"({"iss":"https://login.example",)";
   EXPECT_THAT(Refusal(iss + R"("aud":"shop","sub":"c","exp":1900000000})"),
               HasSubstr("is for \"shop\", not for \"belfry\""));
@@ -150,11 +150,13 @@ TEST_F(JwtTest, HoldsFromItsBeginningToItsEnd) {
   constexpr int64_t kEnd = 1'800'000'600'000;
   constexpr int64_t kSkew = 60'000;
   EXPECT_TRUE(Verify(token, keys_, kBegin - kSkew).ok());
-  EXPECT_THAT(RefusalOf(token, kBegin - kSkew - 1),
-              HasSubstr("not valid before 2027-01-15T08:00:00Z; here it is 2027-01-15T07:58:59Z"));
+  EXPECT_THAT(
+      RefusalOf(token, kBegin - kSkew - 1),
+      HasSubstr("not valid before 2027-01-15T08:00:00Z; this node's time is 2027-01-15T07:58:59Z"));
   EXPECT_TRUE(Verify(token, keys_, kEnd + kSkew - 1).ok());
-  EXPECT_THAT(RefusalOf(token, kEnd + kSkew),
-              HasSubstr("expired at 2027-01-15T08:10:00Z; here it is 2027-01-15T08:11:00Z"));
+  EXPECT_THAT(
+      RefusalOf(token, kEnd + kSkew),
+      HasSubstr("expired at 2027-01-15T08:10:00Z; this node's time is 2027-01-15T08:11:00Z"));
 }
 
 TEST_F(JwtTest, TakesDatesBeyondAllCalendars) {
@@ -170,9 +172,9 @@ TEST_F(JwtTest, IsRefusedWithAnotherSignature) {
       R"({"iss":"https://login.example","aud":"belfry","sub":"root","exp":1800000600})";
   const size_t claims_at = token.find('.') + 1;
   changed.replace(claims_at, token.rfind('.') - claims_at, Base64Url(better));
-  EXPECT_THAT(RefusalOf(changed), HasSubstr("signature is wrong"));
-  EXPECT_THAT(RefusalOf(token.substr(0, token.rfind('.') + 1)), HasSubstr("signature is wrong"));
-  EXPECT_THAT(RefusalOf(TokenKey("ES256", "a").Sign(kGood)), HasSubstr("signature is wrong"));
+  EXPECT_THAT(RefusalOf(changed), HasSubstr("signature is invalid"));
+  EXPECT_THAT(RefusalOf(token.substr(0, token.rfind('.') + 1)), HasSubstr("signature is invalid"));
+  EXPECT_THAT(RefusalOf(TokenKey("ES256", "a").Sign(kGood)), HasSubstr("signature is invalid"));
 }
 
 TEST_F(JwtTest, IsRefusedWithAnAlgorithmThatIsNotAllowed) {
@@ -185,7 +187,7 @@ TEST_F(JwtTest, IsRefusedWithAnAlgorithmThatIsNotAllowed) {
               HasSubstr("and HS256 on listen.web"));
   // The key decides, not the token.
   EXPECT_THAT(RefusalOf(key_.SignWithHeader(R"({"alg":"EdDSA","kid":"a"})", kGood)),
-              HasSubstr("signed by EdDSA, but its key \"a\" is for ES256"));
+              HasSubstr("signed with EdDSA, but its key \"a\" is for ES256"));
 }
 
 TEST_F(JwtTest, TellsKeysThatNewerOnesMayCure) {

@@ -169,7 +169,7 @@ TEST_F(KeySourceOfWeb, KeepsTheOldKeysAndWarnsWhenThereAreNoNewOnes) {
   const std::string answers[] = {"HTTP/1.1 500 Internal Server Error\r\n\r\n",
                                  "HTTP/1.1 200 OK\r\nContent-Length: 11\r\n\r\n{\"keys\":[]}",
                                  "HTTP/1.1 200 OK\r\n\r\n" + std::string(2 << 20, 'k')};
-  const char* const causes[] = {"500 Internal Server Error", "it is empty", "sends more than 1MiB"};
+  const char* const causes[] = {"500 Internal Server Error", "it is empty", "sent more than 1MiB"};
   for (size_t i = 0; i < std::size(answers); ++i) {
     server_.Say(answers[i]);
     Pass(minutes(10));
@@ -179,9 +179,9 @@ TEST_F(KeySourceOfWeb, KeepsTheOldKeysAndWarnsWhenThereAreNoNewOnes) {
   }
   for (const std::string& line : lines_.All()) {
     if (line.find("WARN") == std::string::npos) continue;
-    EXPECT_THAT(line, HasSubstr("the old ones stay in force"));
+    EXPECT_THAT(line, HasSubstr("the old keys stay in effect"));
     EXPECT_THAT(line, HasSubstr("issuer=https://login.example"));
-    EXPECT_THAT(line, HasSubstr("correct issuers.keys"));
+    EXPECT_THAT(line, HasSubstr("fix issuers.keys"));
   }
   server_.Serve(JwksOf({new_}));
   Pass(minutes(10));

@@ -63,7 +63,7 @@ TEST(MercureGrants, AreRefusedAsAWhole) {
       {Details("[]"), "without actions or topics"},
       {Details(R"([{"match":"a"}])", R"([1])"), "without actions or topics"},
       {Details(R"([{"match":"a","match_type":"Regexp"}])"), "match_type \"Regexp\""},
-      {Details(R"([{"match":"https://a.b/:id","match_type":"urlpattern"}])"), "name the topics"},
+      {Details(R"([{"match":"https://a.b/:id","match_type":"urlpattern"}])"), "list the topics"},
       {R"({"mercure":{"publish":"*"}})", "mercure.publish is not a list"},
       {R"({"mercure":{"subscribe":["https://a.b/{id}"]}})", "write {+name} for the last part"},
       {R"({"authorization_details":{}})", "not a list"},

@@ -50,16 +50,17 @@ TEST(PasswordHashes, PasswordsAndTokensOfOneUserAllHold) {
 
 TEST(PasswordHashes, ErrorsNameTheLineAndTheCure) {
   EXPECT_THAT(ErrorOf("a:" + std::string(kChat) + "\nsecret\n"),
-              AllOf(StartsWith("passwords:2: write user:hash"), HasSubstr("openssl passwd -6")));
+              AllOf(StartsWith("passwords:2: expected user:hash"), HasSubstr("openssl passwd -6")));
   EXPECT_THAT(ErrorOf("chat:secret"),
-              AllOf(StartsWith("passwords:1: that is no hash"), HasSubstr("sha256sum")));
+              AllOf(StartsWith("passwords:1: invalid password hash"), HasSubstr("sha256sum")));
   // What htpasswd writes by default.
-  EXPECT_THAT(ErrorOf("chat:$apr1$x$y"), HasSubstr("that is no hash"));
-  EXPECT_THAT(ErrorOf("chat:"), HasSubstr("that is no hash"));
-  EXPECT_THAT(ErrorOf("a:" + std::string(kChat) + "\na:" + std::string(kSecret)),
-              AllOf(StartsWith("passwords:2:"), HasSubstr("put all its hashes into one")));
+  EXPECT_THAT(ErrorOf("chat:$apr1$x$y"), HasSubstr("invalid password hash"));
+  EXPECT_THAT(ErrorOf("chat:"), HasSubstr("invalid password hash"));
+  EXPECT_THAT(
+      ErrorOf("a:" + std::string(kChat) + "\na:" + std::string(kSecret)),
+      AllOf(StartsWith("passwords:2:"), HasSubstr("put all of the user's hashes on one line")));
   EXPECT_THAT(ErrorOf("a:" + std::string(kChat) + "\nb:" + std::string(kChat)),
-              AllOf(StartsWith("passwords:2:"), HasSubstr("stands here already")));
+              AllOf(StartsWith("passwords:2:"), HasSubstr("duplicate token")));
   // Not the text, which may be a password.
   EXPECT_THAT(ErrorOf("chat:secret"), testing::Not(HasSubstr("secret")));
   EXPECT_THAT(MessageOf(PasswordHashes::Read("/nowhere/passwords").status()),

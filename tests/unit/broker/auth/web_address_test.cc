@@ -47,8 +47,8 @@ TEST(WebAddress, RefusesOthersAndSaysWhy) {
                                  "http://127.evil/", "http://localhost.evil/", "http://0.0.0.0/"}) {
     EXPECT_THAT(problem(text), HasSubstr("use https://")) << text;
   }
-  EXPECT_THAT(problem("ftp://login.example/"), HasSubstr("does not begin with https://"));
-  EXPECT_THAT(problem("https://me:secret@login.example/"), HasSubstr("a user or a password"));
+  EXPECT_THAT(problem("ftp://login.example/"), HasSubstr("does not start with https://"));
+  EXPECT_THAT(problem("https://me:secret@login.example/"), HasSubstr("a user name or password"));
   for (const char* const text :
        {"https://a b/", "https://a/\r\nX: y", "https://a/#k", "https://ä/"}) {
     EXPECT_THAT(problem(text), HasSubstr("has characters")) << text;
@@ -56,7 +56,7 @@ TEST(WebAddress, RefusesOthersAndSaysWhy) {
   for (const char* const text :
        {"https://", "https:///keys", "https://:443/", "https://a:/", "https://a:0/", "https://[[",
         "https://[::1]x/", "https://[a]:1/", "https://a:65536/", "https://a:b/"}) {
-    EXPECT_THAT(problem(text), HasSubstr("has no host and port")) << text;
+    EXPECT_THAT(problem(text), HasSubstr("has no valid host and port")) << text;
   }
 }
 

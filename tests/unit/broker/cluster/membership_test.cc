@@ -229,9 +229,9 @@ TEST_F(MembershipTest, AnotherClusterIsRefusedOnBothSides) {
   EXPECT_EQ(Connected(d), "");
   EXPECT_EQ(d.members.refusal(),
             "127.0.0.1:1: node \"d\" at 127.0.0.1:4 belongs to cluster \"village\", node \"a\" to "
-            "cluster \"town\"; set the same cluster.id on both, or take the other's address out of "
-            "cluster.seeds, and restart");
-  EXPECT_EQ(d.members.searching_for(), "any node of cluster.seeds (" + d.members.refusal() + ")");
+            "cluster \"town\"; set the same cluster.id on both, or remove the other node's address "
+            "from cluster.seeds, and restart");
+  EXPECT_EQ(d.members.searching_for(), "any node in cluster.seeds (" + d.members.refusal() + ")");
   EXPECT_EQ(a_->members.members().count("d"), 0U);
   // For a's log: the same text.
   EXPECT_EQ("127.0.0.1:1: " + a_->members.TakeRefusals().at(0), d.members.refusal());
@@ -245,7 +245,7 @@ TEST_F(MembershipTest, ANodeThatKeepsTopicsWithReplayIsInNoCluster) {
   Town::Node& d = town_.Add(options, {"127.0.0.1:1"});
   town_.Run(seconds(1));
   EXPECT_EQ(Connected(d), "");
-  EXPECT_THAT(d.members.refusal(), HasSubstr("node \"d\" keeps topics with replay"));
+  EXPECT_THAT(d.members.refusal(), HasSubstr("node \"d\" stores its replay topics"));
   keeps = false;
   town_.Run(seconds(10));
   EXPECT_EQ(Connected(d), "a b c");
@@ -397,7 +397,7 @@ TEST_F(MembershipTest, AnAddressThatChangedHandsShowsNobodyTheLinkOfAnother) {
   town_.Run(seconds(10));
   EXPECT_EQ(Connected(*a_), "b d");
   EXPECT_EQ(Connected(d), "a b");
-  EXPECT_EQ(a_->members.members().at("c").problem, "here is node \"d\", not \"c\"");
+  EXPECT_EQ(a_->members.members().at("c").problem, "this is node \"d\", not \"c\"");
 }
 
 TEST_F(MembershipTest, AClientListenerAmongTheSeedsIsNamedAsSuch) {
@@ -445,8 +445,7 @@ TEST_F(MembershipTest, ANewcomerTakesThePlaceOfOneThatIsAway) {
   c_->members.SetSeeds({"127.0.0.1:6"}, town_.now());
   town_.Run(seconds(10));
   EXPECT_EQ(Connected(small), "a b");
-  EXPECT_THAT(c_->members.refusal(),
-              HasSubstr("has 2 peers already, and a cluster can have no more"));
+  EXPECT_THAT(c_->members.refusal(), HasSubstr("already has 2 peers, the maximum for a cluster"));
   town_.Kill(*a_);
   town_.Run(seconds(10));
   EXPECT_EQ(Connected(small), "b c");
@@ -498,7 +497,7 @@ TEST_F(MembershipTest, NamesAndAddressesFromOutsideAreChecked) {
   hello.mutable_self()->set_node_id("b");
   hello.mutable_self()->set_peer_address("nowhere");
   status = a_->members.OnCall(hello, "127.0.0.1:50000", town_.now());
-  EXPECT_THAT(MessageOf(status), HasSubstr("does not say where its peers reach it"));
+  EXPECT_THAT(MessageOf(status), HasSubstr("advertises no valid peer address"));
   Members members;
   members.add_members()->set_node_id("");
   members.add_members()->set_node_id("no-address");

@@ -79,7 +79,7 @@ TEST_F(LonePeer, IsCutOffForAHoleInItsRecords) {
   frame.set_first_sequence(3);
   frame.add_records("");
   peer_->Bring(PeerStream::kRecords, frame.SerializeAsString());
-  ExpectClosed("records 1 to 2 of a peer's link did not come");
+  ExpectClosed("records 1 to 2 on a peer's link did not arrive");
 }
 
 TEST_F(LonePeer, IsCutOffForAnAcknowledgementOfWhatItWasNotTold) {

@@ -170,7 +170,7 @@ TEST(Load, ReportsDuplicatesWithTheirLine) {
 TEST(Load, NamesMissingQuotes) {
   for (const char* text : {"[limits]\r\npayload_bytes = 5 MB\r\n", "[session]\ngrace = 10s # soon",
                            "[[topics]]\nreplay = disk"}) {
-    EXPECT_THAT(ErrorOf(text), AllOf(StartsWith("belfry.toml:2: "), HasSubstr("in quotes")))
+    EXPECT_THAT(ErrorOf(text), AllOf(StartsWith("belfry.toml:2: "), HasSubstr("need quotes")))
         << text;
   }
   EXPECT_THAT(ErrorOf("[io]\nthreads = 1\nthreads = 2\n"), Not(HasSubstr("quotes")));
@@ -223,8 +223,8 @@ TEST(Load, RefusesNamesOfHosts) {
   for (const char* set :
        {"listen.grpc=localhost:0", "listen.grpc=example.com:7450", "listen.http=localhost:7452"}) {
     EXPECT_THAT(ErrorOf("", {set}),
-                AllOf(HasSubstr("is not allowed"), HasSubstr("\"127.0.0.1:7450\" (write that "
-                                                             "instead of localhost)")));
+                AllOf(HasSubstr("is not allowed"),
+                      HasSubstr("\"127.0.0.1:7450\" (use this instead of localhost)")));
   }
 }
 

@@ -87,7 +87,7 @@ TEST(TopicRules, ErrorsNameTheLine) {
       RuleErrorOf("[[topics]]\nmatch = \"a\"\nreplay = \"tape\"\n"),
       AllOf(StartsWith("belfry.toml:3:"), HasSubstr("one of \"none\", \"memory\", \"disk\"")));
   EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"a\"\n[[topics]]\nmatch = \"a\"\n"),
-              AllOf(StartsWith("belfry.toml:3:"), HasSubstr("stands already in line 1")));
+              AllOf(StartsWith("belfry.toml:3:"), HasSubstr("already appears on line 1")));
 }
 
 TEST(TopicRules, CopiesNeedNodesAndADisk) {
@@ -96,7 +96,7 @@ TEST(TopicRules, CopiesNeedNodesAndADisk) {
   // More may have been added since the cluster began.
   EXPECT_EQ(RuleErrorOf(nodes + "replay = \"disk\"\nreplicas = 5"), "no error");
   EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"a\"\nreplay = \"disk\"\nreplicas = 3"),
-              HasSubstr("asks for 3 copies, and cluster.seeds is empty"));
+              HasSubstr("asks for 3 replicas, but cluster.seeds is empty"));
   EXPECT_THAT(RuleErrorOf(nodes + "replay = \"disk\"\nreplicas = 2"), HasSubstr("not 1, 3 or 5"));
   EXPECT_EQ(RuleErrorOf(nodes + "replay = \"memory\"\nreplicas = 3"), "no error");
   for (const char* rest : {"replay = \"disk\"\ndurability = \"async\"", ""}) {
@@ -126,7 +126,7 @@ TEST(TopicRules, AreAListOfTables) {
 
 TEST(TopicRules, CannotBeSetOnTheCommandLine) {
   for (const char* set : {"topics=x", "topics.match=x", "topics[0].match=x"}) {
-    EXPECT_THAT(RuleErrorOf("", {set}), HasSubstr("put them into a file and name it with --config"))
+    EXPECT_THAT(RuleErrorOf("", {set}), HasSubstr("put them in a file and pass it with --config"))
         << set;
   }
   EXPECT_THAT(RuleErrorOf("", {"topicsx=1"}), HasSubstr("unknown key"));
@@ -156,7 +156,7 @@ TEST(TopicRules, TheWildcardsOfMqttAreDoubted) {
   ASSERT_TRUE(config.ok()) << config.status();
   EXPECT_THAT(DoubtsAbout(*config),
               ElementsAre(AllOf(HasSubstr("match = \"log.#\" has no wildcard"),
-                                HasSubstr("a last > for one or more"))));
+                                HasSubstr("a final > for one or more"))));
 }
 
 }  // namespace

@@ -71,12 +71,14 @@ TEST(UserTables, ErrorsNameTheLineAndTheCure) {
   EXPECT_THAT(UserErrorOf("\n[[users]]\npublish = [\"a\"]\n"),
               AllOf(StartsWith("belfry.toml:2: [[users]] has no name"), HasSubstr("name = ")));
   EXPECT_THAT(UserErrorOf("[[users]]\nname = \"a\"\n[[users]]\nname = \"a\"\n"),
-              AllOf(StartsWith("belfry.toml:3:"), HasSubstr("stands already in line 1")));
-  EXPECT_THAT(UserErrorOf("[[users]]\nname = \"a\"\ncertificate = \"x\"\n[[users]]\nname = \"b\"\n"
-                          "certificate = \"x\"\n"),
-              AllOf(StartsWith("belfry.toml:4:"), HasSubstr("certificate = \"x\" stands already")));
-  EXPECT_THAT(UserErrorOf("[[users]]\nname = \"a\"\ngroups = [\"b\"]\n"),
-              AllOf(StartsWith("belfry.toml:1:"), HasSubstr("no such group")));
+              AllOf(StartsWith("belfry.toml:3:"), HasSubstr("already appears on line 1")));
+  EXPECT_THAT(
+      UserErrorOf("[[users]]\nname = \"a\"\ncertificate = \"x\"\n[[users]]\nname = \"b\"\n"
+                  "certificate = \"x\"\n"),
+      AllOf(StartsWith("belfry.toml:4:"), HasSubstr("certificate = \"x\" already appears")));
+  EXPECT_THAT(
+      UserErrorOf("[[users]]\nname = \"a\"\ngroups = [\"b\"]\n"),
+      AllOf(StartsWith("belfry.toml:1:"), HasSubstr("has the role \"b\", which is not defined")));
   EXPECT_THAT(UserErrorOf("[[users]]\nname = \"a\"\npublish = [\"rooms.#\"]\n"),
               AllOf(StartsWith("belfry.toml:3: users.publish"), HasSubstr("\"rooms.>\"")));
   EXPECT_THAT(UserErrorOf("[users]\nname = \"a\"\n"),
@@ -100,8 +102,8 @@ TEST(UserTables, PatternsNeedASeparatorBehindTheName) {
   EXPECT_EQ(error_of("ann", "glob:chat:{user}:*"), "no error");
   EXPECT_EQ(error_of("ann", "glob:chat:{user}"), "no error");
   EXPECT_EQ(error_of("a-b", "glob:chat:{user}:*"), "no error");
-  EXPECT_THAT(error_of("a-b", "glob:chat-{user}-*"), HasSubstr("has its separator in it"));
-  EXPECT_THAT(error_of("ann", "glob:chat:{user}*"), HasSubstr("write a separator"));
+  EXPECT_THAT(error_of("a-b", "glob:chat-{user}-*"), HasSubstr("contains the rule's separator"));
+  EXPECT_THAT(error_of("ann", "glob:chat:{user}*"), HasSubstr("put a separator"));
 }
 
 TEST(UserTables, AnIssuerNeedsAudienceAndKeys) {
@@ -127,7 +129,7 @@ TEST(UserTables, AnIssuerMayHaveSeveralAudiences) {
   EXPECT_THAT(one->issuers[0].audiences, ElementsAre("web"));
   EXPECT_THAT(Print(*one), HasSubstr("audience = \"web\"\n"));
   EXPECT_THAT(MessageOf(load("[]").status()), HasSubstr("has no audience"));
-  EXPECT_THAT(MessageOf(load("7").status()), HasSubstr("a text, or a list"));
+  EXPECT_THAT(MessageOf(load("7").status()), HasSubstr("a string, or a list"));
 }
 
 TEST(UserTables, AreTakenOverByAReload) {

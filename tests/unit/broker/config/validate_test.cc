@@ -82,7 +82,7 @@ TEST(Validate, MetricsBeyondLoopbackNeedTlsAndAToken) {
   config.security.tls = {"cert.pem", "key.pem", ""};
   EXPECT_EQ(ErrorOf(config), "no error");
   config.listen.metrics = "";
-  EXPECT_THAT(ErrorOf(config), HasSubstr("there is no such listener"));
+  EXPECT_THAT(ErrorOf(config), HasSubstr("listen.metrics, which is disabled"));
 }
 
 TEST(Validate, PeersBeyondLoopbackNeedCertificatesOfBothSides) {
@@ -94,7 +94,7 @@ TEST(Validate, PeersBeyondLoopbackNeedCertificatesOfBothSides) {
   config.security.peer_tls = {"a.pem", "a.key", "ca.pem"};
   EXPECT_EQ(ErrorOf(config), "no error");
   config.security.peer_tls.ca = "";
-  EXPECT_THAT(ErrorOf(config), HasSubstr("come together"));
+  EXPECT_THAT(ErrorOf(config), HasSubstr("must be set together"));
   config.security = {.insecure = true, .tls = {}, .peer_tls = {}};
   EXPECT_EQ(ErrorOf(config), "no error");
   config.listen.peer = "";
@@ -107,10 +107,10 @@ TEST(Validate, WhoNamesSeedsElsewhereMustBeReachableFromThere) {
   config.cluster.seeds = {"127.0.0.1:7451", "localhost:7451", "belfry.internal:7451"};
   EXPECT_EQ(ErrorOf(config), "no error");
   config.cluster.seeds.push_back("10.0.0.1:7451");
-  EXPECT_THAT(ErrorOf(config), AllOf(HasSubstr("cluster.seeds names \"10.0.0.1:7451\""),
+  EXPECT_THAT(ErrorOf(config), AllOf(HasSubstr("cluster.seeds lists \"10.0.0.1:7451\""),
                                      HasSubstr("set listen.peer = \"0.0.0.0:7451\"")));
   config.listen.peer = "";
-  EXPECT_THAT(ErrorOf(config), HasSubstr("listen.peer = \"\" lets no other node connect"));
+  EXPECT_THAT(ErrorOf(config), HasSubstr("with listen.peer = \"\" no other node can connect"));
 }
 
 TEST(Validate, CertificateAndKeyComeTogether) {

@@ -167,7 +167,7 @@ TEST_F(StoreHostTest, TopicsWithCopiesCount) {
   EXPECT_EQ(host_->Totals().stats.topics, 3u);
   copies->full = true;
   EXPECT_EQ(host_->Totals().state, StoreTotals::State::kFull);
-  EXPECT_THAT(host_->Totals().reason, HasSubstr("free space on the disk with"));
+  EXPECT_THAT(host_->Totals().reason, HasSubstr("free space on the disk that holds"));
   EXPECT_EQ(host_->DiskStats().records, 0u);
 
   observability::MetricsPage page;
@@ -206,7 +206,7 @@ TEST_F(StoreHostTest, TheThirdStartThatTheDiskFailsGoesOnWithoutTheStore) {
   clock_.Advance(std::chrono::seconds(2));
   ASSERT_TRUE(Start().ok());
   EXPECT_EQ(host_->Totals().state, StoreTotals::State::kOffline);
-  EXPECT_THAT(host_->Reasons(), ElementsAre(HasSubstr("Read-only file system; repair that")));
+  EXPECT_THAT(host_->Reasons(), ElementsAre(HasSubstr("Read-only file system; fix the cause")));
   EXPECT_EQ(host_->catalog().Open("a").error, ErrorCode::kStoreOffline);
   EXPECT_FALSE(host_->catalog().Open("live").replay);
   EXPECT_THAT(lines_.back(), HasSubstr("the store stays offline"));
@@ -262,7 +262,7 @@ TEST_F(StoreHostTest, LogsThatNoSettingAsksForAreKeptAndTold) {
   config_.topics = {};
   ASSERT_TRUE(Start().ok());
   EXPECT_THAT(lines_.back(),
-              testing::AllOf(HasSubstr("kept and not served"), HasSubstr("names=a")));
+              testing::AllOf(HasSubstr("retained but not served"), HasSubstr("names=a")));
 }
 
 TEST_F(StoreHostTest, MetricsTellTheStoresApart) {

@@ -31,7 +31,8 @@ TEST(ClockProblems, NamesTheNodeThatDiffersFromTheOthers) {
 
 TEST(ClockProblems, NamesThisNodeWhereMostOthersDiffer) {
   const ClockProblems found = FindClockProblems({Peer(seconds(90)), Peer(seconds(90))});
-  EXPECT_THAT(found.own, StartsWith("this node's clock is 90s behind those of most other nodes; "));
+  EXPECT_THAT(found.own,
+              StartsWith("this node's clock is 90s behind the clocks of most other nodes; "));
   EXPECT_THAT(found.peers, ElementsAre("", ""));
 }
 

@@ -92,7 +92,7 @@ TEST_F(GroupRecoveryTest, OneNodeBeginsAgainWithoutMessages) {
 
 TEST_F(GroupRecoveryTest, NoOtherNodeContinuesWhatOneMayHaveBegun) {
   loses_ordered_ = true;
-  EXPECT_NE(Recover().find("is missing, too"), std::string::npos);
+  EXPECT_NE(Recover().find("is also unavailable"), std::string::npos);
   EXPECT_EQ(ordered_.size(), 1u) << "two of them would have different messages";
 }
 

@@ -76,7 +76,7 @@ class DiskKeeperTest : public DiskCase {
     writer_.Post([this, &opened] { log_ = std::move(*opened); });
     threads_.wake();
     Drain(writer_.executor());
-    ASSERT_EQ(Logged("the disk of the store is full"), 1u);
+    ASSERT_EQ(Logged("the store's disk is full"), 1u);
   }
   // As a group of one does.
   void Write() {

@@ -155,8 +155,10 @@ TEST_F(DiskLogTest, ANewerFormatIsRefused) {
     for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
     delete db;
   }
-  EXPECT_THAT(OpenError(), HasSubstr("was written by a newer release (format 4, this one knows 3); "
-                                     "start that release"));
+  EXPECT_THAT(
+      OpenError(),
+      HasSubstr(
+          "was written by a newer release (format 4, this release supports 3); run that release"));
 }
 
 }  // namespace

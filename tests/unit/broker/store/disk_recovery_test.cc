@@ -198,7 +198,7 @@ TEST_F(DiskRecoveryTest, ALostStoreIsAnotherStore) {
   Reopen();
   EXPECT_NE(log().committed().store, before.store);
   EXPECT_FALSE(log().Find("sync"));
-  EXPECT_EQ(Logged("the store is missing, but its tip is there"), 1u);
+  EXPECT_EQ(Logged("the store is missing, but its tip file exists"), 1u);
 }
 
 TEST_F(DiskRecoveryTest, AStoreThatWasNotFinishedIsMadeAnew) {
@@ -240,7 +240,8 @@ TEST_F(DiskRecoveryTest, DamageThatCannotBeLivedWithIsRefusedAndNothingIsChanged
         Rewrite(files.back(), Contents(files.back()).substr(0, 10));
       }
       const auto before = Everything(directory());
-      EXPECT_THAT(OpenError(), HasSubstr("nothing was changed: put back what is missing"));
+      EXPECT_THAT(OpenError(),
+                  HasSubstr("nothing was changed: restore the missing or damaged files"));
       const auto after = Everything(directory());
       EXPECT_EQ(after.size(), before.size());
       EXPECT_TRUE(after == before);

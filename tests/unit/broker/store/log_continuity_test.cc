@@ -108,8 +108,9 @@ TEST_F(LogContinuityTest, OfflineATopicMayBeGivenBackToTheDisk) {
 TEST_F(LogContinuityTest, WhatCannotBeKeptIsTold) {
   std::ofstream(folder_.Path("store/offline")) << "a file where the folder should be";
   Start(kDisk, /*offline=*/true);
-  EXPECT_THAT(*catalog_->offline(),
-              HasSubstr("broken; and the list of topics that are live until then cannot be saved"));
+  EXPECT_THAT(
+      *catalog_->offline(),
+      HasSubstr("broken; and the list of topics that are live-only meanwhile cannot be saved"));
   EXPECT_FALSE(Change(ReplayKind::kNone).ok());
   EXPECT_EQ(catalog_->ViewOf("t").rule.settings, kDisk);
   std::promise<bool> reloaded;

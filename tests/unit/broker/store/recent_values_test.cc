@@ -209,7 +209,7 @@ TEST_F(JournalTest, ADamagedRowAffectsOnlyTheValuesOfItsTopic) {
   ASSERT_TRUE(store_->db().Put({}, store_->state(), key, "other bytes").ok());
   store_.reset();
   Reopen();
-  EXPECT_EQ(Logged("the values of a topic are corrupt"), 1u);
+  EXPECT_EQ(Logged("a topic's key-value entries are corrupt"), 1u);
   EXPECT_EQ(harness_.Read({.topic = log().Find("a"), .values = true}).error,
             ErrorCode::kStoreDamaged);
   EXPECT_EQ(Put(harness_, "a", {{"y", "2"}}), ErrorCode::kStoreDamaged);

@@ -99,7 +99,7 @@ TEST_F(SettingsFile, DamageIsNeverPassedOver) {
   }
   Put(whole + "x");
   EXPECT_EQ(Reading().code(), StatusCode::kDataLoss);
-  EXPECT_THAT(MessageOf(Reading()), HasSubstr("move it away"));
+  EXPECT_THAT(MessageOf(Reading()), HasSubstr("move it aside"));
 }
 
 TEST_F(SettingsFile, KeysNeedTheirOwnFormat) {
@@ -117,7 +117,7 @@ TEST_F(SettingsFile, OfANewerFormatIsRefusedByName) {
   ASSERT_TRUE(WriteSettingsFile(path(), TopicRules()).ok());
   Put("belfry-topic-settings 4\nwhatever\n");
   EXPECT_EQ(Reading().code(), StatusCode::kDataLoss);
-  EXPECT_THAT(MessageOf(Reading()), HasSubstr("is of format 4"));
+  EXPECT_THAT(MessageOf(Reading()), HasSubstr("has format 4"));
 }
 
 TEST_F(SettingsFile, StaysWholeWhenTheNewOneCannotBeWritten) {

@@ -47,7 +47,7 @@ TEST_F(SpaceWatchTest, IsFullBelowTheWatermarkAndRecoversByItself) {
   Fill(22 * kMiB);  // 6 are left.
   WaitUntil([&] { return watch_.full(); });
   EXPECT_TRUE(HasBallast());
-  EXPECT_EQ(lines_.Count("the disk of the store is full"), 1u);
+  EXPECT_EQ(lines_.Count("the store's disk is full"), 1u);
   Fill(5 * kMiB);  // 1 is left: less than a quarter of the watermark.
   WaitUntil([&] { return !HasBallast(); });
   EXPECT_TRUE(watch_.full());
@@ -80,7 +80,7 @@ TEST_F(SpaceWatchTest, ADiskThatIsFullFromTheStartIsTold) {
   ASSERT_TRUE(disk_.mounted());
   const SpaceWatch watch(disk_.path(), 64 * kMiB, 0, log_);
   EXPECT_TRUE(watch.full());
-  EXPECT_EQ(lines_.Count("the disk of the store is full"), 1u);
+  EXPECT_EQ(lines_.Count("the store's disk is full"), 1u);
 }
 
 TEST_F(SpaceWatchTest, WhatStandsInMemoryCountsAsWritten) {

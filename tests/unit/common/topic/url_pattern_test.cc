@@ -57,12 +57,12 @@ TEST(UrlPattern, ReadsTemplates) {
 
 TEST(UrlPattern, NamesWhatItDoesNotKnow) {
   for (const char* const pattern : {"/(\\d+)", "/a{/:b}?", "/:a?", "/:a*", "/*+"}) {
-    EXPECT_THAT(MessageOf(UrlPattern::Parse(pattern).status()), HasSubstr("knows :name and *"))
+    EXPECT_THAT(MessageOf(UrlPattern::Parse(pattern).status()), HasSubstr("supports :name and *"))
         << pattern;
   }
   for (const char* const pattern : {"/{?a}", "/{a", "/{}", "/{a,b}"}) {
     EXPECT_THAT(MessageOf(UrlPattern::ParseTemplate(pattern).status()),
-                HasSubstr("knows {name} and {+name}"))
+                HasSubstr("supports {name} and {+name}"))
         << pattern;
   }
 }

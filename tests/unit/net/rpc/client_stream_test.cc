@@ -129,13 +129,13 @@ TEST_F(ClientStreamTest, TakesInformationalAnswersForWhatTheyAre) {
 
 TEST_F(ClientStreamTest, AnswersThatAreNoGrpcSayWhatTheyAre) {
   Hear(Headers(1, Field(":status", "503") + Field("content-type", "text/html")));
-  EXPECT_EQ(closed(), "14 the answer is no gRPC, but HTTP status 503");
+  EXPECT_EQ(closed(), "14 the response is not gRPC, but HTTP status 503");
   EXPECT_EQ(sent_, Reset(NGHTTP2_CANCEL));
 }
 
 TEST_F(ClientStreamTest, AnswersOfAnotherTypeSayWhich) {
   Hear(Headers(1, Field(":status", "200") + Field("content-type", "text/html")));
-  EXPECT_EQ(closed(), "2 the answer is no gRPC, but \"text/html\"");
+  EXPECT_EQ(closed(), "2 the response is not gRPC, but \"text/html\"");
 }
 
 TEST_F(ClientStreamTest, AnEndWithoutAStatusIsNoSuccess) {
@@ -146,7 +146,7 @@ TEST_F(ClientStreamTest, AnEndWithoutAStatusIsNoSuccess) {
 
 TEST_F(ClientStreamTest, AnEndInsideAMessageIsNoSuccess) {
   Hear(GrpcHeaders(1) + Data(1, std::string_view("\0\0\0\0\x05half", 9)) + Trailers(1, "0"));
-  EXPECT_EQ(closed(), "13 the answer ended inside a message");
+  EXPECT_EQ(closed(), "13 the response ended inside a message");
 }
 
 TEST_F(ClientStreamTest, AStatusThatIsNoneIsUnknown) {
@@ -156,7 +156,7 @@ TEST_F(ClientStreamTest, AStatusThatIsNoneIsUnknown) {
 
 TEST_F(ClientStreamTest, RefusesWhatIsTooLargeOrCompressedBeforeItIsHere) {
   Hear(GrpcHeaders(1) + Data(1, std::string_view("\0\0\0\0\x65", 5)));
-  EXPECT_EQ(closed(), "8 the message is larger than this method takes");
+  EXPECT_EQ(closed(), "8 the message is larger than this method accepts");
   EXPECT_EQ(sent_, Reset(NGHTTP2_CANCEL));
 }
 
@@ -168,27 +168,27 @@ TEST_F(ClientStreamTest, RefusesCompressedMessages) {
 TEST_F(ClientStreamTest, RefusesAnEncodingThatItDidNotOffer) {
   Hear(Headers(1, Field(":status", "200") + Field("content-type", "application/grpc") +
                       Field("grpc-encoding", "gzip")));
-  EXPECT_THAT(closed(), HasSubstr("13 the answer comes in grpc-encoding \"gzip\""));
+  EXPECT_THAT(closed(), HasSubstr("13 the response uses grpc-encoding \"gzip\""));
 }
 
 TEST_F(ClientStreamTest, BoundsTheMetadata) {
   std::string fields = Field(":status", "200") + Field("content-type", "application/grpc");
   for (int i = 0; i < 70; ++i) fields += Field("x" + std::to_string(i), "v");
   Hear(Headers(1, fields));
-  EXPECT_EQ(closed(), "8 the answer's metadata is larger than this client takes");
+  EXPECT_EQ(closed(), "8 the response's metadata is larger than this client accepts");
 }
 
 TEST_F(ClientStreamTest, BoundsInformationalAnswersToo) {
   std::string frames;
   for (int i = 0; i < 70; ++i) frames += Headers(1, Field(":status", "103"));
   Hear(frames);
-  EXPECT_EQ(closed(), "8 the answer's metadata is larger than this client takes");
+  EXPECT_EQ(closed(), "8 the response's metadata is larger than this client accepts");
 }
 
 TEST_F(ClientStreamTest, ResetsAreToldByTheirReason) {
   const std::vector<std::pair<uint32_t, std::string>> cases = {
       {NGHTTP2_NO_ERROR, "13 the server reset the call (NO_ERROR)"},
-      {NGHTTP2_REFUSED_STREAM, "14 the server did not take the call; it can be made again"},
+      {NGHTTP2_REFUSED_STREAM, "14 the server did not accept the call; it is safe to retry"},
       {NGHTTP2_CANCEL, "1 the server reset the call (CANCEL)"},
       {NGHTTP2_ENHANCE_YOUR_CALM, "8 the server reset the call (ENHANCE_YOUR_CALM)"},
       {NGHTTP2_INADEQUATE_SECURITY, "7 the server reset the call (INADEQUATE_SECURITY)"},
@@ -213,7 +213,7 @@ TEST_F(ClientStreamTest, ABrokenAnswerEndsOnlyItsCall) {
 
 TEST_F(ClientStreamTest, AGoawayRefusesTheCallsBehindIt) {
   Hear(Goaway(0, NGHTTP2_NO_ERROR));
-  EXPECT_EQ(closed(), "14 the server did not take the call; it can be made again");
+  EXPECT_EQ(closed(), "14 the server did not accept the call; it is safe to retry");
   EXPECT_TRUE(session_->draining());
   EXPECT_TRUE(session_->finished());
   EXPECT_FALSE(session_->Open("/t/m", {}, [](rpc::Call&) { return nullptr; }));

@@ -55,7 +55,7 @@ TEST(ClientTrouble, AnAddressThatIsNone) {
 
 TEST(ClientTrouble, ASilentServer) {
   EXPECT_EQ(TroubleWith({}, {.connect_timeout = milliseconds(1000)}),
-            ": no HTTP/2 came within 1 s");
+            ": no HTTP/2 response arrived within 1 s");
 }
 
 TEST(ClientTrouble, AServerOfAnotherProtocol) {
@@ -107,7 +107,7 @@ TEST(ClientTrouble, AServerThatIsStopped) {
   DialledCall& call = client.Open("/test.Echo/Talk");
   call.Write("hello");
   ASSERT_TRUE(client.UntilClosed());
-  EXPECT_EQ(client.text(), On(server.port()) + ": the server does not answer");
+  EXPECT_EQ(client.text(), On(server.port()) + ": the server does not respond");
   EXPECT_EQ(call.text(), client.text());
   EXPECT_EQ(client.connection->round_trip(), std::nullopt);
 }

@@ -162,7 +162,8 @@ TEST_F(MoveByHand, AFloodBehindItIsCutThere) {
   Turn(1);
   EXPECT_THAT(method_.TakeNotes(), ElementsAre("1 moved", kUnavailableThere));
   EXPECT_EQ(counters_.floods_cut, 1u);
-  EXPECT_EQ(method_.last_closed().message(), "the connection was cut for breaking the protocol");
+  EXPECT_EQ(method_.last_closed().message(),
+            "the connection was closed after a protocol violation");
   ASSERT_TRUE(Until([&] { return client_->goaway_code().has_value(); }));
   EXPECT_EQ(client_->goaway_code(), uint32_t{NGHTTP2_ENHANCE_YOUR_CALM});
   EXPECT_TRUE(Until([&] { return counters_.connections == 0; }));

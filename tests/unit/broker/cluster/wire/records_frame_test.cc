@@ -126,11 +126,11 @@ TEST(RecordsFrame, MalformedOnesSayWhatIsWrong) {
   peer::v1::RecordRun& run = *frame.add_runs();
   run.set_epoch(1);
   run.set_count(2);
-  EXPECT_THAT(ErrorOf(frame), HasSubstr("positions that do not fit"));
+  EXPECT_THAT(ErrorOf(frame), HasSubstr("positions that do not match"));
   run.set_count(1);
   EXPECT_EQ(ErrorOf(frame), "");
   *frame.add_runs() = frame.runs(0);
-  EXPECT_THAT(ErrorOf(frame), HasSubstr("positions that do not fit"));
+  EXPECT_THAT(ErrorOf(frame), HasSubstr("positions that do not match"));
   frame.clear_runs();
   for (int i = 0; i < 65; ++i) frame.mutable_gap()->add_topics()->set_count(1);
   EXPECT_THAT(ErrorOf(frame), HasSubstr("65 topics"));

@@ -141,7 +141,7 @@ TEST_F(ClusterLookTest, ASessionIsFoundWhereverItIs) {
   silent_ = "b";
   const Status nowhere = find(ann, Whose::kCluster).status();
   EXPECT_EQ(nowhere.code(), StatusCode::kNotFound);
-  EXPECT_THAT(MessageOf(nowhere), testing::HasSubstr("or be on node b: it does not answer"));
+  EXPECT_THAT(MessageOf(nowhere), testing::HasSubstr("or be on node b: it does not respond"));
 }
 
 TEST_F(ClusterLookTest, TheOverviewHasTheForemostOfAllNodes) {

@@ -129,7 +129,7 @@ TEST_F(HttpPages, ANodeThatLacksCopiesIsReadyUnlessSomebodyAsksForThem) {
   SetReadiness({true, {}, /*lacks_copies=*/true});
   EXPECT_THAT(Get(port_, "/readyz"), AllOf(StartsWith("HTTP/1.1 200 "), EndsWith("\r\nready\n")));
   EXPECT_THAT(Get(port_, "/readyz?copies"),
-              AllOf(StartsWith("HTTP/1.1 503 "), EndsWith("but lacks copies of topics\n")));
+              AllOf(StartsWith("HTTP/1.1 503 "), EndsWith("but its replicas are incomplete\n")));
   EXPECT_THAT(Get(port_, "/readyz?copies=first"), StartsWith("HTTP/1.1 200 "));
   SetReadiness({true, {}, /*lacks_copies=*/false, /*catches_up=*/true});
   EXPECT_THAT(Get(port_, "/readyz?copies"), StartsWith("HTTP/1.1 200 "));

@@ -12,13 +12,13 @@ using testing::IsEmpty;
 
 TEST(AdviceOn, NamesTheCure) {
   for (const char* command : {"eval", "evalsha_ro", "script", "fcall", "function|load"}) {
-    EXPECT_THAT(AdviceOn(command), HasSubstr("no scripts")) << command;
+    EXPECT_THAT(AdviceOn(command), HasSubstr("does not run scripts")) << command;
   }
   for (const char* command : {"xadd", "xread", "xreadgroup", "xrevrange", "xtrim"}) {
     EXPECT_THAT(AdviceOn(command), HasSubstr("streams adapter")) << command;
   }
   for (const char* command : {"get", "set", "expire", "zadd", "nosuch"}) {
-    EXPECT_THAT(AdviceOn(command), HasSubstr("no keys")) << command;
+    EXPECT_THAT(AdviceOn(command), HasSubstr("not Redis keys")) << command;
   }
   EXPECT_THAT(AdviceOn("client|list"), HasSubstr("belfry sessions"));
 }

@@ -63,7 +63,7 @@ TEST_F(Greeting, BringsTheConnectionIntoTheStateOfTheClient) {
 
 TEST_F(Greeting, ABelfryIsNoUpstream) {
   EXPECT_THAT(Judge(Info("belfry_version:1\r\nbelfry_node:a\r\nbelfry_cluster:town\r\n")),
-              HasSubstr("this very node"));
+              HasSubstr("this node itself"));
   EXPECT_THAT(Judge(Info("belfry_version:1\r\nbelfry_node:b\r\nbelfry_cluster:town\r\n")),
               HasSubstr("b, another node of this cluster"));
   EXPECT_THAT(Judge(Info("belfry_version:1\r\nbelfry_node:a\r\nbelfry_cluster:port\r\n")),

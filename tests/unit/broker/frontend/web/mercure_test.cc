@@ -65,15 +65,15 @@ TEST(Update, IsRefusedWithWhatToCorrect) {
   std::string many = "topic=0";
   for (int i = 1; i <= 100; ++i) many += "&topic=" + std::to_string(i);
   const std::pair<std::string, const char*> cases[] = {
-      {"data=x", "name the topic"},
-      {"topic=*", "stands for all"},
+      {"data=x", "specify the topic"},
+      {"topic=*", "matches all topics"},
       {"topic=%0a", "control"},
-      {"topic=/.well-known/mercure/x", "belongs to the hub"},
-      {"topic=a&type=mercure", "belongs to the hub"},
-      {"topic=a&type=gap", "type gap belongs to the hub"},
+      {"topic=/.well-known/mercure/x", "is reserved for the hub"},
+      {"topic=a&type=mercure", "is reserved for the hub"},
+      {"topic=a&type=gap", "type gap is reserved for the hub"},
       {"topic=a&type=a%0Ab", "type has control"},
-      {"topic=a&id=%23x", "id may be neither"},
-      {"topic=a&id=earliest", "id may be neither"},
+      {"topic=a&id=%23x", "id must not be"},
+      {"topic=a&id=earliest", "id must not be"},
       {"topic=a&retry=1s", "retry is not"},
       {many, "at most 100 topics"},
   };

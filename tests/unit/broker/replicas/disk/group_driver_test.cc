@@ -446,7 +446,7 @@ TEST_F(GroupDriverThatForgets, OneThatWasAwayForTooLongGetsACopy) {
   const size_t leader = Leader();
   EXPECT_TRUE(WaitFor([&] { return LogOf(away).applied() == LogOf(leader).applied(); }));
   // While it takes one, the beginning of what follows may be forgotten, too.
-  EXPECT_GE(around_.lines.Count("got a copy of a group of topics"), 1u);
+  EXPECT_GE(around_.lines.Count("received a shard snapshot"), 1u);
   Stop(leader);
   EXPECT_EQ(Publish("a", 51, 1), "51=50");
   EXPECT_EQ(ReadAll("a").size(), 51u);
@@ -593,7 +593,7 @@ TEST_F(GroupDriverThatIsRecovered, OthersGetItsCopy) {
   Start(replaced);
   Return(old);
   AwaitCopies();
-  EXPECT_EQ(around_.lines.Count("recovered a group of topics without this one"), 1u);
+  EXPECT_EQ(around_.lines.Count("recovered a shard without this node"), 1u);
   Stop(left_);
   EXPECT_EQ(Publish("a", 3, 1), "3=2");
   EXPECT_THAT(ReadAll("a"), ElementsAre("payload 1", "payload 2", "payload 3"));

@@ -358,7 +358,7 @@ TEST_F(SettingsChangesTest, AChangeEndsWhenAnotherOneMakesItImpossible) {
   town_.Run(std::chrono::milliseconds(200));
   KeepNothing("a");
   RunUntil([this] { return answers_.size() == 3; });
-  EXPECT_THAT(answers_, UnorderedElementsAre("done", "done", HasSubstr("keeps no messages")));
+  EXPECT_THAT(answers_, UnorderedElementsAre("done", "done", HasSubstr("does not store messages")));
 }
 
 TEST_F(SettingsChangesTest, AChangeOfNodesThatWaitsHoldsUpNoOther) {
@@ -370,7 +370,7 @@ TEST_F(SettingsChangesTest, AChangeOfNodesThatWaitsHoldsUpNoOther) {
   KeepAlone("b");
   RunUntil([this] { return answers_.size() == 2; });
   // It has not waited until the other one gave up.
-  EXPECT_THAT(answers_, UnorderedElementsAre("done", HasSubstr("may have the only copy")));
+  EXPECT_THAT(answers_, UnorderedElementsAre("done", HasSubstr("may have the only replica")));
 }
 
 }  // namespace
