@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Compares Belfry with redis-server and nats-server, or with an older revision of itself: all on this machine, on
-loopback, with the same load from the same program, in alternating rounds. Prints medians, their spread, and whether the
-goals are met. docs/reference/benchmarks.md explains the method."""
+"""Compares Belfry with redis-server and nats-server, or with an older revision of Belfry. All servers run on this
+machine, on loopback, and get the same load from the same program in alternating rounds. Prints medians, their range,
+and the ratio to the best peer. docs/reference/benchmarks.md explains the method."""
 import json
 import os
 import platform
@@ -29,7 +29,7 @@ from programs import answer_of
 
 ABOUT_COMPARE = """
 --compare uses the load generator and the client library of this tree for both brokers, so only belfryd differs. Changes
-of the client library do not show.
+to the client library do not affect the comparison.
 """
 
 PROGRAMS = ("belfryd", "belfry_peer_bench")
@@ -48,16 +48,16 @@ def parse_options(arguments):
     names.update((name, about) for name, (about, _) in GROUPS.items())
     parser = bench_parser("", __doc__, names, """
 other benchmarks, each with its own --help:
-  replay       logs of topics, compared with other stores
-  cluster      three nodes of each system
+  replay       persistent replay topics, compared with Redis Streams, JetStream and RocksDB
+  cluster      three nodes of each system; replication
   redis        the Redis listener, compared with redis-server
-  node         the client library for Node.js, compared with ioredis and nats.js
+  node         the Node.js client, compared with ioredis and nats.js
   socketio     the Socket.IO adapter, compared with the Redis adapter
-  state        values of keys, compared with Redis
-  presence     members, compared with Redis; request and reply, compared with NATS
-  groups       groups of workers, compared with Redis streams, JetStream and RabbitMQ
-  web          the HTTP listener, beside nginx and gRPC
-  docs         writes the output of --json into docs/, with plots
+  state        the key-value store, compared with Redis
+  presence     presence, compared with Redis; request-reply, compared with NATS
+  groups       consumer groups, compared with Redis Streams, JetStream and RabbitMQ
+  web          the HTTP listener, compared with nginx and gRPC
+  docs         writes the output of --json into docs/reference/benchmarks.md and README.md
 """ + ABOUT_COMPARE + """
 Examples:
   ./dev bench
@@ -67,7 +67,7 @@ Examples:
   ./dev bench replay""", PROGRAMS, f"only these scenarios ({', '.join(each.name for each in USUAL)})")
     add_seconds(parser, 5, f", after a warm-up of a fifth of that, at most 1; idle: {IDLE_FACTOR} times as long")
     parser.add_argument("--clients", type=number(int, 1, 10_000), default=SCENARIOS["idle"].subscribers, metavar="N",
-                        help="maximum number of subscribers; idle: or as many as the machine allows (%(default)s)")
+                        help="maximum number of subscribers (%(default)s); idle uses fewer if the machine requires it")
     parser.add_argument("--compare", metavar="REV", help="compare with belfryd of this revision, which is built once")
     options = read_options(parser, names, arguments, [each.name for each in USUAL], SCENARIOS)
     wanted = [GROUPS[name][1] if name in GROUPS else [SCENARIOS[name]] for name in options.names]
@@ -123,8 +123,9 @@ class Bench:
         versions = json.loads(first_line(self.options.bin / "belfry_peer_bench", "--versions"))
         found["clients"] = versions if self.with_peers else {"belfry": versions["belfry"]}
         found["servers"] = {
-            system: {"version": server_version(system, self.binaries.get(system)), "pid": server.pid, "address": server.address,
-                     "settings": server.settings} for system, server in self.servers.items()}
+            system: {"version": server_version(system, self.binaries.get(system)), "pid": server.pid,
+                     "address": server.address, "settings": server.settings}
+            for system, server in self.servers.items()}
         return found
 
     def command(self):
@@ -220,11 +221,11 @@ class Bench:
         for scenario, results in self.measure_all(servers):
             measured.append((scenario, results))
             if self.options.json:
-                for line in bench_report.summaries(scenario, results, self.systems, self.with_peers):
+                for line in bench_report.summaries(scenario, results, self.systems):
                     self.out(line)
         if self.options.json:
             return
-        table = bench_report.table(measured, self.systems, self.labels, self.with_peers)
+        table = bench_report.table(measured, self.systems, self.labels)
         lines = bench_report.headline(machine, self.labels)
         if self.options.markdown:
             self.out(bench_report.paragraph(lines) + "\n\n" + bench_report.markdown(*table))

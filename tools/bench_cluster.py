@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares three nodes of Belfry with three of NATS and a Redis Cluster of three, all on this machine, on loopback,
-with the same load from the same program, in alternating rounds. Then measures how much traffic routing saves for
-personal messages in a cluster of ten nodes, and how soon a restarted node knows the subscriptions of the others.
+"""Compares three-node clusters of Belfry, NATS and Redis. All run on this machine, on loopback, and get the same load
+from the same program in alternating rounds. Further scenarios measure replication, a change of topic settings, the
+traffic between ten nodes, and how fast a restarted node learns the subscriptions of its peers.
 docs/reference/benchmarks.md explains the method."""
 import time
 
@@ -10,7 +10,7 @@ import bench_refill
 import bench_report
 from bench_common import add_seconds, bench_parser, number, read_options
 from bench_comparison import ComparisonAndMore, compare
-from bench_scenarios import FAST, PAYLOAD_BYTES, Goal, Scenario
+from bench_scenarios import FAST, PAYLOAD_BYTES, Scenario
 from programs import Program, answer_of
 
 PROGRAMS = ("belfryd", "belfry", "belfry_peer_bench")
@@ -19,16 +19,16 @@ LABELS = {"belfry": "Belfry", "redis": "Redis", "redis-sharded": "Redis, sharded
 LATENCY_RATE = 10_000
 
 SCENARIOS = {each.name: each for each in (
-    Scenario("spread", "1 on one node → 100 on the others, at full speed", 100, None, FAST,
-             {"deliveries_per_s": Goal("better", True, 1.5, None)}),
+    Scenario("spread", "1 on one node → 100 on the others, at full speed", 100, None, FAST),
     Scenario("hop", "1 → 10 on another node at 10,000 messages/s", 10, LATENCY_RATE,
-             ("p50_us", "p99_us", "hop_us", "server_cpu_us"), {"hop_us": Goal("better", False, 1.0, None)}),
+             ("p50_us", "p99_us", "hop_us", "server_cpu_us")),
 )}
-ALONE = {"copies": "durable messages with three copies, beside JetStream with three replicas",
-         "refill": "copies for a node that comes back with an empty disk",
-         "settings": "how soon a new retention setting holds on three nodes",
+ALONE = {"replicas": "persistent topics with three replicas, compared with JetStream",
+         "refill": "re-replication to a node that restarts with an empty disk",
+         "settings": "time until a new retention setting takes effect on three nodes",
          "rooms": "one message for each of 1,000 users on ten nodes",
          "rejoin": "a restarted node that has to learn 100,000 subscriptions"}
+ALIASES = {"copies": "replicas"}
 ROOM_NODES, USERS = 10, 1000
 SUBSCRIPTIONS = 100_000
 SETTINGS = 10
@@ -41,10 +41,12 @@ def parse_options(arguments):
     parser = bench_parser("cluster", __doc__, names, "\nExample:\n  ./dev bench cluster spread --rounds 3", PROGRAMS)
     add_seconds(parser, 3)
     parser.add_argument("--gib", metavar="G", type=number(float, 0.01, 10_000), default=1,
-                        help="refill: GiB of copies that the node gets (1)")
+                        help="refill: GiB to replicate to the node (1)")
     parser.add_argument("--copy-rate", metavar="SIZE", default="0B",
                         help="refill: cluster.copy_rate, bytes per second (0B: no limit)")
-    return read_options(parser, names, arguments)
+    options = read_options(parser, names, arguments, more=ALIASES)
+    options.names = list(dict.fromkeys(ALIASES.get(name, name) for name in options.names))
+    return options
 
 
 class ClusterBench(ComparisonAndMore):
@@ -58,7 +60,8 @@ class ClusterBench(ComparisonAndMore):
     def load(self, system, nodes, listen, *words):
         """One run's result. Publishers are on the first node, subscribers on those of `listen`, in turns."""
         protocol = "redis" if system.startswith("redis") else system
-        given = [self.options.bin / "belfry_peer_bench", protocol, "--server", nodes[0].address, "--size", PAYLOAD_BYTES]
+        given = [self.options.bin / "belfry_peer_bench", protocol, "--server", nodes[0].address,
+                 "--size", PAYLOAD_BYTES]
         given += ["--sharded"] if system == "redis-sharded" else []
         for node in nodes:
             given += ["--server-pid", node.pid]
@@ -100,7 +103,7 @@ class ClusterBench(ComparisonAndMore):
         self.servers.check()
         return found
 
-    def copies(self):
+    def replicas(self):
         return bench_copies.measure(self)
 
     def refill(self):
@@ -109,7 +112,7 @@ class ClusterBench(ComparisonAndMore):
     def settings(self):
         """The command returns when all have it."""
         nodes = self.servers.belfry_cluster(self.options.bin, topics=bench_copies.TOPICS)
-        self.servers.await_all("the copies", lambda: bench_copies.whole(nodes[0]))
+        self.servers.await_all("the replicas", lambda: bench_copies.whole(nodes[0]))
         seconds = []
         for turn in range(SETTINGS * self.options.rounds):
             began = time.monotonic()
@@ -121,12 +124,13 @@ class ClusterBench(ComparisonAndMore):
             self.servers.kill(node)
         seconds.sort()
         self.out({"type": "settings", "seconds": seconds})
-        return [f"settings: a new retention holds on three nodes after {seconds[len(seconds) // 2]:.2f} s "
-                f"({seconds[0]:.2f}–{seconds[-1]:.2f}); goal: 1 s"]
+        return [f"settings: a new retention takes effect on three nodes after {seconds[len(seconds) // 2]:.2f} s "
+                f"({seconds[0]:.2f}–{seconds[-1]:.2f})"]
 
     def rooms(self):
         """Who is sent what: the users' nodes get their messages, and nobody else anything."""
         nodes = self.servers.belfry_cluster(self.options.bin, ROOM_NODES)
+
         def forwards():
             return sum(self.servers.links(nodes[0], "sent_total").values())
 
@@ -146,8 +150,8 @@ class ClusterBench(ComparisonAndMore):
                   "redis_delivered": theirs["delivered"]})
         return [f"rooms: {ALONE['rooms']}",
                 f"  Belfry, a topic for each user: {ours['published']} published, {ours['delivered']} delivered, "
-                f"{users:.0f} sent from node to node; {nobody:.0f} sent for {USERS} messages "
-                "that only the publisher's own node wants",
+                f"{users:.0f} forwarded between nodes; {nobody:.0f} forwarded for {USERS} messages "
+                "with only local subscribers",
                 f"  Redis, one shared channel: {theirs['published']} published, {theirs['delivered']} delivered to "
                 f"{ROOM_NODES} application nodes"]
 
@@ -167,12 +171,12 @@ class ClusterBench(ComparisonAndMore):
             home = self.servers.belfry("belfry-back", self.options.bin, [
                 "--set", "node.id=n0", "--set", "listen.peer=127.0.0.1:0", "--set", f"cluster.seeds={other.peer}"])
             began = time.monotonic()
-            self.servers.await_all("what the other node wants", lambda node=home: known(node) >= SUBSCRIPTIONS)
+            self.servers.await_all("the restarted node", lambda node=home: known(node) >= SUBSCRIPTIONS)
             seconds.append(time.monotonic() - began)
         seconds.sort()
         self.out({"type": "rejoin", "subscriptions": SUBSCRIPTIONS, "seconds": seconds})
-        return [f"rejoin: {SUBSCRIPTIONS} subscriptions are known {seconds[len(seconds) // 2]:.2f} s after the node is up "
-                f"({seconds[0]:.2f}–{seconds[-1]:.2f}); goal: 2 s"]
+        return [f"rejoin: {SUBSCRIPTIONS} subscriptions are known {seconds[len(seconds) // 2]:.2f} s "
+                f"after the node is up ({seconds[0]:.2f}–{seconds[-1]:.2f})"]
 
 
 def main(arguments):

@@ -46,14 +46,14 @@ def bench_parser(kind, about, names, after, programs, about_names="only these sc
                     epilog="scenarios:\n" + "".join(f"  {name:<{width}} {names[name]}\n" for name in names) + after)
     parser.add_argument("names", nargs="*", metavar="NAME", help=about_names)
     form = parser.add_mutually_exclusive_group()
-    form.add_argument("--json", action="store_true", help="print one JSON object per line, each run when it ends")
-    form.add_argument("--markdown", action="store_true", help="print tables in Markdown, as in docs/reference/benchmarks.md")
+    form.add_argument("--json", action="store_true", help="print one JSON object per line, as each run ends")
+    form.add_argument("--markdown", action="store_true", help="print tables in Markdown")
     parser.add_argument("--rounds", type=number(int, 1, 1000), default=5, metavar="N", help="rounds (5)")
     parser.add_argument("--bin", type=pathlib.Path, metavar="DIR",
                         default=os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin",
-                        help=f"the folder with {' and '.join(programs).replace(' and ', ', ', len(programs) - 2)} "
+                        help=f"the directory with {' and '.join(programs).replace(' and ', ', ', len(programs) - 2)} "
                              "(build/release/bin)")
-    parser.add_argument("--only-check", action="store_true", help="check the arguments, measure nothing")
+    parser.add_argument("--only-check", action="store_true", help="check the arguments without measuring")
     return parser
 
 
@@ -103,7 +103,8 @@ def server_version(system, binaries):
         return first_line(find("redis-server"), "--version").partition("v=")[2].split(" ")[0]
     if system == "nats":
         return first_line(find("nats-server"), "--version").rpartition(" v")[2]
-    return first_line(binaries / "belfryd", "--version").rpartition(" ")[2]
+    # "belfryd VERSION (COMMIT)"; older revisions print no commit.
+    return first_line(binaries / "belfryd", "--version").partition(" ")[2].split(" ")[0]
 
 
 def cpu_model():

@@ -21,6 +21,7 @@ class Comparison:
     programs: tuple[str, ...]
     packages: tuple[pathlib.Path, ...] = ()  # what `./dev bench` has installed or built with npm
     compared = "system"  # what the labels name
+    each_peer = False  # the table has a ratio to each peer, instead of one to the best
 
     def __init__(self, options: Any, servers: Servers, folder: pathlib.Path) -> None:
         self.options = options
@@ -69,7 +70,7 @@ class Comparison:
 
     def table(self, measured: Iterable[tuple[Scenario, bench_report.Results]]) -> str:
         form = bench_report.markdown if self.options.markdown else bench_report.aligned
-        return form(*bench_report.table(measured, list(self.labels), self.labels, True))
+        return form(*bench_report.table(measured, list(self.labels), self.labels, self.each_peer))
 
     def versions(self) -> str:
         """Of what was compared."""
@@ -81,7 +82,7 @@ class Comparison:
         measured = []
         for name in self.options.names:
             measured.append((self.scenarios[name], self.measure(self.scenarios[name])))
-            for line in bench_report.summaries(*measured[-1], list(self.labels), True) if self.options.json else ():
+            for line in bench_report.summaries(*measured[-1], list(self.labels)) if self.options.json else ():
                 print(line, flush=True)
         if not self.options.json:
             print(f"{title}.\n\n{self.table(measured)}")

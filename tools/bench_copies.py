@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Durable messages in a cluster of three: topics with three copies beside JetStream with three replicas, and beside
-topics of the same cluster with one copy. JetStream answers before it has synced."""
+"""Persistent topics on three nodes: replication factor 3, compared with JetStream with three replicas and with
+replication factor 1 on the same cluster. JetStream acknowledges before it has synced."""
 import re
 import statistics
 import urllib.request
@@ -28,20 +28,20 @@ class System(NamedTuple):
 
 
 SYSTEMS = {
-    "three": System("Belfry, three copies", "keepers", "belfry", "bench.three.x"),
-    "one": System("Belfry, one copy", "keepers", "belfry", "bench.one.x"),
+    "three": System("Belfry, three replicas", "keepers", "belfry", "bench.three.x"),
+    "one": System("Belfry, one replica", "keepers", "belfry", "bench.one.x"),
     "jetstream": System("JetStream, three replicas", "jetstream", "nats", "bench-three", ("--replicas", 3)),
 }
-# Of the medians: ours, theirs, and how ours over theirs should be.
-GOALS = (
-    ("stored messages/s, three copies / JetStream", "publishes_per_s", "jetstream", ">=", 2.0),
-    ("stored messages/s, three copies / one copy", "publishes_per_s", "one", ">=", 0.3),
-    ("one at a time, p50, three copies / JetStream", "single_us", "jetstream", "<=", 1.5),
+# Three replicas over another system, by the medians: text, metric, system.
+RATIOS = (
+    ("stored messages/s, three replicas / JetStream", "publishes_per_s", "jetstream"),
+    ("stored messages/s, three replicas / one replica", "publishes_per_s", "one"),
+    ("one at a time, p50, three replicas / JetStream", "single_us", "jetstream"),
 )
 
 
 def whole(broker: Any) -> bool:
-    """All nodes have their copies."""
+    """Whether all 16 shards are fully replicated."""
     with urllib.request.urlopen(f"http://{broker.http}/metrics") as page:
         found = re.findall(r'^belfry_copies_(groups|missing)\{[^}]*\} (\d+)$', page.read().decode(), re.MULTILINE)
     return {count for name, count in found if name == "groups"} == {"16"} and not any(
@@ -52,7 +52,7 @@ def measure(bench: Any) -> list[str]:
     """`bench`: the ClusterBench. Lines for people."""
     clusters = {"keepers": bench.servers.belfry_cluster(bench.options.bin, topics=TOPICS),
                 "jetstream": bench.servers.nats_cluster(jetstream=True)}
-    bench.servers.await_all("the copies", lambda: whole(clusters["keepers"][0]))
+    bench.servers.await_all("the replicas", lambda: whole(clusters["keepers"][0]))
     found: dict[str, dict[str, list[float]]] = {name: {"publishes_per_s": [], "single_us": []} for name in SYSTEMS}
     seconds = bench.options.seconds
     for turn in range(1, bench.options.rounds + 1):
@@ -67,15 +67,12 @@ def measure(bench: Any) -> list[str]:
             bench.out({"type": "copies", "round": turn, "system": name, "together": together, "single": single})
     median = {name: {metric: statistics.median(values) for metric, values in each.items()}
               for name, each in found.items()}
-    lines = ["copies: durable messages on three nodes"]
+    lines = ["replicas: persistent topics on three nodes"]
     for name, system in SYSTEMS.items():
         lines.append(f"  {system.label + ':':<27}{median[name]['publishes_per_s']:>9,.0f}/s with 8,192 in flight; "
                      f"one at a time {median[name]['single_us']:,.0f} µs")
-    for about, metric, other, sign, limit in GOALS:
-        ratio = median["three"][metric] / median[other][metric]
-        met = ratio >= limit if sign == ">=" else ratio <= limit
-        lines.append(f"  {about}: {ratio:.2f}; goal: {'≥' if sign == '>=' else '≤'} {limit:g}, "
-                     f"{'met' if met else 'missed'}")
+    for about, metric, other in RATIOS:
+        lines.append(f"  {about}: {median['three'][metric] / median[other][metric]:.2f}")
     for nodes in clusters.values():
         for node in nodes:
             bench.servers.kill(node)

@@ -1,23 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the output of `./dev bench --json` into the docs: all tables into measurements.md, results with goals into
-performance.md, and plots as SVG. They replace those of the last run."""
+"""Writes the output of `./dev bench --json` into benchmarks.md as tables and SVG plots, replacing those of the previous
+run. Then copies the headline figures from the tables of that page into README.md. Without FILE, only the README is
+updated: do that after you paste a new table of `./dev bench replay` into the page."""
 import argparse
 import json
 import pathlib
-import re
 import sys
 from typing import Any, NamedTuple
 
+import bench_replay_stores
 import bench_report
 from bench_plots import COLOURS, Line, Panel, svg
+from bench_replay_stores import STORES
 from bench_report import Results
 from bench_scenarios import LABELS, METRICS, RATES, SCENARIOS, SIZES, Scenario
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-SHORT, WHOLE = "performance.md", "measurements.md"
-# Only what stands between them is written.
-BEGIN, END = "<!-- begin: ./dev bench docs -->\n", "<!-- end: ./dev bench docs -->\n"
-BETWEEN = re.compile(f"(?<={re.escape(BEGIN)}).*(?={re.escape(END)})", re.DOTALL)
+PAGE = "benchmarks.md"
+# Only the text between these lines is written.
+TABLES = ("<!-- begin: ./dev bench docs -->\n", "<!-- end: ./dev bench docs -->\n")
+HEADLINE = ("<!-- bench headline -->\n", "<!-- /bench headline -->\n")
 FANOUTS = tuple(each for each in SCENARIOS.values() if each.name.startswith("fanout-"))
 
 
@@ -25,6 +27,26 @@ class Plot(NamedTuple):
     name: str
     about: str
     panels: list[Panel]
+
+
+class Headline(NamedTuple):
+    """A line of the README's table, and where the page has its figures. `columns`: of Belfry, Redis and NATS, each
+    with what follows its figure."""
+    about: str
+    scenario: str
+    metric: str
+    columns: dict[str, str]
+
+
+HEADLINES = (
+    Headline("Fan-out to 100 subscribers, deliveries/s", "fanout-100", METRICS["deliveries_per_s"].about,
+             dict.fromkeys(LABELS.values(), "")),
+    Headline("Median latency, 10,000 messages/s to 10 subscribers", "latency", METRICS["p50_us"].about,
+             dict.fromkeys(LABELS.values(), " µs")),
+    Headline("Publishes synced to disk, messages/s", "store", bench_replay_stores.METRICS["publishes_per_s"].about,
+             {STORES["belfry-sync"].label: "", STORES["redis-always"].label: "",
+              STORES["jetstream"].label: " (JetStream, not synced)"}),
+)
 
 
 class Wrong(Exception):
@@ -46,7 +68,7 @@ def read(path: pathlib.Path) -> tuple[dict[str, Any], dict[str, Results]]:
         if line["type"] == "run" and line["scenario"] in SCENARIOS:
             measured.setdefault(line["scenario"], {system: [] for system in LABELS})[line["system"]].append(line)
     if machine is None or not measured:
-        raise Wrong(f"{path} has no run of Belfry beside Redis and NATS; make one: ./dev bench all --json >{path}")
+        raise Wrong(f"{path} has no comparison of Belfry, Redis and NATS; run: ./dev bench all --json >{path}")
     return machine, measured
 
 
@@ -81,13 +103,13 @@ def lines_of(measured: dict[str, Results], scenarios: tuple[Scenario, ...], x: s
 
 def plots(measured: dict[str, Results]) -> list[Plot]:
     """Those that the run has figures for."""
-    rate = ("messages/s published, to 10 subscribers each", "delay after the scheduled time", count, time)
+    rate = ("messages/s published, to 10 subscribers each", "latency from the scheduled time", count, time)
     speed = "deliveries/s"
     found = [
-        Plot("delay", "Delay by message rate, p50 and p99: Belfry, Redis and NATS",
+        Plot("latency", "Latency by message rate, p50 and p99: Belfry, Redis and NATS",
              [Panel(title, *rate, lines_of(measured, RATES, "rate", metric), names_first=True)
-              for title, metric in (("median delay (p50)", "p50_us"),
-                                    ("99th percentile of the delay (p99)", "p99_us"))]),
+              for title, metric in (("median latency (p50)", "p50_us"),
+                                    ("99th percentile latency (p99)", "p99_us"))]),
         Plot("speed", "Deliveries per second by number of subscribers and by payload size: Belfry, Redis and NATS",
              [Panel("1 publisher, payloads of 128 bytes", "subscribers", speed, count, count,
                     lines_of(measured, FANOUTS, "subscribers", "deliveries_per_s")),
@@ -99,71 +121,97 @@ def plots(measured: dict[str, Results]) -> list[Plot]:
 
 def table(measured: dict[str, Results], scenarios: list[Scenario]) -> str:
     rows = [(each, measured[each.name]) for each in scenarios]
-    return bench_report.markdown(*bench_report.table(rows, list(LABELS), LABELS, True))
+    return bench_report.markdown(*bench_report.table(rows, list(LABELS), LABELS))
 
 
-def goals(measured: dict[str, Results]) -> str:
-    """What we hold ourselves to, and how far we are."""
-    lines = []
-    for name, results in measured.items():
-        title = SCENARIOS[name].about
-        for row in bench_report.rows(SCENARIOS[name], results, list(LABELS), True):
-            if row.goal is None:
-                continue
-            medians = [bench_report.short(each.median) if each else "–" for each in map(row.spreads.get, LABELS)]
-            lines.append([title, row.metric.about, *medians, bench_report.goal_text(row.goal),
-                          bench_report.verdict(row)])
-            title = ""
-    header = ["", "median", *LABELS.values(), "goal", "reached"]
-    return bench_report.markdown(header, lines) if lines else "The last run had no scenario with a goal."
-
-
-def short_text(measured: dict[str, Results], drawn: list[Plot]) -> str:
-    return "\n\n".join([goals(measured), *(f"![{plot.about}](plots/{plot.name}.svg)" for plot in drawn)]) + "\n"
-
-
-def whole_text(machine: dict[str, Any], measured: dict[str, Results]) -> str:
+def tables_text(machine: dict[str, Any], measured: dict[str, Results], drawn: list[Plot]) -> str:
     steps = [each for each in (*SIZES, *RATES) if each.name in measured]
     others = [SCENARIOS[name] for name in measured if SCENARIOS[name] not in steps]
     parts = [bench_report.paragraph(bench_report.headline(machine, LABELS))]
     parts += [table(measured, others)] if others else []
+    parts += [f"![{plot.about}](plots/{plot.name}.svg)" for plot in drawn]
     if steps:
         parts.append(f"<details><summary>Each size and each rate</summary>\n\n{table(measured, steps)}\n\n</details>")
     return "\n\n".join(parts) + "\n"
 
 
-def fill(page: pathlib.Path, text: str) -> None:
-    page.write_text(BETWEEN.sub(lambda _: text, page.read_text()))
+def medians(page: str, wanted: Headline) -> list[str]:
+    """As the page prints them; dashes if it has no such line."""
+    header: list[str] = []
+    scenario = ""
+    for line in page.splitlines():
+        cells = [cell.strip() for cell in line.strip("|").split("|")]
+        if not line.startswith("|"):
+            header = []
+        elif not header:
+            header = cells
+        elif set(wanted.columns) <= set(header) and len(cells) == len(header):
+            scenario = cells[0].partition(":")[0] or scenario
+            if (scenario, cells[1]) == (wanted.scenario, wanted.metric):
+                return [cells[header.index(column)].partition(" (")[0] for column in wanted.columns]
+    return ["–"] * len(wanted.columns)
 
 
-def write(source: pathlib.Path, folder: pathlib.Path) -> list[pathlib.Path]:
-    machine, measured = read(source)
-    drawn = plots(measured)
-    texts = {folder / SHORT: short_text(measured, drawn), folder / WHOLE: whole_text(machine, measured)}
-    for page in texts:
-        if not page.is_file() or not BETWEEN.search(page.read_text()):
-            raise Wrong(f"{page} has no place for the tables: it needs a line "
-                        f"{BEGIN.strip()} and below it a line {END.strip()}")
-    images = folder / "plots"
-    for old in images.glob("*.svg"):
-        old.unlink()
-    written = [images / f"{plot.name}.svg" for plot in drawn]
-    for path, plot in zip(written, drawn):
-        images.mkdir(exist_ok=True)
-        path.write_text(svg(plot.about, plot.panels))
-    for page, text in texts.items():
-        fill(page, text)
-    return [*texts, *written]
+def headline_text(page: str) -> str:
+    """The README's table. It is read from the text of the page, so that the two cannot disagree."""
+    lines = [[each.about, *(median if median == "–" else median + after
+                            for median, after in zip(medians(page, each), each.columns.values()))]
+             for each in HEADLINES]
+    return bench_report.markdown(["", *LABELS.values()], lines) + "\n"
+
+
+def text_of(path: pathlib.Path) -> str:
+    try:
+        return path.read_text()
+    except OSError as error:
+        raise Wrong(f"{path}: {error.strerror}") from None
+
+
+def filled(path: pathlib.Path, markers: tuple[str, str], text: str) -> str:
+    """The contents of the file, with `text` between the markers."""
+    begin, end = markers
+    before, _, rest = text_of(path).partition(begin)
+    _, found, after = rest.partition(end)
+    if not found:
+        raise Wrong(f"{path} has no place for the tables: it needs a line {begin.strip()} and below it a line "
+                    f"{end.strip()}")
+    return before + begin + text + end + after
+
+
+def write(source: pathlib.Path | None, folder: pathlib.Path, readme: pathlib.Path | None) -> list[pathlib.Path]:
+    """The files that were written. Nothing is written unless all inputs are usable."""
+    page, images = folder / PAGE, folder / "plots"
+    texts = {}
+    if source:
+        machine, measured = read(source)
+        drawn = plots(measured)
+        texts[page] = filled(page, TABLES, tables_text(machine, measured, drawn))
+        texts.update((images / f"{plot.name}.svg", svg(plot.about, plot.panels)) for plot in drawn)
+    if readme:
+        texts[readme] = filled(readme, HEADLINE, headline_text(texts.get(page) or text_of(page)))
+    if source:
+        for old in images.glob("*.svg"):
+            old.unlink()
+    for path, text in texts.items():
+        path.parent.mkdir(exist_ok=True)
+        path.write_text(text)
+    return list(texts)
 
 
 def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="./dev bench docs", description=__doc__, allow_abbrev=False)
-    parser.add_argument("file", type=pathlib.Path, metavar="FILE", help="the output of ./dev bench all --json")
-    parser.add_argument("--to", type=pathlib.Path, metavar="DIR", default=ROOT / "docs",
-                        help=f"where {SHORT} and {WHOLE} are (docs)")
+    parser.add_argument("file", type=pathlib.Path, metavar="FILE", nargs="?",
+                        help="the output of ./dev bench all --json")
+    parser.add_argument("--to", type=pathlib.Path, metavar="DIR", help=f"the directory of {PAGE} (docs/reference)")
+    parser.add_argument("--readme", type=pathlib.Path, metavar="PATH",
+                        help="the file with the headline figures (README.md; with --to: none)")
     options = parser.parse_args(arguments)
+    # The project's README follows only the project's page.
+    readme = options.readme or (None if options.to else ROOT / "README.md")
+    if not options.file and not readme:
+        parser.error("--to needs FILE or --readme")
     try:
-        for path in write(options.file, options.to):
+        for path in write(options.file, options.to or ROOT / "docs/reference", readme):
             print(path)
     except Wrong as error:
         print(f"dev bench: {error}", file=sys.stderr)

@@ -1,31 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures groups of workers beside Redis streams, JetStream's work queues and RabbitMQ's quorum queues. All keep
-their messages on disk, and none waits for a sync before it goes on after an acknowledgement. On this machine, on
-loopback, in alternating rounds."""
+"""Compares consumer groups with Redis Streams, JetStream work queues and RabbitMQ quorum queues. All of them store
+messages on disk, and none waits for a sync after an acknowledgement. Runs on this machine, on loopback, in alternating
+rounds."""
 import shutil
 from collections.abc import Iterable, Sequence
 from typing import Any
 
 from bench_common import add_seconds, bench_parser, read_options
 from bench_comparison import Comparison, compare
-from bench_scenarios import Goal, Result, Scenario
+from bench_scenarios import Result, Scenario
 from bench_servers import RABBITMQ
 from programs import answer_of
 
 PROGRAMS = ("belfryd", "belfry_groups_bench")
 RUN_PATIENCE_SECONDS = 240
 LABELS = {"belfry": "Belfry", "redis": "Redis", "nats": "JetStream", "rabbitmq": "RabbitMQ"}
-# Stored first, for each second of the measurement: about what the system works off.
+# Stored first, for each second of the measurement: about what the system consumes.
 BACKLOG = {"belfry": 800_000, "redis": 500_000, "nats": 100_000, "rabbitmq": 50_000}
 COST = ("deliveries_per_s", "server_cpu_us")
 
 SCENARIOS = {each.name: each for each in (
-    Scenario("work", "10 workers work off stored messages", 10, None, COST,
-             {"deliveries_per_s": Goal("better", True, 2)}),
-    Scenario("topics-100", "10,000 messages/s to the 100 topics of a group", 10, 10_000, COST, {}, topics=100),
-    Scenario("topics-10000", "the same, and 9,900 quiet topics", 10, 10_000, COST, {}, topics=10_000),
-    Scenario("killed", "from kill -9 of a worker to the next try; deadline 30 s", 1, None, ("ms",),
-             {"ms": Goal("", False, 31_000)}),
+    Scenario("work", "10 workers consume a backlog", 10, None, COST),
+    Scenario("topics-100", "10,000 messages/s to the 100 topics of a consumer group", 10, 10_000, COST, topics=100),
+    Scenario("topics-10000", "the same, plus 9,900 idle topics", 10, 10_000, COST, topics=10_000),
+    Scenario("killed", "from kill -9 of a worker to redelivery; deadline 30 s", 1, None, ("ms",)),
 )}
 
 

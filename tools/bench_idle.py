@@ -86,7 +86,7 @@ def connect(name: str, words: Sequence[object], logs: pathlib.Path, ending: cont
     if not said:
         program.process.wait()
         program.check()
-        raise Trouble(f"{name} said nothing")
+        raise Trouble(f"{name} printed nothing")
     return program.process.pid, int(json.loads(said)["bytes_before"])
 
 

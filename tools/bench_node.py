@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares the client library for Node.js with ioredis on redis-server and nats.js on nats-server: the same programs on
-this machine, on loopback, in alternating rounds. Publisher and subscriber are processes of their own, and only the one
-that a scenario is about counts as the client. docs/reference/benchmarks.md explains the method."""
+"""Compares the Node.js client with ioredis on redis-server and nats.js on nats-server. The same programs run on this
+machine, on loopback, in alternating rounds. Publisher and subscriber are separate processes, and client CPU counts only
+the process that a scenario measures. docs/reference/benchmarks.md explains the method."""
 import json
 import pathlib
 from collections.abc import Sequence
@@ -9,7 +9,7 @@ from typing import Any
 
 from bench_common import ROOT, add_seconds, bench_parser, first_line, number, read_options, server_version
 from bench_comparison import Comparison, compare
-from bench_scenarios import PAYLOAD_BYTES, Goal, Result, Scenario
+from bench_scenarios import PAYLOAD_BYTES, Result, Scenario
 from bench_servers import Servers, find
 from programs import answer_of
 
@@ -21,23 +21,19 @@ LABELS = {"belfry": "Belfry", "ioredis": "ioredis", "nats.js": "nats.js"}
 SYSTEMS = list(LABELS)
 
 SPEED = ("deliveries_per_s", "client_cpu_us", "server_cpu_us")
-DELAY = ("p50_us", "p99_us", "client_cpu_us")
-FASTER, SOONER = Goal("better", True, 2), Goal("better", False, 1)
+LATENCY = ("p50_us", "p99_us", "client_cpu_us")
 
 SCENARIOS = {each.name: each for each in (
-    Scenario("callback", "deliveries to one callback", 1, None, SPEED,
-             {"deliveries_per_s": FASTER, "client_cpu_us": Goal("ioredis", False, 1 / 2)}),
-    Scenario("iterator", "deliveries through an async iterator", 1, None, SPEED, {"deliveries_per_s": FASTER}),
-    Scenario("publish", "publishes, a promise each; nats.js has none, and flushes", 0, None,
-             ("publishes_per_s", "publish_cpu_us"),
-             {"publishes_per_s": Goal("nats.js", True, 2, also=Goal("ioredis", True, 10))}),
-    Scenario("rate-1000", "1 → 1 at 1,000 messages/s", 1, 1000, DELAY, {"p50_us": SOONER}),
-    Scenario("rate-10000", "1 → 1 at 10,000 messages/s", 1, 10_000, DELAY, {"p50_us": SOONER}),
-    Scenario("start", "from the start of a process to its first message", 1, None, ("ms",), {"ms": SOONER}),
-    Scenario("subscriptions", "10,000 of them, until all are confirmed", 10_000, None, ("ms",),
-             {"ms": SOONER}),
-    Scenario("memory", "of a subscriber after 10 million messages (--messages); one round", 1, None,
-             ("memory_mib", "memory_growth"), {"memory_growth": Goal("", False, 1.1)}),
+    Scenario("callback", "deliveries to one callback", 1, None, SPEED),
+    Scenario("iterator", "deliveries through an async iterator", 1, None, SPEED),
+    Scenario("publish", "a promise for each publish; nats.js flushes instead", 0, None,
+             ("publishes_per_s", "publish_cpu_us")),
+    Scenario("rate-1000", "1 → 1 at 1,000 messages/s", 1, 1000, LATENCY),
+    Scenario("rate-10000", "1 → 1 at 10,000 messages/s", 1, 10_000, LATENCY),
+    Scenario("start", "from the start of a process to its first message", 1, None, ("ms",)),
+    Scenario("subscriptions", "until 10,000 subscriptions are confirmed", 10_000, None, ("ms",)),
+    Scenario("memory", "a subscriber after 10 million messages (--messages); one round", 1, None,
+             ("memory_mib", "memory_growth")),
 )}
 
 
@@ -46,7 +42,7 @@ def parse_options(arguments: Sequence[str]) -> Any:
     parser = bench_parser("node", __doc__, names, "\nExample:\n  ./dev bench node callback --rounds 3", PROGRAMS)
     add_seconds(parser, 3, ", after a warm-up of at most 1")
     parser.add_argument("--messages", type=number(int, 1000, 10**10), default=10_000_000, metavar="N",
-                        help="memory: how many (%(default)s)")
+                        help="memory: number of messages (%(default)s)")
     return read_options(parser, names, arguments)
 
 

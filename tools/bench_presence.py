@@ -1,25 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures members beside Redis with keys that expire, and request and reply beside NATS. On this machine, on loopback,
-in alternating rounds."""
+"""Compares presence with expiring keys in Redis, and request-reply with NATS. Runs on this machine, on loopback, in
+alternating rounds."""
 import shutil
 from collections.abc import Iterable, Sequence
 from typing import Any
 
 from bench_common import add_seconds, bench_parser, read_options
 from bench_comparison import Comparison, compare
-from bench_scenarios import LABELS, Goal, Result, Scenario
+from bench_scenarios import LABELS, Result, Scenario
 from programs import answer_of
 
 PROGRAMS = ("belfryd", "belfry_presence_bench")
 RUN_PATIENCE_SECONDS = 120
 MEMBERS = ("join_ms", "idle_percent")
-MEMBER_GOALS = {"join_ms": Goal("", False, 1000), "idle_percent": Goal("", False, 1)}
 
 SCENARIOS = {each.name: each for each in (
-    Scenario("memory", "10,000 members of 20 servers, in memory", 1, None, MEMBERS, MEMBER_GOALS),
-    Scenario("disk", "the same, synced", 1, None, MEMBERS, MEMBER_GOALS),
-    Scenario("requests", "request and reply, one at a time", 1, None, ("p50_us", "p99_us"),
-             {"p50_us": Goal("nats", False, 1.2)}),
+    Scenario("memory", "10,000 members on 20 servers, in memory", 1, None, MEMBERS),
+    Scenario("disk", "the same, synced to disk", 1, None, MEMBERS),
+    Scenario("requests", "request-reply, one at a time", 1, None, ("p50_us", "p99_us")),
 )}
 
 TOPICS = "".join(f'[[topics]]\nmatch = "{replay}"\nreplay = "{replay}"\nkeys = 100000\n'

@@ -9,7 +9,7 @@ import socket
 from bench_common import add_seconds, bench_parser, raise_open_files, read_options
 from bench_comparison import ComparisonAndMore, compare
 from bench_idle import resident_bytes
-from bench_scenarios import FAST, PAYLOAD_BYTES, Goal, Scenario
+from bench_scenarios import FAST, PAYLOAD_BYTES, Scenario
 from bench_servers import find
 from programs import Trouble, answer_of, output_of
 
@@ -18,15 +18,12 @@ RUN_PATIENCE_SECONDS = 120
 LABELS = {"belfry": "Belfry", "redis": "Redis"}
 
 SCENARIOS = {each.name: each for each in (
-    Scenario("fanout-100", "1 → 100, at full speed", 100, None, FAST,
-             {"deliveries_per_s": Goal("redis", True, 2, None), "server_cpu_us": Goal("redis", False, 1 / 2, None)}),
-    Scenario("fanout-1", "1 → 1, pipelined", 1, None, FAST, {"deliveries_per_s": Goal("redis", True, 1.2, None)}),
-    Scenario("round-trip", "1 → 1, one message at a time", 1, None, ("p50_us", "p99_us"),
-             {"p50_us": Goal("redis", False, 1.1, None)}),
-    Scenario("patterns", "1 → 1, pipelined, with 5,000 patterns of other clients", 1, None, FAST,
-             {"deliveries_per_s": Goal("redis", True, 20, None)}),
+    Scenario("fanout-100", "1 → 100, at full speed", 100, None, FAST),
+    Scenario("fanout-1", "1 → 1, pipelined", 1, None, FAST),
+    Scenario("round-trip", "1 → 1, one message at a time", 1, None, ("p50_us", "p99_us")),
+    Scenario("patterns", "1 → 1, pipelined, with 5,000 patterns of other clients", 1, None, FAST),
     Scenario("redis-benchmark", "redis-benchmark's load: 50 connections → no subscribers, pipelines of 16 publishes", 0,
-             None, ("publishes_per_s", "p50_us", "p99_us"), {}, publishers=50),
+             None, ("publishes_per_s", "p50_us", "p99_us"), publishers=50),
 )}
 # For each second of --seconds: about as many as it makes.
 BENCHMARK_PUBLISHES = 500_000
@@ -34,12 +31,11 @@ MEMORY = "memory"
 PATTERNS = 5000
 CONNECTIONS = 2000
 CHANNELS = 100_000
-CONNECTION_SLACK_BYTES = 4096
 
 
 def parse_options(arguments):
     names = {**{name: each.about for name, each in SCENARIOS.items()},
-             MEMORY: f"of {CONNECTIONS} idle connections, and of {CHANNELS} subscriptions"}
+             MEMORY: f"memory of {CONNECTIONS} idle connections and of {CHANNELS} subscriptions"}
     parser = bench_parser("redis", __doc__, names, "\nExample:\n  ./dev bench redis fanout-100 --rounds 3", PROGRAMS)
     add_seconds(parser, 2)
     return read_options(parser, names, arguments)
@@ -57,7 +53,7 @@ def ask(connection, *lines):
     while answers < len(lines):
         got = connection.recv(1 << 20)
         if not got:
-            raise Trouble("a server closed the connection that asked it")
+            raise Trouble("a server closed the connection before it replied")
         answers += got.count(b"+PONG\r\n") + got.count(b"subscribe\r\n")
 
 
@@ -121,13 +117,8 @@ class RedisBench(ComparisonAndMore):
         self.out({"type": "memory", **{system: {"connection": cost[0], "subscription": cost[1]}
                                        for system, cost in costs.items()}})
         (ours, our_channel), (theirs, their_channel) = costs["belfry"], costs["redis"]
-
-        def verdict(met):
-            return "met" if met else "missed"
-        return [f"memory: an idle connection {ours} B, Redis {theirs} B; goal: Redis + {CONNECTION_SLACK_BYTES} B, "
-                f"{verdict(ours <= theirs + CONNECTION_SLACK_BYTES)}",
-                f"memory: a channel that is subscribed to {our_channel} B, Redis {their_channel} B; goal: Redis, "
-                f"{verdict(our_channel <= their_channel)}"]
+        return [f"memory: an idle connection {ours} B, Redis {theirs} B",
+                f"memory: a subscribed channel {our_channel} B, Redis {their_channel} B"]
 
 
 def main(arguments):

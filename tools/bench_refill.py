@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A node with copies comes back with an empty disk: how fast it is full again beside a plain copy of the same files
-over loopback, and what live messages between the other two notice."""
+"""A node restarts with an empty disk: the time to restore its replicas, compared with a plain copy of the same files
+over loopback, and the latency of live messages between the other two nodes meanwhile."""
 import os
 import shutil
 import socket
@@ -16,12 +16,11 @@ from bench_copies import TOPICS, whole
 from programs import answer_of
 
 PAYLOAD_BYTES = 4096
-# Of all shards, so that every group has some.
+# Enough for every shard to have some.
 TOPIC_COUNT = 64
 LIVE_RATE = 2_000
 LIVE_SECONDS = 2
 CHUNK_BYTES = 1 << 20
-SPEED_GOAL, DELAY_GOAL = 0.6, 1.5
 
 
 def start(bench: Any, name: str, seed: str) -> Any:
@@ -36,7 +35,7 @@ def fill(bench: Any, node: Any) -> None:
     for number in range(TOPIC_COUNT):
         answer_of("fill", [bench.options.bin / "belfry_peer_bench", "belfry", "--server", node.address, "--replay",
                            "--size", PAYLOAD_BYTES, "--publishers", 4, "--window", 1024, "--readers", 0, "--topic",
-                           f"bench.three.{number}", "--messages", messages], bench.folder, 600, "messages to keep")
+                           f"bench.three.{number}", "--messages", messages], bench.folder, 600, "the initial load")
 
 
 def live_p99(bench: Any, nodes: list[Any]) -> float:
@@ -93,7 +92,7 @@ def measure(bench: Any) -> list[str]:
     (bench.folder / "topics.toml").write_text(TOPICS)
     first = start(bench, "n0", "")
     nodes = [first, start(bench, "n1", first.peer), start(bench, "n2", first.peer)]
-    bench.servers.await_all("the copies", lambda: whole(first))
+    bench.servers.await_all("the replicas", lambda: whole(first))
     fill(bench, first)
     before = statistics.median(live_p99(bench, nodes[:2]) for _ in range(3))
 
@@ -117,13 +116,10 @@ def measure(bench: Any) -> list[str]:
 
     bench.out({"type": "refill", "bytes": size, "seconds": seconds, "plain_seconds": plain, "live_p99_us": before,
                "live_p99_us_meanwhile": during, "live_p99_us_beside_plain_copy": beside_plain})
-    speed, delay = plain / seconds, during / before
-    unlimited = bench.options.copy_rate == "0B"
-    met = "met" if speed >= SPEED_GOAL else "missed"
-    return [f"refill: a node with an empty disk gets {size / (1 << 30):.1f} GiB of copies in {seconds:.1f} s "
+    limit = "" if bench.options.copy_rate == "0B" else f", with cluster.copy_rate = {bench.options.copy_rate}"
+    return [f"refill: a node with an empty disk receives {size / (1 << 30):.1f} GiB of replicas in {seconds:.1f} s "
             f"({size / seconds / 1e6:.0f} MB/s)",
-            f"  a plain copy of the files over loopback takes {plain:.1f} s: {speed:.2f} × as fast; "
-            + (f"goal: ≥ {SPEED_GOAL:g}, {met}" if unlimited else f"cluster.copy_rate = {bench.options.copy_rate}"),
-            f"  live messages between the other nodes, p99: {before:.0f} µs before, {during:.0f} µs meanwhile: "
-            f"{delay:.2f} ×; goal: ≤ {DELAY_GOAL:g}, {'met' if delay <= DELAY_GOAL else 'missed'}; "
-            f"{beside_plain:.0f} µs beside the plain copy"]
+            f"  a plain copy of the files over loopback takes {plain:.1f} s; "
+            f"Belfry is {plain / seconds:.2f} × as fast{limit}",
+            f"  live messages between the other nodes, p99: {before:.0f} µs before, {during:.0f} µs meanwhile "
+            f"({during / before:.2f} ×), {beside_plain:.0f} µs during the plain copy"]

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Topics with replay: compares storing messages and reading them back with Redis Streams, NATS JetStream, and the
-same batches written directly to RocksDB, all on this machine and disk, in alternating rounds. Then measures Belfry
-alone: live delays while a reader catches up, a restart with a long log, the memory of idle topics.
+"""Compares writing and reading persistent replay topics with Redis Streams, NATS JetStream, and the same batches
+written directly to RocksDB, all on this machine and disk, in alternating rounds. Then measures Belfry alone: live
+latency while a reader catches up, a restart with a long log, and the memory of idle topics.
 docs/reference/benchmarks.md explains the method."""
 import json
 import os
@@ -13,12 +13,12 @@ import sys
 import urllib.request
 
 import bench_replay_alone
-import bench_replay_goals as goals
+import bench_replay_stores as stores
 import bench_report
 import bench_revision
-from bench_common import bench_parser, check_programs, cpu_model, first_line, number, read_options, run_with_servers
+from bench_common import (bench_parser, check_programs, cpu_model, first_line, number, read_options, run_with_servers,
+                          server_version)
 from bench_comparison import Comparison
-from bench_servers import find
 from programs import answer_of
 
 PROGRAMS = ("belfryd", "belfry_peer_bench", "rocks_bench")
@@ -31,7 +31,7 @@ FLAWLESS = {"expected": 0, "delivered": 0, "failed": 0, "unknown": 0, "gaps": 0}
 
 
 def parse_options(arguments):
-    names = {**{name: each.about for name, each in goals.SCENARIOS.items()}, **goals.ALONE}
+    names = {**{name: each.about for name, each in stores.SCENARIOS.items()}, **stores.ALONE}
     parser = bench_parser("replay", __doc__, names, """
 Examples:
   ./dev bench replay
@@ -52,16 +52,16 @@ Examples:
     parser.add_argument("--topics", type=number(int, 1, 10**6), metavar="N", default=100_000,
                         help="idle topics (100000)")
     parser.add_argument("--dir", type=pathlib.Path, metavar="DIR", default="/var/tmp",
-                        help="a folder on the disk to measure (/var/tmp); its new files are removed afterwards")
+                        help="a directory on the disk to measure (/var/tmp); its new files are removed afterwards")
     options = read_options(parser, names, arguments)
     tenth = 1 if options.full else 10
     options.behind = options.behind or 10_000_000 // tenth
     options.log_bytes = options.log_bytes or 2**30 // tenth
     if not options.dir.is_dir():
-        parser.error(f"--dir: there is no directory {options.dir}; name one on the disk that is to be measured")
+        parser.error(f"--dir: there is no directory {options.dir}; choose a directory on the disk to measure")
     kind = first_line("stat", "-f", "-c", "%T", options.dir)
     if kind in IN_MEMORY:
-        parser.error(f"--dir: {options.dir} is in memory ({kind}), so no disk would be measured; name another")
+        parser.error(f"--dir: {options.dir} is in memory ({kind}); choose a directory on the disk to measure")
     options.words = command(arguments)
     return options
 
@@ -81,8 +81,9 @@ def command(arguments):
 class ReplayBench(Comparison):
     """Its load may be called from other threads."""
     kind = "replay"
-    scenarios = goals.SCENARIOS
-    labels = {name: store.label for name, store in goals.STORES.items()}  # RocksDB follows Belfry, whose batches it gets
+    scenarios = stores.SCENARIOS
+    # RocksDB follows Belfry, whose batches it gets.
+    labels = {name: store.label for name, store in stores.STORES.items()}
     programs = PROGRAMS
     compared = "store"
 
@@ -127,7 +128,7 @@ class ReplayBench(Comparison):
         return {**FLAWLESS, **result, "published": messages, "per_batch": per_batch, "per_write": per_write}
 
     def run(self, name, scenario):
-        store = goals.STORES[name]
+        store = stores.STORES[name]
         messages = max(1, int(self.options.messages * scenario.fraction))
         if store.protocol is None:
             return self.straight(scenario, messages)
@@ -155,14 +156,13 @@ class ReplayBench(Comparison):
                 "kernel": platform.release(), "system": platform.freedesktop_os_release().get("PRETTY_NAME", ""),
                 "filesystem": first_line("stat", "-f", "-c", "%T", self.folder),
                 "load_average": round(os.getloadavg()[0], 2), "revision": bench_revision.described(),
-                "clients": versions, "redis": first_line(find("redis-server"), "--version").partition("v=")[2].split()[0],
-                "nats": first_line(find("nats-server"), "--version").rpartition(" v")[2],
+                "clients": versions, "redis": server_version("redis", None), "nats": server_version("nats", None),
                 "servers": {name: {"pid": server.pid, "address": server.address, "settings": server.settings}
                             for name, server in self.running.items()}}
 
     def start(self):
         check_programs(self.options.bin, PROGRAMS)
-        if set(self.options.names) & set(goals.SCENARIOS):
+        if set(self.options.names) & set(stores.SCENARIOS):
             self.running["belfry"] = self.servers.belfry_with_replay("belfry", self.options.bin)
             self.running["redis-always"] = self.servers.redis_streams("redis-always", "always")
             self.running["redis-everysec"] = self.servers.redis_streams("redis-everysec", "everysec")
@@ -172,15 +172,14 @@ class ReplayBench(Comparison):
         self.start()
         machine = self.machine()
         self.out(machine)
-        measured = {name: self.measure(goals.SCENARIOS[name]) for name in self.options.names
-                    if name in goals.SCENARIOS}
-        found = list(goals.store_goals(measured["store"])) if "store" in measured else []
+        measured = {name: self.measure(stores.SCENARIOS[name]) for name in self.options.names
+                    if name in stores.SCENARIOS}
+        found = list(stores.ratios(measured["store"])) if "store" in measured else []
         for name in self.options.names:
-            if name in goals.ALONE:
+            if name in stores.ALONE:
                 found += getattr(bench_replay_alone, name)(self)
-        for goal in found:
-            self.out({"type": "goal", "about": goal.about, "measured": goal.measured, "goal": goal.text,
-                      "met": goals.met(goal)})
+        for figure in found:
+            self.out({"type": "figure", "about": figure.about, "measured": figure.measured})
         if not self.options.json:
             self.show(machine, measured, found)
 
@@ -194,8 +193,8 @@ class ReplayBench(Comparison):
                  + (f" ({settings})" if settings else "")]
         form = bench_report.markdown if self.options.markdown else bench_report.aligned
         head = f"`{lines[0]}`: {'; '.join(lines[1:])}." if self.options.markdown else "\n".join(lines)
-        parts = [head] + ([form(*goals.table(measured))] if measured else [])
-        print("\n\n".join(parts + ([form(*goals.goal_lines(found))] if found else [])), flush=True)
+        parts = [head] + ([form(*stores.table(measured))] if measured else [])
+        print("\n\n".join(parts + ([form(*stores.figure_table(found))] if found else [])), flush=True)
 
 
 def main(arguments):

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What `./dev bench replay` measures on Belfry alone; each function takes the running ReplayBench and gives goals.
-Each has a broker of its own, killed at the end."""
+"""The scenarios of `./dev bench replay` that measure Belfry alone. Each function takes the running ReplayBench, starts
+and kills its own broker, and returns figures."""
 import statistics
 import threading
 import time
 
-from bench_replay_goals import Goal
+from bench_replay_stores import Figure
 
 LIVE_SUBSCRIBERS = 10
 LIVE_RATE = 2000
@@ -52,14 +52,14 @@ def behind(bench):
     messages = bench.options.behind
     server = bench.servers.belfry_with_replay("behind", bench.options.bin)
     store(bench, server, "bench.sync.behind", messages, 128)
-    delays = {"without": [], "with": []}
+    latencies = {"without": [], "with": []}
     reads = []
     for turn in range(1, bench.options.rounds + 1):
-        delays["without"].append(live(bench, server)["p99_us"])
+        latencies["without"].append(live(bench, server)["p99_us"])
         reader = CatchingUp(bench, server, "bench.sync.behind")
         reader.start()
         try:
-            delays["with"].append(live(bench, server)["p99_us"])
+            latencies["with"].append(live(bench, server)["p99_us"])
         finally:
             reader.stopping.set()
             reader.join()
@@ -69,16 +69,15 @@ def behind(bench):
             if (result["delivered"], result["gaps"]) != (messages, 0):
                 bench.say(f"FLAWED: the reader got {result['delivered']} of {messages}, {result['gaps']} gaps")
         reads += [result["read_per_s"] for result in reader.results]
-        bench.say(f"behind {turn}/{bench.options.rounds} live p99 {delays['without'][-1]:.0f} µs without, "
-                  f"{delays['with'][-1]:.0f} µs with the reader")
+        bench.say(f"behind {turn}/{bench.options.rounds} live p99 {latencies['without'][-1]:.0f} µs without, "
+                  f"{latencies['with'][-1]:.0f} µs with the reader")
         bench.out({"type": "run", "scenario": "behind", "round": turn, "messages": messages,
-                   "p99_us_without": delays["without"][-1], "p99_us_with": delays["with"][-1],
+                   "p99_us_without": latencies["without"][-1], "p99_us_with": latencies["with"][-1],
                    "read_per_s": reads[-1]})
     bench.servers.kill(server)
-    without, beside = (statistics.median(delays[name]) for name in ("without", "with"))
-    return [Goal(f"live p99 beside a reader {messages:,} messages behind ({beside:.0f} µs; it reads "
-                 f"{statistics.median(reads):,.0f}/s) / without it ({without:.0f} µs)", beside / without, "≤ 2", 2,
-                 False)]
+    without, beside = (statistics.median(latencies[name]) for name in ("without", "with"))
+    return [Figure(f"live p99 with a reader {messages:,} messages behind ({beside:.0f} µs; it reads "
+                   f"{statistics.median(reads):,.0f}/s) / without the reader ({without:.0f} µs)", beside / without)]
 
 
 def restart(bench):
@@ -96,8 +95,8 @@ def restart(bench):
         bench.out({"type": "run", "scenario": "restart", "round": turn, "log_bytes": messages * RESTART_PAYLOAD_BYTES,
                    "seconds": taken[-1]})
     bench.servers.kill(server)
-    return [Goal(f"restart after a kill with a log of {bench.options.log_bytes / MIB:,.0f} MiB: "
-                 "seconds to the first outcome", statistics.median(taken), "≤ 2", 2, False)]
+    return [Figure(f"restart after a kill with a log of {bench.options.log_bytes / MIB:,.0f} MiB: "
+                   "seconds to the first publish result", statistics.median(taken))]
 
 
 def memory(bench, server):
@@ -131,7 +130,6 @@ def idle(bench):
               f"RocksDB's buffers), {again:.0f} B after a restart (and {again_buffers:.0f} B)")
     bench.out({"type": "run", "scenario": "idle", "topics": topics, "bytes_each_used": used,
                "buffer_bytes_each_used": used_buffers, "bytes_each": again, "buffer_bytes_each": again_buffers})
-    return [Goal(f"memory of {topics:,} idle topics: bytes each, the larger of {used:.0f} after their first message "
-                 f"and {again:.0f} after a restart (without RocksDB's bounded buffers: "
-                 f"{used_buffers * topics / MIB:.0f} and {again_buffers * topics / MIB:.0f} MiB)", max(used, again),
-                 "≤ 1024", 1024, False)]
+    return [Figure(f"memory of {topics:,} idle topics {when}: bytes each (plus {buffers * topics / MIB:.0f} MiB of "
+                   "RocksDB's bounded buffers in total)", resident)
+            for when, (resident, buffers) in zip(("after their first message", "after a restart"), each)]

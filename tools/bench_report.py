@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the rounds of `./dev bench` come to: medians, spread, ratios, goals; as a table or as JSON."""
+"""Summarizes the rounds of `./dev bench` as medians, ranges and ratios, in a table or as JSON."""
 import json
 import statistics
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 
-from bench_scenarios import BEHIND_US, METRICS, Goal, Metric, Result, Scenario
+from bench_scenarios import BEHIND_US, METRICS, Metric, Result, Scenario
 
 # system -> what it got in each round. Nothing: it was not measured.
 Results = dict[str, list[Result]]
@@ -21,16 +21,13 @@ class Spread(NamedTuple):
 
 
 class Row(NamedTuple):
-    """`spreads`: by system; None where a round had a flaw or nothing was measured. `ratio`: ours / theirs. `met`: None
-    without a goal."""
+    """`spreads`: by system; None where a round had a flaw or nothing was measured. `ratio`: ours / the best peer's.
+    `ratios`: ours / theirs, by peer."""
     scenario: Scenario
     metric: Metric
     spreads: dict[str, Spread | None]
     ratio: float | None
-    goal: Goal | None
-    goal_ratio: float | None
-    met: bool | None
-    stretch_met: bool | None
+    ratios: dict[str, float | None]
 
 
 class Flaw(NamedTuple):
@@ -44,7 +41,7 @@ FLAWS = (
     # Of messages that were published. Idle clients have none.
     Flaw("lost", "deliveries lost", lambda result: max(0, int(result.get("expected", 0) - result.get("delivered", 0)))),
     Flaw("failed", "publishes failed", lambda result: int(result.get("failed", 0))),
-    Flaw("unknown", "publishes with unknown outcome", lambda result: int(result.get("unknown", 0))),
+    Flaw("unknown", "publishes with an unknown result", lambda result: int(result.get("unknown", 0))),
     # One may stand for many messages, which are among the lost.
     Flaw("gaps", "gaps reported", lambda result: int(result.get("gaps", 0))),
 )
@@ -73,11 +70,11 @@ def spread(metric: Metric, results: list[Result]) -> Spread | None:
 
 def keeps_up(results: list[Result]) -> bool:
     """With the rate at which they were made."""
-    delay = spread(METRICS["p50_us"], results)
-    return delay is not None and delay.median <= BEHIND_US
+    latency = spread(METRICS["p50_us"], results)
+    return latency is not None and latency.median <= BEHIND_US
 
 
-def better(metric: Metric, spreads: Iterable[Spread | None]) -> float | None:
+def best(metric: Metric, spreads: Iterable[Spread | None]) -> float | None:
     medians = [each.median for each in spreads if each is not None]
     if not medians:
         return None
@@ -88,30 +85,14 @@ def ratio(ours: Spread | None, theirs: float | None) -> float | None:
     return ours.median / theirs if ours is not None and theirs else None
 
 
-def reaches(goal: Goal, factor: float, value: float | None) -> bool:
-    if value is None:
-        return False
-    return value >= factor if goal.at_least else value <= factor
-
-
-def rows(scenario: Scenario, results: Results, systems: Sequence[str], with_goals: bool) -> Iterator[Row]:
-    """One Row a metric and goal. The first of `systems` is ours."""
+def rows(scenario: Scenario, results: Results, systems: Sequence[str]) -> Iterator[Row]:
+    """One Row for each metric. The first of `systems` is ours."""
     ours, *peers = systems
     for name in scenario.metrics:
         metric = METRICS[name]
         spreads = {system: spread(metric, results[system]) for system in systems}
-        best = better(metric, [spreads[peer] for peer in peers])
-        goal = scenario.goals.get(name) if with_goals else None
-        if goal is None:
-            yield Row(scenario, metric, spreads, ratio(spreads[ours], best), None, None, None, None)
-        while goal is not None:
-            one = spreads.get(goal.against)
-            theirs = {"better": best, "": 1.0}.get(goal.against, one.median if one else None)
-            goal_ratio = ratio(spreads[ours], theirs)
-            met = reaches(goal, goal.factor, goal_ratio)
-            stretch_met = reaches(goal, goal.stretch, goal_ratio) if goal.stretch is not None else None
-            yield Row(scenario, metric, spreads, ratio(spreads[ours], best), goal, goal_ratio, met, stretch_met)
-            goal = goal.also
+        yield Row(scenario, metric, spreads, ratio(spreads[ours], best(metric, [spreads[peer] for peer in peers])),
+                  {peer: ratio(spreads[ours], best(metric, [spreads[peer]])) for peer in peers})
 
 
 def short(value: float) -> str:
@@ -131,24 +112,6 @@ def cell(each: Spread | None) -> str:
     return f"{short(each.median)} ({short(each.least)}–{short(each.greatest)})"
 
 
-def factor_text(factor: float) -> str:
-    return {1 / 3: "1/3", 1 / 2: "1/2"}.get(factor, f"{factor:g}")
-
-
-def goal_text(goal: Goal) -> str:
-    text = f"{'≥' if goal.at_least else '≤'} {factor_text(goal.factor)}{f' × {goal.against}' if goal.against else ''}"
-    return text if goal.stretch is None else f"{text}, stretch {factor_text(goal.stretch)}"
-
-
-def verdict(row: Row) -> str:
-    if row.goal is None:
-        return ""
-    if row.goal_ratio is None:
-        return "missed (nothing to compare)"
-    word = "stretch met" if row.stretch_met else "met" if row.met else "missed"
-    return f"{word} ({row.goal_ratio:.2f})"
-
-
 def flaw_cell(flaw: Flaw, results: list[Result]) -> str:
     if not results:
         return "–"
@@ -159,23 +122,19 @@ def flaw_cell(flaw: Flaw, results: list[Result]) -> str:
 
 
 def table(measured: Iterable[tuple[Scenario, Results]], systems: Sequence[str], labels: dict[str, str],
-          with_goals: bool) -> Table:
-    """`measured`: in order."""
-    _, *peers = systems
-    against = "better" if len(peers) > 1 else labels[peers[0]]
+          each_peer: bool = False) -> Table:
+    """`measured`: in order. `each_peer`: a ratio to each peer, instead of one to the best."""
+    ours, *peers = systems
+    against = [labels[peer] for peer in peers] if each_peer or len(peers) == 1 else ["best peer"]
     header = ["scenario", "median (min–max)", *(labels[system] for system in systems),
-              f"{labels[systems[0]]} / {against}"]
-    if with_goals:
-        header += ["goal", "verdict"]
+              *(f"{labels[ours]} / {label}" for label in against)]
     lines = []
     for scenario, results in measured:
         title = f"{scenario.name}: {scenario.about}"
-        for row in rows(scenario, results, systems, with_goals):
-            line = [title, row.metric.about, *(cell(row.spreads[system]) for system in systems),
-                    "–" if row.ratio is None else f"{row.ratio:.2f}"]
-            if with_goals:
-                line += [goal_text(row.goal) if row.goal else "", verdict(row)]
-            lines.append(line)
+        for row in rows(scenario, results, systems):
+            ratios = list(row.ratios.values()) if each_peer else [row.ratio]
+            lines.append([title, row.metric.about, *(cell(row.spreads[system]) for system in systems),
+                          *("–" if each is None else f"{each:.2f}" for each in ratios)])
             title = ""
         for flaw in FLAWS:
             if any(flaw.value(result) for each in results.values() for result in each):
@@ -195,19 +154,16 @@ def aligned(header: list[str], lines: list[list[str]]) -> str:
                      for line in [header, rule, *lines])
 
 
-def summaries(scenario: Scenario, results: Results, systems: Sequence[str], with_goals: bool) -> Iterator[str]:
+def summaries(scenario: Scenario, results: Results, systems: Sequence[str]) -> Iterator[str]:
     """One JSON object a metric, as text."""
-    for row in rows(scenario, results, systems, with_goals):
+    for row in rows(scenario, results, systems):
         found: dict[str, Any] = {"type": "summary", "scenario": scenario.name, "metric": row.metric.name}
         for flaw in FLAWS:
             found[flaw.name] = {system: sum(map(flaw.value, results[system])) for system in systems}
         for system in systems:
             each = row.spreads[system]
             found[system] = each and {"median": each.median, "least": each.least, "greatest": each.greatest}
-        found["ratio"] = row.ratio
-        if with_goals:
-            found["goal"] = goal_text(row.goal) if row.goal else None
-            found["goal_ratio"], found["met"], found["stretch_met"] = row.goal_ratio, row.met, row.stretch_met
+        found["ratio"], found["ratios"] = row.ratio, row.ratios
         yield json.dumps(found, ensure_ascii=False)
 
 

@@ -2,7 +2,7 @@
 """The broker of another revision of this project, for `./dev bench --compare` and tests of upgrades: checked out into a
 temporary worktree below build/, built there once, kept by commit.
 
-  tools/bench_revision.py REV     prints the folder of its programs
+  tools/bench_revision.py REV     prints the directory of its programs
 """
 import os
 import pathlib
@@ -26,7 +26,7 @@ def git(*words):
         return subprocess.run(["git", "-C", str(ROOT), *map(str, words)], stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, text=True, check=False)
     except FileNotFoundError:
-        raise NoGit("git is not there; install it: apt-get install git") from None
+        raise NoGit("git is not installed; install it: apt-get install git") from None
 
 
 def described():

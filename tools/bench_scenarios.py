@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What `./dev bench` measures and what we hold ourselves to: the table that later scenarios join."""
+"""The scenarios and metrics of `./dev bench`."""
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
@@ -8,17 +8,6 @@ LABELS = {"belfry": "Belfry", "redis": "Redis", "nats": "NATS"}
 
 # What one run found, as belfry_peer_bench says it.
 Result = dict[str, Any]
-
-
-class Goal(NamedTuple):
-    """`against`: "better" of the peers, metric by metric, or one of them; empty: the value itself is held against
-    `factor`. `at_least`: the ratio Belfry / peer must not be below `factor`; otherwise not above it. `stretch`: what we
-    would like. `also`: a second goal for the same metric."""
-    against: str
-    at_least: bool
-    factor: float
-    stretch: float | None = None
-    also: "Goal | None" = None
 
 
 class Metric(NamedTuple):
@@ -37,7 +26,6 @@ class Scenario(NamedTuple):
     subscribers: int
     rate: int | None
     metrics: tuple[str, ...]
-    goals: dict[str, Goal]
     publishers: int = 1
     topics: int = 1
     size: int = PAYLOAD_BYTES
@@ -74,22 +62,22 @@ METRICS = {metric.name: metric for metric in (
     Metric("deliveries_per_s", "deliveries/s", told("deliveries_per_s"), True),
     Metric("server_cpu_us", "server CPU, µs per delivery", each_delivery("broker_cpu_s"), False),
     Metric("client_cpu_us", "client CPU, µs per delivery", each_delivery("client_cpu_s"), False),
-    Metric("p50_us", "delay p50, µs", told("p50_us"), False),
-    Metric("p99_us", "delay p99, µs", told("p99_us"), False),
-    Metric("p999_us", "delay p99.9, µs", told("p999_us"), False),
+    Metric("p50_us", "latency p50, µs", told("p50_us"), False),
+    Metric("p99_us", "latency p99, µs", told("p99_us"), False),
+    Metric("p999_us", "latency p99.9, µs", told("p999_us"), False),
     Metric("publishes_per_s", "publishes/s", told("publishes_per_s"), True),
     Metric("clients", "clients connected", told("clients"), True),
     Metric("idle_server_kib", "server memory, KiB per client", each_client("broker_bytes", 1024), False),
-    Metric("idle_server_cpu_us", "server CPU, µs per client and second", each_client("broker_cpu_s", 1e-6, "seconds"),
+    Metric("idle_server_cpu_us", "server CPU, µs/s per client", each_client("broker_cpu_s", 1e-6, "seconds"),
            False),
     Metric("idle_client_kib", "client memory, KiB per client", each_client("client_bytes", 1024), False),
-    Metric("idle_client_cpu_us", "client CPU, µs per client and second", each_client("client_cpu_s", 1e-6, "seconds"),
+    Metric("idle_client_cpu_us", "client CPU, µs/s per client", each_client("client_cpu_s", 1e-6, "seconds"),
            False),
     # ./dev bench presence alone.
-    Metric("join_ms", "until a watcher has seen all join, ms", told("ms"), False),
-    Metric("idle_percent", "server CPU while they are idle, % of a core", told("idle_percent"), False),
+    Metric("join_ms", "until a watcher has seen all joins, ms", told("ms"), False),
+    Metric("idle_percent", "server CPU with idle members, % of a core", told("idle_percent"), False),
     # ./dev bench cluster alone.
-    Metric("hop_us", "delay p50 added by the hop, µs", told("hop_us"), False),
+    Metric("hop_us", "latency p50 added by the hop, µs", told("hop_us"), False),
     # ./dev bench node alone.
     Metric("publish_cpu_us", "client CPU, µs per publish", each_delivery("client_cpu_s", "publishes_per_s"), False),
     Metric("ms", "ms", told("ms"), False),
@@ -97,8 +85,8 @@ METRICS = {metric.name: metric for metric in (
     Metric("memory_growth", "memory at the end / halfway",
            lambda result: float(result["memory"][-1] / result["memory"][0]), False),
     # ./dev bench state alone.
-    Metric("read_per_s", "values/s", told("read_per_s"), True),
-    Metric("read_per_core", "values per second of server CPU", told("read_per_core"), True),
+    Metric("read_per_s", "entries read/s", told("read_per_s"), True),
+    Metric("read_per_core", "entries read per second of server CPU", told("read_per_core"), True),
     Metric("change_cpu_us", "server CPU, µs per publish", told("change_cpu_us"), False),
     Metric("key_bytes", "bytes per key, without the payload", told("key_bytes"), False),
     Metric("idle_cpu_us", "server CPU, µs per second", told("idle_cpu_us"), False),
@@ -113,29 +101,24 @@ LATE = ("deliveries_per_s", "p50_us", "p99_us", "p999_us", "server_cpu_us", "cli
 IDLE = ("clients", "idle_server_kib", "idle_server_cpu_us", "idle_client_kib", "idle_client_cpu_us")
 
 USUAL = (
-    Scenario("fanout-1", "1 → 1, at full speed", 1, None, FAST,
-             {"deliveries_per_s": Goal("better", True, 1.5, None)}),
-    Scenario("fanout-10", "1 → 10, at full speed", 10, None, FAST,
-             {"deliveries_per_s": Goal("better", True, 2, 3), "server_cpu_us": Goal("better", False, 1 / 3, None)}),
-    Scenario("fanout-100", "1 → 100, at full speed", 100, None, FAST,
-             {"deliveries_per_s": Goal("better", True, 2, 3), "server_cpu_us": Goal("better", False, 1 / 2, 1 / 3)}),
-    Scenario("latency", "1 → 10 at 10,000 messages/s", 10, 10_000, LATE,
-             {"p50_us": Goal("redis", False, 1.1, 1.0), "p99_us": Goal("redis", False, 1.0, 0.5)}),
+    Scenario("fanout-1", "1 → 1, at full speed", 1, None, FAST),
+    Scenario("fanout-10", "1 → 10, at full speed", 10, None, FAST),
+    Scenario("fanout-100", "1 → 100, at full speed", 100, None, FAST),
+    Scenario("latency", "1 → 10 at 10,000 messages/s", 10, 10_000, LATE),
 )
 SHAPES = (
-    Scenario("fanout-1000", "1 → 1,000, at full speed", 1000, None, FAST, {}),
-    Scenario("fanin-50", "50 → 1, at full speed", 1, None, FAST, {}, publishers=50),
+    Scenario("fanout-1000", "1 → 1,000, at full speed", 1000, None, FAST),
+    Scenario("fanin-50", "50 → 1, at full speed", 1, None, FAST, publishers=50),
 )
 # Thousands of connections: last, as they ask most of the machine.
 CROWDS = (
-    Scenario("topics-1000", "1 → 1,000 topics with 5 subscribers each, at full speed", 5000, None, FAST, {},
-             topics=1000),
-    Scenario("idle", "idle clients, each subscribed to one topic", 10_000, None, IDLE, {}, idle=True),
+    Scenario("topics-1000", "1 → 1,000 topics with 5 subscribers each, at full speed", 5000, None, FAST, topics=1000),
+    Scenario("idle", "idle clients, each subscribed to one topic", 10_000, None, IDLE, idle=True),
 )
 SIZES = tuple(Scenario(f"size-{size}", f"1 → 10, payloads of {size:,} bytes, at full speed", 10, None, FAST[:2],
-                       {}, size=size) for size in (16, 64, 256, 1024, 4096, 16384))
-# Ten steps for each hundredfold: enough to see where a delay breaks away.
-RATES = tuple(Scenario(f"rate-{rate}", f"1 → 10 at {rate:,} messages/s", 10, rate, ("p50_us", "p99_us"), {})
+                       size=size) for size in (16, 64, 256, 1024, 4096, 16384))
+# Ten steps for each hundredfold: enough to see where latency breaks away.
+RATES = tuple(Scenario(f"rate-{rate}", f"1 → 10 at {rate:,} messages/s", 10, rate, ("p50_us", "p99_us"))
               for rate in (1000, 1600, 2500, 4000, 6300, 10_000, 16_000, 25_000, 40_000, 63_000, 100_000, 160_000,
                            250_000, 400_000, 630_000, 1_000_000))
 # With half of the messages later than this a queue grows: the system does not keep up with the rate.
@@ -146,7 +129,7 @@ BEHIND_STEPS = 2
 SCENARIOS = {scenario.name: scenario for scenario in (*USUAL, *SHAPES, *SIZES, *RATES, *CROWDS)}
 # Names for several: what they are about, and which.
 GROUPS = {
-    "sizes": ("1 → 10 with payloads of 16 bytes to 16 KiB; one of them: size-1024", SIZES),
-    "rates": ("1 → 10, at rising rates until the system falls behind; one of them: rate-10000", RATES),
+    "sizes": ("1 → 10 with payloads of 16 bytes to 16 KiB; for a single size: size-1024", SIZES),
+    "rates": ("1 → 10, at rising rates until the system falls behind; for a single rate: rate-10000", RATES),
     "all": ("everything above", tuple(SCENARIOS.values())),
 }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The brokers that `./dev bench` measures, each on a loopback port of its own: nothing kept on disk but
-for replay, output limits lifted, so that none of them drops or disconnects where another would not. Whatever was started is ended
-by its process id."""
+"""Starts the brokers that `./dev bench` measures, each on its own loopback port. They write to disk only for replay,
+and their output limits are lifted, so that none drops messages or disconnects a client where another would not. Every
+process that was started is stopped by its process id."""
 import json
 import pathlib
 import re
@@ -81,7 +81,7 @@ def find(program):
     # Debian puts nats-server where only root's path leads.
     found = shutil.which(program) or shutil.which(program, path="/usr/sbin:/usr/local/sbin")
     if found is None:
-        raise Trouble(f"{program} is not there; install it: ./dev deps")
+        raise Trouble(f"{program} is not installed; run ./dev deps")
     return found
 
 
@@ -101,9 +101,9 @@ class Servers:
             early = program.process.poll() is not None
             code = program.end()
             if code is None:
-                self.problems.append(f"{program.name} did not end within {END_SECONDS} s and was killed")
+                self.problems.append(f"{program.name} did not exit within {END_SECONDS} s and was killed")
             elif early:
-                self.problems.append(f"{program.name} ended with code {code} before it was asked to"
+                self.problems.append(f"{program.name} exited unexpectedly with code {code}"
                                      f"{program.last_words()}")
 
     def start(self, name, words):
@@ -152,7 +152,7 @@ class Servers:
         return server
 
     def belfry_as_redis(self, binaries):
-        """Its address is that of the Redis door."""
+        """Its address is that of the Redis listener."""
         return self.belfry("belfry", binaries, ["--set", "listen.redis=127.0.0.1:0", "--set", "listen.peer=", "--set",
                                                 "limits.connections_per_address=10000"])
 
@@ -160,7 +160,7 @@ class Servers:
         """Of the same name: with what was stored before."""
         configuration = self.folder / f"{name}.toml"
         configuration.write_text(REPLAY_SETTINGS)
-        return self.belfry(name, binaries, ["--config", configuration], "topics on disk, durability sync and async")
+        return self.belfry(name, binaries, ["--config", configuration], "persistent topics, durability sync and async")
 
     def redis_streams(self, name, fsync):
         settings = ["--save", "", "--appendonly", "yes", "--appendfsync", fsync]
@@ -204,7 +204,7 @@ class Servers:
         while not look():
             self.check()
             if time.monotonic() > deadline:
-                raise Trouble(f"{what} did not come together within {START_SECONDS} s")
+                raise Trouble(f"{what} did not become ready within {START_SECONDS} s")
             time.sleep(0.05)
 
     def belfry_cluster(self, binaries, nodes=3, topics=None):
@@ -222,7 +222,7 @@ class Servers:
                      "limits.connections_per_address=10000"]
             words += ["--set", f"cluster.seeds={seeds}"] if seeds else []
             brokers.append(self.belfry(f"{name}-{number}", binaries, words, f"{nodes} nodes, defaults"))
-        self.await_all("the brokers of Belfry", lambda: all(
+        self.await_all("the Belfry cluster", lambda: all(
             sum(self.links(broker, "link_up").values()) == nodes - 1 for broker in brokers))
         return brokers
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares the Socket.IO adapter of Belfry with the Redis adapter on redis-server: four Socket.IO servers and a
-thousand browsers in rooms of five, on this machine, on loopback, in alternating rounds. docs/reference/benchmarks.md explains
+"""Compares Belfry's Socket.IO adapter with the Redis adapter on redis-server: four Socket.IO servers and a thousand
+browsers in rooms of five, on this machine, on loopback, in alternating rounds. docs/reference/benchmarks.md explains
 the method."""
 import json
 import pathlib
@@ -9,7 +9,7 @@ from typing import Any
 
 from bench_common import ROOT, add_seconds, bench_parser, first_line, number, read_options, server_version
 from bench_comparison import Comparison, compare
-from bench_scenarios import PAYLOAD_BYTES, Goal, Result, Scenario
+from bench_scenarios import PAYLOAD_BYTES, Result, Scenario
 from bench_servers import Servers, find
 from programs import answer_of
 
@@ -22,14 +22,13 @@ SOCKETS_PER_ROOM = 5
 LABELS = {"belfry": "Belfry", "redis": "Redis adapter"}
 
 SPEED = ("packets_per_s", "socketio_cpu_us")
-DELAY = ("p50_us", "p99_us", "socketio_cpu_us")
+LATENCY = ("p50_us", "p99_us", "socketio_cpu_us")
 
 SCENARIOS = {each.name: each for each in (
-    Scenario("rooms", "packets to one room after the other, at full speed", SOCKETS, None, SPEED,
-             {"packets_per_s": Goal("redis", True, 2), "socketio_cpu_us": Goal("redis", False, 1 / 2)}),
-    Scenario("rate-1000", "the same at 1,000 packets/s", SOCKETS, 1000, DELAY, {"p50_us": Goal("redis", False, 1)}),
-    *(Scenario(name, about, SOCKETS, None, ("ms",), {"ms": Goal("", False, 2000)}) for name, about in (
-        ("recovery", "from the death of a server until its browsers are back elsewhere, at 1,000 packets/s"),
+    Scenario("rooms", "packets to each room in turn, at full speed", SOCKETS, None, SPEED),
+    Scenario("rate-1000", "the same at 1,000 packets/s", SOCKETS, 1000, LATENCY),
+    *(Scenario(name, about, SOCKETS, None, ("ms",)) for name, about in (
+        ("recovery", "from killing a server until its browsers have reconnected, at 1,000 packets/s"),
         ("recovery-200", "the same at 200 packets/s"),
         ("first-recovery", "at 1,000 packets/s, with servers that have never recovered a session"))),
 )}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures values of keys: changes beside Redis (SET with PX and PUBLISH in one transaction), and beside plain messages
-of the same broker; reads; what a value takes; and what the broker does while values wait to expire. On this machine, on
-loopback, in alternating rounds."""
+"""Measures the key-value store: writes, compared with Redis (SET with PX and PUBLISH in one transaction) and with plain
+messages on the same broker; reads; the size of an entry; and the CPU time of a broker whose entries have a TTL. Runs on
+this machine, on loopback, in alternating rounds."""
 import pathlib
 import shutil
 import subprocess
@@ -13,7 +13,7 @@ from bench_common import add_seconds, bench_parser, read_options
 from bench_comparison import Comparison, compare
 from bench_idle import resident_bytes
 from bench_report import Results
-from bench_scenarios import PAYLOAD_BYTES, Goal, Result, Scenario
+from bench_scenarios import PAYLOAD_BYTES, Result, Scenario
 from bench_servers import find
 from programs import answer_of
 
@@ -29,24 +29,22 @@ MANY_PER_SECOND = 400_000
 COLD_KEYS = 300_000
 # No value expires during a run.
 TTL = ("--ttl", "1h")
-CHANGES = {"publishes_per_s": Goal("redis", True, 1.5, also=Goal("plain", True, 0.5))}
 METRICS = ("publishes_per_s", "change_cpu_us", "p50_us", "p99_us")
+READS = ("read_per_s", "read_per_core")
 PLACES = {"memory": "in memory", "disk": "on disk"}
 
 SCENARIOS = {each.name: each for each in (
-    Scenario("memory", f"changes of {KEYS:,} values in memory", 0, None, METRICS, CHANGES),
-    Scenario("disk", f"changes of {KEYS:,} values, synced", 0, None, METRICS, CHANGES),
-    Scenario("expiring", "the same with a time to live", 0, None, METRICS, CHANGES),
-    Scenario("cold", "changes of so many values on disk that none is recent", 0, None, METRICS, CHANGES),
-    Scenario("snapshot", f"a subscription that begins with {KEYS:,} values", 1, None, ("ms",),
-             {"ms": Goal("", False, 300)}),
-    *(Scenario(f"get-{replay}", f"values {place}, {GET_BATCH:,} a request", 16, None, ("read_per_s", "read_per_core"),
-               {"read_per_core": Goal("", True, 1e6)}) for replay, place in PLACES.items()),
-    Scenario("get-cold", "the same of values on disk of which few are recent", 1, None, ("read_per_s", "read_per_core"),
-             {"read_per_core": Goal("", True, 1e6)}),
-    *(Scenario(f"size-{replay}", f"a value {place}", 0, None, ("key_bytes",), {"key_bytes": Goal("", False, 60)})
+    Scenario("memory", f"writes to {KEYS:,} keys in memory", 0, None, METRICS),
+    Scenario("disk", f"writes to {KEYS:,} keys, synced to disk", 0, None, METRICS),
+    Scenario("expiring", "the same with a TTL", 0, None, METRICS),
+    Scenario("cold", "writes to more keys on disk than the journal holds", 0, None, METRICS),
+    Scenario("snapshot", f"a subscription that starts with a snapshot of {KEYS:,} entries", 1, None, ("ms",)),
+    *(Scenario(f"get-{replay}", f"reads of entries {place}, {GET_BATCH:,} per request", 16, None, READS)
       for replay, place in PLACES.items()),
-    Scenario("idle", f"{2 * KEYS:,} values that expire in an hour", 0, None, ("idle_cpu_us",), {}),
+    Scenario("get-cold", "the same on disk, with few entries in the journal", 1, None, READS),
+    *(Scenario(f"size-{replay}", f"the size of an entry {place}", 0, None, ("key_bytes",))
+      for replay, place in PLACES.items()),
+    Scenario("idle", f"{2 * KEYS:,} entries that expire in an hour", 0, None, ("idle_cpu_us",)),
 )}
 
 TOPICS = "".join(f'[[topics]]\nmatch = "{name}.{replay}.>"\nreplay = "{replay}"\n{keys}'
@@ -79,6 +77,7 @@ class StateBench(Comparison):
     scenarios = SCENARIOS
     labels = LABELS
     programs = PROGRAMS
+    each_peer = True
     servers_of: dict[str, Any] = {}  # by system, for one scenario
     turn = 0
 
@@ -177,7 +176,7 @@ class StateBench(Comparison):
         return results
 
     def versions(self) -> str:
-        return "values of 128 bytes, 4 publishers with 8,192 changes in flight"
+        return "values of 128 bytes, 4 publishers with 8,192 writes in flight"
 
 
 def main(arguments: Sequence[str]) -> int:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the HTTP listener: POSTs beside nginx, which returns an empty response, and event streams beside the gRPC
-sessions of the same node. On this machine, on loopback, in alternating rounds."""
+"""Measures the HTTP listener: POSTs compared with nginx, which returns an empty response, and event streams compared
+with gRPC sessions on the same node. Runs on this machine, on loopback, in alternating rounds."""
 import json
 from collections.abc import Iterable, Sequence
 from typing import Any
@@ -9,7 +9,7 @@ import bench_idle
 from bench_common import ROOT, add_seconds, bench_parser, number, raise_open_files, read_options
 from bench_comparison import Comparison, compare
 from bench_report import Results
-from bench_scenarios import PAYLOAD_BYTES, Goal, Result, Scenario
+from bench_scenarios import PAYLOAD_BYTES, Result, Scenario
 from bench_servers import find
 from programs import answer_of, output_of
 
@@ -18,17 +18,16 @@ RUN_PATIENCE_SECONDS = 300
 # Few: a backend has a connection for each of its workers.
 POSTING_CONNECTIONS = 16
 LABELS = {"http": "HTTP", "grpc": "gRPC", "nginx": "nginx"}
-DELAY = ("deliveries_per_s", "p50_us", "p99_us", "server_cpu_us")
+LATENCY = ("deliveries_per_s", "p50_us", "p99_us", "server_cpu_us")
 
 SCENARIOS = {each.name: each for each in (
     Scenario("post", f"POST /publish over {POSTING_CONNECTIONS} connections", 0, None,
-             ("publishes_per_s", "p50_us", "p99_us"), {"publishes_per_s": Goal("", True, 30_000)}),
+             ("publishes_per_s", "p50_us", "p99_us")),
     # Each connection waits for its response before it posts again.
-    Scenario("streams-100", "8 → 100 at 1,000 messages/s", 100, 1000, DELAY, {"p99_us": Goal("grpc", False, 3)},
-             publishers=8),
-    Scenario("crowd", "1 → 10,000 (--clients) at 10 messages/s", 10_000, 10, DELAY, {"p99_us": Goal("grpc", False, 3)}),
+    Scenario("streams-100", "8 → 100 at 1,000 messages/s", 100, 1000, LATENCY, publishers=8),
+    Scenario("crowd", "1 → 10,000 (--clients) at 10 messages/s", 10_000, 10, LATENCY),
     Scenario("idle", "idle clients, each subscribed to one topic", 10_000, None,
-             ("clients", "idle_server_kib", "idle_server_cpu_us"), {"idle_server_kib": Goal("", False, 24)}, idle=True),
+             ("clients", "idle_server_kib", "idle_server_cpu_us"), idle=True),
 )}
 
 NGINX = """daemon off;

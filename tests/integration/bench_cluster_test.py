@@ -9,7 +9,7 @@ from bench_case import BenchCase
 from processes import ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
-import bench_cluster
+import bench_cluster  # noqa: E402
 
 
 class Cluster(BenchCase):
@@ -31,6 +31,10 @@ class Cluster(BenchCase):
         self.assertEqual(len(settings["seconds"]), bench_cluster.SETTINGS)
         rejoin, = (each for each in found if each["type"] == "rejoin")
         self.assertEqual(len(rejoin["seconds"]), 1)
+
+    def test_copies_is_another_name_of_replicas(self):
+        for names in (["replicas"], ["copies"], ["copies", "replicas"]):
+            self.assertEqual(bench_cluster.parse_options(names).names, ["replicas"])
 
 
 if __name__ == "__main__":

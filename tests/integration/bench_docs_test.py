@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""./dev bench docs: results of a run become the tables and plots of docs/reference/benchmarks.md and docs/reference/measurements.md."""
+"""./dev bench docs: the results of a run become the tables and plots of docs/reference/benchmarks.md, and the headline
+figures of README.md."""
 import json
 import pathlib
 import shutil
@@ -15,6 +16,8 @@ from processes import PATIENCE, ROOT
 sys.path.insert(0, str(ROOT / "tools"))
 import bench_docs  # noqa: E402
 import bench_plots  # noqa: E402
+import bench_replay_stores  # noqa: E402
+import bench_report  # noqa: E402
 from bench_scenarios import LABELS, SCENARIOS  # noqa: E402
 
 MACHINE = {"type": "machine", "command": "./dev bench all", "cores": 2, "cpu": "a CPU", "kernel": "6.1",
@@ -29,20 +32,36 @@ def run(scenario, system, value, lost=0):
     return {"type": "run", "scenario": scenario, "system": system, "round": 1, **result}
 
 
+def parts(text, markers):
+    """Before, between and after them."""
+    before, rest = text.split(markers[0])
+    return before, *rest.split(markers[1])
+
+
 class Docs(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="belfry-test-"))
         self.addCleanup(shutil.rmtree, self.folder)
-        self.page = self.folder / "performance.md"
+        self.page = self.folder / "benchmarks.md"
         self.page.write_text((ROOT / "docs/reference/benchmarks.md").read_text())
-        self.whole = self.folder / "measurements.md"
-        self.whole.write_text((ROOT / "docs/reference/measurements.md").read_text())
+        self.readme = self.folder / "README.md"
+        self.readme.write_text("above\n<!-- bench headline -->\nold\n<!-- /bench headline -->\nbelow\n")
         self.results = self.folder / "bench.json"
+
+    def dev(self, *words):
+        return subprocess.run([str(ROOT / "dev"), "bench", "docs", *map(str, words), "--to", str(self.folder)],
+                              capture_output=True, text=True, timeout=PATIENCE, check=False)
 
     def docs(self, *lines):
         self.results.write_text("".join(f"{json.dumps(line)}\n" for line in lines))
-        return subprocess.run([str(ROOT / "dev"), "bench", "docs", str(self.results), "--to", str(self.folder)],
-                              capture_output=True, text=True, timeout=PATIENCE, check=False)
+        return self.dev(self.results, "--readme", self.readme)
+
+    def headline(self):
+        above, table, below = parts(self.readme.read_text(), bench_docs.HEADLINE)
+        self.assertEqual((above, below), ("above\n", "below\n"))
+        header, _, *lines = (line.strip("| ").split(" | ") for line in table.splitlines())
+        self.assertEqual(header, ["Belfry", "Redis", "NATS"])
+        return [line[1:] for line in lines]
 
     def images(self):
         return sorted(path.name for path in self.folder.glob("plots/*"))
@@ -52,24 +71,49 @@ class Docs(unittest.TestCase):
         done = self.docs(MACHINE, *(run(name, system, 1234.5) for name in SCENARIOS for system in LABELS))
         self.assertEqual((done.returncode, done.stderr), (0, ""), done)
         page = self.page.read_text()
-        self.assertEqual(self.images(), ["delay.svg", "speed.svg"])
+        self.assertEqual(self.images(), ["latency.svg", "speed.svg"])
         for name in self.images():
             self.assertIn(f"](plots/{name})", page)
             words = [each.text for each in ElementTree.parse(self.folder / "plots" / name).iter() if each.text]
             for label in LABELS.values():
                 self.assertEqual(words.count(label), 2, words)
-        for name, scenario in SCENARIOS.items():
-            self.assertIn(f"| {name}: ", self.whole.read_text())
-            self.assertTrue(not scenario.goals or f"| {scenario.about} | " in page, name)
-        self.assertEqual(page.split(bench_docs.BEGIN)[0], before.split(bench_docs.BEGIN)[0])
-        self.assertEqual(page.split(bench_docs.END)[1], before.split(bench_docs.END)[1])
+        for name in SCENARIOS:
+            self.assertIn(f"| {name}: ", parts(page, bench_docs.TABLES)[1])
+        self.assertEqual(parts(page, bench_docs.TABLES)[::2], parts(before, bench_docs.TABLES)[::2])
 
         done = self.docs(MACHINE, *(run("fanout-1", system, 77) for system in LABELS))
         self.assertEqual((done.returncode, done.stderr), (0, ""), done)
         self.assertEqual(self.images(), [])
         self.assertNotIn("plots/", self.page.read_text())
-        self.assertIn("| 77.00 | 77.00 | 77.00 |", self.page.read_text())
-        self.assertIn("77.00 (77.00–77.00)", self.whole.read_text())
+        self.assertIn("| 77.00 (77.00–77.00) " * 3, self.page.read_text())
+        # Neither the previous run nor the Redis listener's scenario of the same name.
+        self.assertEqual(self.headline()[:2], [["–"] * 3] * 2)
+
+    def test_the_readme_gets_the_figures_of_the_run(self):
+        values = {"fanout-10": (1, 2, 3), "fanout-100": (7e6, 2.5e6, 900e3), "latency": (310, 220, 530)}
+        done = self.docs(MACHINE, *(run(name, system, value) for name in values
+                                    for system, value in zip(LABELS, values[name])))
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done)
+        self.assertEqual(self.headline()[:2], [["7.00 M", "2.50 M", "900 k"], ["310 µs", "220 µs", "530 µs"]])
+
+    def test_without_a_run_the_readme_follows_the_page(self):
+        results = {store: [{"publishes_per_s": 1e5 * number}]
+                   for number, store in enumerate(bench_replay_stores.STORES, 1)}
+        page = bench_report.markdown(*bench_replay_stores.table({"single": {}, "store": results}))
+        self.page.write_text(page)
+        done = self.dev("--readme", self.readme)
+        self.assertEqual((done.returncode, done.stdout, done.stderr), (0, f"{self.readme}\n", ""), done)
+        self.assertEqual(self.headline()[2], ["100 k", "300 k", "600 k (JetStream, not synced)"])
+        self.assertEqual(self.page.read_text(), page)
+
+    def test_another_directory_leaves_the_readme_of_the_project_alone(self):
+        self.docs(MACHINE, *(run("fanout-1", system, 77) for system in LABELS))
+        self.assertEqual(self.dev(self.results).stdout, f"{self.page}\n")
+
+    def test_the_readme_of_the_project_agrees_with_the_page(self):
+        _, table, _ = parts((ROOT / "README.md").read_text(), bench_docs.HEADLINE)
+        self.assertEqual(table, bench_docs.headline_text(self.page.read_text()), "run ./dev bench docs")
+        self.assertNotIn("–", table)
 
     def test_what_cannot_be_written_is_told_and_changes_nothing(self):
         before = self.page.read_text()
@@ -77,12 +121,16 @@ class Docs(unittest.TestCase):
         for lines in ([], [MACHINE], [run("fanout-1", "belfry", 1)], [compared, run("fanout-1", "belfry", 1)], [1]):
             done = self.docs(*lines)
             self.assertEqual((done.returncode, done.stdout), (1, ""), done)
-            self.assertIn("has no run of Belfry beside Redis and NATS; make one: ./dev bench all --json", done.stderr)
+            self.assertIn("has no comparison of Belfry, Redis and NATS; run: ./dev bench all --json", done.stderr)
+        self.readme.write_text("nothing here\n")
+        done = self.docs(MACHINE, *(run("fanout-1", system, 77) for system in LABELS))
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("README.md has no place for the tables", done.stderr)
         self.assertEqual(self.page.read_text(), before)
         self.page.write_text("nothing here\n")
         done = self.docs(MACHINE, *(run("fanout-1", system, 77) for system in LABELS))
         self.assertEqual(done.returncode, 1)
-        self.assertIn("performance.md has no place for the tables", done.stderr)
+        self.assertIn("benchmarks.md has no place for the tables", done.stderr)
 
 
 class Plots(unittest.TestCase):

@@ -37,8 +37,9 @@ class Node(BenchCase):
         for each in found:
             if each["type"] == "summary" and each["metric"] in ("publishes_per_s", "ms", "memory_mib"):
                 self.assertTrue(all(each[system]["median"] > 0 for system in bench_node.SYSTEMS), each)
-        goals = [each["goal"] for each in found if each["type"] == "summary" and each["scenario"] == "publish"]
-        self.assertEqual(goals, ["≥ 2 × nats.js", "≥ 10 × ioredis", None])
+        publish = [each for each in found if each["type"] == "summary" and each["scenario"] == "publish"]
+        self.assertEqual([(each["metric"], list(each["ratios"])) for each in publish],
+                         [(metric, ["ioredis", "nats.js"]) for metric in ("publishes_per_s", "publish_cpu_us")])
 
     def test_a_run_that_is_killed_leaves_nothing(self) -> None:
         with subprocess.Popen([*BENCH, "node", "--bin", str(BIN), "callback", "--seconds", "3000"],

@@ -13,7 +13,7 @@ from bench_test import gone
 from processes import BIN, PATIENCE, ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
-import bench_replay_goals as goals
+import bench_replay_stores as stores  # noqa: E402
 
 BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py"), "replay"]
 
@@ -42,10 +42,10 @@ class Replay(unittest.TestCase):
             self.assertTrue(gone(server["pid"]), server)
         runs = [line for line in rest if line["type"] == "run"]
         self.assertEqual([(run["scenario"], run.get("store")) for run in runs],
-                         [(scenario, store) for scenario in goals.SCENARIOS for store in goals.STORES]
-                         + [(scenario, None) for scenario in goals.ALONE])
+                         [(scenario, store) for scenario in stores.SCENARIOS for store in stores.STORES]
+                         + [(scenario, None) for scenario in stores.ALONE])
         for run in runs:
-            if run["scenario"] not in goals.SCENARIOS:
+            if run["scenario"] not in stores.SCENARIOS:
                 continue
             stored = 2000 if run["scenario"] == "store" else 4
             reads = run["scenario"] == "store" and run["store"] != "rocksdb"
@@ -55,15 +55,16 @@ class Replay(unittest.TestCase):
         # It got Belfry's batches, which hold more than one message.
         self.assertGreater(by_store["rocksdb"]["per_batch"], 1)
         self.assertGreaterEqual(by_store["rocksdb"]["per_write"], by_store["rocksdb"]["per_batch"])
-        wanted = [line for line in rest if line["type"] == "goal"]
-        self.assertEqual(len(wanted), 5 + len(goals.ALONE))
+        figures = [line for line in rest if line["type"] == "figure"]
+        # Four ratios; behind and restart; idle before and after a restart.
+        self.assertEqual(len(figures), 4 + 2 + 2)
 
     def test_the_tables(self):
         for form in ([], ["--markdown"]):
             done = self.bench("single", "restart", "--rounds", "2", "--messages", "1000", "--log-bytes", "2048", *form)
             self.assertEqual(done.returncode, 0, done.stderr)
             for word in ("./dev bench replay", "file system", "appendfsync always", "RocksDB sync", "JetStream",
-                         "outcome p99", "restart after a kill", "≤ 2"):
+                         "publish latency p99", "restart after a kill"):
                 self.assertIn(word, done.stdout)
             self.assertEqual("| --- |" in done.stdout, bool(form))
 
@@ -85,24 +86,24 @@ class Replay(unittest.TestCase):
         self.assertIn("./dev bench replay --full", done.stdout)
 
 
-class Goals(unittest.TestCase):
+class Ratios(unittest.TestCase):
     def results(self, **rates):
         def result(rate):
             return {"publishes_per_s": rate, "read_per_s": rate, "delivered": 1000, "expected": 1000, "failed": 0,
                     "unknown": 0, "gaps": 0, "read_broker_cpu_s": 0.5}
-        return {name: [result(rates.get(name.replace("-", "_"), 100))] for name in goals.STORES}
+        return {name: [result(rates.get(name.replace("-", "_"), 100))] for name in stores.STORES}
 
     def test_the_better_of_the_peers_counts(self):
-        found = list(goals.store_goals(self.results(belfry_sync=150, rocksdb=200, redis_everysec=300)))
-        self.assertEqual([goal.measured for goal in found], [0.75, 1.5, 1 / 3, 2000, 0.5])
-        self.assertEqual([goals.met(goal) for goal in found], [False, True, False, False, False])
+        found = list(stores.ratios(self.results(belfry_sync=150, rocksdb=200, redis_everysec=300)))
+        self.assertEqual([figure.measured for figure in found], [0.75, 1.5, 1 / 3, 0.5])
+        self.assertEqual(stores.METRICS["read_per_core"].value(self.results()["belfry-sync"][0]), 2000)
 
-    def test_who_loses_messages_meets_nothing(self):
+    def test_who_loses_messages_has_no_ratio(self):
         results = self.results()
         results["belfry-sync"][0]["delivered"] -= 1
-        found = list(goals.store_goals(results))
-        self.assertEqual([goal.measured for goal in found], [None, None, 1, None, None])
-        self.assertEqual(goals.goal_lines(found)[1][0][3], "not measured")
+        found = list(stores.ratios(results))
+        self.assertEqual([figure.measured for figure in found], [None, None, 1, None])
+        self.assertEqual(stores.figure_table(found)[1][0][1], "–")
 
 
 if __name__ == "__main__":

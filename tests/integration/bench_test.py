@@ -16,13 +16,13 @@ from unittest import mock
 from processes import BIN, PATIENCE, ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
-import bench as bench_main
-import bench_idle
-import bench_report
-import bench_revision
-import bench_servers
-from bench_scenarios import BEHIND_US, METRICS, RATES, SCENARIOS, USUAL
-from programs import Trouble
+import bench as bench_main  # noqa: E402
+import bench_idle  # noqa: E402
+import bench_report  # noqa: E402
+import bench_revision  # noqa: E402
+import bench_servers  # noqa: E402
+from bench_scenarios import BEHIND_US, LABELS, METRICS, RATES, SCENARIOS, USUAL  # noqa: E402
+from programs import Trouble  # noqa: E402
 
 SYSTEMS = ["belfry", "redis", "nats"]
 BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py"), "--bin", str(BIN)]
@@ -70,8 +70,6 @@ class SideBySide(unittest.TestCase):
             # On a busy machine nothing may arrive within so short a time.
             theirs = any(each[peer] and each[peer]["median"] for peer in SYSTEMS[1:])
             self.assertEqual(each["ratio"] is not None, bool(each["belfry"] and theirs), each)
-            goal = SCENARIOS[each["scenario"]].goals.get(each["metric"])
-            self.assertEqual(each["met"] is None, goal is None, each)
 
     def test_scenarios_that_are_asked_for(self):
         names = ["fanout-1000", "topics-1000", "fanin-50", "size-16", "size-16384", "rate-1000", "idle"]
@@ -98,7 +96,7 @@ class SideBySide(unittest.TestCase):
             done = bench("fanout-1", "--rounds", "2", "--seconds", "0.2", *form)
             self.assertEqual(done.returncode, 0, done.stderr)
             for word in ("./dev bench fanout-1 --rounds 2 --seconds 0.2", "Belfry", "Redis", "NATS", "kernel",
-                         "deliveries/s", "server CPU", "≥ 1.5 × better"):
+                         "deliveries/s", "server CPU", "Belfry / best peer"):
                 self.assertIn(word, done.stdout)
             self.assertNotIn("fanout-10", done.stdout)
             self.assertEqual("| --- |" in done.stdout, bool(form))
@@ -200,7 +198,7 @@ class WrongUse(unittest.TestCase):
     def test_compare_without_git_is_told(self):
         done = bench("--compare", "HEAD", "--only-check", path="/nonexistent")
         self.assertEqual((done.returncode, done.stdout), (2, ""), done)
-        self.assertRegex(done.stderr, r"^dev bench: --compare: git is not there; install it")
+        self.assertRegex(done.stderr, r"^dev bench: --compare: git is not installed; install it")
 
     def test_help_has_an_example(self):
         done = subprocess.run([str(ROOT / "dev"), "bench", "--help"], stdin=subprocess.DEVNULL,
@@ -262,7 +260,7 @@ class Rates(unittest.TestCase):
         self.assertEqual([scenario.rate for scenario, _ in measured], [1000, 1600, 2500, 4000, 6300, 10_000, 16_000])
         self.assertEqual({system: max(scenario.rate for scenario, results in measured if results[system])
                           for system in SYSTEMS}, last)
-        _, lines = bench_report.table(measured, SYSTEMS, dict.fromkeys(SYSTEMS, "x"), True)
+        _, lines = bench_report.table(measured, SYSTEMS, dict.fromkeys(SYSTEMS, "x"))
         self.assertEqual(lines[-1][3:5], ["–", "–"])
 
     def test_groups_and_steps_have_names(self):
@@ -287,60 +285,62 @@ class IdleClients(unittest.TestCase):
 class Report(unittest.TestCase):
     def row(self, scenario, metric, belfry, redis, nats):
         results = {"belfry": belfry, "redis": redis, "nats": nats}
-        return next(row for row in bench_report.rows(SCENARIOS[scenario], results, SYSTEMS, True)
+        return next(row for row in bench_report.rows(SCENARIOS[scenario], results, SYSTEMS)
                     if row.metric.name == metric)
 
     def test_medians_and_the_better_of_both(self):
         row = self.row("fanout-10", "deliveries_per_s", [result(900), result(300), result(400)],
                        [result(100)], [result(200)])
         self.assertEqual(row.spreads["belfry"], (400, 300, 900))
-        self.assertEqual((row.ratio, row.met, row.stretch_met), (2.0, True, False))
+        self.assertEqual(row.ratio, 2.0)
 
     def test_less_is_better_where_it_is(self):
         row = self.row("fanout-10", "server_cpu_us", [result(1e6, cpu=0.2)], [result(1e6, cpu=0.5)],
                        [result(1e6, cpu=0.4)])
         self.assertAlmostEqual(row.ratio, 0.5)
-        self.assertFalse(row.met)
 
-    def test_a_goal_against_redis_is_not_about_nats(self):
+    def test_each_peer_has_a_ratio_of_its_own(self):
         row = self.row("latency", "p50_us", [result(1, p50=100.0)], [result(1, p50=95.0)], [result(1, p50=50.0)])
         self.assertAlmostEqual(row.ratio, 2.0)
-        self.assertTrue(row.met)
-        self.assertFalse(row.stretch_met)
+        self.assertEqual(row.ratios, {"redis": 100 / 95, "nats": 2.0})
+        measured = [(SCENARIOS["fanout-1"], {"belfry": [result(6)], "redis": [result(2)], "nats": [result(3)]})]
+        for each_peer, names, ratios in ((False, ["Belfry / best peer"], ["2.00"]),
+                                         (True, ["Belfry / Redis", "Belfry / NATS"], ["3.00", "2.00"])):
+            header, lines = bench_report.table(measured, SYSTEMS, LABELS, each_peer)
+            self.assertEqual((header[5:], lines[0][5:]), (names, ratios))
 
     def test_who_loses_messages_is_not_fast(self):
         fast_but_lossy = [result(900), result(900, lost=1)]
         row = self.row("fanout-10", "deliveries_per_s", fast_but_lossy, [result(100)], [result(100)])
-        self.assertEqual((row.spreads["belfry"], row.ratio, row.met), (None, None, False))
+        self.assertEqual((row.spreads["belfry"], row.ratio), (None, None))
         row = self.row("fanout-10", "deliveries_per_s", [result(200)], fast_but_lossy, [result(100)])
-        self.assertEqual((row.spreads["redis"], row.ratio, row.met), (None, 2.0, True))
+        self.assertEqual((row.spreads["redis"], row.ratio), (None, 2.0))
 
     def test_loss_is_shown(self):
         for kind, about in (("lost", "deliveries lost"), ("failed", "publishes failed"),
-                            ("unknown", "publishes with unknown outcome"), ("gaps", "gaps reported")):
+                            ("unknown", "publishes with an unknown result"), ("gaps", "gaps reported")):
             bad = result(900, lost=3) if kind == "lost" else {**result(900), kind: 3}
             results = {"belfry": [bad, result(900)], "redis": [result(1)], "nats": [result(1)]}
-            _, lines = bench_report.table([(SCENARIOS["fanout-10"], results)], SYSTEMS, dict.fromkeys(SYSTEMS, "x"),
-                                          True)
+            _, lines = bench_report.table([(SCENARIOS["fanout-10"], results)], SYSTEMS, dict.fromkeys(SYSTEMS, "x"))
             self.assertEqual([line[1:5] for line in lines[3:]], [[about, "**3** in 1 of 2 rounds", "0", "0"]])
-            self.assertIn("missed", lines[0][-1])
+            self.assertEqual(lines[0][-1], "–")
             self.assertEqual(bench_report.flaws_text(bad), f"3 {about}")
 
     def test_what_was_lost_is_not_added_to_its_announcements(self):
         bad = {**result(900, lost=500), "gaps": 2, "failed": 7}
         results = {"belfry": [bad, result(900, lost=1)], "redis": [result(1)], "nats": [result(1)]}
-        _, lines = bench_report.table([(SCENARIOS["fanout-10"], results)], SYSTEMS, dict.fromkeys(SYSTEMS, "x"), True)
+        _, lines = bench_report.table([(SCENARIOS["fanout-10"], results)], SYSTEMS, dict.fromkeys(SYSTEMS, "x"))
         self.assertEqual([line[1:3] for line in lines[3:]],
                          [["deliveries lost", "**501** in 2 of 2 rounds"],
                           ["publishes failed", "**7** in 1 of 2 rounds"],
                           ["gaps reported", "**2** in 1 of 2 rounds"]])
-        first = json.loads(next(bench_report.summaries(SCENARIOS["fanout-10"], results, SYSTEMS, True)))
+        first = json.loads(next(bench_report.summaries(SCENARIOS["fanout-10"], results, SYSTEMS)))
         self.assertEqual([first[name]["belfry"] for name in ("lost", "failed", "unknown", "gaps")], [501, 7, 0, 2])
         self.assertIsNone(first["belfry"])
 
     def test_nothing_lost_takes_no_line(self):
         results = {system: [result(1)] for system in SYSTEMS}
-        _, lines = bench_report.table([(SCENARIOS["fanout-10"], results)], SYSTEMS, dict.fromkeys(SYSTEMS, "x"), True)
+        _, lines = bench_report.table([(SCENARIOS["fanout-10"], results)], SYSTEMS, dict.fromkeys(SYSTEMS, "x"))
         self.assertEqual([line[1] for line in lines], ["deliveries/s", "server CPU, µs per delivery",
                                                        "client CPU, µs per delivery"])
 
