@@ -1,41 +1,42 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# The image of the broker. From the root of the source tree:
+# The broker's container image. Build it from the root of the source tree:
 #
 #   docker build -t belfry -f deploy/Dockerfile .
 #
-# README.md here says how to run it. Debian 12's docker.io builds without BuildKit, so nothing here may need it.
+# docs/operate/containers.md explains how to run it. Debian 12's docker.io has no BuildKit, so this file must not
+# depend on BuildKit features.
 
 FROM debian:12-slim AS source
 COPY . /belfry
 RUN cd /belfry && ./dev package
 
-# With BuildKit, --build-context package=FOLDER takes the belfry_*.deb of that folder instead, and nothing is compiled.
+# With BuildKit, --build-context package=DIRECTORY skips compilation and uses the belfry_*.deb in that directory.
 FROM scratch AS package
 COPY --from=source /belfry/build/belfry_*.deb /
 
 FROM debian:12-slim
-# With a fixed number, so that volumes keep their owner.
+# The UID is fixed so that the ownership of volumes stays valid across images.
 RUN useradd --uid 7450 --user-group --no-create-home --home-dir /var/lib/belfry --shell /usr/sbin/nologin belfry && \
     install -d -m 0700 -o belfry -g belfry /var/lib/belfry /run/belfry
 COPY --from=package /belfry_*.deb /package/
-# ca-certificates: for the keys of token issuers (https://). wget: for the health check.
-# The default listens on loopback, where nobody outside the container could connect.
+# The broker needs ca-certificates to fetch the keys of identity providers. The health check needs wget.
+# The default listen address is loopback, which is unreachable from outside the container.
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       /package/belfry_*.deb ca-certificates wget && \
     rm -rf /package /var/lib/apt/lists/* && \
     sed -i 's/^#grpc = .*/grpc = "0.0.0.0:7450"/' /etc/belfry/belfry.toml
 
-# Where `belfryd --reload` finds the broker, and where failed starts of the store are counted.
+# `belfryd --reload` finds the broker through this directory. The broker also counts store failures here.
 ENV RUNTIME_DIRECTORY=/run/belfry
 USER 7450:7450
-# Relative paths start here: what the broker stores is in belfry-data.
+# Relative paths resolve against this directory, so the broker stores its data in /var/lib/belfry/belfry-data.
 WORKDIR /var/lib/belfry
 VOLUME /var/lib/belfry
 EXPOSE 7450 7451 7452 7453
-# Drains. Give it more than Docker's 10 s: --stop-timeout 60.
+# SIGTERM drains the node. Allow more time than Docker's default of 10 s: --stop-timeout 60.
 STOPSIGNAL SIGTERM
-# "Unhealthy" means that only a restart helps. Whether clients may come is /readyz, or `belfry wait`.
+# This is a liveness check: an unhealthy container needs a restart. For readiness, use /readyz or `belfry wait`.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m CMD wget -q -O /dev/null http://127.0.0.1:7452/healthz
 ENTRYPOINT ["belfryd", "--config", "/etc/belfry/belfry.toml"]

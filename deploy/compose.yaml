@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# A cluster of three brokers on one machine. Clients connect to 127.0.0.1:7450, 7460 or 7470.
+# A three-node cluster on one machine. Clients connect to 127.0.0.1:7450, 7460 or 7470.
 #
 #   docker compose -f deploy/compose.yaml up -d
 
@@ -8,12 +8,12 @@ name: belfry
 
 x-broker: &broker
   image: belfry
-  # It is built here, as README.md says.
+  # Build the image locally first; see docs/operate/containers.md.
   pull_policy: never
   restart: unless-stopped
-  # SIGTERM drains; see session.drain_window.
+  # SIGTERM drains the node; see session.drain_window.
   stop_grace_period: 60s
-  # The broker keeps itself within half of it.
+  # The broker uses at most half of this limit (limits.memory).
   mem_limit: 1g
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# A cluster of three brokers. Before `kubectl apply -f deploy/kubernetes.yaml`, give the StatefulSet the name of
-# the image in your registry. README.md says what to change for production.
+# A three-node cluster. Set the StatefulSet's image to the name in your registry, then run
+# `kubectl apply -f deploy/kubernetes.yaml`. docs/operate/containers.md has a production checklist.
 
 apiVersion: v1
 kind: ConfigMap
@@ -10,26 +10,27 @@ metadata:
   labels: {app.kubernetes.io/name: belfry}
 data:
   belfry.toml: |
-    # conf/belfry.toml explains every key.
+    # conf/belfry.toml documents every setting.
     [listen]
     grpc = "0.0.0.0:7450"
     peer = "0.0.0.0:7451"
     metrics = "0.0.0.0:7453"
 
     [io]
-    # Without a CPU limit for the pod there would be a thread for each core of the machine.
+    # The pod has no CPU limit, so the default would be one thread per CPU of the machine.
     threads = 2
 
     [cluster]
     seeds = ["belfry-nodes:7451"]
-    # Who keeps topics with replay. More replicas need no change here.
+    # The initial storage nodes for replay topics. Do not change this list when you scale the StatefulSet.
     nodes = ["belfry-0", "belfry-1", "belfry-2"]
 
     [security]
-    # Everybody who reaches a pod gets in. Remove this line with TLS.
+    # Admits anyone who can reach a pod. Remove this setting when you enable TLS.
     insecure = true
 
-    # TLS: create the secrets that README.md describes, and remove the # before these lines, and before "scheme: HTTPS".
+    # To enable TLS, create the secrets described in docs/operate/containers.md. Then uncomment the following lines
+    # and each "scheme: HTTPS".
     #metrics_token_file = "/etc/belfry-tls/metrics-token"
     #[security.tls]
     #cert = "/etc/belfry-tls/tls.crt"
@@ -43,12 +44,12 @@ data:
     [[topics]]
     match = "log.>"
     replay = "disk"
-    # A cluster that has such messages already, with one copy: leave this out.
+    # Omit this setting if the cluster already stores these topics with a single replica.
     replicas = 3
     retain_age = "7d"
     retain_bytes = "1GiB"
 ---
-# Where clients connect: belfry:7450. Only nodes that are ready.
+# Clients connect to belfry:7450, which routes only to ready nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -59,7 +60,7 @@ spec:
   ports:
     - {name: grpc, port: 7450, targetPort: grpc}
 ---
-# Where nodes find each other, and Prometheus finds them.
+# The nodes and Prometheus discover the pods through this headless service.
 apiVersion: v1
 kind: Service
 metadata:
@@ -67,7 +68,7 @@ metadata:
   labels: {app.kubernetes.io/name: belfry}
 spec:
   clusterIP: None
-  # A node is ready when it has found the others.
+  # A node must find its peers before it becomes ready.
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: belfry}
   ports:
@@ -82,7 +83,7 @@ metadata:
 spec:
   serviceName: belfry-nodes
   replicas: 3
-  # All at once: a node waits for those that it can reach.
+  # Start all pods together, because a starting node waits for its peers.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app.kubernetes.io/name: belfry}
@@ -92,7 +93,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # The drain takes some 10 s (session.drain_window), after the 5 s of preStop.
+      # Covers the 5 s of preStop and about 10 s of draining (session.drain_window).
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
@@ -123,13 +124,13 @@ spec:
             - {name: metrics, containerPort: 7453}
           resources:
             requests: {cpu: "1", memory: 2Gi}
-            # The broker keeps itself within half of it (limits.memory).
+            # The broker uses at most half of this limit (limits.memory).
             limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          # Opening a large store may take minutes; after an hour the pod is restarted.
+          # A large store can take minutes to open. Kubernetes restarts the pod after an hour.
           startupProbe:
             httpGet:
               path: /healthz
@@ -145,7 +146,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # An update goes on to the next pod when this one has got what it lacks from the others: see README.md.
+          # A rolling update moves to the next pod only after this pod's replicas have caught up.
           readinessProbe:
             httpGet:
               path: /readyz?copies=first
@@ -155,7 +156,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 2
           lifecycle:
-            # Until no new client is sent here. Then SIGTERM drains.
+            # Wait until the service stops routing new clients to this pod. SIGTERM then drains the node.
             preStop: {exec: {command: [sleep, "5"]}}
           volumeMounts:
             - {name: data, mountPath: /var/lib/belfry}
@@ -184,7 +185,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: belfry}
 ---
-# Who may connect, if the network of the cluster enforces such policies.
+# Restricts incoming connections, provided that your network plugin enforces policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -195,10 +196,10 @@ spec:
     matchLabels: {app.kubernetes.io/name: belfry}
   policyTypes: [Ingress]
   ingress:
-    # Nodes of the cluster.
+    # Other Belfry nodes.
     - from: [{podSelector: {matchLabels: {app.kubernetes.io/name: belfry}}}]
       ports: [{port: peer}]
-    # Clients: every pod of this namespace.
+    # Clients: any pod in this namespace.
     - from: [{podSelector: {}}]
       ports: [{port: grpc}]
     # Prometheus.

@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# How Prometheus finds the nodes. Take the job that fits; each cluster has one of its own.
+# Example scrape jobs. Keep the job that matches your deployment, and use a separate job for each cluster.
 
 rule_files: [prometheus/belfry.rules.yml]
 
 scrape_configs:
-  # Addresses of listen.http, or of listen.metrics (docs/operate/tls.md).
+  # List each node's listen.http or listen.metrics address (docs/operate/monitoring.md).
   - job_name: belfry
     static_configs:
       - targets: ["127.0.0.1:7452"]
 
-  # The pods of kubernetes.yaml, in the namespace "default". With TLS, remove the # before these lines; `belfry` is a name
-  # in the certificate.
+  # Scrapes the pods of kubernetes.yaml in the namespace "default". For TLS, uncomment the three lines below;
+  # server_name must be a name in the nodes' certificate.
   - job_name: belfry-kubernetes
     #scheme: https
     #tls_config: {ca_file: /etc/prometheus/clients.pem, server_name: belfry}
@@ -19,5 +19,5 @@ scrape_configs:
     dns_sd_configs:
       - names: [_metrics._tcp.belfry-nodes.default.svc.cluster.local]
     relabel_configs:
-      # Their names: belfry-0.
+      # Use the pod name, such as belfry-0, as the instance label.
       - {source_labels: [__address__], regex: '([^.]+)\..*', target_label: instance}

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The table for bad days in docs/operate/configuration.md: the commands of each line are typed as they stand there, in the test
-that is named here."""
+"""The table of incidents in docs/operate/troubleshooting.md. TESTS names, for each row, the test that runs the row's
+commands as they are printed."""
 import os
 import unittest
 
@@ -45,11 +45,11 @@ class BadDays(CommandCase):
             # After the first refusal, a flush can still free the room of the write-ahead log.
             self.assertIn(b"nearly full", self.publish("log.old", "--lines", stdin=lines).stderr)
             return day.sign in node.readiness()[1]
-        for cure in ([*deletion, "--yes"], setting):
-            with self.subTest(cure):
+        for fix in ([*deletion, "--yes"], setting):
+            with self.subTest(fix):
                 eventually("the disk is full", fill)
                 self.assertIn("log.old", self.ok(*listing))
-                self.ok(*cure)
+                self.ok(*fix)
                 eventually("there is room again", lambda: self.publish("log.new", "x").returncode == 0)
 
 

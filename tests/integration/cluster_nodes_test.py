@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Nodes are added and removed while topics with copies are in use: each recipe of docs/operate/clustering.md."""
+"""Nodes are added and removed while replicated topics are in use: each recipe of docs/operate/clustering.md."""
 import secrets
 import shutil
 import socket

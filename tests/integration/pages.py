@@ -7,20 +7,22 @@ from processes import ROOT
 
 
 def blocks(page, language):
-    """What stands between ``` and ```: all of one language, in their order. `page`: from the root, as "docs/operate/tls.md"."""
+    """The page's fenced code blocks in one language, in order. `page` is relative to the root of the source tree."""
     found = re.findall(r"^```(\w*)\n(.*?)^```$", (ROOT / page).read_text(), re.MULTILINE | re.DOTALL)
     return [text for name, text in found if name == language]
 
 
 class BadDay(NamedTuple):
-    """A line of the table for bad days: what is seen, and the commands that help, as lists of words."""
+    """A row of the troubleshooting table: the symptom, and the commands of the fix as lists of words."""
     sign: str
     commands: list
 
 
 def bad_days():
-    """By what happened."""
-    section = (ROOT / "docs/operate/configuration.md").read_text().split("\n## Bad days\n")[1].split("\n## ")[0]
+    """The rows of the troubleshooting table, keyed by the incident in lower case."""
+    page = (ROOT / "docs/operate/troubleshooting.md").read_text()
+    section = page.split("\n## Common incidents\n")[1].split("\n## ")[0]
     lines = [re.split(r" \| ", line.strip("| ")) for line in section.splitlines() if line.startswith("|")]
-    return {what: BadDay(re.search("`(.*?)`", sign)[1], [each.split() for each in re.findall("`belfry (.*?)`", cure)])
-            for what, sign, cure in lines[2:]}
+    return {what.lower(): BadDay(re.search("`(.*?)`", sign)[1],
+                                 [each.split() for each in re.findall("`belfry (.*?)`", fix)])
+            for what, sign, fix in lines[2:]}

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""docs/operate/proxies.md: a session lives on behind each proxy that it has a configuration for; and the broker names a proxy
-that ends sessions again and again."""
+"""docs/operate/proxies.md: a session survives behind each proxy that the page configures, and the broker warns about a
+proxy that cuts sessions repeatedly."""
 import json
 import pathlib
 import re
@@ -124,7 +124,8 @@ class Proxies(unittest.TestCase):
         self.start_nginx(self.here(re.sub("client_max_body_size.*", "", server)))
         self.belfry("pub", "town", "--lines", input=f"{LINE}\n" * 100)
         log = pathlib.Path(self.folder) / "a.log"
-        eventually("the log names it", lambda: re.search(r'docs/operate/proxies\.md.* after="1 MiB" times=\d', log.read_text()))
+        eventually("the log names it",
+                   lambda: re.search(r'docs/operate/proxies\.md.* after="1 MiB" times=\d', log.read_text()))
 
 
 if __name__ == "__main__":

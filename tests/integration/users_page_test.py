@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""docs/operate/authentication.md as a reader follows it: its key file and its [[issuers]] table are good for its token."""
+"""docs/operate/authentication.md as a reader follows it: its user logs in with its password file, and its key file and
+[[issuers]] table accept its token."""
 import os
 import subprocess
 import unittest
@@ -17,7 +18,7 @@ class UsersPage(unittest.TestCase):
         self.folder = self.stage.folder
         _, make_keys, self.use_token = blocks(PAGE, "")
         self.follow(make_keys)
-        (self.config,) = blocks(PAGE, "toml")
+        self.users, self.config = blocks(PAGE, "toml")
 
     def follow(self, commands, **environment):
         done = subprocess.run(["bash", "-e", "-o", "pipefail"], input=commands, text=True, cwd=self.folder,
@@ -26,13 +27,19 @@ class UsersPage(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
-    def whoami(self, config):
+    def whoami(self, config, commands=None):
         (self.folder / "belfry.toml").write_text(config)
         checked = subprocess.run([BIN / "belfryd", "--config", "belfry.toml", "--check-config"], cwd=self.folder,
                                  capture_output=True, text=True, timeout=PATIENCE, check=False)
         self.assertEqual((checked.returncode, checked.stderr), (0, ""))
         _, port = self.stage.start_broker("listen.peer=", config="belfry.toml")
-        return self.follow(self.use_token, BELFRY_SERVER=f"127.0.0.1:{port}")
+        return self.follow(commands or self.use_token, BELFRY_SERVER=f"127.0.0.1:{port}")
+
+    def test_its_user_has_the_permissions_of_its_role(self):
+        (make_passwords,) = blocks(PAGE, "sh")
+        self.follow(make_passwords)
+        said = self.whoami(self.users, "belfry --user chat --password-file password whoami")
+        self.assertRegex(said, r"subscribe +rooms\.> .*\n +inbox\.chat ")
 
     def test_its_token_is_good(self):
         said = self.whoami(self.config)
