@@ -84,12 +84,12 @@ TEST(Guide, LogIn) {
   belfry::Error error;
   // clang-format off
   belfry::Login login = belfry::PasswordLogin("chat", "market-day");
-  login = belfry::TokenFileLogin("/run/secrets/belfry-token");  // read again each time
+  login = belfry::TokenFileLogin("/run/secrets/belfry-token");  // re-read for each login
   std::unique_ptr<belfry::Client> chat = belfry::Client::Create(options, login, &error);
 
   belfry::Login fresh = [] {
     belfry::Credentials credentials;
-    credentials.token = TokenFromLoginServer();  // may take its time
+    credentials.token = TokenFromLoginServer();  // may block
     return credentials;
   };
   // clang-format on
@@ -127,8 +127,8 @@ TEST(Guide, PublishWithAFuture) {
   switch (outcome.kind) {
     case belfry::PublishOutcome::Kind::kOk:
       break;
-    case belfry::PublishOutcome::Kind::kFailed:  // certainly not published
-    case belfry::PublishOutcome::Kind::kUnknown:  // it may have been
+    case belfry::PublishOutcome::Kind::kFailed:  // definitely not published
+    case belfry::PublishOutcome::Kind::kUnknown:  // may have been published
       std::clog << outcome.error.text << "\n";
   }
   // clang-format on
@@ -245,7 +245,7 @@ TEST(Guide, History) {
   std::unique_ptr<belfry::Client> ledger = belfry::Client::Create(keeping);
   belfry::SubscribeOptions named;
   named.name = "ledger";
-  named.start = belfry::Start::Earliest();  // the first time
+  named.start = belfry::Start::Earliest();  // used only if no position is saved
   belfry::Subscription entries = ledger->Subscribe(
       belfry::Wildcard("orders.>"), [](const belfry::Message&) {}, named);
 
@@ -255,7 +255,7 @@ TEST(Guide, History) {
   last.start = belfry::Start::Last(10);
   const belfry::FetchResult fetched = client->Fetch("orders.eu", last, [](const belfry::Message& message) {
     std::cout << message.payload() << "\n";
-    return true;  // false ends it
+    return true;  // return false to stop
   });
   if (!fetched.ok()) std::clog << fetched.error.text << "\n";
   // clang-format on
@@ -303,7 +303,8 @@ std::vector<std::string> LinesOf(const std::string& path) {
 
 TEST(Guide, ShowsOnlyCodeThatIsCompiledHere) {
   std::string compiled = "\n";
-  for (const std::string& line : LinesOf(belfry::test::SourcePath("tests/unit/client-lib/guide_test.cc"))) {
+  for (const std::string& line :
+       LinesOf(belfry::test::SourcePath("tests/unit/client-lib/guide_test.cc"))) {
     compiled += line + "\n";
   }
   int blocks = 0;
