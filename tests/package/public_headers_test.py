@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The public headers by themselves: each compiles alone and without a warning, and all together with clang, too;
-so does the program of README.md; and Doxygen makes its pages of them without a complaint.
+so does the program of the quick start; and Doxygen makes its pages of them without a complaint.
 
 usage: public_headers_test.py BUILD     BUILD: a build folder, as build/dev
 """
@@ -40,8 +40,8 @@ def document(folder, *more):
 
 
 class PublicHeaders(unittest.TestCase):
-    def test_the_program_of_the_readme_compiles(self):
-        (program,) = pages.blocks("README.md", "cpp")
+    def test_the_program_of_the_quick_start_compiles(self):
+        (program,) = pages.blocks("docs/start/quick-start.md", "cpp")
         includes = "".join(re.findall(r"^#include .*\n", program, re.MULTILINE))
         body = re.sub(r"^#include .*\n", "", program, flags=re.MULTILINE)
         self.assertEqual(compile_text("g++", f"{includes}int main() {{\n{body}}}\n"), "")
