@@ -1,16 +1,16 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Belfry at work: a chat on a cluster of three nodes on loopback, one of which is killed.
+"""The demo of ./dev run: a chat on a three-node cluster on loopback, during which one node is killed.
 
   tools/run_tour.py [--once] [--input FILE] [--bin DIR]
 
-A browser at each node reads the chat by HTTP. Each non-empty line of the input (by default CHANGELOG.md, then README.md
-of this project) is published at one node, and awaited by the browser of the next. Halfway, the node that leads the
-topic is killed for good, and its browser continues at another one. Every browser has to get every line exactly once.
-Printed are the lines, how long each took from being sent to being seen, and the addresses of the chat's page. Then the
-tour shows what people write there, until Ctrl-C.
+A simulated browser on each node subscribes to the chat over HTTP. Each line of the built-in chat, or each non-empty
+line of --input, is published on one node and timed until it reaches the browser of the next. Halfway through, the
+topic's leader is killed and its browser reconnects to another node. Every browser must receive every line exactly once.
+The addresses, the built-in chat and the result fit a terminal of 80 by 24. The demo then shows what you type into the
+chat page, until Ctrl-C.
 
---once ends after the lines: exit 0 only if every line arrived. Only what was started here is ended.
+--once exits after the chat, with status 0 only if every line arrived. The demo stops only processes that it started.
 Programs come from --bin, or $BELFRY_BIN, or build/release/bin. The page is examples/web-chat.
 """
 import argparse
@@ -20,6 +20,7 @@ import http.server
 import json
 import pathlib
 import queue
+import statistics
 import sys
 import threading
 import time
@@ -34,6 +35,20 @@ TOPIC = f"rooms.{ROOM}"
 NODES = "ABC"
 LINE_CHARACTERS_MAX = 400  # a line of prose; the rest of a longer one adds nothing to see
 ARRIVAL_SECONDS = 30  # a line that takes longer counts as lost
+LINES = (
+    "Morning! Is the release still on for today?",
+    "Yes, the last test just went green.",
+    "Great. Who is writing the announcement?",
+    "I have a draft, give me five minutes.",
+    "Heads up: I'm about to unplug one of the servers.",
+    "Now? In the middle of our chat?",
+    "Done. Is everyone still here?",
+    "Still here, and I didn't miss a thing.",
+    "Same here. Was that the leader?",
+    "It was. Another node has taken over.",
+    "Then let's ship it. Lunch afterwards?",
+    "See you at noon!",
+)
 
 
 class Browser:
@@ -71,17 +86,24 @@ class Browser:
         try:
             at, seen = self.seen.get(timeout=ARRIVAL_SECONDS)
         except queue.Empty:
-            raise Trouble(f"browser {self.name} did not get \"{text}\" {self.refusal}".strip()) from None
+            raise Trouble(f"browser {self.name} did not receive \"{text}\" {self.refusal}".strip()) from None
         if seen != text:
-            raise Trouble(f"browser {self.name} got \"{seen}\", not \"{text}\"")
+            raise Trouble(f"browser {self.name} received \"{seen}\" instead of \"{text}\"")
         return at
 
 
 class Page(http.server.SimpleHTTPRequestHandler):
-    """The page of the chat, for your own browser."""
+    """The chat page, for your own browser. Its full address is long, so short paths redirect to it."""
 
     def __init__(self, *arguments):
         super().__init__(*arguments, directory=CHAT)
+
+    def do_GET(self):
+        if self.path not in self.server.redirects:
+            return super().do_GET()
+        self.send_response(http.HTTPStatus.FOUND)
+        self.send_header("Location", self.server.redirects[self.path])
+        self.end_headers()
 
     def log_message(self, *_):
         pass
@@ -98,35 +120,23 @@ def publish(port, text):
             response = connection.getresponse()
             answer = response.read().decode("utf-8", "replace").strip()
         except (OSError, http.client.HTTPException) as error:
-            raise Trouble(f"could not publish at port {port}: {error}") from None
+            raise Trouble(f"cannot publish on port {port}: {error}") from None
         finally:
             connection.close()
         if response.status == 200:
             return began
         if response.status != 503 or time.monotonic() > deadline:
-            raise Trouble(f"the node at port {port} answered {response.status}: {answer}")
+            raise Trouble(f"the node on port {port} answered {response.status}: {answer}")
         time.sleep(0.05)
 
 
-def input_lines(paths):
-    for path in paths:
-        try:
-            text = path.read_text(encoding="utf-8", errors="replace")
-        except OSError as error:
-            raise Trouble(f"cannot read {path}: {error.strerror}; choose another --input") from None
-        for line in text.splitlines():
-            line = line.replace("\0", "").strip()[:LINE_CHARACTERS_MAX]
-            if line:
-                yield line
-
-
-def default_inputs():
-    return [path for path in (ROOT / "CHANGELOG.md", ROOT / "README.md") if path.exists()]
-
-
-def percentile(values, fraction):
-    ordered = sorted(values)
-    return ordered[min(len(ordered) - 1, int(fraction * len(ordered)))]
+def input_lines(path):
+    try:
+        text = path.read_text(encoding="utf-8", errors="replace")
+    except OSError as error:
+        raise Trouble(f"cannot read {path}: {error.strerror}; choose another --input") from None
+    lines = (line.replace("\0", "").strip()[:LINE_CHARACTERS_MAX] for line in text.splitlines())
+    return [line for line in lines if line]
 
 
 class ChatTour(Tour):
@@ -135,22 +145,29 @@ class ChatTour(Tour):
     def __init__(self, bin_folder, logs):
         super().__init__(bin_folder, logs)
         self.page = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Page)
+        self.page.redirects = {}
         threading.Thread(target=self.page.serve_forever, daemon=True).start()
         self.site = f"http://127.0.0.1:{self.page.server_port}"
         self.broker_options = ("--config", CHAT / "belfry.toml", "--set", f"web.origins={self.site}")
         self.browsers = {}
+
+    def print_nodes(self):
+        print(f"NODE  {'ADDRESS':17}{'STATUS PAGE':25}CHAT")
+        for name in NODES:
+            status_page = f"http://127.0.0.1:{self.ports[name]['http']}/"
+            print(f"{name:6}{self.server(name):17}{status_page:25}{self.site}/{name}")
+        print(flush=True)
 
     def start_all(self):
         self.start_brokers(NODES)
         for first, name in enumerate(NODES):
             ports = [self.ports[each]["web"] for each in NODES[first:] + NODES[:first]]
             self.browsers[name] = Browser(name, ports)
-            print(f"chat {name}    {self.site}/?room={ROOM}" + "".join(f"&node=127.0.0.1:{port}" for port in ports))
-        print(flush=True)
+            self.page.redirects[f"/{name}"] = f"/?room={ROOM}" + "".join(f"&node=127.0.0.1:{port}" for port in ports)
         for browser in self.browsers.values():
             if not browser.connected.wait(START_SECONDS):
                 self.check_all()
-                raise Trouble(f"node {browser.name} served no events within {START_SECONDS} s {browser.refusal}".strip())
+                raise Trouble(f"node {browser.name} sent no events within {START_SECONDS} s {browser.refusal}".strip())
 
     def kill_leader(self):
         """Of the chat's topic."""
@@ -159,12 +176,12 @@ class ChatTour(Tour):
         broker.process.kill()
         broker.process.wait()
         self.programs.remove(broker)
-        print(f"node {name}, which leads the topic, is killed; its browser continues at another node", flush=True)
+        print(f"*** Killed node {name}, the topic's leader. Its browser reconnects to another node.", flush=True)
         return name
 
     def send_lines(self, lines):
-        """Their delays in ms."""
-        delays = []
+        """Their latencies in ms."""
+        latencies = []
         for number, line in enumerate(lines):
             speaker, listener = (NODES[(number + each) % len(NODES)] for each in range(2))
             if number == len(lines) // 2:
@@ -172,12 +189,12 @@ class ChatTour(Tour):
                 speaker = NODES[NODES.index(listener) - 1]
             began = publish(self.browsers[speaker].ports[0], line)
             arrived = {name: browser.await_line(line) for name, browser in self.browsers.items()}
-            delays.append((arrived[listener] - began) * 1000)
-            print(f"{speaker} -> {listener} {delays[-1]:7.2f} ms  {line}", flush=True)
-        return delays
+            latencies.append((arrived[listener] - began) * 1000)
+            print(f"{speaker} -> {listener} {latencies[-1]:7.2f} ms  {line}", flush=True)
+        return latencies
 
     def show_until_interrupted(self):
-        print("\nOpen the addresses of the chat and write; what crosses is shown here. Ctrl-C ends.", flush=True)
+        print("\nOpen two of the chat addresses in your browser and type. Ctrl-C stops the demo.", flush=True)
         first, *others = self.browsers.values()
         while True:
             self.check_all()
@@ -186,27 +203,28 @@ class ChatTour(Tour):
             except queue.Empty:
                 continue
             times = [at, *(browser.await_line(text) for browser in others)]
-            print(f"in all browsers {(max(times) - min(times)) * 1000:7.2f} ms apart  {text}", flush=True)
+            print(f"on all nodes within {(max(times) - min(times)) * 1000:.2f} ms  {text}", flush=True)
 
     def run(self, options):
-        lines = list(input_lines([options.input] if options.input else default_inputs()))
+        lines = input_lines(options.input) if options.input else LINES
         if not lines:
-            raise Trouble("the input has no line that is not empty; choose another --input")
+            raise Trouble("the input is empty; choose another --input")
         self.start_all()
-        delays = self.send_lines(lines)
-        print(f"\n{len(lines)} lines sent, {len(delays)} crossed, 0 lost: each browser got each of them exactly once\n"
-              f"delay: median {percentile(delays, 0.5):.2f} ms, p99 {percentile(delays, 0.99):.2f} ms", flush=True)
+        latencies = self.send_lines(lines)
+        print(f"\n{len(lines)} published, {len(latencies)} delivered, 0 lost: "
+              "each browser got every message exactly once\n"
+              f"Latency: median {statistics.median(latencies):.2f} ms, maximum {max(latencies):.2f} ms", flush=True)
         if not options.once:
             self.show_until_interrupted()
 
 
 def parse_options():
     parser = argparse.ArgumentParser(prog="./dev run", allow_abbrev=False,
-                                     description="A chat on three nodes, one of which is killed.",
+                                     description="Run a chat on a three-node cluster and kill the leader halfway.",
                                      epilog="Example: ./dev run --once --input /etc/services")
     add_options(parser)
-    parser.add_argument("--cluster", action="store_true", help="the same: there always is a cluster")
-    parser.add_argument("--input", type=pathlib.Path, metavar="FILE", help="text whose lines are sent")
+    parser.add_argument("--cluster", action="store_true", help="no effect: the demo always runs a cluster")
+    parser.add_argument("--input", type=pathlib.Path, metavar="FILE", help="send the lines of FILE instead of the chat")
     return parser.parse_args()
 
 

@@ -30,7 +30,7 @@ class Tour:
 
     def start(self, name: str, words: Sequence[object]) -> Program:
         if not os.access(str(words[0]), os.X_OK):
-            raise Trouble(f"{words[0]} is not there; build first: ./dev build release")
+            raise Trouble(f"{words[0]} not found; build it first: ./dev build release")
         program = Program(name, words, self.logs)
         self.programs.append(program)
         return program
@@ -61,6 +61,10 @@ class Tour:
                 settings.append(f"cluster.seeds=127.0.0.1:{self.ports[name]['peer']}")
         for name in names:
             self.belfry("wait", "--server", self.server(name), "--timeout", f"{START_SECONDS}s")
+        self.print_nodes()
+
+    def print_nodes(self) -> None:
+        for name in self.brokers:
             print(f"node {name}    {self.server(name)}, status page http://127.0.0.1:{self.ports[name]['http']}/")
 
     def check_all(self) -> None:
@@ -74,18 +78,18 @@ class Tour:
             already = program.process.poll()
             code = program.end()
             if code is None:
-                problems.append(f"{program.name} did not end within {END_SECONDS} s and was killed")
+                problems.append(f"{program.name} did not exit within {END_SECONDS} s and was killed")
             elif code != 0:
-                when = "before it was asked to" if already is not None else "when asked to"
-                problems.append(f"{program.name} ended with code {code} {when}")
+                when = "unexpectedly" if already is not None else "during shutdown"
+                problems.append(f"{program.name} exited with code {code} {when}")
         return problems
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--once", action="store_true", help="end after the lines; exit 0 if all arrived")
+    parser.add_argument("--once", action="store_true", help="exit after the chat; status 0 if every message arrived")
     parser.add_argument("--bin", type=pathlib.Path, metavar="DIR",
                         default=os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin",
-                        help="where belfryd and belfry are")
+                        help="directory that contains belfryd and belfry")
 
 
 def conduct(tour_class: type[Tour], options: argparse.Namespace) -> int:

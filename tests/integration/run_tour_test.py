@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The parts of tools/run_tour.py that a tour without trouble does not reach."""
+"""tools/run_tour.py: its output fits one screen, it reports failures, and it shows what people type."""
 import http.server
+import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -9,11 +11,14 @@ import threading
 import time
 import unittest
 import urllib.request
+from unittest.mock import ANY
 
 from processes import BIN, PATIENCE, ROOT, Stage
 
 sys.path.insert(0, str(ROOT / "tools"))
-import run_tour
+import run_tour  # noqa: E402
+
+NODE_ROW = r"^([ABC]) +127\.0\.0\.1:\d+ +http://\S+ +(http://\S+)$"
 
 
 class Node(http.server.BaseHTTPRequestHandler):
@@ -57,8 +62,33 @@ class Trouble(unittest.TestCase):
     def test_a_browser_that_gets_something_else_is_reported(self):
         browser = run_tour.Browser("A", [self.serve((200, b"event: subscribed\ndata: {}\n\ndata: x\n\ndata: x\n\n"))])
         browser.await_line("x")
-        with self.assertRaisesRegex(run_tour.Trouble, 'browser A got "x", not "y"'):
+        with self.assertRaisesRegex(run_tour.Trouble, 'browser A received "x" instead of "y"'):
             browser.await_line("y")
+
+
+class Output(unittest.TestCase):
+    def run_once(self, *words):
+        return subprocess.run([ROOT / "tools/run_tour.py", "--bin", BIN, "--once", *words], stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, check=False, timeout=4 * PATIENCE)
+
+    def test_the_addresses_the_chat_the_kill_and_the_result_fit_one_screen(self):
+        done = self.run_once()
+        self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        lines = done.stdout.splitlines()
+        # Without --once, two more lines and the cursor follow.
+        self.assertLessEqual(len(lines) + 3, 24)
+        self.assertLessEqual(max(map(len, lines)), 80)
+        self.assertEqual(re.findall(NODE_ROW, done.stdout, re.MULTILINE), [(name, ANY) for name in "ABC"])
+        self.assertEqual(re.findall(r"^\w -> \w +[\d.]+ ms  (.*)", done.stdout, re.MULTILINE), list(run_tour.LINES))
+        self.assertRegex(done.stdout, r"\n\*\*\* Killed node [ABC].*\n.* Is everyone still here\?\n")
+        self.assertIn("\n12 published, 12 delivered, 0 lost", done.stdout)
+
+    def test_an_input_without_lines_is_refused(self):
+        for path, reason in ("/dev/null", "the input is empty"), (ROOT / "no-such-file", "cannot read"):
+            done = self.run_once("--input", path)
+            shutil.rmtree(done.stderr.split("logs: ")[1].strip())
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(reason, done.stderr)
 
 
 class Interactive(unittest.TestCase):
@@ -71,21 +101,23 @@ class Interactive(unittest.TestCase):
         self.addCleanup(tour.stdout.close)
         self.addCleanup(tour.wait)
         self.addCleanup(tour.terminate)
-        lines, nodes, page = iter(tour.stdout.readline, ""), [], ""
+        lines, page = iter(tour.stdout.readline, ""), ""
         for line in lines:
-            if line.startswith("chat"):
-                page, *nodes = line.split()[2].split("&node=")
+            if row := re.match(NODE_ROW, line):
+                page = row[2]
             if line.startswith("Open"):
                 break
         with urllib.request.urlopen(page, timeout=PATIENCE) as answer:
             self.assertIn(b"/subscribe?", answer.read())
+            _, *nodes = answer.url.split("&node=")
+        self.assertEqual(len(nodes), 3)
         for node in nodes:
             try:
                 urllib.request.urlopen(f"http://{node}/publish?topic=rooms.tour", b"three", PATIENCE).close()
                 break
             except OSError:  # the one that was killed
                 pass
-        self.assertRegex(next(lines), r"^in all browsers +[\d.]+ ms apart  three$")
+        self.assertRegex(next(lines), r"^on all nodes within [\d.]+ ms  three$")
         tour.send_signal(signal.SIGINT)
         self.assertEqual(tour.wait(PATIENCE), 0)
 
