@@ -98,7 +98,7 @@ TEST(B11Strangers, AreTurnedAway) {
 
     status = Say(channel, {Greeting(), Greeting()});
     EXPECT_EQ(status.error_code(), grpc::INVALID_ARGUMENT);
-    EXPECT_THAT(status.error_message(), HasSubstr("first control frame is a Hello"));
+    EXPECT_THAT(status.error_message(), HasSubstr("Hello as its first control frame"));
 
     status = Say(channel, {ControlFrame()});
     EXPECT_EQ(status.error_code(), grpc::INVALID_ARGUMENT);

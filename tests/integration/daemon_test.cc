@@ -41,7 +41,7 @@ TEST(Daemon, ANodeWhoseCopiesAreDamagedStopsCleanly) {
       << "[[topics]]\nmatch = 'orders'\nreplay = 'disk'\nreplicas = 3\n";
   BelfrydProcess broker({"--config", folder.Path("c.toml"), "--set", "node.id=a", "--set",
                          "cluster.nodes=a,b,c", "--set", "node.data_dir=" + folder.Path("data")});
-  EXPECT_THAT(broker.log(), HasSubstr("continues without copies"));
+  EXPECT_THAT(broker.log(), HasSubstr("continues without replicas"));
   broker.Signal(SIGTERM);
   EXPECT_EQ(broker.Wait(), 0) << broker.log();
 }
@@ -127,7 +127,7 @@ TEST(Daemon, WhoAsksForAReloadLearnsHowItWent) {
   write("[slow]\nqueue_age = \"sometimes\"\n");
   const ProgramResult refused = run(reload);
   EXPECT_EQ(refused.exit_status, 1);
-  EXPECT_THAT(refused.err, HasSubstr("the old configuration stays"));
+  EXPECT_THAT(refused.err, HasSubstr("the previous configuration stays"));
   EXPECT_THAT(refused.err, HasSubstr("sometimes"));
 
   // Signals that come together are one.
@@ -192,8 +192,9 @@ TEST(Daemon, SaysWhyAClientGetsNoTls) {
                         authority.cert, "--tls-cert", wrong.cert, "--tls-key", wrong.key})
                 .exit_status,
             1);
-  ASSERT_TRUE(
-      WaitFor([&] { return broker.log().find("no TLS with a client") != std::string::npos; }));
+  ASSERT_TRUE(WaitFor([&] {
+    return broker.log().find("TLS handshake with a client failed") != std::string::npos;
+  }));
   EXPECT_THAT(broker.log(), HasSubstr("clientAuth"));
 }
 
@@ -225,9 +226,10 @@ TEST(Daemon, BothNodesSayWhyTheyHaveNoLink) {
       {"--set", "cluster.seeds=127.0.0.1:" + ports.substr(port, ports.find(',', port) - port),
        "--set", "cluster.join_timeout=1s"});
   BelfrydProcess second(words);
-  ASSERT_TRUE(WaitFor([&] { return second.log().find("serving alone") != std::string::npos; }));
+  ASSERT_TRUE(
+      WaitFor([&] { return second.log().find("serving standalone") != std::string::npos; }));
   EXPECT_THAT(second.log(), HasSubstr("it refuses our certificate"));
-  EXPECT_THAT(first.log(), HasSubstr("no TLS with a node that connects"));
+  EXPECT_THAT(first.log(), HasSubstr("TLS handshake with a connecting node failed"));
   EXPECT_THAT(first.log(), HasSubstr("its certificate is refused"));
 }
 

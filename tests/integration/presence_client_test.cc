@@ -250,7 +250,7 @@ TEST_F(Presence, ARequestEndsWithItsRepliesOrAtOnceWithoutSubscribers) {
   const auto one = NewClient();
   const auto two = NewClient();
   const RequestOptions all = {.timeout = std::chrono::hours(1), .replies = 0};
-  EXPECT_EQ(asker->Request("q", "", all).get().error.text, "nobody answers q");
+  EXPECT_EQ(asker->Request("q", "", all).get().error.text, "no responders for q");
   const Subscription first = Serving(*one, "q", "1");
   const Subscription second = Serving(*two, "q", "2");
   EXPECT_EQ(asker->Request("q", "", {.timeout = kPatience}).get().messages.size(), 1u);
