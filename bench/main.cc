@@ -85,7 +85,7 @@ void AddReplayOptions(CLI::App& app, Invocation& invocation) {
   add("--messages", load.messages, "replay: of all publishers (100000)")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 40));
   add("--readers", load.readers, "replay: reading connections (1)")->check(CLI::Range(0, 10000));
-  add("--window", load.window, "replay: messages without an outcome (8192)")
+  add("--window", load.window, "replay: maximum publishes in flight (8192)")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1} << 20));
   CLI::Option* const keys =
       add("--keys", load.keys,

@@ -50,10 +50,10 @@ expect 2 belfry
 expect 2 belfry no-such-command
 expect 2 belfry pub
 expect 1 belfry sub t --from earliest  # a topic without replay
-grep -qi "no history" "$folder/err" || fail "it does not say what is missing: $(cat "$folder/err")"
+grep -qi "is not a replay topic; omit --from" "$folder/err" || fail "it does not say what is missing: $(cat "$folder/err")"
 expect 2 belfry node
 expect 1 belfry pub t x --ack stored
-grep -qi "keeps no messages" "$folder/err" || fail "it does not say what is missing: $(cat "$folder/err")"
+grep -qi "is not a replay topic" "$folder/err" || fail "it does not say what is missing: $(cat "$folder/err")"
 expect 2 belfry pub '$bad' x
 expect 1 belfry --timeout 1s wait --subscribers nobody.home=1
 expect 1 belfry --server 127.0.0.1:1 --timeout 1s status

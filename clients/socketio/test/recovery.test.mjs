@@ -382,7 +382,7 @@ test('without a log, packets arrive all the same, and a warning says what is mis
   const ian = await stage.browser(server, 'ian', [room]);
   server.to(room).emit('news', 0);
   await eventually('he has heard it', () => ian.heard.length === 1);
-  assert.match((await warned)[0].message, /browsers .* the topic keeps no messages.*enable replay for the topic/);
+  assert.match((await warned)[0].message, /browsers .* the topic is not a replay topic.*enable replay for the topic/);
   ian.io.engine.close();
   await reconnected(ian, false);
   ian.disconnect();
