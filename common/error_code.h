@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The closed catalogue of Error.code on the wire; docs/reference/errors.md tells the cause and the cure of
-// each. Numbers are never reused. 1–99 come from the broker, 100–199 are made by the client
-// library.
+// The complete catalogue of Error.code on the wire. Numbers are never reused: 1–99 come from the
+// broker, 100–199 from the client library. In the enum, the words before a comment's colon name the
+// table of docs/reference/errors.md that lists the codes below it.
 //
 // Threads: Immutable.
 #pragma once
@@ -14,7 +14,7 @@ namespace belfry {
 
 enum class ErrorCode : uint32_t {
   kNone = 0,
-  // One operation was refused.
+  // Operation errors: one operation was rejected.
   kBadTopic = 1,
   kBadFilter = 2,
   kPayloadTooLarge = 3,
@@ -25,7 +25,7 @@ enum class ErrorCode : uint32_t {
   kUnsupportedPolicy = 8,
   kUnsupported = 9,
   kNodeMemory = 10,
-  // Of replay topics.
+  // Operation errors: replay topics.
   kStoreFull = 11,
   kStoreOffline = 12,
   kStoreBusy = 13,
@@ -35,7 +35,7 @@ enum class ErrorCode : uint32_t {
   kBadPosition = 17,
   kOwnerAway = 18,
   kOwnerLost = 19,
-  // The session ends.
+  // Session errors: the session ends.
   kShuttingDown = 20,
   kHeartbeatTimeout = 21,
   kProtocolError = 22,
@@ -50,21 +50,21 @@ enum class ErrorCode : uint32_t {
   kNodeDrained = 31,
   kUnauthenticated = 32,
   kLoginEnded = 33,
-  // Of rights and rates: one operation was refused.
+  // Operation errors: permissions and rate limits.
   kPermissionDenied = 34,
   kRateLimited = 35,
-  // Of values of keys: the message was not stored.
+  // Operation errors: key-value writes. The message was not stored.
   kNoKeys = 36,
   kConditionFailed = 37,
   kTooManyKeys = 38,
   kNotANumber = 39,
-  // Notices: nothing was refused and nothing ends.
+  // Notices: nothing was rejected and nothing ends.
   kLaneHalfFull = 40,
-  // Of groups: a request was refused.
+  // Operation errors: consumer groups.
   kBadGroup = 41,
   kNoGroup = 42,
   kGroupUnavailable = 43,
-  // Made by the client library.
+  // Client errors: raised by the client library.
   kClientClosed = 100,
   kTimeout = 101,
   kInFlightFull = 102,
@@ -78,7 +78,7 @@ enum class ErrorCode : uint32_t {
   kLeaseLost = 110,
 };
 
-// As it stands in docs/reference/errors.md, for instance "BAD_TOPIC".
+// As listed in docs/reference/errors.md, for instance "BAD_TOPIC".
 std::string_view ErrorCodeName(ErrorCode code);
 // One sentence: what is wrong and what to do.
 std::string_view ErrorCodeText(ErrorCode code);

@@ -33,7 +33,7 @@ def documented():
             columns = cells
         elif cells[0].isdigit():
             row = dict(zip(columns, cells))
-            codes[int(row["code"])] = (row["name"], row["again"].startswith("yes") if "again" in row else None)
+            codes[int(row["code"])] = (row["name"], row["retryable"] == "yes" if "retryable" in row else None)
     return codes
 
 
