@@ -72,7 +72,7 @@ class Proxies(unittest.TestCase):
     def resumed(self):
         said = subprocess.run([BIN / "belfry", "--server", self.server, "status"], text=True, check=True,
                               capture_output=True, timeout=PATIENCE).stdout
-        return int(re.search(r"(\d+) resumed after a break", said).group(1))
+        return int(re.search(r"(\d+) resumed after a disconnect", said).group(1))
 
     def check_sessions(self):
         """One that is idle for longer than each timeout, and one that sends several MiB."""
