@@ -33,6 +33,7 @@ CHAT = ROOT / "examples/web-chat"
 ROOM = "tour"
 TOPIC = f"rooms.{ROOM}"
 NODES = "ABC"
+PEOPLE = {"A": "Ann", "B": "Bob", "C": "Cat"}  # by the node on which their browser starts
 LINE_CHARACTERS_MAX = 400  # a line of prose; the rest of a longer one adds nothing to see
 ARRIVAL_SECONDS = 30  # a line that takes longer counts as lost
 LINES = (
@@ -176,7 +177,7 @@ class ChatTour(Tour):
         broker.process.kill()
         broker.process.wait()
         self.programs.remove(broker)
-        print(f"*** Killed node {name}, the topic's leader. Its browser reconnects to another node.", flush=True)
+        print(f"*** Killed node {name}, the topic's leader. {PEOPLE[name]} reconnects to another node.", flush=True)
         return name
 
     def send_lines(self, lines):
@@ -190,7 +191,7 @@ class ChatTour(Tour):
             began = publish(self.browsers[speaker].ports[0], line)
             arrived = {name: browser.await_line(line) for name, browser in self.browsers.items()}
             latencies.append((arrived[listener] - began) * 1000)
-            print(f"{speaker} -> {listener} {latencies[-1]:7.2f} ms  {line}", flush=True)
+            print(f"{PEOPLE[speaker]} -> {PEOPLE[listener]} {latencies[-1]:7.2f} ms  {line}", flush=True)
         return latencies
 
     def show_until_interrupted(self):

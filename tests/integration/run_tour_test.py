@@ -79,7 +79,7 @@ class Output(unittest.TestCase):
         self.assertLessEqual(len(lines) + 3, 24)
         self.assertLessEqual(max(map(len, lines)), 80)
         self.assertEqual(re.findall(NODE_ROW, done.stdout, re.MULTILINE), [(name, ANY) for name in "ABC"])
-        self.assertEqual(re.findall(r"^\w -> \w +[\d.]+ ms  (.*)", done.stdout, re.MULTILINE), list(run_tour.LINES))
+        self.assertEqual(re.findall(r"^\w+ -> \w+ +[\d.]+ ms  (.*)", done.stdout, re.MULTILINE), list(run_tour.LINES))
         self.assertRegex(done.stdout, r"\n\*\*\* Killed node [ABC].*\n.* Is everyone still here\?\n")
         self.assertIn("\n12 published, 12 delivered, 0 lost", done.stdout)
 
