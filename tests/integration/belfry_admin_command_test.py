@@ -47,7 +47,7 @@ class AdminCommand(CommandCase):
         self.assertIs(square["incomplete"], False)
         heading, *rows = self.ok("topics").splitlines()
         self.assertEqual(re.split(" {2,}", heading.strip()),
-                         ["SUBSCRIBERS", "NODES", "MESSAGES", "RATE/S", "LAST", "LOG ID", "OLDEST", "NEXT", "BYTES", "TOPIC"])
+                         ["SUBSCRIBERS", "NODES", "MESSAGES", "RATE/S", "LAST", "EPOCH", "OLDEST", "NEXT", "BYTES", "TOPIC"])
         self.assertEqual([row[heading.index("TOPIC"):] for row in rows], ["town.hall", "town.square"])
         self.assertEqual([each["topic"] for each in self.json_lines(self.ok("topics", "*.hall", "--json"))],
                          ["town.hall"])
@@ -83,7 +83,8 @@ class AdminCommand(CommandCase):
         self.assertEqual((again["settings_from"], again["head"]), ("run_time_filter", 1))
         self.assertNotEqual(again["epoch"], first["epoch"], "deleted and made again is another log")
         memory = ["topic", "set", "orders.eu", "--replay", "memory"]
-        self.assertIn("this deletes 1 message of topic orders.eu, and there is no terminal to ask; add --yes", self.fails(2, *memory))
+        self.assertIn("this deletes 1 message of topic orders.eu, but there is no terminal to confirm on; add --yes",
+                      self.fails(2, *memory))
         self.assertEqual(self.json_of("topic", "show", "orders.eu")["epoch"], again["epoch"])
         self.assertIn("durability", self.fails(1, *memory, "--durability", "async", "--yes"))
         self.ok(*memory, "--yes")
@@ -114,8 +115,9 @@ class AdminCommand(CommandCase):
             self.assertIn(question, text.decode())
             return code, self.json_of("topic", "show", "log")["replay"]
         for words, question in (
-                (["set", "log", "--replay", "none"], "this deletes 1 message of topic log. Go on?"),
-                (["delete", "log"], f"Delete topic log and all messages that {self.environment['BELFRY_SERVER']} keeps")):
+                (["set", "log", "--replay", "none"], "this deletes 1 message of topic log. Continue?"),
+                (["delete", "log"],
+                 f"Delete topic log and all of its stored messages on {self.environment['BELFRY_SERVER']}?")):
             self.ok("topic", "set", "log", "--replay", "memory")
             self.ok("pub", "log", "x", "--ack", "stored")
             self.assertEqual(answered(b"n", words, question), (1, "memory"))
@@ -128,7 +130,7 @@ class AdminCommand(CommandCase):
         waiting = self.stage.run("belfry", "pub", "t", "x", stderr=theirs, stdout=subprocess.DEVNULL,
                                  env={**self.environment, "TERM": "xterm"})
         os.close(theirs)
-        self.assertRegex(os.read(ours, 4096), b"# cannot reach .*refused.*trying again")
+        self.assertRegex(os.read(ours, 4096), b"# cannot reach .*refused.*retrying")
         self.start_broker(port=port)
         self.assertEqual(waiting.wait(timeout=PATIENCE), 0)
         os.close(ours)
@@ -220,7 +222,7 @@ class AdminCommand(CommandCase):
         self.broker.send_signal(signal.SIGSTOP)
         try:
             for words in (["topics"], ["sessions"], ["topic", "show", "t"], ["status"], ["top"]):
-                self.assertIn("no answer", self.fails(1, *words, "--timeout", "300ms"))
+                self.assertIn("no response", self.fails(1, *words, "--timeout", "300ms"))
         finally:
             self.broker.send_signal(signal.SIGCONT)
 
@@ -265,7 +267,7 @@ class AdminCommand(CommandCase):
         self.environment["BELFRY_SERVER"] = f"127.0.0.1:{port}"
         for words in (["sub", "t"], ["pub", "t", "x"], ["pub", "t", "x", "--count", "3"], ["bench", "latency"]):
             text = self.fails(1, *words, "--timeout", "2s")
-            self.assertIn("refuses (NODE_MEMORY): near its limit; try again later", text)
+            self.assertIn("refused the connection (NODE_MEMORY): near its limit; try again later", text)
             self.assertNotIn("cannot reach", text)
 
     def test_wait_tells_what_the_node_said_though_its_last_look_gets_no_answer(self):
@@ -281,7 +283,7 @@ class AdminCommand(CommandCase):
         self.addCleanup(server.stop, None)
         self.environment["BELFRY_SERVER"] = f"127.0.0.1:{port}"
         text = self.fails(1, "wait", "--subscribers", "t=1", "--timeout", "2s")
-        self.assertIn("t has 0 of 1 subscribers; give it a longer", text)
+        self.assertIn("t has 0 of 1 subscribers; increase --timeout", text)
 
     def start_patient_broker(self):
         """With small queues, and time for clients that stand still."""
@@ -303,7 +305,7 @@ class AdminCommand(CommandCase):
             sub.send_signal(signal.SIGINT)
             rest, errors = sub.communicate(timeout=PATIENCE)
             self.assertEqual(sub.returncode, 0)
-            self.assertRegex(errors.decode(), r"# received \d+ messages, lost \d+ \(\d+ by overflow\)")
+            self.assertRegex(errors.decode(), r"# received \d+ messages, lost \d+ \(\d+ due to overflow\)")
             if words:
                 events = self.json_lines((out + rest).decode())
                 notices = [event for event in events if event["type"] == "notice"]
@@ -394,7 +396,7 @@ class AdminCommand(CommandCase):
         sub = stopped_and_flooded("disconnect", lambda session: session not in self.ok("sessions"))
         errors = sub.communicate(timeout=PATIENCE)[1].decode()
         self.assertEqual(sub.returncode, 1, errors)
-        self.assertIn("belfry: t was too slow and ended", errors)
+        self.assertIn("belfry: the subscription to t was too slow and has ended", errors)
 
     def test_a_slow_reader_of_sub_is_told_and_held_up_alone(self):
         self.start_broker("slow.queue_messages=1000000", "slow.queue_bytes=1GiB", "slow.queue_age=1h")

@@ -53,7 +53,7 @@ class Backup(CommandCase):
         self.stage.end(self.broker)
 
         data = self.stage.folder / "data"
-        self.assertIn("is there and not empty", self.fails(1, "restore", str(self.backup), str(data)))
+        self.assertIn("exists and is not empty", self.fails(1, "restore", str(self.backup), str(data)))
         data.rename(self.stage.folder / "old")
         self.assertIn("restored", self.ok("restore", str(self.backup), str(data)))
         self.start_broker(port=port, config=self.config)
@@ -118,9 +118,9 @@ class Backup(CommandCase):
 
     def test_errors(self):
         self.start_broker()
-        self.assertIn("has no topics on disk", self.fails(1, "backup", str(self.backup)))
+        self.assertIn("has no persistent topics", self.fails(1, "backup", str(self.backup)))
         self.assertFalse(self.backup.exists())
-        self.assertIn("is no backup", self.fails(1, "restore", str(self.stage.folder), str(self.backup)))
+        self.assertIn("is not a backup", self.fails(1, "restore", str(self.stage.folder), str(self.backup)))
         (self.stage.folder / "full").mkdir()
         (self.stage.folder / "full/file").write_text("mine")
         self.assertIn("not empty", self.fails(1, "backup", str(self.stage.folder / "full")))
@@ -223,9 +223,9 @@ class ClusterBackup(ClusterCase):
         self.publish(a, *TOPICS)
         self.end(c)
         asked = ("backup", str(self.backup), "--server", a.server)
-        self.assertRegex(self.fails(1, *asked), "would lack topics that are only on c, .*; start c")
+        self.assertRegex(self.fails(1, *asked), "would be missing topics stored only on c, .*; start c")
         self.end(b)
-        self.assertRegex(self.fails(1, *asked), "would lack topics that are only on b, c, .*; start b, c")
+        self.assertRegex(self.fails(1, *asked), "would be missing topics stored only on b, c, .*; start b, c")
         self.assertEqual(list(self.stage.folder.glob("backup*")), [])
         self.assertIn("backed up node a", self.ok(*asked, "--local"))
 

@@ -163,7 +163,7 @@ class Command(CommandCase):
     def test_sub_ends_when_its_time_is_over(self):
         self.start_broker()
         self.ok("sub", "t", "--timeout", "300ms")
-        self.assertIn("0 of 2 messages came within 300ms; ", self.belfry(
+        self.assertIn("received 0 of 2 messages within 300ms; ", self.belfry(
             "sub", "t", "--count", "2", "--timeout", "300ms").stderr.decode())
         self.assertEqual(self.belfry("sub", "t", "--count", "2", "--timeout", "300ms").returncode, 1)
 
@@ -250,7 +250,7 @@ class Command(CommandCase):
         done = self.belfry("bench", "fanout", "--rate", "100000000", "--seconds", "0.1", "--warmup", "0.1",
                            "--timeout", "2s", "--json")
         self.assertEqual(done.returncode, 1, done)
-        self.assertIn(b"could be published; lower --rate, or look", done.stderr)
+        self.assertIn(b"every publish failed during the measurement; lower --rate, or check", done.stderr)
         result = json.loads(done.stdout)
         self.assertEqual((result["published"], result["failed"]), (0, 10_000_000), result)
         self.assertGreater(result["late_max_us"], 100_000, result)

@@ -59,7 +59,7 @@ class Replay(CommandCase):
         with open(table, "r+b") as file:
             file.seek(table.stat().st_size // 2)
             file.write(b"damage")
-        self.assertIn(b"some messages are damaged", self.belfry("restore", str(backup), str(data)).stderr)
+        self.assertIn(b"some messages are corrupt", self.belfry("restore", str(backup), str(data)).stderr)
         self.start_broker(f"node.data_dir={data}", config=self.config)
 
     def test_damage_is_passed_over_if_asked(self):
@@ -68,7 +68,7 @@ class Replay(CommandCase):
                 stdin="\n".join(os.urandom(200).hex() for _ in range(count)).encode())
         self.damage_one_block()
         error = self.fails(1, "fetch", "log.a")
-        self.assertRegex(error, r"a part of log\.a is damaged, from offset \d+ on; .* --skip-damaged$")
+        self.assertRegex(error, r"part of log\.a is corrupt, starting at offset \d+; .* --skip-damaged$")
 
         def accounted(lines):
             """Each offset once, in order, as a message or in the one gap."""
@@ -121,7 +121,7 @@ class Replay(CommandCase):
     def test_bench_of_a_topic_without_replay_says_what_to_configure(self):
         for ack in ("stored", "accepted"):
             error = self.fails(1, "bench", "replay", "--topic-prefix", "live.bench", "--messages", "10", "--ack", ack)
-            self.assertIn("has no replay", error)
+            self.assertIn("is not a replay topic", error)
             self.assertIn("belfry topic set 'live.bench.>' --wildcard --replay disk", error)
 
     def test_sub_from_each_start(self):
@@ -204,7 +204,7 @@ class Replay(CommandCase):
         self.start_broker(f"node.runtime_dir={self.broken_runtime_dir()}", config=self.config)
         done = self.belfry("--timeout", "2s", "sub", "log.a", "--from", "earliest")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("refuses (STORE_OFFLINE)", done.stderr.decode().splitlines()[-1])
+        self.assertIn("refused the connection (STORE_OFFLINE)", done.stderr.decode().splitlines()[-1])
 
     def test_a_break_is_told_where_live_topics_match(self):
         subs = {filter: self.start_sub(filter, "--from", "now", "--json") for filter in ("rooms.>", "log.>")}
@@ -275,7 +275,7 @@ class Replay(CommandCase):
 
     def test_what_cannot_be_is_refused(self):
         self.publish(1)
-        for words, what in ((["live.a", "--from", "earliest"], "keeps no history"),
+        for words, what in ((["live.a", "--from", "earliest"], "is not a replay topic"),
                             (["log.a", "--from", "offset:5"], "beyond the end")):
             done = self.belfry("sub", *words)
             self.assertEqual(done.returncode, 1, done)

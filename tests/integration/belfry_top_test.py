@@ -122,7 +122,7 @@ class Top(CommandCase):
         self.assertEqual(len(lines), 24)
         for part in ("ready", "out ", "1 session (0 waiting for their client)", "memory", "CPU", "connected"):
             self.terminal.shows(part)  # soon: who published may still be among the sessions
-        self.assertIn("q quits", lines[-1])
+        self.assertIn("q to quit", lines[-1])
         self.assertIn("\x1b[", self.terminal.screen("-e"), "coloured")
 
     def test_q_ends_it(self):
@@ -189,29 +189,29 @@ class Top(CommandCase):
         for number in range(5):
             self.ok("pub", f"topic.{number}", "x")
         self.open()
-        self.terminal.shows("q quits")
+        self.terminal.shows("q to quit")
         self.terminal.resize(40, 8)
-        eventually("no room for the line about keys", lambda: "q quits" not in self.terminal.screen()
+        eventually("no room for the line about keys", lambda: "q to quit" not in self.terminal.screen()
                    and "topic." in self.terminal.screen())
         self.assertIn("node bell-1", self.terminal.screen().splitlines()[0], "nothing was scrolled away")
         self.terminal.resize(1, 1)
         self.terminal.resize(120, 50)
-        eventually("it fills the larger one", lambda: "q quits" in self.terminal.screen().splitlines()[-1]
+        eventually("it fills the larger one", lambda: "q to quit" in self.terminal.screen().splitlines()[-1]
                    and len(self.terminal.screen().splitlines()) == 50)
 
     def test_the_broker_goes_away_and_comes_back(self):
         self.open()
         self.assertEqual(self.stage.end(self.broker), 0)
-        self.terminal.shows("trying again: no answer")
+        self.terminal.shows("retrying: no response")
         self.start_broker("node.id=bell-2", port=self.port)
         self.terminal.shows("node bell-2")
-        eventually("all is fresh", lambda: "trying again" not in self.terminal.screen())
+        eventually("all is fresh", lambda: "retrying" not in self.terminal.screen())
 
     def test_a_broker_that_only_stands_still_does_not_hold_up_keys(self):
         self.open()
         self.broker.send_signal(signal.SIGSTOP)
         try:
-            self.terminal.shows("trying again: no answer")
+            self.terminal.shows("retrying: no response")
             self.terminal.press("q")
             self.assert_restored()
         finally:
@@ -222,7 +222,7 @@ class Top(CommandCase):
         self.terminal = Terminal(self.stage, self.environment, 120)
         self.addCleanup(self.terminal.end)
         self.terminal.run(BIN / "belfry", "top")
-        self.terminal.shows("belfry: no answer")
+        self.terminal.shows("belfry: no response")
         self.exit_code_told()
         self.terminal.shows("code=1")
 
@@ -267,7 +267,7 @@ class Top(CommandCase):
         top = subprocess.run([BIN / "belfry", "top", "--json", "--server", f"127.0.0.1:{port}"], env=self.environment,
                              capture_output=True, text=True, timeout=PATIENCE, check=False)
         self.assertEqual((top.returncode, top.stdout), (1, ""))
-        self.assertIn("is it older than this command?", top.stderr)
+        self.assertIn("it may be older than this command", top.stderr)
 
     def test_json_through_a_restart(self):
         top = self.stage.run("belfry", "top", "--json", "--interval", "100ms", env=self.environment,

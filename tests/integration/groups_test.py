@@ -66,7 +66,7 @@ class Groups(GroupCase):
         workers = [self.start_worker() for _ in range(2)]
         self.publish(*range(1000))
         eventually("all are done", lambda: self.show()["done"] == 1000)
-        self.assertRegex(self.ok("group", "show", "billing"), r"lag +0 messages\ndone +1000;(.|\n)*workers +2\n")
+        self.assertRegex(self.ok("group", "show", "billing"), r"lag +0 messages\nacked +1000;(.|\n)*workers +2\n")
         self.assertIn("stop them first", self.fails(1, "group", "delete", "billing", "--yes"))
         lines = []
         for worker in workers:
@@ -75,7 +75,7 @@ class Groups(GroupCase):
         self.assertEqual(sorted(int(line.split()[1]) for each in lines for line in each), list(range(1000)))
         self.assertTrue(all(lines))
         self.assertEqual(self.ok("group", "delete", "billing", "--yes"), "deleted: group billing\n")
-        self.assertIn("there is no group billing", self.fails(1, "group", "show", "billing"))
+        self.assertIn("there is no consumer group billing", self.fails(1, "group", "show", "billing"))
 
     def test_the_position_outlives_workers_and_the_broker_and_can_be_set_back(self):
         self.publish("a", "b", "c")
@@ -118,7 +118,7 @@ class Groups(GroupCase):
     def test_a_group_expires(self):
         self.publish("a")
         self.take(1, "--expire-after", "1s")
-        eventually("it is gone", lambda: b"no group" in self.belfry("group", "show", "billing").stderr)
+        eventually("it is gone", lambda: b"no consumer group" in self.belfry("group", "show", "billing").stderr)
         self.assertIsNone(self.json_of("topic", "show", "belfry.group.billing")["epoch"])
 
     def test_a_group_of_all_topics_skips_its_own_state(self):
@@ -152,10 +152,10 @@ class Groups(GroupCase):
     def test_mistakes_name_their_cause(self):
         self.assertIn("add --filter", self.fails(1, "group", "set", "billing", "--tries", "3"))
         self.ok("group", "set", "billing", "--filter", "orders.>")
-        self.assertIn(b"reads orders.>, not orders.eu", self.belfry("sub", "orders.eu", "--group", "billing").stderr)
+        self.assertIn(b"consumes orders.>, not orders.eu", self.belfry("sub", "orders.eu", "--group", "billing").stderr)
         self.assertIn("100ms to 1d", self.fails(1, "group", "set", "billing", "--deadline", "5ms"))
-        self.assertIn("one filter", self.fails(2, "sub", "a", "b", "--group", "billing"))
-        self.assertIn("cannot begin there", self.fails(2, "sub", "a", "--group", "g", "--from", "last:5"))
+        self.assertIn("a single filter", self.fails(2, "sub", "a", "b", "--group", "billing"))
+        self.assertIn("invalid start position", self.fails(2, "sub", "a", "--group", "g", "--from", "last:5"))
         for target, body, status, text in (
                 ("/pull?topic=a", "", 400, "group=NAME"), ("/pull?group=g", "", 400, "topic=FILTER"),
                 ("/pull?group=g&topic=a&wait=2h", "", 400, "60s"), ("/ack?group=billing", "", 400, "receipt="),

@@ -36,12 +36,12 @@ class PresenceCommands(CommandCase):
         ann.kill()
         self.assertEqual([text.stdout.readline() for _ in range(4)], [
             "joined  ann {}\n", "joined  bob a\\nb\n", "left    bob\n",
-            "left    ann (gone: its client has no connection)\n"])
+            "left    ann (gone: its client disconnected)\n"])
         self.assertEqual([json.loads(events.stdout.readline()) for _ in range(4)][1:], [
             {"type": "joined", "topic": "rooms.1", "member": "bob", "data": "a\nb"},
             {"type": "left", "topic": "rooms.1", "member": "bob", "cause": "left"},
             {"type": "left", "topic": "rooms.1", "member": "ann", "cause": "gone"}])
-        self.assertIn("1 gone since the start", self.ok("status"))
+        self.assertIn("1 expired since startup", self.ok("status"))
 
     def test_a_count_is_watched(self):
         counts = self.stage.run("belfry", "members", "cursors.1", "--count", "--watch", env=self.environment,
@@ -62,7 +62,7 @@ class PresenceCommands(CommandCase):
 
     def test_a_request_is_answered_or_fails_at_once(self):
         done = self.belfry("request", "price.quote", "EURUSD", "--timeout", "1h")
-        self.assertEqual((done.returncode, done.stderr), (1, b"belfry: nobody answers price.quote\n"))
+        self.assertEqual((done.returncode, done.stderr), (1, b"belfry: no responders for price.quote\n"))
         fixed = self.start("reply", "price.quote", "1.08")
         self.assertEqual(self.ok("request", "price.quote", "EURUSD"), "1.08\n")
         self.assertIn("EURUSD", fixed.stdout.readline())

@@ -44,7 +44,7 @@ class RestoredTopics(CommandCase):
         self.delete("log.a")
         said = self.ok("restore", str(self.backup), "--topic", "log.a")
         self.assertEqual(said, "log.a: 2 messages\n"
-                               "restored 2 messages of 1 topic; they have new offsets and the time of now\n")
+                               "restored 2 messages in 1 topic; the messages have new offsets and timestamps\n")
         new, last = self.messages("log.a")
         self.assertEqual((new["payload"], new["key"], last["payload"]), ("one", "k", "two"))
         self.assertEqual(new["headers"], {"a": ["1", "2"], "belfry-restored": f"0@{old['time']}"})
@@ -67,7 +67,7 @@ class RestoredTopics(CommandCase):
         self.delete("log.a")
         self.publish("log.a", "new")
         self.assertRegex(self.fails(1, "restore", str(self.backup), "--topic", "log.a"),
-                         "new messages in log.a; add --append")
+                         "newer messages in log.a; add --append")
         self.assertEqual(self.payloads("log.a"), ["new"])
         self.assertEqual(self.restore("log.a", "--append"), {"log.a": (2, 0)})
         self.assertEqual(self.restore("log.a", "--append"), {"log.a": (0, 2)})
@@ -137,10 +137,11 @@ class RestoredTopics(CommandCase):
         self.publish("log.a", "one")
         self.save()
         restore = ("restore", str(self.backup), "--topic")
-        self.assertIn("no topic of the backup matches other; it has log.a", self.fails(1, *restore, "other"))
+        self.assertIn("no topic in the backup matches other; the backup contains log.a",
+                      self.fails(1, *restore, "other"))
         self.delete("log.a")
         self.ok("topic", "set", "log.a", "--replay", "none")
-        self.assertRegex(self.fails(1, *restore, "log.a"), "does not keep the messages of log.a; .* belfry topic set")
+        self.assertRegex(self.fails(1, *restore, "log.a"), "replay is not enabled for log.a; .* belfry topic set")
         self.stage.end(self.broker)
         self.assertIn("cannot reach", self.fails(1, *restore, "log.a", "--timeout", "100ms"))
 

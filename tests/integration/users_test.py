@@ -51,7 +51,7 @@ class Users(RedisCase):
                            (["put", "orders.eu", "a", "1"], "chat may not publish orders.eu"),
                            (["get", "orders.eu", "a"], "chat may not read orders.eu"),
                            (["sub", "orders.>"], "refused orders.>"),
-                           (["bench", "latency"], "refuses the topic belfry.bench."),
+                           (["bench", "latency"], "rejected the topic belfry.bench."),
                            (["backup", "copy"], "chat may not administer")):
             with self.subTest(words):
                 self.assertIn(why, self.belfry(*words, *self.as_user("chat")).stderr.decode())
@@ -67,7 +67,7 @@ class Users(RedisCase):
         rights = self.json_of("whoami", *chat)["rights"]
         self.assertIn({"pattern": "rooms.staff", "deny": True, "from": "user chat"}, rights["publish"])
         self.assertEqual(self.ok("can", "publish", "rooms.1", *chat), "chat may publish rooms.1: rooms.> (user chat)\n")
-        for topic, why in (("rooms.staff", "rooms.staff is denied (user chat)"), ("orders.eu", "no rule permits it")):
+        for topic, why in (("rooms.staff", "rooms.staff is denied (user chat)"), ("orders.eu", "no rule allows it")):
             done = self.belfry("can", "publish", topic, *chat)
             self.assertEqual((done.returncode, done.stdout.decode()), (3, f"chat may not publish {topic}: {why}\n"))
         self.assertIn("PERMISSION_DENIED", self.fails(1, "can", "shop", "read", "orders.>", *chat))

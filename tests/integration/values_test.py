@@ -30,20 +30,20 @@ class Values(CommandCase):
         self.assertEqual(self.ok("get", TOPIC, "--count"), "2\n")
         self.assertEqual(self.json_of("get", TOPIC, "--count"), {"count": 2})
         self.ok("put", TOPIC, "note", "--remove")
-        self.assertIn("note has no value in rooms.1", self.fails(1, "get", TOPIC, "note"))
+        self.assertIn("key note does not exist in rooms.1", self.fails(1, "get", TOPIC, "note"))
         self.assertEqual(self.ok("get", "rooms.never"), "")
 
     def test_conditions_sums_and_times(self) -> None:
         self.ok("put", TOPIC, "owner", "ann", "--if-absent")
         there = self.json_of("get", TOPIC, "owner")["id"]
         taken = self.fails(1, "put", TOPIC, "owner", "bob", "--if-absent")
-        self.assertIn(f"owner has a value, with the id {there}", taken)
+        self.assertIn(f"owner has a value (id {there})", taken)
         self.ok("put", TOPIC, "owner", "bob", "--if", there)
-        self.assertIn("owner has another value", self.fails(1, "put", TOPIC, "owner", "cy", "--if", there))
+        self.assertIn("owner has a different value", self.fails(1, "put", TOPIC, "owner", "cy", "--if", there))
         self.assertEqual(self.ok("get", TOPIC, "owner"), "bob\n")
         self.assertEqual(self.ok("put", TOPIC, "visits", "--add", "5"), "5\n")
         self.assertEqual(self.json_of("put", TOPIC, "visits", "--add", "-7")["sum"], -2)
-        self.assertIn("not a whole number", self.fails(1, "put", TOPIC, "owner", "--add", "1"))
+        self.assertIn("not an integer", self.fails(1, "put", TOPIC, "owner", "--add", "1"))
         self.ok("put", TOPIC, "brief", "x", "--ttl", "1s")
         eventually("the value expires", lambda: "brief" not in self.get())
 
@@ -60,7 +60,7 @@ class Values(CommandCase):
         self.ok("put", "chat.1", "a", "b")
 
     def test_the_help_of_sub_names_the_setting(self) -> None:
-        self.assertIn("needs the setting keys", self.ok("sub", "--help"))
+        self.assertIn("requires the keys setting", self.ok("sub", "--help"))
 
     def start_mirror(self) -> subprocess.Popen[bytes]:
         with open(self.stage.folder / "mirror", "wb") as out:
