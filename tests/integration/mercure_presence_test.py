@@ -121,7 +121,7 @@ class PresenceChannels(WebCase):
         self.assertEqual(events.next()["event"], "refused")
         self.assertEqual(self.get(f"{HUB}?{urllib.parse.urlencode({'match': ROOM})}", other)[0], 403)
         self.assertEqual(list(self.here()), ["ann"])
-        self.assertIn("belongs to the hub", self.publish(f"mercure.subscriptions.{ROOM}", "x")[1])
+        self.assertIn("is reserved for the hub", self.publish(f"mercure.subscriptions.{ROOM}", "x")[1])
 
     def test_a_page_that_cannot_join_gets_the_messages(self):
         self.start(lambda config: config.replace("keys = 10000", "keys = 1"))
@@ -136,7 +136,7 @@ class PresenceChannels(WebCase):
         ann = self.join("ann")
         status, text, _ = self.get(path_of(ROOM))
         self.assertEqual(status, 501)
-        self.assertIn("setting keys", text)
+        self.assertIn("settings replay and keys", text)
         self.publish(ROOM, "hello")
         self.assertEqual(ann.next()["data"], "hello")
 

@@ -306,7 +306,7 @@ class Mercure(WebCase):
         for method, target, body, status, text in [
                 ("GET", HUB, None, 400, "?match="),
                 ("GET", f"{HUB}?matchRegexp=a", None, 400, "match_urlpattern"),
-                ("GET", f"{HUB}?match_urlpattern=/(a)", None, 400, "knows :name and *"),
+                ("GET", f"{HUB}?match_urlpattern=/(a)", None, 400, "supports :name and *"),
                 ("GET", f"{HUB}?" + "&".join(f"match={each}" for each in range(101)), None, 400, "at most 100"),
                 ("GET", f"{HUB}?match=a&last_event_id=a%0D%0Ab:c", None, 400, "control characters"),
                 ("GET", f"{HUB}?match=a", None, 401, "PERMISSION_DENIED"),

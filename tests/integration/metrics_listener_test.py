@@ -65,7 +65,7 @@ class MetricsListener(unittest.TestCase):
             plain.sendall(b"GET /metrics HTTP/1.1\r\n\r\n")
             with contextlib.suppress(ConnectionResetError):
                 plain.recv(1000)
-        eventually("the log says why", lambda: "no TLS with a client of listen.metrics" in self.log())
+        eventually("the log says why", lambda: "TLS handshake with a client of listen.metrics failed" in self.log())
         self.assertRegex(self.log(), r'address=127\.0\.0\.1 why="it does not speak TLS"')
 
 

@@ -53,7 +53,7 @@ class RedisFaults(RedisCase):
             self.addCleanup(socket.create_connection(("127.0.0.1", ports["grpc"]), PATIENCE).close)
         for _ in range(3):
             shown = self.ok("status", "--server", f"127.0.0.1:{ports['grpc']}")
-            self.assertIn("20 are connected from there, as many as limits.connections_per_address", shown)
+            self.assertIn("20 are connected from that address, the maximum that limits.connections_per_address", shown)
         self.assertIn("limits.connections_per_address", (self.stage.folder / "a.log").read_text())
         held.pop().close()
         eventually("there is a place again", lambda: self.metric(ports, "belfry_redis_connections") < 20)

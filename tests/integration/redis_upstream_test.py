@@ -283,7 +283,7 @@ class RedisUpstream(RedisCase):
         self.assertEqual(self.next(listener)["data"], b"still here")
         eventually("operators see it", lambda: "redis.upstream" in self.ok(
             "status", "--server", f"127.0.0.1:{ports['grpc']}"))
-        self.assertIn("redis.upstream does not answer", self.log("a"))
+        self.assertIn("redis.upstream is not responding", self.log("a"))
         self.server, _ = start_redis(self.stage, port=self.port)
 
         def works():
@@ -330,7 +330,7 @@ class RedisUpstream(RedisCase):
 
     def test_this_very_node_is_refused(self):
         own = self.stage.hold_port()
-        self.assertIn("it is this very node", self.refusal(f"localhost:{own}", f"listen.redis=127.0.0.1:{own}"))
+        self.assertIn("it is this node itself", self.refusal(f"localhost:{own}", f"listen.redis=127.0.0.1:{own}"))
         refused = subprocess.run([BIN / "belfryd", "--check-config", "--set", f"listen.redis=0.0.0.0:{own}",
                                   "--set", "security.insecure=true", "--set", f"redis.upstream=127.0.0.1:{own}"],
                                  capture_output=True, text=True, timeout=PATIENCE, check=False)
