@@ -52,7 +52,7 @@ class Clocks(unittest.TestCase):
         self.assertIn("node c: " + bad_days()["a clock is wrong"].sign, self.page(self.first, "readyz"))
         self.assertRegex(self.page(self.first, "metrics"), r'belfry_cluster_clock_ahead_seconds\{peer="c"\} 7199')
         eventually("it names itself",
-                   lambda: "this node's clock is 2h ahead of those" in (self.problems(self.last)["c"] or ""))
+                   lambda: "this node's clock is 2h ahead of the clocks" in (self.problems(self.last)["c"] or ""))
         self.set_clock("+0")
         eventually("all agree", lambda: not any(self.problems(self.first).values()) and
                    not any(self.problems(self.last).values()))

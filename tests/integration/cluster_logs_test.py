@@ -67,8 +67,8 @@ class ClusterLogs(ClusterCase):
         self.assertIn("cannot be reached", self.fails(1, "pub", topic, "lost", "--ack", "stored",
                                                       "--server", nodes["a"].server))
         self.assertIn("cannot be reached", self.fails(1, "fetch", topic, "--server", nodes["a"].server))
-        self.assertIn("node b keeps wait for it", nodes["a"].readiness()[1])
-        self.assertIn("absent nodes: b; ", self.belfry("topics", "--server", nodes["a"].server).stderr.decode())
+        self.assertIn("stored on node b are unavailable until it returns", nodes["a"].readiness()[1])
+        self.assertIn("unavailable nodes: b; ", self.belfry("topics", "--server", nodes["a"].server).stderr.decode())
         # What is under way when it comes back is not lost.
         late = self.stage.run("belfry", "pub", topic, "1", "--ack", "stored", "--server", nodes["a"].server)
         nodes["b"] = self.start_owner("b", nodes["a"].peer)
@@ -139,7 +139,7 @@ class ClusterLogs(ClusterCase):
             self.assertEqual(self.setting(nodes[name], "log.0", "retain_messages"), 0)
         self.assertIn("missing: c", nodes["a"].readiness()[1])
         (shown,) = [each for each in self.of(nodes["c"], "cluster") if each["node"] == "a"]
-        self.assertIn("[[topics]] in its file are not in force", shown["problem"])
+        self.assertIn("[[topics]] in its file are not in effect", shown["problem"])
         config = self.stage.folder / "c.toml"
         config.write_text(config.read_text() + changed)
         nodes["c"].process.send_signal(signal.SIGHUP)
@@ -221,7 +221,7 @@ class ClusterLogs(ClusterCase):
         for topic in TOPICS:
             self.of(alone, "pub", topic, "x", "--ack", "stored")
         self.stage.end(alone.process)
-        with self.assertRaisesRegex(AssertionError, "has messages of topics that other nodes"):
+        with self.assertRaisesRegex(AssertionError, "has messages of topics that belong to other nodes"):
             self.start_owner("a")
 
 

@@ -114,10 +114,10 @@ class ClusterNodes(ClusterCase):
                     nodes["a"].server)
         removal = self.stage.run("belfry", "cluster", "remove", "d", "--server", nodes["a"].server,
                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        self.assertIn("the nodes go on", removal.stderr.readline())
+        self.assertIn("the operation continues on the nodes", removal.stderr.readline())
         self.ok("cluster", "add", "d", "--server", nodes["b"].server)
         self.assertEqual(removal.wait(PATIENCE), 1)
-        self.assertIn("d is to keep copies again", removal.stderr.read())
+        self.assertIn("d was added back to the cluster", removal.stderr.read())
 
     def test_a_machine_takes_the_place_of_another(self):
         nodes = self.town("abcd")
@@ -143,13 +143,13 @@ class ClusterNodes(ClusterCase):
             moves = self.of(nodes["d"], "cluster", "balance", "--dry-run")
             self.assertEqual(sorted((each["node"], each["leads"], each["to_lead"], each["leaves"]) for each in moves),
                              [(name, 4, 4, 0) for name in "abcd"])
-            self.assertIn("a keeps no copies", self.ok("cluster", "remove", "a", "--server", nodes["b"].server))
+            self.assertIn("a has no replicas left", self.ok("cluster", "remove", "a", "--server", nodes["b"].server))
         finally:
             stop.set()
             publisher.join()
         self.assertEqual(failed, [])
         self.await_copies(nodes["b"], a=None, b=16, c=16, d=16)
-        eventually("it has nothing left", lambda: nodes["a"].text().count("its copy here is deleted") == 16)
+        eventually("it has nothing left", lambda: nodes["a"].text().count("its local replica was deleted") == 16)
         self.end(nodes, "a")
         # All know it after a restart, also one that has forgotten everything.
         self.end(nodes, "d")
@@ -180,7 +180,7 @@ class ClusterNodes(ClusterCase):
         # Asked is the one that has nothing so far.
         server = ("--server", nodes["d"].server)
         self.assertIn("d has all", self.ok("cluster", "add", "d", *server))
-        self.assertIn("a keeps no copies", self.ok("cluster", "remove", "a", *server))
+        self.assertIn("a has no replicas left", self.ok("cluster", "remove", "a", *server))
         self.await_copies(nodes["b"], a=None, b=16, c=16, d=16)
         # Nobody waits for it any more.
         self.assertEqual(self.states(nodes["b"])["a"], "left")
@@ -209,9 +209,9 @@ class ClusterNodes(ClusterCase):
         server = ("--server", nodes["a"].server)
         self.assertIn("in use by node d", self.ok("cluster", *server))
         self.assertIn("d has all", self.ok("cluster", "add", "d", *server))
-        self.assertIn("c keeps no copies", self.ok("cluster", "remove", "c", *server))
+        self.assertIn("c has no replicas left", self.ok("cluster", "remove", "c", *server))
         self.await_copies(nodes["a"], a=16, b=16, c=None, d=16)
-        self.assertNotIn("got a copy", nodes["d"].text())
+        self.assertNotIn("received a shard snapshot", nodes["d"].text())
         self.end(nodes, "a")
         for topic in TOPICS:
             self.publish(nodes["b"], topic, "last")
@@ -228,7 +228,7 @@ class ClusterNodes(ClusterCase):
         self.await_ready(nodes["d"].server)
         server = ("--server", nodes["d"].server)
         self.assertIn("d has all", self.ok("cluster", "add", "d", *server))
-        self.assertIn("c keeps no copies", self.ok("cluster", "remove", "c", *server))
+        self.assertIn("c has no replicas left", self.ok("cluster", "remove", "c", *server))
         self.await_copies(nodes["b"], a=16, b=16, c=None, d=16)
         self.end(nodes, "a")
         for topic in TOPICS:
@@ -248,12 +248,12 @@ class ClusterNodes(ClusterCase):
             self.await_ready(node.server)
             self.assertEqual(self.of(node, "status")[0]["node"], kept)
             self.stage.end(node.process)
-        self.assertIn("node.id is not set, so the node keeps the one", node.text())
+        self.assertIn("node.id is not set, so the node uses the ID recorded", node.text())
 
     def test_nodes_that_were_there_once_keep_nothing(self):
         nodes = self.town("abcd", topics="[cluster]\n")
         server = ("--server", nodes["b"].server)
-        self.assertIn("there are none yet", self.ok("cluster", "add", "d", *server))
+        self.assertIn("no topic is replicated yet", self.ok("cluster", "add", "d", *server))
         self.ok("topic", "set", "log.>", "--replay", "disk", *server)
         self.await_copies(nodes["b"], a=12, b=11, c=12, d=13)
         for topic in TOPICS:
@@ -275,7 +275,8 @@ class ClusterNodes(ClusterCase):
         self.assertIn("its files were removed while it was in use", nodes["c"].text())
         shutil.rmtree(self.stage.folder / "c")
         nodes["c"] = self.start_keeper("c", nodes["a"].peer)
-        self.assertIn("c has all 16 copies", self.ok("cluster", "replace", "c", "--server", nodes["a"].server))
+        self.assertIn("c has all 16 replicas in sync",
+                      self.ok("cluster", "replace", "c", "--server", nodes["a"].server))
 
     def test_topics_get_five_copies_after_most_nodes_have_new_disks(self):
         names, first = "abcde", {"nodes": "a,b,c,d,e"}
@@ -301,12 +302,12 @@ class ClusterNodes(ClusterCase):
         self.await_three_copies(nodes["b"])
         server = ("--server", nodes["b"].server)
         self.assertIn("2 nodes would be left", self.fails(1, "cluster", "remove", "a", *server))
-        self.assertIn(b"no link to a node e", self.belfry("cluster", "add", "e", *server).stderr)
+        self.assertIn(b"no link to node e", self.belfry("cluster", "add", "e", *server).stderr)
         self.assertIn("there is no node e", self.fails(1, "cluster", "remove", "e", *server))
-        self.assertIn("d does not keep copies", self.fails(1, "cluster", "replace", "d", *server))
+        self.assertIn("d has no replicas assigned", self.fails(1, "cluster", "replace", "d", *server))
         self.ok("cluster", "add", "d", *server)
         self.ok("topic", "set", "one", "--replay", "disk", "--replicas", "1", *server)
-        self.assertIn("a may have the only copy of topics, because one has one copy",
+        self.assertIn("a may have the only replica of topics, because one has a replication factor of 1",
                       self.fails(1, "cluster", "remove", "a", *server))
         self.ok("topic", "set", "one", "--reset", *server)
         self.ok("cluster", "remove", "a", *server)
@@ -318,7 +319,7 @@ class ClusterNodes(ClusterCase):
         for topic in TOPICS:
             self.publish(nodes["b"], topic, "old")
         refused = self.fails(1, "cluster", "confirm-format", "--server", nodes["a"].server)
-        self.assertIn("3 copies need as many nodes, but only 1 keeps any", refused)
+        self.assertIn("3 replicas need as many nodes, but only 1 stores replay topics", refused)
         for name in "bc":
             self.ok("cluster", "add", name, "--server", nodes["a"].server)
         self.ok("cluster", "confirm-format", "--server", nodes["b"].server)
@@ -336,9 +337,9 @@ class ClusterNodes(ClusterCase):
         self.stage.end(alone.process)
         nodes = self.town("abc", nodes="a")
         refused = self.fails(1, "topic", "set", "log.>", "--replicas", "3", "--server", nodes["a"].server)
-        self.assertIn("3 copies need as many nodes, but only 1 keeps any", refused)
+        self.assertIn("3 replicas need as many nodes, but only 1 stores replay topics", refused)
         for name in "bc":
-            self.assertIn("there are none yet", self.ok("cluster", "add", name, "--server", nodes["a"].server))
+            self.assertIn("no topic is replicated yet", self.ok("cluster", "add", name, "--server", nodes["a"].server))
         self.ok("topic", "set", "log.>", "--replicas", "3", "--server", nodes["c"].server)
         self.end(nodes, "c")
         nodes["c"] = self.start_keeper("c", nodes["b"].peer, nodes="a")

@@ -115,7 +115,7 @@ class Cluster(ClusterCase):
         self.assertIn("cluster       belfry, 3 of 3 nodes up", self.ok("status", "--server", a.server))
         (shown,) = self.of(a, "node", "show", "b")
         self.assertEqual((shown["state"], shown["status"]["node"], shown["status"]["server"]), ("up", "b", b.server))
-        self.assertIn("link to it    up", self.ok("node", "show", "b", "--server", a.server))
+        self.assertIn("link out      up", self.ok("node", "show", "b", "--server", a.server))
         self.assertEqual(self.of(a, "node", "show", "a")[0]["status"]["node"], "a")
         self.assertIn("no node 'nobody'", self.fails(1, "node", "show", "nobody", "--server", a.server))
         self.assertIn("clients connect to listen.grpc", self.fails(1, "status", "--server", a.peer))
@@ -140,16 +140,16 @@ class Cluster(ClusterCase):
         self.assertEqual([each["messages_in"] for each in self.of(a, "topics", "--local")], [2])
         self.assertEqual(self.of(a, "sessions", "--local"), [])
         why = self.fails(1, "session", "kick", session["session_id"], "--server", a.server)
-        self.assertIn(f"on node b; ask that one: add --server {b.server}", why)
+        self.assertIn(f"on node b; add --server {b.server}", why)
 
         b.process.kill()
         b.process.wait()
         self.await_states(a, a="self", b="down")
         listed = self.belfry("sessions", "--server", a.server)
-        self.assertIn("# without the sessions of node b: there is no link to it", listed.stderr.decode())
+        self.assertIn("# sessions on node b are not listed: there is no link to it", listed.stderr.decode())
         shown = self.belfry("topic", "show", "town.square", "--server", a.server)
         self.assertIn("2 messages", shown.stdout.decode())
-        self.assertIn("# without what was published through node b", shown.stderr.decode())
+        self.assertIn("# messages published through node b are not counted", shown.stderr.decode())
 
     def test_a_node_that_is_killed_comes_back(self):
         a, b, c = self.join("a", "b", "c")
@@ -246,7 +246,7 @@ class Cluster(ClusterCase):
     def test_a_drained_node_sends_its_clients_to_the_others(self):
         a, b = self.join("a", "b")
         sub = self.subscribe(a, "town")
-        self.assertEqual(self.ok("node", "drain", "a", "--server", b.server), "a serves no clients now\n")
+        self.assertEqual(self.ok("node", "drain", "a", "--server", b.server), "a is drained\n")
         gap = self.next_event(sub)
         self.assertEqual((gap["type"], gap["cause"]), ("gap", "reconnect"))
         ready, why = a.readiness()

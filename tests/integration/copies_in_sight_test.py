@@ -84,7 +84,7 @@ class CopiesInSight(ClusterCase):
         self.nodes["c"].process.kill()
         self.nodes["c"].process.wait()
         server = self.nodes["a"].server
-        eventually("they are missed", lambda: "node c lacks copies" in self.belfry(
+        eventually("they are missed", lambda: "node c has replicas that are not in sync" in self.belfry(
             "wait", "--copies", "--timeout", "1s", "--server", server).stderr.decode())
         self.await_ready(server)
         # It has its own.
@@ -103,7 +103,7 @@ class CopiesInSight(ClusterCase):
             systemd.settimeout(PATIENCE)
             with mock.patch.dict(os.environ, NOTIFY_SOCKET=str(self.stage.folder / "notify")):
                 self.nodes["c"] = c = self.start_keeper("c", "cluster.copy_rate=1MiB")
-            while not systemd.recv(4096).startswith(b"STATUS=ready, and gets"):
+            while not systemd.recv(4096).startswith(b"STATUS=ready; catching up"):
                 pass
             self.assertEqual([self.page(c, path)[0] for path in ("readyz", "readyz?copies=first")], [200, 503])
             while systemd.recv(4096) != b"READY=1":

@@ -54,7 +54,7 @@ class Founding(ClusterCase):
             self.await_ready(node.server)
         missing = f"missing: the node at {self.address('c')}"
         eventually("c is missing", lambda: missing in nodes["a"].readiness()[1])
-        self.assertIn("no node keeps topics with replay yet", self.fails(
+        self.assertIn("no node stores replay topics yet", self.fails(
             1, "topic", "set", "chat.>", "--replay", "disk", "--server", nodes["a"].server))
         self.assertFalse(self.stored(nodes["a"], "log.1", "early"))
         self.ok("pub", "live", "goes on", "--server", nodes["a"].server)
@@ -79,7 +79,7 @@ class Founding(ClusterCase):
             self.await_ready(node.server)
             self.assertEqual(self.payloads(node, "log.1"), ["old"])
         self.ok("cluster", "add", "b", "c", "--server", nodes["a"].server)
-        self.assertIn("three copies", self.ok("cluster", "copies", "3", "--server", nodes["b"].server))
+        self.assertIn("three replicas", self.ok("cluster", "copies", "3", "--server", nodes["b"].server))
         (shown,) = self.of(nodes["c"], "topic", "show", "log.1")
         self.assertEqual(shown["replicas"], 3)
         self.assertTrue(self.stored(nodes["c"], "log.1", "new", "replicated"))
@@ -91,14 +91,14 @@ class Founding(ClusterCase):
         for node in nodes.values():
             self.await_ready(node.server)
         self.assertIn("belfry cluster add", nodes["b"].readiness()[1])
-        self.assertIn(b"no link to a node c", self.belfry("cluster", "add", "b", "c", "--server",
-                                                          nodes["a"].server).stderr)
+        self.assertIn(b"no link to node c",
+                      self.belfry("cluster", "add", "b", "c", "--server", nodes["a"].server).stderr)
         self.ok("cluster", "add", "b", "a", "--server", nodes["a"].server)
         eventually("it takes a message", lambda: self.stored(nodes["a"], "log.1", "first"))
         (shown,) = self.of(nodes["b"], "topic", "show", "log.1")
         self.assertIn(shown["owner"], "ab")
-        self.assertIn("5 copies need as many nodes", self.fails(1, "cluster", "copies", "5", "--server",
-                                                                nodes["a"].server))
+        self.assertIn("5 replicas need as many nodes",
+                      self.fails(1, "cluster", "copies", "5", "--server", nodes["a"].server))
 
     def test_nodes_of_two_clusters_refuse_each_other(self) -> None:
         alone = self.begin("d")
@@ -113,7 +113,7 @@ class Founding(ClusterCase):
         eventually("it is refused", lambda: "belong to different clusters" in stray.readiness()[1])
         # An empty node that finds both joins neither, and the rest when the wrong one has gone.
         nodes["c"] = self.begin("c", *"dab", timeout="1s")
-        eventually("it says why", lambda: "lead to several" in nodes["c"].readiness()[1])
+        eventually("it says why", lambda: "leads to several" in nodes["c"].readiness()[1])
         self.stage.end(stray.process)
         eventually("it has joined",
                    lambda: self.belfry("fetch", "log.1", "--server", nodes["c"].server).returncode == 0)

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Topics that one node had alone get copies on three, while they are in use: nothing is missing, twice or elsewhere."""
+import re
 import shutil
 import subprocess
 import threading
@@ -75,8 +76,8 @@ class MovingTopics(ClusterCase):
             self.of(nodes["b"], "topic", "set", "log.>", "--replicas", "3")
             for node in nodes.values():
                 self.assertEqual(self.replicas(node, TOPICS[1]), 3)
-                eventually("all groups answer", lambda node=node: "majority" not in node.readiness()[1]
-                           and "wait" not in node.readiness()[1])
+                eventually("all groups answer", lambda node=node: not re.search(
+                    "quorum|wait|paused|unavailable until|take effect once", node.readiness()[1]))
         finally:
             stop.set()
             publisher.join()
@@ -185,7 +186,7 @@ class MovingTopics(ClusterCase):
                 eventually("it was not only there", lambda topic=topic: b"old" in self.belfry(
                     "fetch", topic, "--server", nodes["b"].server).stdout)
         else:
-            self.assertIn(b"node c is away and may have the only copy", again.stderr)
+            self.assertIn(b"node c is unavailable and may have the only replica", again.stderr)
         nodes["c"] = self.start_keeper("c", nodes["a"].peer)
         eventually("all have moved", lambda: self.belfry(*change).returncode == 0)
         for topic in TOPICS:
@@ -212,7 +213,7 @@ class MovingTopics(ClusterCase):
         self.of(nodes["b"], "topic", "set", "chat.>", "--replay", "disk")
         self.of(nodes["c"], "pub", "chat.1", "kept", "--ack", "replicated")
         live = ("topic", "set", "chat.>", "--replay", "none", "--server", nodes["a"].server)
-        self.assertIn("this deletes 1 message", self.fails(2, *live))
+        self.assertIn("this deletes 1 replicated message", self.fails(2, *live))
         self.ok(*live, "--yes")
         self.assertIn("is not a replay topic", self.fails(1, "fetch", "chat.1", "--server", nodes["b"].server))
 
@@ -242,7 +243,7 @@ class MovingTopics(ClusterCase):
             earlier = self.stage.run("belfry", "topic", "set", "log.>", "--replicas", "1", "--server",
                                      nodes["b"].server, env=self.environment, stderr=subprocess.PIPE)
             eventually("it is under way",
-                       lambda turn=turn: nodes["b"].text().count("topic settings to be changed") == turn)
+                       lambda turn=turn: nodes["b"].text().count("topic settings change requested") == turn)
             self.ok("topic", "set", "log.>", *later, "--server", nodes["c"].server)
             _, said = earlier.communicate(timeout=PATIENCE)
             if earlier.returncode != 0:
@@ -272,7 +273,7 @@ class MovingTopics(ClusterCase):
     def test_what_cannot_be_is_refused(self):
         nodes = self.town()
         refused = self.fails(1, "topic", "set", "log.>", "--replicas", "5", "--server", nodes["a"].server)
-        self.assertIn("5 copies need as many nodes, but only 3 keep any", refused)
+        self.assertIn("5 replicas need as many nodes, but only 3 store replay topics", refused)
         self.assertIn('set replay to "disk"', self.fails(1, "topic", "set", "chat", "--replicas", "3", "--server",
                                                          nodes["a"].server))
         self.stage.end(nodes["c"].process)

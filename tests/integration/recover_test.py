@@ -44,7 +44,7 @@ class Recover(KeepersCase):
         eventually("it says so", lambda: sign in self.nodes["a"].readiness()[1])
         refused = self.recover("a")
         self.assertEqual((refused.returncode, refused.stdout), (2, b""), refused)
-        self.assertRegex(refused.stderr.decode(), "that they had: b, c\n(.*\n)*belfry: nothing was changed.*--yes")
+        self.assertRegex(refused.stderr.decode(), "lost their disks: b, c\n(.*\n)*belfry: nothing was changed.*--yes")
         self.assert_recovered("a")
         self.publish("a", "second")
         for topic in TOPICS:
@@ -69,11 +69,11 @@ class Recover(KeepersCase):
         for name in "bc":
             # For the second time in its log.
             eventually(f"{name} waits for copies",
-                       lambda name=name: self.nodes[name].text().count("keeps copies of") == 2)
+                       lambda name=name: self.nodes[name].text().count("storing replicas of") == 2)
         self.kill("a")
         alone = self.recover("b", "--yes")
         self.assertEqual((alone.returncode, alone.stdout), (1, b""), alone)
-        self.assertIn(b"no copy on the nodes that are up", alone.stderr)
+        self.assertIn(b"no replica on any available node", alone.stderr)
         self.start_nodes("a")
         self.await_states(self.nodes["b"], a="up", b="self", c="up")
         self.assert_recovered("a")
@@ -86,7 +86,7 @@ class Recover(KeepersCase):
         self.assert_recovered("a")
         self.publish("a", "second")
         self.start_keepers("b")
-        self.assertIn("recovered a group of topics without this one", self.nodes["b"].text())
+        self.assertIn("recovered a shard without this node", self.nodes["b"].text())
         for topic in TOPICS:
             self.assertEqual(self.payloads("b", topic), ["first", "second"])
         self.start_keepers("c")

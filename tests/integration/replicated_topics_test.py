@@ -132,7 +132,7 @@ class ReplicatedTopics(ClusterCase):
                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         nodes["c"] = self.start_keeper("c", nodes["a"].peer)
         said, remarks = replacing.communicate(timeout=60)
-        self.assertEqual(said, b"c has all 16 copies\n", remarks)
+        self.assertEqual(said, b"c has all 16 replicas in sync\n", remarks)
         self.assertIn(b"empty node.data_dir", remarks)
         self.assertEqual(self.copies(nodes["a"])["c"]["whole"], 16)
         # From now on it is needed.
@@ -160,7 +160,7 @@ class ReplicatedTopics(ClusterCase):
         (self.stage.folder / "old").rename(self.stage.folder / "c")
         # Two of three are there, but one has forgotten what it has said.
         nodes["c"] = self.start_keeper("c", nodes["a"].peer)
-        eventually("it knows", lambda: "older than the data that this node had confirmed" in nodes["c"].readiness()[1])
+        eventually("it knows", lambda: "older than the data that this node acknowledged" in nodes["c"].readiness()[1])
         self.fails(1, "pub", TOPICS[0], "x", "--ack", "stored", "--server", nodes["a"].server)
         nodes["b"] = self.start_keeper("b", nodes["a"].peer)
         self.publish(nodes["a"], TOPICS[0], "second")
@@ -170,7 +170,7 @@ class ReplicatedTopics(ClusterCase):
         for name in "ab":
             nodes[name].process.kill()
             nodes[name].process.wait()
-        eventually("it knows that it is alone", lambda: "majority" in nodes["c"].readiness()[1])
+        eventually("it knows that it is alone", lambda: "quorum is lost" in nodes["c"].readiness()[1])
         # Or it is not known, if it has led until now.
         self.fails(1, "pub", "log.0", "x", "--ack", "stored", "--server", nodes["c"].server)
         nodes["a"] = self.start_keeper("a", nodes["c"].peer)
@@ -210,7 +210,7 @@ class ReplicatedTopics(ClusterCase):
         first = self.start_keeper("b")
         eventually("one is there", lambda: first.readiness()[0])
         node = self.start_keeper("a", first.peer, copies="")
-        eventually("it says why", lambda: "copies in the cluster that this node joins" in node.readiness()[1])
+        eventually("it says why", lambda: "replicas in the cluster that it is joining" in node.readiness()[1])
         self.assertFalse(node.readiness()[0])
 
     def test_a_planned_stop_hands_over_before(self):

@@ -143,7 +143,7 @@ class RollingUpgrade(ClusterCase):
         for topic, writer in writers.items():
             writer.wait(PATIENCE)
             # What was under way to a node that stopped may be there or not.
-            uncertain = re.match(r"belfry: (\d+) of \d+ messages (?:are not certain|were not pub)",
+            uncertain = re.match(r"belfry: (\d+) of \d+ messages (?:were not confirmed|were not pub)",
                                  writer.stderr.read())
             stored = written[topic] - (int(uncertain[1]) if uncertain else 0)
             eventually(f"{stored} messages of {topic} are read, after {gaps}",
