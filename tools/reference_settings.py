@@ -9,6 +9,8 @@ from typing import NamedTuple
 from programs import Trouble
 from reference_markdown import ROOT, inline, paragraph, table
 
+EXAMPLES = "There is no {} table by default. The values below are examples; the descriptions give the defaults."
+
 
 class Setting(NamedTuple):
     section: str  # "[node]", or "[[topics]]"
@@ -26,6 +28,8 @@ def read(text: str) -> Iterator[Setting | str]:
         if heading := re.fullmatch(r"#?(\[+[\w.]+\]+)", lines[-1]):
             section = heading[1]
             yield f"## `{section}`"
+            if section.startswith("[["):
+                yield paragraph(EXAMPLES.format(section))
         if setting := re.fullmatch(r"#(\w+) = (.*)", lines[-1]):
             yield Setting(section, setting[1], setting[2], comment)
         elif comment:
@@ -46,6 +50,6 @@ def parts() -> dict[str, str]:
         items = list(run)
         blocks += [item for item in items if isinstance(item, str)]
         if settings := [item for item in items if isinstance(item, Setting)]:
-            value = "example" if settings[0].section.startswith("[[") else "default"
+            value = "example value" if settings[0].section.startswith("[[") else "default"
             blocks.append(table(("key", value, "reload", "description"), map(row, settings)))
     return {"settings": "\n\n".join(blocks)}
