@@ -92,12 +92,21 @@ void PositionSaver::SaveAll() {
     all.assign(named_.begin(), named_.end());
   }
   for (const auto& [name, named] : all) {
-    // A handler may have been running when it ended; it has done what it did when nobody runs.
-    const bool idle = named->local->idle();
-    const bool saved = SaveOne(name, *named);
+    // Asked before the save: during it, the subscription may handle more messages and end.
+    const bool last = IsFinished(*named);
+    if (!SaveOne(name, *named) || !last) continue;
     MutexLock lock(mutex_);
-    if (saved && idle && named->removed) named_.erase(name);
+    named_.erase(name);
   }
+}
+
+bool PositionSaver::IsFinished(const Named& named) {
+  {
+    MutexLock lock(mutex_);
+    if (!named.removed) return false;
+  }
+  // A handler may have been running when it ended.
+  return named.local->idle();
 }
 
 bool PositionSaver::SaveOne(const std::string& name, Named& named) {

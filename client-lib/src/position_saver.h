@@ -53,6 +53,8 @@ class PositionSaver : public std::enable_shared_from_this<PositionSaver> {
   };
 
   std::optional<Instant> Step();
+  // True if the subscription's positions cannot change any more.
+  bool IsFinished(const Named& named);
   // True if nothing is left to be saved.
   bool SaveOne(const std::string& name, Named& named) BELFRY_REQUIRES(saving_);
 

@@ -54,7 +54,7 @@ export class PositionSaver {
     return (this.#saving = this.#saving.then(async () => {
       for (const [name, subscription] of [...this.#named]) {
         if (subscription.replay!.takeNews()) await this.#save(name, subscription);
-        else if (subscription.closed) this.#named.delete(name);
+        else if (subscription.closed && !subscription.busy) this.#named.delete(name);
       }
     }));
   }

@@ -175,6 +175,10 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+  /** Whether the handler is at work; it may be after the subscription has ended. @internal */
+  get busy(): boolean {
+    return this.#busy;
+  }
   /** Resolves when the handler is not at work. @internal */
   rest(): Promise<void> {
     return this.#busy ? new Promise(resolve => this.#atRest.push(resolve)) : Promise.resolve();

@@ -60,6 +60,19 @@ test('a process that is killed loses no message, nor skips one that its handler 
   assert.deepEqual(received, ['2']);
 });
 
+test('a handler that finishes after its subscription was closed is not repeated', async () => {
+  await publish('0');
+  const client = await login();
+  let finish;
+  const subscription = await client.subscribe(topic, () => new Promise(resolve => (finish = resolve)), { name: 'reader', start: 'earliest' });
+  await eventually('the handler runs', () => finish !== undefined);
+  await subscription.close();
+  // Each time that a name is taken over, all positions are saved.
+  for (let saves = 0; saves < 3; saves++) await client.subscribe(topic, () => {}, { name: 'other', start: 'now' });
+  finish();
+  await eventually('its positions are saved', () => savedOffset() === 1);
+});
+
 test('a loop that is left by an error gets the same message again', async () => {
   await publish('0', '1', '2');
   const client = await login();

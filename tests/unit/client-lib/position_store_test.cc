@@ -8,6 +8,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <iterator>
 #include <map>
 
@@ -94,6 +95,45 @@ TEST(NamedSubscription, EndedAndMadeAgainItGoesOnAtOnce) {
   const Subscription again = harness.core->Subscribe(Literal("a"), log.handler(), Named(log, "n"));
   EXPECT_TRUE(again.error().ok()) << again.error().text;
   EXPECT_EQ(ReplayHarness::Asked(harness.LastSubscribe()), Lines{"a 7:2"});
+}
+
+// Its first save lasts until the test ends it.
+class SlowStore final : public PositionStore {
+ public:
+  Error Load(const std::string&, std::optional<Positions>*) override { return Error(); }
+  Error Save(const std::string&, const Positions& positions) override {
+    if (!last) {
+      first_save_begun.set_value();
+      first_save_ends.get_future().wait();
+    }
+    last = positions;
+    return Error();
+  }
+  std::promise<void> first_save_begun;
+  std::promise<void> first_save_ends;
+  std::optional<Positions> last;
+};
+
+TEST(NamedSubscription, OneThatEndsDuringASaveIsSavedOnceMore) {
+  const auto store = std::make_shared<SlowStore>();
+  ClientOptions options = With(store);
+  options.position_save_interval = std::chrono::milliseconds(1);
+  ReplayLog log;
+  ReplayHarness harness(options);
+  harness.Connect();
+  Subscription made = harness.core->Subscribe(Literal("a"), log.handler(), Named(log, "n"));
+  harness.Result(harness.LastSubscribe().id());
+  store->first_save_begun.get_future().wait();
+  harness.Attach("a", 0);
+  harness.Replay("a", 0, 3);
+  made.Unsubscribe();
+  store->first_save_ends.set_value();
+  harness.transport().FinishWrites();
+  harness.core->Close();
+  harness.transport().End();
+  harness.core->AwaitEnd();
+  ASSERT_TRUE(store->last->topics.contains("a"));
+  EXPECT_EQ(store->last->topics.at("a"), (Position{kEpoch, 3}));
 }
 
 TEST(NamedSubscription, PositionsThatCannotBeReadRefuseIt) {
