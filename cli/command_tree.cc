@@ -16,6 +16,7 @@
 #include "common/right.h"
 #include "common/topic/group_topics.h"
 #include "common/topic/mqtt_wildcard.h"
+#include "common/version_line.h"
 
 namespace belfry::cli {
 namespace {
@@ -415,7 +416,7 @@ void AddGroupSettings(const CommandOptions& options, GroupSettings& settings) {
   options.Add("--deadline", "DUR", settings.deadline, Milliseconds(false),
               "redeliver messages that are not acknowledged within this time (default 30s)");
   options.AddNumber(
-      "--tries", settings.tries, {uint32_t{0}, UINT32_MAX},
+      "--max-attempts,--tries", settings.tries, {uint32_t{0}, UINT32_MAX},
       "delivery attempts before a message is dead-lettered (default 5; 0 for no limit)");
   options.Add("--backoff", "DUR", settings.backoff, Milliseconds(true),
               "wait before the first redelivery; doubles with each attempt (default 1s)");
@@ -602,7 +603,7 @@ void AddNodes(CLI::App& app, Parsed& parsed) {
   auto& removal = removed.Fill<ClusterChangeCommand>();
   removal.remove = true;
   add_ids(removed, removal.node_ids);
-  const CommandOptions copies(*cluster, parsed, "copies",
+  const CommandOptions copies(*cluster, parsed, "replicas",
                               "set the default replication factor for persistent topics",
                               kClusterCopiesHelp);
   copies
@@ -650,7 +651,8 @@ void AddWait(CLI::App& app, Parsed& parsed) {
   CLI::Option* subscribers = options.Add("--subscribers", "TOPIC=N", wait.subscribers, parse,
                                          "wait until TOPIC has N subscribers");
   options
-      .AddFlag("--copies", wait.copies, "also wait until the replicas on every node are in sync")
+      .AddFlag("--replicas,--copies", wait.copies,
+               "also wait until the replicas on every node are in sync")
       ->excludes(subscribers);
   options.AddFlag("--literal", "treat TOPIC as a literal name, even if it contains * or >");
 }
@@ -792,6 +794,16 @@ void AddCompletion(CLI::App& app, Parsed& parsed) {
       ->required();
 }
 
+// An option's second long name is its older spelling, which works but is not shown.
+class HelpFormatter final : public CLI::Formatter {
+ public:
+  std::string make_option_name(const CLI::Option* option, bool positional) const override {
+    const std::vector<std::string>& names = option->get_lnames();
+    return names.size() > 1 ? "--" + names.front()
+                            : CLI::Formatter::make_option_name(option, positional);
+  }
+};
+
 // The innermost command that was given.
 const CLI::App* Innermost(const CLI::App* at) {
   while (!at->get_subcommands().empty()) at = at->get_subcommands().front();
@@ -802,9 +814,10 @@ const CLI::App* Innermost(const CLI::App* at) {
 
 CommandTree::CommandTree()
     : app_(std::make_unique<CLI::App>("Command-line client for the Belfry broker", "belfry")) {
+  app_->formatter(std::make_shared<HelpFormatter>());
   app_->require_subcommand(1);
   app_->fallthrough();  // global options may stand after the command, too
-  app_->set_version_flag("--version", "belfry " BELFRY_VERSION, "print the version");
+  app_->set_version_flag("--version", VersionLine("belfry"), "print the version");
   app_->footer(kExamples);
   AddGlobalOptions(*app_, parsed_);
   AddPub(*app_, parsed_);

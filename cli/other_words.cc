@@ -78,6 +78,7 @@ constexpr Row kCommands[] = {
     {"cluster-info", "cluster"},
     {"cluster health", "cluster"},
     {"cluster nodes", "cluster"},
+    {"cluster copies", "cluster replicas"},
     {"cluster drain", "node drain"},
     {"cluster undrain", "node undrain"},
     {"drain", "node drain"},

@@ -377,13 +377,13 @@ std::vector<TableList> MakeTableLists() {
                             .may_be_empty = true,
                             .reloadable = true,
                             .doc = "Name in a client certificate that identifies this user"},
-                           {.name = "users.groups",
+                           {.name = "users.roles",
                             .kind = KeyKind::kNames,
                             .field = +[](Config& c) { return &c.users.back().groups; },
                             .may_be_empty = true,
                             .reloadable = true,
                             .doc = "Roles whose permissions this user inherits"}};
-  std::vector<Key> group = {{.name = "groups.name",
+  std::vector<Key> group = {{.name = "roles.name",
                              .kind = KeyKind::kName,
                              .field = +[](Config& c) { return &c.groups.back().name; },
                              .reloadable = true,
@@ -410,7 +410,7 @@ std::vector<TableList> MakeTableLists() {
        .may_be_empty = true,
        .reloadable = true,
        .doc = "File with a Mercure publisher's shared secret (HS256), for tokens on listen.web"},
-      {.name = "issuers.groups",
+      {.name = "issuers.roles",
        .kind = KeyKind::kNames,
        .field = +[](Config& c) { return &c.issuers.back().groups; },
        .may_be_empty = true,
@@ -420,11 +420,17 @@ std::vector<TableList> MakeTableLists() {
   return {
       ListOf<&Config::topics>("topics", kTopicKeys),
       ListOf<&Config::users>("users", WithGrants<&Config::users>("users", std::move(user), all)),
-      ListOf<&Config::groups>("groups",
-                              WithGrants<&Config::groups>("groups", std::move(group), all)),
+      ListOf<&Config::groups>("roles", WithGrants<&Config::groups>("roles", std::move(group), all)),
       ListOf<&Config::issuers>("issuers",
                                WithGrants<&Config::issuers>("issuers", std::move(issuer), all))};
 }
+
+struct Spellings {
+  std::string_view current;
+  std::string_view older;
+};
+constexpr Spellings kSpellings[] = {
+    {"roles", "groups"}, {"users.roles", "users.groups"}, {"issuers.roles", "issuers.groups"}};
 
 std::string_view LastSegment(std::string_view name) { return name.substr(name.rfind('.') + 1); }
 
@@ -475,6 +481,16 @@ const TableList* FindTableList(std::string_view name) {
     if (list.name == name) return &list;
   }
   return nullptr;
+}
+
+std::string_view CurrentSpelling(std::string_view name) {
+  const auto found = std::ranges::find(kSpellings, name, &Spellings::older);
+  return found == std::end(kSpellings) ? name : found->current;
+}
+
+std::string_view OlderSpelling(std::string_view name) {
+  const auto found = std::ranges::find(kSpellings, name, &Spellings::current);
+  return found == std::end(kSpellings) ? name : found->older;
 }
 
 bool IsTable(std::string_view name) {

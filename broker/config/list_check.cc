@@ -88,7 +88,7 @@ Status CheckRulesOf(const Config& config, size_t place, const ElementPlaces& pla
 
 Status CheckUsers(const Config& config, const ElementPlaces& places) {
   for (const Status& status :
-       {CheckUnique("groups", config.groups, "name", &GroupConfig::name, false, places),
+       {CheckUnique("roles", config.groups, "name", &GroupConfig::name, false, places),
         CheckUnique("users", config.users, "name", &UserConfig::name, false, places),
         CheckUnique("users", config.users, "certificate", &UserConfig::certificate, true, places),
         CheckUnique("issuers", config.issuers, "issuer", &IssuerConfig::issuer, false, places)}) {

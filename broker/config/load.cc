@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <set>
 #include <vector>
 
 #include "broker/config/default_node_id.h"
@@ -90,7 +91,7 @@ Status UnknownKey(const std::string& where, std::string_view name, std::string_v
 
 // "topics", "topics.match" and "topics[0].match" are of the list [[topics]].
 const TableList* ListOf(std::string_view name) {
-  return FindTableList(name.substr(0, name.find_first_of(".[")));
+  return FindTableList(CurrentSpelling(name.substr(0, name.find_first_of(".["))));
 }
 
 std::string Shown(const Literal& literal) {
@@ -120,7 +121,7 @@ Status SetKey(const std::string& where, const Key& key, const Literal& literal, 
 // The first entry of an element is the element itself.
 Status ApplyElement(const TomlEntry& entry, const std::string& where, Config& config) {
   const TableList& list = *ListOf(entry.key);
-  if (*entry.element == list.size(config)) {
+  if (entry.key == list.name) {
     list.add(config);
     return {};
   }
@@ -141,6 +142,19 @@ Status Apply(const TomlEntry& entry, const std::string& file, Config& config) {
   if (entry.is_table) return {};  // "[limits]" with nothing in it
   return InvalidArgument(
       fmt::format("{}: {} is a table; write [{}] and its keys below", where, entry.key, entry.key));
+}
+
+// TOML refuses a key that is set twice, but not one that is set in both its spellings.
+Status CheckOneSpelling(const std::vector<TomlEntry>& entries, const std::string& file) {
+  std::set<std::pair<std::string_view, size_t>> seen;
+  for (const TomlEntry& entry : entries) {
+    const std::string_view older = OlderSpelling(entry.key);
+    if (older == entry.key || !entry.element || entry.is_table) continue;
+    if (seen.emplace(entry.key, *entry.element).second) continue;
+    return InvalidArgument(fmt::format("{}:{}: {} is the older spelling of {}; set only one", file,
+                                       entry.line, older, entry.key));
+  }
+  return {};
 }
 
 std::string_view Trimmed(std::string_view text) {
@@ -195,6 +209,7 @@ StatusOr<Config> LoadText(std::string_view text, const std::string& file,
   ForgetSizes(config);
   StatusOr<std::vector<TomlEntry>> entries = ParseTomlEntries(text, file);
   if (!entries.ok()) return entries.status();
+  if (Status status = CheckOneSpelling(*entries, file); !status.ok()) return status;
   ElementPlaces places{file, {}};
   for (const TomlEntry& entry : *entries) {
     if (Status status = Apply(entry, file, config); !status.ok()) return status;

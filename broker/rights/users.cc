@@ -55,7 +55,7 @@ Users::Users(const config::Config& config, bool anonymous) : anonymous_(anonymou
     auto grants = std::make_shared<Grants>();
     bool sound = AddTo(*grants, user.grants, user.name, fmt::format("user {}", user.name));
     for (const std::string& group : user.groups) {
-      sound = AddTo(*grants, groups.at(group)->grants, user.name, fmt::format("role {}", group)) &&
+      sound = AddTo(*grants, groups.at(group)->grants, user.name, fmt::format("group {}", group)) &&
               sound;
     }
     // The configuration was checked with their names.
@@ -72,7 +72,7 @@ Users::Users(const config::Config& config, bool anonymous) : anonymous_(anonymou
     TakeFrom(issuer.groups, groups, known.limits);
     known.rules.emplace_back(fmt::format("issuer {}", issuer.issuer), issuer.grants);
     for (const std::string& group : issuer.groups) {
-      known.rules.emplace_back(fmt::format("role {}", group), groups.at(group)->grants);
+      known.rules.emplace_back(fmt::format("group {}", group), groups.at(group)->grants);
     }
     const bool depend = std::any_of(known.rules.begin(), known.rules.end(), [](const auto& each) {
       return config::DependOnUser(each.second);

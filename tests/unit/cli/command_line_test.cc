@@ -426,6 +426,21 @@ TEST(CommandLine, EveryCommandHasHelpWithAnExample) {
   ExpectHelpWithAnExample(belfry);
 }
 
+TEST(CommandLine, OlderSpellingsWorkAndAreNotShown) {
+  for (const char* flag : {"--replicas", "--copies"}) {
+    EXPECT_TRUE(CommandOf<WaitCommand>({"wait", flag}).copies) << flag;
+  }
+  for (const char* command : {"replicas", "copies"}) {
+    EXPECT_EQ(CommandOf<ClusterCopiesCommand>({"cluster", command, "5"}).copies, 5u) << command;
+  }
+  for (const char* flag : {"--max-attempts", "--tries"}) {
+    EXPECT_EQ(CommandOf<GroupCommand>({"group", "set", "g", flag, "7"}).settings.tries, 7u);
+  }
+  const std::string help = std::get<Exit>(Parse({"wait", "--help"})).out;
+  EXPECT_NE(help.find("  --replicas "), std::string::npos) << help;
+  EXPECT_EQ(help.find("--copies"), std::string::npos) << help;
+}
+
 TEST(CommandLine, Version) {
   const auto parsed = Parse({"--version"});
   const Exit* exit = std::get_if<Exit>(&parsed);

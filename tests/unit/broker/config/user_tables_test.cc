@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// [[users]] and [[groups]] from the file to the Config, and back.
+// [[users]] and [[roles]] from the file to the Config, and back.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -43,6 +43,43 @@ std::string UserErrorOf(std::string_view text) {
 
 const std::vector<std::string>& Allowed(const GrantsConfig& grants, Right right) {
   return grants.allow[static_cast<size_t>(right)];
+}
+
+TEST(UserTables, RolesHaveTwoSpellingsThatMayBeMixed) {
+  const StatusOr<Config> config = LoadText(R"(
+[[roles]]
+name = "a"
+[[groups]]
+name = "b"
+publish = "b.>"
+[[roles]]
+name = "c"
+[[users]]
+name = "new"
+roles = ["a", "b"]
+[[users]]
+name = "old"
+groups = ["c"]
+[[issuers]]
+issuer = "login"
+audience = "belfry"
+keys = "keys.json"
+roles = ["b"]
+)",
+                                           "belfry.toml", {});
+  ASSERT_TRUE(config.ok()) << config.status();
+  ASSERT_EQ(config->groups.size(), 3u);
+  EXPECT_THAT(Allowed(config->groups[1].grants, Right::kPublish), ElementsAre("b.>"));
+  EXPECT_THAT(config->users[0].groups, ElementsAre("a", "b"));
+  EXPECT_THAT(config->users[1].groups, ElementsAre("c"));
+  EXPECT_THAT(config->issuers[0].groups, ElementsAre("b"));
+  EXPECT_THAT(Print(*config), AllOf(HasSubstr("\n[[groups]]\n"), HasSubstr("\ngroups = [\"c\"]\n")))
+      << "as programs know it";
+
+  EXPECT_THAT(UserErrorOf("[[users]]\nname = \"u\"\nroles = []\ngroups = []\n"),
+              StartsWith("belfry.toml:4: users.groups is the older spelling of users.roles"));
+  EXPECT_THAT(UserErrorOf("[[roles]]\nname = \"a\"\n[[groups]]\nname = \"a\"\n"),
+              HasSubstr("already appears on line 1"));
 }
 
 TEST(UserTables, AreReadAndPrinted) {
@@ -138,7 +175,7 @@ TEST(UserTables, AreTakenOverByAReload) {
   ASSERT_TRUE(loaded.ok() && running.ok());
   const StatusOr<ReloadPlan> plan = PlanReload(*running, *loaded);
   ASSERT_TRUE(plan.ok()) << plan.status();
-  EXPECT_THAT(plan->changed, ElementsAre("users", "groups"));
+  EXPECT_THAT(plan->changed, ElementsAre("users", "roles"));
   EXPECT_EQ(plan->config.users, loaded->users);
 }
 
