@@ -1,6 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-set_source_files_properties(command_tree.cc PROPERTIES
-  COMPILE_DEFINITIONS "BELFRY_VERSION=\"${PROJECT_VERSION}\"")
 # A member of its class has a type of the file's own, which GCC allows in a main file only.
 set_source_files_properties(admin.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
@@ -11,7 +9,7 @@ belfry_library(belfry_cli_core
           group_report.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc pem_file.cc progress.cc
           pub_summary.cc rights_report.cc session_report.cc start_text.cc style.cc table.cc text.cc text_lines.cc top_view.cc
           topic_report.cc value_format.cc
-  DEPS belfry_common belfry_load belfry_proto belfry_topic fmt::fmt CLI11::CLI11)
+  DEPS belfry_common belfry_load belfry_proto belfry_topic belfry_version_line fmt::fmt CLI11::CLI11)
 # The client library's plain structs; nothing of it is linked here.
 target_include_directories(belfry_cli_core PUBLIC "${PROJECT_SOURCE_DIR}/client-lib/include")
 

@@ -19,6 +19,8 @@ target_link_libraries(belfry_client_proto PUBLIC protobuf::libprotobuf-lite)
 set(client_headers "${CMAKE_CURRENT_BINARY_DIR}/include")
 configure_file(include/belfry/version.h.in "${client_headers}/belfry/version.h" @ONLY)
 
+# Its symbols are hidden, and those of the precompiled headers are not.
+set(belfry_precompiled "")
 belfry_library(belfry_client_core
   SOURCES
     src/callback_runner.cc
@@ -80,7 +82,8 @@ target_link_libraries(belfry_client PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,belfry
 set_target_properties(belfry_client PROPERTIES
   LINKER_LANGUAGE CXX
   VERSION "${PROJECT_VERSION}"
-  SOVERSION "${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}"
+  # The name of the first release: programs that were linked with any release load this one.
+  SOVERSION 0.1
   EXPORT_NAME client
   LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/belfry_client.map")
 target_link_options(belfry_client PRIVATE

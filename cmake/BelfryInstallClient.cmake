@@ -15,9 +15,9 @@ install(EXPORT belfry-targets NAMESPACE belfry:: DESTINATION "${package_dir}" CO
 # Everything the library needs is linked into it or found by the loader, so the package needs no other.
 file(WRITE "${PROJECT_BINARY_DIR}/belfry-config.cmake"
   "include(\"\${CMAKE_CURRENT_LIST_DIR}/belfry-targets.cmake\")\n")
-# Before 1.0 a minor version may change the interface.
+# Every version keeps the interface of the earlier ones.
 write_basic_package_version_file("${PROJECT_BINARY_DIR}/belfry-config-version.cmake"
-  VERSION "${PROJECT_VERSION}" COMPATIBILITY SameMinorVersion)
+  VERSION "${PROJECT_VERSION}" COMPATIBILITY SameMajorVersion)
 install(FILES "${PROJECT_BINARY_DIR}/belfry-config.cmake"
   "${PROJECT_BINARY_DIR}/belfry-config-version.cmake"
   DESTINATION "${package_dir}" COMPONENT client)

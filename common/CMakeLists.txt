@@ -6,5 +6,19 @@ belfry_library(belfry_common
   DEPS absl::status absl::statusor fmt::fmt Threads::Threads)
 target_include_directories(belfry_common PUBLIC "${PROJECT_BINARY_DIR}/generated")
 
+# A library of its own, so that a commit compiles one small file again.
+if(NOT BELFRY_CLIENT_ONLY)
+  set(commit "")
+  find_program(GIT git)
+  if(GIT AND EXISTS "${PROJECT_SOURCE_DIR}/.git")
+    execute_process(COMMAND "${GIT}" rev-parse --short=7 HEAD WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+      OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+  endif()
+  add_library(belfry_version_line STATIC version_line.cc)
+  target_compile_definitions(belfry_version_line PRIVATE "BELFRY_COMMIT=\"${commit}\"")
+  target_include_directories(belfry_version_line PUBLIC "${PROJECT_SOURCE_DIR}" PRIVATE "${PROJECT_BINARY_DIR}/generated")
+  target_link_libraries(belfry_version_line PRIVATE belfry_warnings)
+endif()
+
 add_subdirectory(topic)
 add_subdirectory(wire)

@@ -5,6 +5,6 @@ belfry_library(belfry_daemon
           signals.cc start_check.cc store_host.cc store_metrics.cc systemd_notify.cc watchdog.cc web_listener.cc
   DEPS belfry_config belfry_observability belfry_auth belfry_core belfry_frontend_grpc belfry_frontend_http
        belfry_frontend_redis belfry_frontend_web belfry_groups belfry_peers belfry_reactors belfry_restoring belfry_rpc belfry_store belfry_store_catalog
-       CLI11::CLI11 PkgConfig::SYSTEMD)
+       belfry_version_line CLI11::CLI11 PkgConfig::SYSTEMD)
 belfry_executable(belfryd SOURCES main.cc DEPS belfry_daemon)
 add_dependencies(belfryd belfry_raft)

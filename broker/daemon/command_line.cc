@@ -4,7 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <cstdio>
 
-#include "common/version.h"
+#include "common/version_line.h"
 
 namespace belfry::daemon {
 
@@ -36,7 +36,7 @@ std::variant<CommandLine, int> ParseCommandLine(int argc, char** argv) {
       ->excludes(set);
   // For `belfry restore`, and not for people: no group lists it.
   app.add_option("--complete-restore", line.restored_path)->group("");
-  app.set_version_flag("--version", std::string("belfryd ") + kVersionText, "print the version");
+  app.set_version_flag("--version", VersionLine("belfryd"), "print the version");
   try {
     app.parse(argc, argv);
   } catch (const CLI::Success& success) {

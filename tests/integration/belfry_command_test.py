@@ -10,7 +10,7 @@ import time
 import unittest
 
 from command_case import CommandCase
-from processes import PATIENCE, eventually
+from processes import PATIENCE, ROOT, eventually
 
 
 class Command(CommandCase):
@@ -37,7 +37,8 @@ class Command(CommandCase):
         for words in (["--help"], ["pub", "--help"], ["session", "kick", "--help"],
                       ["bench", "fanout", "--help"]):
             self.assertIn("Example", self.ok(*words))
-        self.assertRegex(self.ok("--version"), r"^belfry \d+\.\d+\.\d+\n$")
+        commit = r" \([0-9a-f]{7,}\)" if (ROOT / ".git").exists() else ""
+        self.assertRegex(self.ok("--version"), r"^belfry \d+\.\d+\.\d+" + commit + r"\n$")
 
     def test_no_broker_is_exit_1(self):
         self.environment["BELFRY_SERVER"] = "127.0.0.1:1"

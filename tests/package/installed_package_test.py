@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The installed client library, as an application outside this project uses it.
 
-usage: installed_package_test.py BUILD [TEST...]     BUILD: a build folder, as build/dev
+usage: installed_package_test.py BUILD [TEST...]     BUILD: a build folder, as build/release
 
 Installs the component `client` into one folder and moves it to another, so that whatever still points to the
 first one, to the build or to the sources shows.
@@ -16,7 +16,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/dev").resolve()
+BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/release").resolve()
 OUTSIDE = ROOT / "tests/package/outside"
 os.environ["BELFRY_BIN"] = str(BUILD / "bin")
 sys.path.insert(0, str(ROOT / "tests/integration"))
@@ -77,14 +77,12 @@ class InstalledPackage(unittest.TestCase):
         self.ok("cmake", "--build", self.folder / "cmake")
         self.assert_works(self.folder / "cmake/outside", self.version)
 
-    def test_versions_fit_within_a_minor_version(self):
-        for fits in (f"{self.major}.{self.minor}", self.version):
+    def test_it_fits_programs_that_ask_for_this_version_or_an_earlier_one(self):
+        for fits in ("0.1", "0.1.0", f"{self.major}.{self.minor}", self.version):
             done = self.configure("fits", fits)
             self.assertEqual(done.returncode, 0, f"{fits}: {done.stderr}")
         not_these = [f"{self.major}.{self.minor + 1}", f"{self.major + 1}.{self.minor}",
                      f"{self.major}.{self.minor}.{self.patch + 1}"]
-        if self.major == 0 and self.minor > 0:
-            not_these.append(f"0.{self.minor - 1}")
         for not_there in not_these:
             done = self.configure("fits", not_there)
             self.assertNotEqual(done.returncode, 0, f"{not_there} was taken for {self.version}")
@@ -113,14 +111,14 @@ class InstalledPackage(unittest.TestCase):
                 self.assertNotIn(str(elsewhere), path.read_text(), path)
         dynamic = self.ok("readelf", "-d", self.library_folder / "libbelfry_client.so")
         self.assertNotRegex(dynamic, r"R(UN)?PATH")
-        self.assertIn(f"Library soname: [libbelfry_client.so.{self.major}.{self.minor}]", dynamic)
+        self.assertIn("Library soname: [libbelfry_client.so.0.1]", dynamic)
 
     def test_what_is_installed_is_the_library_and_nothing_beside(self):
         headers = {path.name for path in (ROOT / "client-lib/include/belfry").glob("*.h")} | {"version.h"}
         self.assertEqual({path.name for path in (self.prefix / "include").rglob("*.h")}, headers)
         others = {path.name for path in self.prefix.rglob("*") if path.is_file() and path.suffix != ".h"}
         self.assertEqual(others - {"belfry-config.cmake", "belfry-config-version.cmake", "belfry.pc",
-                                   "libbelfry_client.so", f"libbelfry_client.so.{self.major}.{self.minor}",
+                                   "libbelfry_client.so", "libbelfry_client.so.0.1",
                                    f"libbelfry_client.so.{self.version}", "belfry-targets.cmake"},
                          {name for name in others if re.fullmatch(r"belfry-targets-\w+\.cmake", name)})
 

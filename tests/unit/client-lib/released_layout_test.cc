@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // An application runs with a later libbelfry_client.so of the same name than it was built with. So
-// what is passed by value or reference keeps its size within a minor version; these are those of
-// 66f4e1b. A member more needs another way: a function of its own, or the next minor version.
+// what is passed by value or reference keeps its size in every version; these are those of
+// 66f4e1b. A member more needs another way: a function of its own.
 #include <belfry/belfry.h>
 #include <gtest/gtest.h>
 
 #include <cstddef>
-#include <string>
 
 namespace belfry {
 namespace {
 
-TEST(ReleasedLayout, StaysWithinAMinorVersion) {
-  ASSERT_TRUE(std::string(kVersion).starts_with("0.1.")) << "write down the sizes of this version";
+TEST(ReleasedLayout, StaysAsReleased) {
   EXPECT_EQ(sizeof(ClientOptions), 352u);
   EXPECT_EQ(sizeof(TlsOptions), 96u);
   EXPECT_EQ(sizeof(SubscribeOptions), 328u);
