@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The topics that groups use (docs/use/consumer-groups.md), and the limits that brokers and workers share.
+// The topics that groups use (docs/use/consumer-groups.md), and the limits that brokers and workers
+// share.
 //
 // Threads: Thread-safe, pure functions.
 #pragma once

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Every number that bounds what one connection may do or hold. The defaults are those of the limits
-// table (docs/operate/configuration.md); tests make them small.
+// table (docs/reference/limits.md); tests make them small.
 //
 // Threads: Immutable once serving. Units: in the names; durations of real monotonic time.
 #pragma once

@@ -74,7 +74,7 @@ TEST_F(D6WrongFiles, AnOlderStoreBelowTheTip) {
     return tip;
   };
   EXPECT_EQ(Try("an older store", [&] { Rewrite(At("tip"), restore()); }), Seen::kRenewed);
-  // As docs/use/replay.md says that a backup is put back.
+  // As docs/operate/backup.md says that a backup is put back.
   EXPECT_EQ(Try("a backup",
                 [&] {
                   restore();

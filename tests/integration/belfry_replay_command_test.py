@@ -68,7 +68,7 @@ class Replay(CommandCase):
                 stdin="\n".join(os.urandom(200).hex() for _ in range(count)).encode())
         self.damage_one_block()
         error = self.fails(1, "fetch", "log.a")
-        self.assertRegex(error, r"part of log\.a is corrupt, starting at offset \d+; .* --skip-damaged$")
+        self.assertRegex(error, r"part of log\.a is corrupt, starting at offset \d+; use --skip-damaged to read past it$")
 
         def accounted(lines):
             """Each offset once, in order, as a message or in the one gap."""

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reading history gives way to live messages (docs/internals/adr/0008-history-gives-way-to-live-messages.md).
+// Reading history gives way to live messages
+// (docs/internals/adr/0008-history-gives-way-to-live-messages.md).
 // A reader far behind takes all the processor time there is, here and in its client, and a live
 // message that comes meanwhile waits for the scheduler. So while messages flow to readers that keep
 // up, on any reactor of the node, a lane that reads on and on takes small chunks, and rests after

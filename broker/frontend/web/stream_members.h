@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The members that a stream of events holds (docs/use/presence.md). The stream's session subscribes to
-// the holder, so the members leave kLeaveAfter after the stream has ended, for whatever reason. A
-// browser that reconnects is back by then.
+// The members that a stream of events holds (docs/use/presence.md). The stream's session subscribes
+// to the holder, so the members leave kLeaveAfter after the stream has ended, for whatever reason.
+// A browser that reconnects is back by then.
 //
 // Members are written once. If one is lost, or was refused for now, the stream ends, and the
 // client's next one joins again.

@@ -349,7 +349,7 @@ export class Connection {
 
   #onGoAway(goAway: Fields): void {
     if (this.#moving || this.#phase !== 'live') return;
-    const reason = goAway.has(GoAway.reason) ? errorFrom(goAway.message(GoAway.reason)) : new BelfryError('SHUTTING_DOWN', 'the node is stopping');
+    const reason = goAway.has(GoAway.reason) ? errorFrom(goAway.message(GoAway.reason)) : new BelfryError('SHUTTING_DOWN', 'the node is shutting down');
     this.#setTimer('move', goAway.number(GoAway.afterMs), () => {
       this.#moving = true;
       this.#endReason = reason;
