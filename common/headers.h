@@ -2,6 +2,8 @@
 //
 // Headers of held values and of requests, which the broker and the client library share.
 // Message in broker.proto describes them.
+//
+// Threads: Immutable.
 #pragma once
 
 #include <string_view>

@@ -3,14 +3,15 @@
 """Linters for files that are newer than the first release: clang-format and clang-tidy for C++, flake8 for Python, mypy
 for Python outside tests. Older files are exempt, also where they have moved.
 
-  tools/lint.py [--all] [BUILD]     BUILD: a build folder (build/dev), which knows how each file is compiled
+  tools/lint.py [--all] [BUILD]     BUILD: a build folder (build/release), which knows how each file is compiled
 
 C++ files are checked if they differ from the commit CHECKED, at which all files passed; a new clone, as in CI, checks
 what was changed since then. Files that pass are remembered by their content, for all clones, and an interrupted run
 continues where it was. A file is not checked again when only its includes change. --all checks every file, whatever
 passed before: run it before a release, then set CHECKED to the commit that passed.
 
-Sources of one batch are checked together, because the headers that they share take most of the time.
+Sources of one batch are checked together, because the headers that they share take most of the time. A file in which
+only comments and texts have changed needs clang-format alone.
 """
 import argparse
 import concurrent.futures
@@ -28,14 +29,19 @@ from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 FIRST_RELEASE = "66f4e1b"
-CHECKED = "63b2c2d"
+CHECKED = "99f1b71"
 # A change of these concerns every file.
 SETTINGS = (".clang-tidy", ".clang-format")
 CLANG_TIDY = "clang-tidy-16"
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "belfry/lint"
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
-# What GCC alone knows.
-GCC_ONLY = re.compile(r"-fstack-clash-protection|-f(no-)?var-tracking.*")
+# What GCC alone knows, its precompiled headers included.
+GCC_ONLY = re.compile(r"-fstack-clash-protection|-f(no-)?var-tracking.*|--param=.*|-include|.*/cmake_pch\.hxx")
+
+# Numbers and characters come first, so that a quote in them begins no text.
+TOKEN = re.compile(r"""(?P<code>\b\d[\w']*|'(?:\\.|[^'\\\n])+'|\#\s*include.*)
+                     | (?P<text>\bR"(?P<end>\w*)\([\s\S]*?\)(?P=end)" | "(?:\\.|[^"\\\n])*")
+                     | //(?!.*NOLINT).*""", re.VERBOSE)
 
 
 class Compile(NamedTuple):
@@ -60,10 +66,27 @@ def new_files() -> list[pathlib.Path]:
     return sorted(differing(FIRST_RELEASE, "A", "50%"))
 
 
+def settings_changed() -> bool:
+    return bool(output_of("git", "diff", "--name-only", CHECKED, "--", *SETTINGS))
+
+
 def changed(files: list[pathlib.Path]) -> list[pathlib.Path]:
     """Since CHECKED."""
     since = differing(CHECKED, "AM", "100%")
-    return files if any(ROOT / name in since for name in SETTINGS) else [file for file in files if file in since]
+    return files if settings_changed() else [file for file in files if file in since]
+
+
+def code_of(source: str) -> str:
+    """Without comments, the contents of string literals, and differences in white space."""
+    code = TOKEN.sub(lambda token: token["code"] or ('""' if token["text"] else ""), source)
+    return re.sub(r'("")+', '""', re.sub(r" ?([^\w ]) ?", r"\1", " ".join(code.split())))
+
+
+def has_new_code(file: pathlib.Path) -> bool:
+    """Since CHECKED."""
+    before = subprocess.run(["git", "show", f"{CHECKED}:{file.relative_to(ROOT)}"], cwd=ROOT, capture_output=True,
+                            text=True, check=False)
+    return before.returncode != 0 or code_of(before.stdout) != code_of(file.read_text())
 
 
 def compiles(build: pathlib.Path) -> dict[pathlib.Path, Compile]:
@@ -100,10 +123,14 @@ def complaints(*words: str) -> str:
     return "" if done.returncode == 0 else done.stdout + done.stderr
 
 
+def format_complaints(files: list[pathlib.Path]) -> str:
+    return complaints("clang-format", "--dry-run", "-Werror", *map(str, files))
+
+
 def lint_cpp(files: list[pathlib.Path], flags: tuple[str, ...]) -> str:
     """Files that are compiled together."""
     marks = [mark_of(file) for file in files]
-    said = complaints("clang-format", "--dry-run", "-Werror", *map(str, files))
+    said = format_complaints(files)
     names = [str(file.relative_to(ROOT)) for file in files]
     with tempfile.TemporaryDirectory() as folder:
         main_file = pathlib.Path(folder) / "main.cc"
@@ -121,7 +148,7 @@ def lint_cpp(files: list[pathlib.Path], flags: tuple[str, ...]) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="lint", description="Checks new and changed files.")
     parser.add_argument("--all", action="store_true", help="every file that is newer than the first release")
-    parser.add_argument("build", metavar="BUILD", nargs="?", type=pathlib.Path, default=ROOT / "build/dev")
+    parser.add_argument("build", metavar="BUILD", nargs="?", type=pathlib.Path, default=ROOT / "build/release")
     options = parser.parse_args()
     for commit in (FIRST_RELEASE, CHECKED):
         if subprocess.run(["git", "cat-file", "-e", commit], cwd=ROOT, capture_output=True, check=False).returncode:
@@ -131,12 +158,14 @@ def main() -> int:
     if not options.all:
         cpp = [file for file in changed(cpp) if not mark_of(file).exists()]
     python = [file for file in files if file.suffix == ".py"]
-    said: list[str] = []
+    reworded = [] if options.all or settings_changed() else [file for file in cpp if not has_new_code(file)]
+    said = [format_complaints(reworded)] if reworded else []
     if cpp:
         known = compiles(options.build.resolve())
         together = defaultdict(list)
         for file in cpp:
-            together[compile_of(file, known)].append(file)
+            if file not in reworded:
+                together[compile_of(file, known)].append(file)
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             said += pool.map(lambda item: lint_cpp(item[1], item[0].flags), together.items())
     if python:

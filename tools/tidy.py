@@ -22,7 +22,7 @@ CODE = (".h", ".cc", ".py", ".sh", ".proto", ".js", ".mjs", ".cmake")
 # Folders with a README in them or above them, up to these; in broker/ each part has its own.
 README_ROOTS = ("common", "client-lib", "cli", "bench", "tools", "conf", "systemd", "proto", "examples")
 
-THREADS = re.compile(r"^//.*\bThreads?:", re.MULTILINE)
+THREADS = re.compile(r"^(//| \*).*\bThreads?:", re.MULTILINE)
 TODO = re.compile(r"\b(TODO|FIXME|XXX)\b(?!\(#\d+\))")
 
 

@@ -121,6 +121,20 @@ class Lint(unittest.TestCase):
         self.write("bad.cc", "int  spaces;\n")
         self.assertIn("clang-format", self.run_lint()[1])
 
+    def test_only_new_code_needs_clang_tidy(self) -> None:
+        source = 'Say("one", 1\'000, \'"\');  // "why\nSay(R"(a ") b)");\n'
+        for same in (source.replace('"one"', '"on"\n    "e // \\""'), source.replace("why", "because"),
+                     source.replace("a ", "c ")):
+            self.assertEqual(lint.code_of(same), lint.code_of(source))
+        for other in (source.replace("000", "001"), source.replace("why", "NOLINT"), source + "Say();",
+                      source.replace('"one"', "one"), '#include "a.h"\n' + source):
+            self.assertNotEqual(lint.code_of(other), lint.code_of(source))
+        self.write("edited.cc", "// Another comment.\nint  edited;\n")
+        with mock.patch.object(lint, "CLANG_TIDY", "no-such-program"):
+            self.assertIn("clang-format", self.run_lint()[1])
+        self.write("edited.cc", BAD)
+        self.assertIn("modernize-use-override", self.run_lint()[1])
+
     def test_a_clone_without_the_commits_says_what_to_do(self) -> None:
         with mock.patch.object(lint, "CHECKED", "0" * 40), self.assertRaisesRegex(SystemExit, "git fetch --unshallow"):
             self.run_lint()

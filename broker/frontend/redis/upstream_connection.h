@@ -6,8 +6,8 @@
 //       ↑______________________________________|
 //               it may just restart
 //
-// Lifecycle, threads and errors: see upstream.h. Ownership: reactor, buffer and server outlive it;
-// the descriptor is its own.
+// Lifecycle and errors: see upstream.h. Ownership: reactor, buffer and server outlive it; the
+// descriptor is its own. Threads: Confined to its reactor.
 #pragma once
 
 #include <memory>
