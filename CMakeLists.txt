@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
-project(belfry VERSION 0.1.0 LANGUAGES C CXX
+project(belfry VERSION 0.4.0 LANGUAGES C CXX
         DESCRIPTION "A clustered publish/subscribe broker")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(BelfryOptions)
 include(BelfryDependencies)
+include(BelfryPrecompiled)
 include(BelfryTargets)
 
 if(BELFRY_CLIENT_ONLY)
@@ -19,6 +20,7 @@ if(BELFRY_CLIENT_ONLY)
 endif()
 
 enable_testing()
+belfry_precompile(belfry_headers)
 
 add_subdirectory(proto)
 add_subdirectory(common)

@@ -10,7 +10,7 @@ if(BELFRY_GRPC)
     SOURCES load/belfry_door.cc load/belfry_replay.cc load/belfry_system.cc
     DEPS belfry_load belfry::client)
 endif()
-# Only `./dev bench` and the tests need it: without the packages of [bench] it is not built.
+# Only `./dev bench` and `./dev test --long` need it: without the packages of [bench] it is not built.
 if(BELFRY_GRPC AND TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
   set(sources idle_clients.cc main.cc nats_connect.cc nats_replay.cc nats_system.cc process_cpu.cc readers.cc
               redis_connection.cc redis_publisher.cc redis_replay.cc redis_subscribers.cc redis_system.cc web_system.cc)
@@ -20,8 +20,10 @@ if(BELFRY_GRPC AND TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
     DEPS belfry_load_client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
   belfry_executable(belfry_presence_bench SOURCES nats_connect.cc presence_main.cc redis_connection.cc small_load.cc
     DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
+  add_dependencies(belfry_benchmarks belfry_peer_bench belfry_presence_bench)
   if(TARGET PkgConfig::RABBITMQ)
     belfry_executable(belfry_groups_bench SOURCES groups_main.cc nats_connect.cc redis_connection.cc small_load.cc
       DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS PkgConfig::RABBITMQ)
+    add_dependencies(belfry_benchmarks belfry_groups_bench)
   endif()
 endif()

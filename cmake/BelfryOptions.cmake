@@ -14,7 +14,9 @@ else()
   set(belfry_is_part ON)
 endif()
 option(BELFRY_CLIENT_ONLY "Build the client library alone" ${belfry_is_part})
-option(BELFRY_TESTS "Build the tests" ON)
+option(BELFRY_TESTS "Build the tests" OFF)
+option(BELFRY_MUTANTS "Let tests plant bugs in the product (broker/core/node/mutant.h)" OFF)
+option(BELFRY_PRECOMPILE "Precompile the headers of libraries (GCC only)" OFF)
 option(BELFRY_GRPC "Build what links grpc++: CLI, integration tests" ON)
 option(BELFRY_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 option(BELFRY_INSTALL "Define install rules" ${PROJECT_IS_TOP_LEVEL})
@@ -32,16 +34,25 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE ${type})
 endif()
 set(BELFRY_BATCH ${batch} CACHE STRING "How many sources one compile takes together (cmake/BelfryTargets.cmake)")
+set(BELFRY_ALONE "" CACHE STRING "Sources that leave their batch because they are being edited, from the project root")
 
 # What was compiled once, in any clone, is taken from ccache. For that, no path of this clone may reach the compiler, nor
 # of the project that this one is a part of.
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER
-    env "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_DEPEND=1 "${CCACHE}")
+    env "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros "${CCACHE}")
 endif()
 # Debuggers started in the source tree find the sources by these relative paths.
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND BELFRY_BATCH GREATER 1 AND NOT BELFRY_CLIENT_ONLY)
+  # GCC collects its garbage from 128 MiB on, and a batch is past that after its first headers.
+  add_compile_options(--param=ggc-min-heapsize=1048576)
+endif()
+if(BELFRY_MUTANTS)
+  add_compile_definitions(BELFRY_MUTANTS)
+endif()
 
 # Flags for our own code; generated code gets none of the warnings.
 add_library(belfry_warnings INTERFACE)

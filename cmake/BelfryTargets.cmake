@@ -4,7 +4,8 @@
 # belfry_batches(VARIABLE NAME a.cc b.cc): the sources of target NAME in files that include BELFRY_BATCH of them each,
 # because headers take most of a compile. CMake's UNITY_BUILD does the same, but writes absolute paths, so that a compiler
 # cache finds nothing in another clone. Sources that are generated, or have definitions of their own or
-# SKIP_UNITY_BUILD_INCLUSION, stay alone: set such properties before the target.
+# SKIP_UNITY_BUILD_INCLUSION, stay alone: set such properties before the target. A source in BELFRY_ALONE leaves its batch,
+# and the other batches stay as they are.
 function(belfry_batches variable name)
   set(alone "")
   set(together "")
@@ -35,8 +36,12 @@ function(belfry_batches variable name)
     list(SUBLIST together ${first} ${size} some)
     set(text "")
     foreach(source IN LISTS some)
-      cmake_path(RELATIVE_PATH source BASE_DIRECTORY "${PROJECT_SOURCE_DIR}")
-      string(APPEND text "#include \"${source}\"\n")
+      cmake_path(RELATIVE_PATH source BASE_DIRECTORY "${PROJECT_SOURCE_DIR}" OUTPUT_VARIABLE included)
+      if(included IN_LIST BELFRY_ALONE)
+        list(APPEND alone "${source}")
+      else()
+        string(APPEND text "#include \"${included}\"\n")
+      endif()
     endforeach()
     set(batch "${CMAKE_CURRENT_BINARY_DIR}/${name}_${first}.cc")
     file(CONFIGURE OUTPUT "${batch}" CONTENT "${text}" @ONLY)
@@ -54,9 +59,7 @@ function(belfry_library name)
   if(ARG_SOURCES)
     belfry_batches(sources ${name} ${ARG_SOURCES})
     add_library(${name} STATIC ${sources})
-    # For tests that compile them again, with bugs planted.
-    list(TRANSFORM ARG_SOURCES PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/" REGEX "^[^/]")
-    set_target_properties(${name} PROPERTIES BELFRY_SOURCES "${ARG_SOURCES}")
+    belfry_use_precompiled(${name})
     set(scope PUBLIC)
     target_link_libraries(${name} PRIVATE belfry_warnings)
   else()
@@ -72,6 +75,7 @@ function(belfry_executable name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
   belfry_batches(sources ${name} ${ARG_SOURCES})
   add_executable(${name} ${sources})
+  belfry_use_precompiled(${name})
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} belfry_warnings)
 endfunction()
@@ -116,4 +120,8 @@ if(BELFRY_TESTS)
   include(GoogleTest)
   # Every test program, and what it needs.
   add_custom_target(belfry_tests)
+  # What the tests in Python, shell and JavaScript run.
+  add_custom_target(belfry_scripted)
 endif()
+# The programs of `./dev bench`, and those that measure single parts (tests/bench).
+add_custom_target(belfry_benchmarks)

@@ -6,7 +6,17 @@ find_program(MOLD mold)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
+# GoogleTest defines it for the targets that link it; the others share the precompiled header.
+add_compile_definitions(GTEST_HAS_PTHREAD=1)
+belfry_precompile(belfry_test_headers HEADERS <gmock/gmock.h> <gtest/gtest.h>)
 add_subdirectory(support)
+if(BELFRY_MUTANTS)
+  add_subdirectory(sim)
+  belfry_test(store_mutants_test SOURCES fault/store_mutants_test.cc fault/loop_disk.cc
+    DEPS belfry_store belfry_belfryd_process
+    LABELS fault)
+  return()
+endif()
 add_subdirectory(unit)
 add_subdirectory(contract)
 # Nothing for ThreadSanitizer, whose preset leaves grpc++ out: real processes, and targets of one thread.
@@ -15,4 +25,5 @@ if(BELFRY_GRPC)
   add_subdirectory(fuzz)
   add_subdirectory(integration)
   add_subdirectory(fault)
+  add_subdirectory(scripts)
 endif()

@@ -1,156 +1,97 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""What ./dev test does once everything is installed: builds, runs the tests, says what took long and what is unsteady,
-and ends with "N passed, N failed".
+"""What ./dev test and ./dev check do once everything is installed: builds, runs the tests of some tiers
+(tests/README.md), and ends with "N passed, N failed".
 
-  tools/run_tests.py [--long] [PATH...]
+  tools/run_tests.py TIER...
+  tools/run_tests.py --near PATH...
 """
 import argparse
 import concurrent.futures
-import itertools
+import functools
 import os
 import pathlib
 import re
 import subprocess
 import sys
-import tempfile
-import time
-import xml.etree.ElementTree
-from collections import Counter
-from typing import NamedTuple
+from collections.abc import Callable
 
-from touched_tests import CPP, Group, ROOT, SCRIPTS, touched
+import bench_revision
+import build
+from test_run import Run, Suite
+from touched_tests import CPP, Group, ROOT, SCRIPTS, all_tests, touched
 
-# More than there are processors, so that tests that compute run beside tests that wait.
-AT_ONCE = 2 * (os.cpu_count() or 1)
-SLOWEST = 10
-# On a busy machine a broker, its clients and a browser can miss any deadline: so few failures are tried again, alone.
-AGAIN_MAX = 5
-# A sanitizer's finding is never a matter of luck.
-FINDING = re.compile(r"WARNING: ThreadSanitizer|ERROR: .*Sanitizer|: runtime error: ")
+DEV = build.directory_of("dev")
 # For ./dev test PATH: what it may take after compiling the file itself; and to build a program.
 TOUCHED_SECONDS = 40.0
 PROGRAM_SECONDS = 4.0
-# The targets that tests in Python, shell and JavaScript run.
-SCRIPTED = ("belfryd", "belfry_cli", "belfry_peer_bench", "rocks_bench")
-UNSTEADY = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "belfry/unsteady-tests"
+RELEASES = ("66f4e1b", "63b2c2d")
 
 
-class Result(NamedTuple):
-    name: str
-    outcome: str  # passed, skipped, failed
-    seconds: float
+def scripts(name: str, directory: pathlib.Path, *selection: str) -> Suite:
+    return Suite(name, directory / "tests/scripts", selection)
 
 
-class Run:
-    """What all steps of a run came to."""
-
-    def __init__(self) -> None:
-        self.passed = 0
-        self.failed = 0
-        self.steps: list[tuple[float, str]] = []
-        self.unsteady: list[str] = []
-
-    def build(self, preset: str, *targets: str, nice: int = 0) -> None:
-        print(f"dev: building {preset}", flush=True)
-        begun = time.monotonic()
-        words = ["nice", "-n", str(nice), str(ROOT / "dev"), "build", preset, *targets]
-        if subprocess.run(words, check=False).returncode != 0:
-            sys.exit(1)
-        self.steps.append((time.monotonic() - begun, f"build {preset}"))
-
-    def test(self, preset: str, *options: str) -> None:
-        print(f"dev: testing {preset}", flush=True)
-        log = ROOT / f"build/{preset}.test.log"
-        results = self.ctest(preset, log, f"-j{AT_ONCE}", *options)
-        text = log.read_text(errors="replace")
-        if not results:
-            print(text[-4000:], file=sys.stderr)
-            self.failed += 1
-            return
-        self.steps += [(result.seconds, f"{preset}: {result.name}") for result in results]
-        bad = [result.name for result in results if result.outcome == "failed"]
-        skipped = [result.name for result in results if result.outcome == "skipped"]
-        if skipped:
-            print(f"dev: skipped by themselves: {' '.join(skipped)}")
-        if bad:
-            print(without_passed(text), file=sys.stderr)
-        if bad and len(bad) <= AGAIN_MAX and not FINDING.search(text):
-            print(f"dev: once more, alone: {' '.join(bad)}", file=sys.stderr)
-            log = ROOT / f"build/{preset}.test-alone.log"
-            lucky = [result.name for result in self.ctest(preset, log, "--rerun-failed")
-                     if result.outcome == "passed"]
-            left = [name for name in bad if name not in lucky]
-            if left:
-                print(without_passed(log.read_text(errors="replace")), file=sys.stderr)
-            self.unsteady += [f"{preset}: {name}" for name in lucky]
-            bad = left
-        self.passed += len(results) - len(bad) - len(skipped)
-        self.failed += len(bad)
-
-    def test_raft_core(self) -> None:
-        """With its own tests, as the installed package has them."""
-        print("dev: testing the raft core", flush=True)
-        go = {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": "-trimpath",
-              "GOCACHE": str(ROOT / "build/go-cache")}
-        done = subprocess.run(["go", "test", "go.etcd.io/etcd/raft/..."], env={**os.environ, **go}, text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        self.passed += len(re.findall(r"^ok\s", done.stdout, re.MULTILINE))
-        if done.returncode != 0:
-            print(done.stdout, file=sys.stderr)
-            self.failed += 1
-
-    @staticmethod
-    def ctest(preset: str, log: pathlib.Path, *options: str) -> list[Result]:
-        report = log.with_suffix(".xml")
-        report.unlink(missing_ok=True)
-        # Whatever tests and the brokers that they kill leave behind goes with this folder.
-        with (open(log, "wb") as output,
-              tempfile.TemporaryDirectory(prefix="belfry-tests-", ignore_cleanup_errors=True) as temporary):
-            os.chmod(temporary, 0o1777)  # some tests become another user
-            subprocess.run(["ctest", "--preset", preset, "--no-tests=error", "--output-junit", report, *options],
-                           cwd=ROOT, env={**os.environ, "TMPDIR": temporary}, stdin=subprocess.DEVNULL,
-                           stdout=output, stderr=output, check=False)
-        if not report.exists():
-            return []
-        cases = xml.etree.ElementTree.parse(report).getroot().iter("testcase")
-        return [Result(case.attrib["name"], outcome(case), float(case.attrib["time"])) for case in cases]
-
-    def close(self) -> int:
-        print("dev: the slowest steps:")
-        for seconds, name in sorted(self.steps, reverse=True)[:SLOWEST]:
-            print(f"{seconds:7.1f} s  {name}")
-        if self.unsteady:
-            counts = count_unsteady(self.unsteady)
-            for name in self.unsteady:
-                print(f"dev: {name} passed only when it ran again alone; {counts[name]} times so far, see {UNSTEADY}")
-        print(f"{self.passed} passed, {self.failed} failed")
-        return 0 if self.failed == 0 else 1
+def test_behaviour(run: Run, preset: str = "dev") -> None:
+    """Scripts wait much of their time, so they run while the tests in C++ are compiled."""
+    directory = build.directory_of(preset)
+    build.configure(preset)
+    run.build(preset, "belfry_scripted")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        programs = pool.submit(run.build, preset, "belfry_tests", nice=5)
+        run.test(scripts(f"{preset}-scripts", directory, "-LE", "lint|long"))
+        programs.result()
+    run.test(Suite(preset, directory, ("-LE", "script")))
 
 
-def outcome(case: xml.etree.ElementTree.Element) -> str:
-    if case.attrib["status"] == "run":
-        return "passed"
-    why = case.find("skipped")
-    # A program that was not built is "skipped", too.
-    return "skipped" if why is not None and why.get("message", "").startswith("SKIP_") else "failed"
+def test_preset(preset: str, run: Run) -> None:
+    build.configure(preset)
+    run.build(preset)
+    run.test(Suite(preset, build.directory_of(preset)))
 
 
-def without_passed(log: str) -> str:
-    return "\n".join(line for line in log.splitlines() if not re.match(r" *\d+/\d+ Test .* Passed|^ *Start ", line))
+def test_labelled(label: str, run: Run, *targets: str) -> None:
+    """Scripts that a plain ./dev test leaves out."""
+    build.configure("dev")
+    run.build("dev", *targets)
+    # A linter says the same the second time.
+    run.test(scripts(label, DEV, "-L", f"^{label}$"), second_try=label != "lint")
 
 
-def count_unsteady(names: list[str]) -> Counter[str]:
-    """Counts them in a file that outlives this clone: a line for each test, the worst first."""
-    counts: Counter[str] = Counter()
-    if UNSTEADY.exists():
-        for line in UNSTEADY.read_text().splitlines():
-            count, name = line.split(maxsplit=1)
-            counts[name] = int(count)
-    counts.update(names)
-    UNSTEADY.parent.mkdir(parents=True, exist_ok=True)
-    UNSTEADY.write_text("".join(f"{count:4} {name}\n" for name, count in counts.most_common()))
-    return counts
+def test_upgrades(run: Run) -> None:
+    commits = [bench_revision.commit_of(release) for release in RELEASES]
+    if None in commits:
+        sys.exit("dev: the released versions are not in this clone; fetch the whole history: git fetch --unshallow")
+    os.environ["BELFRY_RELEASED_BIN"] = " ".join(str(bench_revision.binaries_of(commit)) for commit in commits)
+    test_labelled("upgrades", run, "belfry_scripted")
+
+
+def test_raft_core(run: Run) -> None:
+    """With its own tests, as the installed package has them."""
+    print("dev: testing the raft core", flush=True)
+    go = {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOFLAGS": "-trimpath",
+          "GOCACHE": str(ROOT / "build/go-cache")}
+    done = subprocess.run(["go", "test", "go.etcd.io/etcd/raft/..."], env={**os.environ, **go}, text=True,
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    run.passed += len(re.findall(r"^ok\s", done.stdout, re.MULTILINE))
+    if done.returncode != 0:
+        print(done.stdout, file=sys.stderr)
+        run.failed += 1
+
+
+TIERS: dict[str, Callable[[Run], None]] = {
+    "behaviour": test_behaviour,
+    # The targets generate the headers that clang-tidy reads.
+    "lint": lambda run: test_labelled("lint", run, "belfry_proto_grpc", "belfry_client_proto"),
+    "tsan": functools.partial(test_preset, "tsan"),
+    "asan": functools.partial(test_behaviour, preset="asan"),
+    "mutants": functools.partial(test_preset, "mutants"),
+    "benchmarks": lambda run: test_labelled("benchmarks", run, "belfry_scripted", "belfry_benchmarks"),
+    "applications": lambda run: test_labelled("applications", run, "belfry_scripted"),
+    "source": lambda run: test_labelled("source", run, "belfry_client"),
+    "upgrades": test_upgrades,
+    "raft": test_raft_core,
+}
 
 
 def near(groups: list[Group]) -> list[Group]:
@@ -182,12 +123,22 @@ def found(path: str) -> list[pathlib.Path]:
     return near_by
 
 
+def take_out_of_batches(paths: list[str]) -> None:
+    """From now until the next whole build, an edit of these sources compiles them alone."""
+    cache = re.search(r"^BELFRY_ALONE:\w+=(.*)$", (DEV / "CMakeCache.txt").read_text(), re.MULTILINE)
+    before = set(cache[1].split(";")) - {""} if cache else set()
+    files = [pathlib.Path(path).resolve() for path in paths]
+    edited = {str(file.relative_to(ROOT)) for file in files if file.suffix == ".cc" and file.is_relative_to(ROOT)}
+    if not edited <= before:
+        build.configure("dev", f"-DBELFRY_ALONE={';'.join(sorted(before | edited))}")
+
+
 def test_touched(run: Run, paths: list[str]) -> None:
     files = {file for path in paths for file in found(path)}
-    build = ROOT / "build/dev"
-    if not (build / ".ninja_deps").exists():
+    if not (DEV / "bin/core_test").exists():
+        build.configure("dev")
         run.build("dev")  # only then is it known what reads a file
-    groups = touched(build, files)
+    groups = touched(DEV, files)
     if not groups:
         sys.exit(f"dev: test: no test is known to touch {' '.join(paths)}; ./dev test runs all")
     chosen = near(groups)
@@ -197,39 +148,34 @@ def test_touched(run: Run, paths: list[str]) -> None:
         print(f"dev: not run, as they would take longer: {', '.join(further)}")
     programs = {group.name for group in chosen if "/" not in group.name}
     if len(programs) < len(chosen):
-        programs.update(SCRIPTED)
+        programs.add("belfry_scripted")
+    take_out_of_batches(paths)
     run.build("dev", *sorted(programs))
     # The build may have found new tests, and numbers change.
     names = {group.name for group in chosen}
-    numbers = [str(test.number) for group in touched(build, files) if group.name in names for test in group.tests]
-    run.test("dev", "-I", ",".join(["0", "0", "0", *numbers]))
+    numbers = [str(test.number) for test in all_tests(DEV) if test.group in names]
+    run.test(Suite("dev", DEV, ("-I", ",".join(["0", "0", "0", *numbers]))))
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="dev test", description="Builds and runs the tests.")
-    parser.add_argument("--long", action="store_true",
-                        help="also under AddressSanitizer and UBSan, with new random inputs, and the raft core's own")
-    parser.add_argument("paths", metavar="PATH", nargs="*",
-                        help="only the tests near to this file or folder, about a minute")
+    parser.add_argument("tiers", metavar="TIER", nargs="*", help=", ".join(TIERS))
+    parser.add_argument("--near", metavar="PATH", nargs="+", help="only the tests near to this file or folder")
+    parser.add_argument("--new-inputs", action="store_true", help="try properties with new random inputs")
     options = parser.parse_args()
-    if not options.long:
+    if not options.new_inputs:
         # Properties are tried with the same inputs each time, so that a change is not refused for what it did not do.
         os.environ.setdefault("RC_PARAMS", "seed=1")
     run = Run()
-    if options.paths:
-        test_touched(run, options.paths)
-        return run.close()
-    presets = ["dev", "tsan"] + (["asan"] if options.long else [])
-    run.build(presets[0])
-    if options.long:
-        run.test_raft_core()
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        for preset, following in itertools.zip_longest(presets, presets[1:]):
-            # Tests wait much of their time; a compiler that yields to them takes what they leave.
-            build = pool.submit(run.build, following, nice=19) if following else None
-            run.test(preset)
-            if build:
-                build.result()
+    try:
+        if options.near:
+            test_touched(run, options.near)
+        for tier in options.tiers:
+            TIERS[tier](run)
+            run.test_again()
+    except build.BuildFailed as failure:
+        print(failure, file=sys.stderr)
+        run.failed += 1
     return run.close()
 
 

@@ -3,6 +3,7 @@
 
 C++ is looked up in what ninja knows of the last build: the objects that read the file, and the programs made of them.
 Everything else touches the tests that name it."""
+import concurrent.futures
 import json
 import pathlib
 import re
@@ -20,7 +21,7 @@ SECONDS_UNKNOWN = {"unit": 0.05, "contract": 0.2, "sim": 1.0, "integration": 10.
 class Test:
     number: int  # ctest's
     name: str
-    words: list[str]  # its command
+    group: str  # the script that it runs, or the name of its program
     seconds: float
 
 
@@ -42,18 +43,28 @@ def output_of(build: pathlib.Path, *words: str) -> str:
 
 def known_seconds(build: pathlib.Path) -> dict[str, float]:
     """What ctest remembers of earlier runs: lines of name, runs, seconds."""
-    costs = build / "Testing/Temporary/CTestCostData.txt"
-    lines = costs.read_text().split("---")[0].splitlines() if costs.exists() else []
+    files = [directory / "Testing/Temporary/CTestCostData.txt" for directory in (build, build / "tests/scripts")]
+    lines = [line for file in files if file.exists() for line in file.read_text().split("---")[0].splitlines()]
     return {name: float(seconds) for name, _, seconds in (line.rsplit(" ", 2) for line in lines)}
 
 
+def group_of(build: pathlib.Path, command: list[str]) -> str:
+    script = next((word for word in command if word.endswith(SCRIPTS)), None)
+    if script is not None:
+        return str((ROOT / script).resolve().relative_to(ROOT))
+    return next((pathlib.Path(word).name for word in command if word.startswith(str(build / "bin"))), "")
+
+
 def all_tests(build: pathlib.Path) -> list[Test]:
+    """Those of a plain ./dev test."""
     seconds = known_seconds(build)
     found = []
     for number, test in enumerate(json.loads(output_of(build, "ctest", "--show-only=json-v1"))["tests"], 1):
         labels = [label for each in test.get("properties", []) if each["name"] == "LABELS" for label in each["value"]]
         guess = max((SECONDS_UNKNOWN.get(label, 0.0) for label in labels), default=0.05)
-        found.append(Test(number, test["name"], test.get("command", []), seconds.get(test["name"], guess)))
+        group = group_of(build, test.get("command", []))
+        if group and "lint" not in labels and "long" not in labels:
+            found.append(Test(number, test["name"], group, seconds.get(test["name"], guess)))
     return found
 
 
@@ -61,9 +72,10 @@ def readers(build: pathlib.Path, files: set[pathlib.Path]) -> set[str]:
     """The objects whose last compile read one of the files."""
     found = set()
     current = ""
+    names = tuple(file.name for file in files)
     for line in output_of(build, "ninja", "-t", "deps").splitlines():
         if line.startswith("    "):
-            if (build / line.strip()).resolve() in files:
+            if line.endswith(names) and (build / line.strip()).resolve() in files:
                 found.add(current)
         elif line:
             current = line.split(": #deps")[0]
@@ -88,22 +100,15 @@ def touched(build: pathlib.Path, files: set[pathlib.Path]) -> list[Group]:
     scripts = {str(file.relative_to(ROOT)) for file in named if file.suffix in SCRIPTS}
 
     mirrors = tuple(f"tests/unit/{file.parent.relative_to(ROOT)}/CMakeFiles/" for file in files)
-    groups: dict[str, Group] = {}
-    others: set[str] = set()
+    tests: dict[str, list[Test]] = {}
     for test in all_tests(build):
-        program = next((word for word in test.words if word.startswith(str(build / "bin"))), None)
-        script = next((word for word in test.words if word.endswith(SCRIPTS)), None)
-        if script is None and program is not None:
-            name = str(pathlib.Path(program).relative_to(build))
-            if name not in groups and name not in others:
-                parts = set(output_of(build, "ninja", "-t", "inputs", name).splitlines())
-                if not objects & parts:
-                    others.add(name)
-                    continue
+        tests.setdefault(test.group, []).append(test)
+    groups = [Group(name, (False, 0), tests[name]) for name in sorted(scripts & tests.keys())]
+    programs = [name for name in tests if not name.endswith(SCRIPTS)] if objects else []
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        inputs = pool.map(lambda name: set(output_of(build, "ninja", "-t", "inputs", f"bin/{name}").split()), programs)
+        for name, parts in zip(programs, inputs):
+            if objects & parts:
                 elsewhere = not any(part.startswith(mirrors) for part in parts)
-                groups[name] = Group(pathlib.Path(name).name, (elsewhere, len(parts)))
-            if name in groups:
-                groups[name].tests.append(test)
-        elif script is not None and str((ROOT / script).resolve().relative_to(ROOT)) in scripts:
-            groups[script] = Group(script, (False, 0), [test])
-    return sorted(groups.values(), key=lambda group: group.distance)
+                groups.append(Group(name, (elsewhere, len(parts)), tests[name]))
+    return sorted(groups, key=lambda group: group.distance)

@@ -8,25 +8,16 @@
 #pragma once
 
 #include <cstdlib>
-#ifdef BELFRY_MUTANTS
-#include <functional>
-#endif
 #include <string_view>
 
 #include "broker/observability/logging.h"
+#include "broker/store/simulation_hooks.h"
 
 namespace belfry::store {
 
-#ifdef BELFRY_MUTANTS
-// For simulations, whose processes are objects: throws if one of them may end here.
-inline std::function<void()> end_process;
-#endif
-
 [[noreturn]] inline void FailStop(observability::Log& log, std::string_view what,
                                   std::string_view file, std::string_view error) {
-#ifdef BELFRY_MUTANTS
   if (end_process) end_process();
-#endif
   log.Error(
       "the store failed, and the process exits immediately so that it cannot report a wrong "
       "publish result; free space on the disk or repair it, and the store recovers at the next "

@@ -21,6 +21,7 @@
 
 #include "broker/core/replay/replay_topic.h"
 #include "broker/core/replay/topic_settings.h"
+#include "broker/store/simulation_hooks.h"
 #include "common/mutex.h"
 #include "common/ref_counted.h"
 #include "common/topic/topic.h"
@@ -88,10 +89,9 @@ class TopicTable {
     ReaderLock lock(mutex_);
     all.reserve(topics_.size());
     for (const auto& [id, entry] : topics_) all.push_back(entry);
-#ifdef BELFRY_MUTANTS
-    // The order of a hash table differs from run to run, and a simulation has to repeat.
-    std::ranges::sort(all, {}, [](const Entry& entry) { return entry.topic->handle->id(); });
-#endif
+    if (list_topics_in_order) {
+      std::ranges::sort(all, {}, [](const Entry& entry) { return entry.topic->handle->id(); });
+    }
     return all;
   }
   size_t size() const {

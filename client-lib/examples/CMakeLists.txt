@@ -4,4 +4,7 @@ foreach(example hello chat_room many_topics live_dashboard graceful_shutdown awa
   belfry_executable(${example} SOURCES ${example}.cc DEPS belfry::client)
   # A tutorial's names are not for everybody's path.
   set_target_properties(${example} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin/examples")
+  if(BELFRY_TESTS)
+    add_dependencies(belfry_scripted ${example})
+  endif()
 endforeach()

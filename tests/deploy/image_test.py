@@ -20,7 +20,7 @@ import own_namespaces
 from own_namespaces import run
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-PACKAGES = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/dev/packages").resolve()
+PACKAGES = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/release/packages").resolve()
 sys.path.insert(0, str(ROOT / "tests/integration"))
 import processes  # noqa: E402
 

@@ -34,12 +34,3 @@ belfry_test(cluster_fault_test
 belfry_executable(member_server SOURCES member_server.cc DEPS belfry::client)
 belfry_executable(group_worker SOURCES group_worker.cc DEPS belfry::client)
 add_dependencies(cluster_fault_test belfryd belfry_cli group_worker member_server)
-
-# The store once more, with bugs that can be planted (tests/sim has the core and the log in memory).
-get_target_property(store_sources belfry_store BELFRY_SOURCES)
-belfry_library(belfry_store_mutants SOURCES ${store_sources}
-  DEPS belfry_store_files belfry_store_memory_mutants belfry_observability RocksDB::rocksdb-shared PkgConfig::XXHASH
-       fmt::fmt)
-belfry_test(store_mutants_test SOURCES store_mutants_test.cc loop_disk.cc
-  DEPS belfry_store_mutants belfry_belfryd_process
-  LABELS fault)

@@ -3,7 +3,7 @@
 """What the Admin service of a real broker shows is exact when the broker is quiet: sessions and their queues,
 topics and their subscribers, settings. Several connections, so that several reactors have a part in it.
 
-  BELFRY_BIN=build/dev/bin tests/integration/admin_service_test.py
+  BELFRY_BIN=build/release/bin tests/integration/admin_service_test.py
 """
 import os
 import queue

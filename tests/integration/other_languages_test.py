@@ -133,7 +133,7 @@ class Generators(unittest.TestCase):
         (app / "main.go").write_text(program)
         (app / "codec.go").write_text(GO_CODEC)
         environment = {**os.environ, "GO111MODULE": "off", "GOPATH": f"/usr/share/gocode:{self.stage.folder}",
-                       "GOFLAGS": "-trimpath", "GOCACHE": str(BIN.parent / "go-cache")}
+                       "GOCACHE": str(BIN.parent / "go-cache")}
 
         def build(name, what):
             subprocess.run(["go", "build", "-o", self.stage.folder / name, what], check=True, env=environment)

@@ -11,20 +11,22 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BIN = pathlib.Path(os.environ.get("BELFRY_BIN") or ROOT / "build/dev/bin").resolve()
+BIN = pathlib.Path(os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin").resolve()
 PATIENCE = 60  # seconds; nothing takes this long unless it is broken
 
 
 def eventually(what, look, patience=PATIENCE):
     """Until look() returns something true, which is returned."""
-    deadline = time.monotonic() + patience
+    begun = time.monotonic()
     while True:
         found = look()
         if found:
             return found
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - begun
+        if waited > patience:
             raise AssertionError(f"not within {patience} s: {what}")
-        time.sleep(0.01)
+        # A look often starts a program, so a long wait looks less often and leaves the CPU to others.
+        time.sleep(min(0.01 + waited / 10, 0.15))
 
 
 class Stage:

@@ -3,7 +3,7 @@
 """The broker seen by gRPC for Python (Debian's python3-grpcio): the plain calls, a session, and how errors are
 told. Starts a broker of its own from $BELFRY_BIN and ends it.
 
-  BELFRY_BIN=build/dev/bin tests/integration/python_grpc_smoke.py
+  BELFRY_BIN=build/release/bin tests/integration/python_grpc_smoke.py
 """
 import json
 import os
@@ -18,7 +18,7 @@ import unittest
 import grpc
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BIN = pathlib.Path(os.environ.get("BELFRY_BIN") or ROOT / "build/dev/bin")
+BIN = pathlib.Path(os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin")
 PATIENCE = 60  # seconds; nothing takes this long unless it is broken
 
 FOLDER = tempfile.TemporaryDirectory(prefix="belfry-python-")

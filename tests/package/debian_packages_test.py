@@ -3,7 +3,7 @@
 """The Debian packages, in a root folder of their own: installed over an older version, run as the unit runs them, and
 removed. Maintainer scripts run as in an image: nothing of this machine is started, stopped or changed.
 
-usage: debian_packages_test.py BUILD     BUILD: a build folder, as build/dev; the packages are in its folder `packages`
+usage: debian_packages_test.py BUILD     BUILD: a build folder, as build/release; the packages are in its folder `packages`
 """
 import os
 import pathlib
@@ -13,7 +13,7 @@ import sys
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/dev").resolve()
+BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/release").resolve()
 sys.path.insert(0, str(ROOT / "tests/integration"))
 import processes  # noqa: E402
 

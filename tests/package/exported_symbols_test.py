@@ -3,7 +3,7 @@
 """What leaves the client's shared library: the interface, and what the language needs of it. No internals,
 and nothing of the libraries within, which an application may hold in other versions.
 
-usage: exported_symbols_test.py BUILD     BUILD: a build folder, as build/dev
+usage: exported_symbols_test.py BUILD     BUILD: a build folder, as build/release
 """
 import pathlib
 import re
@@ -12,7 +12,7 @@ import sys
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/dev").resolve()
+BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/release").resolve()
 LIBRARY = BUILD / "client-lib/libbelfry_client.so"
 HEADERS = ROOT / "client-lib/include/belfry"
 

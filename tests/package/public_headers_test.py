@@ -3,7 +3,7 @@
 """The public headers by themselves: each compiles alone and without a warning, and all together with clang, too;
 so does the program of the quick start; and Doxygen makes its pages of them without a complaint.
 
-usage: public_headers_test.py BUILD     BUILD: a build folder, as build/dev
+usage: public_headers_test.py BUILD     BUILD: a build folder, as build/release
 """
 import concurrent.futures
 import pathlib
@@ -14,7 +14,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/dev").resolve()
+BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/release").resolve()
 FOLDERS = [ROOT / "client-lib/include", BUILD / "client-lib/include"]
 HEADERS = sorted(path.relative_to(folder) for folder in FOLDERS for path in folder.rglob("*.h"))
 sys.path.insert(0, str(ROOT / "tests/integration"))

@@ -40,6 +40,7 @@ TEST(Copies, KeepWhatWasAcknowledged) {
   EXPECT_GT(all.recovered, 0u);
 }
 
+#ifdef BELFRY_MUTANTS
 struct Planted {
   std::string name;
   core::Mutant mutant;
@@ -83,6 +84,7 @@ INSTANTIATE_TEST_SUITE_P(
                     BELFRY_PLANTED(RecoveredWithAnyCopy, 140, 20),
                     BELFRY_PLANTED(RecoveredTwice, 2595, 5)),
     [](const auto& info) { return info.param.name; });
+#endif
 
 }  // namespace
 }  // namespace belfry::sim

@@ -342,6 +342,7 @@ TEST(GroupSimulation, KeepsItsPromises) {
   }
 }
 
+#ifdef BELFRY_MUTANTS
 TEST(GroupSimulation, FindsEachPlantedBug) {
   const std::pair<Mutant, const char*> bugs[] = {
       {Mutant::kUndoneNotStored, "G"},       {Mutant::kDoneReadAgain, "G2"},
@@ -358,6 +359,7 @@ TEST(GroupSimulation, FindsEachPlantedBug) {
   }
   core::planted_mutant = Mutant::kNone;
 }
+#endif
 
 }  // namespace
 }  // namespace belfry::sim

@@ -238,6 +238,7 @@ TEST(Holders, KeepTheirValuesExactlyAsLongAsTheyLive) {
   EXPECT_GT(removed, 3u * BELFRY_SIM_SEEDS);
 }
 
+#ifdef BELFRY_MUTANTS
 class HoldersWithAMutant : public testing::TestWithParam<core::Mutant> {
  protected:
   ~HoldersWithAMutant() override { core::planted_mutant = core::Mutant::kNone; }
@@ -262,6 +263,7 @@ INSTANTIATE_TEST_SUITE_P(Each, HoldersWithAMutant,
                                          core::Mutant::kReleasedWithoutCondition,
                                          core::Mutant::kLeaseShared),
                          [](const auto& info) { return std::to_string(info.index); });
+#endif
 
 }  // namespace
 }  // namespace belfry::sim

@@ -2,7 +2,7 @@
 //
 // Bugs that can be planted on purpose, to prove that the simulation's invariants find them
 // (tests/sim/mutants_test.cc). In the product there are none: the question is a constant false and
-// costs nothing. The core is compiled a second time with BELFRY_MUTANTS for that one test.
+// costs nothing. The preset "mutants" defines BELFRY_MUTANTS; ./dev test --long builds it.
 //
 // Threads: planted before a simulation starts; Confined to the test.
 #pragma once

@@ -8,7 +8,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
-export const bin = process.env.BELFRY_BIN || join(root, "build/dev/bin");
+export const bin = process.env.BELFRY_BIN || join(root, "build/release/bin");
 
 // Generous: two cores may be shared with other tests. Nothing waits this long unless it is broken.
 export const PATIENCE_MS = 60_000;

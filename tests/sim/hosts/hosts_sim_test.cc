@@ -31,6 +31,7 @@ TEST(Hosts, KeepWhatWasAcknowledged) {
   EXPECT_GT(all.lost_disks, 0u);
 }
 
+#ifdef BELFRY_MUTANTS
 struct HostBug {
   std::string name;
   core::Mutant mutant;
@@ -65,6 +66,7 @@ INSTANTIATE_TEST_SUITE_P(Each, HostsWithAMutant,
                                          BELFRY_BUG(AckBeforeMajority, 2),
                                          BELFRY_BUG(SettledWithoutSource, 15)),
                          [](const auto& info) { return info.param.name; });
+#endif
 
 }  // namespace
 }  // namespace belfry::sim

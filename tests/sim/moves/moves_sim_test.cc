@@ -29,6 +29,7 @@ TEST(Moves, KeepEachLogWhole) {
   EXPECT_GT(all.faults, 5u * BELFRY_SIM_SEEDS);
 }
 
+#ifdef BELFRY_MUTANTS
 struct MoveBug {
   std::string name;
   core::Mutant mutant;
@@ -62,6 +63,7 @@ INSTANTIATE_TEST_SUITE_P(
                     BELFRY_BUG(LogMadeInGroupTooEarly), BELFRY_BUG(LogMadeAtHomeTooEarly),
                     BELFRY_BUG(MovedWithoutProducers), BELFRY_BUG(MovedWithoutValues)),
     [](const auto& info) { return info.param.name; });
+#endif
 
 }  // namespace
 }  // namespace belfry::sim

@@ -29,6 +29,7 @@ TEST(Settings, ReachAllNodesAndBlockNoChange) {
   EXPECT_GT(all.faults, 5u * BELFRY_SIM_SEEDS);
 }
 
+#ifdef BELFRY_MUTANTS
 class SettingsWithAFlaw : public testing::TestWithParam<SettingsFlaw> {};
 
 TEST_P(SettingsWithAFlaw, AreFound) {
@@ -47,6 +48,7 @@ INSTANTIATE_TEST_SUITE_P(Each, SettingsWithAFlaw,
                                          SettingsFlaw::kForgetsVersions,
                                          SettingsFlaw::kNoCoordinator, SettingsFlaw::kOtherFounders,
                                          SettingsFlaw::kClocksDiffer));
+#endif
 
 }  // namespace
 }  // namespace belfry::sim

@@ -1,22 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-# The source itself, not the library of broker/daemon: that one brings the whole broker along.
-belfry_test(systemd_notify_test
-  SOURCES systemd_notify_test.cc ${PROJECT_SOURCE_DIR}/broker/daemon/systemd_notify.cc
-  DEPS belfry_common PkgConfig::SYSTEMD
+belfry_test(daemon_parts_test
+  SOURCES connection_limit_watch_test.cc control_group_test.cc systemd_notify_test.cc
+  DEPS belfry_daemon
   LABELS unit)
 
-# So, too: without RocksDB, over a log in memory that stands for the one on disk.
+# The sources themselves: ThreadSanitizer's build would need the whole broker for the library. A log in memory stands
+# for the one on disk.
 belfry_test(store_host_test
   THREADS store_host_test.cc ${PROJECT_SOURCE_DIR}/broker/daemon/store_host.cc
           ${PROJECT_SOURCE_DIR}/broker/daemon/store_metrics.cc
   DEPS belfry_config belfry_observability belfry_frontend_grpc belfry_store_catalog
-  LABELS unit)
-
-belfry_test(control_group_test
-  SOURCES control_group_test.cc ${PROJECT_SOURCE_DIR}/broker/daemon/control_group.cc
-  LABELS unit)
-
-belfry_test(connection_limit_watch_test
-  SOURCES connection_limit_watch_test.cc ${PROJECT_SOURCE_DIR}/broker/daemon/connection_limit_watch.cc
-  DEPS belfry_observability belfry_reactor
   LABELS unit)

@@ -4,7 +4,7 @@
 // and its copy. golden/format-N has a directory of each format; a new one is made by
 //
 //     BELFRY_GOLDEN=tests/unit/broker/replicas/disk/golden/format-N
-//     build/dev/bin/store_replicas_test --gtest_filter='ReplicaFormat.*'
+//     build/release/bin/store_replicas_test --gtest_filter='ReplicaFormat.*'
 //
 // Format 2 changed only the log. Its directory has no copy, so the messages must come from the log.
 #include <gmock/gmock.h>

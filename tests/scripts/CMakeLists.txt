@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: Apache-2.0
+# Every test that is a script, wherever its file is. They need only the target belfry_scripted, and ctest can run this
+# directory while the other tests are being compiled. ../README.md lists the tiers.
+add_dependencies(belfry_scripted belfryd belfry_cli)
+find_program(NODE node REQUIRED)
+
+# belfry_script_test(NAME [TIER t] COMMAND...): one test; BELFRY_BIN tells it where the binaries are. Without a TIER it
+# is a test of behaviour.
+function(belfry_script_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "TIER" "")
+  set(labels script integration ${ARG_TIER})
+  if(ARG_TIER AND NOT ARG_TIER STREQUAL "lint")
+    list(APPEND labels long)
+  endif()
+  add_test(NAME ${name} COMMAND ${ARG_UNPARSED_ARGUMENTS} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 600
+    ENVIRONMENT "BELFRY_BIN=${CMAKE_BINARY_DIR}/bin")
+endfunction()
+
+# belfry_python_tests([TIER t] NAME...): tests/integration/NAME_test.py
+function(belfry_python_tests)
+  cmake_parse_arguments(ARG "" "TIER" "" ${ARGN})
+  foreach(name IN LISTS ARG_UNPARSED_ARGUMENTS)
+    belfry_script_test(${name} TIER "${ARG_TIER}" /usr/bin/python3 tests/integration/${name}_test.py)
+  endforeach()
+endfunction()
+
+# belfry_node_tests(DIRECTORY PREFIX [TIER t] NAME...): DIRECTORY/NAME.test.mjs, as the test PREFIXNAME
+function(belfry_node_tests directory prefix)
+  cmake_parse_arguments(ARG "" "TIER" "" ${ARGN})
+  foreach(name IN LISTS ARG_UNPARSED_ARGUMENTS)
+    belfry_script_test(${prefix}${name} TIER "${ARG_TIER}" ${NODE} --test ${directory}/${name}.test.mjs)
+  endforeach()
+endfunction()
+
+# ---- Behaviour
+
+belfry_python_tests(
+  admin_service bad_days belfry_admin_command belfry_backup belfry_command belfry_pages belfry_replay_command
+  belfry_sub_losses belfry_top bench_docs check_config clocks cluster cluster_logs cluster_nodes copies_in_sight
+  dev_install error_codes examples founding groups log_reader manual mercure mercure_presence metrics_listener
+  moving_topics other_languages presence_command proxies recover redis_difference redis_door redis_faults redis_tools
+  redis_upstream reference_docs released_names replicated_topics restored_topics run_tour socketio_tour start_pages
+  state_page store_formats systemd_sandbox tls_page users users_page values values_in_cluster web_bodies
+  web_listener)
+# It moves hundreds of megabytes, which takes a busy machine minutes.
+set_tests_properties(belfry_sub_losses PROPERTIES TIMEOUT 900)
+set_tests_properties(cluster_nodes PROPERTIES TIMEOUT 900)
+# The slowest start first, so that others run beside them.
+set_tests_properties(cluster_nodes moving_topics replicated_topics PROPERTIES COST 500)
+belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_smoke.py)
+foreach(test metrics shows stopped_reader systemd_unit)
+  belfry_script_test(${test} tests/integration/${test}_test.sh)
+endforeach()
+belfry_script_test(tour tools/run_tour.py --once)
+if(BELFRY_HARDENED)
+  belfry_script_test(hardening tools/check_hardening.py
+    "${CMAKE_BINARY_DIR}/bin/belfryd" "${CMAKE_BINARY_DIR}/bin/belfry")
+endif()
+
+if(BELFRY_INSTALL)
+  # What an application's developer gets: ../package/README.md.
+  foreach(test installed_package exported_symbols public_headers debian_packages)
+    belfry_script_test(${test} /usr/bin/python3 tests/package/${test}_test.py "${CMAKE_BINARY_DIR}")
+  endforeach()
+  # Made once, for those that install them.
+  set(packages "${CMAKE_BINARY_DIR}/packages")
+  belfry_script_test(make_debian_packages sh -c [[rm -rf "$2" && cpack --config "$1" -B "$2"]] sh
+    "${CMAKE_BINARY_DIR}/CPackConfig.cmake" "${packages}")
+  # What is in deploy/: ../deploy/README.md.
+  belfry_script_test(deploy_image /usr/bin/python3 tests/deploy/image_test.py "${packages}")
+  belfry_script_test(deploy_clusters /usr/bin/python3 tests/deploy/clusters_test.py)
+  belfry_script_test(deploy_monitoring /usr/bin/python3 tests/deploy/monitoring_test.py)
+  set_tests_properties(make_debian_packages PROPERTIES FIXTURES_SETUP debian_packages)
+  set_tests_properties(debian_packages deploy_image PROPERTIES FIXTURES_REQUIRED debian_packages)
+endif()
+
+belfry_node_tests(tests/integration/node js_
+  answers config_workers grpc_js_smoke mercure_page redis_clients redis_sentinel socketio status_page transcripts
+  two_nodes_chat web_events web_http2 web_page)
+belfry_script_test(build_react_router npm --prefix examples/react-router run build)
+set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
+set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
+
+# The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
+belfry_node_tests(clients/node/test node_client_
+  close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
+  careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
+  presence leases held-faults requests refused-holds groups)
+belfry_node_tests(clients/socketio/test socketio_adapter_ rooms questions recovery traffic presence)
+
+# ---- ./dev check
+
+belfry_script_test(lint TIER lint /usr/bin/python3 tools/lint.py "${CMAKE_BINARY_DIR}")
+# Half an hour of processor time if the settings of the linters change.
+set_tests_properties(lint PROPERTIES COST 1000 TIMEOUT 3600)
+belfry_script_test(lint_tool TIER lint /usr/bin/python3 tests/integration/lint_test.py)
+belfry_script_test(layers TIER lint /usr/bin/python3 tools/check_layers.py)
+belfry_script_test(layers_checker TIER lint /usr/bin/python3 tools/check_layers_test.py)
+belfry_script_test(house_rules TIER lint /usr/bin/python3 tools/tidy.py --strict)
+belfry_script_test(lint_javascript TIER lint ${NODE} clients/node/node_modules/eslint/bin/eslint.js
+  --config clients/node/eslint.config.js --max-warnings 0 bench/node bench/socketio examples tests/integration/node)
+belfry_script_test(lint_node_client TIER lint npm --prefix clients/node run lint)
+belfry_script_test(lint_socketio_adapter TIER lint npm --prefix clients/socketio run lint)
+
+# ---- ./dev test --long
+
+belfry_python_tests(TIER benchmarks
+  bench bench_cluster bench_groups bench_node bench_presence bench_replay bench_socketio bench_state bench_web)
+belfry_python_tests(TIER applications redis_applications redis_workers)
+belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
+belfry_python_tests(TIER upgrades rolling_upgrade)
+belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
+set_tests_properties(from_source PROPERTIES TIMEOUT 1200)

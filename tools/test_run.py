@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One run of ./dev test: it calls ctest, runs a few failed tests again, counts the results, and reports what took
+long and what is unsteady."""
+import os
+import pathlib
+import re
+import sys
+import tempfile
+import time
+import xml.etree.ElementTree
+from collections import Counter
+from typing import NamedTuple
+
+import build
+
+# More than there are processors, so that tests that compute run beside tests that wait.
+AT_ONCE = 2 * (os.cpu_count() or 1)
+SLOWEST = 10
+# On a busy machine a broker, its clients and a browser can miss any deadline: so few failures are tried again, alone.
+AGAIN_MAX = 5
+# A sanitizer's finding is never a matter of luck.
+FINDING = re.compile(r"WARNING: ThreadSanitizer|ERROR: .*Sanitizer|: runtime error: ")
+UNSTEADY = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "belfry/unsteady-tests"
+
+
+class Result(NamedTuple):
+    name: str
+    outcome: str  # passed, skipped, failed
+    seconds: float
+
+
+class Suite(NamedTuple):
+    """The tests that one call of ctest runs."""
+    name: str
+    directory: pathlib.Path
+    selection: tuple[str, ...] = ()  # options of ctest
+
+    def run(self, *options: str, again: bool = False) -> tuple[list[Result], str]:
+        """Their results, and the output of those that failed."""
+        log = build.ROOT / f"build/{self.name}.{'test-alone' if again else 'test'}.log"
+        report = log.with_suffix(".xml")
+        report.unlink(missing_ok=True)
+        # Whatever tests and the brokers that they kill leave behind goes with this folder.
+        with tempfile.TemporaryDirectory(prefix="belfry-tests-", ignore_cleanup_errors=True) as temporary:
+            os.chmod(temporary, 0o1777)  # some tests become another user
+            words = ["ctest", "--test-dir", str(self.directory), "--output-on-failure", "--no-tests=error",
+                     "--output-junit", str(report), *options]
+            build.run_logged(f"testing {self.name}", words, log, {**os.environ, "TMPDIR": temporary})
+        cases = xml.etree.ElementTree.parse(report).getroot().iter("testcase") if report.exists() else []
+        return ([Result(case.attrib["name"], outcome(case), float(case.attrib["time"])) for case in cases],
+                without_passed(log.read_text(errors="replace")))
+
+
+class Run:
+    """What all steps of a run came to."""
+
+    def __init__(self) -> None:
+        self.passed = 0
+        self.failed = 0
+        self.steps: list[tuple[float, str]] = []
+        self.unsteady: list[str] = []
+        # Failed tests that get a second try, with their suite.
+        self.doubtful: list[tuple[Suite, list[str]]] = []
+
+    def build(self, preset: str, *targets: str, nice: int = 0) -> None:
+        what = " ".join((preset, *targets))
+        print(f"dev: building {what}", flush=True)
+        begun = time.monotonic()
+        build.build(preset, *targets, nice=nice)
+        self.steps.append((time.monotonic() - begun, f"build {what}"))
+
+    def test(self, suite: Suite, second_try: bool = True) -> None:
+        """`second_try` is made by `test_again`."""
+        print(f"dev: testing {suite.name}", flush=True)
+        results, output = suite.run(f"-j{AT_ONCE}", *suite.selection)
+        self.steps += [(result.seconds, f"{suite.name}: {result.name}") for result in results]
+        passed, skipped, bad = (names_of(results, each) for each in ("passed", "skipped", "failed"))
+        self.passed += len(passed)
+        if skipped:
+            print(f"dev: skipped by themselves: {' '.join(skipped)}")
+        if bad or not results:
+            print(output, file=sys.stderr)
+        if second_try and 0 < len(bad) <= AGAIN_MAX and not FINDING.search(output):
+            self.doubtful.append((suite, bad))
+        else:
+            self.failed += len(bad) if results else 1
+
+    def test_again(self) -> None:
+        """Runs the few tests that failed once more, one at a time."""
+        while self.doubtful:
+            suite, bad = self.doubtful.pop(0)
+            print(f"dev: once more, alone: {' '.join(bad)}", file=sys.stderr)
+            results, output = suite.run("--rerun-failed", again=True)
+            lucky = [name for name in bad if name in names_of(results, "passed")]
+            if len(lucky) < len(bad):
+                print(output, file=sys.stderr)
+            self.unsteady += [f"{suite.name}: {name}" for name in lucky]
+            self.passed += len(lucky)
+            self.failed += len(bad) - len(lucky)
+
+    def close(self) -> int:
+        self.test_again()
+        print("dev: the slowest steps:")
+        for seconds, name in sorted(self.steps, reverse=True)[:SLOWEST]:
+            print(f"{seconds:7.1f} s  {name}")
+        if self.unsteady:
+            counts = count_unsteady(self.unsteady)
+            for name in self.unsteady:
+                print(f"dev: {name} passed only when it ran again alone; {counts[name]} times so far, see {UNSTEADY}")
+        print(f"{self.passed} passed, {self.failed} failed")
+        return 0 if self.failed == 0 else 1
+
+
+def names_of(results: list[Result], wanted: str) -> list[str]:
+    return [result.name for result in results if result.outcome == wanted]
+
+
+def outcome(case: xml.etree.ElementTree.Element) -> str:
+    if case.attrib["status"] == "run":
+        return "passed"
+    why = case.find("skipped")
+    # A program that was not built is "skipped", too.
+    return "skipped" if why is not None and why.get("message", "").startswith("SKIP_") else "failed"
+
+
+def without_passed(log: str) -> str:
+    return "\n".join(line for line in log.splitlines() if not re.match(r" *\d+/\d+ Test .* Passed|^ *Start ", line))
+
+
+def count_unsteady(names: list[str]) -> Counter[str]:
+    """Counts them in a file that outlives this clone: a line for each test, the worst first."""
+    counts: Counter[str] = Counter()
+    if UNSTEADY.exists():
+        for line in UNSTEADY.read_text().splitlines():
+            count, name = line.split(maxsplit=1)
+            counts[name] = int(count)
+    counts.update(names)
+    UNSTEADY.parent.mkdir(parents=True, exist_ok=True)
+    UNSTEADY.write_text("".join(f"{count:4} {name}\n" for name, count in counts.most_common()))
+    return counts
