@@ -77,6 +77,7 @@ LIBRARIES = {
     "prometheus-cpp": (r"prometheus/", ["broker/observability"]),
     "nlohmann-json": (r"nlohmann/", ["broker/auth", "broker/frontend/web"]),
     "http-parser": (r"http_parser\.h$", ["broker/frontend/web"]),
+    "zlib": (r"zlib\.h$", ["broker/frontend/web"]),
     "toml++": (r"toml\+\+/|toml\.hpp$", ["broker/config"]),
     "cpp-httplib": (r"httplib\.h$", ["broker/frontend/http"]),
     "spdlog": (r"spdlog/", ["broker/observability"]),

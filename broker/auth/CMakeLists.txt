@@ -6,6 +6,7 @@ belfry_library(belfry_auth
           http_answer.cc
           http_get.cc
           json_object.cc
+          json_text.cc
           jwks.cc
           jwt.cc
           key_renewal.cc

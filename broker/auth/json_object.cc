@@ -3,9 +3,12 @@
 
 #include <utility>
 
+#include "broker/auth/json_text.h"
+
 namespace belfry::auth {
 
 std::optional<nlohmann::json> ParseJsonObject(std::string_view text) {
+  if (!JsonText::Parse(text).ok()) return std::nullopt;
   nlohmann::json value = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (!value.is_object()) return std::nullopt;
   return value;

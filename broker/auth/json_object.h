@@ -13,7 +13,7 @@
 
 namespace belfry::auth {
 
-// None: the text is not a JSON object.
+// None: the text is not a JSON object, or is nested deeper than kJsonDepthMax.
 std::optional<nlohmann::json> ParseJsonObject(std::string_view text);
 
 // Null if there is no such field.

@@ -74,11 +74,11 @@ void CollectElements(const std::string& name, const toml::array& list,
   }
 }
 
-// Recursion is bounded by toml++, which refuses deeply nested values.
+// Recursion is bounded by toml++, which refuses deeply nested values, and by LineOfDeepKey.
 void Collect(const toml::table& table, const std::string& prefix, std::optional<size_t> element,
              std::vector<TomlEntry>& out) {
   for (const auto& [name, node] : table) {
-    const std::string key = prefix + KeyPart(name.str());
+    const std::string key(CurrentSpelling(prefix + KeyPart(name.str())));
     if (FindTableList(key) != nullptr && node.is_array_of_tables()) {
       CollectElements(key, *node.as_array(), out);
       continue;
@@ -91,6 +91,37 @@ void Collect(const toml::table& table, const std::string& prefix, std::optional<
     out.push_back({key, static_cast<int>(name.source().begin.line), LiteralOf(node),
                    inner != nullptr, element});
   }
+}
+
+// The longest key that Belfry knows has three.
+constexpr size_t kKeyPartsMax = 16;
+
+// `text` begins with a quote; returns the length of that string, or of what is left.
+size_t StringLength(std::string_view text) {
+  const char quote = text.front();
+  const std::string_view end = text.substr(0, text.starts_with(std::string(3, quote)) ? 3 : 1);
+  size_t at = end.size();
+  while (at < text.size() && !text.substr(at).starts_with(end)) {
+    at += quote == '"' && text[at] == '\\' ? 2 : 1;
+  }
+  at += end.size();
+  // A multi-line string may end with one or two quotes of its own.
+  while (end.size() == 3 && at < text.size() && text[at] == quote) ++at;
+  return std::min(at, text.size());
+}
+
+// toml++ takes dotted keys of any length, and then walks its tables by recursion. Returns the first
+// line, from 1, that has a key of more than kKeyPartsMax parts.
+std::optional<size_t> LineOfDeepKey(std::string_view text) {
+  size_t parts = 1;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '"' || c == '\'') at += StringLength(text.substr(at)) - 1;
+    if (c == '#') at = std::min(text.find('\n', at), text.size()) - 1;
+    if (c == '=' || c == ',' || c == '\n') parts = 1;
+    if (c == '.' && ++parts > kKeyPartsMax) return 1 + std::ranges::count(text.substr(0, at), '\n');
+  }
+  return std::nullopt;
 }
 
 // `5 MB` or `disk` instead of "5 MB" and "disk" in that line, from 1.
@@ -109,6 +140,10 @@ bool LacksQuotes(std::string_view text, uint32_t line) {
 }  // namespace
 
 StatusOr<std::vector<TomlEntry>> ParseTomlEntries(std::string_view text, const std::string& file) {
+  if (const auto line = LineOfDeepKey(text)) {
+    return InvalidArgument(
+        fmt::format("{}:{}: a key has at most {} dotted parts", file, *line, kKeyPartsMax));
+  }
   // toml++ as Debian builds it reports by exception; it ends here.
   try {
     std::vector<TomlEntry> entries;

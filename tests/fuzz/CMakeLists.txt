@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # A target is a LLVMFuzzerTestOneInput whose GoogleTest expectations hold for every input. In the preset
 # fuzz libFuzzer looks for one that breaks them: ./dev fuzz NAME. In the others random_inputs_test.cc tries
-# some thousands: build/dev/bin/NAME_fuzz.
+# some thousands: build/release/bin/NAME_fuzz.
 if(BELFRY_FUZZ)
   add_custom_target(belfry_fuzzers)
 endif()
@@ -21,6 +21,8 @@ belfry_fuzz(message_reader DEPS belfry_rpc)
 belfry_fuzz(session_stream DEPS belfry_frontend_grpc)
 belfry_fuzz(redis_conversation DEPS belfry_frontend_redis)
 belfry_fuzz(web_connection DEPS belfry_frontend_web)
+belfry_fuzz(web_body DEPS belfry_frontend_web)
+belfry_fuzz(config_file DEPS belfry_config)
 belfry_fuzz(cluster_frames DEPS belfry_cluster)
 belfry_fuzz(resume_token DEPS belfry_frontend_grpc)
 belfry_fuzz(replay_start SOURCES replay_witness.cc DEPS belfry_frontend_grpc)

@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "broker/observability/logging.h"
-#include "tests/fuzz/byte_source.h"
+#include "tests/fuzz/stretched_text.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/redis_talk.h"
 
@@ -72,6 +72,16 @@ std::string Request(ByteSource& source) {
     request += typed ? word + " " : "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
   }
   return typed ? request + "\r\n" : request;
+}
+
+// Arrays inside arrays, a line without end, or one command with very many arguments.
+std::string StretchedRequest(ByteSource& source) {
+  using belfry::test::Repeated;
+  const size_t times = belfry::test::Repetitions(source);
+  if (source.Below(8) == 0) return Repeated(source.Flag() ? "*1\r\n" : "a ", times);
+  const std::string command(kWords[source.Below(std::size(kWords))]);
+  return "*" + std::to_string(times + 1) + "\r\n$" + std::to_string(command.size()) + "\r\n" +
+         command + "\r\n" + Repeated("$1\r\na\r\n", times);
 }
 
 constexpr std::string_view kReplies[] = {"+OK\r\n",
@@ -135,7 +145,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     while (!source.done()) {
       RedisTalk& client = clients[source.Below(2)];
       if (client.conversation.ending()) break;
-      std::string said = source.Below(16) == 0 ? source.Bytes(source.Below(40)) : Request(source);
+      const size_t kind = source.Below(16);
+      const std::string said = kind == 0   ? source.Bytes(source.Below(40))
+                               : kind == 1 ? StretchedRequest(source)
+                                           : Request(source);
       const size_t cut = source.Below(256) % (said.size() + 1);
       client.conversation.OnInput(std::string_view(said).substr(0, cut));
       if (source.Below(2) == 0) node.Settle();

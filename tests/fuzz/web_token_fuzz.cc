@@ -4,6 +4,7 @@
 // good, and an answer that is whole stays the same when more follows.
 #include <gtest/gtest.h>
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "broker/auth/jwks.h"
 #include "broker/auth/jwt.h"
 #include "broker/auth/web_address.h"
+#include "tests/fuzz/stretched_text.h"
 #include "tests/support/token_key.h"
 
 namespace belfry::auth {
@@ -26,6 +28,16 @@ void TryToken(const std::string& token) {
   const StatusOr<Jwt> jwt = Jwt::Parse(token);
   if (!jwt.ok()) return;
   EXPECT_FALSE(jwt->Verify(*keys, jwt->issuer(), {"belfry"}, 0).ok());
+}
+
+// With a deep or a wide value in a place that is read.
+void TryStretched(test::ByteSource source) {
+  constexpr std::array<std::string_view, 5> kClaims = {"aud", "belfry", "mercure",
+                                                       "authorization_details", "exp"};
+  const std::string json = test::StretchedJson(source);
+  const std::string claims = R"({"sub":"a",")" + std::string(source.Pick(kClaims)) + "\":" + json;
+  TryToken(test::Base64Url(R"({"alg":"EdDSA"})") + "." + test::Base64Url(claims + "}") + ".");
+  EXPECT_FALSE(Jwks::Parse(R"({"keys":[{"kid":)" + json + "}]}").ok());
 }
 
 void TryAnswer(std::string_view bytes, size_t cut) {
@@ -55,6 +67,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto keys = auth::Jwks::Parse(bytes);
   EXPECT_TRUE(!keys.ok() || !keys->keys().empty());
   auth::TryAnswer(bytes, cut);
+  auth::TryStretched(test::ByteSource({data, size}));
   if (const auto address = auth::WebAddress::Parse(bytes); address.ok()) {
     EXPECT_TRUE(address->target.starts_with('/') && !address->host.empty()) << bytes;
   }

@@ -144,7 +144,8 @@ class EventStream final : public Exchange,
     Open();
     if (stage_ != Stage::kOpen) return;
     if (members_) members_->Tick();
-    asker_.Stream(position_.is_long() ? fmt::format("id: {}\n\n", Id()) : ":\n\n");
+    // No blank line after the comment: fetch-event-source would report an empty message.
+    asker_.Stream(position_.is_long() ? fmt::format("id: {}\n\n", Id()) : ":\n");
   }
   void SendNotice(ErrorCode, uint32_t) override {}
   // Event streams have no such notice: the client reconnects, to this node or to another one.
@@ -210,7 +211,7 @@ class EventStream final : public Exchange,
   void Open() {
     if (stage_ != Stage::kAccepted) return;
     stage_ = Stage::kOpen;
-    Response response = {.type = "text/event-stream",
+    Response response = {.type = "text/event-stream; charset=utf-8",
                          .headers = {{"cache-control", "no-cache, no-transform"},
                                      // nginx would gather the events.
                                      {"x-accel-buffering", "no"}}};

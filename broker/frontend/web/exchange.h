@@ -15,6 +15,7 @@
 #include "broker/frontend/web/request.h"
 #include "broker/frontend/web/response.h"
 #include "broker/rights/login.h"
+#include "common/status.h"
 
 namespace belfry::frontend::web {
 
@@ -54,6 +55,13 @@ class Asker {
 inline std::nullptr_t Refuse(Asker& asker, int status, std::string_view why) {
   asker.Answer(Response::Refusal(status, why));
   return nullptr;
+}
+// A request that cannot be read: it is too large, in an unknown format, or wrong.
+inline std::nullptr_t Refuse(Asker& asker, const Status& why) {
+  const int status = why.code() == StatusCode::kOutOfRange      ? 413
+                     : why.code() == StatusCode::kUnimplemented ? 415
+                                                                : 400;
+  return Refuse(asker, status, MessageOf(why));
 }
 
 }  // namespace belfry::frontend::web

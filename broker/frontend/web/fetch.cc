@@ -103,7 +103,10 @@ class Fetching final : public Exchange, private core::History::Reader {
     out += '\n';
   }
   void Send(std::string_view lines) {
-    if (!std::exchange(begun_, true)) asker_.BeginStream({.type = "application/x-ndjson"});
+    if (!std::exchange(begun_, true)) {
+      asker_.BeginStream(
+          {.type = "application/x-ndjson", .headers = {{"cache-control", "no-store"}}});
+    }
     asker_.Stream(lines);
   }
 

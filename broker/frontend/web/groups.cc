@@ -123,9 +123,12 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
   if (valid.ok()) valid = ReadGroup(query, request);
   if (!valid.ok()) return valid;
   const std::string_view error = query.Find("error").value_or("");
+  constexpr std::string_view kWrongCount = "specify 1 to 1000 messages: receipt=A,B";
+  uint64_t count = 0;
   for (const std::string_view list : query.All("receipt")) {
     const absl::string_view receipts(list.data(), list.size());
     for (const absl::string_view text : absl::StrSplit(receipts, ',', absl::SkipEmpty())) {
+      if (++count > kPullLimitMax) return InvalidArgument(kWrongCount);
       const auto id = config::ParseInteger({text.data(), text.size()});
       if (!id) return InvalidArgument("invalid receipt; send the receipt field of each message");
       if (error.empty()) {
@@ -137,9 +140,7 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
       failure.set_reason(std::string(ShortenReason(error)));
     }
   }
-  const auto receipts = static_cast<uint64_t>(request.done_size() + request.failed_size());
-  if (receipts != 0 && receipts <= kPullLimitMax) return {};
-  return InvalidArgument("specify 1 to 1000 messages: receipt=A,B");
+  return count == 0 ? InvalidArgument(kWrongCount) : Status();
 }
 
 }  // namespace
@@ -152,7 +153,7 @@ std::unique_ptr<Exchange> Pull(Asker& asker, const Request& request, const Query
   const StatusOr<Query> parameters = ParametersOf(request, query);
   const Status valid =
       parameters.ok() ? ReadPull(*parameters, asker.broker(), pull, wait) : parameters.status();
-  if (!valid.ok()) return Refuse(asker, 400, MessageOf(valid));
+  if (!valid.ok()) return Refuse(asker, valid);
   return std::make_unique<GroupExchange>(asker, pull, wait);
 }
 
@@ -162,7 +163,7 @@ std::unique_ptr<Exchange> Acknowledge(Asker& asker, const Request& request, cons
   const StatusOr<Query> parameters = ParametersOf(request, query);
   const Status valid =
       parameters.ok() ? ReadAcknowledge(*parameters, results) : parameters.status();
-  if (!valid.ok()) return Refuse(asker, 400, MessageOf(valid));
+  if (!valid.ok()) return Refuse(asker, valid);
   return std::make_unique<GroupExchange>(asker, results, Duration(0));
 }
 

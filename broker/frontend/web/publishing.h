@@ -5,9 +5,11 @@
 // Threads: Confined to the client's reactor. Ownership: by its request.
 #pragma once
 
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "belfry/v1/broker.pb.h"
 #include "broker/core/batch_publisher.h"
@@ -17,8 +19,10 @@ namespace belfry::frontend::web {
 
 class Publishing : public Exchange {
  public:
-  // False: outcomes are still to come.
-  bool Take(std::span<const v1::Publish> messages);
+  // False: outcomes are still to come. `complete` adds what all messages share. That may be large,
+  // so it is added to one message at a time, and only if the user may publish to its topic.
+  bool Take(std::vector<v1::Publish> messages,
+            const std::function<void(v1::Publish&)>& complete = nullptr);
 
  protected:
   explicit Publishing(Asker& asker) : asker_(asker), batch_(asker.broker()) {}

@@ -37,6 +37,10 @@ StatusOr<Query> Query::Parse(std::string_view text) {
     const std::string_view pair = text.substr(0, text.find('&'));
     text.remove_prefix(std::min(text.size(), pair.size() + 1));
     if (pair.empty()) continue;
+    if (query.parameters_.size() == kParametersMax) {
+      return MakeStatus(StatusCode::kOutOfRange,
+                        fmt::format("a request has at most {} parameters", kParametersMax));
+    }
     const size_t equals = std::min(pair.find('='), pair.size());
     auto name = DecodeUrl(pair.substr(0, equals));
     if (!name.ok()) return name.status();

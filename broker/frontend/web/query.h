@@ -21,6 +21,10 @@ StatusOr<std::string> DecodeUrl(std::string_view text);
 
 class Query {
  public:
+  // More than fit into a URL with any name and value.
+  static constexpr size_t kParametersMax = 16'384;
+
+  // OUT_OF_RANGE: there are more than kParametersMax.
   static StatusOr<Query> Parse(std::string_view text);
 
   // The first of that name. None: there is none.

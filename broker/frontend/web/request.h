@@ -12,6 +12,8 @@
 
 namespace belfry::frontend::web {
 
+inline constexpr std::string_view kFormType = "application/x-www-form-urlencoded";
+
 struct Request {
   std::string method{};
   // As it was sent: path, and parameters behind a '?'.
@@ -28,6 +30,8 @@ struct Request {
   }
   // The first of that name; empty: there is none.
   std::string_view Header(std::string_view lower_case_name) const;
+  // Whether the content type is this one, in any case and with any parameters.
+  bool HasType(std::string_view type) const;
 };
 
 }  // namespace belfry::frontend::web

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/web/request_builder.h"
 
+#include <absl/strings/match.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,6 +15,11 @@ std::string_view Request::Header(std::string_view lower_case_name) const {
   const auto found = std::find_if(headers.begin(), headers.end(),
                                   [&](const auto& each) { return each.first == lower_case_name; });
   return found == headers.end() ? std::string_view() : std::string_view(found->second);
+}
+
+bool Request::HasType(std::string_view type) const {
+  const std::string_view sent = Header("content-type");
+  return absl::StartsWithIgnoreCase({sent.data(), sent.size()}, {type.data(), type.size()});
 }
 
 bool RequestBuilder::Refuse(int status, std::string why) {
@@ -53,13 +59,13 @@ bool RequestBuilder::AddValue(std::string_view part) {
 }
 
 bool RequestBuilder::AddHeader(std::string_view name, std::string_view value) {
-  const auto cookies = std::find_if(request_.headers.begin(), request_.headers.end(),
-                                    [](const auto& each) { return each.first == "cookie"; });
-  if (name != "cookie" || cookies == request_.headers.end()) {
+  if (name != "cookie") return AddName(name) && AddValue(value);
+  if (!cookies_at_) {
+    cookies_at_ = request_.headers.size();
     return AddName(name) && AddValue(value);
   }
   if (!CountHeader(value.size() + 2)) return false;
-  cookies->second.append("; ").append(value);
+  request_.headers[*cookies_at_].second.append("; ").append(value);
   return true;
 }
 
@@ -78,6 +84,7 @@ bool RequestBuilder::AddBody(std::string_view part) {
 Request RequestBuilder::Take() {
   headers_bytes_ = 0;
   in_name_ = false;
+  cookies_at_.reset();
   return std::exchange(request_, {});
 }
 

@@ -51,6 +51,7 @@ class RequestBuilder {
   Request request_;
   size_t headers_bytes_ = 0;
   bool in_name_ = false;
+  std::optional<size_t> cookies_at_;
   std::optional<Refusal> refusal_;
 };
 

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/frontend/admin/permission.h"
+#include "broker/frontend/web/body_encoding.h"
 #include "broker/frontend/web/fetch.h"
 #include "broker/frontend/web/groups.h"
 #include "broker/frontend/web/page.h"
@@ -31,12 +33,14 @@ void RequestHandler::Begin() {
                          page_.site)));
   }
   if (request_.method == "OPTIONS") {
-    return Answer({.status = 204,
-                   .type = "",
-                   .headers = {{"access-control-allow-methods", "GET, POST"},
-                               {"access-control-allow-headers",
-                                "authorization, cache-control, content-type, last-event-id"},
-                               {"access-control-max-age", "86400"}}});
+    return Answer(
+        {.status = 204,
+         .type = "",
+         .headers = {
+             {"access-control-allow-methods", "GET, POST"},
+             {"access-control-allow-headers",
+              "authorization, cache-control, content-encoding, content-type, last-event-id"},
+             {"access-control-max-age", "86400"}}});
   }
   // A browser loads scripts without a login.
   for (const PageFile& file : kPageFiles) {
@@ -100,9 +104,28 @@ void RequestHandler::OnLogin(const Result& result) {
   Route();
 }
 
+bool RequestHandler::DecodeBody() {
+  const StatusOr<bool> gzipped = IsGzipped(request_);
+  Status status = gzipped.status();
+  if (status.ok() && *gzipped) {
+    // A few kilobytes may become megabytes, and every POST needs this permission.
+    status = admin::Permission(login_).AskAny(Right::kPublish);
+    if (!status.ok()) {
+      Answer(Response::Of(ErrorCode::kPermissionDenied, MessageOf(status)));
+      return false;
+    }
+    StatusOr<std::string> plain = Gunzip(request_.body, client_.context.body_bytes_max);
+    status = plain.status();
+    if (status.ok()) request_.body = *std::move(plain);
+  }
+  if (!status.ok()) Refuse(*this, status);
+  return status.ok();
+}
+
 void RequestHandler::Route() {
   const auto query = Query::Parse(request_.parameters());
   if (!query.ok()) return Answer(Response::Refusal(400, MessageOf(query.status())));
+  if (request_.method == "POST" && !DecodeBody()) return;
   const std::string_view path = request_.path();
   if (mercure::IsHubPath(path)) {
     if (request_.method == "POST") responder_.JoinIntake();

@@ -52,6 +52,8 @@ class RequestHandler final : public std::enable_shared_from_this<RequestHandler>
   std::string Url() const;
   void LogIn();
   void OnLogin(const Result& result);
+  // False: the request has been refused.
+  bool DecodeBody();
   void Route();
   // So that the browser shows the answer to the page.
   void AddOrigin(Response& response) const;
@@ -67,7 +69,7 @@ class RequestHandler final : public std::enable_shared_from_this<RequestHandler>
   bool writable() const override { return responder_.writable(); }
 
   const Client client_;
-  const Request request_;
+  Request request_;
   const SenderPage page_;
   Responder& responder_;
   std::string user_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/web/request_reader.h"
 
+#include <absl/strings/match.h>
 #include <fmt/format.h>
 
 #include <climits>
@@ -49,7 +50,8 @@ RequestReader::RequestReader(size_t body_bytes_max) : builder_(body_bytes_max) {
 
 bool RequestReader::OnHeaders() {
   builder_.SetMethod(http_method_str(static_cast<http_method>(parser_.method)));
-  expects_ = builder_.request().Header("expect") == "100-continue";
+  const std::string_view expect = builder_.request().Header("expect");
+  expects_ = absl::EqualsIgnoreCase({expect.data(), expect.size()}, "100-continue");
   return parser_.content_length == ULLONG_MAX || builder_.Expect(parser_.content_length);
 }
 

@@ -59,17 +59,14 @@ class UpdatePublishing final : public Publishing {
 }  // namespace
 
 std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request) {
-  if (!request.Header("content-type").starts_with("application/x-www-form-urlencoded")) {
+  if (!request.HasType(kFormType)) {
     return Refuse(asker, 415, "send the update as application/x-www-form-urlencoded");
   }
   const auto form = Query::Parse(request.body);
-  if (!form.ok()) return Refuse(asker, 400, MessageOf(form.status()));
+  if (!form.ok()) return Refuse(asker, form.status());
   core::Broker& broker = asker.broker();
   auto update = Update::Read(*form, broker.limits().topic_bytes_max);
-  if (!update.ok()) {
-    return Refuse(asker, update.status().code() == StatusCode::kOutOfRange ? 413 : 400,
-                  MessageOf(update.status()));
-  }
+  if (!update.ok()) return Refuse(asker, update.status());
   // All or nothing.
   admin::Permission permission(asker.login());
   for (const std::string& topic : update->topics) {

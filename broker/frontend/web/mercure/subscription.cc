@@ -208,12 +208,12 @@ std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request,
       return each.filter == (*matcher)->filter && !each.pattern && !(*matcher)->pattern;
     });
     if (!known) matchers.push_back(**std::move(matcher));
+    if (matchers.size() > kMatchersMax) {
+      return Refuse(asker, 400, fmt::format("a stream has at most {} matchers", kMatchersMax));
+    }
   }
   if (matchers.empty())
     return Refuse(asker, 400, "specify a topic: ?match=..., or several with &match=...");
-  if (matchers.size() > kMatchersMax) {
-    return Refuse(asker, 400, fmt::format("a stream has at most {} matchers", kMatchersMax));
-  }
 
   std::string last_id(request.Header("last-event-id"));
   for (const char* const name : {"last_event_id", "lastEventID", "Last-Event-ID"}) {

@@ -57,13 +57,12 @@ StatusOr<Update> Update::Read(const Query& form, size_t topic_bytes_max) {
       continue;
     update.topics.emplace_back(topic);
     bytes += topic.size() + 1;
-  }
-  if (update.topics.empty()) return InvalidArgument("specify the topic: topic=... in the form");
-  if (update.topics.size() > kTopicsMax || bytes > kTopicBytesMax) {
+    if (update.topics.size() <= kTopicsMax && bytes <= kTopicBytesMax) continue;
     return MakeStatus(StatusCode::kOutOfRange,
                       fmt::format("an update has at most {} topics, with a total of {} bytes",
                                   kTopicsMax, kTopicBytesMax));
   }
+  if (update.topics.empty()) return InvalidArgument("specify the topic: topic=... in the form");
   const auto take = [&form](std::string_view name) {
     return std::string(form.Find(name).value_or(""));
   };

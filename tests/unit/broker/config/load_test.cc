@@ -364,5 +364,17 @@ TEST_F(LoadFile, RefusesAnEmptyAndAHugeFile) {
   EXPECT_EQ(ErrorOfFile(Write("largest.toml", largest)), "no error");
 }
 
+TEST(Load, RefusesAKeyOfVeryManyParts) {
+  std::string key;
+  for (int part = 0; part < 100'000; ++part) key += part % 2 == 0 ? "a." : "\"=\" . ";
+  for (const std::string& line :
+       {key + "a = 1", "[" + key + "a]", "[[" + key + "a]]", "a = {" + key + "a = 1}"}) {
+    const auto config = LoadText("# it's\nx = '''\n''''\n" + line, "belfry.toml", {});
+    EXPECT_EQ(MessageOf(config.status()), "belfry.toml:4: a key has at most 16 dotted parts");
+  }
+  const std::string dots(100, '.');
+  EXPECT_TRUE(LoadText("# " + dots + "\nnode.data_dir = \"\\\"" + dots + "\"", "f", {}).ok());
+}
+
 }  // namespace
 }  // namespace belfry::config

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The JSON body of POST /publish: one message, or a list of them. A payload is published as it is
+// written, and a string as its text. In every other field null means "not given".
+//
+// Threads: a pure function. Bounds: reading stops at the first limit that the body exceeds.
+#pragma once
+
+#include <cstddef>
+#include <string_view>
+#include <vector>
+
+#include "belfry/v1/broker.pb.h"
+#include "common/status.h"
+
+namespace belfry::frontend::web {
+
+struct Messages {
+  // As of a PublishRequest.
+  static constexpr size_t kCountMax = 10'000;
+
+  std::vector<v1::Publish> all{};
+  // The client has sent a list, and gets one.
+  bool is_list = false;
+};
+
+// A message's headers are read until they exceed `headers_bytes_max`; the core then refuses it.
+StatusOr<Messages> ReadJsonMessages(std::string_view body, size_t headers_bytes_max);
+
+}  // namespace belfry::frontend::web
