@@ -33,6 +33,9 @@ void FillUpAndFree(const std::string& disk, uint64_t seed, int rounds, Tally* ta
   Subscription live = client->Subscribe(Literal("live.a"), [&heard](const Message&) { ++heard; });
   ASSERT_TRUE(live.WaitUntilConfirmed(std::chrono::seconds(60)));
   const DiskFiller filler(disk + "/filler");
+  const auto is_full = [&] {
+    return broker.Readiness().find("the store on disk is full") != std::string::npos;
+  };
   for (int round = 1; round <= rounds; ++round) {
     history.FaultBegins();
     const uint64_t failed = history.failed();
@@ -46,11 +49,11 @@ void FillUpAndFree(const std::string& disk, uint64_t seed, int rounds, Tally* ta
     }
     EXPECT_TRUE(WaitFor([&] { return heard == 100u * static_cast<unsigned>(round); }));
     // A memtable that becomes a table gives room back for a moment.
-    EXPECT_TRUE(WaitFor(
-        [&] { return broker.Readiness().find("the store on disk is full") != std::string::npos; }));
+    EXPECT_TRUE(WaitFor(is_full));
     ASSERT_FALSE(broker.process().Ended()) << broker.process().log();
     filler.Remove();
-    // The first of them that is stored again says that it went on by itself.
+    // Acknowledgements alone do not show that it has seen the room: they may be from that moment.
+    EXPECT_TRUE(WaitFor([&] { return !is_full(); })) << broker.process().log();
     ASSERT_TRUE(traffic.WaitForAcknowledged(20)) << broker.process().log() << broker.Readiness();
     history.FaultEnds(refused);
   }

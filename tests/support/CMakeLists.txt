@@ -24,10 +24,14 @@ belfry_library(belfry_belfryd_process
   SOURCES belfryd_process.cc
   DEPS belfry_places GTest::gtest)
 
-# A network between meshes, driven by hand.
-belfry_library(belfry_fake_peer_network
-  SOURCES fake_peer_network.cc
-  DEPS belfry_cluster GTest::gtest)
+# A network between meshes, driven by hand. Optimised, as the simulations that use it are.
+block()
+  set(belfry_precompiled belfry_headers)
+  belfry_library(belfry_fake_peer_network
+    SOURCES fake_peer_network.cc
+    DEPS belfry_cluster GTest::gtest)
+  target_compile_options(belfry_fake_peer_network PRIVATE -O2)
+endblock()
 belfry_library(belfry_raw_listener SOURCES raw_listener.cc DEPS GTest::gtest)
 
 belfry_library(belfry_tcp_proxy SOURCES tcp_proxy.cc DEPS GTest::gtest)
