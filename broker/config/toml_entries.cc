@@ -84,7 +84,9 @@ void Collect(const toml::table& table, const std::string& prefix, std::optional<
       continue;
     }
     const toml::table* inner = node.as_table();
-    if (inner != nullptr && !inner->empty()) {
+    // No table has a longer name, and each of its keys would repeat it.
+    constexpr size_t kTableNameBytesMax = 200;
+    if (inner != nullptr && !inner->empty() && key.size() <= kTableNameBytesMax) {
       Collect(*inner, key + ".", element, out);
       continue;
     }

@@ -73,6 +73,10 @@ class WebBodies(WebCase):
         for count, text in ((101, "at most 100 topics"), (40_000, "at most 16384 parameters")):
             form = "&".join(f"topic=t{number}" for number in range(count))
             self.assert_refused(self.post(form, HUB, Content_Type=FORM), 413, text)
+        topics = "&".join(f"topic=t{number}" for number in range(100))
+        for field, status, text in (("data", 413, "PAYLOAD_TOO_LARGE"), ("id", 400, "BAD_HEADER")):
+            self.assert_refused(self.post(f"{topics}&{field}={'x' * (7 << 20)}", HUB, Content_Type=FORM), status, text)
+        self.assert_refused(self.post('[{"topic": "log.a"}]', "/publish?key=" + "k" * 40_000), 400, "BAD_HEADER: ")
         receipts = "group=g&error=" + "x" * 1000 + "&receipt=" + "1," * 1_000_000
         self.assert_refused(self.post(receipts, "/ack"), 400, "1 to 1000 messages")
         self.assertIsNone(self.last())

@@ -56,6 +56,10 @@ inline std::nullptr_t Refuse(Asker& asker, int status, std::string_view why) {
   asker.Answer(Response::Refusal(status, why));
   return nullptr;
 }
+inline std::nullptr_t Refuse(Asker& asker, ErrorCode error) {
+  asker.Answer(Response::Of(error));
+  return nullptr;
+}
 // A request that cannot be read: it is too large, in an unknown format, or wrong.
 inline std::nullptr_t Refuse(Asker& asker, const Status& why) {
   const int status = why.code() == StatusCode::kOutOfRange      ? 413

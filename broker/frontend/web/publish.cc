@@ -104,7 +104,12 @@ class JsonPublishing final : public Publishing {
 }  // namespace
 
 std::unique_ptr<Exchange> Publish(Asker& asker, const Request& request, const Query& query) {
-  auto messages = Read(request, query, asker.broker().limits().attributes_bytes_max);
+  const size_t attributes_bytes_max = asker.broker().limits().attributes_bytes_max;
+  // The core would say so too, but only after the key was copied into each message of a list.
+  if (query.Find("key").value_or("").size() > attributes_bytes_max) {
+    return Refuse(asker, ErrorCode::kBadHeader);
+  }
+  auto messages = Read(request, query, attributes_bytes_max);
   if (!messages.ok()) return Refuse(asker, messages.status());
   auto publishing = std::make_unique<JsonPublishing>(asker, messages->is_list);
   const auto complete = [&query](v1::Publish& message) {

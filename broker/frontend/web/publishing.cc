@@ -12,13 +12,9 @@ namespace belfry::frontend::web {
 bool Publishing::Take(std::vector<v1::Publish> messages,
                       const std::function<void(v1::Publish&)>& complete) {
   rights::Guard guard(asker_.login());
-  const auto is_permitted = [&](std::string_view topic) {
-    return topic.size() <= asker_.broker().limits().topic_bytes_max &&
-           guard.Shows(Right::kPublish, {FilterKind::kLiteral, topic});
-  };
   for (v1::Publish& each : messages) {
     v1::Publish message = std::move(each);
-    if (complete && is_permitted(message.topic())) complete(message);
+    if (complete) complete(message);
     const std::string bytes = message.SerializeAsString();
     wire::PublishView view;
     wire::PublishView::Parse(bytes, &view);

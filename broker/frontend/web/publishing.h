@@ -20,7 +20,7 @@ namespace belfry::frontend::web {
 class Publishing : public Exchange {
  public:
   // False: outcomes are still to come. `complete` adds what all messages share. That may be large,
-  // so it is added to one message at a time, and only if the user may publish to its topic.
+  // so it is added to one message at a time.
   bool Take(std::vector<v1::Publish> messages,
             const std::function<void(v1::Publish&)>& complete = nullptr);
 

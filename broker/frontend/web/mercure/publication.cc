@@ -76,6 +76,14 @@ std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request) {
   if (const Status status = CheckPrivate(asker, *update); !status.ok()) {
     return Refuse(asker, 409, MessageOf(status));
   }
+  // The core would say so too, but only after the update was copied for each topic.
+  if (update->data.size() > broker.limits().payload_bytes_max) {
+    return Refuse(asker, ErrorCode::kPayloadTooLarge);
+  }
+  if (update->type.size() + update->retry.size() + update->id.size() >
+      broker.limits().attributes_bytes_max) {
+    return Refuse(asker, ErrorCode::kBadHeader);
+  }
   // A page that reconnects gets the update by a topic that has stored it.
   const core::ReplayCatalog* const replay = broker.node().replay;
   std::stable_partition(update->topics.begin(), update->topics.end(), [replay](const auto& topic) {

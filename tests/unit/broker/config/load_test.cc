@@ -11,6 +11,7 @@
 #include <fstream>
 
 #include "broker/config/print.h"
+#include "broker/config/toml_entries.h"
 
 namespace belfry::config {
 namespace {
@@ -362,6 +363,12 @@ TEST_F(LoadFile, RefusesAnEmptyAndAHugeFile) {
               HasSubstr("is larger than 16MiB"));
   std::string largest((16 << 20) - 1, '#');
   EXPECT_EQ(ErrorOfFile(Write("largest.toml", largest)), "no error");
+}
+
+TEST(Load, DoesNotRepeatAVeryLongTableNameForEachOfItsKeys) {
+  const auto entries = ParseTomlEntries("[" + std::string(100'000, 'a') + "]\nb = 1\nc = 2\n", "f");
+  ASSERT_TRUE(entries.ok());
+  EXPECT_EQ(entries->size(), 1u);
 }
 
 TEST(Load, RefusesAKeyOfVeryManyParts) {
