@@ -3,6 +3,7 @@
 """The command `belfry` as scripts see it: output, exit codes, signals; against a real broker."""
 import json
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -11,6 +12,11 @@ import unittest
 
 from command_case import CommandCase
 from processes import PATIENCE, ROOT, eventually
+
+
+def is_git_clone():
+    return (ROOT / ".git").exists() and shutil.which("git") and subprocess.run(
+        ["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, check=False).returncode == 0
 
 
 class Command(CommandCase):
@@ -37,7 +43,7 @@ class Command(CommandCase):
         for words in (["--help"], ["pub", "--help"], ["session", "kick", "--help"],
                       ["bench", "fanout", "--help"]):
             self.assertIn("Example", self.ok(*words))
-        commit = r" \([0-9a-f]{7,}\)" if (ROOT / ".git").exists() else ""
+        commit = r" \([0-9a-f]{7,}\)" if is_git_clone() else ""
         self.assertRegex(self.ok("--version"), r"^belfry \d+\.\d+\.\d+" + commit + r"\n$")
 
     def test_no_broker_is_exit_1(self):

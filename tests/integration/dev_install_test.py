@@ -26,6 +26,7 @@ class Installing(unittest.TestCase):
         self.stubs.mkdir()
         for name in ("apt-get", "systemctl", "update-rc.d"):
             self.stub(name, NOTE)
+        self.stub("ldb", NOTE)  # ./dev looks for the command, not for its package
         self.stub("sudo", '#!/bin/sh\nexec "$@"\n')
         self.stub("cmake", "#!/bin/sh\nexit 1\n")  # what comes after installing
 
