@@ -6,6 +6,11 @@ find_program(MOLD mold)
 if(MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
+# For test code that is compiled with -O2. GCC crashes on headers that were precompiled at another level, as those of a
+# sanitizer's build are.
+if(NOT BELFRY_SANITIZE)
+  set(belfry_o2_headers belfry_headers)
+endif()
 # GoogleTest defines it for the targets that link it; the others share the precompiled header.
 add_compile_definitions(GTEST_HAS_PTHREAD=1)
 belfry_precompile(belfry_test_headers HEADERS <gmock/gmock.h> <gtest/gtest.h>)

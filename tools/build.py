@@ -27,6 +27,11 @@ def directory_of(preset: str) -> pathlib.Path:
     return ROOT / "build" / ("release" if preset == "dev" else preset)
 
 
+def say(text: str) -> None:
+    """In one write, since a build and tests report at the same time."""
+    print(f"dev: {text}\n", end="", flush=True)
+
+
 def run_logged(what: str, words: Sequence[str], log: pathlib.Path, environment: Mapping[str, str] = os.environ) -> int:
     """Writes the program's output to `log`, prints its progress now and then, and returns its exit status."""
     begun = shown = time.monotonic()
@@ -40,7 +45,7 @@ def run_logged(what: str, words: Sequence[str], log: pathlib.Path, environment: 
             if step and time.monotonic() - shown >= PROGRESS_SECONDS:
                 shown = time.monotonic()
                 minutes, seconds = divmod(round(shown - begun), 60)
-                print(f"dev: {what}: {int(step[1])} of {int(step[2])} after {minutes}:{seconds:02}", flush=True)
+                say(f"{what}: {int(step[1])} of {int(step[2])} after {minutes}:{seconds:02}")
     return process.returncode
 
 

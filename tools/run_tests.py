@@ -140,7 +140,7 @@ def test_touched(run: Run, paths: list[str]) -> None:
         run.build("dev")  # only then is it known what reads a file
     groups = touched(DEV, files)
     if not groups:
-        sys.exit(f"dev: test: no test of behaviour is known to touch {' '.join(paths)}; tests/README.md lists the tiers")
+        sys.exit(f"dev: test: no test of behaviour is known to touch {' '.join(paths)}; see tests/README.md")
     chosen = near(groups)
     further = [group.name for group in groups if group not in chosen]
     print(f"dev: {sum(len(group.tests) for group in chosen)} tests of {', '.join(group.name for group in chosen)}")

@@ -64,14 +64,14 @@ class Run:
 
     def build(self, preset: str, *targets: str, nice: int = 0) -> None:
         what = " ".join((preset, *targets))
-        print(f"dev: building {what}", flush=True)
+        build.say(f"building {what}")
         begun = time.monotonic()
         build.build(preset, *targets, nice=nice)
         self.steps.append((time.monotonic() - begun, f"build {what}"))
 
     def test(self, suite: Suite, second_try: bool = True) -> None:
         """`second_try` is made by `test_again`."""
-        print(f"dev: testing {suite.name}", flush=True)
+        build.say(f"testing {suite.name}")
         results, output = suite.run(f"-j{AT_ONCE}", *suite.selection)
         self.steps += [(result.seconds, f"{suite.name}: {result.name}") for result in results]
         passed, skipped, bad = (names_of(results, each) for each in ("passed", "skipped", "failed"))

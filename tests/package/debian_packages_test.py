@@ -3,7 +3,7 @@
 """The Debian packages, in a root folder of their own: installed over an older version, run as the unit runs them, and
 removed. Maintainer scripts run as in an image: nothing of this machine is started, stopped or changed.
 
-usage: debian_packages_test.py BUILD     BUILD: a build folder, as build/release; the packages are in its folder `packages`
+usage: debian_packages_test.py BUILD     BUILD: as build/release; the packages are in its folder `packages`
 """
 import os
 import pathlib

@@ -2,7 +2,7 @@
 # Thousands of seeds: here speed counts. The simulations link the product's own libraries. The preset "mutants" adds the
 # tests that plant bugs in them.
 add_compile_options(-O2)
-set(belfry_precompiled belfry_headers)
+set(belfry_precompiled "${belfry_o2_headers}")
 
 add_library(belfry_repeatable_store OBJECT repeatable_store.cc)
 target_include_directories(belfry_repeatable_store PRIVATE "${PROJECT_SOURCE_DIR}")

@@ -26,7 +26,7 @@ belfry_library(belfry_belfryd_process
 
 # A network between meshes, driven by hand. Optimised, as the simulations that use it are.
 block()
-  set(belfry_precompiled belfry_headers)
+  set(belfry_precompiled "${belfry_o2_headers}")
   belfry_library(belfry_fake_peer_network
     SOURCES fake_peer_network.cc
     DEPS belfry_cluster GTest::gtest)
