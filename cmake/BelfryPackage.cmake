@@ -7,17 +7,17 @@
 # What is in the packages alone. The command uses the client library, and has a copy of its own there, so that the
 # packages do not need each other.
 install(TARGETS belfry_client LIBRARY DESTINATION lib/belfry NAMELINK_SKIP COMPONENT broker_package EXCLUDE_FROM_ALL)
-install(FILES "${PROJECT_SOURCE_DIR}/packaging/debian/belfry.sysusers" DESTINATION lib/sysusers.d RENAME belfry.conf
+install(FILES "${PROJECT_SOURCE_DIR}/deploy/debian/belfry.sysusers" DESTINATION lib/sysusers.d RENAME belfry.conf
   COMPONENT broker_package EXCLUDE_FROM_ALL)
-install(FILES "${PROJECT_SOURCE_DIR}/packaging/debian/copyright" DESTINATION share/doc/belfry
+install(FILES "${PROJECT_SOURCE_DIR}/deploy/debian/copyright" DESTINATION share/doc/belfry
   COMPONENT broker_package EXCLUDE_FROM_ALL)
-install(FILES "${PROJECT_SOURCE_DIR}/packaging/debian/copyright" DESTINATION share/doc/libbelfry-dev
+install(FILES "${PROJECT_SOURCE_DIR}/deploy/debian/copyright" DESTINATION share/doc/libbelfry-dev
   COMPONENT client_package EXCLUDE_FROM_ALL)
 get_target_property(soversion belfry_client SOVERSION)
 set(library_package "libbelfry-client${soversion}")
 install(TARGETS belfry_client LIBRARY DESTINATION "${CMAKE_INSTALL_LIBDIR}" NAMELINK_SKIP
   COMPONENT library_package EXCLUDE_FROM_ALL)
-install(FILES "${PROJECT_SOURCE_DIR}/packaging/debian/copyright" DESTINATION "share/doc/${library_package}"
+install(FILES "${PROJECT_SOURCE_DIR}/deploy/debian/copyright" DESTINATION "share/doc/${library_package}"
   COMPONENT library_package EXCLUDE_FROM_ALL)
 # Packages of programs that are linked with the library get their dependency from this (dpkg-shlibdeps).
 file(WRITE "${PROJECT_BINARY_DIR}/packaging/shlibs"
@@ -47,9 +47,9 @@ set(CPACK_DEBIAN_BROKER_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_BROKER_DESCRIPTION
   "Carries events between the servers of an application: live fan-out over gRPC, optional history on disk, every loss\n\
 reported to the subscriber. Applications that use Redis Pub/Sub move by changing a URL.")
-set(CPACK_DEBIAN_BROKER_PACKAGE_CONTROL_EXTRA "${PROJECT_SOURCE_DIR}/packaging/debian/conffiles"
-  "${PROJECT_SOURCE_DIR}/packaging/debian/postinst" "${PROJECT_SOURCE_DIR}/packaging/debian/prerm"
-  "${PROJECT_SOURCE_DIR}/packaging/debian/postrm")
+set(CPACK_DEBIAN_BROKER_PACKAGE_CONTROL_EXTRA "${PROJECT_SOURCE_DIR}/deploy/debian/conffiles"
+  "${PROJECT_SOURCE_DIR}/deploy/debian/postinst" "${PROJECT_SOURCE_DIR}/deploy/debian/prerm"
+  "${PROJECT_SOURCE_DIR}/deploy/debian/postrm")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME "${library_package}")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION

@@ -15,7 +15,7 @@ from programs import answer_of
 
 PROGRAMS = ("belfryd",)
 LOAD = ROOT / "bench/node"
-CLIENT = ROOT / "clients/node"
+CLIENT = ROOT / "client-lib/node"
 RUN_PATIENCE_SECONDS = 300
 LABELS = {"belfry": "Belfry", "ioredis": "ioredis", "nats.js": "nats.js"}
 SYSTEMS = list(LABELS)

@@ -15,7 +15,7 @@ from programs import answer_of
 
 PROGRAMS = ("belfryd",)
 LOAD = ROOT / "bench/socketio"
-ADAPTER = ROOT / "clients/socketio"
+ADAPTER = ROOT / "client-lib/socketio"
 RUN_PATIENCE_SECONDS = 300
 SOCKETS = 1000
 SOCKETS_PER_ROOM = 5

@@ -14,9 +14,9 @@ const GRPC_PREFIX = 5;
 
 // Each: a function that writes a block, and calls `written` when there is room for more.
 async function belfry(address, written) {
-  const { Call } = await import('../../clients/node/dist/call.js');
-  const { encode, putVarint, ROOM } = await import('../../clients/node/dist/protobuf.js');
-  const { PublishWriter } = await import('../../clients/node/dist/publish-writer.js');
+  const { Call } = await import('../../client-lib/node/dist/call.js');
+  const { encode, putVarint, ROOM } = await import('../../client-lib/node/dist/protobuf.js');
+  const { PublishWriter } = await import('../../client-lib/node/dist/publish-writer.js');
   const call = new Call('Session', { address }, {
     onFrame() {},
     onEnd: error => {

@@ -19,7 +19,7 @@ const all = outcomes => new Promise((resolve, reject) => {
 });
 
 async function belfry(address) {
-  const { connect } = await import('../../clients/node/dist/index.js');
+  const { connect } = await import('../../client-lib/node/dist/index.js');
   const client = await connect(address);
   const system = {
     lost: 0,

@@ -83,11 +83,11 @@ set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
 set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
 
 # The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
-belfry_node_tests(clients/node/test node_client_
+belfry_node_tests(client-lib/node/test node_client_
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
   presence leases held-faults requests refused-holds groups)
-belfry_node_tests(clients/socketio/test socketio_adapter_ rooms questions recovery traffic presence)
+belfry_node_tests(client-lib/socketio/test socketio_adapter_ rooms questions recovery traffic presence)
 
 # ---- ./dev check
 
@@ -98,10 +98,10 @@ belfry_script_test(lint_tool TIER lint /usr/bin/python3 tests/integration/lint_t
 belfry_script_test(layers TIER lint /usr/bin/python3 tools/check_layers.py)
 belfry_script_test(layers_checker TIER lint /usr/bin/python3 tools/check_layers_test.py)
 belfry_script_test(house_rules TIER lint /usr/bin/python3 tools/tidy.py --strict)
-belfry_script_test(lint_javascript TIER lint ${NODE} clients/node/node_modules/eslint/bin/eslint.js
-  --config clients/node/eslint.config.js --max-warnings 0 bench/node bench/socketio examples tests/integration/node)
-belfry_script_test(lint_node_client TIER lint npm --prefix clients/node run lint)
-belfry_script_test(lint_socketio_adapter TIER lint npm --prefix clients/socketio run lint)
+belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
+  --config client-lib/node/eslint.config.js --max-warnings 0 bench/node bench/socketio examples tests/integration/node)
+belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
+belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)
 
 # ---- ./dev test --long
 

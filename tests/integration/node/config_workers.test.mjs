@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { connect } from '../../../clients/node/dist/index.js';
+import { connect } from '../../../client-lib/node/dist/index.js';
 import { bin, HOST, root, Stage } from './support.mjs';
 
 const stage = new Stage();

@@ -13,7 +13,7 @@ import { PATIENCE_MS, bin, root } from "./support.mjs";
 const folder = join(root, "proto/transcripts");
 const libraries = {
   cpp: [join(bin, "client_driver")],
-  node: [process.execPath, join(root, "clients/node/test/driver.mjs")],
+  node: [process.execPath, join(root, "client-lib/node/test/driver.mjs")],
 };
 
 if (!existsSync(libraries.cpp[0])) throw new Error(`${libraries.cpp[0]} is not there; build it: ./dev build dev client_driver`);

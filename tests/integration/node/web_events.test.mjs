@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { connect } from '../../../clients/node/dist/index.js';
+import { connect } from '../../../client-lib/node/dist/index.js';
 import { launchBrowser } from './browser.mjs';
 import { EventStream } from './event_stream.mjs';
 import { Balancer, startServer } from './react_router.mjs';

@@ -9,7 +9,7 @@
 namespace belfry::client {
 namespace {
 
-// clients/node/test/positions.test.mjs expects this format from the library for Node.js.
+// client-lib/node/test/positions.test.mjs expects this format from the library for Node.js.
 constexpr std::string_view kOrdersJson =
     R"({"topics":{"orders.eu":{"epoch":"9f3c11d2a4b5e607","offset":1000}},)"
     R"("othersFromEarliest":true,"after":[{"store":"c5a80f3b9e2d17","sequence":42}]})";
