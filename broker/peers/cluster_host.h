@@ -140,9 +140,9 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
     const auto own = now->copies.find(node_id());
     return own != now->copies.end() && own->second.whole < own->second.groups;
   }
-  // See GroupHost::stats. None: this node has no copies.
+  // See RaftHost::stats. None: this node has no copies.
   std::optional<store::StoreStats> copies_stats() const {
-    const replicas::GroupHost* const groups = topics_ == nullptr ? nullptr : topics_->groups();
+    const replicas::RaftHost* const groups = topics_ == nullptr ? nullptr : topics_->groups();
     return groups == nullptr ? std::nullopt : std::optional(groups->stats());
   }
 

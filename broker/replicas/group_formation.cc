@@ -8,13 +8,13 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/replicas/disk/group_members.h"
+#include "broker/replicas/disk/raft_members.h"
 #include "broker/replicas/remote/wanted_copies.h"
 
 namespace belfry::replicas {
 namespace {
 
-// The stored founders (group_members.h). The note without a size is from builds that had groups of
+// The stored founders (raft_members.h). The note without a size is from builds that had groups of
 // one size only.
 std::string FoundersNote(uint64_t size) { return fmt::format("members {}", size); }
 constexpr std::string_view kOldFoundersNote = "members";
@@ -30,7 +30,7 @@ std::vector<std::string> NodesOf(const MembersByNode& members) {
 }  // namespace
 
 Status GroupFormation::Open() {
-  auto driver = GroupDriver::Open(options_.driver);
+  auto driver = RaftDriver::Open(options_.driver);
   if (!driver.ok()) return driver.status();
   driver_ = *std::move(driver);
   opened_ = driver_.get();
@@ -48,7 +48,7 @@ Status GroupFormation::Resume(const cluster::Membership& membership, const Sizes
     std::string note = driver_->Note(FoundersNote(size));
     if (note.empty() && stored.contains(size)) note = driver_->Note(kOldFoundersNote);
     MembersByNode members;
-    for (const GroupMember& member : ReadGroupMembers(note))
+    for (const RaftMember& member : ReadGroupMembers(note))
       members.emplace(member.node, member.id);
     if (members.empty()) continue;
     if (!options_.keepers.changed() && NodesOf(members) != homes->nodes()) {
@@ -143,7 +143,7 @@ MembersByNode GroupFormation::FindFounders(uint64_t size) {
 
 Status GroupFormation::StoreAndStart(const Founders& founders) {
   for (const auto& [size, members] : founders) {
-    GroupMembers stored;
+    RaftMembers stored;
     for (const auto& [node_id, member] : members) stored.push_back({.node = node_id, .id = member});
     driver_->KeepNote(FoundersNote(size), TextOf(stored));
   }
@@ -157,14 +157,14 @@ Status GroupFormation::StoreAndStart(const Founders& founders) {
 
 Status GroupFormation::Start(const Founders& founders) {
   const auto keepers = options_.keepers.map();
-  std::vector<GroupDriver::Group> groups;
+  std::vector<RaftDriver::Group> groups;
   for (const auto& [size, members] : founders) {
     options_.members.Remember(members);
     // A group starts with its founders, even if other nodes keep it by now.
     const ShardMap first(NodesOf(members));
     for (uint32_t id = 1; id <= ShardMap::kGroups; ++id) {
       if (ShardMap::ReplicasOf(id) != size) continue;
-      GroupDriver::Group group{.id = id, .members = {}, .keepers = keepers->KeepersOf(id)};
+      RaftDriver::Group group{.id = id, .members = {}, .keepers = keepers->KeepersOf(id)};
       for (const std::string& node_id : first.MembersOf(id)) {
         group.members.push_back({.node = node_id, .id = members.at(node_id)});
       }

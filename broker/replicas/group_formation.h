@@ -4,7 +4,7 @@
 // with the same list of members, its founders. So the first keeper by name waits until all keepers
 // have been connected once, and announces them; the other nodes adopt that list. From then on a
 // majority is enough, and a node that has lost its directory joins as a new member
-// (disk/group_host.h).
+// (disk/raft_host.h).
 //
 // The groups for three copies and those for five are formed separately, when a topic first asks
 // for them. Until then nothing is written.
@@ -26,7 +26,7 @@
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/membership.h"
-#include "broker/replicas/disk/group_driver.h"
+#include "broker/replicas/disk/raft_driver.h"
 #include "broker/replicas/keepers.h"
 #include "broker/replicas/member_tracker.h"
 #include "broker/replicas/settings/service_announcer.h"
@@ -49,7 +49,7 @@ class GroupFormation {
 
   struct Options {
     std::string node_id;
-    GroupDriver::Options driver;
+    RaftDriver::Options driver;
     const Keepers& keepers;
     MemberTracker& members;
     const SettingsExchange& settings;
@@ -84,9 +84,9 @@ class GroupFormation {
 
   // Thread-safe from here on.
   // Null until the store is open.
-  GroupDriver* opened_driver() const { return opened_; }
+  RaftDriver* opened_driver() const { return opened_; }
   // The same object; null until it has groups.
-  GroupDriver* started_driver() const { return started_; }
+  RaftDriver* started_driver() const { return started_; }
   std::vector<uint32_t> group_ids() const;
   // Why wanted groups are missing; empty: for no lasting reason.
   std::string problem() const;
@@ -116,9 +116,9 @@ class GroupFormation {
   bool resumed_ = false;
   Founders founders_;
 
-  std::unique_ptr<GroupDriver> driver_;
-  std::atomic<GroupDriver*> opened_{nullptr};
-  std::atomic<GroupDriver*> started_{nullptr};
+  std::unique_ptr<RaftDriver> driver_;
+  std::atomic<RaftDriver*> opened_{nullptr};
+  std::atomic<RaftDriver*> started_{nullptr};
   mutable Mutex mutex_;
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
   store::OnDemandWorker worker_{"replicas-form"};

@@ -20,14 +20,14 @@ constexpr Duration kBetweenSurveys = std::chrono::milliseconds(100);
 // may just have recovered the group on a node that is missing now, so each command waits this long.
 constexpr Duration kBeforeOrders = std::chrono::seconds(1);
 
-peer::v1::GroupRemains RemainsOf(const GroupHost::Remains& group) {
+peer::v1::GroupRemains RemainsOf(const RaftHost::Remains& group) {
   peer::v1::GroupRemains remains;
   remains.set_group(static_cast<uint32_t>(group.group));
   remains.set_term(group.term);
   remains.set_index(group.last);
   remains.set_has_leader(group.leader != 0);
   remains.set_replaced(group.replaced);
-  for (const GroupMember& member : group.members) {
+  for (const RaftMember& member : group.members) {
     if (member.learner) continue;
     peer::v1::ReplicaNode& node = *remains.add_members();
     node.set_node_id(member.node);
@@ -174,7 +174,7 @@ void GroupRecovery::Stop() {
 // ---- the nodes with copies
 
 void GroupRecovery::Answer(const peer::v1::LookRemains& question, const Reply& reply) {
-  GroupHost* const groups = nodes_.groups();
+  RaftHost* const groups = nodes_.groups();
   peer::v1::LookAnswer nothing;
   nothing.mutable_remains();
   if (groups == nullptr || groups->outdated()) return reply(nothing);

@@ -2,7 +2,7 @@
 //
 // Recovers topics whose groups have lost a majority of their disks for good. The node that is asked
 // to do so finds out who has the newest copy of each group, and that node goes on with it alone
-// (GroupHost::Recover). The others join it with new copies, as any node does.
+// (RaftHost::Recover). The others join it with new copies, as any node does.
 //
 //     Recover ─▶ Look: what have you? ─▶ all nodes ─▶ Judge ─▶ Order: go on alone ─▶ the best ones
 //                  └◀───────────── until each group has a leader ─────────────────────────┘
@@ -26,7 +26,7 @@
 #include "belfry/v1/admin.pb.h"
 #include "broker/cluster/looks.h"
 #include "broker/observability/logging.h"
-#include "broker/replicas/disk/group_host.h"
+#include "broker/replicas/disk/raft_host.h"
 #include "broker/replicas/lost_groups.h"
 #include "common/clock.h"
 #include "common/status.h"
@@ -45,7 +45,7 @@ class GroupRecovery {
     virtual void Ask(const std::string& node_id, peer::v1::LookQuestion question,
                      cluster::Looks::Done done) = 0;
     // This node's copies. None: it has no copies.
-    virtual GroupHost* groups() const = 0;
+    virtual RaftHost* groups() const = 0;
     // Runs it on reactor 0. Thread-safe.
     virtual void Post(std::function<void()> work) = 0;
 

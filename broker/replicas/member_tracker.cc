@@ -15,9 +15,9 @@ bool IsConnectedMember(const cluster::Member& node) {
 
 }  // namespace
 
-void MemberTracker::Load(GroupHost& groups) { marks_.Load(groups.Note(kMarksNote)); }
+void MemberTracker::Load(RaftHost& groups) { marks_.Load(groups.Note(kMarksNote)); }
 
-void MemberTracker::Reconcile(const cluster::Membership& membership, GroupHost& groups) {
+void MemberTracker::Reconcile(const cluster::Membership& membership, RaftHost& groups) {
   MembersByNode connected = {{membership.options().node_id, groups.self()}};
   trusted_.clear();
   for (const auto& [node_id, node] : membership.members()) {

@@ -14,7 +14,7 @@
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/membership.h"
 #include "broker/observability/logging.h"
-#include "broker/replicas/disk/group_host.h"
+#include "broker/replicas/disk/raft_host.h"
 #include "broker/replicas/member_marks.h"
 #include "broker/replicas/node_members.h"
 #include "common/mutex.h"
@@ -28,9 +28,9 @@ class MemberTracker {
   explicit MemberTracker(observability::Log& log) : log_(log), marks_(log) {}
 
   // Reads the marks that this node stored before its restart.
-  void Load(GroupHost& groups);
+  void Load(RaftHost& groups);
   // Reports the connected members to `groups`, and stores their marks there.
-  void Reconcile(const cluster::Membership& membership, GroupHost& groups);
+  void Reconcile(const cluster::Membership& membership, RaftHost& groups);
   // Instead of Reconcile, on a node without copies.
   void Observe(const cluster::Membership& membership);
   // The member is connected, and has forgotten none of its votes.

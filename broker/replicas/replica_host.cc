@@ -162,7 +162,7 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
     led.set_unheard(how.unheard);
     led.set_served(arriving_.times_served(group));
     led.set_partly(served == ArrivingLogs::Served::kPartly);
-    const GroupDriver::LeaderView view = ViewOf(group);
+    const RaftDriver::LeaderView view = ViewOf(group);
     led.mutable_lacking()->Assign(view.lacking.begin(), view.lacking.end());
     led.mutable_members()->Assign(view.members.begin(), view.members.end());
     led.set_members_as_of(view.as_of);
@@ -268,7 +268,7 @@ std::string ReplicaHost::WaitingFor() {
 }
 
 std::string ReplicaHost::problem() const {
-  const GroupDriver* const opened = formation_.opened_driver();
+  const RaftDriver* const opened = formation_.opened_driver();
   if (opened != nullptr && opened->outdated()) {
     return fmt::format(
         "{} is older than the data that this node acknowledged to other nodes, which continue "
@@ -399,7 +399,7 @@ void ReplicaHost::AnswerLeaving(const peer::v1::LookLeaving& question, cluster::
   });
 }
 
-void ReplicaHost::OnMembers(GroupId group, const GroupDriver::LeaderView& view) {
+void ReplicaHost::OnMembers(GroupId group, const RaftDriver::LeaderView& view) {
   {
     MutexLock lock(mutex_);
     views_[group] = view;
@@ -407,7 +407,7 @@ void ReplicaHost::OnMembers(GroupId group, const GroupDriver::LeaderView& view) 
   PostAnnouncement();
 }
 
-GroupDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {
+RaftDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {
   const auto led = leads_.find(group);
   const auto known = views_.find(group);
   if (led != leads_.end() && known != views_.end() && known->second.term == led->second.term) {

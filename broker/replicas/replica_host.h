@@ -3,7 +3,7 @@
 // Connects this node's copies of replicated topics to its cluster: starts the groups
 // (group_formation.h), reconciles them with the settings, and announces what this node leads.
 //
-//     copies ─ GroupDriver ─▶ messages ─▶ RaftOutbox ══▶ other nodes
+//     copies ─ RaftDriver ─▶ messages ─▶ RaftOutbox ══▶ other nodes
 //                          └▶ what this node leads ─▶ peer::v1::Service ══▶ where logs are asked
 //                          for
 //
@@ -30,7 +30,7 @@
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/mesh.h"
 #include "broker/cluster/peer_status.h"
-#include "broker/replicas/disk/group_driver.h"
+#include "broker/replicas/disk/raft_driver.h"
 #include "broker/replicas/group_formation.h"
 #include "broker/replicas/keepers.h"
 #include "broker/replicas/known_groups.h"
@@ -53,7 +53,7 @@ namespace belfry::replicas {
 
 class ReplicaHost final : private Places,
                           public LocalCopies,
-                          private GroupHost::Owner,
+                          private RaftHost::Owner,
                           private GroupFormation::Listener {
  public:
   struct Options {
@@ -97,7 +97,7 @@ class ReplicaHost final : private Places,
     if (mesh_ != nullptr) outbox_.Flush(*mesh_);
   }
   // Null until it has any. It lives until Stop. Thread-safe.
-  GroupDriver* groups() const { return formation_.started_driver(); }
+  RaftDriver* groups() const { return formation_.started_driver(); }
   bool ReadCopy(uint32_t group, const core::ReadRequest& request, Done done) override;
   // These keep topics with a single copy, and at first those with several. Once; thread-safe.
   void SetHomes(const std::vector<std::string>& nodes) { keepers_.SetHomes(nodes); }
@@ -137,7 +137,7 @@ class ReplicaHost final : private Places,
  private:
   explicit ReplicaHost(Options options);
   // Only after the store of copies has opened.
-  GroupDriver& driver() const { return *formation_.opened_driver(); }
+  RaftDriver& driver() const { return *formation_.opened_driver(); }
   // From any thread.
   void PostAnnouncement();
   void OnFirstGroups() override;
@@ -159,10 +159,10 @@ class ReplicaHost final : private Places,
   void AskNode(const std::string& node_id, const peer::v1::LookLeaving& question,
                const Answered& done);
   void OnServed(uint32_t place) override;
-  void OnMembers(GroupId group, const GroupDriver::LeaderView& view) override;
+  void OnMembers(GroupId group, const RaftDriver::LeaderView& view) override;
   uint64_t copy_rate() const override { return copy_rate_; }
   // Of a group that this node leads.
-  GroupDriver::LeaderView ViewOf(uint32_t group) const BELFRY_REQUIRES(mutex_);
+  RaftDriver::LeaderView ViewOf(uint32_t group) const BELFRY_REQUIRES(mutex_);
   bool GivesLogs(const KnownGroups& known) const;
   KnownGroups Known() const;
   // Who has which copies; and this node gives up those that others keep by now.
@@ -205,7 +205,7 @@ class ReplicaHost final : private Places,
   };
   std::map<uint32_t, Led> leads_ BELFRY_GUARDED_BY(mutex_);
   // Of groups that it led once, too.
-  std::map<uint32_t, GroupDriver::LeaderView> views_ BELFRY_GUARDED_BY(mutex_);
+  std::map<uint32_t, RaftDriver::LeaderView> views_ BELFRY_GUARDED_BY(mutex_);
   RaftOutbox outbox_;
   // For the answers of `leaving_`, which wait for the disk.
   store::OnDemandWorker leaving_worker_{"leaving-logs"};

@@ -72,7 +72,7 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   GroupRecovery& recovery() { return recovery_; }
   // Null: the store of copies cannot be opened.
   ReplicaHost* replicas() const { return replicas_.get(); }
-  GroupHost* groups() const override { return replicas_ ? replicas_->groups() : nullptr; }
+  RaftHost* groups() const override { return replicas_ ? replicas_->groups() : nullptr; }
   // See cluster::MembershipOptions::logs_digest.
   uint64_t logs_digest() const;
 

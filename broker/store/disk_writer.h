@@ -12,7 +12,7 @@
 // A group in which nobody is told of the disk (durability async) is not synced; a sync follows
 // within a second.
 //
-// In a copy of a replicated log there is no such thread. The thread of the groups (group_driver.h)
+// In a copy of a replicated log there is no such thread. The thread of the groups (raft_driver.h)
 // plans what waits, has the group agree on it, and finishes it:
 //
 //     Append ─▶ wake ─▶ Plan ─▶ the group agrees, and it is applied ─▶ Finish ─▶ commits

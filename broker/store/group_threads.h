@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What works for the groups of which this node is a member, beside the thread that turns them: few
-// threads, whatever the number of groups (group_driver.h), or what a simulation has in their place.
+// threads, whatever the number of groups (raft_driver.h), or what a simulation has in their place.
 //
 // Threads: Immutable; what the members refer to is Thread-safe.
 #pragma once

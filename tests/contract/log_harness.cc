@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <ostream>
 
-#include "broker/replicas/disk/group_driver.h"
+#include "broker/replicas/disk/raft_driver.h"
 #include "broker/store/disk_log.h"
 #include "broker/store/memory_log.h"
 #include "common/wire/message_view.h"
@@ -64,11 +64,11 @@ class OpenDiskLog final : public OpenLog {
 };
 
 // The copy of a group that has one member, and waits for nobody.
-class OpenReplicatedLog final : public OpenLog, private replicas::GroupHost::Owner {
+class OpenReplicatedLog final : public OpenLog, private replicas::RaftHost::Owner {
  public:
   explicit OpenReplicatedLog(LogSurroundings& around) {
     auto opened =
-        replicas::GroupDriver::Open(AloneIn(around.directory + "/replicas", *this, around));
+        replicas::RaftDriver::Open(AloneIn(around.directory + "/replicas", *this, around));
     if (!opened.ok()) {
       around.open_error = MessageOf(opened.status());
       return;
@@ -87,7 +87,7 @@ class OpenReplicatedLog final : public OpenLog, private replicas::GroupHost::Own
   void OnLeading(replicas::GroupId, replicas::Term, bool) override { leads_.set_value(); }
 
   std::promise<void> leads_;
-  std::unique_ptr<replicas::GroupDriver> driver_;
+  std::unique_ptr<replicas::RaftDriver> driver_;
 };
 
 std::string EncodePayload(uint64_t sequence, size_t bytes) {
@@ -101,8 +101,8 @@ std::string EncodePayload(uint64_t sequence, size_t bytes) {
 
 }  // namespace
 
-replicas::GroupHost::Options AloneIn(const std::string& directory,
-                                     replicas::GroupHost::Owner& owner, LogSurroundings& around) {
+replicas::RaftHost::Options AloneIn(const std::string& directory,
+                                     replicas::RaftHost::Owner& owner, LogSurroundings& around) {
   return {.directory = directory,
           .tick = std::chrono::milliseconds(5),
           .disk = {.free_min = 1 << 20,

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/replicas/disk/group_host.h"
+#include "broker/replicas/disk/raft_host.h"
 #include "broker/store/topic_store.h"
 #include "common/clock.h"
 #include "common/mutex.h"
@@ -66,8 +66,8 @@ struct LogSurroundings {
 };
 
 // For the only member of its groups, which waits for nobody.
-replicas::GroupHost::Options AloneIn(const std::string& directory,
-                                     replicas::GroupHost::Owner& owner, LogSurroundings& around);
+replicas::RaftHost::Options AloneIn(const std::string& directory,
+                                     replicas::RaftHost::Owner& owner, LogSurroundings& around);
 
 // Owns a log and whatever threads it runs on.
 class OpenLog {

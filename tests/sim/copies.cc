@@ -20,7 +20,7 @@
 namespace belfry::sim {
 namespace {
 
-using replicas::GroupHost;
+using replicas::RaftHost;
 using replicas::GroupId;
 using replicas::MemberId;
 
@@ -230,13 +230,13 @@ class Cluster final : private CopyNode::Network {
   bool IsKeeper(const CopyNode& node) const {
     return std::find(keepers_.begin(), keepers_.end(), node.name()) != keepers_.end();
   }
-  static bool IsMember(const CopyNode& node, const GroupHost::LeaderView& known) {
+  static bool IsMember(const CopyNode& node, const RaftHost::LeaderView& known) {
     return std::find(known.members.begin(), known.members.end(), node.id()) != known.members.end();
   }
   // The last leader of each group has said that all that are to keep it have a copy.
   bool AreWhole() const {
     return std::all_of(known_.begin(), known_.end(), [this](const auto& group) {
-      const GroupHost::LeaderView& known = group.second;
+      const RaftHost::LeaderView& known = group.second;
       return known.lacking.empty() &&
              std::all_of(nodes_.begin(), nodes_.end(), [&](const auto& node) {
                const bool keeps = IsKeeper(*node);
@@ -254,7 +254,7 @@ class Cluster final : private CopyNode::Network {
       if (!other->runs() || AreApart(node, *other) || unheard) continue;
       there.emplace(other->name(), other->id());
     }
-    GroupHost& host = node.host();
+    RaftHost& host = node.host();
     host.Meet(there);
     informed_.insert(&node);
     std::map<GroupId, std::vector<std::string>> keepers;
@@ -371,7 +371,7 @@ class Cluster final : private CopyNode::Network {
   void StartAlone(CopyNode& node) {
     alone_ = &node;
     node.Start(keepers_);
-    for (int tick = 0; tick < 2 * GroupHost::kElectionTicks; ++tick) {
+    for (int tick = 0; tick < 2 * RaftHost::kElectionTicks; ++tick) {
       clock_.Advance(std::chrono::milliseconds(125));
       node.RunAll();
     }
@@ -465,7 +465,7 @@ class Cluster final : private CopyNode::Network {
     marks_[from.id()] = from.host().mark();
     packets_.push_back({&from, group, from.id(), to, std::string(message)});
   }
-  void TellMembers(GroupId group, const GroupHost::LeaderView& known) override {
+  void TellMembers(GroupId group, const RaftHost::LeaderView& known) override {
     if (known.term >= known_[group].term) known_[group] = known;
   }
   void Settle(CopyNode& by, const core::ReplayTopic& topic, const core::Settled& settled) override {
@@ -516,12 +516,12 @@ class Cluster final : private CopyNode::Network {
   v1::RecoverTopicsRequest request_;
   size_t recovered_ = 0;
   NodeQuestions questions_;
-  replicas::GroupMembers first_;
+  replicas::RaftMembers first_;
   // Nodes that are to have a copy, and those that know it.
   std::vector<std::string> keepers_;
   std::set<const CopyNode*> informed_;
   // As the leader of the latest term has said last.
-  std::map<GroupId, GroupHost::LeaderView> known_;
+  std::map<GroupId, RaftHost::LeaderView> known_;
   // Of each member, as the others have heard.
   std::map<MemberId, uint64_t> marks_;
   std::vector<std::unique_ptr<CopyNode>> nodes_;

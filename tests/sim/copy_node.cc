@@ -13,7 +13,7 @@
 
 namespace belfry::sim {
 
-using replicas::GroupHost;
+using replicas::RaftHost;
 using store::RocksStore;
 
 class CopyNode::OnDisk {
@@ -91,7 +91,7 @@ struct CopyNode::Process {
   // Without a thread: retention never begins.
   store::KeeperThread keepers;
   const store::GroupThreads threads;
-  GroupHost host;
+  RaftHost host;
   replicas::GroupRecovery recovery;
 };
 
@@ -101,7 +101,7 @@ CopyNode::~CopyNode() {
   if (runs()) CutPower(0, SimDisk::Loss::kNothing);
 }
 
-GroupHost::Options CopyNode::OptionsOfHost() {
+RaftHost::Options CopyNode::OptionsOfHost() {
   // Small, so that logs are forgotten, and members read what they send.
   return {.directory = around_.folder,
           .disk = {.free_min = 1 << 20,
@@ -110,7 +110,7 @@ GroupHost::Options CopyNode::OptionsOfHost() {
                    .random = [this] { return around_.random.Next() | 1; }},
           .log_bytes = 2000,
           .log_bytes_max = 10'000,
-          .raft = {.election_ticks = GroupHost::kElectionTicks,
+          .raft = {.election_ticks = RaftHost::kElectionTicks,
                    .heartbeat_ticks = 2,
                    .message_bytes_max = 1000,
                    .cache_bytes = 1000},
@@ -133,7 +133,7 @@ void CopyNode::Open() {
 void CopyNode::Start(const std::vector<std::string>& keepers) {
   if (!runs()) Open();
   if (!runs()) return;
-  std::vector<GroupHost::Group> groups;
+  std::vector<RaftHost::Group> groups;
   for (const auto& [group, truth] : around_.truths) {
     groups.push_back({.id = group, .members = around_.first, .keepers = keepers});
   }
@@ -217,7 +217,7 @@ void CopyNode::LoseDisk() {
 
 // ---- what it does
 
-GroupHost& CopyNode::host() const { return process_->host; }
+RaftHost& CopyNode::host() const { return process_->host; }
 replicas::GroupRecovery& CopyNode::recovery() const { return process_->recovery; }
 
 void CopyNode::Answer(const peer::v1::LookQuestion& question,
@@ -296,7 +296,7 @@ void CopyNode::OnLeading(GroupId group, replicas::Term term, bool) {
   around_.truths.at(group).LookAtLeader(term, id(), CopyTruth::ProgressOf(copy(group)));
 }
 
-void CopyNode::OnMembers(GroupId group, const GroupHost::LeaderView& known) {
+void CopyNode::OnMembers(GroupId group, const RaftHost::LeaderView& known) {
   if (!disk_.cut()) around_.network.TellMembers(group, known);
 }
 

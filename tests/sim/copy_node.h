@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One simulated node that keeps copies of topics: the product's GroupHost, on a disk that loses
+// One simulated node that keeps copies of topics: the product's RaftHost, on a disk that loses
 // what was not synced, and with queues in place of its threads.
 //
-//     Receive, Append, Meet ─▶ GroupHost ─▶ RocksDB ─▶ SimDisk
+//     Receive, Append, Meet ─▶ RaftHost ─▶ RocksDB ─▶ SimDisk
 //               Turn, Work ─▶    │  └─▶ Network
 //                                └─▶ leads, copies, dispatch, read: run by Work, one at a time
 //     operators, other nodes ─▶ GroupRecovery, on `reactor`: the same
@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "broker/core/replay/message_log.h"
-#include "broker/replicas/disk/group_host.h"
+#include "broker/replicas/disk/raft_host.h"
 #include "broker/replicas/group_recovery.h"
 #include "tests/sim/copy_truth.h"
 #include "tests/sim/prng.h"
@@ -31,7 +31,7 @@
 namespace belfry::sim {
 
 class CopyNode final : private core::CommitListener,
-                       private replicas::GroupHost::Owner,
+                       private replicas::RaftHost::Owner,
                        private replicas::GroupRecovery::Nodes {
  public:
   using GroupId = replicas::GroupId;
@@ -45,7 +45,7 @@ class CopyNode final : private core::CommitListener,
     virtual void Settle(CopyNode& by, const core::ReplayTopic& topic,
                         const core::Settled& settled) = 0;
     // Of the group that this node leads.
-    virtual void TellMembers(GroupId group, const replicas::GroupHost::LeaderView& known) = 0;
+    virtual void TellMembers(GroupId group, const replicas::RaftHost::LeaderView& known) = 0;
     // The other nodes that are there.
     virtual std::vector<std::string> OthersOf(const CopyNode& node) = 0;
     virtual void Ask(CopyNode& from, const std::string& to, peer::v1::LookQuestion question,
@@ -59,7 +59,7 @@ class CopyNode final : private core::CommitListener,
     // Its disk.
     std::string folder;
     // That each group begins with.
-    const replicas::GroupMembers& first;
+    const replicas::RaftMembers& first;
     const Clock& clock;
     observability::Log& log;
     Prng& random;
@@ -93,7 +93,7 @@ class CopyNode final : private core::CommitListener,
   bool has_old_disk() const { return has_old_disk_; }
 
   // Of one that runs.
-  replicas::GroupHost& host() const;
+  replicas::RaftHost& host() const;
   replicas::ReplicaStore& copy(GroupId group) const { return *host().Find(group); }
   replicas::GroupRecovery& recovery() const;
   // What another node asks.
@@ -115,7 +115,7 @@ class CopyNode final : private core::CommitListener,
   // RocksDB stands on this node's disk for as long as it lives.
   class OnDisk;
 
-  replicas::GroupHost::Options OptionsOfHost();
+  replicas::RaftHost::Options OptionsOfHost();
   void Fail(std::string_view what);
   void Refuse(const Status& why);
   // The process is gone, and the power comes back.
@@ -127,12 +127,12 @@ class CopyNode final : private core::CommitListener,
   void OnCommits(std::vector<core::Commit> commits) override;
   void Send(GroupId group, replicas::MemberId to, std::string_view message) override;
   void OnLeading(GroupId group, replicas::Term term, bool unheard) override;
-  void OnMembers(GroupId group, const replicas::GroupHost::LeaderView& known) override;
+  void OnMembers(GroupId group, const replicas::RaftHost::LeaderView& known) override;
   const std::string& self() const override { return name(); }
   std::vector<std::string> WithCopies() const override { return around_.network.OthersOf(*this); }
   void Ask(const std::string& node_id, peer::v1::LookQuestion question,
            cluster::Looks::Done done) override;
-  replicas::GroupHost* groups() const override { return started_ ? &host() : nullptr; }
+  replicas::RaftHost* groups() const override { return started_ ? &host() : nullptr; }
   void Post(std::function<void()> work) override;
 
   const Around around_;

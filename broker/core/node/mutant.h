@@ -105,7 +105,7 @@ enum class Mutant : uint8_t {
   kPromiseNotLogged,
   kVoteForgotten,
   kMemberIdReused,
-  // broker/replicas/disk: replica_store.cc, group_host.cc
+  // broker/replicas/disk: replica_store.cc, raft_host.cc
   kAppliedTwice,
   kFlushesParts,
   kForgetsUnflushed,

@@ -143,12 +143,12 @@ void ReplicaStore::Take(Opened opened) {
   SetMembers(std::move(opened.members));
 }
 
-GroupMembers ReplicaStore::members() const {
+RaftMembers ReplicaStore::members() const {
   MutexLock lock(mutex_);
   return members_;
 }
 
-void ReplicaStore::SetMembers(GroupMembers members) {
+void ReplicaStore::SetMembers(RaftMembers members) {
   MutexLock lock(mutex_);
   members_ = std::move(members);
 }
@@ -197,7 +197,7 @@ bool ReplicaStore::Clear() {
   return true;
 }
 
-bool ReplicaStore::Recover(std::span<const LogEntry> rest, const GroupMember& self, Term term) {
+bool ReplicaStore::Recover(std::span<const LogEntry> rest, const RaftMember& self, Term term) {
   if (logs_ != 0) return false;
   Apply(rest);
   MutexLock lock(replacing_);

@@ -15,7 +15,7 @@
 //
 // How far the copy is, and who the members are, stands in its family `state`:
 //
-//     "applied"  index    "applied-term"  term of that entry    "members"  group_members.h
+//     "applied"  index    "applied-term"  term of that entry    "members"  raft_members.h
 //     "settled"  by which settings all logs of the group are here (arriving_logs.h)
 //
 // An entry that stands in another term than its own was made by a leader that did not know the end
@@ -24,7 +24,7 @@
 // Handles of topics point here, and outlive a term. While another node leads, their appends and
 // reads end with kOwnerAway.
 //
-// Threads: Thread-safe but for what the driver does (group_driver.h): Apply and the rest of its
+// Threads: Thread-safe but for what the driver does (raft_driver.h): Apply and the rest of its
 // part come one after the other, and Lead and Yield are of threads.leads. Ownership: handles of its
 // topics may be used for as long as it lives. Errors: a write that fails ends the process.
 #pragma once
@@ -40,7 +40,7 @@
 
 #include "broker/observability/logging.h"
 #include "broker/replicas/disk/copy_reader.h"
-#include "broker/replicas/disk/group_members.h"
+#include "broker/replicas/disk/raft_members.h"
 #include "broker/replicas/raft/raft_log.h"
 #include "broker/store/disk_log.h"
 #include "broker/store/rocks_store.h"
@@ -88,7 +88,7 @@ class ReplicaStore final : public core::MessageLog {
   // Of that entry; 0: unknown.
   Term applied_term() const { return applied_term_; }
   // As of then. None: those that the group began with.
-  GroupMembers members() const;
+  RaftMembers members() const;
   void Apply(std::span<const LogEntry> entries);
   // What it has applied until now survives the process; false: not yet. Until then it is applied
   // again in the next life, from the group's log, so that each message is logged once. Thread-safe.
@@ -113,7 +113,7 @@ class ReplicaStore final : public core::MessageLog {
   // On `threads.leads`, while nothing is applied: the group goes on with this copy, of which `self`
   // is the only member, as if an entry of `term` had come far behind the `rest` of the log. False:
   // it stays as it is, while a log over it is still closing.
-  bool Recover(std::span<const LogEntry> rest, const GroupMember& self, Term term);
+  bool Recover(std::span<const LogEntry> rest, const RaftMember& self, Term term);
 
   // History that this copy has, also while another node leads; none: it is to be asked for there.
   // Blocks. Thread-safe.
@@ -146,7 +146,7 @@ class ReplicaStore final : public core::MessageLog {
     std::unique_ptr<store::RocksStore> store{};
     LogIndex applied = 0;
     Term applied_term = 0;
-    GroupMembers members{};
+    RaftMembers members{};
   };
   static StatusOr<Opened> OpenCopy(const std::string& path, observability::Log& log);
 
@@ -160,7 +160,7 @@ class ReplicaStore final : public core::MessageLog {
   std::shared_ptr<store::DiskLog> inner() const;
   // The same, or none if it leads in another term.
   std::shared_ptr<store::DiskLog> InnerOf(Term term) const;
-  void SetMembers(GroupMembers members);
+  void SetMembers(RaftMembers members);
   void Write(rocksdb::WriteBatch& batch, const LogEntry& last);
 
   const Around around_;
@@ -179,7 +179,7 @@ class ReplicaStore final : public core::MessageLog {
   mutable Mutex mutex_;
   // The last term for which StepDown was called, maybe before Lead had opened its log.
   Term ended_term_ BELFRY_GUARDED_BY(mutex_) = 0;
-  GroupMembers members_ BELFRY_GUARDED_BY(mutex_);
+  RaftMembers members_ BELFRY_GUARDED_BY(mutex_);
   // Destroyed on `threads.leads`, whichever thread used it last.
   std::shared_ptr<store::DiskLog> inner_ BELFRY_GUARDED_BY(mutex_);
 };

@@ -71,7 +71,7 @@ class GroupRecoveryTest : public testing::Test, private GroupRecovery::Nodes {
     answer.mutable_remains();
     done(&answer);
   }
-  GroupHost* groups() const override { return nullptr; }
+  RaftHost* groups() const override { return nullptr; }
   void Post(std::function<void()> work) override { work(); }
 
   const std::string self_ = "0";

@@ -14,7 +14,7 @@
 #include <filesystem>
 #include <future>
 
-#include "broker/replicas/disk/group_driver.h"
+#include "broker/replicas/disk/raft_driver.h"
 #include "tests/contract/log_harness.h"
 #include "tests/support/places.h"
 #include "tests/support/temp_folder.h"
@@ -25,10 +25,10 @@ namespace {
 using testing::ElementsAre;
 
 // The only member of a group.
-class Alone final : private GroupHost::Owner {
+class Alone final : private RaftHost::Owner {
  public:
   explicit Alone(const std::string& directory) {
-    auto opened = GroupDriver::Open(store::AloneIn(directory, *this, around_));
+    auto opened = RaftDriver::Open(store::AloneIn(directory, *this, around_));
     EXPECT_TRUE(opened.ok()) << opened.status();
     driver_ = std::move(*opened);
     const Status started =
@@ -37,7 +37,7 @@ class Alone final : private GroupHost::Owner {
     leads_.get_future().wait();
   }
 
-  GroupDriver& driver() { return *driver_; }
+  RaftDriver& driver() { return *driver_; }
   std::string Publish(std::string_view topic, uint64_t sequence) {
     wire::PublishView publish;
     publish.topic = topic;
@@ -68,7 +68,7 @@ class Alone final : private GroupHost::Owner {
   store::LogSurroundings around_;
   uint64_t last_waiter_ = 0;
   std::promise<void> leads_;
-  std::unique_ptr<GroupDriver> driver_;
+  std::unique_ptr<RaftDriver> driver_;
 };
 
 void Make(const std::string& folder) {

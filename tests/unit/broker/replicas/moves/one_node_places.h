@@ -8,7 +8,7 @@
 #include <atomic>
 #include <memory>
 
-#include "broker/replicas/disk/group_driver.h"
+#include "broker/replicas/disk/raft_driver.h"
 #include "broker/replicas/moves/arriving_logs.h"
 #include "broker/replicas/moves/leaving_logs.h"
 #include "tests/contract/log_harness.h"
@@ -16,7 +16,7 @@
 
 namespace belfry::replicas {
 
-class OneNodePlaces : public testing::Test, protected Places, private GroupHost::Owner {
+class OneNodePlaces : public testing::Test, protected Places, private RaftHost::Owner {
  protected:
   static constexpr uint32_t kGroup = 1;
   // Of the same topics, with a single copy.
@@ -24,7 +24,7 @@ class OneNodePlaces : public testing::Test, protected Places, private GroupHost:
 
   OneNodePlaces() {
     while (ShardMap::GroupOf(topic_, 3) != kGroup) topic_ += 'x';
-    auto opened = GroupDriver::Open(store::AloneIn(folder_.path(), *this, around_));
+    auto opened = RaftDriver::Open(store::AloneIn(folder_.path(), *this, around_));
     EXPECT_TRUE(opened.ok());
     driver_ = *std::move(opened);
     arriving_.Start();
@@ -59,7 +59,7 @@ class OneNodePlaces : public testing::Test, protected Places, private GroupHost:
   std::atomic<bool> frozen_{false};
   std::atomic<int> unanswered_{0};
   uint64_t copies_when_formed_ = 1;
-  std::unique_ptr<GroupDriver> driver_;
+  std::unique_ptr<RaftDriver> driver_;
   ArrivingLogs arriving_{*this, topics_, around_.clock, around_.log};
 
  private:

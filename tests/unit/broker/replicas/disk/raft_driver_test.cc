@@ -3,7 +3,7 @@
 // Three nodes in one process that keep a group's topics together: what was acknowledged is there
 // for the next leader. The rules of agreement have a simulation of their own
 // (tests/unit/broker/replicas/raft); that a copy is a log as every other, tests/contract.
-#include "broker/replicas/disk/group_driver.h"
+#include "broker/replicas/disk/raft_driver.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -28,13 +28,13 @@ using testing::ElementsAre;
 
 constexpr GroupId kGroup = 5;
 
-class GroupDriverTest : public testing::Test {
+class RaftDriverTest : public testing::Test {
  protected:
   static constexpr size_t kNodes = 3;
   // With one that has no copy at first.
   static constexpr size_t kAll = 4;
 
-  GroupDriverTest() {
+  RaftDriverTest() {
     for (size_t node = 0; node < kAll; ++node) owners_.emplace_back(*this, node);
     for (size_t node = 0; node < kNodes; ++node) Open(node);
     for (size_t node = 0; node < kNodes; ++node) {
@@ -43,12 +43,12 @@ class GroupDriverTest : public testing::Test {
     }
     for (size_t node = 0; node < kNodes; ++node) Start(node);
   }
-  ~GroupDriverTest() override {
+  ~RaftDriverTest() override {
     for (size_t node = 0; node < kAll; ++node) Stop(node);
   }
 
   void Open(size_t node) {
-    auto opened = GroupDriver::Open({.directory = fmt::format("{}/{}", folder_.path(), node),
+    auto opened = RaftDriver::Open({.directory = fmt::format("{}/{}", folder_.path(), node),
                                      .tick = std::chrono::milliseconds(50),
                                      .disk = {.free_min = 1 << 20, .ballast = 0},
                                      .log_bytes = log_bytes_,
@@ -93,7 +93,7 @@ class GroupDriverTest : public testing::Test {
     MutexLock lock(mutex_);
     return known_.lacking;
   }
-  GroupHost::LeaderView View() {
+  RaftHost::LeaderView View() {
     MutexLock lock(mutex_);
     return known_;
   }
@@ -111,7 +111,7 @@ class GroupDriverTest : public testing::Test {
   }
   // As if it had been killed: nobody hears of it.
   void Stop(size_t node) {
-    std::shared_ptr<GroupDriver> driver;
+    std::shared_ptr<RaftDriver> driver;
     {
       MutexLock lock(mutex_);
       there_.erase(node);
@@ -122,7 +122,7 @@ class GroupDriverTest : public testing::Test {
     EXPECT_TRUE(WaitFor([&] { return driver.use_count() <= 1; }));
   }
   void Deliver(size_t from, GroupId group, MemberId to, std::string_view message) {
-    std::shared_ptr<GroupDriver> driver;
+    std::shared_ptr<RaftDriver> driver;
     MemberId sender = 0;
     {
       MutexLock lock(mutex_);
@@ -142,7 +142,7 @@ class GroupDriverTest : public testing::Test {
     if (!from_it || CopyExchange::IsPart(message)) return false;
     const bool has_entry = message.size() >= 64;
     // On the thread of this driver.
-    const GroupMembers& members = drivers_.at(from)->Find(kGroup)->members();
+    const RaftMembers& members = drivers_.at(from)->Find(kGroup)->members();
     if (has_entry && to != members_.at(late_)) votes_ |= Contains(members, members_.at(late_));
     return votes_ && !has_entry && lost_++ < 16;
   }
@@ -205,8 +205,8 @@ class GroupDriverTest : public testing::Test {
     return store::PayloadsOf(*read.chunk);
   }
 
-  struct Owner final : GroupHost::Owner {
-    Owner(GroupDriverTest& test, size_t node) : test(test), node(node) {}
+  struct Owner final : RaftHost::Owner {
+    Owner(RaftDriverTest& test, size_t node) : test(test), node(node) {}
     void Send(GroupId group, MemberId to, std::string_view message) override {
       test.Deliver(node, group, to, message);
     }
@@ -215,12 +215,12 @@ class GroupDriverTest : public testing::Test {
       MutexLock lock(test.mutex_);
       test.terms_.at(node) = term;
     }
-    void OnMembers(GroupId, const GroupDriver::LeaderView& known) override {
+    void OnMembers(GroupId, const RaftDriver::LeaderView& known) override {
       MutexLock lock(test.mutex_);
       test.known_ = known;
       if (known.lacking.empty() && test.dies_when_whole_) test.dead_ = true;
     }
-    GroupDriverTest& test;
+    RaftDriverTest& test;
     const size_t node;
   };
 
@@ -228,16 +228,16 @@ class GroupDriverTest : public testing::Test {
   store::LogSurroundings around_;
   std::deque<Owner> owners_;
   std::vector<MemberId> members_;
-  GroupMembers first_;
+  RaftMembers first_;
   uint64_t log_bytes_ = 64 << 20;
   uint64_t last_waiter_ = 0;
   Mutex mutex_;
-  std::array<std::shared_ptr<GroupDriver>, kAll> drivers_;
+  std::array<std::shared_ptr<RaftDriver>, kAll> drivers_;
   std::array<Term, kAll> terms_{};
   std::vector<std::string> keepers_ = {"0", "1", "2"};
   std::set<size_t> there_;
   // As a leader said last.
-  GroupDriver::LeaderView known_;
+  RaftDriver::LeaderView known_;
   // This one is silent from the moment when it says that all have everything.
   std::optional<size_t> dies_when_whole_;
   bool dead_ = false;
@@ -246,7 +246,7 @@ class GroupDriverTest : public testing::Test {
   size_t lost_ = 0;
 };
 
-TEST_F(GroupDriverTest, EachNodeReadsItsOwnCopy) {
+TEST_F(RaftDriverTest, EachNodeReadsItsOwnCopy) {
   Publish("a", 1, 3);
   const size_t leader = Leader();
   const auto handle = TopicAt(leader, "a");
@@ -270,7 +270,7 @@ TEST_F(GroupDriverTest, EachNodeReadsItsOwnCopy) {
   }
 }
 
-TEST_F(GroupDriverTest, WhoeverLeadsNextHasAllThatWasAcknowledged) {
+TEST_F(RaftDriverTest, WhoeverLeadsNextHasAllThatWasAcknowledged) {
   EXPECT_EQ(Publish("a", 1, 2), "1..2=0");
   const size_t first = Leader();
   core::Epoch epoch = 0;
@@ -292,7 +292,7 @@ TEST_F(GroupDriverTest, WhoeverLeadsNextHasAllThatWasAcknowledged) {
   EXPECT_THAT(ReadAll("a"), ElementsAre("payload 1", "payload 2", "payload 3"));
 }
 
-TEST_F(GroupDriverTest, AnotherGroupBeginsWhileThisOneIsInUse) {
+TEST_F(RaftDriverTest, AnotherGroupBeginsWhileThisOneIsInUse) {
   EXPECT_EQ(Publish("a", 1, 1), "1=0");
   constexpr GroupId kNext = kGroup + 1;
   for (size_t node = 0; node < kNodes; ++node) {
@@ -308,7 +308,7 @@ TEST_F(GroupDriverTest, AnotherGroupBeginsWhileThisOneIsInUse) {
   EXPECT_EQ(Publish("a", 2, 1), "2=1");
 }
 
-TEST_F(GroupDriverTest, OneThatWasAwayCatchesUp) {
+TEST_F(RaftDriverTest, OneThatWasAwayCatchesUp) {
   EXPECT_EQ(Publish("a", 1, 1), "1=0");
   const size_t away = (Leader() + 1) % kNodes;
   Stop(away);
@@ -323,7 +323,7 @@ TEST_F(GroupDriverTest, OneThatWasAwayCatchesUp) {
   EXPECT_EQ(ReadAll("a").size(), 51u);
 }
 
-TEST_F(GroupDriverTest, OneThatEndedBeforeItsCopyWasDeletedStillHasAVote) {
+TEST_F(RaftDriverTest, OneThatEndedBeforeItsCopyWasDeletedStillHasAVote) {
   EXPECT_EQ(Publish("a", 1, 1), "1=0");
   const size_t leader = Leader();
   const size_t node = (leader + 1) % kNodes;
@@ -331,7 +331,7 @@ TEST_F(GroupDriverTest, OneThatEndedBeforeItsCopyWasDeletedStillHasAVote) {
   EXPECT_TRUE(WaitFor([&] { return LogOf(node).applied() != 0; }));
   Stop(node);
   Open(node);
-  // The first thing that GroupHost::DropIfRemoved does.
+  // The first thing that RaftHost::DropIfRemoved does.
   drivers_.at(node)->SetNote(fmt::format("dropped {}", kGroup), "yes");
   Start(node);
   // Without this one its vote is needed.
@@ -339,7 +339,7 @@ TEST_F(GroupDriverTest, OneThatEndedBeforeItsCopyWasDeletedStillHasAVote) {
   EXPECT_EQ(Publish("a", 2, 1), "2=1");
 }
 
-TEST_F(GroupDriverTest, OneWithANewDiskGetsACopyAndAVote) {
+TEST_F(RaftDriverTest, OneWithANewDiskGetsACopyAndAVote) {
   for (uint64_t i = 1; i <= 20; ++i) Publish("a", i, 1);
   // One after the other, so that in the end none has the directory that it began with.
   for (size_t node = 0; node < kNodes; ++node) {
@@ -357,7 +357,7 @@ TEST_F(GroupDriverTest, OneWithANewDiskGetsACopyAndAVote) {
   EXPECT_EQ(ReadAll("a").size(), 23u);
 }
 
-TEST_F(GroupDriverTest, ACopyIsWholeWhenTheOthersKnowOfItsVote) {
+TEST_F(RaftDriverTest, ACopyIsWholeWhenTheOthersKnowOfItsVote) {
   EXPECT_EQ(Publish("a", 1, 1), "1=0");
   const size_t leader = Leader();
   const size_t node = (leader + 1) % kNodes;
@@ -374,7 +374,7 @@ TEST_F(GroupDriverTest, ACopyIsWholeWhenTheOthersKnowOfItsVote) {
   EXPECT_EQ(Publish("a", 2, 1), "2=1");
 }
 
-TEST_F(GroupDriverTest, AnotherNodeTakesTheCopyOfOne) {
+TEST_F(RaftDriverTest, AnotherNodeTakesTheCopyOfOne) {
   for (uint64_t i = 1; i <= 20; ++i) Publish("a", i, 1);
   Open(3);
   {
@@ -405,14 +405,14 @@ TEST_F(GroupDriverTest, AnotherNodeTakesTheCopyOfOne) {
   EXPECT_EQ(ReadAll("a").size(), 21u);
 }
 
-TEST_F(GroupDriverTest, ANodeThatWasAddedAgainIgnoresTheNewsOfItsRemoval) {
+TEST_F(RaftDriverTest, ANodeThatWasAddedAgainIgnoresTheNewsOfItsRemoval) {
   Publish("a", 1, 1);
   Meet();
   const size_t leader = Leader();
   const size_t stays = (leader + 1) % kNodes;
   const size_t returns = (leader + 2) % kNodes;
   SetKeepers({std::to_string(leader), std::to_string(stays)});
-  const GroupHost::LeaderView removed = View();
+  const RaftHost::LeaderView removed = View();
   SetKeepers({"0", "1", "2"});
   // Only the leader and the node that has returned store this message.
   Stop(stays);
@@ -424,9 +424,9 @@ TEST_F(GroupDriverTest, ANodeThatWasAddedAgainIgnoresTheNewsOfItsRemoval) {
   EXPECT_GT(last.get_future().get(), removed.as_of);
 }
 
-class GroupDriverThatForgets : public GroupDriverTest {
+class RaftDriverThatForgets : public RaftDriverTest {
  protected:
-  GroupDriverThatForgets() {
+  RaftDriverThatForgets() {
     log_bytes_ = 1;
     for (size_t node = 0; node < kNodes; ++node) {
       Stop(node);
@@ -436,7 +436,7 @@ class GroupDriverThatForgets : public GroupDriverTest {
   }
 };
 
-TEST_F(GroupDriverThatForgets, OneThatWasAwayForTooLongGetsACopy) {
+TEST_F(RaftDriverThatForgets, OneThatWasAwayForTooLongGetsACopy) {
   Publish("a", 1, 1);
   const size_t away = (Leader() + 1) % kNodes;
   Stop(away);
@@ -453,7 +453,7 @@ TEST_F(GroupDriverThatForgets, OneThatWasAwayForTooLongGetsACopy) {
 }
 
 // As an operator does who puts back last night's copy of the folder.
-TEST_F(GroupDriverTest, AnOldDirectoryTakesNoPart) {
+TEST_F(RaftDriverTest, AnOldDirectoryTakesNoPart) {
   EXPECT_EQ(Publish("a", 1, 1), "1=0");
   const size_t node = (Leader() + 1) % kNodes;
   const std::string directory = fmt::format("{}/{}", folder_.path(), node);
@@ -476,7 +476,7 @@ TEST_F(GroupDriverTest, AnOldDirectoryTakesNoPart) {
   if (!drivers_.at(node)->outdated()) return;
   // Nor does it after another start.
   Stop(node);
-  const auto again = GroupDriver::Open({.directory = directory,
+  const auto again = RaftDriver::Open({.directory = directory,
                                         .owner = owners_.at(node),
                                         .listener = around_.listener,
                                         .clock = around_.clock,
@@ -484,7 +484,7 @@ TEST_F(GroupDriverTest, AnOldDirectoryTakesNoPart) {
   EXPECT_EQ(again.status().code(), StatusCode::kDataLoss);
 }
 
-TEST_F(GroupDriverTest, ALeaderWithoutAMajorityStoresNothing) {
+TEST_F(RaftDriverTest, ALeaderWithoutAMajorityStoresNothing) {
   EXPECT_EQ(Publish("a", 1, 1), "1=0");
   size_t leader = 0;
   Ref<const core::ReplayTopic> topic;
@@ -510,7 +510,7 @@ TEST_F(GroupDriverTest, ALeaderWithoutAMajorityStoresNothing) {
   EXPECT_TRUE(WaitFor([&] { return !log.leads(); }));
 }
 
-TEST_F(GroupDriverTest, HandsItsGroupsOver) {
+TEST_F(RaftDriverTest, HandsItsGroupsOver) {
   EXPECT_EQ(Publish("a", 1, 1), "1=0");
   const size_t leader = Leader();
   const size_t next = (leader + 1) % kNodes;
@@ -535,9 +535,9 @@ TEST_F(GroupDriverTest, HandsItsGroupsOver) {
 }
 
 // All disks but one are lost, or so their operator says.
-class GroupDriverThatIsRecovered : public GroupDriverTest {
+class RaftDriverThatIsRecovered : public RaftDriverTest {
  protected:
-  GroupDriverThatIsRecovered() {
+  RaftDriverThatIsRecovered() {
     EXPECT_EQ(Publish("a", 1, 2), "1..2=0");
     const size_t leader = Leader();
     epoch_ = TopicAt(leader, "a")->epoch();
@@ -572,7 +572,7 @@ class GroupDriverThatIsRecovered : public GroupDriverTest {
   size_t left_ = 0;
 };
 
-TEST_F(GroupDriverThatIsRecovered, TheLastCopyIsThereInANewEpoch) {
+TEST_F(RaftDriverThatIsRecovered, TheLastCopyIsThereInANewEpoch) {
   EXPECT_THAT(ReadAll("a"), ElementsAre("payload 1", "payload 2"));
   EXPECT_NE(TopicAt(left_, "a")->epoch(), epoch_);
   EXPECT_EQ(Publish("a", 3, 1), "3=2");
@@ -582,7 +582,7 @@ TEST_F(GroupDriverThatIsRecovered, TheLastCopyIsThereInANewEpoch) {
   EXPECT_FALSE(Recover()) << "it has a leader";
 }
 
-TEST_F(GroupDriverThatIsRecovered, OthersGetItsCopy) {
+TEST_F(RaftDriverThatIsRecovered, OthersGetItsCopy) {
   const auto [replaced, old] = gone();
   std::filesystem::remove_all(fmt::format("{}/{}", folder_.path(), replaced));
   Open(replaced);
@@ -599,7 +599,7 @@ TEST_F(GroupDriverThatIsRecovered, OthersGetItsCopy) {
   EXPECT_THAT(ReadAll("a"), ElementsAre("payload 1", "payload 2", "payload 3"));
 }
 
-TEST_F(GroupDriverThatIsRecovered, OldDisksThatWentOnTogetherGiveWay) {
+TEST_F(RaftDriverThatIsRecovered, OldDisksThatWentOnTogetherGiveWay) {
   EXPECT_EQ(Publish("a", 3, 1), "3=2");
   Stop(left_);
   for (const size_t node : gone()) Return(node);

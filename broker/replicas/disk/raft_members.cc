@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/disk/group_members.h"
+#include "broker/replicas/disk/raft_members.h"
 
 #include <fmt/format.h>
 
@@ -14,21 +14,21 @@ constexpr std::string_view kLearner = "learner";
 
 }  // namespace
 
-std::string TextOf(const GroupMembers& members) {
+std::string TextOf(const RaftMembers& members) {
   std::string text;
-  for (const GroupMember& member : members) {
+  for (const RaftMember& member : members) {
     text += fmt::format("{} {}{}{}\n", member.node, member.id, member.learner ? " " : "",
                         member.learner ? kLearner : "");
   }
   return text;
 }
 
-GroupMembers ReadGroupMembers(std::string_view text) {
-  GroupMembers members;
+RaftMembers ReadGroupMembers(std::string_view text) {
+  RaftMembers members;
   std::istringstream lines{std::string(text)};
   for (std::string line; std::getline(lines, line);) {
     std::istringstream words(line);
-    GroupMember member;
+    RaftMember member;
     std::string role;
     if (!(words >> member.node >> member.id)) continue;
     member.learner = words >> role && role == kLearner;
@@ -37,17 +37,17 @@ GroupMembers ReadGroupMembers(std::string_view text) {
   return members;
 }
 
-Members IdsOf(const GroupMembers& members) {
+Members IdsOf(const RaftMembers& members) {
   Members ids;
-  for (const GroupMember& member : members) {
+  for (const RaftMember& member : members) {
     (member.learner ? ids.learners : ids.voters).push_back(member.id);
   }
   return ids;
 }
 
-bool Contains(const GroupMembers& members, MemberId id) {
+bool Contains(const RaftMembers& members, MemberId id) {
   return std::any_of(members.begin(), members.end(),
-                     [id](const GroupMember& member) { return member.id == id; });
+                     [id](const RaftMember& member) { return member.id == id; });
 }
 
 }  // namespace belfry::replicas

@@ -14,17 +14,17 @@
 
 namespace belfry::replicas {
 
-struct GroupMember {
+struct RaftMember {
   std::string node{};
   // Of the node's directory with copies: one that has lost it is another member.
   MemberId id = 0;
   bool learner = false;
 };
-using GroupMembers = std::vector<GroupMember>;
+using RaftMembers = std::vector<RaftMember>;
 
-std::string TextOf(const GroupMembers& members);
-GroupMembers ReadGroupMembers(std::string_view text);
-Members IdsOf(const GroupMembers& members);
-bool Contains(const GroupMembers& members, MemberId id);
+std::string TextOf(const RaftMembers& members);
+RaftMembers ReadGroupMembers(std::string_view text);
+Members IdsOf(const RaftMembers& members);
+bool Contains(const RaftMembers& members, MemberId id);
 
 }  // namespace belfry::replicas

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/disk/group_host.h"
+#include "broker/replicas/disk/raft_host.h"
 
 #include <fmt/format.h>
 
@@ -44,7 +44,7 @@ constexpr uint64_t kMarkTicks = 40;
 // Of a group that this node is no member of any more.
 std::string DroppedNote(GroupId group) { return fmt::format("dropped {}", group); }
 
-GroupHost::Options Completed(GroupHost::Options options, store::DiskCounters* counters) {
+RaftHost::Options Completed(RaftHost::Options options, store::DiskCounters* counters) {
   // RocksDB wants to know all of it.
   options.directory = std::filesystem::absolute(options.directory).string();
   if (!options.disk.random) options.disk.random = RandomId;
@@ -53,16 +53,16 @@ GroupHost::Options Completed(GroupHost::Options options, store::DiskCounters* co
 }
 
 // The same on all its members, and no other group's.
-uint64_t StoreIdOf(const GroupHost::Group& group) {
+uint64_t StoreIdOf(const RaftHost::Group& group) {
   std::string bytes;
   store::PutNumber(bytes, group.id);
-  for (const GroupMember& member : group.members) store::PutNumber(bytes, member.id);
+  for (const RaftMember& member : group.members) store::PutNumber(bytes, member.id);
   return std::max<uint64_t>(store::SealHash(bytes), 1);
 }
 
 }  // namespace
 
-GroupHost::GroupHost(Options options, const store::GroupThreads& threads)
+RaftHost::RaftHost(Options options, const store::GroupThreads& threads)
     : options_(Completed(std::move(options), &counters_)),
       threads_(threads),
       space_(options_.directory, options_.disk.free_min, /*ballast=*/0, options_.log),
@@ -73,11 +73,11 @@ GroupHost::GroupHost(Options options, const store::GroupThreads& threads)
                  .log = options_.log,
                  .worker = threads_.copies}) {}
 
-std::string GroupHost::FolderOf(GroupId group) const {
+std::string RaftHost::FolderOf(GroupId group) const {
   return fmt::format("{}/group-{}", options_.directory, group);
 }
 
-Status GroupHost::Open() {
+Status RaftHost::Open() {
   const std::string& directory = options_.directory;
   if (Status made = store::MakeFolder(directory); !made.ok()) return made;
   auto opened = StoredRaftLog::Open(directory + "/log", options_.disk.random, options_.log_bytes,
@@ -93,7 +93,7 @@ Status GroupHost::Open() {
   return {};
 }
 
-void GroupHost::Start(const std::vector<Group>& groups, std::function<void(const Status&)> done) {
+void RaftHost::Start(const std::vector<Group>& groups, std::function<void(const Status&)> done) {
   const auto library = RaftLibrary::Load();
   if (!library.ok()) return done(library.status());
   auto stores = std::make_shared<std::vector<std::unique_ptr<ReplicaStore>>>();
@@ -122,7 +122,7 @@ void GroupHost::Start(const std::vector<Group>& groups, std::function<void(const
   });
 }
 
-Status GroupHost::Check(GroupId group, const ReplicaStore& store) {
+Status RaftHost::Check(GroupId group, const ReplicaStore& store) {
   const RaftLog::Stored stored = raft_log_->Load(group);
   if (stored.last != 0 && store.applied() == 0 && !Note(DroppedNote(group)).empty()) {
     // The process ended between the two.
@@ -136,7 +136,7 @@ Status GroupHost::Check(GroupId group, const ReplicaStore& store) {
                   options_.directory, group, begin));
 }
 
-void GroupHost::Add(const Group& group, std::unique_ptr<ReplicaStore> store) {
+void RaftHost::Add(const Group& group, std::unique_ptr<ReplicaStore> store) {
   Copy& copy = copies_[group.id];
   copy.store = std::move(store);
   copy.first = group.members;
@@ -152,7 +152,7 @@ void GroupHost::Add(const Group& group, std::unique_ptr<ReplicaStore> store) {
                   copy.superseded ? RaftLog::Run{} : applied);
 }
 
-void GroupHost::End() {
+void RaftHost::End() {
   {
     MutexLock lock(mutex_);
     ended_ = true;
@@ -167,20 +167,20 @@ void GroupHost::End() {
   for (int round = 0; round < 2; ++round) store::Drain(threads_.leads);
 }
 
-ReplicaStore* GroupHost::Find(GroupId group) const {
+ReplicaStore* RaftHost::Find(GroupId group) const {
   MutexLock lock(stores_mutex_);
   const auto found = stores_.find(group);
   return found == stores_.end() ? nullptr : found->second;
 }
 
-std::vector<GroupId> GroupHost::groups() const {
+std::vector<GroupId> RaftHost::groups() const {
   std::vector<GroupId> groups;
   MutexLock lock(stores_mutex_);
   for (const auto& [group, store] : stores_) groups.push_back(group);
   return groups;
 }
 
-store::StoreStats GroupHost::stats() const {
+store::StoreStats RaftHost::stats() const {
   store::StoreStats all = counters_.Read();
   all.full = full_;
   for (const GroupId group : groups()) {
@@ -194,7 +194,7 @@ store::StoreStats GroupHost::stats() const {
   return all;
 }
 
-bool GroupHost::ReadCopy(GroupId group, const core::ReadRequest& request,
+bool RaftHost::ReadCopy(GroupId group, const core::ReadRequest& request,
                          std::function<void(std::optional<core::ReadAnswer>)> done) {
   ReplicaStore* const store = Find(group);
   MutexLock lock(mutex_);
@@ -203,7 +203,7 @@ bool GroupHost::ReadCopy(GroupId group, const core::ReadRequest& request,
   return true;
 }
 
-void GroupHost::Receive(GroupId group, MemberId from, std::string message) {
+void RaftHost::Receive(GroupId group, MemberId from, std::string message) {
   if (Find(group) == nullptr) return;
   {
     MutexLock lock(mutex_);
@@ -218,7 +218,7 @@ void GroupHost::Receive(GroupId group, MemberId from, std::string message) {
   threads_.wake();
 }
 
-void GroupHost::Post(std::function<void()> task) {
+void RaftHost::Post(std::function<void()> task) {
   {
     MutexLock lock(mutex_);
     tasks_.push_back(std::move(task));
@@ -226,11 +226,11 @@ void GroupHost::Post(std::function<void()> task) {
   threads_.wake();
 }
 
-void GroupHost::Outdate() {
+void RaftHost::Outdate() {
   Post([this] { SetOutdated(0, "another node has seen a later state of this directory"); });
 }
 
-void GroupHost::SetOutdated(GroupId group, std::string_view why) {
+void RaftHost::SetOutdated(GroupId group, std::string_view why) {
   if (outdated_.exchange(true)) return;
   // A leader of tomorrow may have nothing to hold against it.
   SetNote(kOutdatedNote, "yes");
@@ -240,7 +240,7 @@ void GroupHost::SetOutdated(GroupId group, std::string_view why) {
       {{"directory", options_.directory}, {"group", group}, {"why", why}});
 }
 
-void GroupHost::Meet(std::map<std::string, MemberId> nodes) {
+void RaftHost::Meet(std::map<std::string, MemberId> nodes) {
   Post([this, nodes = std::move(nodes)]() mutable {
     nodes_.swap(nodes);
     for (const auto& [node_id, member] : nodes) {
@@ -250,7 +250,7 @@ void GroupHost::Meet(std::map<std::string, MemberId> nodes) {
   });
 }
 
-void GroupHost::OnMemberGone(MemberId gone) {
+void RaftHost::OnMemberGone(MemberId gone) {
   for (const auto& [group, copy] : copies_) {
     if (replicas_->state(group).leader != gone) continue;
     replicas_->GiveUpLeader(group, /*run=*/false);
@@ -258,7 +258,7 @@ void GroupHost::OnMemberGone(MemberId gone) {
   }
 }
 
-void GroupHost::CampaignForOrphans() {
+void RaftHost::CampaignForOrphans() {
   std::erase_if(orphans_, [this](const auto& entry) {
     const auto& [group, orphan] = entry;
     const MemberId leader = replicas_->state(group).leader;
@@ -266,7 +266,7 @@ void GroupHost::CampaignForOrphans() {
     if ((leader != 0 && leader != orphan.gone) || turn > kTurnsMax) return true;
     if (copies_.at(group).state != CopyState::kActive) return false;
     std::vector<MemberId> there;
-    for (const GroupMember& member : MembersOf(copies_.at(group))) {
+    for (const RaftMember& member : MembersOf(copies_.at(group))) {
       const auto node = nodes_.find(member.node);
       if (member.learner || node == nodes_.end() || node->second != member.id) continue;
       there.push_back(member.id);
@@ -278,14 +278,14 @@ void GroupHost::CampaignForOrphans() {
   });
 }
 
-void GroupHost::SetKeepers(std::map<GroupId, std::vector<std::string>> keepers, bool agreed) {
+void RaftHost::SetKeepers(std::map<GroupId, std::vector<std::string>> keepers, bool agreed) {
   Post([this, keepers = std::move(keepers), agreed] {
     keepers_agreed_ = agreed;
     for (const auto& [group, nodes] : keepers) copies_.at(group).keepers = nodes;
   });
 }
 
-void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
+void RaftHost::DropIfRemoved(GroupId group, LeaderView view) {
   if (view.members.empty() || std::ranges::count(view.members, self()) != 0) return;
   Post([this, group, view = std::move(view)] {
     Copy& copy = copies_.at(group);
@@ -315,7 +315,7 @@ void GroupHost::DropIfRemoved(GroupId group, LeaderView view) {
   });
 }
 
-void GroupHost::ForgetLog(GroupId group, Term term) {
+void RaftHost::ForgetLog(GroupId group, Term term) {
   RaftLog::Change change{
       .group = group, .ballot = raft_log_->Load(group).ballot, .begin = RaftLog::Run{}};
   change.ballot.commit = 0;
@@ -323,7 +323,7 @@ void GroupHost::ForgetLog(GroupId group, Term term) {
   raft_log_->Store({&change, 1}, /*sync=*/true);
 }
 
-void GroupHost::Supersede(GroupId group, Copy& copy, Term term) {
+void RaftHost::Supersede(GroupId group, Copy& copy, Term term) {
   if (copy.store->applied() != 0) {
     options_.log.Warn(
         "other nodes recovered a shard without this node, which will rebuild its replica",
@@ -335,7 +335,7 @@ void GroupHost::Supersede(GroupId group, Copy& copy, Term term) {
   replicas_->Reopen(group, self(), {});
 }
 
-void GroupHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
+void RaftHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
   Post([this, done = std::move(done)] {
     std::vector<Remains> all;
     for (const auto& [group, copy] : copies_) {
@@ -361,7 +361,7 @@ void GroupHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
   });
 }
 
-void GroupHost::Recover(GroupId group, const std::string& node,
+void RaftHost::Recover(GroupId group, const std::string& node,
                         std::function<void(const Status&)> done) {
   Post([this, group, node, done = std::move(done)] {
     const auto found = copies_.find(group);
@@ -374,7 +374,7 @@ void GroupHost::Recover(GroupId group, const std::string& node,
   });
 }
 
-void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
+void RaftHost::RecoverCopy(GroupId group, const RaftMember& alone,
                             const std::function<void(const Status&)>& done) {
   Copy& copy = copies_.at(group);
   replicas_->Pause(group);
@@ -417,13 +417,13 @@ void GroupHost::RecoverCopy(GroupId group, const GroupMember& alone,
   });
 }
 
-void GroupHost::HandOver(GroupId group, MemberId to) {
+void RaftHost::HandOver(GroupId group, MemberId to) {
   Post([this, group, to] { replicas_->Lead(group, to); });
 }
 
 // ---- turns
 
-void GroupHost::Turn() {
+void RaftHost::Turn() {
   TakeInput();
   if (replicas_ == nullptr) return;
   Propose();
@@ -432,7 +432,7 @@ void GroupHost::Turn() {
   ReconcileLeadership();
 }
 
-void GroupHost::SendDueCommitNotices() {
+void RaftHost::SendDueCommitNotices() {
   const Instant now = threads_.clock.Now();
   if (now >= commit_notices_due_) replicas_->SendCommitNotices();
   commit_notices_due_ = replicas_->has_commit_notices()
@@ -440,7 +440,7 @@ void GroupHost::SendDueCommitNotices() {
                             : Instant::max();
 }
 
-void GroupHost::TakeInput() {
+void RaftHost::TakeInput() {
   std::vector<std::pair<GroupId, std::string>> messages;
   std::vector<std::function<void()>> tasks;
   {
@@ -472,7 +472,7 @@ void GroupHost::TakeInput() {
   for (const auto& [group, message] : messages) replicas_->Step(group, message);
 }
 
-void GroupHost::ConfirmLeadership() {
+void RaftHost::ConfirmLeadership() {
   for (auto& [group, copy] : copies_) {
     if (copy.led_term == 0) continue;
     if (copy.doubt == 0) options_.owner.OnSure(group, false);
@@ -482,7 +482,7 @@ void GroupHost::ConfirmLeadership() {
   }
 }
 
-void GroupHost::Tick() {
+void RaftHost::Tick() {
   ++ticks_;
   if (ticks_ % kMarkTicks == 0) {
     // Also when nothing is stored: others count on what is here.
@@ -503,7 +503,7 @@ void GroupHost::Tick() {
   WantCopy();
 }
 
-void GroupHost::WantCopy() {
+void RaftHost::WantCopy() {
   if (gets_copy_ || ticks_ < copy_after_) return;
   for (const auto& [group, copy] : copies_) {
     const MemberId from = replicas_->state(group).lacks;
@@ -513,7 +513,7 @@ void GroupHost::WantCopy() {
   }
 }
 
-void GroupHost::OnCopy(GroupId group, MemberId from, bool whole) {
+void RaftHost::OnCopy(GroupId group, MemberId from, bool whole) {
   Post([this, group, from, whole] {
     gets_copy_ = false;
     if (!whole) return void(copy_after_ = ticks_ + kCopyAgainTicks);
@@ -522,13 +522,13 @@ void GroupHost::OnCopy(GroupId group, MemberId from, bool whole) {
   });
 }
 
-bool GroupHost::IsFull() {
+bool RaftHost::IsFull() {
   space_.Look();
   full_ = space_.full();
   return space_.free_bytes() < space_.watermark() / 4;
 }
 
-void GroupHost::Propose() {
+void RaftHost::Propose() {
   bool has_planned = false;
   for (auto& [group, copy] : copies_) {
     const Replicas::State& state = replicas_->state(group);
@@ -552,13 +552,13 @@ void GroupHost::Propose() {
   }
 }
 
-void GroupHost::OnDropped(GroupId group, uint64_t token) {
+void RaftHost::OnDropped(GroupId group, uint64_t token) {
   std::optional<Proposal>& proposal = copies_.at(group).proposal;
   // While it hands over to another member, it may still have to go on itself.
   if (proposal && proposal->token == token) proposal->under_way = false;
 }
 
-void GroupHost::Apply(GroupId group, std::span<const LogEntry> entries) {
+void RaftHost::Apply(GroupId group, std::span<const LogEntry> entries) {
   Copy& copy = copies_.at(group);
   // The log that this node has led must not see what a later leader has written.
   if (copy.led_term != 0 && !entries.empty() && entries.back().term > copy.led_term) {
@@ -612,7 +612,7 @@ void GroupHost::Apply(GroupId group, std::span<const LogEntry> entries) {
   }
 }
 
-void GroupHost::BecomeLeader(GroupId group, Copy& copy) {
+void RaftHost::BecomeLeader(GroupId group, Copy& copy) {
   copy.led_term = copy.caught_up;
   copy.reported.reset();
   copy.barrier = 0;
@@ -626,7 +626,7 @@ void GroupHost::BecomeLeader(GroupId group, Copy& copy) {
   });
 }
 
-void GroupHost::ReconcileLeadership() {
+void RaftHost::ReconcileLeadership() {
   for (auto& [group, copy] : copies_) {
     const Replicas::State& state = replicas_->state(group);
     if (state.role == Role::kBroken) SetOutdated(group, replicas_->why_broken(group));
@@ -641,7 +641,7 @@ void GroupHost::ReconcileLeadership() {
   }
 }
 
-void GroupHost::StepDown(GroupId group, Copy& copy) {
+void RaftHost::StepDown(GroupId group, Copy& copy) {
   const Term led = std::exchange(copy.led_term, 0);
   if (led == 0) return;
   copy.proposal.reset();
@@ -652,7 +652,7 @@ void GroupHost::StepDown(GroupId group, Copy& copy) {
   });
 }
 
-void GroupHost::CompactLog(GroupId group, Copy& copy) {
+void RaftHost::CompactLog(GroupId group, Copy& copy) {
   if (copy.led_term == 0) return;
   // Another node gets a copy, and needs what comes behind it. It has to begin again if that takes
   // the disk's room.
@@ -670,29 +670,29 @@ void GroupHost::CompactLog(GroupId group, Copy& copy) {
 
 // ---- members
 
-bool GroupHost::IsFirst(const Copy& copy) const {
+bool RaftHost::IsFirst(const Copy& copy) const {
   if (copy.superseded) return false;
   // A node that was to delete its copy, and ended before it did, is still what it was.
   const bool has_gone = copy.dropped && copy.store->applied() == 0;
   return Contains(copy.first, self()) && !has_gone;
 }
 
-GroupMembers GroupHost::MembersOf(const Copy& copy) const {
+RaftMembers RaftHost::MembersOf(const Copy& copy) const {
   if (copy.superseded) return {};
-  GroupMembers members = copy.store->members();
+  RaftMembers members = copy.store->members();
   if (members.empty() && IsFirst(copy)) members = copy.first;
   // Its operator may have given a node another name since.
   for (const auto& [node_id, id] : nodes_) {
-    for (GroupMember& member : members) {
+    for (RaftMember& member : members) {
       if (member.id == id) member.node = node_id;
     }
   }
   return members;
 }
 
-void GroupHost::ReconcileMembers(GroupId group, Copy& copy) {
+void RaftHost::ReconcileMembers(GroupId group, Copy& copy) {
   if (copy.led_term == 0 || ticks_ < copy.change_after) return;
-  GroupMembers members = MembersOf(copy);
+  RaftMembers members = MembersOf(copy);
   for (auto member = members.begin(); member != members.end(); ++member) {
     const auto node = nodes_.find(member->node);
     if (node == nodes_.end() || node->second == member->id) continue;
@@ -706,7 +706,7 @@ void GroupHost::ReconcileMembers(GroupId group, Copy& copy) {
     members.push_back({.node = keeper, .id = node->second, .learner = true});
     return ProposeChange(group, copy, MemberChange::kAddLearner, node->second, members);
   }
-  for (GroupMember& member : members) {
+  for (RaftMember& member : members) {
     if (!member.learner || !HasNearlyAll(group, member.id)) continue;
     member.learner = false;
     return ProposeChange(group, copy, MemberChange::kAddVoter, member.id, members);
@@ -725,39 +725,39 @@ void GroupHost::ReconcileMembers(GroupId group, Copy& copy) {
   }
 }
 
-void GroupHost::ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
-                              const GroupMembers& members) {
+void RaftHost::ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
+                              const RaftMembers& members) {
   copy.change_after = ticks_ + kChangeTicks;
   replicas_->Propose(group, change, member, TextOf(members));
 }
 
-LogIndex GroupHost::StoredBy(GroupId group, MemberId member) const {
+LogIndex RaftHost::StoredBy(GroupId group, MemberId member) const {
   for (const auto& stored : replicas_->state(group).stored) {
     if (stored.member == member) return stored.last;
   }
   return 0;
 }
 
-bool GroupHost::HasNearlyAll(GroupId group, MemberId member) const {
+bool RaftHost::HasNearlyAll(GroupId group, MemberId member) const {
   const Replicas::State& state = replicas_->state(group);
   const LogIndex stored = StoredBy(group, member);
   // 0: it is new, and has no copy yet.
   return stored != 0 && stored + kNearly >= state.commit;
 }
 
-void GroupHost::ProposeBarrier(GroupId group, Copy& copy) {
+void RaftHost::ProposeBarrier(GroupId group, Copy& copy) {
   if (copy.led_term == 0) return;
   copy.barrier_after = ticks_ + kChangeTicks;
   replicas_->Propose(group, ReplicaStore::EncodeForget(0, copy.doubt), 0);
 }
 
-std::vector<std::string> GroupHost::Lacking(GroupId group, const Copy& copy) const {
-  const GroupMembers members = MembersOf(copy);
+std::vector<std::string> RaftHost::Lacking(GroupId group, const Copy& copy) const {
+  const RaftMembers members = MembersOf(copy);
   std::vector<std::string> lacking;
   for (const std::string& keeper : copy.keepers) {
     const auto node = nodes_.find(keeper);
     const bool whole = node != nodes_.end() &&
-                       std::any_of(members.begin(), members.end(), [&](const GroupMember& member) {
+                       std::any_of(members.begin(), members.end(), [&](const RaftMember& member) {
                          return member.id == node->second && !member.learner &&
                                 HasNearlyAll(group, member.id) &&
                                 StoredBy(group, member.id) >= copy.barrier;
@@ -767,16 +767,16 @@ std::vector<std::string> GroupHost::Lacking(GroupId group, const Copy& copy) con
   return lacking;
 }
 
-void GroupHost::ReportView(GroupId group, Copy& copy) {
+void RaftHost::ReportView(GroupId group, Copy& copy) {
   if (copy.led_term == 0 || copy.barrier == 0) return;
   LeaderView view{.term = copy.led_term, .lacking = Lacking(group, copy), .as_of = copy.barrier};
-  for (const GroupMember& member : MembersOf(copy)) view.members.push_back(member.id);
+  for (const RaftMember& member : MembersOf(copy)) view.members.push_back(member.id);
   if (view == copy.reported) return;
   copy.reported = std::move(view);
   options_.owner.OnMembers(group, *copy.reported);
 }
 
-void GroupHost::TakeCopy(GroupId group, MemberId from) {
+void RaftHost::TakeCopy(GroupId group, MemberId from) {
   replicas_->Pause(group);
   copies_.at(group).state = CopyState::kPaused;
   const bool began = IsFirst(copies_.at(group));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// This node's members of all groups, and which of them lead. It has no threads: group_driver.h, or
+// This node's members of all groups, and which of them lead. It has no threads: raft_driver.h, or
 // a simulation, calls Turn when something has come, and with time.
 //
 //     appends to a leader's log ─┐                   ┌─▶ StoredRaftLog: one write for all
@@ -32,7 +32,7 @@
 #include <vector>
 
 #include "broker/replicas/disk/copy_exchange.h"
-#include "broker/replicas/disk/group_members.h"
+#include "broker/replicas/disk/raft_members.h"
 #include "broker/replicas/disk/replica_store.h"
 #include "broker/replicas/disk/stored_raft_log.h"
 #include "broker/replicas/raft/replicas.h"
@@ -45,7 +45,7 @@
 
 namespace belfry::replicas {
 
-class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
+class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
  public:
   // A member that hears nothing for so long may elect another leader.
   static constexpr int kElectionTicks = 4;
@@ -111,10 +111,10 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
     const Clock& clock;
     observability::Log& log;
   };
-  GroupHost(Options options, const store::GroupThreads& threads);
-  ~GroupHost() = default;
-  GroupHost(const GroupHost&) = delete;
-  GroupHost& operator=(const GroupHost&) = delete;
+  RaftHost(Options options, const store::GroupThreads& threads);
+  ~RaftHost() = default;
+  RaftHost(const RaftHost&) = delete;
+  RaftHost& operator=(const RaftHost&) = delete;
 
   Status Open();
 
@@ -124,7 +124,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   struct Group {
     GroupId id = 0;
     // That it began with: the same on all. One without this member gives it a copy first.
-    GroupMembers members;
+    RaftMembers members;
     // The nodes that are to keep it.
     std::vector<std::string> keepers{};
   };
@@ -163,7 +163,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
     LogIndex last = 0;
     // 0: it knows of none. Itself also while its copy is about to change.
     MemberId leader = 0;
-    GroupMembers members{};
+    RaftMembers members{};
     // The others have recovered the group without this copy, which has no vote.
     bool replaced = false;
   };
@@ -219,7 +219,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   struct Copy {
     std::unique_ptr<ReplicaStore> store{};
     // That the group began with.
-    GroupMembers first{};
+    RaftMembers first{};
     // That are to keep it.
     std::vector<std::string> keepers{};
     CopyState state = CopyState::kActive;
@@ -274,13 +274,13 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   bool IsFirst(const Copy& copy) const;
   // As of what this member has applied, by the names that nodes have now. None: it has to be given
   // a copy first.
-  GroupMembers MembersOf(const Copy& copy) const;
+  RaftMembers MembersOf(const Copy& copy) const;
   void OnMemberGone(MemberId gone);
   void CampaignForOrphans();
   // One step towards the members that the nodes are now.
   void ReconcileMembers(GroupId group, Copy& copy);
   void ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
-                     const GroupMembers& members);
+                     const RaftMembers& members);
   LogIndex StoredBy(GroupId group, MemberId member) const;
   bool HasNearlyAll(GroupId group, MemberId member) const;
   // A member has the entry that changes them before it knows that the change holds. If the leader
@@ -296,7 +296,7 @@ class GroupHost : private Replicas::Owner, private CopyExchange::Owner {
   // The others have recovered the group, and are at this term.
   void Supersede(GroupId group, Copy& copy, Term term);
   // Its copy and what its log has besides, on threads.leads.
-  void RecoverCopy(GroupId group, const GroupMember& alone,
+  void RecoverCopy(GroupId group, const RaftMember& alone,
                    const std::function<void(const Status&)>& done);
   // Of one that has come.
   void TakeCopy(GroupId group, MemberId from);

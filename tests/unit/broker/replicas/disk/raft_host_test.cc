@@ -2,7 +2,7 @@
 //
 // Four nodes, three of which keep a group at first. The test gives them their turns and messages;
 // what their threads would do happens at once, or in Deliver.
-#include "broker/replicas/disk/group_host.h"
+#include "broker/replicas/disk/raft_host.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -19,33 +19,33 @@
 namespace belfry::replicas {
 namespace {
 
-class GroupHostTest : public testing::Test {
+class RaftHostTest : public testing::Test {
  protected:
   static constexpr GroupId kGroup = 5;
   static constexpr size_t kNodes = 4;
 
-  GroupHostTest() {
+  RaftHostTest() {
     for (size_t node = 0; node < kNodes; ++node) {
       owners_.emplace_back(*this, node);
       hosts_.emplace_back(OptionsOf(node), threads_);
       EXPECT_TRUE(hosts_.at(node).Open().ok());
-      const GroupMember member = {.node = std::to_string(node), .id = hosts_.at(node).self()};
+      const RaftMember member = {.node = std::to_string(node), .id = hosts_.at(node).self()};
       nodes_.emplace(member.node, member.id);
       if (node < 3) first_.push_back(member);
     }
-    for (GroupHost& host : hosts_) Start(host);
+    for (RaftHost& host : hosts_) Start(host);
   }
-  ~GroupHostTest() override {
-    for (GroupHost& host : hosts_) End(host);
+  ~RaftHostTest() override {
+    for (RaftHost& host : hosts_) End(host);
   }
 
-  void Start(GroupHost& host) {
+  void Start(RaftHost& host) {
     const auto good = [](const Status& started) { EXPECT_TRUE(started.ok()) << started; };
     host.Start({{.id = kGroup, .members = first_, .keepers = {"0", "1", "2"}}}, good);
     host.Meet(nodes_);
     host.Turn();
   }
-  void End(GroupHost& host) {
+  void End(RaftHost& host) {
     RunCopies();
     ends_ = true;
     host.End();
@@ -63,7 +63,7 @@ class GroupHostTest : public testing::Test {
     Start(*host);
   }
 
-  GroupHost::Options OptionsOf(size_t node) {
+  RaftHost::Options OptionsOf(size_t node) {
     return {.directory = fmt::format("{}/{}", folder_.path(), node),
             .disk = {.free_min = 1 << 20, .ballast = 0},
             .owner = owners_.at(node),
@@ -84,7 +84,7 @@ class GroupHostTest : public testing::Test {
 
   // Until nothing is left to do. What `is_lost` says does not arrive.
   void Deliver() {
-    for (GroupHost& host : hosts_) host.Turn();
+    for (RaftHost& host : hosts_) host.Turn();
     while (!messages_.empty() || !copies_.empty() || std::exchange(woken_, false)) {
       RunCopies();
       for (const Message& message : std::exchange(messages_, {})) {
@@ -92,7 +92,7 @@ class GroupHostTest : public testing::Test {
         if (is_lost_ && is_lost_(message.from, to)) continue;
         hosts_.at(to).Receive(kGroup, hosts_.at(message.from).self(), message.bytes);
       }
-      for (GroupHost& host : hosts_) host.Turn();
+      for (RaftHost& host : hosts_) host.Turn();
     }
   }
   void RunCopies() {
@@ -107,19 +107,19 @@ class GroupHostTest : public testing::Test {
     return done();
   }
 
-  struct Owner final : GroupHost::Owner {
-    Owner(GroupHostTest& test, size_t node) : test(test), node(node) {}
+  struct Owner final : RaftHost::Owner {
+    Owner(RaftHostTest& test, size_t node) : test(test), node(node) {}
     void Send(GroupId, MemberId to, std::string_view message) override {
       if (test.on_send_) test.on_send_(node);
       test.messages_.push_back({node, to, std::string(message)});
     }
     void OnLeading(GroupId, Term, bool unheard) override { test.unheard_ |= unheard; }
-    void OnMembers(GroupId, const GroupHost::LeaderView& known) override { test.known_ = known; }
-    GroupHostTest& test;
+    void OnMembers(GroupId, const RaftHost::LeaderView& known) override { test.known_ = known; }
+    RaftHostTest& test;
     const size_t node;
   };
-  struct Host final : GroupHost {
-    using GroupHost::GroupHost;
+  struct Host final : RaftHost {
+    using RaftHost::RaftHost;
   };
   struct Message {
     size_t from = 0;
@@ -152,14 +152,14 @@ class GroupHostTest : public testing::Test {
   std::deque<Message> messages_;
   std::function<bool(size_t from, size_t to)> is_lost_;
   std::function<void(size_t from)> on_send_;
-  GroupMembers first_;
+  RaftMembers first_;
   std::map<std::string, MemberId> nodes_;
-  GroupHost::LeaderView known_;
+  RaftHost::LeaderView known_;
   std::deque<Owner> owners_;
   std::deque<Host> hosts_;
 };
 
-class CommitNoticeTest : public GroupHostTest {
+class CommitNoticeTest : public RaftHostTest {
  protected:
   void SetUp() override {
     ASSERT_TRUE(TickUntil([&] { return known_.members.size() == 3 && known_.lacking.empty(); }));
@@ -195,11 +195,11 @@ TEST_F(CommitNoticeTest, TheNextAppendReplacesIt) {
 
 TEST_F(CommitNoticeTest, IsSentSoonWhenNothingFollows) {
   CreateTopic("a");
-  EXPECT_EQ(hosts_.at(leader_).next_turn(), clock_.Now() + GroupHost::kCommitNoticeDelay);
-  clock_.Advance(GroupHost::kCommitNoticeDelay);
+  EXPECT_EQ(hosts_.at(leader_).next_turn(), clock_.Now() + RaftHost::kCommitNoticeDelay);
+  clock_.Advance(RaftHost::kCommitNoticeDelay);
   Deliver();
   EXPECT_EQ(Applied(follower_), Applied(leader_));
-  EXPECT_GT(hosts_.at(leader_).next_turn(), clock_.Now() + GroupHost::kCommitNoticeDelay);
+  EXPECT_GT(hosts_.at(leader_).next_turn(), clock_.Now() + RaftHost::kCommitNoticeDelay);
 }
 
 TEST_F(CommitNoticeTest, ComesBeforeAHandOverSoThatSubscribersGetNoGap) {
@@ -212,7 +212,7 @@ TEST_F(CommitNoticeTest, ComesBeforeAHandOverSoThatSubscribersGetNoGap) {
 
 TEST_F(CommitNoticeTest, ALeaderAppliesItsLastBatchBeforeItHandsOver) {
   const LogIndex before = Applied(leader_);
-  GroupHost& leader = hosts_.at(leader_);
+  RaftHost& leader = hosts_.at(leader_);
   leader.Find(kGroup)->led()->Create("a", {.replay = core::ReplayKind::kDisk});
   leader.Turn();
   leader.HandOver(kGroup, hosts_.at(follower_).self());
@@ -227,14 +227,14 @@ TEST_F(CommitNoticeTest, ALeaderAppliesItsLastBatchBeforeItHandsOver) {
   EXPECT_EQ(sent_too_early, 0);
 }
 
-TEST_F(GroupHostTest, ALeaderThatIsNoMemberAnyMoreStepsDown) {
+TEST_F(RaftHostTest, ALeaderThatIsNoMemberAnyMoreStepsDown) {
   ASSERT_TRUE(TickUntil([&] { return Leader() != kNodes; }));
   const size_t leader = Leader();
   const size_t leaves = (leader + 1) % 3;
   std::vector<std::string> keepers = {"0", "1", "2", "3"};
   std::erase(keepers, std::to_string(leaves));
   const auto set_keepers = [&](bool agreed) {
-    for (GroupHost& host : hosts_) host.SetKeepers({{kGroup, keepers}}, agreed);
+    for (RaftHost& host : hosts_) host.SetKeepers({{kGroup, keepers}}, agreed);
   };
   set_keepers(false);
   ASSERT_TRUE(TickUntil([&] { return known_.members.size() == 4 && known_.lacking.empty(); }));
@@ -250,7 +250,7 @@ TEST_F(GroupHostTest, ALeaderThatIsNoMemberAnyMoreStepsDown) {
   EXPECT_FALSE(Leads(leaves));
 }
 
-TEST_F(GroupHostTest, ANodeWithAnotherNameStaysTheMemberThatItWas) {
+TEST_F(RaftHostTest, ANodeWithAnotherNameStaysTheMemberThatItWas) {
   ASSERT_TRUE(TickUntil([&] { return known_.members.size() == 3 && known_.lacking.empty(); }));
   std::map<std::string, MemberId> nodes;
   for (size_t node = 0; node < 3; ++node) nodes.emplace(std::to_string(node), hosts_[node].self());
@@ -259,7 +259,7 @@ TEST_F(GroupHostTest, ANodeWithAnotherNameStaysTheMemberThatItWas) {
   nodes.insert(std::move(renamed));
   std::vector<std::string> keepers;
   for (const auto& [node_id, member] : nodes) keepers.push_back(node_id);
-  for (GroupHost& host : hosts_) {
+  for (RaftHost& host : hosts_) {
     host.Meet(nodes);
     host.SetKeepers({{kGroup, keepers}}, /*agreed=*/true);
   }
@@ -268,7 +268,7 @@ TEST_F(GroupHostTest, ANodeWithAnotherNameStaysTheMemberThatItWas) {
 }
 
 // As an operator does who puts back last night's copy of the folder.
-TEST_F(GroupHostTest, AnOldDirectoryIsKnownHoweverOftenItStartsAlone) {
+TEST_F(RaftHostTest, AnOldDirectoryIsKnownHoweverOftenItStartsAlone) {
   ASSERT_TRUE(TickUntil([&] { return Leader() != kNodes; }));
   const size_t node = (Leader() + 1) % 3;
   const std::string directory = OptionsOf(node).directory;
@@ -290,7 +290,7 @@ TEST_F(GroupHostTest, AnOldDirectoryIsKnownHoweverOftenItStartsAlone) {
   }
 }
 
-TEST_F(GroupHostTest, TheLaterOfTwoRecoveriesReplacesALongerLog) {
+TEST_F(RaftHostTest, TheLaterOfTwoRecoveriesReplacesALongerLog) {
   ASSERT_TRUE(TickUntil([&] { return known_.members.size() == 3 && known_.lacking.empty(); }));
   is_lost_ = [](size_t, size_t) { return true; };
   const auto recover = [this](size_t node) {
@@ -314,7 +314,7 @@ TEST_F(GroupHostTest, TheLaterOfTwoRecoveriesReplacesALongerLog) {
   EXPECT_EQ(Leader(), 1u);
 }
 
-TEST_F(GroupHostTest, ANodeThatHasGivenItsCopyAwayPromisesNothingWhenItStarts) {
+TEST_F(RaftHostTest, ANodeThatHasGivenItsCopyAwayPromisesNothingWhenItStarts) {
   const size_t node = kNodes - 1;
   hosts_.at(node).SetNote(fmt::format("dropped {}", kGroup), "yes");
   Restart(node);

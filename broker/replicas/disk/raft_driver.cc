@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/replicas/disk/group_driver.h"
+#include "broker/replicas/disk/raft_driver.h"
 
 #include <pthread.h>
 #include <sys/resource.h>
@@ -16,7 +16,7 @@ constexpr int kCopyingNiceness = 10;
 
 }  // namespace
 
-GroupWorkers::GroupWorkers(std::function<void()> wake)
+RaftThreads::RaftThreads(std::function<void()> wake)
     : group_threads_{.wake = std::move(wake),
                      .leads = leads_.executor(),
                      .copies = copies_.executor(),
@@ -29,22 +29,22 @@ GroupWorkers::GroupWorkers(std::function<void()> wake)
   copies_.Post([] { setpriority(PRIO_PROCESS, 0, kCopyingNiceness); });
 }
 
-GroupDriver::GroupDriver(Options options)
-    : GroupWorkers([this] { Wake(); }), GroupHost(std::move(options), group_threads_) {}
+RaftDriver::RaftDriver(Options options)
+    : RaftThreads([this] { Wake(); }), RaftHost(std::move(options), group_threads_) {}
 
-StatusOr<std::unique_ptr<GroupDriver>> GroupDriver::Open(Options options) {
-  std::unique_ptr<GroupDriver> driver(new GroupDriver(std::move(options)));
-  if (Status opened = driver->GroupHost::Open(); !opened.ok()) return opened;
+StatusOr<std::unique_ptr<RaftDriver>> RaftDriver::Open(Options options) {
+  std::unique_ptr<RaftDriver> driver(new RaftDriver(std::move(options)));
+  if (Status opened = driver->RaftHost::Open(); !opened.ok()) return opened;
   return driver;
 }
 
-GroupDriver::~GroupDriver() {
+RaftDriver::~RaftDriver() {
   Stop();
   // Others may have let go of a log since then.
   store::Drain(leads_.executor());
 }
 
-Status GroupDriver::Start(const std::vector<Group>& groups) {
+Status RaftDriver::Start(const std::vector<Group>& groups) {
   if (!thread_.joinable()) {
     const auto library = RaftLibrary::Load();
     if (!library.ok()) return library.status();
@@ -52,11 +52,11 @@ Status GroupDriver::Start(const std::vector<Group>& groups) {
     pthread_setname_np(thread_.native_handle(), "replicas");
   }
   std::promise<Status> started;
-  GroupHost::Start(groups, [&started](const Status& how) { started.set_value(how); });
+  RaftHost::Start(groups, [&started](const Status& how) { started.set_value(how); });
   return started.get_future().get();
 }
 
-void GroupDriver::Stop() {
+void RaftDriver::Stop() {
   if (!thread_.joinable()) return;
   {
     MutexLock lock(mutex_);
@@ -67,7 +67,7 @@ void GroupDriver::Stop() {
   End();
 }
 
-void GroupDriver::Wake() {
+void RaftDriver::Wake() {
   {
     MutexLock lock(mutex_);
     if (std::exchange(woken_, true)) return;
@@ -75,7 +75,7 @@ void GroupDriver::Wake() {
   changed_.notify_all();
 }
 
-void GroupDriver::Run() {
+void RaftDriver::Run() {
   while (true) {
     {
       MutexLock lock(mutex_);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Turns this node's groups (group_host.h) on one thread, and has a few others for all of them.
+// Turns this node's groups (raft_host.h) on one thread, and has a few others for all of them.
 //
 // Lifecycle: Open, Start, Stop (or destroy). After that, appends that wait for agreement fail, and
 // the logs refuse requests.
@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "broker/replicas/disk/group_host.h"
+#include "broker/replicas/disk/raft_host.h"
 #include "broker/store/group_threads.h"
 #include "broker/store/workers.h"
 #include "common/clock.h"
@@ -20,10 +20,10 @@
 
 namespace belfry::replicas {
 
-// Of a GroupDriver: they are there before its groups, and end after them.
-class GroupWorkers {
+// Of a RaftDriver: they are there before its groups, and end after them.
+class RaftThreads {
  protected:
-  explicit GroupWorkers(std::function<void()> wake);
+  explicit RaftThreads(std::function<void()> wake);
 
   const SystemClock wait_clock_{};
   store::Workers leads_{"replica-leads", 1};
@@ -34,17 +34,17 @@ class GroupWorkers {
   const store::GroupThreads group_threads_;
 };
 
-class GroupDriver final : private GroupWorkers, public GroupHost {
+class RaftDriver final : private RaftThreads, public RaftHost {
  public:
-  static StatusOr<std::unique_ptr<GroupDriver>> Open(Options options);
-  ~GroupDriver();
+  static StatusOr<std::unique_ptr<RaftDriver>> Open(Options options);
+  ~RaftDriver();
 
   // Each group once; the first ones before anything that follows.
   Status Start(const std::vector<Group>& groups);
   void Stop();
 
  private:
-  explicit GroupDriver(Options options);
+  explicit RaftDriver(Options options);
   void Run();
   void Wake();
 
