@@ -1,12 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-# A member of its class has a type of the file's own, which GCC allows in a main file only.
-set_source_files_properties(admin.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-
-# The pure parts, without grpc++, for the unit tests.
+# The pure parts, for the unit tests.
 belfry_library(belfry_cli_core
   SOURCES admin_problem.cc amount_text.cc cluster_report.cc command_line.cc command_reference.cc
           command_tree.cc completion.cc connect_problem.cc display_width.cc event_format.cc file_copy.cc
-          group_report.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc pem_file.cc progress.cc
+          group_report.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc progress.cc
           pub_summary.cc rights_report.cc session_report.cc start_text.cc style.cc table.cc text.cc text_lines.cc top_view.cc
           topic_report.cc value_format.cc
   DEPS belfry_common belfry_load belfry_proto belfry_topic belfry_version_line fmt::fmt CLI11::CLI11)
@@ -17,17 +14,15 @@ target_include_directories(belfry_cli_core PUBLIC "${PROJECT_SOURCE_DIR}/client-
 belfry_library(belfry_idle_executor SOURCES idle_executor.cc)
 target_include_directories(belfry_idle_executor PUBLIC "${PROJECT_SOURCE_DIR}/client-lib/include")
 
-if(BELFRY_GRPC)
-  belfry_executable(belfry_cli
-    SOURCES admin.cc backup.cc backup_broker.cc backup_copy.cc belfryd_process.cc bench_door.cc bench_run.cc broker_cpu.cc client_setup.cc cluster.cc fetch.cc get.cc groups.cc interrupt.cc lasting_client.cc list_printer.cc
-            live_terminal.cc main.cc members.cc password.cc patient_output.cc printer.cc pub.cc put.cc question.cc recover.cc replay_bench.cc request.cc restore.cc restored_topics.cc rights.cc sessions.cc standard_input.cc
-            status.cc sub.cc top.cc top_feed.cc topic_settings.cc topics.cc wait.cc
-    DEPS belfry_cli_core belfry_idle_executor belfry_load_client belfry::client belfry_proto_grpc crypt)
-  set_target_properties(belfry_cli PROPERTIES OUTPUT_NAME belfry)
-endif()
+belfry_executable(belfry_cli
+  SOURCES admin.cc backup.cc backup_broker.cc backup_copy.cc belfryd_process.cc bench_door.cc bench_run.cc broker_cpu.cc channel.cc client_setup.cc cluster.cc fetch.cc get.cc groups.cc interrupt.cc lasting_client.cc list_printer.cc
+          live_terminal.cc main.cc members.cc password.cc patient_output.cc printer.cc pub.cc put.cc question.cc recover.cc replay_bench.cc request.cc restore.cc restored_topics.cc rights.cc sessions.cc standard_input.cc
+          status.cc sub.cc top.cc top_feed.cc topic_settings.cc topics.cc wait.cc
+  DEPS belfry_cli_core belfry_idle_executor belfry_load_client belfry::client belfry_rpc crypt)
+set_target_properties(belfry_cli PROPERTIES OUTPUT_NAME belfry)
 
 # Man page and completion, made at build time from the tree of commands.
-if(BELFRY_GRPC AND BELFRY_INSTALL)
+if(BELFRY_INSTALL)
   belfry_executable(belfry_pages SOURCES pages_main.cc DEPS belfry_cli_core)
   set(folder "${PROJECT_BINARY_DIR}/man")
   add_custom_command(OUTPUT "${folder}/belfry.1" "${folder}/belfry.bash"

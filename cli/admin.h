@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Asks a broker's Admin service. The one place of the command that knows gRPC; answers are those of
-// proto/belfry/v1/admin.proto.
+// Asks a broker's Admin service. Answers are those of proto/belfry/v1/admin.proto.
 //
 // Lifecycle: made once for a command; connects when first asked, and again when that failed.
 // Threads: Confined to one thread, but for Cancel, which is Thread-safe.
@@ -72,8 +71,9 @@ class Admin {
   // What is being asked ends at once, and so does all that is asked later: with CANCELLED.
   void Cancel();
 
- private:
   struct Servers;
+
+ private:
   explicit Admin(std::unique_ptr<Servers> servers);
 
   const std::unique_ptr<Servers> servers_;

@@ -36,20 +36,6 @@ std::string_view Hint(ConnectFailureKind kind) {
 
 std::string ConnectFailure(std::string_view text, bool tls) {
   const std::string_view hint = Hint(KindOfConnectFailure(text, tls));
-  // gRPC joins the reasons of all its attempts. The last one is the useful one.
-  constexpr std::string_view kLastError = "last error: ";
-  if (const size_t last = text.find(kLastError); last != std::string_view::npos) {
-    text.remove_prefix(last + kLastError.size());
-    for (const std::string_view code : {"UNKNOWN: ", "UNAVAILABLE: ", "INTERNAL: "}) {
-      if (text.starts_with(code)) text.remove_prefix(code.size());
-    }
-    // The address is shown as the user gave it.
-    const size_t address_end = text.find(": ");
-    if (address_end != std::string_view::npos &&
-        (text.starts_with("ipv4:") || text.starts_with("ipv6:"))) {
-      text.remove_prefix(address_end + 2);
-    }
-  }
   std::string explained(text);
   if (!hint.empty()) explained.append("; ").append(hint);
   return explained;

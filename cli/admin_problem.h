@@ -12,8 +12,7 @@
 
 namespace belfry::cli {
 
-// What gRPC 1.51 says of a call that found no connection, as people can use it: the last reason
-// alone and, after a semicolon, what that mostly means for the options. Other texts stay.
+// Why a call found no connection and, after a semicolon, what that mostly means for the options.
 std::string ConnectFailure(std::string_view text, bool tls);
 
 // "what is wrong; what to do", safe to show, without "belfry: ".

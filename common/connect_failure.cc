@@ -16,22 +16,20 @@ bool Contains(std::string_view text, std::initializer_list<std::string_view> par
 }  // namespace
 
 ConnectFailureKind KindOfConnectFailure(std::string_view text, bool tls) {
-  if (Contains(text, {"speaks HTTP/1", "http1.x server", "does not keep to HTTP/2",
-                      "Failed parsing HTTP/2"})) {
+  if (Contains(text, {"speaks HTTP/1", "does not keep to HTTP/2"})) {
     return ConnectFailureKind::kNotGrpc;
   }
   const bool cut =
       Contains(text, {"Connection reset", "the server closed the connection",
-                      "the server wants TLS", "Socket closed", "Endpoint read failed"});
+                      "the server wants TLS"});
   if (!tls) return cut ? ConnectFailureKind::kMayWantTls : ConnectFailureKind::kOther;
-  if (Contains(text, {"not in peer certificate", "hostname mismatch", "IP address mismatch"})) {
+  if (Contains(text, {"hostname mismatch", "IP address mismatch"})) {
     return ConnectFailureKind::kOtherName;
   }
-  if (Contains(text, {"its certificate is refused", "certificate verify failed",
-                      "CERTIFICATE_VERIFY_FAILED"})) {
+  if (Contains(text, {"its certificate is refused", "certificate verify failed"})) {
     return ConnectFailureKind::kUntrusted;
   }
-  if (Contains(text, {"it does not speak TLS", "wrong version number", "WRONG_VERSION_NUMBER"})) {
+  if (Contains(text, {"it does not speak TLS", "wrong version number"})) {
     return ConnectFailureKind::kNoTls;
   }
   return cut ? ConnectFailureKind::kMayWantCertificate : ConnectFailureKind::kOther;

@@ -2,7 +2,7 @@
 //
 // The likely cause of a failed connection, from its error text. The caller adds what to do about
 // it, because it knows the names of its own options. The texts are those of
-// net/rpc, of gRPC 1.51, and of the TLS libraries below them.
+// net/rpc and of OpenSSL.
 //
 // Threads: Thread-safe, pure functions.
 #pragma once

@@ -3,3 +3,6 @@
 add_subdirectory(reactor)
 add_subdirectory(rpc)
 add_subdirectory(stream)
+if(NOT BELFRY_CLIENT_ONLY)
+  add_subdirectory(http)
+endif()

@@ -56,7 +56,7 @@ if(BELFRY_GRPC)
   set_source_files_properties(${generated_grpc} PROPERTIES HEADER_FILE_ONLY ON)
   add_library(belfry_proto_grpc STATIC "${stubs}" ${generated_grpc})
   target_include_directories(belfry_proto_grpc SYSTEM PUBLIC "${generated_dir}")
-  # The command and the tests make a few calls through them; optimising them takes longer than any other compile.
+  # The tests make a few calls through them; optimising them takes longer than any other compile.
   target_compile_options(belfry_proto_grpc PRIVATE -Og)
   # grpc++ brings -pthread, whose macro glibc ignores, but with which GCC refuses the precompiled headers.
   target_compile_options(belfry_proto_grpc INTERFACE -U_REENTRANT)

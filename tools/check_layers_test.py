@@ -89,7 +89,7 @@ class CheckLayers(unittest.TestCase):
                 ("rocksdb/db.h", "broker/store", "broker/cluster"),
                 ("prometheus/registry.h", "broker/observability", "broker/frontend/http"),
                 ("toml++/toml.h", "broker/config", "broker/daemon"),
-                ("httplib.h", "broker/frontend/http", "broker/frontend/grpc"),
+                ("http_parser.h", "net/http", "broker/frontend/web"),
                 ("spdlog/spdlog.h", "broker/observability", "common"),
                 ("asio.hpp", "tests/unit/client-lib", "net/reactor"),
                 ("grpcpp/grpcpp.h", "cli", "client-lib/src"),

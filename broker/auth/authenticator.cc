@@ -90,25 +90,25 @@ StatusOr<std::shared_ptr<const rights::Grants>> GrantsOf(const ClaimedRights& cl
   return grants;
 }
 
-StatusOr<std::shared_ptr<const rights::Grants>> GrantsOf(const MercureGrants& mercure) {
+// `broad`: see Identity::broad_claims.
+StatusOr<std::shared_ptr<const rights::Grants>> GrantsOf(const MercureGrants& mercure, bool broad) {
   auto grants = std::make_shared<rights::Grants>();
-  const auto add = [&grants](Right right, const std::vector<std::string>& rules) -> Status {
-    for (const std::string& rule : rules) {
-      StatusOr<TopicPattern> pattern = TopicPattern::Parse(rule);
-      if (!pattern.ok()) {
-        return InvalidArgument(
-            fmt::format("the token permits an invalid topic: {}", MessageOf(pattern.status())));
-      }
-      grants->Add(right, rights::Grants::Effect::kAllow, *std::move(pattern), "token");
-    }
-    return {};
+  Status status;
+  const auto add = [&](Right right, StatusOr<TopicPattern> pattern) {
+    if (!pattern.ok()) return status.Update(pattern.status());
+    grants->Add(right, rights::Grants::Effect::kAllow, *std::move(pattern), "token");
   };
-  for (const Status& status :
-       {add(Right::kPublish, mercure.publish), add(Right::kSubscribe, mercure.subscribe),
-        add(Right::kRead, mercure.subscribe)}) {
-    if (!status.ok()) return status;
+  for (const std::string& rule : mercure.publish) add(Right::kPublish, TopicPattern::Parse(rule));
+  for (const UrlPattern& url : mercure.publish_urls) add(Right::kPublish, TopicPattern::Of(url));
+  for (const Right right : {Right::kSubscribe, Right::kRead}) {
+    for (const std::string& rule : mercure.subscribe) add(right, TopicPattern::Parse(rule));
+    for (const UrlPattern& url : mercure.subscribe_urls) {
+      add(right,
+          broad ? TopicPattern::Parse(std::string(kGlobMark) + url.Glob()) : TopicPattern::Of(url));
+    }
   }
-  return grants;
+  if (status.ok()) return grants;
+  return InvalidArgument(fmt::format("the token permits an invalid topic: {}", MessageOf(status)));
 }
 
 // Whether every user of this machine can read or change the file.
@@ -215,9 +215,12 @@ Authenticator::Result Authenticator::LoginByToken(const Known& known, const std:
     if (!grants.ok()) return Refuse(MessageOf(grants.status()));
     identity.claims = *std::move(grants);
   } else if (claims->mercure) {
-    auto grants = GrantsOf(*claims->mercure);
+    auto grants = GrantsOf(*claims->mercure, /*broad=*/false);
     if (!grants.ok()) return Refuse(MessageOf(grants.status()));
     identity.claims = *std::move(grants);
+    if (!claims->mercure->subscribe_urls.empty()) {
+      identity.broad_claims = *GrantsOf(*claims->mercure, /*broad=*/true);
+    }
     identity.as_everybody = true;
     identity.payloads = std::move(claims->mercure->payloads);
   }

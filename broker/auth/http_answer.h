@@ -3,9 +3,6 @@
 // What a web server answers to a GET, read from the bytes that have come so far. Of an answer that
 // is not "200 OK" the head is enough.
 //
-// cpp-httplib's client is not used, because it bounds each read in time but not the whole, reads
-// lines of any length, and cannot be interrupted while it waits for a name server.
-//
 // Threads: a pure function. Fails: UNAVAILABLE with the end of a sentence about the server.
 // Source: RFC 9112, sections 4, 6 and 7.
 #pragma once

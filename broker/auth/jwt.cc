@@ -149,6 +149,9 @@ Status Jwt::ReadClaims(std::string_view text) {
     begins_unix_ms_ = *begins;
   }
   const nlohmann::json* const rights = FieldOf(*claims, "belfry");
+  // Laravel gives such a token to a page that has only public channels.
+  const bool grants_nothing = is_shared() && IsAccessToken(type_) && rights == nullptr;
+  if (grants_nothing && !claims_.mercure.has_value()) claims_.mercure.emplace();
   if (rights == nullptr) return {};
   constexpr std::string_view kForm =
       "the token's claim \"belfry\" must be of the form {\"publish\": [\"rooms.>\"]}";

@@ -26,46 +26,64 @@ Status BadClaim(std::string_view why) {
 
 using PatternParser = StatusOr<UrlPattern> (*)(std::string_view);
 
-// `parse`: null if `text` is a topic and not a pattern.
-Status AddMatcher(std::string_view text, PatternParser parse, std::vector<std::string>& rules) {
-  const auto add = [&](std::string_view glob) {
-    rules.push_back(fmt::format("{}{}", kGlobMark, glob));
+// One entry of a list of topics.
+struct Selector {
+  std::string_view text;
+  // Null: the text is a topic and not a pattern.
+  PatternParser parse = nullptr;
+  // Against which a relative pattern is resolved; may be empty.
+  std::string_view origin{};
+  // What others see of a subscriber; may be empty.
+  std::string_view payload{};
+};
+
+Status AddSelector(const Selector& selector, bool subscribes, MercureGrants& grants) {
+  std::vector<std::string>& rules = subscribes ? grants.subscribe : grants.publish;
+  std::vector<UrlPattern>& urls = subscribes ? grants.subscribe_urls : grants.publish_urls;
+  const auto add_payload = [&](const std::string& glob) {
+    if (subscribes && !selector.payload.empty())
+      grants.payloads.emplace_back(glob, selector.payload);
   };
-  if (rules.size() >= kMatchersMax) return BadClaim("has too many topics");
-  if (text.starts_with(kHubTopics)) return {};
-  if (text == "*" || parse == nullptr) {
-    add(text == "*" ? "*" : GlobOf(text));
+  const auto add_glob = [&](const std::string& glob) {
+    rules.push_back(fmt::format("{}{}", kGlobMark, glob));
+    add_payload(glob);
+  };
+  const auto add_url = [&](const UrlPattern& url) {
+    if (url.is_glob()) return add_glob(url.Glob());
+    urls.push_back(url);
+    add_payload(url.Glob());
+  };
+  if (rules.size() + urls.size() >= kMatchersMax) return BadClaim("has too many topics");
+  if (selector.text.starts_with(kHubTopics)) return {};
+  if (selector.text == "*" || selector.parse == nullptr) {
+    add_glob(selector.text == "*" ? "*" : GlobOf(selector.text));
     return {};
   }
-  const StatusOr<UrlPattern> pattern = parse(text);
+  const StatusOr<UrlPattern> pattern = selector.parse(selector.text);
   if (!pattern.ok())
     return BadClaim(fmt::format("is not supported: {}", MessageOf(pattern.status())));
-  // Its glob would permit more topics than the pattern.
-  if (!pattern->is_glob()) {
-    return BadClaim(fmt::format(
-        "permits {}, which is not supported; list the topics, or write {} for the last part",
-        observability::JsonField(text, 128),
-        parse == &UrlPattern::ParseTemplate ? "{+name}" : "*"));
-  }
-  add(pattern->Glob());
+  add_url(*pattern);
+  if (pattern->is_relative() && !selector.origin.empty()) add_url(pattern->After(selector.origin));
   return {};
 }
 
-// For one topic of a detail that permits subscribing. `rules`: those that were made of it.
-void AddPresence(const std::string& payload, std::string_view match, bool is_pattern,
-                 const std::vector<std::string>& rules, MercureGrants& grants) {
-  if (const std::optional<Filter> topics = SubscriptionsAt(match, is_pattern)) {
-    const bool is_one = topics->kind == FilterKind::kLiteral;
-    grants.subscribe.push_back(
-        fmt::format("{}{}", kGlobMark, is_one ? GlobOf(topics->text) : topics->text));
-  }
-  if (payload.empty()) return;
-  for (const std::string& rule : rules) {
-    grants.payloads.emplace_back(rule.substr(kGlobMark.size()), payload);
-  }
+// For one topic of a detail that permits subscribing.
+void AddPresence(std::string_view match, bool is_pattern, MercureGrants& grants) {
+  const std::optional<Filter> topics = SubscriptionsAt(match, is_pattern);
+  if (!topics) return;
+  const bool is_one = topics->kind == FilterKind::kLiteral;
+  grants.subscribe.push_back(
+      fmt::format("{}{}", kGlobMark, is_one ? GlobOf(topics->text) : topics->text));
 }
 
-Status AddDetail(const nlohmann::json& detail, MercureGrants& grants) {
+// The audience of a token is the URL of the hub. Empty: it is not one URL.
+std::string HubOrigin(const nlohmann::json& claims) {
+  const std::string url = TextOf(claims, "aud");
+  const size_t scheme = url.find("://");
+  return scheme == std::string::npos ? "" : url.substr(0, url.find('/', scheme + 3));
+}
+
+Status AddDetail(const nlohmann::json& detail, std::string_view origin, MercureGrants& grants) {
   const nlohmann::json* const named = FieldOf(detail, "actions");
   const auto actions = named == nullptr ? std::nullopt : TextsOf(*named);
   const nlohmann::json* const topics = FieldOf(detail, "topics");
@@ -83,14 +101,12 @@ Status AddDetail(const nlohmann::json& detail, MercureGrants& grants) {
                                   observability::JsonField(type, 64)));
     }
     const PatternParser parse = type == "exact" ? nullptr : &UrlPattern::Parse;
-    for (const auto& [action, rules] :
-         {std::pair("publish", &grants.publish), std::pair("subscribe", &grants.subscribe)}) {
+    for (const bool subscribes : {false, true}) {
+      const std::string_view action = subscribes ? "subscribe" : "publish";
       if (std::find(actions->begin(), actions->end(), action) == actions->end()) continue;
-      const auto before = static_cast<ptrdiff_t>(rules->size());
-      if (Status status = AddMatcher(match, parse, *rules); !status.ok()) return status;
-      if (rules != &grants.subscribe) continue;
-      AddPresence(payload, match, parse != nullptr, {rules->begin() + before, rules->end()},
-                  grants);
+      Status status = AddSelector({match, parse, origin, payload}, subscribes, grants);
+      if (!status.ok()) return status;
+      if (subscribes) AddPresence(match, parse != nullptr, grants);
     }
   }
   return {};
@@ -105,7 +121,8 @@ StatusOr<std::optional<MercureGrants>> ReadMercureGrants(const nlohmann::json& c
     for (const nlohmann::json& detail : *details) {
       if (!detail.is_object() || TextOf(detail, "type") != kDetailType) continue;
       if (!grants) grants.emplace();
-      if (Status status = AddDetail(detail, *grants); !status.ok()) return status;
+      if (Status status = AddDetail(detail, HubOrigin(claims), *grants); !status.ok())
+        return status;
     }
     return grants;
   }
@@ -113,15 +130,15 @@ StatusOr<std::optional<MercureGrants>> ReadMercureGrants(const nlohmann::json& c
   if (old == nullptr) return grants;
   if (!old->is_object()) return BadClaim("mercure is not an object");
   grants.emplace().is_old = true;
-  for (const auto& [name, rules] :
-       {std::pair("publish", &grants->publish), std::pair("subscribe", &grants->subscribe)}) {
+  for (const bool subscribes : {false, true}) {
+    const std::string_view name = subscribes ? "subscribe" : "publish";
     const nlohmann::json* const topics = FieldOf(*old, name);
     if (topics == nullptr || topics->is_null()) continue;
     const auto texts = TextsOf(*topics);
     if (!texts) return BadClaim(fmt::format("mercure.{} is not a list of topics", name));
     for (const std::string& text : *texts) {
-      if (Status status = AddMatcher(text, &UrlPattern::ParseTemplate, *rules); !status.ok())
-        return status;
+      Status status = AddSelector({text, &UrlPattern::ParseTemplate}, subscribes, *grants);
+      if (!status.ok()) return status;
     }
   }
   return grants;

@@ -20,12 +20,16 @@
 #include <vector>
 
 #include "common/status.h"
+#include "common/topic/url_pattern.h"
 
 namespace belfry::auth {
 
 struct MercureGrants {
   std::vector<std::string> publish{};
   std::vector<std::string> subscribe{};
+  // The patterns that no rule can express: "orders/{id}".
+  std::vector<UrlPattern> publish_urls{};
+  std::vector<UrlPattern> subscribe_urls{};
   // See rights::Identity.
   std::vector<std::pair<std::string, std::string>> payloads{};
   // From a token of 0.x, which needs no issuer, audience, user or expiry.

@@ -9,31 +9,33 @@ BatchPublisher::~BatchPublisher() {
   if (waiter_ != 0) broker_.RemoveWaiter(waiter_);
 }
 
-ErrorCode BatchPublisher::Add(const wire::PublishView& publish, const Publisher& publisher) {
-  return Collect(broker_.Publish(publish, publisher, outcomes_.size()));
+const PublishOutcome& BatchPublisher::Add(const wire::PublishView& publish,
+                                          const Publisher& publisher) {
+  return Collect(broker_.Publish(publish, publisher, next_sequence()));
 }
 
-ErrorCode BatchPublisher::AddNamed(const wire::PublishView& publish, const Publisher& publisher) {
-  return Collect(broker_.PublishNamed(publish, publisher, outcomes_.size()));
+const PublishOutcome& BatchPublisher::AddNamed(const wire::PublishView& publish,
+                                               const Publisher& publisher) {
+  return Collect(broker_.PublishNamed(publish, publisher, next_sequence()));
 }
 
-ErrorCode BatchPublisher::Collect(const PublishOutcome& outcome) {
-  outcomes_.push_back(outcome);
+const PublishOutcome& BatchPublisher::Collect(PublishOutcome outcome) {
+  outcome.sequence = next_sequence();
   if (outcome.pending) ++pending_;
-  return outcome.error;
+  return outcomes_.emplace_back(outcome);
 }
 
 void BatchPublisher::Send(Done done) {
   if (pending_ == 0) return done(std::exchange(outcomes_, {}));
   done_ = std::move(done);
   if (waiter_ == 0) waiter_ = broker_.AddWaiter(*this);
-  broker_.SendAppends(waiter_, {});
+  broker_.SendAppends(waiter_, producer_id_);
 }
 
 void BatchPublisher::OnSettled(const SettledAppend& settled) {
   for (const AppendPart& part : settled.parts) {
     for (uint32_t i = 0; i < part.count; ++i) {
-      outcomes_[part.first_sequence + i] = OutcomeOf(settled, part, i);
+      outcomes_[part.first_sequence - first_sequence_ + i] = OutcomeOf(settled, part, i);
     }
     pending_ -= part.count;
   }

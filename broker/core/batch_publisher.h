@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/core/broker.h"
@@ -23,24 +25,29 @@ class BatchPublisher final : private AppendWaiter {
   // One outcome for each message, in their order.
   using Done = std::function<void(std::span<const PublishOutcome>)>;
 
-  explicit BatchPublisher(Broker& broker) : broker_(broker) {}
+  // With a producer, a log stores the message with each sequence once.
+  explicit BatchPublisher(Broker& broker, std::string producer_id = {}, uint64_t first_sequence = 0)
+      : broker_(broker), producer_id_(std::move(producer_id)), first_sequence_(first_sequence) {}
   BatchPublisher(const BatchPublisher&) = delete;
   BatchPublisher& operator=(const BatchPublisher&) = delete;
   ~BatchPublisher() override;
 
   // As Broker::Publish and Broker::PublishNamed.
-  ErrorCode Add(const wire::PublishView& publish, const Publisher& publisher);
-  ErrorCode AddNamed(const wire::PublishView& publish, const Publisher& publisher);
+  const PublishOutcome& Add(const wire::PublishView& publish, const Publisher& publisher);
+  const PublishOutcome& AddNamed(const wire::PublishView& publish, const Publisher& publisher);
   // Calls `done` before it returns if no message waits for a log.
   void Send(Done done);
   // Some outcomes are still to come.
   bool busy() const { return pending_ != 0; }
 
  private:
-  ErrorCode Collect(const PublishOutcome& outcome);
+  uint64_t next_sequence() const { return first_sequence_ + outcomes_.size(); }
+  const PublishOutcome& Collect(PublishOutcome outcome);
   void OnSettled(const SettledAppend& settled) override;
 
   Broker& broker_;
+  const std::string producer_id_;
+  const uint64_t first_sequence_;
   // 0: no batch has waited for a log yet.
   uint64_t waiter_ = 0;
   std::vector<PublishOutcome> outcomes_;

@@ -166,6 +166,7 @@ class Broker {
   const BrokerLimits& limits() const { return context_.limits; }
   BrokerCounters& counters() { return context_.counters; }
   const BrokerCounters& counters() const { return context_.counters; }
+  const Clock& clock() const { return context_.clock; }
   Instant now() const { return context_.now(); }
   int64_t WallUnixMicros() const { return context_.clock.WallUnixMicros(); }
   // See WallHistory.

@@ -22,9 +22,23 @@ auto History::AtHome(Function function) {
           function = std::move(function)](auto... answer) {
     node.control(reactor, [self, function, answer...](Broker&) {
       const auto history = self.lock();
-      if (history != nullptr && !(*history)->ended_) function(**history, answer...);
+      if (history != nullptr && (*history)->MayGoOn()) function(**history, answer...);
     });
   };
+}
+
+bool History::MayGoOn() {
+  if (rights::Guard* const guard = request_.guard; guard != nullptr) {
+    if (guard->Ended(broker_.clock())) {
+      End(ErrorCode::kLoginEnded);
+      return false;
+    }
+    if (!guard->Authorize(Right::kRead, {FilterKind::kLiteral, request_.topic})) {
+      End(ErrorCode::kPermissionDenied);
+      return false;
+    }
+  }
+  return !ended_;
 }
 
 void History::Begin() {

@@ -68,6 +68,8 @@ class History {
     uint64_t bytes_max = std::numeric_limits<uint64_t>::max();
     // Instead of messages, how many keys have a value.
     bool count_values = false;
+    // Asked before each answer of the log is passed on. Null: the broker itself reads.
+    rights::Guard* guard = nullptr;
   };
 
   History(Broker& broker, Reader& reader, Request request)
@@ -97,6 +99,8 @@ class History {
   void Select(const RecordBatch& chunk, std::span<const Offset> offsets);
   void Count(uint64_t messages, uint64_t bytes);
   bool reads_values() const { return request_.start.at == ReplayStart::At::kState; }
+  // False: the reader has lost its permission, and the history has ended.
+  bool MayGoOn();
   void Finish();
   // Reports damage that was skipped since the last message.
   void TellDamage();

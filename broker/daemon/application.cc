@@ -17,7 +17,6 @@
 #include "broker/daemon/node_backup.h"
 #include "broker/daemon/node_metrics.h"
 #include "broker/daemon/ports_file.h"
-#include "broker/daemon/redis_metrics.h"
 #include "broker/daemon/signals.h"
 #include "broker/daemon/store_metrics.h"
 #include "broker/daemon/systemd_notify.h"
@@ -33,6 +32,7 @@
 #include "broker/store/disk_log.h"
 #include "common/check.h"
 #include "common/random_id.h"
+#include "common/topic/group_topics.h"
 #include "common/version.h"
 #include "net/reactor/narrow_paths.h"
 
@@ -113,8 +113,6 @@ Application::Application(CommandLine command_line, config::Config config)
       config_(WithTopicsInForce(std::move(config))),
       settings_(config_),
       log_(clock_, config_.log.level, config_.log.format),
-      session_cuts_(log_, clock_),
-      session_breaks_(log_, clock_),
       tls_failures_(log_, clock_),
       narrow_paths_(log_, clock_),
       metrics_tls_failures_(log_, clock_),
@@ -171,8 +169,7 @@ Application::~Application() {
   // It asks the other one.
   cluster_overview_.Stop();
   overview_.Stop();
-  if (redis_ != nullptr) redis_->Stop();
-  if (web_ != nullptr) web_->Stop();
+  for (const auto& listener : listeners_) listener->Stop();
   // Those who lost their connection by that and wait for another would go on asking the stores.
   if (reactors_started_) {
     for (const auto& reactor : reactors_) {
@@ -210,7 +207,12 @@ Status Application::Start() {
   NotifySystemdStatus("opening the store");
   if (const Status status = stores_.Start(); !status.ok()) return status;
   node_.replay = &stores_.catalog();
-  if (const Status status = StartGrpc(); !status.ok()) return status;
+  FillServices();
+  const reactor::Acceptor::Options accept = AcceptOptions();
+  if (const Status status = StartGrpc(accept); !status.ok()) return status;
+  if (const Status status = StartListeners(accept); !status.ok()) return status;
+  if (const Status status = StartCluster(); !status.ok()) return status;
+  StartReactors();
   if (const Status status = StartHttp(); !status.ok()) return status;
   Ports ports;
   ports.grpc = grpc_server_->local_address().port;
@@ -227,7 +229,7 @@ Status Application::Start() {
   if (const Status status = reload_socket_.Open(); !status.ok()) {
     log_.Warn("systemctl reload will fail", {{"why", MessageOf(status)}});
   }
-  if (services_.closed == ErrorCode::kNone) {
+  if (shared_.closed == ErrorCode::kNone) {
     TellReady();
   } else {
     log_.Info("joining the cluster", {{"node", config_.node.id},
@@ -263,7 +265,7 @@ void Application::TellStatus() const {
 void Application::TellReady() {
   phase_ = Phase::kReady;
   stores_.holders().Start();
-  ChooseRelay();
+  for (const auto& listener : listeners_) listener->LookAround();
   TellStatus();
   log_.Info("ready",
             {{"node", config_.node.id},
@@ -279,14 +281,29 @@ void Application::TellReady() {
              {"memory_limit", node_.memory.limit()}});
 }
 
-Status Application::StartGrpc() {
+reactor::Acceptor::Options Application::AcceptOptions() {
+  reactor::Acceptor::Options accept;
+  accept.connections_max = ConnectionsMax(config_);
+  if (accept.connections_max < config_.limits.connections) {
+    log_.Warn("too few file descriptors for limits.connections; raise LimitNOFILE",
+              {{"connections", accept.connections_max}});
+  }
+  accept.connections_per_address_max = config_.limits.connections_per_address;
+  accept.accepts_per_second = static_cast<double>(config_.limits.accept_rate);
+  accept.accept_burst = 2 * accept.accepts_per_second;
+  accept.on_full = [this](const reactor::Acceptor::Full& full) {
+    connection_limits_.OnFull(full);
+  };
+  return accept;
+}
+
+Status Application::StartGrpc(const reactor::Acceptor::Options& accept) {
   if (!config_.security.tls.cert.empty()) {
     auto tls = auth::TlsReloader::Open(auth::ClientTlsFiles(config_));
     if (!tls.ok()) return tls.status();
     tls_ = *std::move(tls);
     WarnOfCertificate(*tls_, log_);
   }
-  FillServices();
   frontend::grpc::AddServices(methods_, services_);
   frontend::grpc::AddServicesOfFullNode(full_methods_, services_);
 
@@ -295,50 +312,52 @@ Status Application::StartGrpc() {
   // A session is dead after three heartbeats, its connection not before.
   options.limits.AllowSilence(3 * config_.session.heartbeat);
   options.limits.idle_connections = true;
-  options.accept.connections_max = ConnectionsMax(config_);
-  if (options.accept.connections_max < config_.limits.connections) {
-    log_.Warn("too few file descriptors for limits.connections; raise LimitNOFILE",
-              {{"connections", options.accept.connections_max}});
-  }
-  options.accept.connections_per_address_max = config_.limits.connections_per_address;
-  options.accept.accepts_per_second = static_cast<double>(config_.limits.accept_rate);
-  options.accept.accept_burst = 2 * options.accept.accepts_per_second;
-  options.accept.on_full = [this](const reactor::Acceptor::Full& full) {
-    connection_limits_.OnFull(full);
-  };
+  options.accept = accept;
   if (tls_ != nullptr) options.tls_context = [this] { return tls_->Current(); };
   options.on_tls_failure = [this](const std::string& address, const std::string& why) {
     tls_failures_.Warn("TLS handshake with a client failed", {{"address", address}, {"why", why}});
   };
-  const reactor::Acceptor::Options accept = options.accept;
   options.accept.spare_places = kOperatorPlaces;
   options.spare_table = &full_methods_;
-  grpc_server_ = std::make_unique<rpc::Server>(std::move(options), services_.reactors, methods_);
+  grpc_server_ = std::make_unique<rpc::Server>(std::move(options), shared_.reactors, methods_);
   if (const Status status = grpc_server_->Listen(); !status.ok()) {
     const bool taken = status.code() == StatusCode::kAlreadyExists;
     return MakeStatus(status.code(),
                       fmt::format("listen.grpc: {}{}", MessageOf(status),
                                   taken ? "; stop the program that uses this address" : ""));
   }
+  return Status();
+}
+
+Status Application::StartListeners(const reactor::Acceptor::Options& accept) {
   if (!config_.listen.redis.empty()) {
-    redis_ = std::make_unique<RedisDoor>(config_, services_);
-    if (const Status status = redis_->Listen(accept, auth::ClientTlsFiles(config_)); !status.ok())
-      return status;
+    auto redis = std::make_unique<RedisListener>(config_, shared_, services_);
+    redis_ = redis.get();
+    listeners_.push_back(std::move(redis));
   }
   if (!config_.listen.web.empty()) {
-    web_ = std::make_unique<WebListener>(config_, services_);
-    if (const Status status = web_->Listen(accept, auth::ClientTlsFiles(config_)); !status.ok())
-      return status;
+    web_ = listeners_.emplace_back(std::make_unique<WebListener>(config_, shared_)).get();
   }
-  if (const Status status = StartCluster(); !status.ok()) return status;
+  for (const auto& listener : listeners_) {
+    if (Status status = listener->Listen(accept, auth::ClientTlsFiles(config_)); !status.ok()) {
+      return status;
+    }
+  }
+  return Status();
+}
+
+void Application::StartReactors() {
+  const auto has_peers = [this] { return cluster_ != nullptr && !cluster_->view()->peers.empty(); };
   // Reactor 0 has the links to other nodes.
-  groups_ = std::make_unique<groups::GroupHost>(*reactors_.back(), services_, log_);
+  groups_ = std::make_unique<groups::GroupHost>(
+      *reactors_.back(), config_.node.id,
+      groups::GroupTopicRules::Sources{services_.topics, services_.set_topic, has_peers},
+      *services_.logs, log_);
   node_.groups = groups_.get();
   services_.groups = [this] { return groups_->Statuses(); };
   for (const auto& reactor : reactors_) reactor->Start();
   reactors_started_ = true;
   groups_->Start();
-  return Status();
 }
 
 Status Application::StartCluster() {
@@ -362,7 +381,7 @@ Status Application::StartCluster() {
   });
   if (const Status status =
           cluster_->Join(endpoint, redis_ == nullptr ? "" : redis_->address().ToString(),
-                         stores_.catalog(), services_.endpoints, services_.closed);
+                         stores_.catalog(), services_.endpoints, shared_.closed);
       !status.ok()) {
     return status;
   }
@@ -389,9 +408,8 @@ Status Application::StartCluster() {
   }
   services_.peer_address = cluster_->address().ToString();
   if (redis_ != nullptr) {
-    redis_->AskCountsBy(
-        [this](std::function<void()> done) { return cluster_->AskCounts(std::move(done)); });
-    redis_->AskArrivalBy(
+    redis_->AskClusterBy(
+        [this](std::function<void()> done) { return cluster_->AskCounts(std::move(done)); },
         [this](std::function<void()> done) { return cluster_->AskArrival(std::move(done)); });
   }
   return Status();
@@ -399,9 +417,11 @@ Status Application::StartCluster() {
 
 void Application::FillServices() {
   for (const auto& reactor : reactors_) {
-    services_.brokers.push_back(&reactor->broker());
-    services_.reactors.push_back(&reactor->reactor());
+    shared_.brokers.push_back(&reactor->broker());
+    shared_.reactors.push_back(&reactor->reactor());
   }
+  shared_.log_traces = config_.log.traces;
+  services_.brokers = shared_.brokers;
   services_.node_id = config_.node.id;
   services_.cluster_id = config_.cluster.id;
   services_.heartbeat = config_.session.heartbeat;
@@ -410,12 +430,6 @@ void Application::FillServices() {
   services_.drain_window = config_.session.drain_window;
   services_.set_drained = [this](bool drained) { return SetDrained(drained); };
   services_.clock = &clock_;
-  services_.log = &log_;
-  services_.log_traces = config_.log.traces;
-  services_.session_cuts = &session_cuts_;
-  services_.session_breaks = &session_breaks_;
-  services_.authenticator = &logins_.authenticator();
-  services_.refused_logins = &logins_.refused_logins();
   services_.started_at = clock_.Now();
   services_.readiness = [this] { return Readiness(); };
   services_.count = [this](v1::NodeStatus& status) { meter_.Count(node_, Connections(), status); };
@@ -443,8 +457,7 @@ void Application::FillMetrics() {
                       [this] { return static_cast<double>(log_.dropped()); });
   logins_.AddMetrics(metrics_);
   if (cluster_ != nullptr) peers::AddClusterMetrics(metrics_, *cluster_);
-  if (redis_ != nullptr) AddRedisMetrics(metrics_, *redis_);
-  if (web_ != nullptr) web_->AddMetrics(metrics_);
+  for (const auto& listener : listeners_) listener->AddMetrics(metrics_);
   metrics_.AddCounter(
       "belfry_daemon_reloads_refused_total",
       "Configuration reloads that failed and left the previous configuration in effect.",
@@ -455,11 +468,18 @@ void Application::FillMetrics() {
 
 frontend::http::HttpServer::Pages Application::Pages() {
   frontend::http::HttpServer::Pages pages;
-  pages.metrics = [this] { return metrics_.Render(); };
   pages.healthy = [this] { return reactors_turn_.load(); };
   pages.readiness = [this] { return Readiness(); };
   using frontend::admin::Permission;
   using frontend::http::Caller;
+  pages.metrics = [this](const Caller& caller) {
+    Permission permission(caller);
+    return metrics_.Render([&permission](const observability::MetricLabels& labels) {
+      return std::all_of(labels.begin(), labels.end(), [&permission](const auto& label) {
+        return label.first != "group" || permission.SeesTopic(GroupStateTopic(label.second));
+      });
+    });
+  };
   pages.status = [this](bool cluster, const Caller& caller) {
     v1::Overview overview = (cluster ? cluster_overview_ : overview_).Look();
     Permission(caller).LeaveOutHidden(overview);
@@ -507,18 +527,18 @@ Status Application::StartHttp() {
 }
 
 uint64_t Application::Connections() const {
-  return grpc_server_->connections() +
-         (redis_ == nullptr ? 0 : redis_->accept_counters().open.load()) +
-         (web_ == nullptr ? 0 : web_->accept_counters().open.load());
+  uint64_t connections = grpc_server_->connections();
+  for (const auto& listener : listeners_) connections += listener->connections();
+  return connections;
 }
 
 observability::Readiness Application::Readiness() const {
   switch (phase_.load()) {
     case Phase::kStarting:
-      if (services_.closed == ErrorCode::kNone) return {false, {"starting"}};
+      if (shared_.closed == ErrorCode::kNone) return {false, {"starting"}};
       return {false, {fmt::format("joining the cluster: {}", cluster_->view()->waiting_for)}};
     case Phase::kReady:
-      if (services_.closed == ErrorCode::kNodeDrained) {
+      if (shared_.closed == ErrorCode::kNodeDrained) {
         return {
             false,
             {fmt::format(
@@ -529,9 +549,7 @@ observability::Readiness Application::Readiness() const {
         std::vector<std::string> reasons = stores_.Reasons();
         if (cluster_ != nullptr) cluster_->AddProblems(reasons);
         if (auto problem = connection_limits_.Problem()) reasons.push_back(*std::move(problem));
-        if (redis_ != nullptr && redis_->upstream() != nullptr) {
-          redis_->upstream()->AddProblems(reasons);
-        }
+        for (const auto& listener : listeners_) listener->AddProblems(reasons);
         return {true, std::move(reasons), cluster_ != nullptr && cluster_->lacks_copies(),
                 CatchesUp()};
       }
@@ -562,7 +580,7 @@ int Application::Run() {
     Duration wait = std::max(Duration(0), next_look - clock_.Now());
     if (!systemd_knows_ready_) wait = std::min(wait, kDrainLook);
     const std::optional<Signals::Event> event = Signals::Wait(wait);
-    if (phase_ == Phase::kStarting && services_.closed != ErrorCode::kNodeJoining) {
+    if (phase_ == Phase::kStarting && shared_.closed != ErrorCode::kNodeJoining) {
       TellReady();
     }
     if (event == Signals::Event::kStop) break;
@@ -595,26 +613,12 @@ void Application::LookAround() {
     NotifySystemd(kMoreTime);
     NotifySystemdStatus("ready; catching up on missed messages from other nodes");
   }
-  ChooseRelay();
-  if (redis_ != nullptr) redis_->LookAround();
+  for (const auto& listener : listeners_) listener->LookAround();
   if (cluster_ == nullptr || !cluster_->shares_settings()) return;
   std::vector<config::TopicRule> topics = cluster_->topics();
   if (topics == config_.topics) return;
   config_.topics = std::move(topics);
   settings_.Set(config_);
-}
-
-void Application::ChooseRelay() {
-  if (!config_.relays_redis()) return;
-  const auto is_before = [this](const cluster::PeerStatus& peer) {
-    return peer.up() && peer.takes_clients && peer.can_relay && peer.node_id < config_.node.id;
-  };
-  bool is_first = phase_ == Phase::kReady && services_.closed == ErrorCode::kNone;
-  if (cluster_ != nullptr) {
-    const auto view = cluster_->view();
-    is_first = is_first && std::none_of(view->peers.begin(), view->peers.end(), is_before);
-  }
-  redis_->SetRelays(is_first);
 }
 
 void Application::Reload() {
@@ -635,11 +639,8 @@ void Application::Reload() {
   if (status.ok() && cluster_ != nullptr) prepare(cluster_->PrepareReload(plan->config));
   if (status.ok()) prepare(logins_.authenticator().Prepare(plan->config));
   if (status.ok() && tls_ != nullptr) prepare(tls_->Prepare(auth::ClientTlsFiles(plan->config)));
-  if (status.ok() && redis_ != nullptr) {
-    prepare(redis_->PrepareReload(auth::ClientTlsFiles(plan->config)));
-  }
-  if (status.ok() && web_ != nullptr) {
-    prepare(web_->PrepareReload(auth::ClientTlsFiles(plan->config)));
+  for (const auto& listener : listeners_) {
+    if (status.ok()) prepare(listener->PrepareReload(auth::ClientTlsFiles(plan->config)));
   }
   if (status.ok() && metrics_listener_ != nullptr) {
     prepare(metrics_listener_->PrepareReload(auth::ClientTlsFiles(plan->config)));
@@ -664,19 +665,17 @@ void Application::Reload() {
     }
     if (!needs_restart.empty()) answer += fmt::format("; needs a restart: {}", needs_restart);
     askers->SetAnswer(true, answer);
-    for (const auto& take : take_over) take();
     config_ = plan->config;
+    for (const auto& take : take_over) take();
     if (shares_topics) config_.topics = cluster_->topics();
     settings_.Set(config_);
     log_.SetLevel(config_.log.level);
-    services_.log_traces = config_.log.traces;
-    if (redis_ != nullptr) redis_->SetQueueBytes(config_.slow.redis_queue_bytes);
+    shared_.log_traces = config_.log.traces;
     for (const auto& reactor : reactors_) {
       reactor->reactor().Post(
           [this, &reactor = *reactor, askers, bounds = LaneBoundsOf(config_.slow)] {
             reactor.broker().set_lane_bounds(bounds);
-            // In the same turn: theirs are others.
-            if (redis_ != nullptr) redis_->TakeLaneBounds(reactor.reactor().index());
+            for (const auto& listener : listeners_) listener->OnLaneBounds(reactor.reactor().index());
           });
     }
     WarnOfDoubts(config_, log_);
@@ -704,20 +703,21 @@ bool Application::SetDrained(bool drained) {
   ErrorCode before = drained ? ErrorCode::kNone : ErrorCode::kNodeDrained;
   const ErrorCode after = drained ? ErrorCode::kNodeDrained : ErrorCode::kNone;
   // Asked for again, it is so already.
-  if (!services_.closed.compare_exchange_strong(before, after)) return before == after;
+  if (!shared_.closed.compare_exchange_strong(before, after)) return before == after;
   log_.Info(drained ? "drained by an operator: asking clients to disconnect" : "back in service");
   for (const auto& reactor : reactors_) {
     reactor->reactor().Post([this, &broker = reactor->broker()] {
       // As it is by now: it may have been drained and taken back in one moment.
-      if (services_.closed == ErrorCode::kNodeDrained) {
+      if (shared_.closed == ErrorCode::kNodeDrained) {
         broker.GoAway(ErrorCode::kNodeDrained, services_.drain_window / 2);
       } else if (phase_ != Phase::kDraining) {
         broker.Stay();
       }
     });
   }
-  if (drained && redis_ != nullptr) redis_->GoAway(services_.drain_window / 2);
-  if (drained && web_ != nullptr) web_->GoAway(services_.drain_window / 2);
+  for (const auto& listener : listeners_) {
+    if (drained) listener->GoAway(services_.drain_window / 2);
+  }
   return true;
 }
 
@@ -738,11 +738,7 @@ void Application::Drain() {
     });
   }
   grpc_server_->Drain();
-  if (redis_ != nullptr) {
-    redis_->SetRelays(false);
-    redis_->Drain(window / 2);
-  }
-  if (web_ != nullptr) web_->Drain(window / 2);
+  for (const auto& listener : listeners_) listener->Drain(window / 2);
   const Instant end = clock_.Now() + window;
   while (clock_.Now() < end && Connections() != 0) {
     // Asked twice to stop: whoever asks has waited enough.
@@ -750,8 +746,7 @@ void Application::Drain() {
   }
   groups_->Stop();
   EndSessions();
-  if (redis_ != nullptr) redis_->Stop();
-  if (web_ != nullptr) web_->Stop();
+  for (const auto& listener : listeners_) listener->Stop();
   LeaveCluster();
   grpc_server_->Stop();
 }

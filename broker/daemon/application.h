@@ -24,7 +24,7 @@
 #include "broker/daemon/memory_watch.h"
 #include "broker/daemon/metrics_listener.h"
 #include "broker/daemon/node_meter.h"
-#include "broker/daemon/redis_door.h"
+#include "broker/daemon/redis_listener.h"
 #include "broker/daemon/reload_socket.h"
 #include "broker/daemon/settings_in_force.h"
 #include "broker/daemon/store_host.h"
@@ -59,7 +59,10 @@ class Application {
  private:
   enum class Phase { kStarting, kReady, kDraining };
 
-  Status StartGrpc();
+  reactor::Acceptor::Options AcceptOptions();
+  Status StartGrpc(const reactor::Acceptor::Options& accept);
+  Status StartListeners(const reactor::Acceptor::Options& accept);
+  void StartReactors();
   Status StartCluster();
   Status StartHttp();
   void FillMetrics();
@@ -72,14 +75,11 @@ class Application {
   // Clients are served from now on.
   void TellReady();
   void FillServices();
-  // Of clients, by both doors.
+  // Of clients, on all listeners.
   uint64_t Connections() const;
   // By an operator, on any thread: the node stays in its cluster, and its clients go to others.
   // False: it is still joining.
   bool SetDrained(bool drained);
-  // One node relays what redis.upstream publishes to the cluster: of those that can and take
-  // clients, the first by name.
-  void ChooseRelay();
   void Reload();
   void Drain();
   void EndSessions();
@@ -97,8 +97,6 @@ class Application {
   SettingsInForce settings_;
   SystemClock clock_;
   observability::Log log_;
-  observability::RepeatedWarning session_cuts_;
-  frontend::grpc::RepeatedBreaks session_breaks_;
   observability::RepeatedWarning tls_failures_;
   observability::RepeatedWarning narrow_paths_;
   // Apart, because a probe that speaks plain HTTP fails all the time.
@@ -121,15 +119,18 @@ class Application {
   NodeMeter meter_;
   MemoryWatch memory_watch_;
   Watchdog watchdog_;
-  frontend::grpc::ServiceContext services_;
+  api::Context shared_{logins_.authenticator(), log_, clock_};
+  frontend::grpc::ServiceContext services_{shared_};
   frontend::admin::OverviewBoard overview_;
   frontend::admin::OverviewBoard cluster_overview_;
   std::unique_ptr<groups::GroupHost> groups_;
   rpc::ServiceTable methods_;
   rpc::ServiceTable full_methods_;  // where the node is full
   std::unique_ptr<rpc::Server> grpc_server_;
-  std::unique_ptr<RedisDoor> redis_;             // none: listen.redis is empty
-  std::unique_ptr<WebListener> web_;             // none: listen.web is empty
+  std::vector<std::unique_ptr<Listener>> listeners_;
+  // Among them. Null: listen.redis, or listen.web, is empty.
+  RedisListener* redis_ = nullptr;
+  const Listener* web_ = nullptr;
   std::unique_ptr<peers::ClusterHost> cluster_;  // none: listen.peer is empty
   observability::MetricsPage metrics_;
   std::unique_ptr<frontend::http::HttpServer> http_server_;  // none: listen.http is empty

@@ -31,7 +31,6 @@ class Logins final : public rights::RefusalObserver {
   Logins(observability::Log& log, const Clock& clock);
 
   auth::Authenticator& authenticator() { return authenticator_; }
-  observability::RepeatedWarning& refused_logins() { return refused_logins_; }
   // The login of a caller that sends this as "Authorization", if it may look at something here.
   // Waits for a password to be checked: not for a reactor.
   StatusOr<std::shared_ptr<const rights::Login>> Await(const std::string& authorization);

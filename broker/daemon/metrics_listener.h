@@ -31,7 +31,7 @@ class MetricsListener {
   Status Listen(const rpc::TlsFiles& files, frontend::http::HttpServer::Pages pages,
                 OnTlsFailure on_tls_failure);
   uint16_t port() const { return server_->port(); }
-  // As RedisDoor's.
+  // As Listener's.
   StatusOr<std::function<void()>> PrepareReload(const rpc::TlsFiles& files);
 
  private:

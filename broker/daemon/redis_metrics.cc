@@ -1,22 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/daemon/redis_metrics.h"
-
+//
+// The Redis listener on the metrics page. Sessions, messages and losses of its clients are among
+// those of the node, too.
 #include <atomic>
 #include <cstdint>
 #include <string_view>
+
+#include "broker/daemon/redis_listener.h"
 
 namespace belfry::daemon {
 
 using frontend::redis::ReactorPart;
 
-void AddRedisMetrics(observability::MetricsPage& page, const RedisDoor& door) {
-  const reactor::Acceptor::Counters& accepts = door.accept_counters();
+void RedisListener::AddMetrics(observability::MetricsPage& page) const {
+  const reactor::Acceptor::Counters& accepts = server_->accept_counters();
   const auto read = [](const std::atomic<uint64_t>& value) {
     return [&value] { return static_cast<double>(value.load()); };
   };
   const auto counter = [&](std::string_view name, std::string_view help,
                            core::Counter ReactorPart::*which) {
-    page.AddCounter(name, help, [&door, which] { return static_cast<double>(door.Sum(which)); });
+    page.AddCounter(name, help, [this, which] { return static_cast<double>(context_.Sum(which)); });
   };
   page.AddGauge("belfry_redis_connections", "Open Redis client connections.", read(accepts.open));
   page.AddCounter("belfry_redis_connections_accepted_total", "Accepted Redis client connections.",
@@ -41,10 +44,10 @@ void AddRedisMetrics(observability::MetricsPage& page, const RedisDoor& door) {
           &ReactorPart::wrong_passwords);
   counter("belfry_redis_tls_failures_total", "Failed TLS handshakes with Redis clients.",
           &ReactorPart::tls_failures);
-  if (door.upstream() == nullptr) return;
+  if (context_.upstream == nullptr) return;
   using frontend::redis::UpstreamServer;
   const auto read_upstream = [&upstream =
-                                  *door.upstream()](uint64_t (UpstreamServer::*get)() const) {
+                                  *context_.upstream](uint64_t (UpstreamServer::*get)() const) {
     return [&upstream, get] { return static_cast<double>((upstream.*get)()); };
   };
   page.AddGauge("belfry_redis_upstream_connections", "Open connections to redis.upstream.",
@@ -52,11 +55,11 @@ void AddRedisMetrics(observability::MetricsPage& page, const RedisDoor& door) {
   page.AddCounter("belfry_redis_upstream_connections_lost_total",
                   "Connections to redis.upstream that failed or were lost.",
                   read_upstream(&UpstreamServer::lost));
-  if (door.may_relay()) {
+  if (config_.relays_redis()) {
     page.AddGauge("belfry_redis_upstream_relays",
                   "1 if this node relays messages from redis.upstream, otherwise 0. One node per "
                   "cluster relays.",
-                  [&upstream = *door.upstream()] { return upstream.relays() ? 1.0 : 0.0; });
+                  [&upstream = *context_.upstream] { return upstream.relays() ? 1.0 : 0.0; });
   }
   page.AddCounter("belfry_redis_upstream_messages_in_total",
                   "Messages relayed from redis.upstream and published on this node.",

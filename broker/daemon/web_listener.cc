@@ -19,11 +19,7 @@ Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::
   }
   context_.body_bytes_max = config_.limits.frame_bytes;
   context_.origins = config_.web.origins;
-  context_.authenticator = services_.authenticator;
-  context_.closed = &services_.closed;
-  context_.refusals = &refusals_.emplace(*services_.log, *services_.clock);
-  server_ = std::make_unique<frontend::web::WebServer>(std::move(options), services_.reactors,
-                                                       services_.brokers, context_);
+  server_ = std::make_unique<frontend::web::WebServer>(std::move(options), context_);
   const Status status = server_->Listen();
   return status.ok() ? status
                      : MakeStatus(status.code(), fmt::format("listen.web: {}", MessageOf(status)));
@@ -38,7 +34,7 @@ void WebListener::AddMetrics(observability::MetricsPage& page) const {
   const auto read = [](const std::atomic<uint64_t>& value) {
     return [&value] { return static_cast<double>(value.load()); };
   };
-  const reactor::Acceptor::Counters& accepts = accept_counters();
+  const reactor::Acceptor::Counters& accepts = server_->accept_counters();
   page.AddGauge("belfry_web_connections", "Open connections on listen.web.", read(accepts.open));
   page.AddCounter("belfry_web_connections_accepted_total", "Accepted connections on listen.web.",
                   read(accepts.accepted));

@@ -41,7 +41,7 @@ void AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
                   .key = key,
                   .headers = headers.view(),
                   .ack = v1::ACK_LEVEL_STORED},
-                 {});
+                 core::Publisher::Trusted());
 }
 
 }  // namespace belfry::groups

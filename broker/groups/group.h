@@ -62,6 +62,10 @@ class Group final : public std::enable_shared_from_this<Group>,
   bool has_open_messages() const { return dispatcher_ && dispatcher_->open() != 0; }
   bool is_saved() const { return ended() || (!store_.changed() && !store_.writing()); }
 
+  // Empty: it is not loaded.
+  std::string filter() const {
+    return phase_ == Phase::kRunning ? store_.group().filter() : std::string();
+  }
   bool ended() const { return phase_ == Phase::kEnded; }
   // None: it does not run.
   std::optional<v1::GroupStatus> Describe() const;

@@ -18,17 +18,16 @@ constexpr Duration kAskAgainAfter = std::chrono::milliseconds(500);
 
 }  // namespace
 
-GroupCall::GroupCall(core::Broker& broker, const Caller& caller, v1::GroupRequest request,
-                     Duration wait, Done done)
-    : broker_(broker),
-      user_(caller.user),
-      guard_(caller.login),
+GroupCall::GroupCall(api::Caller& caller, v1::GroupRequest request, Duration wait, Done done)
+    : broker_(caller.broker()),
+      caller_(caller),
       request_(std::move(request)),
-      wait_until_(broker.now() + wait),
+      wait_until_(broker_.now() + wait),
       done_(std::move(done)),
-      session_(broker.OpenInternal(*this, {.principal = user_, .heartbeat = kAskAgainAfter})) {
+      session_(
+          broker_.OpenInternal(*this, {.principal = caller_.user(), .heartbeat = kAskAgainAfter})) {
   const uint64_t id[] = {RandomId(), RandomId()};
-  request_.set_mailbox(ClientTopic{ClientTopic::Kind::kMailbox, user_}.Name(
+  request_.set_mailbox(ClientTopic{ClientTopic::Kind::kMailbox, caller_.user()}.Name(
       {reinterpret_cast<const char*>(id), sizeof(id)}));
   session_->set_listening(false);
   session_->Subscribe(0, {FilterKind::kLiteral, request_.mailbox()},
@@ -48,13 +47,15 @@ void GroupCall::SendSubscribeResults(std::span<const core::SubscribeResult> resu
 
 void GroupCall::Ask() {
   if (!done_ || !subscribed_) return;
+  if (caller_.token_ended()) return Fail(ErrorCode::kLoginEnded);
   core::GroupRequests* const groups = broker_.node().groups;
   if (groups == nullptr) return Fail(ErrorCode::kUnsupported);
   if (broker_.now() >= wait_until_ + kCallPatience) return Fail(ErrorCode::kGroupUnavailable);
   if (request_.kind() == v1::GroupRequest::KIND_PULL && broker_.now() >= wait_until_) {
     request_.set_kind(v1::GroupRequest::KIND_LAST_PULL);
   }
-  const ErrorCode refused = groups->Submit(request_.SerializeAsString(), user_, &guard_);
+  const ErrorCode refused =
+      groups->Submit(request_.SerializeAsString(), caller_.user(), &caller_.guard());
   if (refused != ErrorCode::kNone) Fail(refused);
 }
 
@@ -65,7 +66,9 @@ void GroupCall::OnRecord(Ref<const core::Record> record) {
       !reply.ParseFromArray(message.payload.data(), static_cast<int>(message.payload.size()))) {
     return;
   }
-  if (reply.error_code() == static_cast<uint32_t>(ErrorCode::kGroupUnavailable)) {
+  if (caller_.token_ended()) {
+    Fail(ErrorCode::kLoginEnded);
+  } else if (reply.error_code() == static_cast<uint32_t>(ErrorCode::kGroupUnavailable)) {
     refusal_ = reply.error_text();
   } else {
     Finish(std::move(reply));

@@ -12,24 +12,17 @@
 #include <string>
 
 #include "belfry/v1/groups.pb.h"
-#include "broker/core/broker.h"
+#include "broker/api/caller.h"
 #include "broker/groups/internal_sink.h"
-#include "broker/rights/guard.h"
 
 namespace belfry::groups {
 
 class GroupCall final : private InternalSink {
  public:
-  struct Caller {
-    std::string user;
-    // Null: it may do everything.
-    std::shared_ptr<const rights::Login> login;
-  };
   using Done = std::function<void(const v1::GroupReply&)>;
 
   // `wait`: after so long a pull ends without messages, within a second more.
-  GroupCall(core::Broker& broker, const Caller& caller, v1::GroupRequest request, Duration wait,
-            Done done);
+  GroupCall(api::Caller& caller, v1::GroupRequest request, Duration wait, Done done);
   // A pull waits no longer.
   void Hurry();
 
@@ -43,8 +36,7 @@ class GroupCall final : private InternalSink {
   void Finish(v1::GroupReply reply);
 
   core::Broker& broker_;
-  const std::string user_;
-  rights::Guard guard_;
+  api::Caller& caller_;
   v1::GroupRequest request_;
   Instant wait_until_;
   // The last refusal that may pass.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/groups/group_host.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <thread>
@@ -12,9 +14,10 @@
 
 namespace belfry::groups {
 
-GroupHost::GroupHost(reactors::BrokerReactor& home, const frontend::admin::NodeSources& sources,
+GroupHost::GroupHost(reactors::BrokerReactor& home, std::string node_id,
+                     GroupTopicRules::Sources sources, const core::ReplayCatalog& logs,
                      observability::Log& log)
-    : sources_(sources), rules_(sources), context_{home, rules_, log, sources.node_id} {}
+    : logs_(logs), rules_(std::move(sources)), context_{home, rules_, log, std::move(node_id)} {}
 
 void GroupHost::Start() {
   reactor().Call([this] {
@@ -45,6 +48,7 @@ void GroupHost::Stop() {
     timer_.reset();
     list_soon_.reset();
     groups_.clear();
+    lookups_.clear();
     inbox_.reset();
   });
 }
@@ -67,17 +71,76 @@ ErrorCode GroupHost::Submit(std::string_view encoded, std::string_view user, rig
     return ErrorCode::kBadGroup;
   }
   if (std::optional<Refusal> refusal = CheckRequest(request, user, guard, rules_)) {
-    reactor().Post([this, to = request.mailbox(), refusal = *std::move(refusal)] {
-      SendError(broker(), to, refusal.code, refusal.text);
+    v1::GroupRequest leave;
+    leave.set_kind(v1::GroupRequest::KIND_LEAVE);
+    leave.set_group(request.group());
+    leave.set_mailbox(request.mailbox());
+    // A worker that has lost its permission gets no more of the messages that it has asked for.
+    const bool was_working = request.kind() == v1::GroupRequest::KIND_WORK &&
+                             refusal->code == ErrorCode::kPermissionDenied;
+    reactor().Post([this, leave, was_working, refusal = *std::move(refusal)] {
+      SendError(broker(), leave.mailbox(), refusal.code, refusal.text);
+      if (was_working && rules_.keeps_state()) Route(leave, Origin::kClient);
     });
-  } else {
-    posted_bytes_ += encoded.size();
-    reactor().Post([this, bytes = encoded.size(), request = std::move(request)]() mutable {
-      posted_bytes_ -= bytes;
-      Route(std::move(request), Origin::kClient);
-    });
+    return ErrorCode::kNone;
   }
+  const bool needs_filter = NeedsStoredFilter(request, guard);
+  Submitted submitted{std::move(request), encoded.size(), needs_filter ? guard->login() : nullptr};
+  posted_bytes_ += submitted.bytes;
+  reactor().Post(
+      [this, submitted = std::move(submitted)]() mutable { OnSubmitted(std::move(submitted)); });
   return ErrorCode::kNone;
+}
+
+void GroupHost::OnSubmitted(Submitted submitted) {
+  if (submitted.login == nullptr || !timer_) {
+    posted_bytes_ -= submitted.bytes;
+    return Route(std::move(submitted.request), Origin::kClient);
+  }
+  const std::string name = submitted.request.group();
+  if (const auto here = groups_.find(name); here != groups_.end()) {
+    const std::string filter = here->second->filter();
+    if (!filter.empty()) return RouteWithFilter(std::move(submitted), filter);
+  }
+  FilterLookup& lookup = lookups_[name];
+  lookup.waiting.push_back(std::move(submitted));
+  if (lookup.filter != nullptr) return;
+  lookup.filter = std::make_unique<StoredFilter>(
+      broker(), name, [this, name](ErrorCode error, const std::string& filter) {
+        reactor().Post([this, name, error, filter] { OnFilter(name, error, filter); });
+      });
+  lookup.filter->Begin();
+}
+
+void GroupHost::OnFilter(const std::string& group, ErrorCode error, const std::string& filter) {
+  auto lookup = lookups_.extract(group);
+  if (lookup.empty()) return;
+  for (Submitted& submitted : lookup.mapped().waiting) {
+    if (error == ErrorCode::kNone) {
+      RouteWithFilter(std::move(submitted), filter);
+      continue;
+    }
+    posted_bytes_ -= submitted.bytes;
+    const std::string& mailbox = submitted.request.mailbox();
+    if (error == ErrorCode::kNoGroup) {
+      SendError(broker(), mailbox, error, NoGroupText(group));
+    } else {
+      SendError(broker(), mailbox, ErrorCode::kGroupUnavailable,
+                fmt::format("{} cannot be read: {}", GroupStateTopic(group), ErrorCodeText(error)));
+    }
+  }
+}
+
+void GroupHost::RouteWithFilter(Submitted submitted, const std::string& filter) {
+  posted_bytes_ -= submitted.bytes;
+  // The group refuses the request if its filter is another one by now.
+  submitted.request.set_filter(filter);
+  rights::Guard guard(submitted.login);
+  const std::string user = guard.access()->user();
+  if (const auto refusal = CheckRequest(submitted.request, user, &guard, rules_)) {
+    return SendError(broker(), submitted.request.mailbox(), refusal->code, refusal->text);
+  }
+  Route(std::move(submitted.request), Origin::kClient);
 }
 
 void GroupHost::OnRecord(Ref<const core::Record> record) {
@@ -203,7 +266,7 @@ void GroupHost::FindStoredGroups() {
     reactor().Post([this, began, names = std::move(names)] { OnGroupsFound(names, began); });
   };
   const std::string filter = std::string(kGroupStatePrefix) + ">";
-  sources_.logs->List({FilterKind::kWildcard, filter}, core::ReplayCatalog::Want::kLogs, on_listed);
+  logs_.List({FilterKind::kWildcard, filter}, core::ReplayCatalog::Want::kLogs, on_listed);
 }
 
 void GroupHost::OnGroupsFound(const std::vector<std::string>& names, Instant search_began) {

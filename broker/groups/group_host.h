@@ -24,14 +24,16 @@
 #include "broker/core/node/group_requests.h"
 #include "broker/groups/group.h"
 #include "broker/groups/internal_sink.h"
+#include "broker/groups/stored_filter.h"
 #include "common/mutex.h"
 
 namespace belfry::groups {
 
 class GroupHost final : public core::GroupRequests, private InternalSink {
  public:
-  GroupHost(reactors::BrokerReactor& home, const frontend::admin::NodeSources& sources,
-            observability::Log& log);
+  // `logs`: those of this node, with those of the shards that it leads.
+  GroupHost(reactors::BrokerReactor& home, std::string node_id, GroupTopicRules::Sources sources,
+            const core::ReplayCatalog& logs, observability::Log& log);
 
   void Start();
   // Waits a moment for the results of open messages, and stores the positions. Again: nothing.
@@ -43,6 +45,22 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
 
  private:
   enum class Origin : uint8_t { kClient, kPeer };
+  // A request on its way to the reactor.
+  struct Submitted {
+    v1::GroupRequest request;
+    size_t bytes = 0;
+    // Not null: the request has yet to be checked with the group's filter.
+    std::shared_ptr<const rights::Login> login{};
+  };
+  // The requests that wait for the filter of one group.
+  struct FilterLookup {
+    std::unique_ptr<StoredFilter> filter;
+    std::vector<Submitted> waiting;
+  };
+
+  void OnSubmitted(Submitted submitted);
+  void OnFilter(const std::string& group, ErrorCode error, const std::string& filter);
+  void RouteWithFilter(Submitted submitted, const std::string& filter);
 
   // A request that another node has passed on.
   void OnRecord(Ref<const core::Record> record) override;
@@ -61,7 +79,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   core::Broker& broker() const { return context_.home.broker(); }
   reactor::Reactor& reactor() const { return context_.home.reactor(); }
 
-  const frontend::admin::NodeSources& sources_;
+  const core::ReplayCatalog& logs_;
   const GroupTopicRules rules_;
   const Group::Context context_;
   // None: stopped, or not started.
@@ -69,6 +87,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   // Lists a group soon after it was loaded, not only with the next tick.
   std::optional<reactor::Timer> list_soon_;
   std::map<std::string, std::shared_ptr<Group>> groups_;
+  std::map<std::string, FilterLookup> lookups_;
   std::unique_ptr<core::Session> inbox_;
   std::vector<v1::GroupRequest> waiting_for_rules_;
   Instant next_search_{};

@@ -17,7 +17,6 @@ namespace belfry::groups {
 namespace {
 
 constexpr uint32_t kStoredFormat = 1;
-constexpr std::string_view kGroupKey = "group";
 constexpr std::string_view kPositionKey = "at:";
 constexpr size_t kPositionsPerWrite = 10'000;
 
@@ -98,7 +97,7 @@ void GroupStore::Save() {
                       .key = key,
                       .headers = condition.view(),
                       .ack = v1::ACK_LEVEL_STORED},
-                     {});
+                     core::Publisher::Trusted());
   };
   // In one write with the positions that have passed them.
   if (progress_.TakeChangeOfGaps()) {

@@ -19,6 +19,9 @@
 
 namespace belfry::groups {
 
+// The key of a group's definition.
+inline constexpr std::string_view kGroupKey = "group";
+
 class GroupStore final : private core::History::Reader {
  public:
   enum class State : uint8_t {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-#include "broker/frontend/admin/topic_settings.h"
+#include "broker/api/topic_settings.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::groups {
@@ -66,11 +66,11 @@ void GroupTopicRules::Set(const v1::SetTopicRequest& request,
     done(set.status());
   };
   if (sources_.set_topic) return sources_.set_topic(request, answer);
-  if (sources_.peers && !sources_.peers().empty()) {
+  if (sources_.has_peers()) {
     return done(FailedPrecondition(
         "this node is in a cluster but has no cluster.seeds; set it as on the other nodes"));
   }
-  sources_.topics->Change(*frontend::admin::ChangeOf(request), answer);
+  sources_.topics->Change(*api::ChangeOf(request), answer);
 }
 
 }  // namespace belfry::groups

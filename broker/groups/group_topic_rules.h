@@ -3,25 +3,36 @@
 // Groups need settings for belfry.group.> and belfry.dead.>. Unless the operator has made them, the
 // first group does, as `belfry topic set` would. So a node that never has a group stores nothing.
 //
-// Threads: Thread-safe. Ownership: the sources outlive it.
+// Threads: Thread-safe. Ownership: the catalog outlives it.
 #pragma once
 
 #include <functional>
 #include <string_view>
+#include <utility>
 
 #include "belfry/v1/groups.pb.h"
-#include "broker/frontend/admin/node_sources.h"
+#include "broker/store/topic_catalog.h"
 #include "common/status.h"
 
 namespace belfry::groups {
 
 inline bool MayCreate(const v1::GroupRequest& request) {
-  return !request.filter().empty() && request.kind() != v1::GroupRequest::KIND_LEAVE;
+  return !request.filter().empty() && request.kind() != v1::GroupRequest::KIND_LEAVE &&
+         request.kind() != v1::GroupRequest::KIND_ACKNOWLEDGE;
 }
 
 class GroupTopicRules {
  public:
-  explicit GroupTopicRules(const frontend::admin::NodeSources& sources) : sources_(sources) {}
+  struct Sources {
+    store::TopicCatalog* topics = nullptr;
+    // Changes a topic's settings on all nodes. None: this node has settings of its own.
+    std::function<void(const v1::SetTopicRequest&,
+                       std::function<void(StatusOr<store::TopicRules::Answer>)>)>
+        set_topic;
+    std::function<bool()> has_peers;
+  };
+
+  explicit GroupTopicRules(Sources sources) : sources_(std::move(sources)) {}
 
   // The state of groups can be stored.
   bool keeps_state() const;
@@ -36,7 +47,7 @@ class GroupTopicRules {
  private:
   void Set(const v1::SetTopicRequest& request, const std::function<void(Status)>& done) const;
 
-  const frontend::admin::NodeSources& sources_;
+  const Sources sources_;
 };
 
 }  // namespace belfry::groups

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/frontend/admin/permission.h"
 #include "broker/groups/settings.h"
+#include "broker/rights/denial.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::groups {
@@ -37,6 +37,15 @@ Right RightToState(v1::GroupRequest::Kind kind) {
 
 }  // namespace
 
+bool NeedsStoredFilter(const v1::GroupRequest& request, rights::Guard* guard) {
+  constexpr FilterView kAll = {FilterKind::kWildcard, ">"};
+  const bool touches_messages =
+      request.kind() == v1::GroupRequest::KIND_ACKNOWLEDGE ||
+      (request.kind() == v1::GroupRequest::KIND_SET && request.settings().has_dead_letter());
+  return touches_messages && request.filter().empty() && guard != nullptr &&
+         !(guard->Shows(Right::kSubscribe, kAll) && guard->Shows(Right::kRead, kAll));
+}
+
 std::optional<Refusal> CheckRequest(const v1::GroupRequest& request, std::string_view user,
                                     rights::Guard* guard, const GroupTopicRules& rules) {
   if (const Status valid = Validate(request); !valid.ok()) {
@@ -57,8 +66,7 @@ std::optional<Refusal> CheckRequest(const v1::GroupRequest& request, std::string
   }
   for (const auto& [right, what] : needs) {
     if (guard == nullptr || guard->Authorize(right, what)) continue;
-    return Refusal{ErrorCode::kPermissionDenied,
-                   frontend::admin::DeniedText(user, right, what.text)};
+    return Refusal{ErrorCode::kPermissionDenied, rights::DeniedText(user, right, what.text)};
   }
   // A worker that has joined goes on, whatever happens to that topic.
   const bool sets = request.kind() != v1::GroupRequest::KIND_WORK &&

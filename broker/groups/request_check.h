@@ -9,6 +9,9 @@
 //     with a filter                     subscribe and, unless all its topics are live, read it
 //     with a dead-letter topic          publish it
 //
+// A request that acknowledges messages or redirects dead letters is checked with the group's
+// filter, whether or not it names it.
+//
 // Threads: Confined to the sender's reactor.
 #pragma once
 
@@ -31,5 +34,8 @@ struct Refusal {
 // `guard`: null if the sender may do everything.
 std::optional<Refusal> CheckRequest(const v1::GroupRequest& request, std::string_view user,
                                     rights::Guard* guard, const GroupTopicRules& rules);
+
+// The request has to be checked again, with the group's filter.
+bool NeedsStoredFilter(const v1::GroupRequest& request, rights::Guard* guard);
 
 }  // namespace belfry::groups

@@ -98,7 +98,7 @@ void MetricsPage::Add(Kind kind, std::string_view name, std::string_view help, M
   family.series.push_back({std::move(labels), std::move(read)});
 }
 
-std::string MetricsPage::Render() const {
+std::string MetricsPage::Render(const std::function<bool(const MetricLabels&)>& shows) const {
   std::vector<prometheus::MetricFamily> page;
   page.reserve(families_.size());
   for (const Family& family : families_) {
@@ -116,7 +116,9 @@ std::string MetricsPage::Render() const {
     };
     for (const Series& series : family.series) add(series.labels, series.read());
     if (!family.samples) continue;
-    for (const MetricSample& sample : family.samples()) add(sample.labels, sample.value);
+    for (const MetricSample& sample : family.samples()) {
+      if (!shows || shows(sample.labels)) add(sample.labels, sample.value);
+    }
   }
   return prometheus::TextSerializer().Serialize(page);
 }

@@ -53,7 +53,8 @@ class MetricsPage {
                     MetricHistogramReader read);
 
   // In Prometheus' text format 0.0.4, in the order of adding.
-  std::string Render() const;
+  // `shows`: which of the samples whose labels are read with them; none: all.
+  std::string Render(const std::function<bool(const MetricLabels&)>& shows = nullptr) const;
 
  private:
   enum class Kind { kCounter, kGauge, kHistogram };

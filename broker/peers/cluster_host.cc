@@ -181,8 +181,7 @@ Status ClusterHost::ShareLogs(core::Node& node, store::TopicCatalog& own,
 }
 
 Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::string& redis_address,
-                         const store::TopicCatalog& topics,
-                         frontend::admin::ClientEndpoints& endpoints,
+                         const store::TopicCatalog& topics, api::ClientEndpoints& endpoints,
                          std::atomic<ErrorCode>& closed) {
   // Bound to every interface, it does not know by which address clients reach it.
   own_endpoint_ = own_endpoint.any_interface() ? "" : own_endpoint.ToString();
@@ -392,7 +391,7 @@ void ClusterHost::AnnounceService() {
 }
 
 void ClusterHost::AnnounceEndpoints() {
-  frontend::admin::ClientEndpoints::List list{own_endpoint_, {}};
+  api::ClientEndpoints::List list{own_endpoint_, {}};
   for (const auto& [node_id, member] : mesh_->membership().members()) {
     const bool serves = member.connected() && !member.left && member.service.clients();
     if (serves && !member.client_address.empty()) {

@@ -22,11 +22,11 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/client_endpoints.h"
 #include "broker/auth/tls_reloader.h"
 #include "broker/cluster/mesh.h"
 #include "broker/config/config.h"
 #include "broker/core/commit_dispatcher.h"
-#include "broker/frontend/admin/client_endpoints.h"
 #include "broker/observability/logging.h"
 #include "broker/observability/repeated_warning.h"
 #include "broker/peers/peer_destination.h"
@@ -95,7 +95,7 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   // `endpoints` is kept up to date with the others', and `closed` is kNodeJoining until
   // View::ready; while it is anything but kNone, the others send no clients here. All outlive it.
   Status Join(const reactor::HostPort& own_endpoint, const std::string& redis_address,
-              const store::TopicCatalog& topics, frontend::admin::ClientEndpoints& endpoints,
+              const store::TopicCatalog& topics, api::ClientEndpoints& endpoints,
               std::atomic<ErrorCode>& closed);
 
   // Whether a cluster can have this configuration, and new files of security.peer_tls. What it
@@ -221,7 +221,7 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   // When somebody refused this node last.
   std::optional<Instant> refused_at_;
   std::string own_endpoint_;
-  frontend::admin::ClientEndpoints* endpoints_ = nullptr;
+  api::ClientEndpoints* endpoints_ = nullptr;
   std::atomic<ErrorCode>* closed_ = nullptr;
   // Of reactor 0.
   Phase phase_ = Phase::kServing;

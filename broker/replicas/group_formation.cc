@@ -48,8 +48,7 @@ Status GroupFormation::Resume(const cluster::Membership& membership, const Sizes
     std::string note = driver_->Note(FoundersNote(size));
     if (note.empty() && stored.contains(size)) note = driver_->Note(kOldFoundersNote);
     MembersByNode members;
-    for (const RaftMember& member : ReadGroupMembers(note))
-      members.emplace(member.node, member.id);
+    for (const RaftMember& member : ReadGroupMembers(note)) members.emplace(member.node, member.id);
     if (members.empty()) continue;
     if (!options_.keepers.changed() && NodesOf(members) != homes->nodes()) {
       return FailedPrecondition(

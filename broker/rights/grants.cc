@@ -12,16 +12,20 @@ void Grants::Add(Right right, Effect effect, TopicPattern pattern, std::string f
 }
 
 void Grants::Rules::Add(Rule rule) {
-  bool is_new = false;
-  size_t* const place = places.FindOrInsert(rule.pattern.filter(), &is_new);
-  if (is_new) *place = all.size();
+  if (rule.pattern.is_its_filter()) {
+    bool is_new = false;
+    size_t* const place = places.FindOrInsert(rule.pattern.filter(), &is_new);
+    if (is_new) *place = all.size();
+  } else {
+    is_indexed = false;
+  }
   all.push_back(std::move(rule));
 }
 
 const Grants::Rule* Grants::Rules::FirstFor(FilterView what,
                                             bool (TopicPattern::*matches)(FilterView) const) const {
   // Hidden topics count by other names.
-  if (what.kind == FilterKind::kLiteral && !IsHidden(what.text)) {
+  if (is_indexed && what.kind == FilterKind::kLiteral && !IsHidden(what.text)) {
     size_t first = all.size();
     places.Match(what.text, [&](size_t place) { first = std::min(first, place); });
     return first == all.size() ? nullptr : &all[first];

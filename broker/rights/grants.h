@@ -60,6 +60,8 @@ class Grants {
   struct Rules {
     std::vector<Rule> all;
     FilterIndex<size_t> places;
+    // False: some rule is not among the places.
+    bool is_indexed = true;
 
     void Add(Rule rule);
     // The first that `matches` finds true; of a topic, the first that matches it. Null: none.

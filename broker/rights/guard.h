@@ -57,6 +57,7 @@ class Guard {
 
   // The rights may be others than when this was called last.
   [[nodiscard]] bool TakeChange();
+  const std::shared_ptr<const Login>& login() const { return login_; }
   // Of the last question. Null: everything is permitted to everybody.
   const Access* access() const { return access_.get(); }
 

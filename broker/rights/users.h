@@ -32,6 +32,9 @@ struct Identity {
   std::string issuer{};
   // What that token permits, within the rights of its issuer. Null: all of them.
   std::shared_ptr<const Grants> claims{};
+  // The same with a glob for each URL pattern, which permits more: for subscriptions whose messages
+  // are then checked one by one. Null: the token has no such pattern.
+  std::shared_ptr<const Grants> broad_claims{};
   // The user also has the rights of everybody: tokens of Mercure name only what is permitted
   // beyond those.
   bool as_everybody = false;

@@ -8,6 +8,7 @@
 #include "common/topic/glob.h"
 #include "common/topic/mqtt_wildcard.h"
 #include "common/topic/topic.h"
+#include "common/topic/url_pattern.h"
 
 namespace belfry {
 namespace {
@@ -72,8 +73,15 @@ StatusOr<TopicPattern> TopicPattern::Parse(std::string_view text) {
   return pattern;
 }
 
+StatusOr<TopicPattern> TopicPattern::Of(const UrlPattern& url) {
+  StatusOr<TopicPattern> pattern = Parse(std::string(kGlobMark) + url.Glob());
+  if (pattern.ok()) pattern->url_ = std::make_shared<const UrlPattern>(url);
+  return pattern;
+}
+
 bool TopicPattern::Covers(FilterView filter) const {
   filter = Named(filter);
+  if (url_ != nullptr) return filter.kind == FilterKind::kLiteral && url_->Matches(filter.text);
   return kind_ == FilterKind::kGlob ? GlobCovers(this->filter().text, filter)
                                     : belfry::Covers(this->filter().text, ForWildcard(filter));
 }

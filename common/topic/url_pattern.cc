@@ -2,9 +2,11 @@
 #include "common/topic/url_pattern.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace belfry {
 namespace {
@@ -58,7 +60,41 @@ StatusOr<UrlPattern> UrlPattern::Parse(std::string_view pattern) {
       return Unknown(pattern, modifier, kKnown);
     }
   }
-  return parsed;
+  return parsed.Checked();
+}
+
+bool UrlPattern::AddExpression(std::string_view expression) {
+  const bool has_operator = expression.find_first_of("+#./;?&") == 0;
+  const char sign = has_operator ? expression.front() : '\0';
+  if (has_operator) expression.remove_prefix(1);
+  bool is_first = true;
+  for (const absl::string_view variable :
+       absl::StrSplit(absl::string_view(expression.data(), expression.size()), ',')) {
+    const absl::string_view name = variable.substr(0, variable.find_first_of(":*"));
+    const auto is_name = [](char c) { return IsName(c) || c == '.' || c == '%'; };
+    if (name.empty() || !std::all_of(name.begin(), name.end(), is_name)) return false;
+    // Only variables of a path take a part each.
+    if (!std::exchange(is_first, false) && sign != '/') continue;
+    const bool has_slashes = sign == '+' || sign == '#' || (sign == '/' && variable.back() == '*');
+    parts_.push_back({has_slashes ? Kind::kRest : Kind::kPathPart, {}, sign == '+' ? '\0' : sign});
+  }
+  return true;
+}
+
+StatusOr<UrlPattern> UrlPattern::Checked() const {
+  if (parts_.size() <= kPartsMax) return *this;
+  return InvalidArgument(fmt::format("a pattern has at most {} parts", kPartsMax));
+}
+
+UrlPattern UrlPattern::After(std::string_view text) const {
+  UrlPattern longer = *this;
+  longer.parts_.insert(longer.parts_.begin(), {Kind::kText, std::string(text)});
+  return longer;
+}
+
+bool UrlPattern::is_relative() const {
+  return !parts_.empty() && parts_.front().text.starts_with('/') &&
+         !parts_.front().text.starts_with("//");
 }
 
 StatusOr<UrlPattern> UrlPattern::ParseTemplate(std::string_view uri_template) {
@@ -69,18 +105,14 @@ StatusOr<UrlPattern> UrlPattern::ParseTemplate(std::string_view uri_template) {
     if (open > at) parsed.AddText(uri_template.substr(at, open - at));
     if (open == uri_template.size()) break;
     const size_t close = std::min(uri_template.find('}', open), uri_template.size());
-    std::string_view name = uri_template.substr(open + 1, close - open - 1);
-    const bool is_rest = name.starts_with('+');
-    if (is_rest) name.remove_prefix(1);
-    if (close == uri_template.size() || name.empty() ||
-        !std::all_of(name.begin(), name.end(), IsName)) {
+    if (close == uri_template.size() ||
+        !parsed.AddExpression(uri_template.substr(open + 1, close - open - 1))) {
       return Unknown(uri_template, uri_template.substr(open, close - open + 1),
-                     "{name} and {+name}");
+                     "the expressions of RFC 6570, such as {name}, {+name} and {/name}");
     }
-    parsed.parts_.push_back({is_rest ? Kind::kRest : Kind::kPathPart});
     at = close + 1;
   }
-  return parsed;
+  return parsed.Checked();
 }
 
 bool UrlPattern::Matches(std::string_view topic) const {
@@ -92,6 +124,14 @@ bool UrlPattern::Matches(std::string_view topic) const {
     if (part.kind == Kind::kText) {
       for (size_t at = 0; at + part.text.size() <= topic.size(); ++at) {
         if (ends[at] && topic.substr(at).starts_with(part.text)) next[at + part.text.size()] = true;
+      }
+    } else if (part.lead != 0) {
+      bool is_inside = false;
+      next = ends;
+      for (size_t at = 0; at < topic.size(); ++at) {
+        is_inside = (ends[at] && topic[at] == part.lead) ||
+                    (is_inside && (part.kind == Kind::kRest || topic[at] != '/'));
+        if (is_inside) next[at + 1] = true;
       }
     } else {
       const bool is_rest = part.kind == Kind::kRest;
@@ -108,15 +148,18 @@ bool UrlPattern::Matches(std::string_view topic) const {
 
 std::string UrlPattern::Glob() const {
   std::string glob;
+  bool is_after_star = false;
   for (const Part& part : parts_) {
-    glob += part.kind == Kind::kText ? GlobOf(part.text) : "*";
+    if (part.kind == Kind::kText) glob += GlobOf(part.text);
+    if (!std::exchange(is_after_star, part.kind != Kind::kText) && is_after_star) glob += '*';
   }
   return glob;
 }
 
 bool UrlPattern::is_glob() const {
-  return std::none_of(parts_.begin(), parts_.end(),
-                      [](const Part& part) { return part.kind == Kind::kPathPart; });
+  return std::none_of(parts_.begin(), parts_.end(), [](const Part& part) {
+    return part.kind == Kind::kPathPart || part.lead != 0;
+  });
 }
 
 }  // namespace belfry

@@ -157,8 +157,8 @@ bool MayBe(int purpose, X509* certificate) {
 }
 
 Status UseCertificate(SSL_CTX* context, const TlsFiles& files) {
-  const std::string cert_name = files.table + "." + files.cert_key;
-  const std::string key_name = files.table + "." + files.key_key;
+  const std::string cert_name = files.NameOf(files.cert_key);
+  const std::string key_name = files.NameOf(files.key_key);
   const StatusOr<std::vector<X509Ptr>> chain = ReadCertificates(cert_name, files.cert);
   if (!chain.ok()) return chain.status();
   const StatusOr<KeyPtr> key = ReadKey(key_name, files.key);
@@ -186,7 +186,7 @@ Status UseCertificate(SSL_CTX* context, const TlsFiles& files) {
 
 // `told`: clients are told the authorities' names, and choose their certificate by them.
 Status Trust(SSL_CTX* context, const TlsFiles& files, bool told) {
-  const std::string name = files.table + "." + files.ca_key;
+  const std::string name = files.NameOf(files.ca_key);
   const StatusOr<std::vector<X509Ptr>> authorities = ReadCertificates(name, files.client_ca);
   if (!authorities.ok()) return authorities.status();
   X509_STORE* store = SSL_CTX_get_cert_store(context);

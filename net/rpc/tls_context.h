@@ -38,6 +38,10 @@ struct TlsFiles {
   std::string cert_key = "cert";
   std::string key_key = "key";
   std::string ca_key = "client_ca";
+
+  std::string NameOf(const std::string& setting) const {
+    return table.empty() ? setting : table + "." + setting;
+  }
 };
 
 StatusOr<std::shared_ptr<SSL_CTX>> LoadServerTls(const TlsFiles& files);

@@ -75,7 +75,7 @@ struct Fixture {
     publish.topic = topic;
     publish.payload = payload;
     publish.key = key;
-    broker.Publish(publish, "");
+    broker.Publish(publish, core::Publisher::Trusted());
   }
   void EndTurn() {
     for (const auto& function : std::exchange(later, {})) function(broker);

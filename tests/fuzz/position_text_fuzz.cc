@@ -91,18 +91,24 @@ void SealedLines(ByteSource& source, Files& files) {
 }
 
 void EventIds(ByteSource& source) {
-  const std::vector<Filter> topic = {{FilterKind::kLiteral, "a"}};
-  const core::Position last = {AnyNumber(source), AnyNumber(source) >> 1};
-  frontend::web::StreamPosition position(topic);
-  position.OnResult({.id = 0, .lane = 1});
-  position.OnMessage(1, "a", last);
-  const auto resumes = position.Parse(position.Id());
-  ASSERT_TRUE(resumes) << position.Id();
-  EXPECT_EQ(resumes->front().topics.front().next, (core::Position{last.epoch, last.offset + 1}));
-  if (const auto read = position.Parse(source.Bytes(source.Below(64)))) {
-    frontend::web::StreamPosition again(topic);
-    again.OnStart(0, read->front());
-    EXPECT_TRUE(again.Parse(again.Id()));
+  namespace web = frontend::web;
+  const std::vector<Filter> filters = {{FilterKind::kLiteral, "a"}, {FilterKind::kGlob, "b*"}};
+  const core::Position last = {AnyNumber(source) | 1, AnyNumber(source) >> 1};
+  const std::string topic = "b" + source.Bytes(source.Below(20));
+  web::StreamPosition position(filters);
+  position.OnStart(1, core::ReplayStart(), 0);
+  position.OnResult({.id = 1, .lane = 5});
+  position.OnMessage(5, topic, last);
+  const std::string id = position.Id();
+  const auto resume = web::ParseStreamId(id, filters);
+  ASSERT_TRUE(resume) << id;
+  EXPECT_EQ(resume->starts[1]->topics.at(0).topic, topic);
+  EXPECT_EQ(resume->starts[1]->topics.at(0).next, (core::Position{last.epoch, last.offset + 1}));
+  const std::string harmed = id.substr(0, source.Below(id.size())) + source.Bytes(source.Below(64));
+  if (const auto read = web::ParseStreamId(harmed, filters)) {
+    web::StreamPosition again(filters);
+    for (uint32_t i = 0; i < read->starts.size(); ++i) again.OnStart(i, read->starts[i], 0);
+    EXPECT_TRUE(web::ParseStreamId(again.Id(), filters));
   }
 }
 

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "broker/observability/logging.h"
+#include "tests/support/api_context.h"
 #include "tests/fuzz/stretched_text.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/redis_talk.h"
@@ -131,12 +132,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   belfry::frontend::admin::NodeSources sources;
   sources.clock = &node.clock;
   sources.brokers = {&node.broker()};
-  belfry::frontend::redis::RedisContext context;
+  belfry::test::ApiContext api(node);
+  belfry::frontend::redis::RedisContext context(api.context);
   context.sources = &sources;
-  static belfry::observability::Log log(node.clock, belfry::observability::LogLevel::kInfo,
-                                        belfry::observability::LogFormat::kText,
-                                        [](std::string_view) {});
-  belfry::frontend::redis::UpstreamServer upstream({.address = "127.0.0.1:1"}, log, node.clock);
+  belfry::frontend::redis::UpstreamServer upstream({.address = "127.0.0.1:1"}, api.log, node.clock);
   ByteSource source({data, size});
   if (source.Below(2) == 0) context.upstream = &upstream;
   {

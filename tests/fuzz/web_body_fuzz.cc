@@ -12,10 +12,10 @@
 #include <string_view>
 
 #include "broker/auth/json_text.h"
-#include "broker/frontend/web/body_encoding.h"
 #include "broker/frontend/web/json_messages.h"
 #include "broker/frontend/web/mercure/update.h"
-#include "broker/frontend/web/query.h"
+#include "net/http/gzip.h"
+#include "net/http/query.h"
 #include "tests/fuzz/stretched_text.h"
 
 namespace belfry::frontend::web {

@@ -14,14 +14,15 @@
 #include <vector>
 
 #include "broker/frontend/grpc/session_stream.h"
+#include "tests/support/api_context.h"
 #include "tests/support/fake_call.h"
 
 namespace belfry::test {
 
 class WireSession {
  public:
-  explicit WireSession(core::Broker& broker, std::string principal = "") : call_(Timers()) {
-    context_.brokers = {&broker};
+  explicit WireSession(core::Broker& broker, std::string principal = "")
+      : call_(Timers()), api_(broker.clock(), {&broker}) {
     // Nobody here sends signs of life.
     context_.heartbeat = Duration(0);
     call_.set_principal(std::move(principal));
@@ -59,7 +60,8 @@ class WireSession {
   }
 
   FakeCall call_;
-  frontend::grpc::ServiceContext context_;
+  ApiContext api_;
+  frontend::grpc::ServiceContext context_{api_.context};
   std::unique_ptr<frontend::grpc::SessionStream> stream_;
 };
 

@@ -20,9 +20,9 @@
 namespace belfry::sim {
 namespace {
 
-using replicas::RaftHost;
 using replicas::GroupId;
 using replicas::MemberId;
+using replicas::RaftHost;
 
 // One producer on one topic.
 struct Stream {

@@ -123,7 +123,7 @@ class Publisher final : public core::AppendWaiter {
         headers.Add(core::kValueTtlHeader, std::to_string(change.ttl.count()) + "ns");
       }
       message.headers = headers.view();
-      const auto outcome = broker.Publish(message, "", sequence);
+      const auto outcome = broker.Publish(message, core::Publisher::Trusted(), sequence);
       if (!outcome.pending) truth_.Fail("I13: not taken for the log: " + payload);
       ++unsettled_[sequence++];
     }

@@ -80,7 +80,7 @@ class HandDrivenCluster {
     }
     core::PublishOutcome Publish(std::string_view topic, std::string_view payload,
                                  size_t reactor = 0) {
-      return core.broker(reactor).Publish(Message(topic, payload), "");
+      return core.broker(reactor).Publish(Message(topic, payload), core::Publisher::Trusted());
     }
 
     const std::string address;

@@ -9,14 +9,13 @@
 
 #include <gtest/gtest.h>
 
-#include <deque>
 #include <fstream>
-#include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
-#include "broker/auth/authenticator.h"
 #include "broker/config/load.h"
+#include "tests/support/api_context.h"
 #include "tests/support/temp_folder.h"
 
 namespace belfry::test {
@@ -24,9 +23,14 @@ namespace belfry::test {
 class SomeUsers {
  public:
   // What differs from that; "" for the three as they are.
-  explicit SomeUsers(const std::string& more = "") { Set(more); }
+  explicit SomeUsers(const std::string& more = "")
+      : own_(std::in_place, clock_, std::vector<core::Broker*>()), api_(*own_) {
+    Set(more);
+  }
+  // As the users of those listeners.
+  explicit SomeUsers(ApiContext& api) : api_(api) { Set(""); }
 
-  auth::Authenticator& authenticator() { return authenticator_; }
+  auth::Authenticator& authenticator() { return api_.authenticator; }
 
   // As a reload does it. `more`: further tables; `chat_more`: further keys of chat's.
   void Set(const std::string& more, const std::string& chat_topics = R"(["rooms.>"])",
@@ -45,16 +49,14 @@ class SomeUsers {
                              chat_more + AllRights(chat_topics);
     const StatusOr<config::Config> config = config::LoadText(text, "users.toml", {});
     ASSERT_TRUE(config.ok()) << config.status();
-    const auto take = authenticator_.Prepare(*config);
+    const auto take = api_.authenticator.Prepare(*config);
     ASSERT_TRUE(take.ok()) << take.status();
     (*take)();
   }
 
   // Passwords that wait to be checked.
-  size_t waiting() const { return checks_.size(); }
-  void CheckPasswords() {
-    for (; !checks_.empty(); checks_.pop_front()) checks_.front()();
-  }
+  size_t waiting() const { return api_.checks.size(); }
+  void CheckPasswords() { api_.CheckPasswords(); }
 
  private:
   static std::string AllRights(const std::string& topics) {
@@ -66,12 +68,9 @@ class SomeUsers {
   }
 
   TempFolder folder_;
-  std::deque<std::function<void()>> checks_;
   SystemClock clock_;
-  observability::Log log_{clock_, observability::LogLevel::kError, observability::LogFormat::kText};
-  auth::Authenticator authenticator_{
-      [this](std::function<void()> check) { checks_.push_back(std::move(check)); }, nullptr, log_,
-      clock_};
+  std::optional<ApiContext> own_;
+  ApiContext& api_;
 };
 
 }  // namespace belfry::test

@@ -5,9 +5,12 @@
 // Threads: Confined to the test.
 #pragma once
 
+#include <functional>
 #include <memory>
 
-#include "broker/frontend/web/first_bytes.h"
+#include "broker/frontend/web/request_handler.h"
+#include "net/http/first_bytes.h"
+#include "tests/support/api_context.h"
 #include "tests/support/hand_driven_connection.h"
 #include "tests/support/hand_driven_node.h"
 
@@ -17,23 +20,26 @@ class WebConnection final : public HandDrivenConnection {
  public:
   // To the first reactor of the node.
   explicit WebConnection(HandDrivenNode& node)
-      : context_{
-            web_, node.broker(), {reactor(), &no_methods_, limits_, counters_, callbacks_, {}}} {
+      : api_(node),
+        context_{web_.body_bytes_max,
+                 std::bind_front(&frontend::web::OpenClient, std::cref(web_)),
+                 {reactor(), &no_methods_, limits_, counters_, callbacks_, {}}} {
     Start();
   }
   ~WebConnection() { Close(); }
 
  private:
   std::unique_ptr<stream::Talk> Open(stream::Connection& connection) override {
-    return std::make_unique<frontend::web::FirstBytes>(context_, connection);
+    return std::make_unique<http::FirstBytes>(context_, connection);
   }
 
-  const frontend::web::WebContext web_;
+  ApiContext api_;
+  const frontend::web::WebContext web_{api_.context};
   const rpc::ServiceTable no_methods_;
   const rpc::ConnectionLimits limits_;
   rpc::ConnectionCounters counters_;
   const rpc::Http2Callbacks callbacks_{limits_};
-  const frontend::web::ConnectionContext context_;
+  const http::ConnectionContext context_;
 };
 
 }  // namespace belfry::test

@@ -5,7 +5,6 @@
 // Threads: Confined to its reactor. Ownership: none; for the length of a call.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include "broker/rights/guard.h"
@@ -18,11 +17,9 @@ struct Publisher {
   // Null: everything is permitted.
   rights::Guard* guard = nullptr;
 
-  Publisher() = default;
-  Publisher(std::string_view name, rights::Guard* asked = nullptr)
-      : principal(name), guard(asked) {}
-  Publisher(const std::string& name) : principal(name) {}
-  Publisher(const char* name) : principal(name) {}
+  Publisher(std::string_view name, rights::Guard& asked) : principal(name), guard(&asked) {}
+  // The broker itself, which may publish everything.
+  static Publisher Trusted(std::string_view name = {}) { return Publisher(name); }
 
   [[nodiscard]] bool MayPublish(std::string_view topic, uint64_t hash) const {
     return guard == nullptr || guard->AuthorizePublish(topic, hash);
@@ -31,6 +28,9 @@ struct Publisher {
   [[nodiscard]] bool MaySend(size_t bytes, const Clock& clock) const {
     return guard == nullptr || guard->TakeRate(bytes, clock);
   }
+
+ private:
+  explicit Publisher(std::string_view name) : principal(name) {}
 };
 
 }  // namespace belfry::core

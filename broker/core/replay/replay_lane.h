@@ -114,6 +114,8 @@ class ReplayLane final : public Lane {
   Verdict verdict() const { return verdict_; }
   // The start leaves a part of a log out.
   bool left_out() const { return left_out_; }
+  // Some of what the start asks for is gone.
+  bool begins_with_gap() const { return begins_with_gap_; }
   // How many topics still have values to begin with.
   uint32_t topics_with_values() const;
   // What a resume has to send back for the topics without a position.
@@ -275,6 +277,7 @@ class ReplayLane final : public Lane {
   TopicMap<ReplayStart::TopicNext> resume_at_;
   std::vector<StorePosition> as_of_;
   bool left_out_ = false;
+  bool begins_with_gap_ = false;
   // as_of_ is known.
   bool begun_ = false;
   // Some of what was there then could not be listed.

@@ -247,6 +247,7 @@ void ReplayLane::OnLocated(const Ref<const ReplayTopic>& topic, const Landmark& 
 void ReplayLane::Place(Cursor& cursor, ReplayBeginning beginning) {
   cursor.next = cursor.without_values = beginning.next;
   cursor.values_end = beginning.values_end;
+  begins_with_gap_ = begins_with_gap_ || beginning.TellsLoss(cursor.topic->floor());
   if (beginning.gap) PushItem(*std::move(beginning.gap));
   // To a client that does not know the topic, the next resume would tell it again.
   if (beginning.gap && !start_.values) QueueAttached(cursor);

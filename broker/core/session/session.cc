@@ -178,6 +178,7 @@ void Session::set_login(std::shared_ptr<const rights::Login> login) {
   guard_ = rights::Guard(options_.login);
   if (!parked_) share_.Follow(options_.login);
   EndForbidden();
+  Touch();
 }
 
 void Session::Refuse(uint32_t id, ErrorCode error) {
@@ -261,6 +262,7 @@ SubscribeResult Session::ResultOf(const ReplayLane& lane) const {
   SubscribeResult result{lane.subscription_id(), lane.verdict(), lane.id()};
   result.as_of = lane.as_of();
   result.live_too = lane.live_too();
+  result.begins_with_gap = lane.begins_with_gap();
   result.nothing_left_out = !lane.left_out();
   result.topics_with_values = lane.topics_with_values();
   return result;
@@ -325,12 +327,12 @@ PublishOutcome Session::Publish(const wire::PublishView& publish, uint64_t seque
   if (sequence <= publishes_.through()) {
     // Its outcome was told, or waits in a frame or for a log.
     if (Mutated(Mutant::kRetryPublishedTwice)) {
-      host_.ingress.Publish(publish, {options_.principal, &guard_});
+      host_.ingress.Publish(publish, {options_.principal, guard_});
     }
     if (publishes_.NoteRetry()) Touch();
     return outcome;
   }
-  outcome = host_.ingress.Publish(publish, {options_.principal, &guard_}, sequence);
+  outcome = host_.ingress.Publish(publish, {options_.principal, guard_}, sequence);
   outcome.sequence = sequence;
   if (publishes_.Note(publish, outcome)) Touch();
   return outcome;
@@ -405,7 +407,8 @@ void Session::Flush(Instant now) {
   if (!sent_.HasUnwritten()) FlushSubscribeResults();
   if (!retired_ && !sent_.HasUnwritten()) {
     publishes_.Flush(sent_, *sink_);
-    if (subscribe_results_.empty()) FlushLanes(now);
+    // The next tick ends a session whose token has ended, unless a new token comes first.
+    if (subscribe_results_.empty() && !guard_.Ended(host_.context.clock)) FlushLanes(now);
   }
   if (sent_.sent() != sent_before) sent_at_ = now;
 }

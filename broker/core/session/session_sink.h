@@ -38,6 +38,8 @@ struct SubscribeResult {
   bool nothing_left_out = false;
   // Replay: so many topics begin with the values of their keys.
   uint32_t topics_with_values = 0;
+  // Replay: a gap comes before the messages of some topic.
+  bool begins_with_gap = false;
 };
 
 class SessionSink {

@@ -16,7 +16,7 @@
 #include "broker/cluster/looks.h"
 #include "broker/cluster/peer_status.h"
 #include "broker/core/broker.h"
-#include "broker/frontend/admin/client_endpoints.h"
+#include "broker/api/client_endpoints.h"
 #include "broker/frontend/admin/node_history.h"
 #include "broker/observability/readiness.h"
 #include "broker/store/topic_catalog.h"
@@ -92,7 +92,7 @@ struct NodeSources {
       ask_node;
   // Where those connect.
   std::string peer_address;
-  ClientEndpoints endpoints;
+  api::ClientEndpoints endpoints;
   // In force now, all of them.
   std::function<std::vector<Setting>()> settings;
 

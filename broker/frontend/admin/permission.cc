@@ -1,21 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/admin/permission.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
-#include "common/error_code.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::frontend::admin {
 namespace {
-
-Status Denied(const rights::Guard& guard, Right right, std::string_view what) {
-  return MakeStatus(StatusCode::kPermissionDenied,
-                    fmt::format("{}: {}", ErrorCodeName(ErrorCode::kPermissionDenied),
-                                DeniedText(guard.access()->user(), right, what)));
-}
 
 template <class List, class Sees>
 void Keep(List& list, const Sees& sees) {
@@ -24,18 +15,6 @@ void Keep(List& list, const Sees& sees) {
 }
 
 }  // namespace
-
-std::string DeniedText(std::string_view user, Right right, std::string_view topic) {
-  return fmt::format("{} may not {} {}", user, NameOf(right), topic);
-}
-
-Status Permission::Ask(Right right, FilterView what) {
-  return guard_.Authorize(right, what) ? Status() : Denied(guard_, right, what.text);
-}
-
-Status Permission::AskAny(Right right) {
-  return guard_.Has(right) ? Status() : Denied(guard_, right, "any topic");
-}
 
 bool Permission::SeesTopic(std::string_view topic) {
   return guard_.Shows(Right::kOperate, {FilterKind::kLiteral, topic});

@@ -16,7 +16,7 @@
 #include <string_view>
 
 #include "belfry/v1/admin.pb.h"
-#include "broker/rights/guard.h"
+#include "broker/rights/denial.h"
 #include "common/right.h"
 #include "common/status.h"
 #include "common/topic/filter.h"
@@ -26,16 +26,15 @@ namespace belfry::frontend::admin {
 // Every topic: what it takes to do something with the node itself.
 inline constexpr FilterView kEveryTopic = {FilterKind::kWildcard, ">"};
 
-// "chat may not publish orders.eu"
-std::string DeniedText(std::string_view user, Right right, std::string_view topic);
-
 class Permission {
  public:
   // Null: everything is permitted.
   explicit Permission(std::shared_ptr<const rights::Login> login) : guard_(std::move(login)) {}
 
-  [[nodiscard]] Status Ask(Right right, FilterView what);
-  [[nodiscard]] Status AskAny(Right right);
+  [[nodiscard]] Status Ask(Right right, FilterView what) {
+    return rights::Ask(guard_, right, what);
+  }
+  [[nodiscard]] Status AskAny(Right right) { return rights::AskAny(guard_, right); }
 
   // For lists, which leave out the rest.
   bool SeesTopic(std::string_view topic);

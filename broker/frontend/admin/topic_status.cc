@@ -12,7 +12,7 @@
 
 #include "broker/frontend/admin/ask_broker.h"
 #include "broker/frontend/admin/session_status.h"
-#include "broker/frontend/admin/topic_settings.h"
+#include "broker/api/topic_settings.h"
 #include "common/duration.h"
 #include "common/topic/topic.h"
 
@@ -89,7 +89,7 @@ std::string_view SourceName(store::SettingsSource source) {
 }
 
 void FillReplay(const store::TopicCatalog::View& view, v1::TopicStatus& status) {
-  FillSettings(view.rule.settings, *status.mutable_settings());
+  api::FillSettings(view.rule.settings, *status.mutable_settings());
   status.set_settings_from(std::string(SourceName(view.rule.source)));
   status.set_settings_filter(view.filter);
   if (view.entry.error != ErrorCode::kNone) {

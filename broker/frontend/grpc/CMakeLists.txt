@@ -5,5 +5,5 @@ belfry_library(belfry_frontend_grpc
           publish_call.cc publish_decoder.cc reflection_service.cc repeated_breaks.cc resume_token.cc rights_calls.cc
           run_writer.cc
           services.cc session_list.cc session_stream.cc subscribe_stream.cc topic_batch.cc
-          topic_list.cc topic_settings_call.cc trace_log.cc
+          topic_list.cc topic_settings_call.cc
   DEPS belfry_auth belfry_core belfry_frontend_admin belfry_groups belfry_observability belfry_store_catalog belfry_typed_methods belfry_proto)

@@ -50,12 +50,10 @@ void KickSession(const ServiceContext& context, const v1::KickSessionRequest& re
   core::Broker& home = context.broker(responder.call()->reactor());
   const auto place = PlaceOf(home, request.session_id(), responder);
   if (!place) return;
-  if (context.log != nullptr) {
-    const rpc::PeerInfo& peer = responder.call()->peer();
-    context.log->Info(
-        "session kicked",
-        {{"session", request.session_id()}, {"by", peer.principal}, {"by_address", peer.address}});
-  }
+  const rpc::PeerInfo& peer = responder.call()->peer();
+  context.shared.log.Info(
+      "session kicked",
+      {{"session", request.session_id()}, {"by", peer.principal}, {"by_address", peer.address}});
   admin::AskBroker(
       home.node(), place->reactor, home.self(),
       [id = place->session](core::Broker& broker) {
@@ -250,7 +248,7 @@ void AddAdminService(rpc::ServiceTable& table, const ServiceContext& context) {
       table, "/belfry.v1.Admin/GetSettings", {},
       [&context](const v1::GetSettingsRequest&,
                  const rpc::Responder<v1::GetSettingsResponse>& responder) {
-        responder.Answer(admin::SettingsOf(context));
+        responder.Answer(SettingsOf(context));
       });
   AddRightsCalls(table);
   AddSessions(table, context);

@@ -23,7 +23,7 @@ using Handler = std::unique_ptr<rpc::CallHandler>;
 // `make` makes the handler, unless the node serves operators alone.
 template <class Make>
 Handler WhenOpen(const ServiceContext& context, rpc::Call& call, const Make& make) {
-  const ErrorCode closed = context.closed.load(std::memory_order_relaxed);
+  const ErrorCode closed = context.shared.closed.load(std::memory_order_relaxed);
   if (closed == ErrorCode::kNone) return make();
   return rpc::RefuseCall(call, ToStatus(closed));
 }
@@ -43,7 +43,7 @@ void AddBrokerService(rpc::ServiceTable& table, const ServiceContext& context) {
              .long_lived = true,
              .stream_window_bytes = kSessionWindowBytes},
             [&context](rpc::Call& call) -> Handler {
-              const ErrorCode closed = context.closed.load(std::memory_order_relaxed);
+              const ErrorCode closed = context.shared.closed.load(std::memory_order_relaxed);
               if (closed != ErrorCode::kNone) return RefuseSession(context, call, closed);
               return std::make_unique<SessionStream>(context, call);
             });

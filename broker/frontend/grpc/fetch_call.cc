@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "broker/frontend/admin/permission.h"
 #include "broker/frontend/grpc/convert.h"
 #include "broker/frontend/grpc/deliver_writer.h"
 #include "net/rpc/typed_method.h"
@@ -12,21 +11,17 @@ namespace belfry::frontend::grpc {
 
 FetchCall::FetchCall(const ServiceContext& context, const v1::FetchRequest& request,
                      rpc::Call& call)
-    : call_(call), topic_(request.topic()) {
-  Begin(context, request);
+    : call_(call), caller_(context.CallerOf(call)), topic_(request.topic()) {
+  Begin(request);
 }
 
-void FetchCall::Begin(const ServiceContext& context, const v1::FetchRequest& request) {
-  const Status permitted = admin::Permission(call_.peer().login)
-                               .Ask(Right::kRead, {FilterKind::kLiteral, request.topic()});
-  if (!permitted.ok()) return call_.Finish(permitted);
-  core::Broker& broker = context.broker(call_.reactor());
+void FetchCall::Begin(const v1::FetchRequest& request) {
   core::History::Request wanted{.topic = request.topic(), .to = request.to_offset()};
   if (request.max_messages() != 0) wanted.messages_max = request.max_messages();
   if (request.max_bytes() != 0) wanted.bytes_max = request.max_bytes();
   // Without a place it is all that there is.
   if (request.has_from()) {
-    auto start = FromProto(request.from(), broker);
+    auto start = FromProto(request.from(), caller_.broker());
     if (!start) return call_.Finish(ToStatus(ErrorCode::kBadStart));
     if (start->at == core::ReplayStart::At::kResume) {
       return call_.Finish(
@@ -37,7 +32,9 @@ void FetchCall::Begin(const ServiceContext& context, const v1::FetchRequest& req
   }
   wanted.count_values = request.count_values();
   wanted.keys = {request.keys().begin(), request.keys().end()};
-  history_.emplace(broker, static_cast<core::History::Reader&>(*this), std::move(wanted));
+  auto history = caller_.Read(std::move(wanted), *this);
+  if (!history.ok()) return call_.Finish(history.status());
+  history_ = *std::move(history);
   history_->Begin();
 }
 

@@ -27,7 +27,7 @@ class FetchCall final : public rpc::CallHandler, private core::History::Reader {
   void OnClosed(const Status&) override { history_.reset(); }
 
  private:
-  void Begin(const ServiceContext& context, const v1::FetchRequest& request);
+  void Begin(const v1::FetchRequest& request);
   bool writable() const override { return call_.writable(); }
   void OnChunk(const Ref<const core::RecordBatch>& chunk) override;
   void OnRecords(std::span<const core::Parcel> records) override;
@@ -39,9 +39,10 @@ class FetchCall final : public rpc::CallHandler, private core::History::Reader {
   void OnEnd(ErrorCode error) override;
 
   rpc::Call& call_;
+  api::Caller caller_;
   const std::string topic_;
-  // None: the request was refused, or the call is over.
-  std::optional<core::History> history_;
+  // Null: the request was refused, or the call is over.
+  std::unique_ptr<core::History> history_;
 };
 
 }  // namespace belfry::frontend::grpc

@@ -35,10 +35,10 @@ Status StatusOfReply(const v1::GroupReply& reply) {
 // destroyed with its call, and so is the GroupCall.
 class GroupCallHandler final : public rpc::CallHandler {
  public:
-  GroupCallHandler(const ServiceContext& context, rpc::Call& call, v1::GroupRequest request) {
-    group_call_.emplace(context.broker(call.reactor()),
-                        groups::GroupCall::Caller{call.peer().principal, call.peer().login},
-                        std::move(request), Duration(0), [&call](const v1::GroupReply& reply) {
+  GroupCallHandler(const ServiceContext& context, rpc::Call& call, v1::GroupRequest request)
+      : caller_(context.CallerOf(call)) {
+    group_call_.emplace(caller_, std::move(request), Duration(0),
+                        [&call](const v1::GroupReply& reply) {
                           if (reply.error_code() == 0) rpc::WriteMessage(call, reply.status());
                           call.Finish(StatusOfReply(reply));
                         });
@@ -47,6 +47,7 @@ class GroupCallHandler final : public rpc::CallHandler {
   void OnClosed(const Status& /*how*/) override { group_call_.reset(); }
 
  private:
+  api::Caller caller_;
   std::optional<groups::GroupCall> group_call_;
 };
 
@@ -68,11 +69,10 @@ std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
     request.set_kind(change.action() == Change::ACTION_REPLAY ? v1::GroupRequest::KIND_REPLAY
                                                               : v1::GroupRequest::KIND_DELETE);
   }
-  if (context.log != nullptr) {
-    context.log->Info("consumer group change requested", {{"request", change.ShortDebugString()},
-                                                          {"by", call.peer().principal},
-                                                          {"by_address", call.peer().address}});
-  }
+  context.shared.log.Info("consumer group change requested",
+                          {{"request", change.ShortDebugString()},
+                           {"by", call.peer().principal},
+                           {"by_address", call.peer().address}});
   return std::make_unique<GroupCallHandler>(context, call, std::move(request));
 }
 

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/auth/authenticator.h"
+#include "broker/api/login_attempt.h"
 #include "broker/frontend/admin/permission.h"
 #include "common/check.h"
 #include "common/error_code.h"
@@ -96,11 +96,9 @@ Status Check(Need need, const std::shared_ptr<const rights::Login>& login) {
   __builtin_unreachable();
 }
 
-Handler Admit(const ServiceContext& context, rpc::Call& call, Need need, const Result& result,
+Handler Admit(rpc::Call& call, Need need, const Result& result,
               const rpc::HandlerFactory& make_handler) {
-  if (!result.ok()) {
-    return rpc::RefuseCall(call, RefusedLogin(context, call, result.status()));
-  }
+  if (!result.ok()) return rpc::RefuseCall(call, RefusedLogin(result.status()));
   if (Status status = Check(need, *result); !status.ok()) return rpc::RefuseCall(call, status);
   call.Identify((*result)->Current()->user(), *result);
   return make_handler(call);
@@ -110,16 +108,15 @@ Handler Admit(const ServiceContext& context, rpc::Call& call, Need need, const R
 // front of it.
 class WaitingCall final : public rpc::CallHandler {
  public:
-  WaitingCall(const ServiceContext& context, rpc::Call& call) : context_(context), call_(call) {
-    call_.PauseReading();
-  }
-
-  std::weak_ptr<WaitingCall*> self() const { return self_; }
-  void GoOn(Need need, const Result& result, const rpc::HandlerFactory& make_handler) {
-    if (ended_) return;
-    // First, because the handler may stop reading again.
-    call_.ResumeReading();
-    handler_ = Admit(context_, call_, need, result, make_handler);
+  WaitingCall(rpc::Call& call, api::LoginAttempt attempt, Need need,
+              const rpc::HandlerFactory& make_handler)
+      : attempt_(std::move(attempt)) {
+    call.PauseReading();
+    attempt_->Then([this, &call, need, &make_handler](const Result& result) {
+      // First, because the handler may stop reading again.
+      call.ResumeReading();
+      handler_ = Admit(call, need, result, make_handler);
+    });
   }
 
   void OnMessage(std::string_view message) override { handler_->OnMessage(message); }
@@ -132,68 +129,42 @@ class WaitingCall final : public rpc::CallHandler {
   }
   void OnMoved() override { handler_->OnMoved(); }
   void OnClosed(const Status& how) override {
-    ended_ = true;
+    attempt_.reset();
     if (handler_ != nullptr) handler_->OnClosed(how);
   }
 
  private:
-  const ServiceContext& context_;
-  rpc::Call& call_;
+  std::optional<api::LoginAttempt> attempt_;
   Handler handler_;
-  bool ended_ = false;
-  const std::shared_ptr<WaitingCall*> self_ = std::make_shared<WaitingCall*>(this);
 };
 
-Handler Open(rpc::Call& call, const ServiceContext& context, Need need,
-             const std::shared_ptr<const rpc::HandlerFactory>& make_handler) {
-  const StatusOr<auth::Credentials> credentials =
-      context.authenticator->Read(call.Metadata("authorization"));
-  if (!credentials.ok()) {
-    return rpc::RefuseCall(call, RefusedLogin(context, call, credentials.status()));
-  }
-  const std::string certificate = call.peer().principal;
-  if (need == Need::kLoginLater && credentials->empty()) {
+Handler Open(rpc::Call& call, const api::Context& context, Need need,
+             const rpc::HandlerFactory& make_handler) {
+  const auto credentials = context.authenticator.Read(call.Metadata("authorization"));
+  if (need == Need::kLoginLater && credentials.ok() && credentials->empty()) {
     // It is nobody until its Hello says more, or its certificate does.
-    return Admit(context, call, need, context.authenticator->Unproven(certificate), *make_handler);
+    return Admit(call, need, context.authenticator.Unproven(call.peer().principal), make_handler);
   }
-  auto waiting = std::make_shared<std::weak_ptr<WaitingCall*>>();
-  core::Broker& home = context.broker(call.reactor());
-  const std::optional<Result> result = context.authenticator->Authenticate(
-      *credentials, certificate,
-      [waiting, need, make_handler, &node = home.node(),
-       reactor = home.self()](const Result& late) {
-        node.control(reactor, [waiting, need, make_handler, late](core::Broker&) {
-          if (const auto self = waiting->lock()) (*self)->GoOn(need, late, *make_handler);
-        });
-      });
-  if (result) return Admit(context, call, need, *result, *make_handler);
-  auto handler = std::make_unique<WaitingCall>(context, call);
-  // The answer is posted to this reactor, so it comes later.
-  *waiting = handler->self();
-  return handler;
+  api::LoginAttempt attempt(context, context.broker(call.reactor()), call.peer(), credentials);
+  if (const auto& result = attempt.result()) return Admit(call, need, *result, make_handler);
+  return std::make_unique<WaitingCall>(call, std::move(attempt), need, make_handler);
 }
 
 }  // namespace
 
-Status RefusedLogin(const ServiceContext& context, const rpc::Call& call, const Status& why) {
-  if (context.refused_logins != nullptr) {
-    context.refused_logins->Warn("login refused",
-                                 {{"address", call.peer().address}, {"why", MessageOf(why)}});
-  }
+Status RefusedLogin(const Status& why) {
   if (why.code() != StatusCode::kUnauthenticated) return why;
   return MakeStatus(why.code(), fmt::format("{}: {}", ErrorCodeName(ErrorCode::kUnauthenticated),
                                             MessageOf(why)));
 }
 
 void AddLoginGate(rpc::ServiceTable& table, const ServiceContext& context) {
-  // Tests of the methods alone have none.
-  if (context.authenticator == nullptr) return;
   table.Wrap([&context](const std::string& path, rpc::HandlerFactory make_handler) {
     const Need need = NeedOf(path);
     if (need == Need::kNothing) return make_handler;
-    const auto shared = std::make_shared<const rpc::HandlerFactory>(std::move(make_handler));
-    return rpc::HandlerFactory(
-        [&context, need, shared](rpc::Call& call) { return Open(call, context, need, shared); });
+    return rpc::HandlerFactory([&context, need, make = std::move(make_handler)](rpc::Call& call) {
+      return Open(call, context.shared, need, make);
+    });
   });
 }
 

@@ -18,7 +18,7 @@ namespace belfry::frontend::grpc {
 // (CHECK), so that none is served to everybody by mistake.
 void AddLoginGate(rpc::ServiceTable& table, const ServiceContext& context);
 
-// How a call ends that the authenticator has refused; logs it.
-Status RefusedLogin(const ServiceContext& context, const rpc::Call& call, const Status& why);
+// How a call ends that the authenticator has refused.
+Status RefusedLogin(const Status& why);
 
 }  // namespace belfry::frontend::grpc

@@ -3,26 +3,18 @@
 
 #include <fmt/format.h>
 
-#include "broker/frontend/admin/permission.h"
 #include "broker/frontend/grpc/convert.h"
 #include "broker/frontend/grpc/entry_limits.h"
 #include "broker/frontend/grpc/publish_decoder.h"
-#include "broker/frontend/grpc/trace_log.h"
 #include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
 PublishCall::PublishCall(const ServiceContext& context, rpc::Call& call)
-    : context_(context),
-      guard_(call.peer().login),
-      broker_(context.broker(call.reactor())),
-      call_(call) {
-  broker_.JoinIntake(*this);
+    : caller_(context.CallerOf(call)), call_(call) {
+  caller_.broker().JoinIntake(*this);
 }
 
-PublishCall::~PublishCall() {
-  broker_.LeaveIntake(*this);
-  if (waiter_ != 0) broker_.RemoveWaiter(waiter_);
-}
+PublishCall::~PublishCall() { caller_.broker().LeaveIntake(*this); }
 
 void PublishCall::OnMessage(std::string_view message) {
   if (ended_) return;
@@ -31,7 +23,7 @@ void PublishCall::OnMessage(std::string_view message) {
       ParsePublishes(message, kPublishRequestFields, kPlainCallEntriesMax);
   if (parsed == nullptr) {
     Refuse("the request is not a valid belfry.v1.PublishRequest");
-  } else if (received_) {
+  } else if (batch_) {
     Refuse("Publish takes one request");
   } else if (!parsed->producer_id.empty() && parsed->producer_id.size() != kProducerIdBytes) {
     Refuse("a producer_id must have 16 bytes");
@@ -39,38 +31,21 @@ void PublishCall::OnMessage(std::string_view message) {
     Refuse("the sequences exceed 2^64");
   } else if (parsed->count > kPlainCallEntriesMax) {
     Refuse(fmt::format("a PublishRequest holds at most {} messages", kPlainCallEntriesMax));
+  } else if (caller_.token_ended()) {
+    ended_ = true;
+    call_.Finish(ToStatus(ErrorCode::kLoginEnded));
   }
   if (ended_) return;
-  received_ = true;
-  uint64_t sequence = first_sequence_ = parsed->first_sequence;
-  for (const wire::PublishView& publish : parsed->messages) {
-    core::PublishOutcome outcome =
-        broker_.Publish(publish, {call_.peer().principal, &guard_}, sequence);
-    outcome.sequence = sequence++;
-    if (!publish.headers.empty()) LogTrace(context_, publish, call_.peer().address, outcome);
-    v1::PublishOutcome& answer = *response_.add_outcomes();
-    ToProto(outcome, &answer);
-    if (outcome.error == ErrorCode::kPermissionDenied) {
-      answer.mutable_error()->set_text(
-          admin::DeniedText(call_.peer().principal, Right::kPublish, publish.topic));
-    }
-    if (outcome.pending) ++pending_;
-  }
-  if (pending_ == 0) return;
-  waiter_ = broker_.AddWaiter(*this);
-  broker_.SendAppends(waiter_, parsed->producer_id);
+  batch_.emplace(caller_, std::string(parsed->producer_id), parsed->first_sequence);
+  for (const wire::PublishView& publish : parsed->messages) batch_->Add(publish);
+  batch_->Send([this](auto outcomes) { OnOutcomes(outcomes); });
 }
 
-void PublishCall::OnSettled(const core::SettledAppend& settled) {
-  for (const core::AppendPart& part : settled.parts) {
-    for (uint32_t i = 0; i < part.count; ++i) {
-      const core::PublishOutcome outcome = core::OutcomeOf(settled, part, i);
-      v1::PublishOutcome* const out =
-          response_.mutable_outcomes(static_cast<int>(outcome.sequence - first_sequence_));
-      out->Clear();
-      ToProto(outcome, out);
-    }
-    pending_ -= part.count;
+void PublishCall::OnOutcomes(std::span<const core::PublishOutcome> outcomes) {
+  for (const core::PublishOutcome& outcome : outcomes) {
+    v1::PublishOutcome& answer = *response_.add_outcomes();
+    ToProto(outcome, &answer);
+    if (!outcome.ok()) answer.mutable_error()->set_text(batch_->TextOf(outcome));
   }
   AnswerIfDone();
 }
@@ -86,9 +61,9 @@ void PublishCall::OnHalfClose() {
 }
 
 void PublishCall::AnswerIfDone() {
-  if (ended_ || !half_closed_ || pending_ != 0) return;
+  if (ended_ || !half_closed_ || (batch_ && batch_->busy())) return;
   ended_ = true;
-  if (!received_) {
+  if (!batch_) {
     call_.Finish(InvalidArgument("Publish takes one request, but got none"));
     return;
   }

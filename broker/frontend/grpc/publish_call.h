@@ -6,14 +6,17 @@
 // Threads: Confined to the call's reactor. Ownership: by the connection, as every CallHandler.
 #pragma once
 
+#include <optional>
+#include <span>
+
 #include "belfry/v1/broker.pb.h"
-#include "broker/core/broker.h"
+#include "broker/api/batch.h"
 #include "broker/frontend/grpc/service_context.h"
 #include "net/rpc/call.h"
 
 namespace belfry::frontend::grpc {
 
-class PublishCall final : public rpc::CallHandler, public core::Intake, private core::AppendWaiter {
+class PublishCall final : public rpc::CallHandler, public core::Intake {
  public:
   PublishCall(const ServiceContext& context, rpc::Call& call);
   ~PublishCall() override;
@@ -24,21 +27,16 @@ class PublishCall final : public rpc::CallHandler, public core::Intake, private 
   void OnIntake(bool open) override;
 
  private:
-  void OnSettled(const core::SettledAppend& settled) override;
+  void OnOutcomes(std::span<const core::PublishOutcome> outcomes);
   void Refuse(std::string_view text);
   // Answers when everything is in and settled.
   void AnswerIfDone();
 
-  const ServiceContext& context_;
-  rights::Guard guard_;
-  core::Broker& broker_;
+  api::Caller caller_;
   rpc::Call& call_;
+  // None: the request has not come yet.
+  std::optional<api::Batch> batch_;
   v1::PublishResponse response_;
-  uint64_t first_sequence_ = 0;
-  // Outcomes that logs still owe.
-  size_t pending_ = 0;
-  uint64_t waiter_ = 0;
-  bool received_ = false;
   bool half_closed_ = false;
   bool ended_ = false;
 };

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the services of the gRPC door share: all that operators may ask, and what sessions need.
+// What the services of the gRPC listener share: all that operators may ask, and what sessions need.
 // Filled by the application before the server listens.
 //
 // Threads: Immutable once serving; the functions are Thread-safe. Ownership: everything pointed at
 // belongs to the application and outlives the server.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -15,12 +14,10 @@
 #include <vector>
 
 #include "belfry/v1/admin.pb.h"
-#include "broker/auth/authenticator.h"
+#include "broker/api/caller.h"
 #include "broker/frontend/admin/node_sources.h"
 #include "broker/frontend/admin/overview_board.h"
 #include "broker/frontend/grpc/repeated_breaks.h"
-#include "broker/observability/logging.h"
-#include "broker/observability/repeated_warning.h"
 #include "broker/store/backup.h"
 #include "broker/store/workers.h"
 #include "common/clock.h"
@@ -37,22 +34,13 @@ struct NodeBackup {
 };
 
 struct ServiceContext : admin::NodeSources {
-  // By reactor index.
-  std::vector<reactor::Reactor*> reactors;
+  explicit ServiceContext(const api::Context& context) : shared(context) {}
+
+  const api::Context& shared;
   Duration heartbeat = std::chrono::seconds(5);
   Duration hello_timeout = std::chrono::seconds(10);
   size_t frame_bytes_max = 4 << 20;
-  // None: everybody may do everything (tests).
-  auth::Authenticator* authenticator = nullptr;
-  observability::RepeatedWarning* refused_logins = nullptr;
-  // None: nothing is logged (tests).
-  observability::Log* log = nullptr;
-  observability::RepeatedWarning* session_cuts = nullptr;
-  RepeatedBreaks* session_breaks = nullptr;
-  // See trace_log.h.
-  std::atomic<bool> log_traces{false};
-  // Why operators alone are served: kNodeJoining or kNodeDrained. kNone: clients are, too.
-  std::atomic<ErrorCode> closed{ErrorCode::kNone};
+  mutable RepeatedBreaks session_breaks{shared.log, shared.clock};
   // Takes the node out of service, its clients being asked to leave over drain_window, or back.
   // False: it does not serve clients yet. None: it cannot be drained (tests).
   std::function<bool(bool drained)> set_drained;
@@ -68,8 +56,10 @@ struct ServiceContext : admin::NodeSources {
     std::function<StatusOr<NodeBackup>(const v1::BackupRequest& request)> make;
   } backups;
 
-  core::Broker& broker(const reactor::Reactor& reactor) const {
-    return *brokers[static_cast<size_t>(reactor.index())];
+  core::Broker& broker(const reactor::Reactor& reactor) const { return shared.broker(reactor); }
+  // After the login gate.
+  api::Caller CallerOf(rpc::Call& call) const {
+    return {shared, broker(call.reactor()), call.peer(), call.peer().login};
   }
 };
 

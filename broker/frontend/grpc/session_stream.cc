@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "broker/frontend/admin/permission.h"
+#include "broker/api/login_attempt.h"
 #include "broker/frontend/grpc/convert.h"
 #include "broker/frontend/grpc/deliver_writer.h"
 #include "broker/frontend/grpc/entry_limits.h"
@@ -11,7 +11,7 @@
 #include "broker/frontend/grpc/login_gate.h"
 #include "broker/frontend/grpc/publish_decoder.h"
 #include "broker/frontend/grpc/resume_token.h"
-#include "broker/frontend/grpc/trace_log.h"
+#include "broker/api/trace_log.h"
 #include "common/duration.h"
 #include "common/topic/topic.h"
 #include "net/rpc/typed_method.h"
@@ -34,6 +34,7 @@ SessionStream::SessionStream(const ServiceContext& context, rpc::Call& call)
       call_(call),
       broker_(&context.broker(call.reactor())),
       began_(call.reactor().now()) {
+  caller_.emplace(context.shared, *broker_, call.peer(), call.peer().login);
   hello_timer_.emplace(call.reactor(), [this] { Close(ErrorCode::kHelloTimeout); });
   hello_timer_->StartOnce(context.hello_timeout);
 }
@@ -151,26 +152,26 @@ void SessionStream::OnHello(const v1::Hello& hello) {
 
 // Empty: what the call began with holds.
 Status SessionStream::LogIn(const std::string& token) {
-  if (context_.authenticator == nullptr) return {};
   // Without users nobody has to show who it is, and a certificate does all the same.
-  if (!token.empty() && context_.authenticator->users().Get()->any()) {
+  if (!token.empty() && context_.shared.authenticator.users().Get()->any()) {
     // Tokens are checked at once.
-    const auto result = context_.authenticator->Authenticate({.token = token}, "", nullptr);
-    if (!result->ok()) return RefusedLogin(context_, call_, result->status());
-    call_.Identify((**result)->Current()->user(), **result);
+    const api::LoginAttempt attempt(context_.shared, *broker_, {caller_->address(), ""},
+                                    auth::Credentials{.token = token});
+    const api::LoginAttempt::Result& result = *attempt.result();
+    if (!result.ok()) return RefusedLogin(result.status());
+    // A session is that of the user who began it.
+    if (session_ != nullptr && (*result)->Current()->user() != caller_->user()) {
+      return ToStatus(ErrorCode::kUnauthenticated);
+    }
+    caller_->Become(*result);
+    call_.Identify(caller_->user(), *result);
   }
-  return call_.peer().login->Current()->nobody() ? ToStatus(ErrorCode::kUnauthenticated) : Status();
+  return caller_->login()->Current()->nobody() ? ToStatus(ErrorCode::kUnauthenticated) : Status();
 }
 
 void SessionStream::OnAuth(const v1::Auth& auth) {
-  const rpc::PeerInfo before = call_.peer();
-  const Status status = LogIn(auth.token());
-  if (!status.ok() || call_.peer().principal != before.principal) {
-    // The session is that of the user who began it.
-    call_.Identify(before.principal, before.login);
-    return SendNotice(ErrorCode::kUnauthenticated, 0);
-  }
-  session_->set_login(call_.peer().login);
+  if (!LogIn(auth.token()).ok()) return SendNotice(ErrorCode::kUnauthenticated, 0);
+  session_->set_login(caller_->login());
   v1::ServerFrame answer;
   answer.mutable_heartbeat()->set_login_ends_ms(LoginEndsMs());
   Send(answer);
@@ -191,27 +192,22 @@ void SessionStream::BeginSession(const v1::Hello& hello) {
   if (!resumed) {
     core::SessionOptions options;
     options.client_id = hello.client_id();
-    options.principal = call_.peer().principal;
-    options.login = call_.peer().login;
-    options.address = call_.peer().address;
     options.library = LibraryOf(hello);
     options.incarnation = hello.incarnation();
     options.resume_token = NewResumeToken();
     options.reconnected = !hello.resume_token().empty();
     options.heartbeat = context_.heartbeat;
     ErrorCode refused = ErrorCode::kNone;
-    session_ = broker_->Open(*this, std::move(options), &refused);
+    session_ = caller_->Open(*this, std::move(options), &refused);
     if (session_ == nullptr) return Close(refused);
-    // Now: an older connection of this client has given its place up.
-    if (!connection_.TryAdd(call_.peer().login)) return Close(ErrorCode::kRateLimited);
   } else {
-    // Beyond the limit, too: it was there before, and would lose what waits for it.
-    connection_.Add(call_.peer().login);
+    // It would lose what waits for it.
+    caller_->RegainPlace();
   }
   SendWelcome(resumed);
   if (resumed) {
     session_->set_address(call_.peer().address);
-    session_->set_login(call_.peer().login);
+    session_->set_login(caller_->login());
     session_->Attach(*this, hello.received_through(), broker_->now());
   }
   if (broker_->leaving() != ErrorCode::kNone) SendGoAway(broker_->leaving(), 0);
@@ -227,13 +223,14 @@ std::unique_ptr<core::Session> SessionStream::Resume(const v1::Hello& hello, boo
     return broker_->Claim(place->session, hello.received_through());
   }
   // If it cannot move, the client gets a new session here.
-  *moving = call_.MoveTo(*context_.reactors[place->reactor]);
+  *moving = call_.MoveTo(*context_.shared.reactors[place->reactor]);
   if (*moving) moving_hello_ = hello;
   return nullptr;
 }
 
 void SessionStream::OnMoved() {
   broker_ = &context_.broker(call_.reactor());
+  caller_.emplace(context_.shared, *broker_, call_.peer(), call_.peer().login);
   const v1::Hello hello = *std::exchange(moving_hello_, std::nullopt);
   // It broke on the way: its session had better wait for the next.
   if (!call_.writable()) return;
@@ -327,7 +324,7 @@ void SessionStream::OnPublish(std::string_view batch) {
     const core::PublishOutcome outcome = session_->Publish(publish, sequence);
     if (outcome.error == ErrorCode::kPermissionDenied) denied_topics_[sequence] = publish.topic;
     ++sequence;
-    if (!publish.headers.empty()) LogTrace(context_, publish, session_->client_id(), outcome);
+    if (!publish.headers.empty()) api::LogTrace(context_.shared, publish, session_->client_id(), outcome);
   }
   session_->EndPublishBatch();
 }
@@ -347,8 +344,8 @@ void SessionStream::OnWritable() {
 void SessionStream::OnClosed(const Status& how) {
   const bool may_return = session_ != nullptr && !session_->retired();
   LogDebug(may_return ? "session parked" : "session closed", MessageOf(how));
-  if (may_return && context_.session_breaks != nullptr) {
-    context_.session_breaks->OnBreak(client_id_, call_.reactor().now() - began_, received_bytes_);
+  if (may_return) {
+    context_.session_breaks.OnBreak(client_id_, call_.reactor().now() - began_, received_bytes_);
   }
   ended_ = true;
   hello_timer_.reset();
@@ -376,7 +373,7 @@ void SessionStream::SendPublishResults(const core::PublishResults& results) {
     const auto topic = denied_topics_.find(outcome.sequence);
     if (topic == denied_topics_.end()) continue;
     one.mutable_error()->set_text(
-        admin::DeniedText(call_.peer().principal, Right::kPublish, topic->second));
+        rights::DeniedText(call_.peer().principal, Right::kPublish, topic->second));
     denied_topics_.erase(topic);
   }
   Send(frame);
@@ -426,13 +423,7 @@ std::unique_ptr<core::Session> SessionStream::Yield() {
 }
 
 void SessionStream::Close(ErrorCode reason) {
-  broker_->counters().sessions_cut.Add();
-  if (context_.session_cuts != nullptr) {
-    context_.session_cuts->Warn("session cut", {{"client_id", client_id_},
-                                                {"principal", call_.peer().principal},
-                                                {"address", call_.peer().address},
-                                                {"reason", ErrorCodeName(reason)}});
-  }
+  caller_->Cut(client_id_, reason);
   // A client that has fallen silent may be there again soon, and one whose token has ended with
   // another.
   if (reason == ErrorCode::kHeartbeatTimeout || reason == ErrorCode::kLoginEnded) {
@@ -442,8 +433,8 @@ void SessionStream::Close(ErrorCode reason) {
 }
 
 void SessionStream::LogDebug(std::string_view what, std::string_view reason) const {
-  if (context_.log == nullptr || !context_.log->Shows(observability::LogLevel::kDebug)) return;
-  context_.log->Debug(what, {{"client_id", client_id_},
+  if (!context_.shared.log.Shows(observability::LogLevel::kDebug)) return;
+  context_.shared.log.Debug(what, {{"client_id", client_id_},
                              {"principal", call_.peer().principal},
                              {"address", call_.peer().address},
                              {"reason", reason}});
@@ -465,7 +456,7 @@ void SessionStream::End(const Status& status) {
   // Its stream may take long to close if the peer does not read; the session does not wait for
   // that.
   if (session_ != nullptr) session_->Retire();
-  connection_.Clear();
+  caller_->LeavePlace();
   call_.Finish(status);
 }
 

@@ -26,7 +26,6 @@
 #include "broker/core/session/session.h"
 #include "broker/core/session/session_sink.h"
 #include "broker/frontend/grpc/service_context.h"
-#include "broker/rights/usage.h"
 #include "net/reactor/timer.h"
 #include "net/rpc/call.h"
 
@@ -89,6 +88,8 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   const ServiceContext& context_;
   rpc::Call& call_;
   core::Broker* broker_;
+  // Made anew when the connection has moved.
+  std::optional<api::Caller> caller_;
   // From the Hello on, for the log.
   std::string client_id_;
   // Until the Hello.
@@ -97,8 +98,6 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   std::optional<v1::Hello> moving_hello_;
   // From the Hello on.
   std::unique_ptr<core::Session> session_;
-  // What it takes of the user's limit, from the Welcome on.
-  rights::Share connection_{rights::Limit::kConnections};
   // The version of the context's endpoints that the client knows.
   uint64_t endpoints_told_ = 0;
   const Instant began_;

@@ -14,7 +14,7 @@ namespace belfry::frontend::grpc {
 
 SubscribeStream::SubscribeStream(const ServiceContext& context, const v1::SubscribeRequest& request,
                                  rpc::Call& call)
-    : call_(call), notices_(request.notices()) {
+    : call_(call), caller_(context.CallerOf(call)), notices_(request.notices()) {
   if (request.filters().empty()) {
     ended_ = true;
     call_.Finish(InvalidArgument("a SubscribeRequest needs at least one filter"));
@@ -30,31 +30,19 @@ SubscribeStream::SubscribeStream(const ServiceContext& context, const v1::Subscr
   std::optional<core::ReplayStart> start;
   const bool needs_start = request.has_start() || !request.keys().empty();
   if (needs_start && !(start = FromProto(request.start(), broker))) {
-    Close(ErrorCode::kBadStart);
+    End(ErrorCode::kBadStart);
     return;
   }
-  if (broker.leaving() != ErrorCode::kNone) {
-    Close(broker.leaving());
-    return;
-  }
-  if (!connection_.TryAdd(call.peer().login)) {
-    Close(ErrorCode::kRateLimited);
-    return;
-  }
-  core::SessionOptions options;
-  options.client_id = "subscribe-call";
-  options.principal = call.peer().principal;
-  options.login = call.peer().login;
-  options.address = call.peer().address;
-  options.reconnected = request.reconnected();
-  options.heartbeat = std::chrono::milliseconds(request.heartbeat_ms());
   ErrorCode refused = ErrorCode::kNone;
-  session_ = broker.Open(*this, std::move(options), &refused);
+  session_ = caller_.OpenStream(*this,
+                                {.client_id = "subscribe-call",
+                                 .reconnected = request.reconnected(),
+                                 .heartbeat = std::chrono::milliseconds(request.heartbeat_ms())},
+                                &refused);
   if (session_ == nullptr) {
-    Close(refused);
+    End(refused);
     return;
   }
-  session_->set_listening(false);  // the client has said all that it will
   uint32_t id = 0;
   for (const v1::Filter& proto : request.filters()) {
     const FilterView filter = FromProto(proto);
@@ -84,7 +72,7 @@ void SubscribeStream::SendSubscribeResults(std::span<const core::SubscribeResult
     rpc::WriteMessage(call_, response);
   }
   // Nothing could ever come: say so as the call's status, for callers that look at nothing else.
-  if (session_ != nullptr && session_->subscriptions() == 0) Close(results.front().error);
+  if (session_ != nullptr && session_->subscriptions() == 0) End(results.front().error);
 }
 
 void SubscribeStream::SendDeliver(uint32_t, std::span<const core::Parcel> parcels) {
@@ -122,10 +110,15 @@ void SubscribeStream::SendNotice(ErrorCode code, uint32_t lane) {
 }
 
 void SubscribeStream::Close(ErrorCode reason) {
+  if (!ended_) caller_.Cut(session_->client_id(), reason);
+  End(reason);
+}
+
+void SubscribeStream::End(ErrorCode reason) {
   if (ended_) return;
   ended_ = true;
   if (session_ != nullptr) session_->Retire();
-  connection_.Clear();
+  caller_.LeavePlace();
   call_.Finish(ToStatus(reason));
 }
 

@@ -14,7 +14,6 @@
 #include "broker/core/session/session.h"
 #include "broker/core/session/session_sink.h"
 #include "broker/frontend/grpc/service_context.h"
-#include "broker/rights/usage.h"
 #include "net/rpc/call.h"
 
 namespace belfry::frontend::grpc {
@@ -41,15 +40,16 @@ class SubscribeStream final : public rpc::CallHandler, public core::SessionSink 
   void SendHeartbeat() override;
   void SendNotice(ErrorCode code, uint32_t lane) override;
   // A plain call has no frame for it: it ends, and the caller's library opens another elsewhere.
-  void SendGoAway(ErrorCode reason, uint32_t) override { Close(reason); }
+  void SendGoAway(ErrorCode reason, uint32_t) override { End(reason); }
   void Close(ErrorCode reason) override;
 
  private:
+  void End(ErrorCode reason);
+
   rpc::Call& call_;
+  api::Caller caller_;
   const bool notices_;
   std::unique_ptr<core::Session> session_;
-  // What it takes of the user's limit.
-  rights::Share connection_{rights::Limit::kConnections};
   bool ended_ = false;
 };
 

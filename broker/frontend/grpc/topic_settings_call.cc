@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "broker/frontend/admin/permission.h"
-#include "broker/frontend/admin/topic_settings.h"
+#include "broker/api/topic_settings.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::grpc {
@@ -38,10 +38,9 @@ bool SharesLogs(core::Broker& home) {
 template <class Request>
 void Log(const ServiceContext& context, std::string_view what, const Request& request,
          const rpc::Call& call) {
-  if (context.log == nullptr) return;
   std::string topic;
   if constexpr (requires { request.topic(); }) topic = request.topic();
-  context.log->Info(what, {{"topic", topic},
+  context.shared.log.Info(what, {{"topic", topic},
                            {"request", request.ShortDebugString()},
                            {"by", call.peer().principal},
                            {"by_address", call.peer().address}});
@@ -63,7 +62,7 @@ std::function<void(Answer)> AtHome(core::Broker& home, rpc::Responder<Response> 
 
 void SetTopic(const ServiceContext& context, const v1::SetTopicRequest& request,
               const rpc::Responder<v1::TopicSettings>& responder) {
-  StatusOr<store::TopicChange> change = admin::ChangeOf(request);
+  StatusOr<store::TopicChange> change = api::ChangeOf(request);
   if (!change.ok()) return responder.Fail(change.status());
   const FilterKind kind = change->is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
   if (Status status = MayChange(*responder.call(), {kind, change->name}); !status.ok()) {
@@ -88,7 +87,7 @@ void SetTopic(const ServiceContext& context, const v1::SetTopicRequest& request,
       home, responder, [](const Answer& answer, const rpc::Responder<v1::TopicSettings>& out) {
         if (!answer.ok()) return out.Fail(answer.status());
         v1::TopicSettings settings;
-        admin::FillSettings(answer->settings, settings);
+        api::FillSettings(answer->settings, settings);
         out.Answer(settings);
       });
   if (context.set_topic) return context.set_topic(request, std::move(answer_home));

@@ -3,4 +3,4 @@ belfry_embed_page(page_source HEADER broker/frontend/http/page.h NAMESPACE belfr
   FILES page/index.html page/status.js page/status.css page/icon.svg)
 belfry_library(belfry_frontend_http
   SOURCES exchange.cc http_listener.cc http_server.cc "${page_source}"
-  DEPS belfry_common belfry_observability belfry_reactor belfry_rights belfry_rpc PkgConfig::HTTPLIB)
+  DEPS belfry_common belfry_observability belfry_reactor belfry_rights belfry_rpc belfry_http)

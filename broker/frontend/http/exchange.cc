@@ -85,8 +85,8 @@ void Exchange::Receive() {
   } while (stage() == Stage::kAsking && transport_->HoldsInput());
 }
 
-void Exchange::Answer(std::string_view answer) {
-  answer_.Append(answer);
+void Exchange::Answer(const Answerer& answerer) {
+  answerer(request_, answer_);
   awaits_ = POLLOUT;
   stage_.store(Stage::kAnswering, std::memory_order_release);
 }

@@ -17,6 +17,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -53,7 +54,8 @@ class Exchange {
   void Proceed(Instant now);
 
   std::string_view request() const { return request_; }
-  void Answer(std::string_view answer);
+  using Answerer = std::function<void(std::string_view request, rpc::ByteChain& answer)>;
+  void Answer(const Answerer& answerer);
   // Why there is no TLS with this client; empty: there is, or none was asked for.
   std::string TlsFailure() const;
 

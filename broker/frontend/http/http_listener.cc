@@ -176,7 +176,7 @@ void HttpListener::Drive() {
 void HttpListener::Proceed(Exchange& exchange, Instant now) {
   exchange.Proceed(now);
   if (exchange.stage() != Exchange::Stage::kAsked) return;
-  if (is_quick_(exchange.request())) return exchange.Answer(answer_(exchange.request()));
+  if (is_quick_(exchange.request())) return exchange.Answer(answer_);
   {
     MutexLock lock(mutex_);
     asked_.push_back(&exchange);
@@ -229,7 +229,7 @@ void HttpListener::AnswerRequests() {
       exchange = asked_.front();
       asked_.pop_front();
     }
-    exchange->Answer(answer_(exchange->request()));
+    exchange->Answer(answer_);
     Wake();
   }
 }

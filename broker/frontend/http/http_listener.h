@@ -10,9 +10,7 @@
 // Beyond `connections_max`, or when the process is out of descriptors, the connection whose client
 // has been waited for the longest makes room for the next one.
 //
-// It is not cpp-httplib's own listener, because that one lets a second process share its port
-// silently (SO_REUSEPORT), gives each connection a thread, reads headers without a bound, and ends
-// at the first error of accept() that it does not know.
+// It does not run on the reactors, as net/stream does: probes must be answered while they hang.
 //
 // Lifecycle: Start once, Stop (or destruction) once; Stop closes all connections and joins.
 // Threads: Start and Stop are Confined to the owner. Its threads have all signals blocked. How it
@@ -52,7 +50,7 @@ class HttpListener {
     std::function<void(const std::string& address, const std::string& why)> on_failure{};
   };
   // Makes the answer to a request; called on several threads.
-  using Answer = std::function<std::string(std::string_view request)>;
+  using Answer = Exchange::Answerer;
   // Whether its answer is made at once, by the thread that waits: probes must not queue behind pages
   // that take a while.
   using IsQuick = bool (*)(std::string_view request);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/http/http_server.h"
 
-#include <httplib.h>
-
+#include <limits>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,11 +9,17 @@
 #include "broker/frontend/http/page.h"
 #include "broker/observability/escape.h"
 #include "common/local_host.h"
+#include "net/http/gzip.h"
+#include "net/http/http1_parser.h"
+#include "net/http/query.h"
 
 namespace belfry::frontend::http {
 namespace {
 
-constexpr char kPlainText[] = "text/plain; charset=utf-8";
+using belfry::http::Query;
+using belfry::http::Request;
+using belfry::http::Response;
+
 constexpr char kMetricsText[] = "text/plain; version=0.0.4; charset=utf-8";
 constexpr char kJson[] = "application/json";
 
@@ -44,37 +49,6 @@ constexpr char kPolicy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-// httplib's view of a connection: a whole request, and where its answer gathers.
-class RequestStream final : public httplib::Stream {
- public:
-  explicit RequestStream(std::string_view request) : left_(request) {}
-  std::string TakeAnswer() { return std::move(answer_); }
-
-  bool is_readable() const override { return true; }
-  bool is_writable() const override { return true; }
-  ssize_t read(char* out, size_t size) override {
-    const size_t taken = left_.copy(out, size);
-    left_.remove_prefix(taken);
-    return static_cast<ssize_t>(taken);
-  }
-  ssize_t write(const char* data, size_t size) override {
-    answer_.append(data, size);
-    return static_cast<ssize_t>(size);
-  }
-  void get_remote_ip_and_port(std::string&, int&) const override {}
-  void get_local_ip_and_port(std::string&, int&) const override {}
-  socket_t socket() const override { return INVALID_SOCKET; }
-
- private:
-  std::string_view left_;
-  std::string answer_;
-};
-
-bool WantsJson(const httplib::Request& request) {
-  return request.has_param("json") ||
-         request.get_header_value("Accept").find(kJson) != std::string::npos;
-}
-
 int HttpStatusOf(const Status& status) {
   switch (status.code()) {
     case StatusCode::kInvalidArgument:
@@ -90,11 +64,13 @@ int HttpStatusOf(const Status& status) {
   }
 }
 
-void Refuse(const Status& why, httplib::Response& response) {
-  response.status = HttpStatusOf(why);
+Response RefusalOf(const Status& why) {
+  Response response = Response::Refusal(HttpStatusOf(why), MessageOf(why));
   // A browser asks its user then.
-  if (response.status == 401) response.set_header("WWW-Authenticate", "Basic realm=\"Belfry\"");
-  response.set_content(MessageOf(why) + "\n", kPlainText);
+  if (response.status == 401) {
+    response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"Belfry\"");
+  }
+  return response;
 }
 
 bool IsProbe(std::string_view request) {
@@ -103,10 +79,9 @@ bool IsProbe(std::string_view request) {
 }
 
 // As far as the one who asks waits for them.
-bool LacksCopies(const observability::Readiness& readiness, const httplib::Request& request) {
-  if (!request.has_param("copies")) return false;
-  return request.get_param_value("copies") == "first" ? readiness.catches_up
-                                                      : readiness.lacks_copies;
+bool LacksCopies(const observability::Readiness& readiness, const Query& query) {
+  if (!query.Has("copies")) return false;
+  return query.Find("copies") == "first" ? readiness.catches_up : readiness.lacks_copies;
 }
 
 std::string ReadinessText(const observability::Readiness& readiness, bool lacks_copies) {
@@ -130,124 +105,101 @@ std::string ReadinessJson(const observability::Readiness& readiness) {
 
 }  // namespace
 
-// Only httplib's parser and writer are used; process_request is protected.
-class HttpServer::Router final : public httplib::Server {
+class HttpServer::Router {
  public:
-  Router(Pages pages, const HttpServerSettings& settings)
-      : pages_(std::move(pages)), is_token_(settings.is_token), log_in_(settings.log_in) {
-    // What a browser neither guesses about, nor keeps, nor embeds.
-    set_default_headers({{"X-Content-Type-Options", "nosniff"},
-                         {"Cache-Control", "no-store"},
-                         {"Content-Security-Policy", kPolicy},
-                         {"Referrer-Policy", "no-referrer"}});
-    // Before a body would be read.
-    set_pre_routing_handler([](const httplib::Request& request, httplib::Response& response) {
-      if (request.method == "GET" || request.method == "HEAD") return HandlerResponse::Unhandled;
-      response.status = 405;
-      response.set_header("Allow", "GET, HEAD");
-      response.set_content("only GET and HEAD are supported\n", kPlainText);
-      return HandlerResponse::Handled;
-    });
-    AddProbes();
-    set_error_handler([list = settings.metrics_only ? kMetricsPageList : kPageList](
-                          const httplib::Request&, httplib::Response& response) {
-      if (response.status == 404 && response.body.empty()) response.set_content(list, kPlainText);
-    });
-    if (!settings.metrics_only) AddStatus(settings.loopback);
-  }
+  Router(Pages pages, HttpServerSettings settings)
+      : pages_(std::move(pages)), settings_(std::move(settings)) {}
 
-  std::string Answer(std::string_view request) {
-    RequestStream stream(request);
-    bool closed = false;
-    // "true": the connection ends after this request.
-    process_request(stream, true, closed, nullptr);
-    return stream.TakeAnswer();
+  // `head`: of a request. No page takes a body.
+  void Answer(std::string_view head, rpc::ByteChain& answer) const {
+    belfry::http::RequestReader reader(std::numeric_limits<size_t>::max());
+    reader.Read(head);
+    const Request& request = reader.builder().request();
+    Response response = reader.refused() ? reader.builder().refusal() : Route(request);
+    // What a browser neither guesses about, nor keeps, nor embeds.
+    response.headers.insert(response.headers.end(), {{"X-Content-Type-Options", "nosniff"},
+                                                     {"Cache-Control", "no-store"},
+                                                     {"Content-Security-Policy", kPolicy},
+                                                     {"Referrer-Policy", "no-referrer"}});
+    if (!IsProbe(head)) belfry::http::GzipIfAccepted(request, response);
+    Write(response, /*keep_alive=*/false, request.method == "HEAD", answer);
   }
 
  private:
-  void AddStatus(bool loopback) {
-    for (const PageFile& file : kPageFiles) {
-      Get(std::string(file.path), [this, &file](const httplib::Request& request,
-                                                httplib::Response& response) {
-        // The browser asks for the password here, and then has it for the pages below.
-        if (file.path == "/" && !LogIn(request, response)) return;
-        response.set_content(file.text.data(), file.text.size(), std::string(file.content_type));
-      });
+  Response Route(const Request& request) const {
+    if (!request.reads()) {
+      return {.status = 405,
+              .body = "only GET and HEAD are supported\n",
+              .headers = {{"Allow", "GET, HEAD"}}};
     }
-    AddJson("/status.json", loopback, [this](const httplib::Request& request, const Caller& caller) {
-      return pages_.status(request.has_param("cluster"), caller);
-    });
-    AddJson("/topic.json", loopback, [this](const httplib::Request& request, const Caller& caller) {
-      return pages_.topic(request.get_param_value("name"), caller);
-    });
-    AddJson("/session.json", loopback, [this](const httplib::Request& request, const Caller& caller) {
-      return pages_.session(request.get_param_value("id"), caller);
-    });
+    const StatusOr<Query> query = Query::Parse(request.parameters());
+    if (!query.ok()) return Response::Refusal(400, MessageOf(query.status()));
+    const std::string_view path = request.path();
+    if (path == "/metrics") return Metrics(request);
+    if (path == "/readyz") return Readiness(request, *query);
+    if (path == "/healthz") {
+      return pages_.healthy() ? Response{.body = "ok\n"} : Response::Refusal(503, "not ok");
+    }
+    if (settings_.metrics_only) return {.status = 404, .body = kMetricsPageList};
+    if (path == "/status.json" || path == "/topic.json" || path == "/session.json") {
+      return Json(request, *query);
+    }
+    for (const PageFile& file : kPageFiles) {
+      if (path != file.path) continue;
+      // The browser asks for the password here, and then has it for the other pages.
+      const Status status = path == "/" ? LogIn(request).status() : Status();
+      if (!status.ok()) return RefusalOf(status);
+      return {.type = std::string(file.content_type), .body = std::string(file.text)};
+    }
+    return {.status = 404, .body = kPageList};
   }
 
-  void AddProbes() {
-    Get("/metrics", [this](const httplib::Request& request, httplib::Response& response) {
-      if (IsToken(request) || (!is_token_ && LogIn(request, response))) {
-        response.set_content(pages_.metrics(), kMetricsText);
-      } else if (is_token_) {
-        response.status = 401;
-        response.set_header("WWW-Authenticate", "Bearer");
-        response.set_content(kNoToken, kPlainText);
-      }
-    });
-    Get("/healthz", [this](const httplib::Request&, httplib::Response& response) {
-      const bool healthy = pages_.healthy();
-      response.status = healthy ? 200 : 503;
-      response.set_content(healthy ? "ok\n" : "not ok\n", kPlainText);
-    });
-    Get("/readyz", [this](const httplib::Request& request, httplib::Response& response) {
-      const observability::Readiness readiness = pages_.readiness();
-      const bool lacks = LacksCopies(readiness, request);
-      response.status = readiness.ready && !lacks ? 200 : 503;
-      if (WantsJson(request)) {
-        response.set_content(ReadinessJson(readiness), kJson);
-      } else {
-        response.set_content(ReadinessText(readiness, lacks), kPlainText);
-      }
-    });
-  }
-
-  // None: it was refused, and told so.
-  std::optional<Caller> LogIn(const httplib::Request& request, httplib::Response& response) const {
-    if (!log_in_) return Caller();
-    StatusOr<Caller> caller = log_in_(request.get_header_value("Authorization"));
-    if (caller.ok()) return *std::move(caller);
-    Refuse(caller.status(), response);
-    return std::nullopt;
-  }
-
-  bool IsToken(const httplib::Request& request) const {
+  Response Metrics(const Request& request) const {
     constexpr std::string_view kBearer = "Bearer ";
-    if (!is_token_) return false;
-    const std::string header = request.get_header_value("Authorization");
-    return header.starts_with(kBearer) &&
-           is_token_(std::string_view(header).substr(kBearer.size()));
+    const std::string_view header = request.Header("authorization");
+    if (settings_.is_token &&
+        !(header.starts_with(kBearer) && settings_.is_token(header.substr(kBearer.size())))) {
+      return {.status = 401, .body = kNoToken, .headers = {{"WWW-Authenticate", "Bearer"}}};
+    }
+    const StatusOr<Caller> caller = settings_.is_token ? Caller() : LogIn(request);
+    if (!caller.ok()) return RefusalOf(caller.status());
+    return {.type = kMetricsText, .body = pages_.metrics(*caller)};
+  }
+
+  Response Readiness(const Request& request, const Query& query) const {
+    const observability::Readiness readiness = pages_.readiness();
+    const bool lacks = LacksCopies(readiness, query);
+    const int status = readiness.ready && !lacks ? 200 : 503;
+    if (query.Has("json") || request.Header("accept").find(kJson) != std::string_view::npos) {
+      return {.status = status, .type = kJson, .body = ReadinessJson(readiness)};
+    }
+    return {.status = status, .body = ReadinessText(readiness, lacks)};
   }
 
   // A page that shows names of clients and topics.
-  void AddJson(const char* path, bool loopback,
-               std::function<StatusOr<std::string>(const httplib::Request&, const Caller&)> make) {
-    Get(path, [this, loopback, make = std::move(make)](const httplib::Request& request,
-                                                       httplib::Response& response) {
-      if (loopback && !IsLocalOrAddress(request.get_header_value("Host"))) {
-        response.status = 403;
-        return response.set_content(kOtherName, kPlainText);
-      }
-      const std::optional<Caller> caller = LogIn(request, response);
-      if (!caller) return;
-      const StatusOr<std::string> json = make(request, *caller);
-      json.ok() ? response.set_content(*json + "\n", kJson) : Refuse(json.status(), response);
-    });
+  Response Json(const Request& request, const Query& query) const {
+    if (settings_.loopback && !IsLocalOrAddress(std::string(request.Header("host")))) {
+      return {.status = 403, .body = kOtherName};
+    }
+    const StatusOr<Caller> caller = LogIn(request);
+    if (!caller.ok()) return RefusalOf(caller.status());
+    const auto text = [&query](std::string_view name) {
+      return std::string(query.Find(name).value_or(""));
+    };
+    const StatusOr<std::string> json =
+        request.path() == "/topic.json"     ? pages_.topic(text("name"), *caller)
+        : request.path() == "/session.json" ? pages_.session(text("id"), *caller)
+                                            : pages_.status(query.Has("cluster"), *caller);
+    return json.ok() ? Response{.type = kJson, .body = *json + "\n"} : RefusalOf(json.status());
+  }
+
+  StatusOr<Caller> LogIn(const Request& request) const {
+    if (!settings_.log_in) return Caller();
+    return settings_.log_in(std::string(request.Header("authorization")));
   }
 
   const Pages pages_;
-  const std::function<bool(std::string_view)> is_token_;
-  const std::function<StatusOr<Caller>(const std::string&)> log_in_;
+  const HttpServerSettings settings_;
 };
 
 HttpServer::HttpServer(Pages pages, HttpServerSettings settings)
@@ -255,7 +207,7 @@ HttpServer::HttpServer(Pages pages, HttpServerSettings settings)
       listener_(std::make_unique<HttpListener>(
           HttpListener::Limits{settings.threads, settings.connections_max, settings.bounds},
           settings.tls, &IsProbe,
-          [this](std::string_view request) { return router_->Answer(request); })) {}
+          [this](std::string_view head, rpc::ByteChain& answer) { router_->Answer(head, answer); })) {}
 
 HttpServer::~HttpServer() { Stop(); }
 

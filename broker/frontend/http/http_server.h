@@ -62,7 +62,7 @@ class HttpServer {
   // What the pages show; called anew for each request.
   struct Pages {
     // The text of /metrics.
-    std::function<std::string()> metrics;
+    std::function<std::string(const Caller& caller)> metrics;
     // True while every part of the process makes progress.
     std::function<bool()> healthy;
     std::function<observability::Readiness()> readiness;

@@ -5,55 +5,46 @@
 
 namespace belfry::frontend::redis {
 
-ClientLogin::ClientLogin(const RedisContext& context, core::Broker& broker, std::string certificate,
-                         std::function<void()> on_answer)
+ClientLogin::ClientLogin(const RedisContext& context, core::Broker& broker,
+                         const rpc::PeerInfo& peer, std::function<void()> on_answer)
     : context_(context),
-      broker_(broker),
-      certificate_(std::move(certificate)),
-      on_answer_(std::move(on_answer)) {
+      peer_(peer),
+      on_answer_(std::move(on_answer)),
+      caller_(context.shared, broker, peer, nullptr) {
   Reset();
 }
 
-bool ClientLogin::has_users() const {
-  return context_.authenticator != nullptr && context_.authenticator->users().Get()->any();
-}
+bool ClientLogin::has_users() const { return context_.shared.authenticator.users().Get()->any(); }
 
 bool ClientLogin::asked_for() const { return context_.is_password || has_users(); }
 
 void ClientLogin::Reset() {
   answer_.reset();
-  user_ = certificate_;
-  if (context_.authenticator != nullptr) {
-    Take(*context_.authenticator->Unproven(certificate_));
-  }
-  in_ = has_users() ? !guard_.nobody() : !context_.is_password;
-  connection_.Clear();
+  caller_.LeavePlace();
+  caller_.Become(*context_.shared.authenticator.Unproven(peer_.principal));
+  in_ = has_users() ? !guard().nobody() : !context_.is_password;
 }
 
 bool ClientLogin::TakeEnd() {
-  if (!in_ || !guard_.TakeChange() || !guard_.nobody()) return false;
+  if (!in_ || !guard().TakeChange() || !guard().nobody()) return false;
   in_ = false;
   return true;
-}
-
-void ClientLogin::Take(std::shared_ptr<const rights::Login> login) {
-  login_ = std::move(login);
-  guard_ = rights::Guard(login_);
-  user_ = guard_.access()->user();
 }
 
 ClientLogin::Answer ClientLogin::TakeResult(const Result& result) {
   if (result.status().code() == StatusCode::kResourceExhausted) return Answer::kBusy;
   if (!result.ok()) return Answer::kNo;
-  const bool had_place = !connection_.empty();
-  connection_.Clear();
-  if (!connection_.TryAdd(*result)) {
-    if (had_place) connection_.Add(login_);
-    return Answer::kFull;
+  const api::Caller::Login before = caller_.login();
+  const bool had_place = caller_.has_place();
+  caller_.LeavePlace();
+  caller_.Become(*result);
+  if (caller_.TakePlace()) {
+    in_ = true;
+    return Answer::kYes;
   }
-  Take(*result);
-  in_ = true;
-  return Answer::kYes;
+  caller_.Become(before);
+  if (had_place) caller_.RegainPlace();
+  return Answer::kFull;
 }
 
 ClientLogin::Answer ClientLogin::Try(std::string_view user, std::string_view password) {
@@ -62,6 +53,10 @@ ClientLogin::Answer ClientLogin::Try(std::string_view user, std::string_view pas
     const bool good =
         user == rights::kDefaultUser && (!context_.is_password || context_.is_password(password));
     in_ = in_ || good;
+    if (!good) {
+      context_.shared.refused_logins.Warn(
+          "login refused", {{"address", peer_.address}, {"why", "unknown user or wrong password"}});
+    }
     return good ? Answer::kYes : Answer::kNo;
   }
   const auth::Credentials credentials = {.user = std::string(user),
@@ -69,20 +64,13 @@ ClientLogin::Answer ClientLogin::Try(std::string_view user, std::string_view pas
   const std::optional<Result> answer = std::exchange(answer_, std::nullopt);
   if (answer && asked_ == credentials) return TakeResult(*answer);
   asked_ = credentials;
-  const auto result =
-      context_.authenticator->Authenticate(credentials, certificate_,
-                                           [&node = broker_.node(), reactor = broker_.self(),
-                                            self = std::weak_ptr(self_)](const Result& late) {
-                                             node.control(reactor, [self, late](core::Broker&) {
-                                               const auto login = self.lock();
-                                               if (login == nullptr) return;
-                                               (*login)->waiting_ = false;
-                                               (*login)->answer_ = late;
-                                               (*login)->on_answer_();
-                                             });
-                                           });
-  if (result) return TakeResult(*result);
-  waiting_ = true;
+  api::LoginAttempt attempt(context_.shared, caller_.broker(), peer_, credentials);
+  if (const auto& result = attempt.result()) return TakeResult(*result);
+  attempt_.emplace(std::move(attempt)).Then([this](const Result& late) {
+    attempt_.reset();
+    answer_ = late;
+    on_answer_();
+  });
   return Answer::kLater;
 }
 

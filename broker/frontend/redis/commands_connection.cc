@@ -105,15 +105,10 @@ ClientLogin::Answer Conversation::Authenticate(std::string_view user, std::strin
   if (answer == ClientLogin::Answer::kYes) {
     requests_.set_trusted(true);
     // Its subscriptions go on as far as the new user may have them.
-    if (session_ != nullptr) session_->set_login(login_.login());
+    if (session_ != nullptr) session_->set_login(login_.caller().login());
     return answer;
   }
-  if (answer != ClientLogin::Answer::kNo) return answer;
-  part_.wrong_passwords.Add();
-  if (context_.refusals != nullptr) {
-    context_.refusals->Warn("redis client refused",
-                            {{"address", peer_.address}, {"why", "wrong password or user"}});
-  }
+  if (answer == ClientLogin::Answer::kNo) part_.wrong_passwords.Add();
   return answer;
 }
 

@@ -217,7 +217,7 @@ void Conversation::PublishTo(std::string_view topic, std::string_view payload) {
   publish.payload = payload;
   const uint64_t sequence = ++last_sequence_;
   const core::PublishOutcome outcome =
-      broker_.PublishNamed(publish, {login_.user(), &login_.guard()}, sequence);
+      broker_.PublishNamed(publish, login_.caller().publisher(), sequence);
   has_published_ = true;
   if (!outcome.pending) {
     DeliverFirst();

@@ -120,7 +120,7 @@ void Conversation::OnArrival() {
 
 void Conversation::Forward(const Command* command, Arguments arguments) {
   if (!login_.in()) return Reject(command, kNoLogin);
-  if (!login_.TakePlace()) return Reject(command, kFull);
+  if (!login_.caller().TakePlace()) return Reject(command, kFull);
   if (!login_.guard().HasUpstream()) {
     return Reject(command,
                   fmt::format("NOPERM this user has no permissions to run the '{}' command",

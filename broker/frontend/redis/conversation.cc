@@ -46,7 +46,7 @@ Conversation::Conversation(RedisContext& context, core::Broker& broker, ReactorP
       requests_(context.request_bytes_max),
       line_(output),
       id_(context.clients_ever.fetch_add(1, std::memory_order_relaxed) + 1),
-      login_(context, broker, peer_.principal, [this] { owner_.OnReading(); }),
+      login_(context, broker, peer_, [this] { owner_.OnReading(); }),
       database_(context.upstream == nullptr ? 0 : context.upstream->options().database) {
   context_.clients.fetch_add(1, std::memory_order_relaxed);
   requests_.set_trusted(login_.in());
@@ -118,6 +118,11 @@ void Conversation::Continue() {
 
 bool Conversation::Execute(Arguments arguments) {
   const Command* const command = FindCommand(arguments);
+  if (login_.caller().token_ended() &&
+      (command == nullptr || (command->flags & Command::kBeforeAuth) == 0)) {
+    Cut(ErrorCode::kLoginEnded, {});
+    return true;
+  }
   if (context_.upstream != nullptr) {
     const bool is_there = IsForUpstream(command, arguments);
     // Each command after all those before it, wherever it is done.
@@ -157,7 +162,7 @@ bool Conversation::Admit(const Command& command, Arguments arguments) {
     Cut(ErrorCode::kUnauthenticated, "the user was removed");
     return false;
   }
-  if ((command.flags & Command::kBeforeAuth) == 0 && !(login_.in() && login_.TakePlace())) {
+  if ((command.flags & Command::kBeforeAuth) == 0 && !(login_.in() && login_.caller().TakePlace())) {
     Reject(&command, login_.in() ? kFull : kNoLogin);
     return false;
   }
@@ -221,8 +226,8 @@ void Conversation::NoteUnknown(Arguments arguments, std::string_view error) {
 void Conversation::NoteRefusal(std::string_view command, std::string_view kind,
                                std::string_view why) {
   // Strangers do not write into the log.
-  if (!login_.in() || context_.refused_commands == nullptr) return;
-  context_.refused_commands->Tell({.client = name_.empty() ? library_ : name_,
+  if (!login_.in()) return;
+  context_.refused_commands.Tell({.client = name_.empty() ? library_ : name_,
                                    .address = peer_.address,
                                    .command = command,
                                    .kind = kind,
@@ -277,13 +282,10 @@ bool Conversation::OpenSession() {
   if (session_ != nullptr) return !ending_;
   core::SessionOptions options;
   options.client_id = SessionName();
-  options.principal = login_.user();
-  options.login = login_.login();
-  options.address = peer_.address;
   options.library = library_version_.empty() ? library_ : library_ + " " + library_version_;
   options.knows_hidden = true;
   ErrorCode refused = ErrorCode::kNone;
-  session_ = broker_.Open(*this, std::move(options), &refused);
+  session_ = login_.caller().Open(*this, std::move(options), &refused);
   if (session_ != nullptr) subscriptions_ = std::make_unique<Subscriptions>();
   return session_ != nullptr;
 }
@@ -421,14 +423,7 @@ void Conversation::Close(ErrorCode reason) {
 }
 
 void Conversation::Cut(ErrorCode reason, std::string_view why) {
-  broker_.counters().sessions_cut.Add();
-  if (context_.session_cuts != nullptr) {
-    context_.session_cuts->Warn("session cut", {{"client_id", SessionName()},
-                                                {"principal", login_.user()},
-                                                {"address", peer_.address},
-                                                {"reason", ErrorCodeName(reason)},
-                                                {"why", why}});
-  }
+  login_.caller().Cut(SessionName(), reason, why);
   Leave(kCutPatience);
 }
 

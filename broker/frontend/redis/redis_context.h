@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/auth/authenticator.h"
+#include "broker/api/context.h"
 #include "broker/frontend/admin/node_sources.h"
 #include "broker/frontend/redis/reactor_part.h"
 #include "broker/frontend/redis/refused_commands.h"
@@ -26,6 +26,9 @@
 namespace belfry::frontend::redis {
 
 struct RedisContext {
+  explicit RedisContext(const api::Context& context) : shared(context) {}
+
+  const api::Context& shared;
   // What INFO tells.
   const admin::NodeSources* sources = nullptr;
   size_t request_bytes_max = 4 << 20;
@@ -36,8 +39,6 @@ struct RedisContext {
   std::string master_name = "mymaster";
   // Whether that is the password, on a node without users. None: there is none.
   std::function<bool(std::string_view)> is_password;
-  // None: there are no users (tests).
-  auth::Authenticator* authenticator = nullptr;
   // Calls back, on any thread, when this node knows how many subscribers all nodes have now. False:
   // it knows. None: it is alone.
   std::function<bool(std::function<void()> done)> ask_counts;
@@ -51,13 +52,9 @@ struct RedisContext {
   std::function<void(std::vector<std::string> sections,
                      std::function<void(const std::optional<std::string>& text)> answer)>
       ask_info;
-  // Why nobody is served; kNone: clients are.
-  const std::atomic<ErrorCode>* closed = nullptr;
-  // None: nothing is logged (tests).
-  observability::RepeatedWarning* session_cuts = nullptr;
   // Of clients that were not let in.
-  observability::RepeatedWarning* refusals = nullptr;
-  RefusedCommands* refused_commands = nullptr;
+  observability::RepeatedWarning refusals{shared.log, shared.clock};
+  RefusedCommands refused_commands{shared.log, shared.clock};
   // None: commands that Belfry does not have are refused.
   UpstreamServer* upstream = nullptr;
   std::atomic<uint64_t> clients{0};

@@ -25,12 +25,10 @@ RedisServer::Part::Part(reactor::Reactor& reactor_in, core::Broker& broker, Redi
   context.parts.push_back(&shared);
 }
 
-RedisServer::RedisServer(stream::Server::Options options,
-                         const std::vector<reactor::Reactor*>& reactors,
-                         const std::vector<core::Broker*>& brokers, RedisContext& context)
-    : context_(context), server_(WithFullText(std::move(options)), reactors, *this) {
-  for (size_t i = 0; i < reactors.size(); ++i) {
-    parts_.push_back(std::make_unique<Part>(*reactors[i], *brokers[i], context));
+RedisServer::RedisServer(stream::Server::Options options, RedisContext& context)
+    : context_(context), server_(WithFullText(std::move(options)), context.shared.reactors, *this) {
+  for (reactor::Reactor* const reactor : context.shared.reactors) {
+    parts_.push_back(std::make_unique<Part>(*reactor, context.shared.broker(*reactor), context));
   }
 }
 
@@ -39,14 +37,13 @@ std::unique_ptr<stream::Talk> RedisServer::Open(stream::Connection& connection, 
 }
 
 bool RedisServer::open() const {
-  return context_.closed == nullptr || *context_.closed == ErrorCode::kNone;
+  return context_.shared.closed == ErrorCode::kNone;
 }
 
 void RedisServer::OnTlsFailure(const stream::Connection& connection, size_t reactor,
                                const std::string& why) {
   parts_[reactor]->shared.tls_failures.Add();
-  if (context_.refusals == nullptr) return;
-  context_.refusals->Warn("redis client refused",
+  context_.refusals.Warn("redis client refused",
                           {{"address", connection.peer().address}, {"why", "TLS: " + why}});
 }
 

@@ -2,7 +2,7 @@
 //
 // The Redis listener, and what the clients of each reactor share.
 //
-// Lifecycle: construct with reactors and brokers that outlive it, Listen() (before the reactors
+// Lifecycle: construct with a context that outlives it, Listen() (before the reactors
 // start), Drain() when the node leaves, Stop() before they stop, destroy. Threads: Drain, GoAway,
 // Stop and accept_counters are Thread-safe. Fails: Listen names the address and the cause.
 #pragma once
@@ -20,8 +20,7 @@ namespace belfry::frontend::redis {
 class RedisServer final : private stream::Server::Service {
  public:
   // `options.full` is ours.
-  RedisServer(stream::Server::Options options, const std::vector<reactor::Reactor*>& reactors,
-              const std::vector<core::Broker*>& brokers, RedisContext& context);
+  RedisServer(stream::Server::Options options, RedisContext& context);
   ~RedisServer() { Stop(); }
 
   Status Listen() { return server_.Listen(); }

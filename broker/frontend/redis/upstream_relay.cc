@@ -163,7 +163,7 @@ void UpstreamRelay::Publish(std::string_view channel, std::string_view payload) 
   publish.topic = TopicOfChannel(channel, &room_);
   publish.payload = payload;
   const core::PublishOutcome outcome =
-      broker_.PublishNamed(publish, kUpstreamPrincipal, ++last_sequence_);
+      broker_.PublishNamed(publish, core::Publisher::Trusted(kUpstreamPrincipal), ++last_sequence_);
   if (!outcome.pending) Note(outcome);
 }
 

@@ -12,7 +12,7 @@
 #include "broker/core/message/position.h"
 #include "broker/core/replay/replay_start.h"
 #include "broker/core/session/session_sink.h"
-#include "broker/frontend/web/response.h"
+#include "broker/frontend/web/http.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::frontend::web {
@@ -21,7 +21,8 @@ class EventFormat {
  public:
   virtual ~EventFormat() = default;
 
-  virtual void AddHeaders(Response& /*response*/) const {}
+  // `is_seamless`: the stream continues without a gap.
+  virtual void AddHeaders(bool /*is_seamless*/, Response& /*response*/) const {}
   // A subscription has begun, or has lost its right.
   virtual void OnResult(const core::SubscribeResult& /*result*/) {}
   // False: the client does not want the message, or has it by another subscription.
@@ -29,6 +30,8 @@ class EventFormat {
                      const core::Position& /*position*/) {
     return true;
   }
+  // What its publisher calls it; the id of its event in a stream that has no position.
+  virtual std::string_view NameOf(const wire::MessageView& /*message*/) const { return {}; }
   // The lines of its event, but for the id.
   virtual void Append(const wire::MessageView& message, const core::Position& position,
                       std::string& out) const = 0;

@@ -10,288 +10,416 @@
 #include <utility>
 #include <vector>
 
-#include "broker/core/session/session.h"
-#include "broker/core/session/session_sink.h"
-#include "broker/frontend/admin/permission.h"
+#include "broker/api/subscriber.h"
 #include "broker/frontend/web/json.h"
+#include "broker/frontend/web/publish_finder.h"
 #include "broker/frontend/web/stream_position.h"
-#include "broker/rights/usage.h"
+#include "net/reactor/timer.h"
 
 namespace belfry::frontend::web {
 namespace {
+
+using At = core::ReplayStart::At;
 
 // Many proxies cut a stream that is silent for a minute, some after 30 s.
 constexpr Duration kSilence = std::chrono::seconds(15);
 // Milliseconds until a browser reconnects.
 constexpr int kRetryMin = 1000;
 constexpr int kRetryMax = 4000;
-// An id that is too long for each message comes this often.
-constexpr Duration kLongIdEvery = std::chrono::seconds(1);
+// For all subscriptions to be in force; longer than a change of leader.
+constexpr Duration kStartPatience = std::chrono::seconds(2);
+// A longer id stands only beside the last of the messages that are sent together.
+constexpr size_t kShortIdBytesMax = 512;
+constexpr Duration kCheckpointEvery = std::chrono::seconds(1);
+// What the clocks of a cluster may differ by (peers/clock_problems.h).
+constexpr uint64_t kClockSkewUs = 5'000'000;
 
 int Retry() {
   thread_local std::minstd_rand random{std::random_device()()};
   return std::uniform_int_distribution<int>(kRetryMin, kRetryMax)(random);
 }
 
-class EventStream final : public Exchange,
-                          public core::SessionSink,
-                          private StreamMembers::Observer {
+// A checkpoint lists logs, so all streams of a reactor together get a fiftieth of the time for it.
+Instant& NextCheckpointOfReactor() {
+  thread_local Instant next{};
+  return next;
+}
+
+std::string EventOf(const core::Gap& gap) {
+  return fmt::format("event: gap\ndata: {}\n\n", ToText(JsonOf(gap)));
+}
+
+class EventStream final : public Exchange, private api::Subscriber, private api::Members::Observer {
  public:
   EventStream(Asker& asker, StreamRequest request)
-      : asker_(asker), request_(std::move(request)), position_(request_.Filters()) {
-    for (uint32_t id = 0; id < request_.subscriptions.size(); ++id) {
-      const std::optional<core::ReplayStart>& start = request_.subscriptions[id].start;
-      (start ? replays_ : live_too_) = true;
-      if (start) position_.OnStart(id, *start);
-    }
-  }
+      : Subscriber(asker.caller()),
+        asker_(asker),
+        request_(std::move(request)),
+        position_(request_.Filters(), kIdBytesMax - request_.id_end.size()),
+        parts_(request_.subscriptions.size(), Part::kPending),
+        patience_(asker.reactor(), [this] { OnPatienceOver(); }),
+        checkpoint_(asker.reactor(), [this] { Checkpoint(); }) {}
 
   // kNone: it goes on. Otherwise nothing was begun.
   ErrorCode Begin() {
-    core::Broker& broker = asker_.broker();
-    if (broker.leaving() != ErrorCode::kNone) return broker.leaving();
-    if (!connection_.TryAdd(asker_.login())) return ErrorCode::kRateLimited;
-    core::SessionOptions options;
-    options.client_id = "http";
-    options.principal = asker_.user();
-    options.login = asker_.login();
-    options.address = asker_.address();
-    options.reconnected = SessionReportsBreak();
-    options.heartbeat = kSilence;
-    ErrorCode refused = ErrorCode::kNone;
-    session_ = broker.Open(*this, std::move(options), &refused);
-    if (session_ == nullptr) return refused;
-    session_->set_listening(false);  // the client sends nothing after its request
-    if (request_.members.empty()) {
-      Subscribe();
-      return ErrorCode::kNone;
+    if (const ErrorCode refused = Open("http", kSilence); refused != ErrorCode::kNone) {
+      return refused;
     }
-    members_.emplace(asker_, static_cast<StreamMembers::Observer&>(*this), request_.members);
-    session_->Subscribe(holder_id(), {FilterKind::kLiteral, members_->holder()}, request_.overflow);
-    members_->Join();
+    if (request_.members.empty()) {
+      Resume();
+    } else {
+      members_.emplace(caller(), static_cast<api::Members::Observer&>(*this), request_.members);
+      Subscribe(holder_id(), {FilterKind::kLiteral, members_->holder()}, request_.overflow);
+      members_->Join();
+    }
     return ErrorCode::kNone;
   }
 
-  // Exchange
-  void OnRoom() override {
-    if (session_ != nullptr && !ended_) session_->Touch();
-  }
-  void GoAway() override { Close(ErrorCode::kShuttingDown); }
-  void OnInputEnd() override { Close(ErrorCode::kNone); }
-
-  // core::SessionSink
-  bool writable() const override { return !ended_ && asker_.writable(); }
-  void SendSubscribeResults(std::span<const core::SubscribeResult> results) override {
-    for (const core::SubscribeResult& result : results) {
-      if (result.id == holder_id()) {
-        if (result.error != ErrorCode::kNone) return Close(result.error);
-        continue;
-      }
-      request_.format->OnResult(result);
-      ++results_;
-      if (result.error == ErrorCode::kNone) {
-        position_.OnResult(result);
-        live_too_ |= result.live_too;
-        if (stage_ == Stage::kWaiting) stage_ = Stage::kAccepted;
-        if (!members_) Open();
-        continue;
-      }
-      // A client that has lost a right must not stay a member.
-      const bool is_revoked = members_ && results_ > request_.subscriptions.size();
-      if (is_revoked || session_->subscriptions() == (members_ ? 1 : 0)) return Close(result.error);
-      AddRefusal(request_.subscriptions[result.id].filter.text, result.error);
-    }
-    if (results_ >= request_.subscriptions.size()) Open();
-    if (stage_ == Stage::kOpen && !refusals_.empty()) asker_.Stream(std::exchange(refusals_, {}));
-  }
-  void SendPublishResults(const core::PublishResults&) override {}
-  void SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) override {
-    Open();
-    std::string text;
-    core::ForEachRecord(parcels, [&](const core::Record& record) {
-      Append(lane, record.bytes(), record.position(), text);
-    });
-    asker_.Stream(text);
-  }
-  void SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) override {
-    Open();
-    std::string text;
-    core::Position position = {chunk->topic().epoch(), chunk->base()};
-    core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view message) {
-      Append(lane, message, position, text);
-      ++position.offset;
-      return true;
-    });
-    asker_.Stream(text);
-  }
-  void SendAttached(uint32_t lane, const core::TopicAttached& attached) override {
-    if (attached.passed) Open();
-    if (members_) members_->OnAttached(attached);
-    position_.OnAttached(lane, attached);
-    if (attached.passed) asker_.Stream(fmt::format("id: {}\n\n", Id()));
-  }
-  void SendGap(uint32_t lane, const core::Gap& gap) override {
-    // Logs are read from where the client was, so only live topics lose something by a break.
-    if (!live_too_ && gap.cause == core::GapCause::kReconnect) return;
-    // The holder's subscription is live, too, but has no messages to lose.
-    if (members_ && lane == 0 && (!live_too_ || stage_ == Stage::kWaiting)) return;
-    Open();
-    position_.OnGap(lane, gap);
-    asker_.Stream(EventOf(gap));
-  }
-  // Also where to continue, if that did not stand beside the last messages.
-  void SendHeartbeat() override {
-    Open();
-    if (stage_ != Stage::kOpen) return;
-    if (members_) members_->Tick();
-    // No blank line after the comment: fetch-event-source would report an empty message.
-    asker_.Stream(position_.is_long() ? fmt::format("id: {}\n\n", Id()) : ":\n");
-  }
-  void SendNotice(ErrorCode, uint32_t) override {}
-  // Event streams have no such notice: the client reconnects, to this node or to another one.
-  void SendGoAway(ErrorCode reason, uint32_t) override { Close(reason); }
-  void Close(ErrorCode reason) override {
-    if (std::exchange(ended_, true)) return;
-    if (session_ != nullptr) session_->Retire();
-    connection_.Clear();
-    if (stage_ != Stage::kOpen) {
-      return asker_.Answer(
-          Response::Of(reason, reason == ErrorCode::kPermissionDenied
-                                   ? admin::DeniedText(asker_.user(), Right::kRead,
-                                                       request_.subscriptions.front().filter.text)
-                                   : std::string()));
-    }
-    if (reason != ErrorCode::kNone) {
-      asker_.Stream(fmt::format(": {}\nretry: {}\n\n", ErrorCodeName(reason), Retry()));
-    }
-    asker_.EndStream();
-  }
+  void OnRoom() override { GoOn(); }
+  void GoAway() override { End(ErrorCode::kShuttingDown); }
+  void OnInputEnd() override { End(ErrorCode::kNone); }
 
  private:
   enum class Stage : uint8_t {
-    kWaiting,
-    kAccepted,  // a subscription is in force, but the response has not begun
+    kWaiting,   // for the results of its subscriptions
+    kAccepted,  // messages may come; the response has not begun
     kOpen,
   };
+  // Of a subscription.
+  enum class Part : uint8_t { kPending, kInForce, kRefused };
 
-  // With members, the holder's subscription would get that gap, before the stream has begun.
-  bool SessionReportsBreak() const {
-    return request_.arrival != StreamRequest::Arrival::kNew && request_.members.empty();
+  uint32_t holder_id() const { return static_cast<uint32_t>(parts_.size()); }
+  bool Has(Part part) const { return std::ranges::find(parts_, part) != parts_.end(); }
+  // In a turn of its own, unless the stream has ended by then.
+  template <class Function>
+  auto Guarded(Function function) {
+    return [self = std::weak_ptr(self_), function](auto&... arguments) {
+      if (const auto stream = self.lock(); stream && !(*stream)->ended()) function(arguments...);
+    };
   }
-  uint32_t holder_id() const { return static_cast<uint32_t>(request_.subscriptions.size()); }
-  void Subscribe() {
-    for (uint32_t id = 0; id < request_.subscriptions.size(); ++id) {
-      const auto& [filter, start] = request_.subscriptions[id];
-      if (start) {
-        session_->SubscribeReplay(id, filter, request_.overflow, *start, request_.keys);
-      } else {
-        session_->Subscribe(id, filter, request_.overflow);
+
+  // ---- subscriptions
+
+  // Takes the starts from the client's id, and subscribes.
+  void Resume() {
+    const web::Resume resume = request_.resume.value_or(web::Resume{});
+    has_missed_ = resume.has_hole;
+    std::vector<Filter> with_start;
+    for (size_t id = 0; id < parts_.size(); ++id) {
+      auto& [filter, start] = request_.subscriptions[id];
+      if (!start) continue;
+      with_start.push_back(filter);
+      if (id >= resume.starts.size() || !resume.starts[id]) continue;
+      const bool values = start->values;
+      start = resume.starts[id];
+      start->values = values;
+    }
+    if (resume.after_unix_us && !with_start.empty()) {
+      return SubscribeAfter(PublishFinder::Found{.time_unix_us = *resume.after_unix_us});
+    }
+    if (!resume.after_message || with_start.empty() || asker_.broker().node().replay == nullptr) {
+      return SubscribeAll();
+    }
+    finder_.emplace(caller(), with_start, *resume.after_message, [this](const auto& publish) {
+      if (!ended()) SubscribeAfter(publish);
+    });
+  }
+  void SubscribeAfter(const std::optional<PublishFinder::Found>& publish) {
+    has_missed_ = !publish;
+    const core::ReplayCatalog* const replay = asker_.broker().node().replay;
+    const uint64_t skew = replay != nullptr && replay->shared() ? kClockSkewUs : 0;
+    for (auto& [filter, start] : request_.subscriptions) {
+      if (!start || !publish) continue;
+      start = {.at = At::kTime,
+               .value = publish->time_unix_us - std::min(publish->time_unix_us, skew),
+               .values = start->values};
+      const std::optional<core::Position>& last = request_.resume->after_message;
+      if (last && Matches(filter, publish->topic)) {
+        start->topics.push_back({publish->topic, {last->epoch, last->offset + 1}});
       }
     }
+    SubscribeAll();
+  }
+  void SubscribeAll() {
+    for (uint32_t id = 0; id < parts_.size(); ++id) SubscribeOne(id);
+    patience_.StartOnce(kStartPatience);
+  }
+  void SubscribeOne(uint32_t id) {
+    const auto& [filter, start] = request_.subscriptions[id];
+    position_.OnStart(id, start, asker_.broker().WallUnixMicros());
+    Subscribe(id, filter, request_.overflow, start, request_.keys);
+  }
+  void MakeLive(uint32_t id) {
+    std::optional<core::ReplayStart>& start = request_.subscriptions[id].start;
+    has_missed_ = has_missed_ || (start && start->at != At::kNow);
+    start.reset();
+    Unsubscribe(id);
+    SubscribeOne(id);
+  }
+
+  void OnSubscribed(const core::SubscribeResult& result) override {
+    const uint32_t id = result.id;
+    if (id == holder_id()) {
+      if (result.error != ErrorCode::kNone) End(result.error);
+      return;
+    }
+    const bool was_in_force = std::exchange(parts_[id], Part::kPending) == Part::kInForce;
+    const bool has_start = request_.subscriptions[id].start.has_value();
+    const bool had_place = position_.HasPlace(id);
+    request_.format->OnResult(result);
+    if (result.error != ErrorCode::kNone && has_start && request_.may_be_live) {
+      return asker_.reactor().Post(Guarded([this, id] { MakeLive(id); }));
+    }
+    position_.OnResult(result);
+    if (result.error == ErrorCode::kNone) {
+      parts_[id] = Part::kInForce;
+      live_too_ = live_too_ || !has_start || result.live_too;
+      begins_with_gap_ = begins_with_gap_ || result.begins_with_gap;
+      // "subscribed" has promised the messages since then.
+      if (stage_ == Stage::kOpen && !had_place) asker_.Stream(GapOf(core::GapCause::kPeerLink));
+    } else {
+      parts_[id] = Part::kRefused;
+      const Filter& filter = request_.subscriptions[id].filter;
+      if (result.error == ErrorCode::kPermissionDenied) Deny(filter);
+      // A client that has lost a permission must not stay a member.
+      if ((members_ && was_in_force) || (!Has(Part::kPending) && !Has(Part::kInForce))) {
+        return End(result.error);
+      }
+      AddRefusal(filter.text, result.error);
+    }
+    if (stage_ == Stage::kWaiting && (!patience_.active() || !Has(Part::kPending))) Accept();
+    if (stage_ == Stage::kOpen && !refusals_.empty()) asker_.Stream(std::exchange(refusals_, {}));
+  }
+  void Deny(const Filter& filter) {
+    const bool may_subscribe = caller().guard().Shows(Right::kSubscribe, filter);
+    if (!denial_.empty()) return;
+    denial_ = rights::DeniedText(caller().user(), may_subscribe ? Right::kRead : Right::kSubscribe,
+                                 filter.text);
   }
   void AddRefusal(std::string_view topic, ErrorCode error) {
     const nlohmann::json refusal = {
         {"topic", topic}, {"error", ErrorCodeName(error)}, {"text", ErrorCodeText(error)}};
     refusals_ += fmt::format("event: refused\ndata: {}\n\n", ToText(refusal));
   }
+  void OnPatienceOver() {
+    if (ended() || stage_ != Stage::kWaiting) return;
+    bool has_resubscribed = false;
+    for (uint32_t id = 0; id < parts_.size(); ++id) {
+      if (parts_[id] != Part::kPending || !request_.may_be_live ||
+          !request_.subscriptions[id].start || position_.HasPlace(id)) {
+        continue;
+      }
+      MakeLive(id);
+      has_resubscribed = true;
+    }
+    if (has_resubscribed) return patience_.StartOnce(kStartPatience);
+    Accept();
+  }
+  void Accept() {
+    // A client that resumes is told where it is, also while all its logs are away.
+    if (!Has(Part::kInForce) && !(request_.resume && request_.may_be_live)) return;
+    patience_.Cancel();
+    stage_ = Stage::kAccepted;
+    GoOn();
+    // Such a start has its position only with the TopicAttached that follows in this turn.
+    const bool awaits_positions = std::ranges::any_of(request_.subscriptions, [](const auto& one) {
+      return one.start && (one.start->at == At::kLastN || one.start->at == At::kOffset);
+    });
+    if (!awaits_positions) return BeginResponse();
+    asker_.reactor().Post(Guarded([this] { BeginResponse(); }));
+  }
 
-  // StreamMembers::Observer
   void OnJoined() override {
-    if (!ended_) Subscribe();
+    if (!ended()) Resume();
   }
   void OnJoinRefused(std::string_view topic, ErrorCode error) override { AddRefusal(topic, error); }
   void OnMembersLost(ErrorCode why) override {
-    if (ended_) return;
+    if (ended()) return;
     // Browsers come back after the end of a stream, but not after an error status.
-    if (stage_ == Stage::kWaiting) stage_ = Stage::kAccepted;
-    Open();
-    Close(why);
+    if (stage_ == Stage::kWaiting) {
+      stage_ = Stage::kOpen;
+      asker_.BeginStream(Head(/*is_seamless=*/true));
+    }
+    BeginResponse();
+    End(why);
   }
 
-  void Open() {
-    if (stage_ != Stage::kAccepted) return;
-    stage_ = Stage::kOpen;
+  // ---- events
+
+  Response Head(bool is_seamless) const {
     Response response = {.type = "text/event-stream; charset=utf-8",
                          .headers = {{"cache-control", "no-cache, no-transform"},
                                      // nginx would gather the events.
                                      {"x-accel-buffering", "no"}}};
-    request_.format->AddHeaders(response);
-    asker_.BeginStream(std::move(response));
+    request_.format->AddHeaders(is_seamless, response);
+    return response;
+  }
+  void BeginResponse() {
+    if (stage_ != Stage::kAccepted) return;
+    stage_ = Stage::kOpen;
+    // Logs are read from where the client was, so only live topics lose something by a break.
+    const bool has_missed = has_missed_ || (request_.resume && live_too_);
+    asker_.BeginStream(Head(!has_missed && !begins_with_gap_ && !Has(Part::kPending)));
     // With data: without it, a page does not learn the id.
     std::string text =
-        fmt::format("retry: {}\nid: {}\nevent: subscribed\ndata: {{}}\n\n", Retry(), FirstId());
-    const bool has_missed =
-        live_too_ ? request_.arrival != StreamRequest::Arrival::kNew && !SessionReportsBreak()
-                  : request_.arrival == StreamRequest::Arrival::kLost;
-    if (has_missed) text += EventOf(core::Gap::OfUnknownCount(core::GapCause::kReconnect));
-    asker_.Stream(text);
+        fmt::format("retry: {}\n{}event: subscribed\ndata: {{}}\n\n", Retry(), IdLine());
+    if (has_missed) text += GapOf(core::GapCause::kReconnect);
+    asker_.Stream(text + std::exchange(refusals_, {}));
   }
-  std::string Id() const { return position_.Id() + request_.id_end; }
-  std::string FirstId() const {
-    using At = core::ReplayStart::At;
-    if (!replays_) return std::string(StreamPosition::kLive);
-    // A position would be that of all messages.
-    const auto& start = request_.subscriptions.front().start;
-    const bool is_part = start && (start->at == At::kLastN || start->at == At::kTime ||
-                                   start->at == At::kOffset || start->at == At::kState);
-    return is_part ? std::string(StreamPosition::kBegin) : Id();
+  std::string GapOf(core::GapCause cause) {
+    asker_.broker().counters().gaps_out.Add();
+    return EventOf(core::Gap::OfUnknownCount(cause));
   }
-  static std::string EventOf(const core::Gap& gap) {
-    return fmt::format("event: gap\ndata: {}\n\n", ToText(JsonOf(gap)));
+  std::string IdLine() {
+    const std::string id = position_.Id();
+    has_long_id_ = id.size() > kShortIdBytesMax;
+    if (position_.wants_checkpoint() && !checkpoint_.active()) {
+      checkpoint_.StartOnce(kCheckpointEvery);
+    }
+    return fmt::format("id: {}{}\n", id, position_.is_live() ? "" : request_.id_end);
   }
+  // Without data it is no event for an EventSource; the name keeps other clients from taking it for
+  // an empty message.
+  void SendPosition() { asker_.Stream(IdLine() + "event: position\n\n"); }
 
-  void Append(uint32_t lane, std::string_view bytes, const core::Position& position,
-              std::string& out) {
-    wire::MessageView message;
-    if (!wire::MessageView::Parse(bytes, &message)) return;
+  bool writable() const override {
+    return !ended() && stage_ != Stage::kWaiting && asker_.writable();
+  }
+  void OnMessage(uint32_t lane, const wire::MessageView& message,
+                 const core::Position& position) override {
+    BeginResponse();
     if (members_) members_->OnMessage(message);
-    const bool has_place = replays_ && position.epoch != 0;
+    const bool has_place = lane >= core::kLiveLanes;
     if (has_place) position_.OnMessage(lane, message.topic, position);
     if (!request_.format->Takes(lane, message, position)) return;
-    if (has_place) {
-      const Instant now = asker_.broker().now();
-      if (!position_.is_long() || now >= next_long_id_) {
-        next_long_id_ = now + kLongIdEvery;
-        out += fmt::format("id: {}\n", Id());
+    if (has_place && has_long_id_) {
+      owes_id_ = true;
+    } else if (has_place) {
+      events_ += IdLine();
+    } else if (position_.is_live()) {
+      const std::string_view name = request_.format->NameOf(message);
+      if (std::exchange(is_named_, !name.empty()) || is_named_) {
+        events_ += fmt::format("id: {}\n", is_named_ ? name : kLiveId);
       }
     }
-    request_.format->Append(message, position, out);
-    out += '\n';
+    request_.format->Append(message, position, events_);
+    events_ += '\n';
+  }
+  void OnDelivered() override {
+    if (std::exchange(owes_id_, false)) events_.insert(events_.size() - 1, IdLine());
+    if (!events_.empty()) asker_.Stream(std::exchange(events_, {}));
+  }
+  void OnAttached(uint32_t lane, const core::TopicAttached& attached) override {
+    if (members_) members_->OnAttached(attached);
+    position_.OnAttached(lane, attached);
+    if (!attached.passed) return;
+    BeginResponse();
+    SendPosition();
+  }
+  void OnGap(uint32_t lane, const core::Gap& gap) override {
+    // The holder's subscription is live, too, but has no messages to lose.
+    if (members_ && lane < core::kLiveLanes && !live_too_) return;
+    BeginResponse();
+    position_.OnGap(lane, gap);
+    asker_.Stream(EventOf(gap));
+  }
+  void OnIdle() override {
+    BeginResponse();
+    if (members_) members_->Tick();
+    // No blank line after the comment: fetch-event-source would report an empty message.
+    asker_.Stream(":\n");
+  }
+  void OnClosed(ErrorCode reason) override {
+    if (stage_ != Stage::kOpen) {
+      return asker_.Answer(
+          ResponseOf(reason, reason == ErrorCode::kPermissionDenied ? denial_ : std::string()));
+    }
+    if (reason != ErrorCode::kNone) {
+      asker_.Stream(fmt::format(": {}\nretry: {}\n", ErrorCodeName(reason), Retry()));
+    }
+    asker_.EndStream();
+  }
+
+  // ---- checkpoints (stream_position.h)
+
+  void Checkpoint() {
+    if (ended() || !position_.wants_checkpoint()) return;
+    core::Broker& broker = asker_.broker();
+    const Instant began = broker.now();
+    if (began < NextCheckpointOfReactor()) return checkpoint_.StartOnce(kCheckpointEvery);
+    NextCheckpointOfReactor() = began + kCheckpointEvery / 50;
+    for (const uint32_t id : position_.BeginCheckpoint()) {
+      ++listings_due_;
+      ListLogs(broker, request_.subscriptions[id].filter,
+               Guarded([this, id, began, time = broker.WallUnixMicros()](auto& listing) {
+                 OnListed(id, listing, began, time);
+               }));
+    }
+  }
+  void OnListed(uint32_t id, core::ReplayCatalog::Listing& listing, Instant began, int64_t time) {
+    constexpr Duration kRestMax = std::chrono::seconds(10);
+    std::erase_if(listing.topics, [this](const auto& log) { return !Shows(log->name(), true); });
+    has_moved_ = position_.OnListed(id, listing, time) || has_moved_;
+    const Instant now = asker_.broker().now();
+    NextCheckpointOfReactor() =
+        std::max(NextCheckpointOfReactor(), now + std::min<Duration>(50 * (now - began), kRestMax));
+    if (--listings_due_ == 0 && std::exchange(has_moved_, false) && writable()) SendPosition();
   }
 
   Asker& asker_;
-  const StreamRequest request_;
+  StreamRequest request_;
   StreamPosition position_;
-  std::unique_ptr<core::Session> session_;
-  std::optional<StreamMembers> members_;
-  // Of subscriptions, the holder's left out.
-  size_t results_ = 0;
-  // What it takes of the user's limit.
-  rights::Share connection_{rights::Limit::kConnections};
-  // Of some of its topics, before the stream has begun.
+  std::vector<Part> parts_;
+  Stage stage_ = Stage::kWaiting;
+  std::optional<api::Members> members_;
+  std::optional<PublishFinder> finder_;
+  reactor::Timer patience_;
+  // Before the response has begun: its refused events, and why it is refused if all are.
   std::string refusals_;
-  Instant next_long_id_{};
-  // Some subscription has a start.
-  bool replays_ = false;
+  std::string denial_;
+  // Since the client's id, messages may be lost; or the logs will say that they are.
+  bool has_missed_ = false;
+  bool begins_with_gap_ = false;
   // Topics without replay may match.
   bool live_too_ = false;
-  Stage stage_ = Stage::kWaiting;
-  bool ended_ = false;
+
+  // Of the messages that are sent together.
+  std::string events_;
+  bool has_long_id_ = false;
+  bool owes_id_ = false;
+  // The last event had its publisher's id.
+  bool is_named_ = false;
+
+  reactor::Timer checkpoint_;
+  size_t listings_due_ = 0;
+  bool has_moved_ = false;
+  // Expires with this object.
+  const std::shared_ptr<EventStream*> self_ = std::make_shared<EventStream*>(this);
 };
 
 }  // namespace
 
 std::vector<Filter> StreamRequest::Filters() const {
   std::vector<Filter> filters;
+  filters.reserve(subscriptions.size());
   for (const Subscription& each : subscriptions) filters.push_back(each.filter);
   return filters;
+}
+
+std::string_view LastEventId(const Request& request, const Query& query) {
+  // A client that reconnects repeats the URL. It has the newer id in the header or, if it is
+  // event-source-polyfill, in lastEventId.
+  std::string_view id = request.Header("last-event-id");
+  for (const char* const name : {"lastEventId", "last_event_id", "lastEventID", "Last-Event-ID"}) {
+    if (id.empty()) id = query.Find(name).value_or("");
+  }
+  return id;
 }
 
 std::unique_ptr<Exchange> BeginEvents(Asker& asker, StreamRequest request) {
   auto stream = std::make_unique<EventStream>(asker, std::move(request));
   if (const ErrorCode refused = stream->Begin(); refused != ErrorCode::kNone) {
-    asker.Answer(Response::Of(refused));
-    return nullptr;
+    return Refuse(asker, refused);
   }
   return stream;
 }

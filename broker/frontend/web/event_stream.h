@@ -13,6 +13,9 @@
 //     event: gap                   messages were lost here
 //     data: {"cause":"reconnect","count":null,"topics":[]}
 //
+// The response begins when all subscriptions are in force, so that its first id covers them all. A
+// subscription whose node is away does not hold up the others for long.
+//
 // Threads: Confined to the client's reactor.
 #pragma once
 
@@ -22,11 +25,12 @@
 #include <string>
 #include <vector>
 
+#include "broker/api/members.h"
 #include "broker/core/replay/replay_start.h"
 #include "broker/core/routing/overflow_policy.h"
 #include "broker/frontend/web/event_format.h"
 #include "broker/frontend/web/exchange.h"
-#include "broker/frontend/web/stream_members.h"
+#include "broker/frontend/web/stream_id.h"
 #include "common/topic/filter.h"
 
 namespace belfry::frontend::web {
@@ -37,25 +41,27 @@ struct StreamRequest {
     // None: live.
     std::optional<core::ReplayStart> start{};
   };
-  enum class Arrival : uint8_t {
-    kNew,
-    kBack,  // each start is where the client was
-    kLost,  // the last id of the client is unknown here: the stream begins with a gap
-  };
 
   std::vector<Subscription> subscriptions{};
   core::KeySelection keys{};
   core::OverflowPolicy overflow = core::OverflowPolicy::kDropOldest;
-  Arrival arrival = Arrival::kNew;
+  // The starts are Belfry's choice, not the client's: a subscription whose logs cannot be read
+  // becomes live.
+  bool may_be_live = false;
+  // None: the client has no id.
+  std::optional<Resume> resume{};
   // Appended to each position: together they are the id of an event.
   std::string id_end{};
   std::unique_ptr<EventFormat> format{};
   // A stream with members begins when they have joined and all its subscriptions are in force. So a
   // list that the client then reads has its own members, and it misses no later change.
-  std::vector<StreamMembers::Member> members{};
+  std::vector<api::Members::Member> members{};
 
   std::vector<Filter> Filters() const;
 };
+
+// The id after which the client wants to continue. Empty: it has none.
+std::string_view LastEventId(const Request& request, const Query& query);
 
 // Null: it was answered at once.
 std::unique_ptr<Exchange> BeginEvents(Asker& asker, StreamRequest request);

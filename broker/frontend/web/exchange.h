@@ -11,10 +11,8 @@
 #include <string>
 #include <string_view>
 
-#include "broker/core/broker.h"
-#include "broker/frontend/web/request.h"
-#include "broker/frontend/web/response.h"
-#include "broker/rights/login.h"
+#include "broker/api/caller.h"
+#include "broker/frontend/web/http.h"
 #include "common/status.h"
 
 namespace belfry::frontend::web {
@@ -33,11 +31,11 @@ class Exchange {
 // Who has sent the request.
 class Asker {
  public:
-  virtual core::Broker& broker() = 0;
-  // As authenticated.
-  virtual const std::string& user() const = 0;
-  virtual const std::shared_ptr<const rights::Login>& login() const = 0;
-  virtual const std::string& address() const = 0;
+  virtual api::Caller& caller() = 0;
+  core::Broker& broker() { return caller().broker(); }
+  virtual reactor::Reactor& reactor() = 0;
+  // Of this node, as the client knows it: "https://hub.example".
+  virtual std::string Origin() const = 0;
 
   virtual void Answer(Response response) = 0;
   // The answer is a stream of parts.
@@ -51,20 +49,25 @@ class Asker {
   ~Asker() = default;
 };
 
+int StatusOf(ErrorCode error);
+// For people: the name of the error, what is wrong, and what to do.
+Response ResponseOf(ErrorCode error, std::string_view text = {});
+
 // Answers a request that is wrong, or that its sender may not make.
 inline std::nullptr_t Refuse(Asker& asker, int status, std::string_view why) {
   asker.Answer(Response::Refusal(status, why));
   return nullptr;
 }
 inline std::nullptr_t Refuse(Asker& asker, ErrorCode error) {
-  asker.Answer(Response::Of(error));
+  asker.Answer(ResponseOf(error));
   return nullptr;
 }
-// A request that cannot be read: it is too large, in an unknown format, or wrong.
+// A request that is too large, in an unknown format, not permitted, or wrong.
 inline std::nullptr_t Refuse(Asker& asker, const Status& why) {
-  const int status = why.code() == StatusCode::kOutOfRange      ? 413
-                     : why.code() == StatusCode::kUnimplemented ? 415
-                                                                : 400;
+  const int status = why.code() == StatusCode::kOutOfRange         ? 413
+                     : why.code() == StatusCode::kUnimplemented    ? 415
+                     : why.code() == StatusCode::kPermissionDenied ? 403
+                                                                   : 400;
   return Refuse(asker, status, MessageOf(why));
 }
 

@@ -7,9 +7,9 @@
 #include <span>
 #include <utility>
 
+#include "broker/api/messages.h"
 #include "broker/config/value_text.h"
 #include "broker/core/history.h"
-#include "broker/frontend/admin/permission.h"
 #include "broker/frontend/web/json.h"
 #include "broker/frontend/web/start.h"
 #include "common/topic/filter.h"
@@ -45,37 +45,30 @@ StatusOr<core::History::Request> Read(const Query& query, const core::Broker& br
 
 class Fetching final : public Exchange, private core::History::Reader {
  public:
-  Fetching(Asker& asker, core::History::Request wanted)
-      : asker_(asker),
-        history_(asker.broker(), static_cast<core::History::Reader&>(*this), std::move(wanted)) {}
+  explicit Fetching(Asker& asker) : asker_(asker) {}
 
   // False: it is over already.
-  bool Begin() {
-    history_.Begin();
+  bool Begin(core::History::Request wanted) {
+    auto history = asker_.caller().Read(std::move(wanted), *this);
+    if (!history.ok()) {
+      Refuse(asker_, history.status());
+      return false;
+    }
+    history_ = *std::move(history);
+    history_->Begin();
     return !ended_;
   }
-  void OnRoom() override { history_.ReadOn(); }
+  void OnRoom() override { history_->ReadOn(); }
 
  private:
   bool writable() const override { return asker_.writable(); }
-  void OnChunk(const Ref<const core::RecordBatch>& chunk) override {
+  void OnChunk(const Ref<const core::RecordBatch>& chunk) override { SendLines(*chunk); }
+  void OnRecords(std::span<const core::Parcel> records) override { SendLines(records); }
+  template <class Messages>
+  void SendLines(const Messages& messages) {
     std::string lines;
-    core::Position position = {chunk->topic().epoch(), chunk->base()};
-    core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view bytes) {
-      wire::MessageView message;
-      if (wire::MessageView::Parse(bytes, &message)) AppendLine(JsonOf(message, position), lines);
-      ++position.offset;
-      return true;
-    });
-    Send(lines);
-  }
-  void OnRecords(std::span<const core::Parcel> records) override {
-    std::string lines;
-    core::ForEachRecord(records, [&](const core::Record& record) {
-      wire::MessageView message;
-      if (wire::MessageView::Parse(record.bytes(), &message)) {
-        AppendLine(JsonOf(message, record.position()), lines);
-      }
+    api::ForEachMessage(messages, [&](const wire::MessageView& message, const auto& position) {
+      AppendLine(JsonOf(message, position), lines);
     });
     Send(lines);
   }
@@ -89,7 +82,7 @@ class Fetching final : public Exchange, private core::History::Reader {
   void OnNoLog() override { OnEnd(ErrorCode::kNone); }
   void OnEnd(ErrorCode error) override {
     ended_ = true;
-    if (!begun_ && error != ErrorCode::kNone) return asker_.Answer(Response::Of(error));
+    if (!begun_ && error != ErrorCode::kNone) return asker_.Answer(ResponseOf(error));
     std::string line;
     if (error != ErrorCode::kNone) {
       AppendLine({{"error", ErrorCodeName(error)}, {"text", ErrorCodeText(error)}}, line);
@@ -111,7 +104,7 @@ class Fetching final : public Exchange, private core::History::Reader {
   }
 
   Asker& asker_;
-  core::History history_;
+  std::unique_ptr<core::History> history_;
   bool begun_ = false;
   bool ended_ = false;
 };
@@ -121,11 +114,8 @@ class Fetching final : public Exchange, private core::History::Reader {
 std::unique_ptr<Exchange> Fetch(Asker& asker, const Query& query) {
   auto wanted = Read(query, asker.broker());
   if (!wanted.ok()) return Refuse(asker, 400, MessageOf(wanted.status()));
-  const Status permitted =
-      admin::Permission(asker.login()).Ask(Right::kRead, {FilterKind::kLiteral, wanted->topic});
-  if (!permitted.ok()) return Refuse(asker, 403, MessageOf(permitted));
-  auto fetching = std::make_unique<Fetching>(asker, *std::move(wanted));
-  if (!fetching->Begin()) return nullptr;
+  auto fetching = std::make_unique<Fetching>(asker);
+  if (!fetching->Begin(*std::move(wanted))) return nullptr;
   return fetching;
 }
 

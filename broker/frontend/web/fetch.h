@@ -12,7 +12,6 @@
 #include <memory>
 
 #include "broker/frontend/web/exchange.h"
-#include "broker/frontend/web/query.h"
 
 namespace belfry::frontend::web {
 

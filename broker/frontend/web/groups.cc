@@ -44,7 +44,7 @@ class GroupExchange final : public Exchange {
   GroupExchange(Asker& asker, const v1::GroupRequest& request, Duration wait)
       : asker_(asker),
         is_pull_(request.kind() == v1::GroupRequest::KIND_PULL),
-        call_(asker.broker(), {asker.user(), asker.login()}, request, wait,
+        call_(asker.caller(), request, wait,
               [this](const v1::GroupReply& reply) { Answer(reply); }) {}
 
   void GoAway() override { call_.Hurry(); }
@@ -55,7 +55,7 @@ class GroupExchange final : public Exchange {
   void Answer(const v1::GroupReply& reply) {
     if (reply.error_code() != 0) {
       return asker_.Answer(
-          Response::Of(static_cast<ErrorCode>(reply.error_code()), reply.error_text()));
+          ResponseOf(static_cast<ErrorCode>(reply.error_code()), reply.error_text()));
     }
     const nlohmann::json json =
         is_pull_ ? JsonOfPull(reply) : nlohmann::json{{"acknowledged", reply.acknowledged()}};
@@ -148,7 +148,7 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
 std::unique_ptr<Exchange> Pull(Asker& asker, const Request& request, const Query& query) {
   v1::GroupRequest pull;
   pull.set_kind(v1::GroupRequest::KIND_PULL);
-  pull.set_worker("http " + asker.address());
+  pull.set_worker("http " + asker.caller().address());
   Duration wait{0};
   const StatusOr<Query> parameters = ParametersOf(request, query);
   const Status valid =

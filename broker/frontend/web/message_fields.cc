@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/core/message/value_change.h"
-#include "common/wire/message_view.h"
+#include "common/wire/header_block.h"
 
 namespace belfry::frontend::web {
 namespace {
@@ -34,12 +34,9 @@ constexpr std::array<ValueOption, 3> kValueOptions = {
      {"ttl", core::kValueTtlHeader, "a duration such as 30s or 5m, up to 3650 days"}}};
 
 bool IsValid(const v1::Header& header) {
-  v1::Publish message;
-  *message.add_headers() = header;
-  const std::string bytes = message.SerializeAsString();
-  wire::PublishView view;
-  wire::PublishView::Parse(bytes, &view);
-  return core::ValueChange::Of(view.headers).has_value();
+  wire::HeaderBlock headers;
+  headers.Add(header.key(), header.value());
+  return core::ValueChange::Of(headers.view()).has_value();
 }
 
 Status SetValueOption(const ValueOption& option, std::string_view text, v1::Publish& message) {

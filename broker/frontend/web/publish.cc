@@ -56,7 +56,8 @@ StatusOr<Messages> Read(const Request& request, const Query& query, size_t heade
                       "multipart forms are not supported; send the form as "
                       "application/x-www-form-urlencoded (URLSearchParams, curl -d), or send JSON");
   }
-  const bool is_form = request.HasType(kFormType) && request.body.find_first_of("{[") != 0;
+  const bool is_form =
+      request.HasType(belfry::http::kFormType) && request.body.find_first_of("{[") != 0;
   return is_form ? FromForm(request.body) : ReadJsonMessages(request.body, headers_bytes_max);
 }
 
@@ -67,7 +68,7 @@ class JsonPublishing final : public Publishing {
  private:
   Json ToJson(const core::PublishOutcome& outcome) const {
     if (!outcome.ok()) {
-      Json json = {{"error", ErrorCodeName(outcome.error)}, {"text", TextOf(outcome.error)}};
+      Json json = {{"error", ErrorCodeName(outcome.error)}, {"text", TextOf(outcome)}};
       if (outcome.unknown) json["published"] = "unknown";
       if (outcome.position.epoch != 0) json["id"] = IdOf(outcome.position);
       return json;
@@ -91,7 +92,7 @@ class JsonPublishing final : public Publishing {
     // With a failed condition comes the id of the value.
     const bool is_text = error != ErrorCode::kNone && error != ErrorCode::kConditionFailed;
     if (!is_list_ && is_text) {
-      return asker().Answer(Response::Of(error, TextOf(error)));
+      return asker().Answer(ResponseOf(error, TextOf(outcomes.front())));
     }
     asker().Answer({.status = StatusOf(error),
                     .type = "application/json",

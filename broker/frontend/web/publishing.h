@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "belfry/v1/broker.pb.h"
-#include "broker/core/batch_publisher.h"
+#include "broker/api/batch.h"
 #include "broker/frontend/web/exchange.h"
 
 namespace belfry::frontend::web {
@@ -25,18 +25,16 @@ class Publishing : public Exchange {
             const std::function<void(v1::Publish&)>& complete = nullptr);
 
  protected:
-  explicit Publishing(Asker& asker) : asker_(asker), batch_(asker.broker()) {}
+  explicit Publishing(Asker& asker) : asker_(asker), batch_(asker.caller()) {}
 
   // In the order of the messages.
   virtual void Answer(std::span<const core::PublishOutcome> outcomes) = 0;
-  std::string_view TextOf(ErrorCode error) const;
+  std::string TextOf(const core::PublishOutcome& outcome) const { return batch_.TextOf(outcome); }
   Asker& asker() { return asker_; }
 
  private:
   Asker& asker_;
-  core::BatchPublisher batch_;
-  // Why the first message was refused that the user may not publish.
-  std::string denied_;
+  api::Batch batch_;
 };
 
 }  // namespace belfry::frontend::web

@@ -3,29 +3,114 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <optional>
+#include <string>
 #include <utility>
 
-#include "broker/frontend/admin/permission.h"
-#include "broker/frontend/web/body_encoding.h"
+#include "broker/api/login_attempt.h"
 #include "broker/frontend/web/fetch.h"
 #include "broker/frontend/web/groups.h"
+#include "broker/frontend/web/mercure/hub.h"
 #include "broker/frontend/web/page.h"
 #include "broker/frontend/web/publish.h"
+#include "broker/frontend/web/sender_page.h"
 #include "broker/frontend/web/subscribe.h"
 #include "broker/frontend/web/token_cookie.h"
+#include "net/http/gzip.h"
 
 namespace belfry::frontend::web {
+namespace {
 
-RequestHandler::RequestHandler(const Client& client, Request request, Responder& responder)
-    : client_(client),
-      request_(std::move(request)),
-      page_(SenderOf(request_, client_.peer.loopback, client_.context)),
-      responder_(responder) {}
+using belfry::http::Responder;
+
+// What the requests of a connection share.
+class Client final : public belfry::http::HandlerFactory, private core::Intake {
+ public:
+  Client(const WebContext& web, const stream::Connection& on, belfry::http::Throttle& throttle)
+      : context(web),
+        connection(on),
+        broker(web.shared.broker(on.reactor())),
+        throttle_(throttle) {}
+  ~Client() override {
+    if (in_intake_) broker.LeaveIntake(*this);
+  }
+
+  std::unique_ptr<belfry::http::Handler> Make(Request request, Responder& responder) override;
+  void CompleteRefusal(const Request& head, Response& refusal) const override {
+    ShowToPage(head, SenderOf(head, connection.peer().loopback, context), refusal);
+  }
+  // It publishes: from now on its requests begin only while the broker has room.
+  void JoinIntake() {
+    if (!std::exchange(in_intake_, true)) broker.JoinIntake(*this);
+  }
+
+  const WebContext& context;
+  const stream::Connection& connection;
+  core::Broker& broker;
+
+ private:
+  void OnIntake(bool open) override { throttle_.SetReading(open); }
+
+  belfry::http::Throttle& throttle_;
+  bool in_intake_ = false;
+};
+
+class RequestHandler final : public belfry::http::Handler, private Asker {
+ public:
+  RequestHandler(Client& client, Request request, Responder& responder)
+      : client_(client),
+        request_(std::move(request)),
+        page_(SenderOf(request_, client.connection.peer().loopback, client.context)),
+        responder_(responder) {}
+
+  void Begin() override;
+  void OnRoom() override {
+    if (exchange_ != nullptr) exchange_->OnRoom();
+  }
+  void GoAway() override {
+    if (exchange_ != nullptr) exchange_->GoAway();
+  }
+  void OnInputEnd() override {
+    if (exchange_ != nullptr) exchange_->OnInputEnd();
+  }
+
+ private:
+  using Result = api::LoginAttempt::Result;
+
+  // As the client's header says it, or else a cookie.
+  StatusOr<auth::Credentials> ReadCredentials() const;
+  mercure::Token SentToken() const;
+  void LogIn();
+  void OnLogin(const Result& result);
+  Status DecodeBody();
+  void Route();
+
+  api::Caller& caller() override { return *caller_; }
+  reactor::Reactor& reactor() override { return client_.connection.reactor(); }
+  std::string Origin() const override;
+  void Answer(Response response) override;
+  void BeginStream(Response response) override;
+  void Stream(std::string_view part) override { responder_.Stream(part); }
+  void EndStream() override { responder_.EndStream(); }
+  bool writable() const override { return responder_.writable(); }
+
+  Client& client_;
+  Request request_;
+  const SenderPage page_;
+  Responder& responder_;
+  std::optional<api::LoginAttempt> attempt_;
+  // From the login on.
+  std::optional<api::Caller> caller_;
+  std::unique_ptr<Exchange> exchange_;
+};
+
+std::unique_ptr<belfry::http::Handler> Client::Make(Request request, Responder& responder) {
+  return std::make_unique<RequestHandler>(*this, std::move(request), responder);
+}
 
 void RequestHandler::Begin() {
-  if (client_.context.closed != nullptr && *client_.context.closed != ErrorCode::kNone) {
-    return Answer(Response::Of(*client_.context.closed));
+  if (const ErrorCode closed = client_.context.shared.closed; closed != ErrorCode::kNone) {
+    return Answer(ResponseOf(closed));
   }
   if (page_.trust == SenderPage::Trust::kNone) {
     return Answer(Response::Refusal(
@@ -49,12 +134,12 @@ void RequestHandler::Begin() {
                    .body = std::string(file.text),
                    .headers = {{"cache-control", "no-cache"}}});
   }
-  if (request_.path() == mercure::kMetadataPath) return Answer(mercure::Metadata(Url()));
+  if (request_.path() == mercure::kMetadataPath) return Answer(mercure::Metadata(Origin()));
   LogIn();
 }
 
 StatusOr<auth::Credentials> RequestHandler::ReadCredentials() const {
-  auto credentials = client_.context.authenticator->Read(request_.Header("authorization"));
+  auto credentials = client_.context.shared.authenticator.Read(request_.Header("authorization"));
   if (!credentials.ok()) return credentials;
   // Secrets of Mercure's publishers count here alone.
   credentials->may_be_shared = true;
@@ -65,70 +150,48 @@ StatusOr<auth::Credentials> RequestHandler::ReadCredentials() const {
 }
 
 void RequestHandler::LogIn() {
-  const std::string& certificate = client_.peer.principal;
-  if (client_.context.authenticator == nullptr) {
-    user_ = certificate;
-    return Route();
-  }
-  const auto credentials = ReadCredentials();
-  if (!credentials.ok()) return OnLogin(credentials.status());
-  const auto late = std::make_shared<std::optional<Result>>();
-  const auto result = client_.context.authenticator->Authenticate(
-      *credentials, certificate,
-      [late, handler = weak_from_this(), &reactor = client_.reactor](const Result& answer) {
-        *late = answer;
-        reactor.Post([late, handler] {
-          if (const auto self = handler.lock()) self->OnLogin(**late);
-        });
-      });
-  if (result) OnLogin(*result);
+  attempt_.emplace(client_.context.shared, client_.broker, client_.connection.peer(),
+                   ReadCredentials());
+  if (const auto& result = attempt_->result()) return OnLogin(*result);
+  attempt_->Then([this](const Result& result) { OnLogin(result); });
 }
 
 void RequestHandler::OnLogin(const Result& result) {
   if (!result.ok()) {
-    if (client_.context.refusals != nullptr) {
-      client_.context.refusals->Warn("login refused",
-                                     {{"address", address()}, {"why", MessageOf(result.status())}});
-    }
     if (result.status().code() != StatusCode::kUnauthenticated) {
       return Answer(Response::Refusal(503, MessageOf(result.status())));
     }
-    Response response = Response::Of(ErrorCode::kUnauthenticated, MessageOf(result.status()));
+    Response response = ResponseOf(ErrorCode::kUnauthenticated, MessageOf(result.status()));
     if (!mercure::IsHubPath(request_.path())) {
       response.headers.emplace_back("www-authenticate", "Basic realm=\"belfry\", Bearer");
     }
     return Answer(std::move(response));
   }
-  login_ = *result;
-  user_ = login_->Current()->user();
+  caller_.emplace(client_.context.shared, client_.broker, client_.connection.peer(), *result);
   Route();
 }
 
-bool RequestHandler::DecodeBody() {
+Status RequestHandler::DecodeBody() {
   const StatusOr<bool> gzipped = IsGzipped(request_);
-  Status status = gzipped.status();
-  if (status.ok() && *gzipped) {
-    // A few kilobytes may become megabytes, and every POST needs this permission.
-    status = admin::Permission(login_).AskAny(Right::kPublish);
-    if (!status.ok()) {
-      Answer(Response::Of(ErrorCode::kPermissionDenied, MessageOf(status)));
-      return false;
-    }
-    StatusOr<std::string> plain = Gunzip(request_.body, client_.context.body_bytes_max);
-    status = plain.status();
-    if (status.ok()) request_.body = *std::move(plain);
-  }
-  if (!status.ok()) Refuse(*this, status);
-  return status.ok();
+  if (!gzipped.ok() || !*gzipped) return gzipped.status();
+  // A few kilobytes may become megabytes, and every POST needs this permission.
+  if (Status status = rights::AskAny(caller_->guard(), Right::kPublish); !status.ok())
+    return status;
+  StatusOr<std::string> plain = belfry::http::Gunzip(request_.body, client_.context.body_bytes_max);
+  if (plain.ok()) request_.body = *std::move(plain);
+  return plain.status();
 }
 
 void RequestHandler::Route() {
   const auto query = Query::Parse(request_.parameters());
   if (!query.ok()) return Answer(Response::Refusal(400, MessageOf(query.status())));
-  if (request_.method == "POST" && !DecodeBody()) return;
+  if (const Status body = request_.method == "POST" ? DecodeBody() : Status(); !body.ok()) {
+    Refuse(*this, body);
+    return;
+  }
   const std::string_view path = request_.path();
   if (mercure::IsHubPath(path)) {
-    if (request_.method == "POST") responder_.JoinIntake();
+    if (request_.method == "POST") client_.JoinIntake();
     exchange_ = mercure::Answer(*this, request_, *query);
     return;
   }
@@ -140,13 +203,14 @@ void RequestHandler::Route() {
                           "this listener serves POST /publish?topic=..., GET /subscribe?topic=..., "
                           "GET /fetch?topic=..., POST /pull?group=... and POST /ack?group=..."));
   }
-  if (const std::string_view method = posts ? "POST" : "GET"; request_.method != method) {
+  if (const std::string_view method = posts ? "POST" : "GET";
+      posts ? request_.method != method : !request_.reads()) {
     Response response = Response::Refusal(405, fmt::format("use {} for {}", method, path));
-    response.headers.emplace_back("allow", method);
+    response.headers.emplace_back("allow", posts ? method : "GET, HEAD");
     return Answer(std::move(response));
   }
   if (publishes) {
-    responder_.JoinIntake();
+    client_.JoinIntake();
     exchange_ = Publish(*this, request_, *query);
   } else if (path == "/subscribe") {
     exchange_ = Subscribe(*this, request_, *query);
@@ -161,56 +225,39 @@ void RequestHandler::Route() {
 
 mercure::Token RequestHandler::SentToken() const {
   using mercure::Token;
-  if (login_ != nullptr) {
-    return login_->identity().proof == rights::Proof::kNone ? Token::kNone : Token::kGood;
+  if (caller_) {
+    return caller_->login()->identity().proof == rights::Proof::kNone ? Token::kNone : Token::kGood;
   }
   const auto credentials = ReadCredentials();
   return credentials.ok() && credentials->empty() ? Token::kNone : Token::kRefused;
 }
 
-std::string RequestHandler::Url() const {
+std::string RequestHandler::Origin() const {
   const std::string_view by_proxy = request_.Header("x-forwarded-proto");
   const std::string_view own = client_.context.has_tls ? "https" : "http";
   return fmt::format("{}://{}", by_proxy.empty() ? own : by_proxy, request_.Header("host"));
 }
 
-void RequestHandler::AddOrigin(Response& response) const {
-  const std::string_view origin = request_.Header("origin");
-  if (origin.empty() || page_.trust == SenderPage::Trust::kNone) return;
-  response.headers.emplace_back("access-control-allow-origin", origin);
-  if (page_.trust == SenderPage::Trust::kFull) {
-    response.headers.emplace_back("access-control-allow-credentials", "true");
-  }
-  response.headers.emplace_back("access-control-expose-headers", "link, mercure-last-event-id");
-  response.headers.emplace_back("vary", "origin");
-}
-
 void RequestHandler::Answer(Response response) {
   const bool is_login = response.status == 401 || response.status == 403;
   if (is_login && mercure::IsHubPath(request_.path()) && page_.trust != SenderPage::Trust::kNone) {
-    mercure::AddChallenge(SentToken(), Url(), response);
+    mercure::AddChallenge(SentToken(), Origin(), response);
   }
-  AddOrigin(response);
+  ShowToPage(request_, page_, response);
   responder_.Answer(response);
 }
 
 void RequestHandler::BeginStream(Response response) {
-  AddOrigin(response);
+  ShowToPage(request_, page_, response);
   responder_.BeginStream(response);
 }
 
-// ---- while it is answered
+}  // namespace
 
-void RequestHandler::OnRoom() {
-  if (exchange_ != nullptr) exchange_->OnRoom();
-}
-
-void RequestHandler::GoAway() {
-  if (exchange_ != nullptr) exchange_->GoAway();
-}
-
-void RequestHandler::OnInputEnd() {
-  if (exchange_ != nullptr) exchange_->OnInputEnd();
+std::unique_ptr<belfry::http::HandlerFactory> OpenClient(const WebContext& context,
+                                                         const stream::Connection& connection,
+                                                         belfry::http::Throttle& throttle) {
+  return std::make_unique<Client>(context, connection, throttle);
 }
 
 }  // namespace belfry::frontend::web

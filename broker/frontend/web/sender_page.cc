@@ -42,4 +42,19 @@ SenderPage SenderOf(const Request& request, bool loopback, const WebContext& con
   return {is_known ? Trust::kFull : of_others, origin};
 }
 
+void ShowToPage(const Request& request, const SenderPage& page, Response& response) {
+  const std::string_view origin = request.Header("origin");
+  if (origin.empty() || page.trust == SenderPage::Trust::kNone) return;
+  response.headers.emplace_back("access-control-allow-origin", origin);
+  if (page.trust == SenderPage::Trust::kFull) {
+    response.headers.emplace_back("access-control-allow-credentials", "true");
+  } else {
+    // For events.js.
+    response.headers.emplace_back("belfry-credentials", "omit");
+  }
+  response.headers.emplace_back("access-control-expose-headers",
+                                "belfry-credentials, last-event-id, link, mercure-last-event-id");
+  response.headers.emplace_back("vary", "origin");
+}
+
 }  // namespace belfry::frontend::web

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "broker/frontend/web/request.h"
+#include "broker/frontend/web/http.h"
 #include "broker/frontend/web/web_context.h"
 
 namespace belfry::frontend::web {
@@ -26,5 +26,8 @@ struct SenderPage {
 
 // `loopback`: the request comes from this machine.
 SenderPage SenderOf(const Request& request, bool loopback, const WebContext& context);
+
+// Adds the CORS headers by which a browser shows the response to that page.
+void ShowToPage(const Request& request, const SenderPage& page, Response& response);
 
 }  // namespace belfry::frontend::web

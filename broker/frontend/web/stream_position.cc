@@ -1,148 +1,247 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/web/stream_position.h"
 
-#include <absl/strings/escaping.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "belfry/v1/broker.pb.h"
 #include "broker/core/message/message_id.h"
+#include "broker/core/replay/replay_beginning.h"
 
 namespace belfry::frontend::web {
+namespace {
 
-std::optional<std::vector<core::ReplayStart>> StreamPosition::Parse(std::string_view id) const {
-  using At = core::ReplayStart::At;
-  if (const auto position = is_one_topic() ? core::ParseId(id) : std::nullopt) {
-    const core::Position next = {position->epoch, position->offset + 1};
-    return std::vector<core::ReplayStart>{{.at = At::kResume,
-                                           .topics = {{filters_.front().text, next}},
-                                           .others_from_earliest = true}};
-  }
-  std::string bytes;
-  v1::SubscribeBatch batch;
-  const bool good = absl::WebSafeBase64Unescape({id.data(), id.size()}, &bytes) &&
-                    batch.ParseFromString(bytes) &&
-                    static_cast<size_t>(batch.subscriptions_size()) == filters_.size();
-  if (!good) return std::nullopt;
-  std::vector<core::ReplayStart> starts;
-  for (const v1::Subscribe& subscription : batch.subscriptions()) {
-    const v1::Resume& resume = subscription.start().resume();
-    core::ReplayStart& start = starts.emplace_back();
-    if (subscription.start().now()) continue;
-    start.at = At::kResume;
-    for (const v1::TopicPosition& topic : resume.topics()) {
-      const std::string& name =
-          topic.topic().empty() ? filters_[starts.size() - 1].text : topic.topic();
-      start.topics.push_back({name, {topic.next().epoch(), topic.next().offset()}});
-    }
-    start.others_from_earliest = resume.others_from_earliest();
-    for (const v1::StorePosition& store : resume.others_after()) {
-      start.others_after.push_back({store.store(), store.sequence()});
-    }
-  }
-  return starts;
+using At = core::ReplayStart::At;
+using Kind = Rest::Kind;
+
+// A time stands for commits only if they do not fit into an id. A message has its time from the
+// node that took it in, and may wait for a leader before it is committed.
+uint64_t TimeBeforeCommits(int64_t unix_us) {
+  constexpr int64_t kMarginUs = 60'000'000;
+  return static_cast<uint64_t>(std::max<int64_t>(unix_us - kMarginUs, 0));
 }
 
-StreamPosition::Part* StreamPosition::PartOf(uint32_t lane) {
-  if (lane == 0) return nullptr;
-  const auto part = std::find_if(parts_.begin(), parts_.end(),
-                                 [lane](const Part& each) { return each.lane == lane; });
-  return part == parts_.end() ? nullptr : &*part;
+auto FindStore(auto& stores, uint64_t store) {
+  return std::ranges::find(stores, store, &core::StorePosition::store);
 }
 
-void StreamPosition::OnStart(uint32_t id, const core::ReplayStart& start) {
-  using At = core::ReplayStart::At;
+// Makes `all` cover `one`, too.
+void Merge(const Rest& one, Rest& all) {
+  all.time_unix_us =
+      all.kind == Kind::kNone ? one.time_unix_us : std::min(all.time_unix_us, one.time_unix_us);
+  all.kind = std::max(all.kind, one.kind);
+  for (const core::StorePosition& store : one.as_of) {
+    const auto known = FindStore(all.as_of, store.store);
+    if (known == all.as_of.end()) {
+      all.as_of.push_back(store);
+    } else {
+      known->sequence = std::min(known->sequence, store.sequence);
+    }
+  }
+}
+
+}  // namespace
+
+StreamPosition::StreamPosition(const std::vector<Filter>& filters, size_t id_bytes_max)
+    : id_bytes_max_(id_bytes_max) {
+  for (const Filter& filter : filters) parts_.push_back({filter});
+}
+
+void StreamPosition::OnStart(uint32_t id, const std::optional<core::ReplayStart>& start,
+                             int64_t now_unix_us) {
   Part& part = parts_[id];
-  part.others_from_earliest =
-      start.at == At::kResume ? start.others_from_earliest : start.at != At::kNow;
-  part.as_of = start.others_after;
-  for (const core::ReplayStart::TopicNext& topic : start.topics) {
-    Advance(part, topic.topic, topic.next);
+  heads_ = {};
+  while (!part.topics.empty()) Forget(part, part.topics.begin()->first);
+  if (part.state != Part::State::kLive) --with_start_;
+  part = {part.filter};
+  if (!start) return;
+  ++with_start_;
+  has_values_ = has_values_ || start->values;
+  part.state = Part::State::kStarting;
+  part.at = start->at;
+  if (start->at == At::kTime) {
+    part.rest = {.kind = Kind::kTime, .time_unix_us = start->value};
+  } else if (start->at == At::kResume) {
+    part.rest = {start->others_from_earliest ? Kind::kEarliest : Kind::kCommits,
+                 start->others_after, start->value};
+  } else if (start->at == At::kEarliest) {
+    part.rest.kind = Kind::kEarliest;
+  } else if (start->at == At::kNow || start->at == At::kState) {
+    part.rest.time_unix_us = TimeBeforeCommits(now_unix_us);
+  }
+  for (const core::ReplayStart::TopicNext& topic : start->topics) {
+    Advance(part, topic.topic, topic.next, /*is_active=*/false);
   }
 }
 
 void StreamPosition::OnResult(const core::SubscribeResult& result) {
-  if (result.id >= parts_.size()) return;
   Part& part = parts_[result.id];
-  part.lane = result.lane;
-  if (!result.as_of.empty()) part.as_of = result.as_of;
+  if (part.state == Part::State::kLive) return;
+  heads_ = {};
+  if (result.error != ErrorCode::kNone) {
+    part.state = Part::State::kRefused;
+    return;
+  }
+  part.state = Part::State::kReading;
+  by_lane_[result.lane] = result.id;
+  if (part.rest.kind == Kind::kNone) {
+    part.rest.kind =
+        part.at == At::kNow || part.at == At::kState ? Kind::kCommits : Kind::kEarliest;
+  }
+  if (part.rest.kind != Kind::kTime) part.rest.as_of = result.as_of;
+}
+
+StreamPosition::Part* StreamPosition::PartOf(uint32_t lane) {
+  const auto found = by_lane_.find(lane);
+  return found == by_lane_.end() ? nullptr : &parts_[found->second];
 }
 
 void StreamPosition::OnAttached(uint32_t lane, const core::TopicAttached& attached) {
   Part* const part = PartOf(lane);
   if (part == nullptr) return;
-  // The log is gone, and there is no other.
-  if (attached.next.epoch == 0) {
-    part->topics.erase(attached.topic);
-  } else {
-    Advance(*part, attached.topic, attached.next);
+  // The log is gone; or the topic begins with its entries, as it does without a position.
+  if (attached.next.epoch == 0 || (has_values_ && attached.next.offset == 0)) {
+    return Forget(*part, attached.topic);
   }
-}
-
-void StreamPosition::Advance(Part& part, std::string_view topic, const core::Position& next) {
-  const auto known = part.topics.find(topic);
-  if (known != part.topics.end()) {
-    known->second = next;
-    return;
-  }
-  constexpr size_t kPositionBytes = 20;
-  bytes_ += kPositionBytes + (IsNamed(part) ? 0 : topic.size());
-  part.topics.emplace(topic, next);
+  Advance(*part, attached.topic, attached.next, /*is_active=*/false);
 }
 
 void StreamPosition::OnGap(uint32_t lane, const core::Gap& gap) {
   Part* const part = PartOf(lane);
   if (part == nullptr) return;
   for (const core::TopicGap& lost : gap.topics) {
-    const auto topic = part->topics.find(lost.topic);
-    if (topic == part->topics.end() || topic->second.epoch != lost.epoch) continue;
-    topic->second.offset = std::max(topic->second.offset, lost.to);
+    const auto known = part->topics.find(lost.topic);
+    if (known == part->topics.end()) continue;
+    const core::Position next = known->second->next;
+    if (next.epoch != lost.epoch || next.offset >= lost.to) continue;
+    Advance(*part, lost.topic, {lost.epoch, lost.to}, /*is_active=*/true);
   }
 }
 
 void StreamPosition::OnMessage(uint32_t lane, std::string_view topic,
                                const core::Position& position) {
   if (Part* const part = PartOf(lane)) {
-    Advance(*part, topic, {position.epoch, position.offset + 1});
+    Advance(*part, topic, {position.epoch, position.offset + 1}, /*is_active=*/true);
   }
 }
 
-std::string StreamPosition::Id() const {
-  if (is_one_topic() && !parts_.front().topics.empty()) {
-    const core::Position& next = parts_.front().topics.begin()->second;
-    if (next.offset > 0) return core::IdOf({next.epoch, next.offset - 1});
+void StreamPosition::Advance(Part& part, std::string_view topic, const core::Position& next,
+                             bool is_active) {
+  has_news_ = true;
+  const auto known = part.topics.find(topic);
+  auto entry = known == part.topics.end() ? entries_.end() : known->second;
+  if (entry == entries_.end()) {
+    const auto index = static_cast<uint32_t>(&part - parts_.data());
+    entry = entries_.insert(entry, {index, std::string(topic), next});
+    part.topics.emplace(entry->topic, entry);
+    if (part.filter.kind == FilterKind::kLiteral) heads_ = {};
   }
-  v1::SubscribeBatch batch;
+  entry->next = next;
+  if (is_active) entries_.splice(entries_.begin(), entries_, entry);
+  if (part.awaited.empty()) return;
+  const auto head = part.awaited.find(topic);
+  if (head == part.awaited.end() || head->second.epoch != next.epoch ||
+      head->second.offset > next.offset) {
+    return;
+  }
+  part.awaited.erase(head);
+  if (part.awaited.empty()) Adopt(part);
+}
+
+void StreamPosition::Forget(Part& part, std::string_view topic) {
+  const auto known = part.topics.find(topic);
+  if (known == part.topics.end()) return;
+  const auto entry = known->second;
+  part.topics.erase(known);
+  entries_.erase(entry);
+  heads_ = {};
+}
+
+// ---- checkpoints
+
+std::vector<uint32_t> StreamPosition::BeginCheckpoint() {
+  has_news_ = false;
+  std::vector<uint32_t> ids;
+  for (uint32_t id = 0; id < parts_.size(); ++id) {
+    if (parts_[id].state == Part::State::kReading) ids.push_back(id);
+  }
+  return ids;
+}
+
+bool StreamPosition::OnListed(uint32_t id, const core::ReplayCatalog::Listing& listing,
+                              int64_t began_unix_us) {
+  Part& part = parts_[id];
+  if (part.state != Part::State::kReading) return false;
+  if (listing.error != ErrorCode::kNone) {
+    has_news_ = true;
+    return false;
+  }
+  const core::ReplayStart start = part.rest.Start();
+  part.awaited.clear();
+  for (const Ref<const core::ReplayTopic>& log : listing.topics) {
+    const core::Position head = {log->epoch(), log->head()};
+    bool is_delivered = false;
+    if (const auto known = part.topics.find(log->name()); known != part.topics.end()) {
+      const core::Position& next = known->second->next;
+      is_delivered = next.epoch == head.epoch && next.offset >= head.offset;
+    } else {
+      const core::ReplayBeginning beginning =
+          core::BeginningOf(*log, start, {.as_of = part.rest.as_of, .all = false});
+      is_delivered = !beginning.landmark && !beginning.gap && beginning.next >= head.offset;
+    }
+    if (!is_delivered) part.awaited.emplace(log->name(), head);
+  }
+  part.next_rest = {Kind::kCommits, listing.committed, TimeBeforeCommits(began_unix_us)};
+  if (part.awaited.empty()) Adopt(part);
+  return part.awaited.empty();
+}
+
+void StreamPosition::Adopt(Part& part) {
+  part.rest = std::exchange(part.next_rest, {});
+  heads_ = {};
+}
+
+// ---- the id
+
+const StreamIdWriter::Head& StreamPosition::HeadOf(bool covers_all) {
+  std::optional<StreamIdWriter::Head>& cached = heads_[covers_all ? 1 : 0];
+  if (cached) return *cached;
+  // A topic that begins with its entries again would not report the keys that were deleted.
+  StreamIdWriter::Head& head = cached.emplace(StreamIdWriter::Head{
+      .filters = parts_.size(), .covers_all = covers_all, .has_hole = covers_all && has_values_});
+  std::vector<const Rest*> of_patterns;
   for (const Part& part : parts_) {
-    v1::Start& start = *batch.add_subscriptions()->mutable_start();
-    // No position is known yet.
-    if (part.topics.empty() && part.as_of.empty() && !part.others_from_earliest) {
-      start.set_now(true);
-      continue;
-    }
-    v1::Resume& resume = *start.mutable_resume();
-    for (const auto& [topic, next] : part.topics) {
-      v1::TopicPosition& position = *resume.add_topics();
-      if (!IsNamed(part)) position.set_topic(topic);
-      position.mutable_next()->set_epoch(next.epoch);
-      position.mutable_next()->set_offset(next.offset);
-    }
-    // Nothing else can match.
-    if (IsNamed(part) && !part.topics.empty()) {
-      resume.set_others_from_earliest(true);
-      continue;
-    }
-    resume.set_others_from_earliest(part.others_from_earliest);
-    for (const core::StorePosition& store : part.as_of) {
-      v1::StorePosition& after = *resume.add_others_after();
-      after.set_store(store.store);
-      after.set_sequence(store.sequence);
+    // The client has been told of a refusal.
+    if (part.state == Part::State::kRefused) continue;
+    const bool is_literal = part.filter.kind == FilterKind::kLiteral;
+    if (part.rest.kind == Kind::kNone) {
+      head.has_hole = true;
+    } else if (covers_all || !is_literal || part.topics.empty()) {
+      Merge(part.rest, head.rest);
+      if (!is_literal) of_patterns.push_back(&part.rest);
     }
   }
-  std::string id;
-  absl::WebSafeBase64Escape(batch.SerializeAsString(), &id);
-  return id;
+  // A pattern reads all of a store that it does not know.
+  std::erase_if(head.rest.as_of, [&](const core::StorePosition& store) {
+    return head.rest.kind == Kind::kTime || std::ranges::any_of(of_patterns, [&](const Rest* rest) {
+             return FindStore(rest->as_of, store.store) == rest->as_of.end();
+           });
+  });
+  return head;
+}
+
+std::string StreamPosition::Id() {
+  if (is_live()) return std::string(kLiveId);
+  const bool is_one_topic = parts_.size() == 1 && parts_[0].filter.kind == FilterKind::kLiteral;
+  if (is_one_topic && !entries_.empty() && entries_.front().next.offset > 0) {
+    return core::IdOf({entries_.front().next.epoch, entries_.front().next.offset - 1});
+  }
+  for (;; overflows_ = true) {
+    StreamIdWriter writer(HeadOf(/*covers_all=*/overflows_), id_bytes_max_);
+    const bool has_all = std::ranges::all_of(entries_, [&](const Entry& entry) {
+      return writer.Add(entry.part, parts_[entry.part].filter, entry.topic, entry.next);
+    });
+    if (has_all || overflows_) return writer.Finish();
+  }
 }
 
 }  // namespace belfry::frontend::web

@@ -1,45 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How far a stream of events has come in all its topics, as the one id that a browser remembers and
-// sends when it comes back.
+// How far a stream of events has come in all its topics, and its id (stream_id.h).
 //
-//     one topic     EPOCH-OFFSET, as of a message
-//     otherwise     the resumes of all its filters (belfry.v1.SubscribeBatch) in base64. A topic
-//                   that is a filter has no name there
-//     live          "live": there is nothing to continue, but a break is reported as a gap
-//     begin         "begin": nothing has come yet, so the stream begins again as its address says
+// Topics whose positions do not fit into the id continue at their filter's rest. That begins where
+// the stream began, and a checkpoint moves it on: the logs are listed, and once the stream has
+// delivered all that they had, the commits of that listing are the new rest. So what a client gets
+// twice is bounded by the time between checkpoints, and no clock is trusted.
 //
 // Threads: Confined to the stream's reactor.
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
+#include <array>
 #include <cstdint>
-#include <map>
+#include <list>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "broker/core/message/gap.h"
-#include "broker/core/replay/replay_start.h"
+#include "broker/core/replay/replay_catalog.h"
 #include "broker/core/session/session_sink.h"
-#include "common/topic/filter.h"
+#include "broker/frontend/web/stream_id.h"
+#include "common/topic/topic_map.h"
 
 namespace belfry::frontend::web {
 
 class StreamPosition {
  public:
-  static constexpr std::string_view kLive = "live";
-  static constexpr std::string_view kBegin = "begin";
+  explicit StreamPosition(const std::vector<Filter>& filters, size_t id_bytes_max = kIdBytesMax);
 
-  explicit StreamPosition(std::vector<Filter> filters) : filters_(std::move(filters)) {
-    parts_.resize(filters_.size());
-  }
-
-  // Where each filter goes on. None: this is no id of such a stream.
-  std::optional<std::vector<core::ReplayStart>> Parse(std::string_view id) const;
-
-  // Where the filter begins: until something comes, that is its place.
-  void OnStart(uint32_t id, const core::ReplayStart& start);
+  // A filter is subscribed to; without a start, live. `now_unix_us`: the wall clock.
+  void OnStart(uint32_t id, const std::optional<core::ReplayStart>& start, int64_t now_unix_us);
   // What the stream brings.
   void OnResult(const core::SubscribeResult& result);
   void OnAttached(uint32_t lane, const core::TopicAttached& attached);
@@ -47,39 +40,59 @@ class StreamPosition {
   // The message, and all before it.
   void OnMessage(uint32_t lane, std::string_view topic, const core::Position& position);
 
-  std::string Id() const;
-  // Too long to stand beside each message.
-  bool is_long() const { return bytes_ > kBytesMax; }
+  // Whether the filter's start means the same whenever it is resolved.
+  bool HasPlace(uint32_t id) const { return parts_[id].rest.kind != Rest::Kind::kNone; }
+  // No filter has a start.
+  bool is_live() const { return with_start_ == 0; }
+  std::string Id();
+
+  // The last id lacked positions, and there have been messages since the last checkpoint.
+  bool wants_checkpoint() const { return overflows_ && has_news_ && !has_values_; }
+  // The filters to list. Their listings replace a checkpoint that is still under way.
+  std::vector<uint32_t> BeginCheckpoint();
+  // `began_unix_us`: before the listing was asked for. True: the id has changed.
+  bool OnListed(uint32_t id, const core::ReplayCatalog::Listing& listing, int64_t began_unix_us);
 
  private:
-  static constexpr size_t kBytesMax = 512;
-
+  struct Entry {
+    uint32_t part;
+    std::string topic;
+    // The next message.
+    core::Position next;
+  };
   // Of one filter.
   struct Part {
-    // 0: it has none yet.
-    uint32_t lane = 0;
-    // By topic: the next message.
-    std::map<std::string, core::Position, std::less<>> topics{};
-    std::vector<core::StorePosition> as_of{};
-    // What topics begin with that have not come yet.
-    bool others_from_earliest = false;
+    enum class State : uint8_t { kLive, kStarting, kReading, kRefused };
+    Filter filter;
+    State state = State::kLive;
+    core::ReplayStart::At at{};
+    Rest rest{};
+    // The views are the entries' own.
+    absl::flat_hash_map<std::string_view, std::list<Entry>::iterator> topics{};
+    // Of a checkpoint: the next rest, and the heads that the stream has yet to reach.
+    Rest next_rest{};
+    TopicMap<core::Position> awaited{};
   };
 
-  // Only those with a start have a lane of their own.
   Part* PartOf(uint32_t lane);
-  void Advance(Part& part, std::string_view topic, const core::Position& next);
-  // The filter is the topic.
-  bool IsNamed(const Part& part) const {
-    return filters_[static_cast<size_t>(&part - parts_.data())].kind == FilterKind::kLiteral;
-  }
-  bool is_one_topic() const {
-    return filters_.size() == 1 && filters_.front().kind == FilterKind::kLiteral;
-  }
+  // `is_active`: it becomes the most recent topic. Otherwise a new one is the least recent.
+  void Advance(Part& part, std::string_view topic, const core::Position& next, bool is_active);
+  void Forget(Part& part, std::string_view topic);
+  void Adopt(Part& part);
+  const StreamIdWriter::Head& HeadOf(bool covers_all);
 
-  const std::vector<Filter> filters_;
+  const size_t id_bytes_max_;
   std::vector<Part> parts_;
-  // What the positions take in an id, about.
-  size_t bytes_ = 0;
+  absl::flat_hash_map<uint32_t, uint32_t> by_lane_;
+  // The most recently active first.
+  std::list<Entry> entries_;
+  // By covers_all. None: to be made again.
+  std::array<std::optional<StreamIdWriter::Head>, 2> heads_;
+  size_t with_start_ = 0;
+  // The stream began with key-value entries.
+  bool has_values_ = false;
+  bool overflows_ = false;
+  bool has_news_ = true;
 };
 
 }  // namespace belfry::frontend::web

@@ -10,10 +10,11 @@
 #include <string>
 #include <utility>
 
+#include "broker/api/subscriber.h"
 #include "broker/frontend/web/event_stream.h"
 #include "broker/frontend/web/json.h"
 #include "broker/frontend/web/start.h"
-#include "broker/frontend/web/stream_position.h"
+#include "common/topic/filter_index.h"
 #include "common/topic/topic_pattern.h"
 
 namespace belfry::frontend::web {
@@ -23,26 +24,49 @@ constexpr size_t kFiltersMax = 1000;
 constexpr std::array<std::string_view, 4> kPolicies = {"drop-oldest", "drop-newest", "conflate",
                                                        "disconnect"};
 
-class TextFormat final : public EventFormat {
+class MessageFormat final : public EventFormat {
  public:
-  void Append(const wire::MessageView& message, const core::Position& /*position*/,
-              std::string& out) const override {
-    AppendPayload(message.payload, out);
+  // `overlapping`: filters of which only one delivers a message that matches several.
+  MessageFormat(bool is_json, const std::vector<Filter>& overlapping)
+      : is_json_(is_json), lanes_(overlapping.size()) {
+    for (uint32_t id = 0; id < overlapping.size(); ++id) {
+      ids_.FindOrInsert(overlapping[id])->push_back(id);
+    }
   }
-};
 
-class JsonFormat final : public EventFormat {
- public:
+  void OnResult(const core::SubscribeResult& result) override {
+    if (!lanes_.empty()) lanes_[result.id] = result.lane;
+  }
+  // The core delivers a live message once. A stored one comes in the lane of each filter with a
+  // start, and the first of those counts.
+  bool Takes(uint32_t lane, const wire::MessageView& message,
+             const core::Position& position) override {
+    if (lanes_.size() < 2 || position.epoch == 0) return true;
+    size_t first = lanes_.size();
+    ids_.Match(message.topic, [&](const std::vector<uint32_t>& ids) {
+      for (const uint32_t id : ids) {
+        if (lanes_[id] >= core::kLiveLanes) first = std::min<size_t>(first, id);
+      }
+    });
+    return first == lanes_.size() || lanes_[first] == lane;
+  }
   void Append(const wire::MessageView& message, const core::Position& position,
               std::string& out) const override {
-    AppendData(ToText(JsonOf(message, position)), out);
+    if (is_json_) return AppendData(ToText(JsonOf(message, position)), out);
+    AppendPayload(message.payload, out);
   }
+
+ private:
+  const bool is_json_;
+  FilterIndex<std::vector<uint32_t>> ids_;
+  std::vector<uint32_t> lanes_;
 };
 
 StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query,
-                                      const core::Broker& broker) {
-  const Status known =
-      query.Check("subscribe", {"topic", "key"}, {"from", "overflow", "format", "last_event_id"});
+                                      api::Caller& caller) {
+  const core::Broker& broker = caller.broker();
+  const Status known = query.Check("subscribe", {"topic", "key"},
+                                   {"from", "overflow", "format", "last_event_id", "lastEventId"});
   if (!known.ok()) return known;
   StreamRequest wanted;
   std::optional<core::ReplayStart> start;
@@ -62,15 +86,15 @@ StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query
     if (const Status valid = ValidateFilter(filter, broker.limits().topic_bytes_max); !valid.ok()) {
       return valid;
     }
+    if (wanted.subscriptions.size() == kFiltersMax) {
+      return InvalidArgument(
+          fmt::format("a stream has at most {} topics; use a wildcard", kFiltersMax));
+    }
     wanted.subscriptions.push_back({std::move(filter), start});
   }
   if (wanted.subscriptions.empty()) {
     return InvalidArgument(
         "specify a topic: /subscribe?topic=..., or several with topic=...&topic=...");
-  }
-  if (wanted.subscriptions.size() > kFiltersMax) {
-    return InvalidArgument(
-        fmt::format("a stream has at most {} topics; use a wildcard", kFiltersMax));
   }
   for (const std::string_view key : query.All("key")) wanted.keys.more.emplace_back(key);
   if (!wanted.keys.more.empty()) {
@@ -94,34 +118,31 @@ StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query
   if (format != "text" && format != "json") {
     return InvalidArgument(fmt::format("format = \"{}\" is neither text nor json", format));
   }
-  if (format == "json") {
-    wanted.format = std::make_unique<JsonFormat>();
-  } else {
-    wanted.format = std::make_unique<TextFormat>();
+  wanted.may_be_live = !wanted.subscriptions.front().start;
+  // A client that chooses what it loses when it is slow does not want to fall behind in a log.
+  if (wanted.may_be_live && !query.Has("overflow")) {
+    for (auto& [filter, now] : wanted.subscriptions) {
+      if (api::CanResume(caller, filter)) now.emplace();
+    }
   }
-  // A browser that reconnects repeats the address, and has a newer id in the header.
-  std::string last_id(request.Header("last-event-id"));
-  if (last_id.empty()) last_id = query.Find("last_event_id").value_or("");
+  const std::vector<Filter> filters = wanted.Filters();
+  wanted.format = std::make_unique<MessageFormat>(
+      format == "json", wanted.may_be_live ? filters : std::vector<Filter>());
+  const std::string_view last_id = LastEventId(request, query);
   if (last_id.empty()) return wanted;
-  wanted.arrival = StreamRequest::Arrival::kBack;
-  if (!wanted.subscriptions.front().start || last_id == StreamPosition::kBegin) return wanted;
-  auto resumes = StreamPosition(wanted.Filters()).Parse(last_id);
-  if (!resumes) {
+  wanted.resume = ParseStreamId(last_id, filters);
+  if (!wanted.resume && !wanted.may_be_live) {
     return InvalidArgument(fmt::format("{}: {}", ErrorCodeName(ErrorCode::kBadPosition),
                                        ErrorCodeText(ErrorCode::kBadPosition)));
   }
-  for (size_t i = 0; i < resumes->size(); ++i) {
-    std::optional<core::ReplayStart>& start = wanted.subscriptions[i].start;
-    (*resumes)[i].values = start->values;
-    start = std::move((*resumes)[i]);
-  }
+  if (!wanted.resume) wanted.resume = {.has_hole = true};
   return wanted;
 }
 
 }  // namespace
 
 std::unique_ptr<Exchange> Subscribe(Asker& asker, const Request& request, const Query& query) {
-  auto wanted = ReadSubscribe(request, query, asker.broker());
+  auto wanted = ReadSubscribe(request, query, asker.caller());
   if (!wanted.ok()) return Refuse(asker, 400, MessageOf(wanted.status()));
   return BeginEvents(asker, *std::move(wanted));
 }

@@ -13,7 +13,6 @@
 #include <memory>
 
 #include "broker/frontend/web/exchange.h"
-#include "broker/frontend/web/query.h"
 
 namespace belfry::frontend::web {
 

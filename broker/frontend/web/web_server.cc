@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/web/web_server.h"
 
+#include <functional>
 #include <utility>
 
-#include "broker/frontend/web/first_bytes.h"
-#include "broker/frontend/web/http2_client.h"
-#include "broker/frontend/web/request_builder.h"
+#include "broker/frontend/web/request_handler.h"
+#include "net/http/first_bytes.h"
+#include "net/http/http2_client.h"
+#include "net/http/request_builder.h"
 
 namespace belfry::frontend::web {
 namespace {
+
+using belfry::http::RequestBuilder;
 
 stream::Server::Options WithFullText(stream::Server::Options options) {
   options.full =
@@ -24,31 +28,29 @@ rpc::ConnectionLimits Http2Limits() {
 
 }  // namespace
 
-WebServer::WebServer(stream::Server::Options options,
-                     const std::vector<reactor::Reactor*>& reactors,
-                     const std::vector<core::Broker*>& brokers, const WebContext& context)
-    : context_(context),
+WebServer::WebServer(stream::Server::Options options, const WebContext& context)
+    : tls_failures_(context.shared.log, context.shared.clock),
       http2_limits_(Http2Limits()),
-      server_(WithFullText(std::move(options)), reactors, *this) {
-  for (size_t i = 0; i < reactors.size(); ++i) {
+      server_(WithFullText(std::move(options)), context.shared.reactors, *this) {
+  for (reactor::Reactor* const reactor : context.shared.reactors) {
     connection_contexts_.push_back(
-        {context,
-         *brokers[i],
-         {*reactors[i], &no_methods_, http2_limits_, http2_counters_, http2_callbacks_, {}}});
+        {context.body_bytes_max,
+         std::bind_front(&OpenClient, std::cref(context)),
+         {*reactor, &no_methods_, http2_limits_, http2_counters_, http2_callbacks_, {}}});
   }
 }
 
 std::unique_ptr<stream::Talk> WebServer::Open(stream::Connection& connection, size_t reactor) {
-  const ConnectionContext& context = connection_contexts_[reactor];
-  if (connection.protocol() == "h2") return std::make_unique<Http2Client>(context, connection);
-  return std::make_unique<FirstBytes>(context, connection);
+  const auto& context = connection_contexts_[reactor];
+  if (connection.protocol() == "h2")
+    return std::make_unique<belfry::http::Http2Client>(context, connection);
+  return std::make_unique<belfry::http::FirstBytes>(context, connection);
 }
 
 void WebServer::OnTlsFailure(const stream::Connection& connection, size_t /*reactor*/,
                              const std::string& why) {
-  if (context_.refusals == nullptr) return;
-  context_.refusals->Warn("http client refused",
-                          {{"address", connection.peer().address}, {"why", "TLS: " + why}});
+  tls_failures_.Warn("http client refused",
+                     {{"address", connection.peer().address}, {"why", "TLS: " + why}});
 }
 
 }  // namespace belfry::frontend::web

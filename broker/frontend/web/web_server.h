@@ -2,7 +2,7 @@
 //
 // The HTTP listener for applications (listen.web). Pages for operators are those of frontend/http.
 //
-// Lifecycle: construct with reactors and brokers that outlive it, Listen() (before the reactors
+// Lifecycle: construct with a context that outlives it, Listen() (before the reactors
 // start), Drain() when the node leaves, Stop() before they stop, destroy. Threads: Drain, GoAway,
 // Stop and the counters are Thread-safe. Fails: Listen names the address and the cause.
 #pragma once
@@ -11,7 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/frontend/web/connection_context.h"
+#include "broker/frontend/web/web_context.h"
+#include "net/http/connection_context.h"
 #include "net/stream/server.h"
 
 namespace belfry::frontend::web {
@@ -19,8 +20,7 @@ namespace belfry::frontend::web {
 class WebServer final : private stream::Server::Service {
  public:
   // `options.full` is ours.
-  WebServer(stream::Server::Options options, const std::vector<reactor::Reactor*>& reactors,
-            const std::vector<core::Broker*>& brokers, const WebContext& context);
+  WebServer(stream::Server::Options options, const WebContext& context);
   ~WebServer() { Stop(); }
 
   Status Listen() { return server_.Listen(); }
@@ -38,13 +38,13 @@ class WebServer final : private stream::Server::Service {
   void OnTlsFailure(const stream::Connection& connection, size_t reactor,
                     const std::string& why) override;
 
-  const WebContext& context_;
+  observability::RepeatedWarning tls_failures_;
   const rpc::ConnectionLimits http2_limits_;
   rpc::ConnectionCounters http2_counters_;
   const rpc::Http2Callbacks http2_callbacks_{http2_limits_};
   // Requests are no gRPC calls.
   const rpc::ServiceTable no_methods_;
-  std::vector<ConnectionContext> connection_contexts_;  // of each reactor
+  std::vector<belfry::http::ConnectionContext> connection_contexts_;  // of each reactor
   stream::Server server_;
 };
 

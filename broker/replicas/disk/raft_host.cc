@@ -195,7 +195,7 @@ store::StoreStats RaftHost::stats() const {
 }
 
 bool RaftHost::ReadCopy(GroupId group, const core::ReadRequest& request,
-                         std::function<void(std::optional<core::ReadAnswer>)> done) {
+                        std::function<void(std::optional<core::ReadAnswer>)> done) {
   ReplicaStore* const store = Find(group);
   MutexLock lock(mutex_);
   if (store == nullptr || ended_) return false;
@@ -362,7 +362,7 @@ void RaftHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
 }
 
 void RaftHost::Recover(GroupId group, const std::string& node,
-                        std::function<void(const Status&)> done) {
+                       std::function<void(const Status&)> done) {
   Post([this, group, node, done = std::move(done)] {
     const auto found = copies_.find(group);
     const bool idle = found != copies_.end() && found->second.state == CopyState::kActive &&
@@ -375,7 +375,7 @@ void RaftHost::Recover(GroupId group, const std::string& node,
 }
 
 void RaftHost::RecoverCopy(GroupId group, const RaftMember& alone,
-                            const std::function<void(const Status&)>& done) {
+                           const std::function<void(const Status&)>& done) {
   Copy& copy = copies_.at(group);
   replicas_->Pause(group);
   orphans_.erase(group);
@@ -726,7 +726,7 @@ void RaftHost::ReconcileMembers(GroupId group, Copy& copy) {
 }
 
 void RaftHost::ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
-                              const RaftMembers& members) {
+                             const RaftMembers& members) {
   copy.change_after = ticks_ + kChangeTicks;
   replicas_->Propose(group, change, member, TextOf(members));
 }

@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-#include "broker/frontend/admin/topic_settings.h"
+#include "broker/api/topic_settings.h"
 #include "broker/replicas/remote/wanted_copies.h"
 #include "broker/replicas/settings/keeper_rules.h"
 
@@ -44,7 +44,7 @@ StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
     next.SetConfiguration(RulesOf(what.rules()));
     return next;
   }
-  const auto change = frontend::admin::ChangeOf(what.change());
+  const auto change = api::ChangeOf(what.change());
   if (!change.ok()) return change.status();
   return store::Changed(rules, *change);
 }
@@ -401,7 +401,7 @@ bool SettingsChanges::ComesBeforeCopies(const v1::SetTopicRequest& request) cons
   if (!settings_.forming() || request.reset()) return false;
   // 0: the change is not possible.
   const auto copies_under = [&](const store::TopicRules& rules) -> uint64_t {
-    const auto change = frontend::admin::ChangeOf(WithCopies(request, rules));
+    const auto change = api::ChangeOf(WithCopies(request, rules));
     if (!change.ok()) return 0;
     const auto next = store::Changed(rules, *change);
     return next.ok() ? store::AnswerOf(*next, *change).settings.replicas : 0;
@@ -605,7 +605,7 @@ void SettingsChanges::Make(const Pointer& change) {
   }
   change->state = State::kMaking;
   if (change->kind == Kind::kTopic) {
-    const auto what = frontend::admin::ChangeOf(change->what.change());
+    const auto what = api::ChangeOf(change->what.change());
     if (!what.ok()) return Finish(change, what.status());
     return node_.topics.Change(*what,
                                [this, change](const auto& result) { OnMade(change, result); });
@@ -662,7 +662,7 @@ void SettingsChanges::FinishSpread() {
 }
 
 SettingChange::Answer SettingsChanges::ResultOf(const SettingChange& change) const {
-  const auto what = frontend::admin::ChangeOf(change.topic);
+  const auto what = api::ChangeOf(change.topic);
   if (change.kind != Kind::kTopic || !what.ok()) return {};
   return store::AnswerOf(*node_.topics.rules(), *what);
 }

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <vector>
 
-#include "broker/frontend/admin/topic_settings.h"
+#include "broker/api/topic_settings.h"
 #include "broker/store/file_bytes.h"
 #include "common/fnv1a.h"
 
@@ -30,7 +30,7 @@ std::pair<uint64_t, const std::string&> OrderOf(const SharedSetting& setting) {
 // None: it was reset.
 std::optional<TopicSettings> SettingsOf(const SharedSetting& setting) {
   if (!setting.has_settings()) return std::nullopt;
-  const auto settings = frontend::admin::SettingsOf(setting.settings());
+  const auto settings = api::SettingsOf(setting.settings());
   return settings.ok() ? std::optional(*settings) : std::nullopt;
 }
 
@@ -49,7 +49,7 @@ peer::v1::SharedRules SharedRulesOf(const std::vector<store::FilterSettings>& ru
   for (const store::FilterSettings& rule : rules) {
     SharedSetting& one = *shared.add_rules();
     one.set_name(rule.match);
-    frontend::admin::FillSettings(rule.settings, *one.mutable_settings());
+    api::FillSettings(rule.settings, *one.mutable_settings());
   }
   return shared;
 }
@@ -117,7 +117,7 @@ void SharedSettings::Change(const std::string& name, bool is_filter, const store
   setting.set_delete_messages(delete_messages);
   setting.clear_settings();
   const auto settings = is_filter ? rules.OfFilter(name) : rules.OfTopic(name);
-  if (settings) frontend::admin::FillSettings(*settings, *setting.mutable_settings());
+  if (settings) api::FillSettings(*settings, *setting.mutable_settings());
 }
 
 void SharedSettings::Learn(const store::TopicRules& rules, const By& by) {

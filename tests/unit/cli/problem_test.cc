@@ -61,23 +61,17 @@ TEST(AdminProblem, SaysWhatToDo) {
   EXPECT_EQ(AdminProblem(Unimplemented("a:1: what?; ask b:1")), "a:1: what?; ask b:1");
 }
 
-TEST(ConnectFailure, IsTheLastReasonAndWhatItMeans) {
-  const std::string words = "failed to connect to all addresses; last error: ";
-  EXPECT_EQ(ConnectFailure(words + "UNKNOWN: ipv4:127.0.0.1:1: Connection refused", false),
-            "Connection refused");
-  EXPECT_EQ(ConnectFailure(
-                words + "UNAVAILABLE: ipv4:127.0.0.1:1: recvmsg:Connection reset by peer", false),
-            "recvmsg:Connection reset by peer; if the broker uses TLS on this port, pass --tls-ca");
-  EXPECT_NE(ConnectFailure(words + "UNAVAILABLE: ipv6:%5B::1%5D:1: Socket closed", true)
-                .find("Socket closed; the broker may need a client certificate"),
+TEST(ConnectFailure, IsTheReasonAndWhatItMeans) {
+  EXPECT_EQ(ConnectFailure("a:1: Connection refused", false), "a:1: Connection refused");
+  EXPECT_EQ(ConnectFailure("a:1: Connection reset by peer", false),
+            "a:1: Connection reset by peer; if the broker uses TLS on this port, pass --tls-ca");
+  EXPECT_NE(ConnectFailure("a:1: the server closed the connection", true)
+                .find("connection; the broker may need a client certificate"),
             std::string::npos);
-  EXPECT_NE(
-      ConnectFailure("Ssl handshake failed: CERTIFICATE_VERIFY_FAILED", true).find("--tls-ca"),
-      std::string::npos);
-  EXPECT_EQ(
-      ConnectFailure(words + "INTERNAL: ipv4:127.0.0.1:1: Trying to connect an http1.x server",
-                     false),
-      "Trying to connect an http1.x server; set --server to the broker's listen.grpc address");
+  EXPECT_NE(ConnectFailure("a:1: its certificate is refused", true).find("--tls-ca"),
+            std::string::npos);
+  EXPECT_EQ(ConnectFailure("a:1: it speaks HTTP/1", false),
+            "a:1: it speaks HTTP/1; set --server to the broker's listen.grpc address");
   EXPECT_EQ(ConnectFailure("stopping", true), "stopping") << "what a broker says stays";
 }
 

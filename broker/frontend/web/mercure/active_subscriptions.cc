@@ -7,11 +7,11 @@
 #include <map>
 #include <utility>
 
+#include "broker/api/messages.h"
 #include "broker/core/history.h"
 #include "broker/core/message/message_id.h"
 #include "broker/core/node/node.h"
 #include "broker/core/replay/replay_catalog.h"
-#include "broker/frontend/admin/permission.h"
 #include "broker/frontend/web/event_format.h"
 #include "broker/frontend/web/json.h"
 #include "broker/frontend/web/mercure/hub.h"
@@ -60,16 +60,24 @@ nlohmann::json DocumentOf(const wire::MessageView& message) {
 
 class SubscriptionList final : public Exchange, private core::History::Reader {
  public:
-  SubscriptionList(Asker& asker, std::string path, core::History::Request wanted)
-      : asker_(asker),
-        path_(std::move(path)),
-        wants_one_(!wanted.keys.empty()),
-        history_(asker.broker(), static_cast<core::History::Reader&>(*this), std::move(wanted)) {}
+  SubscriptionList(Asker& asker, std::string path) : asker_(asker), path_(std::move(path)) {}
 
   // False: it is over already.
-  bool Begin() {
-    history_.Begin();
-    return !ended_;
+  bool Begin(core::History::Request wanted) {
+    wants_one_ = !wanted.keys.empty();
+    const bool is_recorded = AreRecorded({FilterKind::kLiteral, wanted.topic}, asker_);
+    auto history = asker_.caller().Read(std::move(wanted), *this);
+    if (!history.ok()) {
+      Refuse(asker_, history.status());
+    } else if (!is_recorded) {
+      Refuse(asker_, 501,
+             fmt::format("presence needs the settings replay and keys on the topics {}>",
+                         kSubscriptionsTopics));
+    } else {
+      history_ = *std::move(history);
+      history_->Begin();
+    }
+    return history_ != nullptr && !ended_;
   }
 
  private:
@@ -79,16 +87,14 @@ class SubscriptionList final : public Exchange, private core::History::Reader {
   void OnRemoved(const core::ReplayTopic&, core::Offset, const std::optional<core::Gap>&) override {
   }
   void OnRecords(std::span<const core::Parcel> records) override {
-    core::ForEachRecord(records, [this](const core::Record& record) {
-      wire::MessageView message;
-      if (!wire::MessageView::Parse(record.bytes(), &message)) return;
+    api::ForEachMessage(records, [this](const wire::MessageView& message, const auto& /*at*/) {
       documents_[std::string(message.key)] = DocumentOf(message);
     });
   }
   void OnNoLog() override { OnEnd(ErrorCode::kNone); }
   void OnEnd(ErrorCode error) override {
     ended_ = true;
-    if (error != ErrorCode::kNone) return asker_.Answer(Response::Of(error));
+    if (error != ErrorCode::kNone) return asker_.Answer(ResponseOf(error));
     if (wants_one_ && documents_.empty()) {
       return asker_.Answer(Response::Refusal(404, "this subscription has ended"));
     }
@@ -98,7 +104,7 @@ class SubscriptionList final : public Exchange, private core::History::Reader {
         wants_one_
             ? all.front()
             : nlohmann::json{{"id", path_}, {"type", "subscriptions"}, {"subscriptions", all}};
-    const core::Position head = history_.first_head();
+    const core::Position head = history_->first_head();
     const std::string link = fmt::format(
         R"(<{}>; rel="mercure"; last-event-id="{}"; type="mercure"; content-type="application/json")",
         kPath, head.offset == 0 ? "earliest" : core::IdOf({head.epoch, head.offset - 1}));
@@ -109,8 +115,8 @@ class SubscriptionList final : public Exchange, private core::History::Reader {
 
   Asker& asker_;
   const std::string path_;
-  const bool wants_one_;
-  core::History history_;
+  bool wants_one_ = false;
+  std::unique_ptr<core::History> history_;
   // By subscriber: a value that changes while the list is read comes twice.
   std::map<std::string, nlohmann::json> documents_;
   bool ended_ = false;
@@ -124,11 +130,10 @@ bool AreRecorded(const Filter& subscriptions, Asker& asker) {
                                replay->Find(subscriptions.text).keeps_values);
 }
 
-std::vector<StreamMembers::Member> MembersOf(const std::vector<Filter>& filters, Asker& asker) {
-  if (asker.login() == nullptr) return {};
-  const auto& payloads = asker.login()->identity().payloads;
-  rights::Guard guard(asker.login());
-  std::vector<StreamMembers::Member> members;
+std::vector<api::Members::Member> MembersOf(const std::vector<Filter>& filters, Asker& asker) {
+  const auto& payloads = asker.caller().login()->identity().payloads;
+  rights::Guard& guard = asker.caller().guard();
+  std::vector<api::Members::Member> members;
   for (const Filter& filter : filters) {
     if (filter.kind != FilterKind::kLiteral || filter.text.starts_with(kSubscriptionsTopics))
       continue;
@@ -168,16 +173,9 @@ std::unique_ptr<Exchange> ListSubscriptions(Asker& asker, const Request& request
   }
   const Status valid = ValidateFilter(*topic, asker.broker().limits().topic_bytes_max);
   if (!valid.ok()) return Refuse(asker, 400, MessageOf(valid));
-  const Status permitted = admin::Permission(asker.login()).Ask(Right::kRead, *topic);
-  if (!permitted.ok()) return Refuse(asker, 403, MessageOf(permitted));
-  if (!AreRecorded(*topic, asker)) {
-    return Refuse(asker, 501,
-                  fmt::format("presence needs the settings replay and keys on the topics {}>",
-                              kSubscriptionsTopics));
-  }
   wanted.topic = topic->text;
-  auto list = std::make_unique<SubscriptionList>(asker, std::string(path), std::move(wanted));
-  if (!list->Begin()) return nullptr;
+  auto list = std::make_unique<SubscriptionList>(asker, std::string(path));
+  if (!list->Begin(std::move(wanted))) return nullptr;
   return list;
 }
 

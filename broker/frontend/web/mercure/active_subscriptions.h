@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "broker/api/members.h"
 #include "broker/frontend/web/exchange.h"
-#include "broker/frontend/web/stream_members.h"
 #include "common/topic/filter.h"
 #include "common/wire/message_view.h"
 
@@ -20,7 +20,7 @@ namespace belfry::frontend::web::mercure {
 // False: the settings give these topics no keys, so subscriptions are not recorded.
 bool AreRecorded(const Filter& subscriptions, Asker& asker);
 // What a stream with these filters joins.
-std::vector<StreamMembers::Member> MembersOf(const std::vector<Filter>& filters, Asker& asker);
+std::vector<api::Members::Member> MembersOf(const std::vector<Filter>& filters, Asker& asker);
 // The event for a join or a leave, without its id.
 void AppendSubscriptionEvent(const wire::MessageView& message, std::string& out);
 

@@ -26,7 +26,7 @@ bool IsHubTopic(std::string_view topic) {
   }
   if (!topic.starts_with('/')) return false;
   // As a browser resolves it: "/a/../.well-known/%6Dercure" is one.
-  const auto decoded = DecodeUrl(topic.substr(0, topic.find_first_of("?#")));
+  const auto decoded = belfry::http::DecodeUrl(topic.substr(0, topic.find_first_of("?#")));
   if (!decoded.ok()) return false;
   std::vector<std::string_view> parts;
   for (std::string_view rest = *decoded; !rest.empty();) {
@@ -43,13 +43,13 @@ bool IsHubTopic(std::string_view topic) {
 
 std::unique_ptr<Exchange> Answer(Asker& asker, const Request& request, const Query& query) {
   if (request.path() != kPath) {
-    return request.method == "GET" ? ListSubscriptions(asker, request)
-                                   : Refuse(asker, 404, fmt::format("publish to {}", kPath));
+    return request.reads() ? ListSubscriptions(asker, request)
+                           : Refuse(asker, 404, fmt::format("publish to {}", kPath));
   }
   if (request.method == "POST") return PublishUpdate(asker, request);
-  if (request.method == "GET") return ListenToUpdates(asker, request, query);
+  if (request.reads()) return ListenToUpdates(asker, request, query);
   Response response = Response::Refusal(405, "use POST to publish, and GET to subscribe");
-  response.headers.emplace_back("allow", "GET, POST");
+  response.headers.emplace_back("allow", "GET, HEAD, POST");
   asker.Answer(std::move(response));
   return nullptr;
 }

@@ -15,7 +15,6 @@
 #include <string_view>
 
 #include "broker/frontend/web/exchange.h"
-#include "broker/frontend/web/query.h"
 
 namespace belfry::frontend::web::mercure {
 

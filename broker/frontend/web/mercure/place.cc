@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/frontend/web/stream_position.h"
 #include "common/fnv1a.h"
 
 namespace belfry::frontend::web::mercure {
@@ -50,30 +49,38 @@ size_t RankIn(std::string_view hashes, const Filter& topic) {
   return at / kHashBytes;
 }
 
-std::optional<std::vector<core::ReplayStart>> ParsePlace(std::string_view id,
-                                                         const std::vector<Filter>& topics) {
+std::optional<Resume> ParsePlace(std::string_view id, const std::vector<Filter>& topics) {
   const size_t mark = id.rfind(kMark);
   // Of a publish, or of /subscribe.
-  if (mark == std::string_view::npos) return StreamPosition(topics).Parse(id);
+  if (mark == std::string_view::npos) return ParseStreamId(id, topics);
   const std::string hashes = TopicsOf(id);
-  if (hashes.empty()) return std::nullopt;
+  if (hashes.empty() || hashes.size() > kIdBytesMax) return std::nullopt;
+  const std::string now = TopicsOf(IdEnd(topics));
   // The topics of then, and their places in those of now.
   std::vector<Filter> old;
   std::vector<size_t> places;
   for (size_t at = 0; at < hashes.size(); at += kHashBytes) {
-    const auto found = std::find_if(topics.begin(), topics.end(), [&](const Filter& topic) {
-      return HashOf(topic) == hashes.substr(at, kHashBytes);
-    });
-    places.push_back(static_cast<size_t>(found - topics.begin()));
-    old.push_back(found == topics.end() ? Filter() : *found);
+    size_t place = 0;
+    while (place < topics.size() &&
+           now.compare(place * kHashBytes, kHashBytes, hashes, at, kHashBytes) != 0) {
+      ++place;
+    }
+    places.push_back(place);
+    old.push_back(place == topics.size() ? Filter(FilterKind::kLiteral, "") : topics[place]);
   }
-  auto known = StreamPosition(old).Parse(id.substr(0, mark));
-  if (!known) return std::nullopt;
-  std::vector<core::ReplayStart> starts(topics.size());
-  for (size_t i = 0; i < places.size(); ++i) {
-    if (places[i] < starts.size()) starts[places[i]] = std::move((*known)[i]);
+  std::optional<Resume> resume = ParseStreamId(id.substr(0, mark), old);
+  if (!resume) return std::nullopt;
+  std::vector<std::optional<core::ReplayStart>> starts(topics.size());
+  for (size_t i = 0; i < resume->starts.size(); ++i) {
+    // Two patterns may have the same glob.
+    for (size_t place = places[i]; place < topics.size(); ++place) {
+      if (topics[place] != topics[places[i]] || starts[place]) continue;
+      starts[place] = std::move(resume->starts[i]);
+      break;
+    }
   }
-  return starts;
+  resume->starts = std::move(starts);
+  return resume;
 }
 
 }  // namespace belfry::frontend::web::mercure

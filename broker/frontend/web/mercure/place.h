@@ -3,7 +3,7 @@
 // Where a page continues. Laravel Echo keeps the id of its last event when it joins or leaves a
 // channel, so the topics may have changed, and an id has to name those that it is about:
 //
-//     POSITION~TOPICS      as of StreamPosition, and a hash of each topic
+//     POSITION~TOPICS      an id of stream_id.h, and a hash of each topic
 //
 // A page gets an update for several topics by the first of them in the stream's order: topics that
 // the id knows, in its order, then new ones; those without replay last. So the choice stays the
@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/core/replay/replay_start.h"
+#include "broker/frontend/web/stream_id.h"
 #include "common/topic/filter.h"
 
 namespace belfry::frontend::web::mercure {
@@ -31,7 +31,6 @@ std::string TopicsOf(std::string_view id);
 size_t RankIn(std::string_view hashes, const Filter& topic);
 
 // Where each of the topics continues; a new one begins now. None: the id is unknown.
-std::optional<std::vector<core::ReplayStart>> ParsePlace(std::string_view id,
-                                                         const std::vector<Filter>& topics);
+std::optional<Resume> ParsePlace(std::string_view id, const std::vector<Filter>& topics);
 
 }  // namespace belfry::frontend::web::mercure

@@ -9,21 +9,16 @@
 #include "broker/core/message/message_id.h"
 #include "broker/core/node/node.h"
 #include "broker/core/replay/replay_catalog.h"
-#include "broker/frontend/admin/permission.h"
 #include "broker/frontend/web/mercure/update.h"
 #include "broker/frontend/web/publishing.h"
+#include "broker/frontend/web/stream_id.h"
 
 namespace belfry::frontend::web::mercure {
 namespace {
 
-// The rights of clients that do not log in.
-std::shared_ptr<const rights::Access> AnonymousAccess(const Asker& asker) {
-  if (asker.login() == nullptr) return rights::Access::Everything("");
-  return asker.login()->users().Get()->Of({});
-}
-
-Status CheckPrivate(const Asker& asker, const Update& update) {
-  const auto anonymous = AnonymousAccess(asker);
+Status CheckPrivate(Asker& asker, const Update& update) {
+  // The permissions of clients that do not log in.
+  const auto anonymous = asker.caller().login()->users().Get()->Of({});
   if (!update.is_private || anonymous == nullptr) return {};
   if (anonymous->everything()) {
     return InvalidArgument(
@@ -44,22 +39,25 @@ Status CheckPrivate(const Asker& asker, const Update& update) {
 
 class UpdatePublishing final : public Publishing {
  public:
-  explicit UpdatePublishing(Asker& asker) : Publishing(asker) {}
+  UpdatePublishing(Asker& asker, std::string id) : Publishing(asker), id_(std::move(id)) {}
 
  private:
   void Answer(std::span<const core::PublishOutcome> outcomes) override {
     for (const core::PublishOutcome& outcome : outcomes) {
-      if (!outcome.ok()) return asker().Answer(Response::Of(outcome.error, TextOf(outcome.error)));
+      if (!outcome.ok()) return asker().Answer(ResponseOf(outcome.error, TextOf(outcome)));
     }
     const core::Position& position = outcomes.front().position;
-    asker().Answer({.body = position.epoch != 0 ? IdOf(position) : NewUpdateId()});
+    asker().Answer({.body = position.epoch != 0 ? IdOf(position) : id_});
   }
+
+  // Of an update that is not stored.
+  const std::string id_;
 };
 
 }  // namespace
 
 std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request) {
-  if (!request.HasType(kFormType)) {
+  if (!request.HasType(belfry::http::kFormType)) {
     return Refuse(asker, 415, "send the update as application/x-www-form-urlencoded");
   }
   const auto form = Query::Parse(request.body);
@@ -68,10 +66,10 @@ std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request) {
   auto update = Update::Read(*form, broker.limits().topic_bytes_max);
   if (!update.ok()) return Refuse(asker, update.status());
   // All or nothing.
-  admin::Permission permission(asker.login());
   for (const std::string& topic : update->topics) {
-    const Status permitted = permission.Ask(Right::kPublish, {FilterKind::kLiteral, topic});
-    if (!permitted.ok()) return Refuse(asker, 403, MessageOf(permitted));
+    const Status permitted =
+        rights::Ask(asker.caller().guard(), Right::kPublish, {FilterKind::kLiteral, topic});
+    if (!permitted.ok()) return Refuse(asker, permitted);
   }
   if (const Status status = CheckPrivate(asker, *update); !status.ok()) {
     return Refuse(asker, 409, MessageOf(status));
@@ -89,7 +87,8 @@ std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request) {
   std::stable_partition(update->topics.begin(), update->topics.end(), [replay](const auto& topic) {
     return replay != nullptr && replay->OnlyReplay({FilterKind::kLiteral, topic});
   });
-  auto publishing = std::make_unique<UpdatePublishing>(asker);
+  auto publishing = std::make_unique<UpdatePublishing>(
+      asker, update->id.empty() ? IdOfTime(broker.WallUnixMicros()) : update->id);
   if (publishing->Take(update->Messages())) return nullptr;
   return publishing;
 }

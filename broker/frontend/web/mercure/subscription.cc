@@ -11,8 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/core/node/node.h"
-#include "broker/core/replay/replay_catalog.h"
+#include "broker/api/subscriber.h"
 #include "broker/frontend/web/event_stream.h"
 #include "broker/frontend/web/mercure/active_subscriptions.h"
 #include "broker/frontend/web/mercure/hub.h"
@@ -81,11 +80,11 @@ class UpdateFormat final : public EventFormat {
   UpdateFormat(std::vector<Matcher> matchers, std::string last_id)
       : matchers_(std::move(matchers)), lanes_(matchers_.size()), last_id_(std::move(last_id)) {}
 
-  void AddHeaders(Response& response) const override {
+  void AddHeaders(bool is_seamless, Response& response) const override {
     if (last_id_.empty()) return;
     // 0.x has the second name.
     for (const char* const name : {"mercure-last-event-id", "last-event-id"}) {
-      response.headers.emplace_back(name, last_id_);
+      response.headers.emplace_back(name, is_seamless ? last_id_ : kEarliest);
     }
   }
   void OnResult(const core::SubscribeResult& result) override {
@@ -108,6 +107,14 @@ class UpdateFormat final : public EventFormat {
       return *chosen == message.topic && (is_live || lane == *lanes_[i]) && IsFirst(copy_of);
     }
     return false;
+  }
+  std::string_view NameOf(const wire::MessageView& message) const override {
+    std::string_view name;
+    message.headers.ForEach([&name](const wire::HeaderView& header) {
+      if (header.key == kIdHeader) name = header.value;
+    });
+    // Other clients can write any header.
+    return name.size() <= kIdBytesMax && IsPlainText(name) ? name : std::string_view();
   }
   void Append(const wire::MessageView& message, const core::Position& /*position*/,
               std::string& out) const override {
@@ -158,38 +165,33 @@ StreamRequest RequestOf(std::vector<Matcher>& matchers, std::string_view last_id
   std::stable_sort(matchers.begin(), matchers.end(), [&known](const auto& one, const auto& other) {
     return RankIn(known, one.filter) < RankIn(known, other.filter);
   });
-  // Clients without the right to read stored messages get live ones.
-  rights::Guard guard(asker.login());
-  const core::ReplayCatalog* const replay = asker.broker().node().replay;
-  const auto live =
-      std::stable_partition(matchers.begin(), matchers.end(), [&](const Matcher& matcher) {
-        const bool is_stored = replay != nullptr && (matcher.filter.kind != FilterKind::kLiteral ||
-                                                     replay->OnlyReplay(matcher.filter));
-        return is_stored && guard.Shows(Right::kRead, matcher.filter);
-      });
-  StreamRequest stream;
+  const auto live = std::stable_partition(
+      matchers.begin(), matchers.end(),
+      [&](const Matcher& matcher) { return api::CanResume(asker.caller(), matcher.filter); });
+  StreamRequest stream{.may_be_live = true};
   for (auto each = matchers.begin(); each != matchers.end(); ++each) {
     auto& start = stream.subscriptions.emplace_back(each->filter).start;
     if (each < live) start.emplace();
+    if (start && last_id == kEarliest) start->at = core::ReplayStart::At::kEarliest;
   }
   stream.id_end = IdEnd(stream.Filters());
   return stream;
 }
 
-// Sets `last_id` to the id after which the stream continues.
-void Resume(std::string& last_id, StreamRequest& stream) {
-  if (last_id.empty()) return;
-  std::vector<core::ReplayStart> starts(stream.subscriptions.size(),
-                                        {.at = core::ReplayStart::At::kEarliest});
-  if (last_id != kEarliest) {
-    auto known = ParsePlace(last_id, stream.Filters());
-    stream.arrival = known ? StreamRequest::Arrival::kBack : StreamRequest::Arrival::kLost;
-    if (!known) last_id = kEarliest;
-    starts = known ? *std::move(known) : std::vector<core::ReplayStart>(starts.size());
+// A relative pattern selects relative topics, and those that it names on the hub's own origin. A
+// client that may subscribe to only one of the two gets that one.
+void AddResolved(std::vector<Matcher>& matchers, Asker& asker) {
+  const std::optional<UrlPattern> relative = matchers.back().pattern;
+  if (!relative || !relative->is_relative()) return;
+  const UrlPattern pattern = relative->After(asker.Origin());
+  Matcher absolute{{FilterKind::kGlob, pattern.Glob()}, pattern};
+  rights::Guard guard(asker.caller().broad_login());
+  if (!ValidateFilter(absolute.filter, asker.broker().limits().topic_bytes_max).ok() ||
+      !guard.Shows(Right::kSubscribe, absolute.filter)) {
+    return;
   }
-  for (size_t i = 0; i < starts.size(); ++i) {
-    if (stream.subscriptions[i].start) stream.subscriptions[i].start = std::move(starts[i]);
-  }
+  if (!guard.Shows(Right::kSubscribe, matchers.back().filter)) matchers.pop_back();
+  matchers.push_back(std::move(absolute));
 }
 
 }  // namespace
@@ -207,7 +209,9 @@ std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request,
     const bool known = std::any_of(matchers.begin(), matchers.end(), [&](const Matcher& each) {
       return each.filter == (*matcher)->filter && !each.pattern && !(*matcher)->pattern;
     });
-    if (!known) matchers.push_back(**std::move(matcher));
+    if (known) continue;
+    matchers.push_back(**std::move(matcher));
+    if (name != "topic") AddResolved(matchers, asker);
     if (matchers.size() > kMatchersMax) {
       return Refuse(asker, 400, fmt::format("a stream has at most {} matchers", kMatchersMax));
     }
@@ -215,15 +219,14 @@ std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request,
   if (matchers.empty())
     return Refuse(asker, 400, "specify a topic: ?match=..., or several with &match=...");
 
-  std::string last_id(request.Header("last-event-id"));
-  for (const char* const name : {"last_event_id", "lastEventID", "Last-Event-ID"}) {
-    if (last_id.empty()) last_id = query.Find(name).value_or("");
-  }
+  std::string last_id(LastEventId(request, query));
   // The response repeats it in a header.
   if (!IsPlainText(last_id)) return Refuse(asker, 400, "the last event id has control characters");
   StreamRequest stream = RequestOf(matchers, last_id, asker);
-  Resume(last_id, stream);
-  stream.members = MembersOf(stream.Filters(), asker);
+  if (!last_id.empty() && last_id != kEarliest) {
+    stream.resume = ParsePlace(last_id, stream.Filters()).value_or(Resume{.has_hole = true});
+  }
+  if (request.method != "HEAD") stream.members = MembersOf(stream.Filters(), asker);
   stream.format = std::make_unique<UpdateFormat>(std::move(matchers), std::move(last_id));
   return BeginEvents(asker, std::move(stream));
 }

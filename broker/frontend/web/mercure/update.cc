@@ -42,10 +42,6 @@ bool IsOwnType(std::string_view type) {
   return std::find(kTypes.begin(), kTypes.end(), type) != kTypes.end();
 }
 
-std::string NewUpdateId() {
-  return fmt::format("urn:belfry:{:016x}{:016x}", RandomId(), RandomId());
-}
-
 std::string HiddenName(std::string_view topic) { return fmt::format("\t{:016x}", Fnv1a(topic)); }
 
 StatusOr<Update> Update::Read(const Query& form, size_t topic_bytes_max) {
@@ -99,7 +95,8 @@ std::vector<v1::Publish> Update::Messages() const {
   add(kTypeHeader, type);
   add(kRetryHeader, retry);
   add(kIdHeader, id);
-  if (is_private && topics.size() > 1) add(kCopyHeader, NewUpdateId());
+  if (is_private && topics.size() > 1)
+    add(kCopyHeader, fmt::format("{:016x}{:016x}", RandomId(), RandomId()));
   std::vector<v1::Publish> messages;
   for (const std::string& topic : topics) {
     v1::Publish& copy = messages.emplace_back(message);

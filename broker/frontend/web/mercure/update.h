@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "belfry/v1/broker.pb.h"
-#include "broker/frontend/web/query.h"
+#include "broker/frontend/web/http.h"
 #include "common/status.h"
 
 namespace belfry::frontend::web::mercure {
@@ -37,8 +37,6 @@ inline constexpr std::string_view kIdHeader = "mercure-id";
 
 // Of an event of the stream itself (event_stream.h), which no publisher may imitate.
 bool IsOwnType(std::string_view type);
-// Unique among all updates of all nodes.
-std::string NewUpdateId();
 // Of a topic: what stands for it in the list of a private update. It is never a topic itself.
 std::string HiddenName(std::string_view topic);
 

@@ -15,6 +15,8 @@ export class Events extends EventTarget {
   #source;
   #timer;
   #wait = WAIT_MS[0];
+  #withCredentials = true;
+  #closed = false;
 
   /** `url`: of a stream; without a host, at the node that this script is from. */
   constructor(url) {
@@ -25,7 +27,7 @@ export class Events extends EventTarget {
 
   #open() {
     if (this.lastEventId !== '') this.#url.searchParams.set('last_event_id', this.lastEventId);
-    this.#source = new EventSource(this.#url, { withCredentials: true });
+    this.#source = new EventSource(this.#url, { withCredentials: this.#withCredentials });
     for (const type of TYPES) this.#source.addEventListener(type, event => this.#pass(event));
     this.#source.addEventListener('error', () => this.#onError());
   }
@@ -34,16 +36,26 @@ export class Events extends EventTarget {
     this.#wait = WAIT_MS[0];
     this.dispatchEvent(new MessageEvent(type, { data, lastEventId }));
   }
-  #onError() {
-    this.dispatchEvent(new Event('error'));
+  // A browser blocks a stream with credentials on a site that only "*" in web.origins allows.
+  async #dropCredentials() {
+    if (!this.#withCredentials || this.lastEventId !== '') return false;
+    const response = await fetch(this.#url, { method: 'HEAD', credentials: 'omit' }).catch(() => null);
+    this.#withCredentials = response?.headers.get('belfry-credentials') !== 'omit';
+    return !this.#withCredentials;
+  }
+  async #onError() {
     // Otherwise the browser reconnects by itself.
-    if (this.#source.readyState !== EventSource.CLOSED) return;
+    const hasGivenUp = this.#source.readyState === EventSource.CLOSED;
+    if (hasGivenUp && await this.#dropCredentials() && !this.#closed) return this.#open();
+    if (!this.#closed) this.dispatchEvent(new Event('error'));
+    if (!hasGivenUp || this.#closed) return;
     // Not all browsers at the same moment.
     this.#timer = setTimeout(() => this.#open(), this.#wait * (0.5 + Math.random() / 2));
     this.#wait = Math.min(2 * this.#wait, WAIT_MS[1]);
   }
 
   close() {
+    this.#closed = true;
     clearTimeout(this.#timer);
     this.#source.close();
   }

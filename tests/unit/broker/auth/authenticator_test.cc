@@ -250,7 +250,8 @@ TEST_F(MercurePublisher, IsRefused) {
               HasSubstr("was issued by"));
   EXPECT_THAT(
       why(test::SignBySecret(
-          kSecret, R"({"iss":"https://shop.example","aud":"hub","sub":"7","exp":99999999999})")),
+          kSecret, R"({"iss":"https://shop.example","aud":"hub","sub":"7","exp":99999999999})",
+          "JWT")),
       HasSubstr("grants no permissions"));
   std::ofstream(folder_.Path("secret")) << "short\n";
   EXPECT_THAT(MessageOf(Authenticator::Check(config_)), HasSubstr("can be guessed"));

@@ -38,10 +38,10 @@ TEST(HttpAnswer, IsWholeWhenItSaysSo) {
 
 TEST(HttpAnswer, JoinsChunks) {
   const std::string head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: Chunked\r\n\r\n";
-  EXPECT_EQ(BodyOfWhole(head + "3\r\nabc\r\nA;x=y\r\n0123456789\r\n0\r\n"), "abc0123456789");
+  EXPECT_EQ(BodyOfWhole(head + "3\r\nabc\r\nA;x=y\r\n0123456789\r\n0\r\n\r\n"), "abc0123456789");
   EXPECT_THAT(Why(head + "x\r\n"), HasSubstr("malformed"));
   EXPECT_THAT(Why(head + "-1\r\n"), HasSubstr("malformed"));
-  EXPECT_THAT(Why(head + "ffffffffffffffff\r\nabc", true),
+  EXPECT_THAT(Why(head + "fffffffffffffff\r\nabc", true),
               HasSubstr("before the response was complete"));
   EXPECT_THAT(Why(head + "fffffffffffffffff\r\nabc"), HasSubstr("malformed"));
 }
@@ -56,7 +56,7 @@ TEST(HttpAnswer, SaysWhatTheServerAnswersInstead) {
   EXPECT_THAT(Why("HTTP/1.1 404 Not Found\r\n\r\n"), HasSubstr("responded with \"404 Not Found\""));
   EXPECT_THAT(Why("HTTP/1.1 301 Moved\r\nLocation: https://b/\r\n\r\n"),
               HasSubstr("a redirect, which Belfry does not follow: \"https://b/\""));
-  EXPECT_THAT(Why("HTTP/1.1 \r\n\r\n"), HasSubstr("responded with"));
+  EXPECT_THAT(Why("HTTP/1.1 \r\n\r\n"), HasSubstr("malformed"));
   EXPECT_THAT(Why("\x15\x03\x01"), HasSubstr("does not speak HTTP/1.1"));
   EXPECT_THAT(Why("HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n"), HasSubstr("malformed"));
   EXPECT_THAT(Why("", true), HasSubstr("before the response was complete"));

@@ -57,15 +57,27 @@ TEST(MercureGrants, OfOlderTokensAreLists) {
   EXPECT_THAT((*grants)->subscribe, ElementsAre("glob:https://a.b/1", "glob:https://a.b/*"));
 }
 
+TEST(MercureGrants, AVariablePermitsOnePartOfAPath) {
+  for (const std::string& claims :
+       {Details(R"([{"match":"https://a.b/:id","match_type":"urlpattern"}])"),
+        std::string(R"({"mercure":{"subscribe":["https://a.b/{id}"]}})")}) {
+    const auto grants = Read(claims);
+    ASSERT_TRUE(grants.ok() && grants->has_value()) << claims;
+    EXPECT_TRUE((*grants)->subscribe.empty());
+    ASSERT_EQ((*grants)->subscribe_urls.size(), 1U);
+    EXPECT_TRUE((*grants)->subscribe_urls[0].Matches("https://a.b/1"));
+    EXPECT_FALSE((*grants)->subscribe_urls[0].Matches("https://a.b/1/secret"));
+  }
+}
+
 TEST(MercureGrants, AreRefusedAsAWhole) {
   const std::pair<std::string, const char*> cases[] = {
       {Details(R"([{"match":"a"},"b"])"), "topic without match"},
       {Details("[]"), "without actions or topics"},
       {Details(R"([{"match":"a"}])", R"([1])"), "without actions or topics"},
       {Details(R"([{"match":"a","match_type":"Regexp"}])"), "match_type \"Regexp\""},
-      {Details(R"([{"match":"https://a.b/:id","match_type":"urlpattern"}])"), "list the topics"},
       {R"({"mercure":{"publish":"*"}})", "mercure.publish is not a list"},
-      {R"({"mercure":{"subscribe":["https://a.b/{id}"]}})", "write {+name} for the last part"},
+      {R"({"mercure":{"subscribe":["https://a.b/{id"]}})", "is not supported"},
       {R"({"authorization_details":{}})", "not a list"},
   };
   for (const auto& [claims, why] : cases) {

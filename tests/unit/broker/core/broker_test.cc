@@ -36,7 +36,7 @@ TEST(Broker, DeliversToWhoeverMatchesOnItsOwnReactor) {
   Subscribe(ben, 1, Literal("town.hall"));
   node.Settle();
 
-  const PublishOutcome outcome = node.broker().Publish(Message("town.square", "hello"), "");
+  const PublishOutcome outcome = node.broker().Publish(Message("town.square", "hello"), Publisher::Trusted());
   node.Settle();
 
   EXPECT_TRUE(outcome.ok());
@@ -55,14 +55,14 @@ TEST(Broker, WhatWasUnderWayIsNotForASubscriptionMadeSince) {
   Subscribe(*gone, 1, Literal("t"));
   node.Settle();
 
-  EXPECT_EQ(node.broker(0).Publish(Message("t", "under way"), "").subscribers, 1u);
+  EXPECT_EQ(node.broker(0).Publish(Message("t", "under way"), Publisher::Trusted()).subscribers, 1u);
   node.broker(0).EndTurn();
   gone.reset();
-  EXPECT_EQ(node.broker(0).Publish(Message("t", "to nobody"), "").subscribers, 0u);
+  EXPECT_EQ(node.broker(0).Publish(Message("t", "to nobody"), Publisher::Trusted()).subscribers, 0u);
   Session newcomer(node.broker(1).session_host(), new_sink, {});
   Subscribe(newcomer, 1, Literal("t"));
   Subscribe(newcomer, 2, Wildcard("*"));
-  EXPECT_EQ(node.broker(0).Publish(Message("t", "for it"), "").subscribers, 2u);
+  EXPECT_EQ(node.broker(0).Publish(Message("t", "for it"), Publisher::Trusted()).subscribers, 2u);
   node.Settle();
 
   EXPECT_THAT(new_sink.Take(), ElementsAre("subscribed 1", "subscribed 2", "t=for it"));
@@ -74,11 +74,11 @@ TEST(Broker, ATwinGoesOnWithWhatWasUnderWayToItsElder) {
   Session session(node.broker(1).session_host(), sink, {});
   Subscribe(session, 1, Literal("t"));
   node.Settle();
-  node.broker(0).Publish(Message("t", "1"), "");
+  node.broker(0).Publish(Message("t", "1"), Publisher::Trusted());
   node.broker(0).EndTurn();
   Subscribe(session, 2, Literal("t"));
   session.Unsubscribe(1);
-  node.broker(0).Publish(Message("t", "2"), "");
+  node.broker(0).Publish(Message("t", "2"), Publisher::Trusted());
   node.Settle();
   EXPECT_THAT(sink.Take(), ElementsAre("subscribed 1", "subscribed 2", "removed 1", "t=1", "t=2"));
 }
@@ -94,7 +94,7 @@ TEST(Broker, SendsAMessageOnceInALaneHoweverManyFiltersMatch) {
   node.Settle();
   sink.Take();
 
-  const PublishOutcome outcome = node.broker().Publish(Message("a.b", "x"), "");
+  const PublishOutcome outcome = node.broker().Publish(Message("a.b", "x"), Publisher::Trusted());
   node.Settle();
 
   EXPECT_EQ(outcome.subscribers, 4u);
@@ -116,7 +116,7 @@ TEST(Broker, CrossesReactorsInThePublishersOrder) {
   std::vector<std::string> expected;
   for (int i = 0; i < 20; ++i) {
     const std::string topic = "t." + std::to_string(i % 3);
-    EXPECT_EQ(node.broker(0).Publish(Message(topic, std::to_string(i)), "").subscribers, 3u);
+    EXPECT_EQ(node.broker(0).Publish(Message(topic, std::to_string(i)), Publisher::Trusted()).subscribers, 3u);
     expected.push_back(topic + "=" + std::to_string(i));
   }
   node.Settle();
@@ -141,7 +141,7 @@ TEST(Broker, AFullInboxClosesTheIntakeAndLosesNothing) {
   std::vector<std::string> expected;
   const auto publish = [&](int i) {
     const std::string topic = i % 2 == 0 ? "t" : "u";
-    node.broker(0).Publish(Message(topic, std::to_string(i)), "");
+    node.broker(0).Publish(Message(topic, std::to_string(i)), Publisher::Trusted());
     expected.push_back(topic + "=" + std::to_string(i));
   };
   for (int i = 0; i < 10; ++i) publish(i);
@@ -166,8 +166,8 @@ TEST(Broker, WhoeverJoinsAClosedIntakeIsToldAtOnce) {
   Session far(node.broker(1).session_host(), sink, {});
   Subscribe(far, 1, {FilterKind::kWildcard, ">"});
   node.Settle();
-  node.broker(0).Publish(Message("t", "1"), "");
-  node.broker(0).Publish(Message("u", "2"), "");
+  node.broker(0).Publish(Message("t", "1"), Publisher::Trusted());
+  node.broker(0).Publish(Message("u", "2"), Publisher::Trusted());
   node.Turn(0);
   struct Gate : Intake {
     void OnIntake(bool is_open) override { open = is_open; }
@@ -183,15 +183,15 @@ TEST(Broker, WhoeverJoinsAClosedIntakeIsToldAtOnce) {
 TEST(Broker, RefusesBadPublishesWithACodeAndCountsThem) {
   HandDrivenNode node({.limits = {.payload_bytes_max = 4, .topic_bytes_max = 8}});
   Broker& broker = node.broker();
-  EXPECT_EQ(broker.Publish(Message("", "x"), "").error, ErrorCode::kBadTopic);
-  EXPECT_EQ(broker.Publish(Message("$sys", "x"), "").error, ErrorCode::kBadTopic);
-  EXPECT_EQ(broker.Publish(Message("a\nb", "x"), "").error, ErrorCode::kBadTopic);
-  EXPECT_EQ(broker.Publish(Message("123456789", "x"), "").error, ErrorCode::kBadTopic);
-  EXPECT_EQ(broker.Publish(Message("t", "12345"), "").error, ErrorCode::kPayloadTooLarge);
+  EXPECT_EQ(broker.Publish(Message("", "x"), Publisher::Trusted()).error, ErrorCode::kBadTopic);
+  EXPECT_EQ(broker.Publish(Message("$sys", "x"), Publisher::Trusted()).error, ErrorCode::kBadTopic);
+  EXPECT_EQ(broker.Publish(Message("a\nb", "x"), Publisher::Trusted()).error, ErrorCode::kBadTopic);
+  EXPECT_EQ(broker.Publish(Message("123456789", "x"), Publisher::Trusted()).error, ErrorCode::kBadTopic);
+  EXPECT_EQ(broker.Publish(Message("t", "12345"), Publisher::Trusted()).error, ErrorCode::kPayloadTooLarge);
   wire::PublishView stored = Message("t", "x");
   stored.ack = 2;
-  EXPECT_EQ(broker.Publish(stored, "").error, ErrorCode::kNoReplay);
-  EXPECT_TRUE(broker.Publish(Message("12345678", "1234"), "").ok());
+  EXPECT_EQ(broker.Publish(stored, Publisher::Trusted()).error, ErrorCode::kNoReplay);
+  EXPECT_TRUE(broker.Publish(Message("12345678", "1234"), Publisher::Trusted()).ok());
   EXPECT_EQ(broker.counters().publishes_refused.value(), 6u);
   EXPECT_EQ(broker.counters().messages_in.value(), 1u);
 }
@@ -202,12 +202,12 @@ TEST(Broker, RefusesHeaderKeysThatReceiversCouldNotRead) {
   const std::string bytes = std::string("\x0a\x01t\x1a\x03\x0a\x01\xff", 8);
   wire::PublishView publish;
   ASSERT_TRUE(wire::PublishView::Parse(bytes, &publish));
-  EXPECT_EQ(node.broker().Publish(publish, "").error, ErrorCode::kBadHeader);
+  EXPECT_EQ(node.broker().Publish(publish, Publisher::Trusted()).error, ErrorCode::kBadHeader);
 }
 
 TEST(Broker, CountsNobodyWhenNobodyListens) {
   HandDrivenNode node;
-  const PublishOutcome outcome = node.broker().Publish(Message("t", "x"), "");
+  const PublishOutcome outcome = node.broker().Publish(Message("t", "x"), Publisher::Trusted());
   EXPECT_TRUE(outcome.ok());
   EXPECT_EQ(outcome.subscribers, 0u);
   EXPECT_EQ(outcome.nodes, 0u);
@@ -242,7 +242,7 @@ TEST(Broker, StampsTimeAndPublisherAndIgnoresWhatTheClientClaims) {
       10);
   wire::PublishView publish;
   ASSERT_TRUE(wire::PublishView::Parse(claimed, &publish));
-  ASSERT_TRUE(node.broker().Publish(publish, "ann").ok());
+  ASSERT_TRUE(node.broker().Publish(publish, Publisher::Trusted("ann")).ok());
   node.Settle();
 
   wire::MessageView view;
@@ -268,9 +268,9 @@ TEST(Broker, WhatStandsBesideThePayloadIsBounded) {
   HandDrivenNode node({.limits = {.attributes_bytes_max = 10}});
   wire::PublishView publish = Message("t", "x");
   publish.key = "0123456789";
-  EXPECT_TRUE(node.broker().Publish(publish, "").ok());
+  EXPECT_TRUE(node.broker().Publish(publish, Publisher::Trusted()).ok());
   publish.key = "0123456789a";
-  EXPECT_EQ(node.broker().Publish(publish, "").error, ErrorCode::kBadHeader);
+  EXPECT_EQ(node.broker().Publish(publish, Publisher::Trusted()).error, ErrorCode::kBadHeader);
 }
 
 TEST(Broker, ASessionWithVeryManySubscriptionsLeavesInParts) {
@@ -288,7 +288,7 @@ TEST(Broker, ASessionWithVeryManySubscriptionsLeavesInParts) {
   EXPECT_GE(node.interest.size(), kMany - Leftovers::kPerTurn);
   // What still stands in the tables gets nothing.
   for (uint32_t id = 1; id <= kMany; ++id) {
-    node.broker().Publish(Message(std::to_string(id), "x"), "");
+    node.broker().Publish(Message(std::to_string(id), "x"), Publisher::Trusted());
   }
   node.Turn(0);
   EXPECT_GT(node.interest.size(), 1u);
@@ -324,7 +324,7 @@ TEST(Broker, ASessionThatEndsWhileTouchedIsForgotten) {
   auto goes = std::make_unique<Session>(node.broker().session_host(), goes_sink, SessionOptions{});
   Subscribe(stays, 1, Literal("t"));
   Subscribe(*goes, 1, Literal("t"));
-  node.broker().Publish(Message("t", "x"), "");
+  node.broker().Publish(Message("t", "x"), Publisher::Trusted());
   goes.reset();
   node.Settle();
   EXPECT_THAT(goes_sink.Take(), IsEmpty());

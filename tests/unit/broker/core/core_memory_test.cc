@@ -106,7 +106,7 @@ TEST(CoreMemory, ADeliveryTakesNothingFromTheHeap) {
   }
   const std::string payload(4000, 'x');
   const auto turn = [&] {
-    for (int i = 0; i < 10; ++i) node.broker().Publish(test::Message("t", payload), "");
+    for (int i = 0; i < 10; ++i) node.broker().Publish(test::Message("t", payload), Publisher::Trusted());
     node.Settle();
     for (int i = 0; i < kSessions; ++i) {
       ASSERT_TRUE(sessions[i]->Acknowledge(sinks[i]->frames()));
@@ -137,7 +137,7 @@ TEST_P(StoppedSubscriber, CostsNoMoreThanItsBound) {
     const std::string key = std::to_string(i);
     wire::PublishView publish = test::Message(topic, "0123456789");
     publish.key = key;
-    node.broker().Publish(publish, "");
+    node.broker().Publish(publish, Publisher::Trusted());
     if (i % 100 == 0) node.Settle();
   }
   node.Settle();

@@ -51,6 +51,11 @@ TEST(UrlPattern, ReadsTemplates) {
       {"https://a.b/{id}", {"https://a.b/1"}, {"https://a.b/1/2", "https://a.b/"}},
       {"https://a.b/{+rest}.json", {"https://a.b/1/2.json"}, {"https://a.b/1/2"}},
       {"a:b*", {"a:b*"}, {"a:bc"}},
+      {"/books/{id}{._format}", {"/books/1", "/books/1.json"}, {"/books/", "/books/1/2.json"}},
+      {"/books{/id}", {"/books", "/books/1"}, {"/books1", "/books/1/2"}},
+      {"/books{/id,page}", {"/books/1", "/books/1/2"}, {"/books/1/2/3"}},
+      {"/files{/path*}", {"/files", "/files/a/b"}, {"/filesa"}},
+      {"/books{?page,size}", {"/books", "/books?page=1&size=2"}, {"/books/1"}},
   };
   for (const Case& each : cases) Expect(UrlPattern::ParseTemplate(each.pattern), each);
 }
@@ -60,9 +65,9 @@ TEST(UrlPattern, NamesWhatItDoesNotKnow) {
     EXPECT_THAT(MessageOf(UrlPattern::Parse(pattern).status()), HasSubstr("supports :name and *"))
         << pattern;
   }
-  for (const char* const pattern : {"/{?a}", "/{a", "/{}", "/{a,b}"}) {
+  for (const char* const pattern : {"/{=a}", "/{a", "/{}", "/{a,}", "/{a b}"}) {
     EXPECT_THAT(MessageOf(UrlPattern::ParseTemplate(pattern).status()),
-                HasSubstr("supports {name} and {+name}"))
+                HasSubstr("supports the expressions of RFC 6570"))
         << pattern;
   }
 }

@@ -29,7 +29,8 @@ class DeliveryTimerTest : public testing::Test {
     node_.Settle();
   }
   void Publish(int messages = 1) {
-    for (int i = 0; i < messages; ++i) node_.broker(0).Publish(test::Message("t", "x"), "");
+    for (int i = 0; i < messages; ++i)
+      node_.broker(0).Publish(test::Message("t", "x"), Publisher::Trusted());
   }
   uint64_t Counted() const {
     const auto counts = node_.node.delivery_delays.counts();

@@ -41,7 +41,7 @@ class KnownInterestTest : public testing::Test {
   // Peers know all that is wanted now, and nothing younger.
   void PeersKnowAll() { SetKnownInterest(node_.node, node_.interest.version()); }
   void Publish(std::string_view topic, std::string_view payload) {
-    ASSERT_TRUE(node_.broker(0).Publish(Message(topic, payload), "").ok());
+    ASSERT_TRUE(node_.broker(0).Publish(Message(topic, payload), Publisher::Trusted()).ok());
   }
   std::vector<std::string> Seen() {
     node_.Settle();

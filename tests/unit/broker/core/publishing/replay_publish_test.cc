@@ -52,7 +52,7 @@ TEST_F(ReplayPublishTest, AnOutcomeTellsThePosition) {
     PublishOutcome outcome;
   } waiter;
   const uint64_t number = node_.broker().AddWaiter(waiter);
-  EXPECT_TRUE(node_.broker().Publish(asked, "", 7).pending);
+  EXPECT_TRUE(node_.broker().Publish(asked, Publisher::Trusted(), 7).pending);
   node_.broker().SendAppends(number, "");
   node_.Settle();
   EXPECT_EQ(waiter.outcome.sequence, 7u);

@@ -209,10 +209,10 @@ TEST_F(LargeTopicLedgerTest, AWalkMissesNothingThatStaysWhileOthersAreForgotten)
 
 TEST(TopicLedgerOfABroker, NotesWhatIsTakenInAndNothingElse) {
   test::HandDrivenNode node({.reactors = 2, .limits = {.topics_max = 1}});
-  node.broker(0).Publish(test::Message("a", "x"), "");
-  node.broker(0).Publish(test::Message("a", "x"), "");
-  node.broker(0).Publish(test::Message("$bad", "x"), "");
-  node.broker(1).Publish(test::Message("b", "x"), "");
+  node.broker(0).Publish(test::Message("a", "x"), Publisher::Trusted());
+  node.broker(0).Publish(test::Message("a", "x"), Publisher::Trusted());
+  node.broker(0).Publish(test::Message("$bad", "x"), Publisher::Trusted());
+  node.broker(1).Publish(test::Message("b", "x"), Publisher::Trusted());
   const Instant now = node.clock.Now();
   EXPECT_EQ(node.broker(0).topics().Find("a", now)->messages, 2u);
   EXPECT_FALSE(node.broker(0).topics().Find("$bad", now));

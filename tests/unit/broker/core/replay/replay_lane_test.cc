@@ -142,7 +142,7 @@ TEST_F(ReplayLaneTest, AStartOfATopicWithoutReplayIsRefused) {
 TEST_F(ReplayLaneTest, LiveTopicsOfAReplayFilterComeInTheLiveLane) {
   Subscribe({FilterKind::kWildcard, ">"}, Start(At::kNow));
   session_->Subscribe(2, {FilterKind::kLiteral, "live"}, OverflowPolicy::kDropOldest);
-  node_.broker().Publish(Message("live", "x"), "");
+  node_.broker().Publish(Message("live", "x"), Publisher::Trusted());
   Publish("log.a", "0");
   EXPECT_THAT(Seen(),
               testing::UnorderedElementsAre("subscribed 1 lane 4", "subscribed 2", "live=x",
@@ -951,7 +951,7 @@ TEST(ReplayMemoryTest, AQueueThatCannotBeGivenUpDoesNotHoldTheBrokerUp) {
   RecordingSink sink;
   Session session(node.broker().session_host(), sink, {.client_id = "s"});
   const auto publish = [&](std::string_view payload) {
-    node.broker().Publish(Message("log.a", payload), "");
+    node.broker().Publish(Message("log.a", payload), Publisher::Trusted());
     node.broker().SendAppends(0, "");
     node.Settle();
   };

@@ -30,7 +30,7 @@ class MemorySheddingTest : public testing::Test {
   }
   PublishOutcome Publish(std::string_view topic, size_t bytes) {
     const std::string payload(bytes, 'x');
-    return node_.broker().Publish(Message(topic, payload), "");
+    return node_.broker().Publish(Message(topic, payload), Publisher::Trusted());
   }
 
   HandDrivenNode node_;
@@ -116,8 +116,8 @@ TEST(MemoryShedding, AReactorGivesUpItsPartAndNotThatOfOthers) {
   heavy_sink.set_writable(false);
   light_sink.set_writable(false);
   const std::string payload(1000, 'x');
-  for (int i = 0; i < 20; ++i) node.broker(0).Publish(Message("light", payload), "");
-  for (int i = 0; i < 600; ++i) node.broker(0).Publish(Message("heavy", payload), "");
+  for (int i = 0; i < 20; ++i) node.broker(0).Publish(Message("light", payload), Publisher::Trusted());
+  for (int i = 0; i < 600; ++i) node.broker(0).Publish(Message("heavy", payload), Publisher::Trusted());
   node.Settle();
   for (size_t i = 0; i < 2; ++i) node.broker(i).Tick();
   // The light one's reactor has its turn first.

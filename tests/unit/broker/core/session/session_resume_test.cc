@@ -75,7 +75,7 @@ class SessionResumeTest : public testing::Test {
     first_->sink.Take();
   }
   void Publish(std::string_view payload, std::string_view topic = "t") {
-    ASSERT_TRUE(node_->broker().Publish(Message(topic, payload), "").ok());
+    ASSERT_TRUE(node_->broker().Publish(Message(topic, payload), Publisher::Trusted()).ok());
     node_->Settle();
   }
   InterestTable::Match Interest() { return node_->interest.Find("t"); }

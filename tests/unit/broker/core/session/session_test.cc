@@ -38,7 +38,7 @@ class SessionTest : public testing::Test {
     session_->Subscribe(id, filter, OverflowPolicy::kDropOldest);
   }
   void Publish(std::string_view payload, std::string_view topic = "t") {
-    ASSERT_TRUE(node_->broker().Publish(Message(topic, payload), "").ok());
+    ASSERT_TRUE(node_->broker().Publish(Message(topic, payload), Publisher::Trusted()).ok());
   }
 
   RecordingSink sink_;

@@ -40,7 +40,8 @@ struct Node {
     return SessionIdText(clients.back()->id());
   }
   void Publish(std::string_view topic, int times, size_t reactor = 0) {
-    for (int i = 0; i < times; ++i) core.broker(reactor).Publish(test::Message(topic, "x"), "");
+    for (int i = 0; i < times; ++i)
+      core.broker(reactor).Publish(test::Message(topic, "x"), core::Publisher::Trusted());
   }
 
   test::ReplayNode core{{.reactors = 2}};

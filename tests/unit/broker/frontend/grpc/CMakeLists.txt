@@ -4,7 +4,7 @@ belfry_test(frontend_grpc_test
           repeated_breaks_test.cc
           session_list_test.cc
           session_stream_move_test.cc session_stream_test.cc subscribe_stream_test.cc topic_batch_test.cc
-          topic_list_test.cc trace_log_test.cc
+          topic_list_test.cc
   THREADS topic_settings_call_test.cc
   DEPS belfry_frontend_grpc rapidcheck rapidcheck_gtest
   LABELS unit)

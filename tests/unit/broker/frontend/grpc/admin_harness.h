@@ -15,6 +15,7 @@
 
 #include "belfry/v1/admin.pb.h"
 #include "broker/frontend/grpc/admin_service.h"
+#include "tests/support/api_context.h"
 #include "tests/support/fake_call.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/recording_sink.h"
@@ -94,7 +95,7 @@ class AdminHarness : public testing::Test {
     client.session->Subscribe(id, filter, core::OverflowPolicy::kDropOldest);
   }
   void Publish(size_t reactor, std::string_view topic) {
-    node_.broker(reactor).Publish(test::Message(topic, "x"), "");
+    node_.broker(reactor).Publish(test::Message(topic, "x"), core::Publisher::Trusted());
   }
   void Pass(int seconds) {
     for (int i = 0; i < seconds; ++i) {
@@ -129,7 +130,8 @@ class AdminHarness : public testing::Test {
 
   test::HandDrivenNode node_;
   reactor::Reactor reactor_;
-  ServiceContext context_;
+  test::ApiContext api_{node_};
+  ServiceContext context_{api_.context};
   rpc::ServiceTable table_;
   std::vector<std::unique_ptr<Client>> clients_;
 };

@@ -41,7 +41,7 @@ class ClusterListTest : public AdminHarness {
   }
 
   void PublishThere(size_t reactor, const std::string& topic) {
-    other_.broker(reactor).Publish(test::Message(topic, "x"), "");
+    other_.broker(reactor).Publish(test::Message(topic, "x"), core::Publisher::Trusted());
   }
   static std::vector<std::string> Missing(const auto& answer) {
     std::vector<std::string> ids;

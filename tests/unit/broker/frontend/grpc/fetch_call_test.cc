@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/api_context.h"
 #include "tests/support/fake_call.h"
 #include "tests/support/replay_node.h"
 
@@ -20,14 +21,13 @@ using testing::IsEmpty;
 class FetchCallTest : public testing::Test {
  protected:
   FetchCallTest() : reactor_(0, node_.node().clock), call_(reactor_) {
-    context_.brokers = {&node_.broker()};
     request_.set_topic("log.a");
   }
 
   // One batch each; payloads are the numbers from `first` on.
   void Publish(int first, int count) {
     for (int i = first; i < first + count; ++i) {
-      node_.broker().Publish(test::Message("log.a", std::to_string(i)), "");
+      node_.broker().Publish(test::Message("log.a", std::to_string(i)), core::Publisher::Trusted());
       node_.broker().SendAppends(0, "");
     }
     node_.Settle();
@@ -56,7 +56,8 @@ class FetchCallTest : public testing::Test {
   test::ReplayNode node_;
   reactor::Reactor reactor_;
   test::FakeCall call_;
-  ServiceContext context_;
+  test::ApiContext api_{node_};
+  ServiceContext context_{api_.context};
   v1::FetchRequest request_;
   std::unique_ptr<FetchCall> fetch_;
 };

@@ -16,6 +16,7 @@
 #include "belfry/v1/broker.pb.h"
 #include "broker/frontend/admin/overview_board.h"
 #include "broker/frontend/grpc/services.h"
+#include "tests/support/api_context.h"
 #include "tests/support/fake_call.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/some_users.h"
@@ -61,7 +62,6 @@ class LoginGateTest : public testing::Test {
         }) {
     context_.brokers = {&node_.broker()};
     context_.clock = &node_.clock;
-    context_.authenticator = &users_.authenticator();
     context_.readiness = [] { return observability::Readiness{true, {}}; };
     context_.settings = [] { return std::vector<admin::Setting>(); };
     context_.overview = &overview_;
@@ -99,9 +99,10 @@ class LoginGateTest : public testing::Test {
   }
 
   test::HandDrivenNode node_;
-  test::SomeUsers users_;
+  test::ApiContext api_{node_};
+  test::SomeUsers users_{api_};
   reactor::Reactor reactor_;
-  ServiceContext context_;
+  ServiceContext context_{api_.context};
   admin::OverviewBoard overview_;
   rpc::ServiceTable table_;
   std::vector<std::string> paths_;

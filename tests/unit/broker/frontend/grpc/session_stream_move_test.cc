@@ -8,6 +8,7 @@
 #include <string>
 
 #include "broker/frontend/grpc/session_stream.h"
+#include "tests/support/api_context.h"
 #include "tests/support/fake_call.h"
 #include "tests/support/hand_driven_node.h"
 
@@ -23,8 +24,7 @@ class SessionStreamMoveTest : public testing::Test {
         reactor_1_(1, node_.clock),
         first_call_(reactor_1_),
         call_(reactor_0_) {
-    context_.brokers = {&node_.broker(0), &node_.broker(1)};
-    context_.reactors = {&reactor_0_, &reactor_1_};
+    api_.context.reactors = {&reactor_0_, &reactor_1_};
     SessionStream first(context_, first_call_);
     first.OnMessage(Hello("").SerializeAsString());
     token_ = first_call_.Take<v1::ServerFrame>().at(0).welcome().resume_token();
@@ -56,7 +56,8 @@ class SessionStreamMoveTest : public testing::Test {
   reactor::Reactor reactor_1_;
   test::FakeCall first_call_;
   test::FakeCall call_;
-  ServiceContext context_;
+  test::ApiContext api_{node_};
+  ServiceContext context_{api_.context};
   std::string token_;
   std::unique_ptr<SessionStream> stream_;
 };

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/support/api_context.h"
 #include "tests/support/fake_call.h"
 #include "tests/support/hand_driven_node.h"
 
@@ -17,7 +18,6 @@ constexpr std::string_view kProducer = "0123456789abcdef";
 class SessionStreamTest : public testing::Test {
  protected:
   SessionStreamTest() : reactor_(0, node_.clock), call_(reactor_) {
-    context_.brokers = {&node_.broker()};
     context_.node_id = "n1";
     context_.cluster_id = "c1";
     context_.endpoints.Set({"127.0.0.1:7450", {"127.0.0.1:7460", "10.0.0.3:7450"}});
@@ -73,7 +73,8 @@ class SessionStreamTest : public testing::Test {
   test::HandDrivenNode node_;
   reactor::Reactor reactor_;
   test::FakeCall call_;
-  ServiceContext context_;
+  test::ApiContext api_{node_};
+  ServiceContext context_{api_.context};
   std::unique_ptr<SessionStream> stream_;
 };
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/frontend/grpc/publish_call.h"
+#include "tests/support/api_context.h"
 #include "tests/support/fake_call.h"
 #include "tests/support/hand_driven_node.h"
 
@@ -13,7 +14,6 @@ namespace {
 class PlainCallsTest : public testing::Test {
  protected:
   PlainCallsTest() : reactor_(0, node_.clock), call_(reactor_) {
-    context_.brokers = {&node_.broker()};
   }
 
   std::vector<v1::SubscribeResponse> Received() {
@@ -24,7 +24,8 @@ class PlainCallsTest : public testing::Test {
   test::HandDrivenNode node_;
   reactor::Reactor reactor_;
   test::FakeCall call_;
-  ServiceContext context_;
+  test::ApiContext api_{node_};
+  ServiceContext context_{api_.context};
 };
 
 v1::SubscribeRequest RequestFor(const std::vector<std::string>& texts) {
@@ -39,7 +40,7 @@ v1::SubscribeRequest RequestFor(const std::vector<std::string>& texts) {
 
 TEST_F(PlainCallsTest, EveryFilterIsAnsweredAndAMessageComesOnce) {
   SubscribeStream stream(context_, RequestFor({"a.*", "a.>", "bad>"}), call_);
-  node_.broker().Publish(test::Message("a.b", "x"), "");
+  node_.broker().Publish(test::Message("a.b", "x"), core::Publisher::Trusted());
   const auto responses = Received();
   ASSERT_EQ(responses.size(), 4u);
   EXPECT_EQ(responses[0].subscribed().verdict(), v1::VERDICT_NEW);
@@ -77,7 +78,7 @@ TEST_F(PlainCallsTest, AReconnectBeginsWithAGapOfUnknownSize) {
   v1::SubscribeRequest request = RequestFor({"a", "b"});
   request.set_reconnected(true);
   SubscribeStream stream(context_, request, call_);
-  node_.broker().Publish(test::Message("a", "x"), "");
+  node_.broker().Publish(test::Message("a", "x"), core::Publisher::Trusted());
   const auto responses = Received();
   ASSERT_EQ(responses.size(), 4u);
   EXPECT_TRUE(responses[0].has_subscribed());

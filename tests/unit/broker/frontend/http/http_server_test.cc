@@ -14,7 +14,6 @@
 
 #include "broker/observability/escape.h"
 #include "common/mutex.h"
-#include "tests/support/httplib_races.h"
 #include "tests/unit/broker/frontend/http/plain_http_client.h"
 
 namespace belfry::frontend::http {
@@ -34,7 +33,7 @@ class HttpPages : public testing::Test {
   HttpPages() { settings_.bounds.time = std::chrono::seconds(20); }
 
   HttpServer::Pages Pages() {
-    return {[this] { return metrics_; },
+    return {[this](const Caller&) { return metrics_; },
             [this] { return healthy_.load(); },
             [this] {
               MutexLock lock(mutex_);
@@ -74,7 +73,7 @@ TEST_F(HttpPages, ShowsMetrics) {
   Start();
   EXPECT_THAT(Get(port_, "/metrics"),
               AllOf(StartsWith("HTTP/1.1 200 "),
-                    HasSubstr("\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\n"),
+                    HasSubstr("\r\ncontent-type: text/plain; version=0.0.4; charset=utf-8\r\n"),
                     EndsWith("\r\n\r\nbelfry_core_sessions 3\n")));
 }
 
@@ -90,7 +89,7 @@ TEST_F(HttpPages, ProbesDoNotWaitForPages) {
   HttpServer::Pages pages = Pages();
   std::promise<void> asked;
   std::promise<void> free;
-  pages.metrics = [&] {
+  pages.metrics = [&](const Caller&) {
     asked.set_value();
     free.get_future().wait();
     return std::string("late\n");
@@ -109,7 +108,7 @@ TEST_F(HttpPages, ShowsReadinessAndWhyNot) {
   Start();
   EXPECT_THAT(Get(port_, "/readyz"), AllOf(StartsWith("HTTP/1.1 200 "), EndsWith("\r\nready\n")));
   EXPECT_THAT(Get(port_, "/readyz?json"), AllOf(StartsWith("HTTP/1.1 200 "),
-                                                HasSubstr("\r\nContent-Type: application/json\r\n"),
+                                                HasSubstr("\r\ncontent-type: application/json\r\n"),
                                                 EndsWith("\r\n{\"ready\":true,\"reasons\":[],"
                                                          "\"lacks_copies\":false}\n")));
   SetReadiness({false, {"draining", "store says \"offline\""}});
@@ -161,7 +160,7 @@ TEST_F(HttpPages, ForPrometheusAndProbesAloneOnOtherMachines) {
 TEST_F(HttpPages, ShowsTheStatusPage) {
   Start();
   const auto is = [](const char* type, const char* text) {
-    return AllOf(StartsWith("HTTP/1.1 200 "), HasSubstr("\r\nContent-Type: " + std::string(type)),
+    return AllOf(StartsWith("HTTP/1.1 200 "), HasSubstr("\r\ncontent-type: " + std::string(type)),
                  HasSubstr(text));
   };
   EXPECT_THAT(Get(port_, "/"), is("text/html; charset=utf-8", "<!doctype html>"));
@@ -177,14 +176,14 @@ TEST_F(HttpPages, ShowsOneTopicOrSession) {
   Start();
   EXPECT_THAT(
       Get(port_, "/topic.json?name=a.%3Cb%3E%20%C3%A9%2B%26"),
-      AllOf(StartsWith("HTTP/1.1 200 "), HasSubstr("\r\nContent-Type: application/json\r\n"),
+      AllOf(StartsWith("HTTP/1.1 200 "), HasSubstr("\r\ncontent-type: application/json\r\n"),
             EndsWith("\r\n\r\n{\"topic\":\"a.<b> \u00e9+&\"}\n")));
   for (const char* target : {"/topic.json", "/topic.json?name", "/topic.json?id=a"}) {
     EXPECT_THAT(Get(port_, target),
                 AllOf(StartsWith("HTTP/1.1 400 "), EndsWith("\r\n\r\na topic has a name\n")));
   }
   EXPECT_THAT(Get(port_, "/session.json?id=%3Cscript%3E"),
-              AllOf(StartsWith("HTTP/1.1 404 "), HasSubstr("\r\nContent-Type: text/plain"),
+              AllOf(StartsWith("HTTP/1.1 404 "), HasSubstr("\r\ncontent-type: text/plain"),
                     HasSubstr("\r\nX-Content-Type-Options: nosniff\r\n"),
                     EndsWith("\r\n\r\nno session <script>\n")));
 }
@@ -246,7 +245,7 @@ TEST_F(HttpPages, ServesGetAndHeadAlone) {
   Start();
   for (const char* method : {"POST", "PUT", "DELETE", "PATCH", "OPTIONS"}) {
     const std::string request =
-        std::string(method) + " /metrics HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello";
+        std::string(method) + " /metrics HTTP/1.1\r\nHost: x\r\ncontent-length: 5\r\n\r\nhello";
     EXPECT_THAT(Fetch(port_, request),
                 AllOf(StartsWith("HTTP/1.1 405 "), HasSubstr("\r\nAllow: GET, HEAD\r\n"),
                       Not(HasSubstr("belfry_core"))))

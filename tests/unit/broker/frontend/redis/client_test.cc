@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "tests/support/api_context.h"
 #include "tests/support/hand_driven_connection.h"
 #include "tests/support/hand_driven_node.h"
 
@@ -41,7 +42,8 @@ class RedisClient : public testing::Test,
   }
 
   test::HandDrivenNode node_;
-  RedisContext context_;
+  test::ApiContext api_{node_};
+  RedisContext context_{api_.context};
   ReactorPart part_;
   const Client::Host host_{node_.broker(), context_, part_, read_buffer()};
   // When the broker has its turn, which sends messages on their way.

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "tests/support/api_context.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/log_lines.h"
 #include "tests/support/redis_talk.h"
@@ -23,10 +24,7 @@ class CommandsUpstream : public testing::Test {
   using Kind = UpstreamLoss::Kind;
   using Client = test::RedisTalk;
 
-  CommandsUpstream() {
-    context_.upstream = &server_;
-    context_.refused_commands = &refused_;
-  }
+  CommandsUpstream() { context_.upstream = &server_; }
   std::unique_ptr<Client> Connect() { return std::make_unique<Client>(context_, node_.broker()); }
   static std::string Lose(Client& client, Kind kind) {
     client.upstream->user.OnUpstreamLost({kind, "127.0.0.1:6400: gone"});
@@ -35,12 +33,10 @@ class CommandsUpstream : public testing::Test {
   }
 
   test::HandDrivenNode node_;
-  observability::LogLines lines_;
-  observability::Log log_{node_.clock, observability::LogLevel::kInfo,
-                          observability::LogFormat::kText, lines_.Writer()};
-  UpstreamServer server_{{.address = "127.0.0.1:6400", .database = 1}, log_, node_.clock};
-  RefusedCommands refused_{log_, node_.clock};
-  RedisContext context_;
+  test::ApiContext api_{node_};
+  observability::LogLines& lines_ = api_.lines;
+  UpstreamServer server_{{.address = "127.0.0.1:6400", .database = 1}, api_.log, node_.clock};
+  RedisContext context_{api_.context};
 };
 
 TEST_F(CommandsUpstream, GoThereAsTheyCameAndTheirRepliesComeBack) {

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "broker/core/node_news.h"
+#include "tests/support/api_context.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/log_lines.h"
 #include "tests/support/redis_talk.h"
@@ -25,19 +26,12 @@ using Client = test::RedisTalk;
 
 class ConversationTest : public testing::Test {
  protected:
-  ConversationTest() {
-    context_.session_cuts = &cuts_;
-    context_.refused_commands = &refused_;
-  }
   std::unique_ptr<Client> Connect() { return std::make_unique<Client>(context_, node_.broker()); }
 
   test::HandDrivenNode node_;
-  observability::LogLines lines_;
-  observability::Log log_{node_.clock, observability::LogLevel::kInfo,
-                          observability::LogFormat::kText, lines_.Writer()};
-  observability::RepeatedWarning cuts_{log_, node_.clock};
-  RefusedCommands refused_{log_, node_.clock};
-  RedisContext context_;
+  test::ApiContext api_{node_};
+  observability::LogLines& lines_ = api_.lines;
+  RedisContext context_{api_.context};
 };
 
 TEST_F(ConversationTest, AMessageComesOnceForEachSubscription) {
@@ -281,8 +275,7 @@ TEST_F(ConversationTest, StrangersDoNotWriteIntoTheLog) {
 }
 
 TEST_F(ConversationTest, APasswordIsCheckedElsewhereAndTheNextCommandWaits) {
-  test::SomeUsers users;
-  context_.authenticator = &users.authenticator();
+  test::SomeUsers users(api_);
   const auto client = Connect();
   EXPECT_THAT(client->Say("publish rooms.1 x\r\n"), HasSubstr("-NOAUTH"));
   EXPECT_EQ(client->Say("auth chat secret\r\npublish rooms.1 x\r\n"), "");
@@ -300,8 +293,7 @@ TEST_F(ConversationTest, APasswordIsCheckedElsewhereAndTheNextCommandWaits) {
 }
 
 TEST_F(ConversationTest, AClientWhoseUserIsGoneIsCut) {
-  test::SomeUsers users;
-  context_.authenticator = &users.authenticator();
+  test::SomeUsers users(api_);
   const auto client = Connect();
   EXPECT_EQ(client->Say("auth chat chat\r\n"), "+OK|");
   config::Config others;
@@ -312,8 +304,7 @@ TEST_F(ConversationTest, AClientWhoseUserIsGoneIsCut) {
 }
 
 TEST_F(ConversationTest, AnAnswerIsForTheQuestionThatWasAsked) {
-  test::SomeUsers users;
-  context_.authenticator = &users.authenticator();
+  test::SomeUsers users(api_);
   const auto client = Connect();
   EXPECT_EQ(client->Say("auth chat chat\r\n"), "+OK|");
   EXPECT_THAT(client->Say("multi\r\nauth chat secret\r\nexec\r\n"), HasSubstr("send it before MULTI"));

@@ -15,7 +15,7 @@ namespace {
 class Publisher : public testing::Test {
  protected:
   void Publish(std::string_view topic, std::string_view payload, std::string_view principal = "") {
-    node_.broker().PublishNamed(test::Message(topic, payload), principal);
+    node_.broker().PublishNamed(test::Message(topic, payload), core::Publisher::Trusted(principal));
     node_.Settle();
   }
 

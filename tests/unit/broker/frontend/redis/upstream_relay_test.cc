@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "tests/support/api_context.h"
 #include "tests/support/fake_upstream.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/log_lines.h"
@@ -39,7 +40,8 @@ class Relay : public testing::Test {
   observability::Log log_{node_.clock, observability::LogLevel::kInfo,
                           observability::LogFormat::kText, lines_.Writer()};
   UpstreamServer server_{{.address = "127.0.0.1:6400"}, log_, node_.clock};
-  RedisContext context_;
+  test::ApiContext api_{node_};
+  RedisContext context_{api_.context};
   test::FakeUpstream* upstream_ = nullptr;
   UpstreamRelay relay_{node_.broker(),
                        server_,

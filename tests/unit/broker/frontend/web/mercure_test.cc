@@ -86,23 +86,26 @@ Filter Topic(const std::string& name) { return {FilterKind::kLiteral, name}; }
 
 TEST(Place, StaysThatOfEachTopicWhenOthersComeAndGo) {
   StreamPosition position({Topic("a"), Topic("b")});
-  for (uint32_t id : {0, 1}) position.OnResult({.id = id, .lane = id + 1});
+  for (const uint32_t id : {0, 1}) {
+    position.OnStart(id, core::ReplayStart(), 0);
+    position.OnResult({.id = id, .lane = id + 1});
+  }
   position.OnMessage(1, "a", {7, 1});
   position.OnMessage(2, "b", {8, 2});
   const std::string id = position.Id() + IdEnd({Topic("a"), Topic("b")});
-  const auto starts = ParsePlace(id, {Topic("c"), Topic("b")});
-  ASSERT_TRUE(starts && starts->size() == 2);
-  EXPECT_EQ((*starts)[0].at, core::ReplayStart::At::kNow);
-  ASSERT_EQ((*starts)[1].topics.size(), 1u);
-  EXPECT_EQ((*starts)[1].topics[0].topic, "b");
-  EXPECT_EQ((*starts)[1].topics[0].next, (core::Position{8, 3}));
+  const auto resume = ParsePlace(id, {Topic("c"), Topic("b")});
+  ASSERT_TRUE(resume && resume->starts.size() == 2);
+  EXPECT_FALSE(resume->starts[0]);
+  ASSERT_EQ(resume->starts[1]->topics.size(), 1u);
+  EXPECT_EQ(resume->starts[1]->topics[0].topic, "b");
+  EXPECT_EQ(resume->starts[1]->topics[0].next, (core::Position{8, 3}));
 }
 
 TEST(Place, OfOneTopicIsThatOfItsMessage) {
   for (const std::string& id : {std::string("7-1"), "7-1" + IdEnd({Topic("a")})}) {
-    const auto starts = ParsePlace(id, {Topic("a")});
-    ASSERT_TRUE(starts) << id;
-    EXPECT_EQ((*starts)[0].topics[0].next, (core::Position{7, 2}));
+    const auto resume = ParsePlace(id, {Topic("a")});
+    ASSERT_TRUE(resume) << id;
+    EXPECT_EQ(resume->starts[0]->topics[0].next, (core::Position{7, 2}));
   }
 }
 
@@ -115,7 +118,7 @@ TEST(Place, KeepsTheOrderOfTheTopics) {
 }
 
 TEST(Place, IsUnknownOfOtherIds) {
-  for (const char* const id : {"live", "urn:uuid:5e94", "x~", "7-1~!", "7-1~AAAA", "~"}) {
+  for (const char* const id : {"urn:uuid:5e94", "x~", "7-1~!", "7-1~AAAA", "~"}) {
     EXPECT_FALSE(ParsePlace(id, {Topic("a"), Topic("b")})) << id;
   }
 }

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/support/api_context.h"
+
 namespace belfry::frontend::web {
 namespace {
 
@@ -17,7 +19,9 @@ Trust TrustIn(const Headers& headers, const std::vector<std::string>& origins = 
               bool loopback = false, bool has_tls = false) {
   Request request;
   request.headers = headers;
-  WebContext context;
+  const SystemClock clock;
+  const test::ApiContext api(clock, {});
+  WebContext context{api.context};
   context.origins = origins;
   context.has_tls = has_tls;
   return SenderOf(request, loopback, context).trust;

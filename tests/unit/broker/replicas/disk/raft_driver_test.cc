@@ -49,14 +49,14 @@ class RaftDriverTest : public testing::Test {
 
   void Open(size_t node) {
     auto opened = RaftDriver::Open({.directory = fmt::format("{}/{}", folder_.path(), node),
-                                     .tick = std::chrono::milliseconds(50),
-                                     .disk = {.free_min = 1 << 20, .ballast = 0},
-                                     .log_bytes = log_bytes_,
-                                     .log_bytes_max = log_bytes_,
-                                     .owner = owners_.at(node),
-                                     .listener = around_.listener,
-                                     .clock = around_.clock,
-                                     .log = around_.log});
+                                    .tick = std::chrono::milliseconds(50),
+                                    .disk = {.free_min = 1 << 20, .ballast = 0},
+                                    .log_bytes = log_bytes_,
+                                    .log_bytes_max = log_bytes_,
+                                    .owner = owners_.at(node),
+                                    .listener = around_.listener,
+                                    .clock = around_.clock,
+                                    .log = around_.log});
     ASSERT_TRUE(opened.ok()) << opened.status();
     MutexLock lock(mutex_);
     drivers_.at(node) = std::move(*opened);
@@ -477,10 +477,10 @@ TEST_F(RaftDriverTest, AnOldDirectoryTakesNoPart) {
   // Nor does it after another start.
   Stop(node);
   const auto again = RaftDriver::Open({.directory = directory,
-                                        .owner = owners_.at(node),
-                                        .listener = around_.listener,
-                                        .clock = around_.clock,
-                                        .log = around_.log});
+                                       .owner = owners_.at(node),
+                                       .listener = around_.listener,
+                                       .clock = around_.clock,
+                                       .log = around_.log});
   EXPECT_EQ(again.status().code(), StatusCode::kDataLoss);
 }
 

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What all listeners of a node share.
+//
+// Threads: Thread-safe once the listeners serve. Ownership: everything referred to outlives it.
+#pragma once
+
+#include <atomic>
+#include <vector>
+
+#include "broker/auth/authenticator.h"
+#include "broker/core/broker.h"
+#include "broker/observability/logging.h"
+#include "broker/observability/repeated_warning.h"
+#include "net/reactor/reactor.h"
+
+namespace belfry::api {
+
+struct Context {
+  auth::Authenticator& authenticator;
+  observability::Log& log;
+  const Clock& clock;
+  // By reactor index.
+  std::vector<core::Broker*> brokers{};
+  std::vector<reactor::Reactor*> reactors{};
+  mutable observability::RepeatedWarning refused_logins{log, clock};
+  mutable observability::RepeatedWarning session_cuts{log, clock};
+  // See trace_log.h.
+  std::atomic<bool> log_traces{false};
+  // Why only operators are served: kNodeJoining or kNodeDrained. kNone: clients are, too.
+  std::atomic<ErrorCode> closed{ErrorCode::kNone};
+
+  core::Broker& broker(const reactor::Reactor& reactor) const {
+    return *brokers[static_cast<size_t>(reactor.index())];
+  }
+};
+
+}  // namespace belfry::api

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/api/subscriber.h"
+
+#include <utility>
+#include <vector>
+
+#include "broker/api/messages.h"
+#include "common/topic/client_topics.h"
+
+namespace belfry::api {
+
+bool CanResume(Caller& caller, FilterView filter) {
+  const core::ReplayCatalog* const replay = caller.broker().node().replay;
+  if (replay == nullptr || replay->version() == 0) return false;
+  if (filter.kind == FilterKind::kLiteral) {
+    return replay->OnlyReplay(filter) && caller.guard().Shows(Right::kRead, filter);
+  }
+  return rights::Guard(caller.broad_login()).Shows(Right::kRead, filter);
+}
+
+ErrorCode Subscriber::Open(std::string client_id, Duration heartbeat) {
+  is_broad_ = caller_.broad_login() != caller_.login();
+  ErrorCode refused = ErrorCode::kNone;
+  session_ = caller_.OpenStream(
+      *this,
+      {.client_id = std::move(client_id), .login = caller_.broad_login(), .heartbeat = heartbeat},
+      &refused);
+  return refused;
+}
+
+bool Subscriber::Shows(std::string_view topic, bool stored) {
+  const FilterView one = {FilterKind::kLiteral, topic};
+  return !is_broad_ || (caller_.guard().Shows(Right::kSubscribe, one) &&
+                        (!stored || caller_.guard().Shows(Right::kRead, one)));
+}
+
+void Subscriber::Subscribe(uint32_t id, FilterView filter, core::OverflowPolicy overflow,
+                           const std::optional<core::ReplayStart>& start,
+                           const core::KeySelection& keys) {
+  if (filter.kind == FilterKind::kLiteral && !ClientTopic::Parse(filter.text) &&
+      !Shows(filter.text, start.has_value())) {
+    session_->Refuse(id, ErrorCode::kPermissionDenied);
+  } else if (start) {
+    session_->SubscribeReplay(id, filter, overflow, *start, keys);
+  } else {
+    session_->Subscribe(id, filter, overflow);
+  }
+}
+
+void Subscriber::GoOn() {
+  if (!ended_) session_->Touch();
+}
+
+void Subscriber::SendSubscribeResults(std::span<const core::SubscribeResult> results) {
+  for (const core::SubscribeResult& result : results) {
+    if (!ended_ && result.verdict != core::Verdict::kRemoved) OnSubscribed(result);
+  }
+}
+
+template <class Messages>
+void Subscriber::Deliver(uint32_t lane, const Messages& messages) {
+  ForEachMessage(messages, [&](const wire::MessageView& message, const core::Position& position) {
+    if (Shows(message.topic, lane >= core::kLiveLanes)) OnMessage(lane, message, position);
+  });
+  OnDelivered();
+}
+
+void Subscriber::SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) {
+  Deliver(lane, parcels);
+}
+
+void Subscriber::SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) {
+  Deliver(lane, *chunk);
+}
+
+void Subscriber::SendAttached(uint32_t lane, const core::TopicAttached& attached) {
+  if (Shows(attached.topic, /*stored=*/true)) OnAttached(lane, attached);
+}
+
+void Subscriber::SendGap(uint32_t lane, const core::Gap& gap) {
+  core::Gap shown = gap;
+  std::erase_if(shown.topics, [&](const core::TopicGap& lost) {
+    const bool is_hidden = !Shows(lost.topic, lane >= core::kLiveLanes);
+    if (is_hidden) shown.count -= std::min(shown.count, lost.count);
+    return is_hidden;
+  });
+  if (gap.topics.empty() || !shown.topics.empty()) OnGap(lane, shown);
+}
+
+void Subscriber::Close(ErrorCode reason) {
+  if (!ended_) caller_.Cut(session_->client_id(), reason);
+  End(reason);
+}
+
+void Subscriber::End(ErrorCode reason) {
+  if (std::exchange(ended_, true)) return;
+  if (session_ != nullptr) session_->Retire();
+  caller_.LeavePlace();
+  OnClosed(reason);
+}
+
+}  // namespace belfry::api

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A session for a client that only listens, and whose listener formats each message itself.
+//
+// A token may permit a URL pattern such as "orders/{id}", which no filter expresses. Its bearer may
+// subscribe to the pattern's glob, and hears nothing of the topics that only the glob matches.
+//
+// Threads: Confined to the caller's reactor. As with core::SessionSink, a callback may not
+// subscribe or unsubscribe; it may End.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "broker/api/caller.h"
+
+namespace belfry::api {
+
+// Whether a subscription of this caller can have a position: some of its topics may have replay,
+// and the caller may read them.
+bool CanResume(Caller& caller, FilterView filter);
+
+class Subscriber : private core::SessionSink {
+ protected:
+  explicit Subscriber(Caller& caller) : caller_(caller) {}
+
+  // kNone: the session is open. OnIdle is called after a silence of `heartbeat`.
+  ErrorCode Open(std::string client_id, Duration heartbeat);
+  // Without a start it is live.
+  void Subscribe(uint32_t id, FilterView filter, core::OverflowPolicy overflow,
+                 const std::optional<core::ReplayStart>& start = {},
+                 const core::KeySelection& keys = {});
+  void Unsubscribe(uint32_t id) { session_->Unsubscribe(id); }
+  // It has become writable.
+  void GoOn();
+  // Calls OnClosed, once.
+  void End(ErrorCode reason);
+  bool ended() const { return ended_; }
+  Caller& caller() const { return caller_; }
+  // The client may hear of this topic. `stored`: of its log.
+  bool Shows(std::string_view topic, bool stored);
+
+  // False: messages wait in their lanes. Results of subscriptions come all the same.
+  bool writable() const override = 0;
+  virtual void OnSubscribed(const core::SubscribeResult& result) = 0;
+  virtual void OnMessage(uint32_t lane, const wire::MessageView& message,
+                         const core::Position& position) = 0;
+  virtual void OnGap(uint32_t lane, const core::Gap& gap) = 0;
+  virtual void OnClosed(ErrorCode reason) = 0;
+  // After a run of OnMessage.
+  virtual void OnDelivered() {}
+  virtual void OnAttached(uint32_t /*lane*/, const core::TopicAttached& /*attached*/) {}
+  virtual void OnIdle() {}
+
+ private:
+  template <class Messages>
+  void Deliver(uint32_t lane, const Messages& messages);
+
+  bool takes_results() const final { return true; }
+  void SendSubscribeResults(std::span<const core::SubscribeResult> results) final;
+  void SendPublishResults(const core::PublishResults& /*results*/) final {}
+  void SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) final;
+  void SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) final;
+  void SendAttached(uint32_t lane, const core::TopicAttached& attached) final;
+  void SendGap(uint32_t lane, const core::Gap& gap) final;
+  void SendHeartbeat() final { OnIdle(); }
+  void SendNotice(ErrorCode /*code*/, uint32_t /*lane*/) final {}
+  // The client reconnects, to this node or to another one.
+  void SendGoAway(ErrorCode reason, uint32_t /*after_ms*/) final { End(reason); }
+  void Close(ErrorCode reason) final;
+
+  Caller& caller_;
+  std::unique_ptr<core::Session> session_;
+  // The session may subscribe to more than the caller may get.
+  bool is_broad_ = false;
+  bool ended_ = false;
+};
+
+}  // namespace belfry::api

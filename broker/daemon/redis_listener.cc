@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/daemon/redis_listener.h"
+
+#include <fmt/format.h>
+
+#include <string>
+#include <utility>
+
+#include "broker/cluster/peer_status.h"
+
+namespace belfry::daemon {
+
+Status RedisListener::Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) {
+  if (!config_.security.redis_password_file.empty()) {
+    const auto password = auth::PasswordFile::Read(config_.security.redis_password_file);
+    if (!password.ok()) return password.status();
+    password_.emplace(*password);
+    context_.is_password = [this](std::string_view word) { return password_->Is(word); };
+  }
+  stream::Server::Options options;
+  options.address = config_.listen.redis;
+  options.accept = accept;
+  if (!files.cert.empty()) {
+    auto tls = auth::TlsReloader::Open(files, &rpc::LoadPlainServerTls);
+    if (!tls.ok()) return tls.status();
+    tls_ = *std::move(tls);
+    options.tls_context = [this] { return tls_->Current(); };
+  }
+  context_.sources = &sources_;
+  context_.request_bytes_max = config_.limits.frame_bytes;
+  context_.queue_bytes = config_.slow.redis_queue_bytes;
+  if (!config_.redis.upstream.empty()) {
+    auto upstream = RedisUpstream::Open(config_, context_.shared.log, context_.shared.clock);
+    if (!upstream.ok()) return upstream.status();
+    upstream_ = *std::move(upstream);
+    context_.upstream = &upstream_->server();
+  }
+  server_ = std::make_unique<frontend::redis::RedisServer>(std::move(options), context_);
+  if (const Status status = server_->Listen(); !status.ok()) {
+    return MakeStatus(status.code(), fmt::format("listen.redis: {}", MessageOf(status)));
+  }
+  context_.port = address().port;
+  context_.master_name = config_.redis.master_name;
+  if (context_.upstream != nullptr) {
+    const auto open = [this](const auto& state, Duration pause, auto& user) {
+      return server_->OpenUpstream(state, pause, user);
+    };
+    relay_ = std::make_unique<frontend::redis::UpstreamRelay>(
+        *sources_.brokers.front(), *context_.upstream,
+        frontend::redis::UpstreamRelay::Options{
+            .message_bytes_max = config_.limits.frame_bytes,
+            .both_ways = config_.redis.relay == config::RedisRelay::kBoth},
+        open);
+    watch_ = std::make_unique<frontend::redis::UpstreamWatch>(*context_.upstream, open,
+                                                              [this](const std::string& run_id) {
+                                                                relay_->MoveTo(run_id);
+                                                                server_->MoveUpstreams(run_id);
+                                                              });
+    context_.ask_relayed = [this](std::function<void()> done) { AskRelayed(std::move(done)); };
+    context_.ask_info = [this](std::vector<std::string> sections, auto answer) {
+      first_reactor().Post([this, sections = std::move(sections), answer] {
+        watch_ == nullptr ? answer(std::nullopt) : watch_->Ask(sections, answer);
+      });
+    };
+  }
+  return {};
+}
+
+void RedisListener::Stop() {
+  if (server_ == nullptr) return;
+  if (relay_ != nullptr) {
+    first_reactor().Call([this] {
+      watch_ = nullptr;
+      relay_ = nullptr;
+    });
+  }
+  server_->Stop();
+}
+
+void RedisListener::LookAround() {
+  server_->LookAround();
+  if (context_.upstream == nullptr) return;
+  if (config_.relays_redis()) {
+    const std::string other = FirstOtherRelay();
+    SetRelays(context_.shared.closed == ErrorCode::kNone &&
+              (other.empty() || other > sources_.node_id));
+  }
+  first_reactor().Post([this] {
+    if (watch_ != nullptr) watch_->Tick();
+  });
+}
+
+void RedisListener::Drain(Duration window) {
+  SetRelays(false);
+  server_->Drain(window);
+}
+
+std::string RedisListener::FirstOtherRelay() const {
+  std::string first;
+  if (!sources_.peers) return first;
+  for (const cluster::PeerStatus& peer : sources_.peers()) {
+    if (!peer.up() || !peer.takes_clients || !peer.can_relay) continue;
+    if (first.empty() || peer.node_id < first) first = peer.node_id;
+  }
+  return first;
+}
+
+void RedisListener::SetRelays(bool relays) {
+  if (context_.upstream == nullptr) return;
+  first_reactor().Post([this, relays] {
+    if (relay_ != nullptr) relay_->SetActive(relays);
+  });
+}
+
+void RedisListener::AwaitRelayed(std::function<void()> done) {
+  if (relay_ == nullptr) return done();
+  relay_->AwaitMessages([this, done = std::move(done)] {
+    // In the next turn, when they are on their way.
+    first_reactor().Post([this, done] {
+      if (!context_.ask_arrival || !context_.ask_arrival(done)) done();
+    });
+  });
+}
+
+void RedisListener::AskRelayed(std::function<void()> done) {
+  first_reactor().Post([this, done = std::move(done)] {
+    if (relay_ == nullptr || relay_->active() || !sources_.peers) return AwaitRelayed(done);
+    const std::string relays = FirstOtherRelay();
+    if (relays.empty()) return done();
+    sources_.ask_node(relays, {}, [done](const peer::v1::LookAnswer*) { done(); });
+  });
+}
+
+StatusOr<std::function<void()>> RedisListener::PrepareReload(const rpc::TlsFiles& files) {
+  std::optional<auth::PasswordFile> password;
+  if (password_) {
+    const auto read = auth::PasswordFile::Read(config_.security.redis_password_file);
+    if (!read.ok()) return read.status();
+    password = *read;
+  }
+  StatusOr<std::function<void()>> take_tls = [] {};
+  if (tls_ != nullptr) take_tls = tls_->Prepare(files);
+  if (!take_tls.ok()) return take_tls.status();
+  StatusOr<std::function<void()>> take_upstream = [] {};
+  if (upstream_ != nullptr) take_upstream = upstream_->PrepareReload();
+  if (!take_upstream.ok()) return take_upstream.status();
+  return
+      [this, password, take_tls = *std::move(take_tls), take_upstream = *std::move(take_upstream)] {
+        context_.queue_bytes = config_.slow.redis_queue_bytes;
+        take_tls();
+        take_upstream();
+        if (password) password_->Set(*password);
+      };
+}
+
+}  // namespace belfry::daemon

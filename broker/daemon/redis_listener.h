@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The Redis listener, with its certificates, its password and its upstream. One node relays what
+// redis.upstream publishes to the cluster: of those that can and take clients, the first by name.
+//
+// Threads: as Listener.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "broker/auth/password_in_force.h"
+#include "broker/auth/tls_reloader.h"
+#include "broker/config/config.h"
+#include "broker/daemon/listener.h"
+#include "broker/daemon/redis_upstream.h"
+#include "broker/frontend/redis/redis_server.h"
+#include "broker/frontend/redis/upstream_relay.h"
+#include "broker/frontend/redis/upstream_watch.h"
+
+namespace belfry::daemon {
+
+class RedisListener final : public Listener {
+ public:
+  // All outlive it.
+  RedisListener(const config::Config& config, const api::Context& shared,
+                const frontend::admin::NodeSources& sources)
+      : config_(config), sources_(sources), context_(shared) {}
+
+  Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) override;
+  const reactor::HostPort& address() const override { return server_->local_address(); }
+  StatusOr<std::function<void()>> PrepareReload(const rpc::TlsFiles& files) override;
+  void OnLaneBounds(int reactor) override { server_->TakeLaneBounds(static_cast<size_t>(reactor)); }
+  void LookAround() override;
+  void GoAway(Duration window) override { server_->GoAway(window); }
+  void Drain(Duration window) override;
+  void Stop() override;
+  uint64_t connections() const override { return server_->accept_counters().open; }
+  void AddProblems(std::vector<std::string>& problems) const override {
+    if (context_.upstream != nullptr) context_.upstream->AddProblems(problems);
+  }
+  // In redis_metrics.cc.
+  void AddMetrics(observability::MetricsPage& page) const override;
+
+  // Before the reactors start. See RedisContext::ask_counts and ask_arrival.
+  using Ask = std::function<bool(std::function<void()>)>;
+  void AskClusterBy(Ask counts, Ask arrival) {
+    context_.ask_counts = std::move(counts);
+    context_.ask_arrival = std::move(arrival);
+  }
+  // Calls `done` when all nodes have the messages of the upstream that this node has relayed so
+  // far. On the first reactor.
+  void AwaitRelayed(std::function<void()> done);
+
+ private:
+  // The same for the node that relays for all, on any thread.
+  void AskRelayed(std::function<void()> done);
+  // The first by name of the other nodes that could relay. Empty: there is none.
+  std::string FirstOtherRelay() const;
+  void SetRelays(bool relays);
+  reactor::Reactor& first_reactor() const { return *context_.shared.reactors.front(); }
+
+  const config::Config& config_;
+  const frontend::admin::NodeSources& sources_;
+  std::unique_ptr<auth::TlsReloader> tls_;  // none: plaintext
+  std::optional<auth::PasswordInForce> password_;
+  std::unique_ptr<RedisUpstream> upstream_;  // none: redis.upstream is empty
+  frontend::redis::RedisContext context_;
+  std::unique_ptr<frontend::redis::RedisServer> server_;
+  // Both on the first reactor. None: there is no upstream.
+  std::unique_ptr<frontend::redis::UpstreamWatch> watch_;
+  std::unique_ptr<frontend::redis::UpstreamRelay> relay_;
+};
+
+}  // namespace belfry::daemon

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The types of net/http that all of this listener uses.
+//
+// Threads: values.
+#pragma once
+
+#include "net/http/query.h"
+#include "net/http/request.h"
+#include "net/http/response.h"
+
+namespace belfry::frontend::web {
+
+using belfry::http::Query;
+using belfry::http::Request;
+using belfry::http::Response;
+
+}  // namespace belfry::frontend::web

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Finds the topic and the time of a message by its id, so that the id of a publish can continue a
+// stream with other topics. An id names its log only by the epoch, so the logs are listed: those of
+// the stream's filters, then those that the caller may read.
+//
+// Threads: Confined to the caller's reactor. Ownership: may be destroyed at any time, except by
+// `done`.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/api/caller.h"
+
+namespace belfry::frontend::web {
+
+class PublishFinder final : private core::History::Reader {
+ public:
+  struct Found {
+    std::string topic{};
+    // 0: the message is gone, or cannot be read.
+    uint64_t time_unix_us = 0;
+  };
+  // None: there is no such log. Is called in a turn of its own.
+  using Done = std::function<void(const std::optional<Found>&)>;
+
+  PublishFinder(api::Caller& caller, const std::vector<Filter>& filters, core::Position message,
+                Done done);
+
+ private:
+  void List(const std::vector<Filter>& filters);
+  void OnListed(const core::ReplayCatalog::Listing& listing);
+  std::vector<Filter> Readable() const;
+
+  bool writable() const override { return true; }
+  void OnChunk(const Ref<const core::RecordBatch>& chunk) override;
+  void OnRecords(std::span<const core::Parcel> /*records*/) override {}
+  void OnRemoved(const core::ReplayTopic& /*topic*/, core::Offset /*through*/,
+                 const std::optional<core::Gap>& /*gap*/) override {}
+  void OnNoLog() override { done_(found_); }
+  void OnEnd(ErrorCode /*error*/) override { done_(found_); }
+
+  api::Caller& caller_;
+  const core::Position message_;
+  const Done done_;
+  size_t listings_due_ = 0;
+  bool has_listed_readable_ = false;
+  std::optional<Found> found_;
+  std::optional<core::History> history_;
+  // Expires with this object.
+  const std::shared_ptr<PublishFinder*> self_ = std::make_shared<PublishFinder*>(this);
+};
+
+// Lists the logs that match. `done` is called on the broker's reactor.
+void ListLogs(core::Broker& broker, FilterView filter,
+              std::function<void(core::ReplayCatalog::Listing&)> done);
+
+}  // namespace belfry::frontend::web

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The bytes of a StreamId; numbers are varints, stores and epochs fixed64:
+//
+//     id       := filters flags time stores (store sequence)* position*
+//     flags    := Rest::Kind | kCoversAll | kHasHole
+//     position := filter shared length rest-of-topic epoch offset
+//
+// A topic is the first `shared` bytes of its filter, and the rest.
+#include "broker/frontend/web/stream_id.h"
+
+#include <absl/strings/escaping.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "belfry/v1/broker.pb.h"
+#include "broker/core/message/message_id.h"
+#include "common/random_id.h"
+#include "common/wire/wire_reader.h"
+
+namespace belfry::frontend::web {
+namespace {
+
+using At = core::ReplayStart::At;
+
+constexpr std::string_view kVersionMark = "2.";
+constexpr std::string_view kTimeMark = "urn:belfry:";
+constexpr uint64_t kKindBits = 3;
+constexpr uint64_t kCoversAll = 4;
+constexpr uint64_t kHasHole = 8;
+
+void PutVarint(uint64_t number, std::string& out) {
+  for (; number >= 0x80; number >>= 7) out += static_cast<char>(number | 0x80);
+  out += static_cast<char>(number);
+}
+
+void PutFixed(uint64_t number, std::string& out) {
+  out.append(reinterpret_cast<const char*>(&number), sizeof number);
+}
+
+std::string HeadBytes(const StreamIdWriter::Head& head) {
+  std::string bytes;
+  PutVarint(head.filters, bytes);
+  PutVarint(static_cast<uint64_t>(head.rest.kind) | (head.covers_all ? kCoversAll : 0) |
+                (head.has_hole ? kHasHole : 0),
+            bytes);
+  PutVarint(head.rest.time_unix_us, bytes);
+  PutVarint(head.rest.as_of.size(), bytes);
+  for (const core::StorePosition& store : head.rest.as_of) {
+    PutFixed(store.store, bytes);
+    PutVarint(store.sequence, bytes);
+  }
+  return bytes;
+}
+
+// Of a literal filter with a position: should the position be dropped later, nothing is known.
+core::ReplayStart FromEarliest() { return {.at = At::kResume, .others_from_earliest = true}; }
+
+std::optional<Resume> ReadId(std::string_view bytes, const std::vector<Filter>& filters) {
+  wire::WireReader reader(bytes);
+  uint64_t count = 0;
+  uint64_t flags = 0;
+  uint64_t stores = 0;
+  Rest rest;
+  if (!reader.ReadVarint(&count) || count != filters.size() || !reader.ReadVarint(&flags) ||
+      !reader.ReadVarint(&rest.time_unix_us) || !reader.ReadVarint(&stores)) {
+    return std::nullopt;
+  }
+  rest.kind = static_cast<Rest::Kind>(flags & kKindBits);
+  for (; stores > 0; --stores) {
+    core::StorePosition& store = rest.as_of.emplace_back();
+    if (!reader.ReadFixed64(&store.store) || !reader.ReadVarint(&store.sequence)) return {};
+  }
+  Resume resume{.has_hole = (flags & kHasHole) != 0};
+  resume.starts.resize(count);
+  if (rest.kind != Rest::Kind::kNone) resume.starts.assign(count, rest.Start());
+  while (!reader.done()) {
+    uint64_t index = 0;
+    uint64_t shared = 0;
+    std::string_view end;
+    core::Position next;
+    if (!reader.ReadVarint(&index) || index >= count || !reader.ReadVarint(&shared) ||
+        !reader.ReadBytes(&end) || !reader.ReadFixed64(&next.epoch) ||
+        !reader.ReadVarint(&next.offset)) {
+      return std::nullopt;
+    }
+    const Filter& filter = filters[index];
+    std::optional<core::ReplayStart>& start = resume.starts[index];
+    if (!start || (filter.kind == FilterKind::kLiteral && (flags & kCoversAll) == 0)) {
+      start = FromEarliest();
+    }
+    start->topics.push_back({filter.text.substr(0, shared).append(end), next});
+  }
+  return resume;
+}
+
+std::optional<Resume> ReadReleasedId(const std::string& bytes, const std::vector<Filter>& filters) {
+  v1::SubscribeBatch batch;
+  if (!batch.ParseFromString(bytes) ||
+      static_cast<size_t>(batch.subscriptions_size()) != filters.size()) {
+    return std::nullopt;
+  }
+  Resume result;
+  for (const v1::Subscribe& subscription : batch.subscriptions()) {
+    const Filter& filter = filters[result.starts.size()];
+    std::optional<core::ReplayStart>& start = result.starts.emplace_back();
+    result.has_hole = result.has_hole || subscription.start().now();
+    if (subscription.start().now()) continue;
+    const v1::Resume& resume = subscription.start().resume();
+    start = {.at = At::kResume, .others_from_earliest = resume.others_from_earliest()};
+    for (const v1::TopicPosition& topic : resume.topics()) {
+      start->topics.push_back({topic.topic().empty() ? filter.text : topic.topic(),
+                               {topic.next().epoch(), topic.next().offset()}});
+    }
+    for (const v1::StorePosition& store : resume.others_after()) {
+      start->others_after.push_back({store.store(), store.sequence()});
+    }
+  }
+  return result;
+}
+
+}  // namespace
+
+core::ReplayStart Rest::Start() const {
+  // The core ignores the value of a resume; the next id takes its time from there.
+  return {.at = kind == Kind::kTime ? At::kTime : At::kResume,
+          .value = time_unix_us,
+          .others_from_earliest = kind == Kind::kEarliest,
+          .others_after = as_of};
+}
+
+StreamIdWriter::StreamIdWriter(Head head, size_t id_bytes_max)
+    : bytes_max_((id_bytes_max - kVersionMark.size()) * 3 / 4), bytes_(HeadBytes(head)) {
+  // A third of the id is kept for positions.
+  if (bytes_.size() <= bytes_max_ * 2 / 3) return;
+  head.rest = {.kind = Rest::Kind::kTime, .time_unix_us = head.rest.time_unix_us};
+  bytes_ = HeadBytes(head);
+}
+
+bool StreamIdWriter::Add(size_t index, const Filter& filter, std::string_view topic,
+                         const core::Position& next) {
+  const size_t before = bytes_.size();
+  const auto shared =
+      static_cast<size_t>(std::ranges::mismatch(topic, filter.text).in1 - topic.begin());
+  PutVarint(index, bytes_);
+  PutVarint(shared, bytes_);
+  PutVarint(topic.size() - shared, bytes_);
+  bytes_ += topic.substr(shared);
+  PutFixed(next.epoch, bytes_);
+  PutVarint(next.offset, bytes_);
+  if (bytes_.size() <= bytes_max_) return true;
+  bytes_.resize(before);
+  return false;
+}
+
+std::string StreamIdWriter::Finish() const {
+  return std::string(kVersionMark) + absl::WebSafeBase64Escape(bytes_);
+}
+
+std::optional<Resume> ParseStreamId(std::string_view id, const std::vector<Filter>& filters) {
+  if (id == "begin") return Resume{};
+  if (id == kLiveId) return Resume{.has_hole = true};
+  if (const std::optional<core::Position> last = core::ParseId(id)) {
+    if (filters.size() != 1 || filters.front().kind != FilterKind::kLiteral) {
+      return Resume{.after_message = last};
+    }
+    core::ReplayStart start = FromEarliest();
+    start.topics.push_back({filters.front().text, {last->epoch, last->offset + 1}});
+    return Resume{.starts = {std::move(start)}};
+  }
+  if (id.starts_with(kTimeMark)) {
+    uint64_t time = 0;
+    const auto [end, error] = std::from_chars(id.begin() + kTimeMark.size(), id.end(), time);
+    if (error != std::errc() || end == id.end() || *end != ':') return std::nullopt;
+    return Resume{.after_unix_us = time};
+  }
+  const bool is_current = id.starts_with(kVersionMark);
+  if (is_current && id.size() > kIdBytesMax) return std::nullopt;
+  if (is_current) id.remove_prefix(kVersionMark.size());
+  std::string bytes;
+  if (!absl::WebSafeBase64Unescape({id.data(), id.size()}, &bytes)) return std::nullopt;
+  return is_current ? ReadId(bytes, filters) : ReadReleasedId(bytes, filters);
+}
+
+std::string IdOfTime(int64_t unix_us) {
+  return fmt::format("{}{}:{:016x}", kTimeMark, unix_us, RandomId());
+}
+
+}  // namespace belfry::frontend::web

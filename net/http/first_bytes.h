@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A connection whose client has not yet said which version of HTTP it speaks. In TLS, ALPN says so;
+// otherwise an HTTP/2 client begins with a line that no HTTP/1 client sends.
+//
+// Threads: Confined to the connection's reactor. Source: RFC 9113, 3.3 and 3.4.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "net/http/connection_context.h"
+
+namespace belfry::http {
+
+class FirstBytes final : public stream::Talk {
+ public:
+  FirstBytes(const ConnectionContext& context, stream::Connection& connection);
+
+  void OnInput(std::string_view bytes) override;
+  void Continue() override {}
+  bool reading() const override { return true; }
+  bool behind() const override { return false; }
+  void EndInput() override { GoAway(); }
+  bool OnRoom() override { return false; }
+  void GoAway() override;
+  bool ending() const override { return ending_; }
+
+ private:
+  const ConnectionContext& context_;
+  stream::Connection& connection_;
+  std::string bytes_;
+  bool ending_ = false;
+};
+
+}  // namespace belfry::http

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/http/http1_client.h"
+
+#include <utility>
+
+namespace belfry::http {
+
+Http1Client::Http1Client(const ConnectionContext& context, stream::Connection& connection)
+    : connection_(connection),
+      reader_(context.body_bytes_max),
+      handlers_(context.open(connection, static_cast<Throttle&>(*this))) {
+  connection_.LeaveBy(connection_.reactor().now() + kRequestTime);
+}
+
+// ---- requests
+
+void Http1Client::OnInput(std::string_view bytes) {
+  if (input_.empty()) Take(bytes);
+  input_ += bytes;
+}
+
+void Http1Client::Continue() {
+  if (!behind()) return;
+  const std::string input = std::exchange(input_, {});
+  std::string_view bytes = input;
+  Take(bytes);
+  input_ = bytes;
+}
+
+void Http1Client::Take(std::string_view& bytes) {
+  while (!bytes.empty() && !busy() && keep_alive_) {
+    if (!reader_.in_request()) connection_.LeaveBy(connection_.reactor().now() + kRequestTime);
+    bytes.remove_prefix(reader_.Read(bytes));
+    if (reader_.TakeExpectation() && !reader_.has_request() && !reader_.refused()) {
+      connection_.output().Append("HTTP/1.1 100 Continue\r\n\r\n");
+      connection_.Send();
+    }
+    if (reader_.refused()) {
+      bytes = {};
+      keep_alive_ = false;
+      Write(reader_.builder().Refusal(*handlers_), false, false, connection_.output());
+      return connection_.Send();
+    }
+    if (reader_.has_request()) Begin();
+  }
+}
+
+void Http1Client::Begin() {
+  takes_chunks_ = reader_.takes_chunks();
+  keep_alive_ = reader_.keep_alive();
+  Request request = reader_.Take();
+  is_head_ = request.method == "HEAD";
+  connection_.Stay();
+  state_ = State::kBeginning;
+  handler_ = handlers_->Make(std::move(request), *this);
+  handler_->Begin();
+  if (state_ == State::kBeginning) {
+    state_ = State::kPending;
+  } else {
+    handler_.reset();
+    state_ = State::kDone;
+  }
+}
+
+void Http1Client::SetReading(bool reading) {
+  reading_ = reading;
+  if (reading) connection_.ReadOn();
+}
+
+// ---- answers
+
+void Http1Client::Answer(const Response& response) {
+  Write(response, keep_alive_, is_head_, connection_.output());
+  Finish();
+}
+
+void Http1Client::BeginStream(const Response& response) {
+  if (!takes_chunks_) keep_alive_ = false;
+  http::BeginStream(response, keep_alive_, takes_chunks_, connection_.output());
+  is_head_ ? Finish() : connection_.Send();
+}
+
+void Http1Client::Stream(std::string_view part) {
+  if (is_head_) return;
+  WriteChunk(part, takes_chunks_, connection_.output());
+  connection_.Send();
+}
+
+void Http1Client::EndStream() {
+  if (is_head_) return;
+  http::EndStream(takes_chunks_, connection_.output());
+  Finish();
+}
+
+void Http1Client::Finish() {
+  connection_.Send();
+  if (keep_alive_) connection_.LeaveBy(connection_.reactor().now() + kIdleTime);
+  if (std::exchange(state_, State::kAnswered) != State::kPending) return;
+  connection_.AtHome([this] {
+    handler_.reset();
+    state_ = State::kDone;
+    connection_.ReadOn();
+    // The client may have said that this was its last request.
+    connection_.Send();
+  })();
+}
+
+bool Http1Client::OnRoom() {
+  if (handler_ != nullptr) handler_->OnRoom();
+  return handler_ != nullptr;
+}
+
+void Http1Client::GoAway() {
+  // What is being answered still is.
+  keep_alive_ = false;
+  if (handler_ != nullptr) return handler_->GoAway();
+  connection_.Send();
+}
+
+void Http1Client::EndInput() {
+  input_ended_ = true;
+  if (handler_ != nullptr) handler_->OnInputEnd();
+  connection_.Send();
+}
+
+}  // namespace belfry::http

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// An HTTP/1 client on its connection: one request after the other, each answered before the next
+// one begins.
+//
+//     bytes ─▶ RequestReader ─▶ Handler ─▶ response
+//
+// Threads: Confined to the connection's reactor. Ownership: by the connection.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "net/http/connection_context.h"
+#include "net/http/http1_parser.h"
+
+namespace belfry::http {
+
+class Http1Client final : public stream::Talk, private Throttle, private Responder {
+ public:
+  Http1Client(const ConnectionContext& context, stream::Connection& connection);
+
+  void OnInput(std::string_view bytes) override;
+  void Continue() override;
+  bool reading() const override { return reading_ && input_.size() < kInputBytesMax; }
+  bool behind() const override { return !input_.empty() && !busy() && reading_; }
+  void EndInput() override;
+  bool OnRoom() override;
+  void GoAway() override;
+  bool ending() const override { return !busy() && (!keep_alive_ || (input_ended_ && !behind())); }
+
+ private:
+  // What may wait behind the request that is being answered.
+  static constexpr size_t kInputBytesMax = 64 << 10;
+
+  // Of the request that was read last.
+  enum class State : uint8_t {
+    kDone,
+    kBeginning,  // in Handler::Begin
+    kPending,    // the answer comes later, or is a stream
+    kAnswered,   // the answer is out; its handler may be what calls, and goes in the next turn
+  };
+
+  bool busy() const { return state_ != State::kDone; }
+  void Take(std::string_view& bytes);
+  void Begin();
+  void Finish();
+
+  void Answer(const Response& response) override;
+  void BeginStream(const Response& response) override;
+  void Stream(std::string_view part) override;
+  void EndStream() override;
+  bool writable() const override { return connection_.output().size() < rpc::kHighWaterBytes; }
+  void SetReading(bool reading) override;
+
+  stream::Connection& connection_;
+  RequestReader reader_;
+  std::string input_;
+  State state_ = State::kDone;
+  // Of the request that is being answered.
+  bool is_head_ = false;
+  bool takes_chunks_ = true;
+  // Another request may follow.
+  bool keep_alive_ = true;
+
+  bool input_ended_ = false;
+  bool reading_ = true;
+  const std::unique_ptr<HandlerFactory> handlers_;
+  std::unique_ptr<Handler> handler_;
+};
+
+}  // namespace belfry::http

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/http/http2_client.h"
+
+#include <chrono>
+#include <utility>
+
+#include "net/http/http2_request.h"
+
+namespace belfry::http {
+namespace {
+
+constexpr Duration kTickEvery = std::chrono::seconds(5);
+// For a client that broke the protocol to read why it is disconnected.
+constexpr Duration kLastWordsTime = std::chrono::seconds(1);
+
+}  // namespace
+
+Http2Client::Http2Client(const ConnectionContext& context, stream::Connection& connection)
+    : context_(context),
+      connection_(connection),
+      handlers_(context.open(connection, static_cast<Throttle&>(*this))),
+      session_(context.http2, connection.peer(), static_cast<rpc::Http2Session::Owner&>(*this)),
+      tick_(connection.reactor(), [this] { OnTick(); }) {
+  connection_.Stay();
+  connection_.Send();
+}
+
+// ---- in
+
+void Http2Client::OnInput(std::string_view bytes) {
+  if (broken_) return;
+  broken_ = !session_.Receive(bytes);
+  if (broken_) return connection_.LeaveBy(connection_.reactor().now() + kLastWordsTime);
+  if (leaving_ == Leaving::kNotified && session_.drain_notice_answered()) TakeNoMore();
+}
+
+std::unique_ptr<rpc::Http2Stream> Http2Client::Accept(int32_t stream_id) {
+  return std::make_unique<Http2Request>(session_, stream_id, *this);
+}
+
+void Http2Client::SetReading(bool reading) {
+  begins_requests_ = reading;
+  for (const auto& stream : session_.streams()) {
+    static_cast<Http2Request&>(*stream).BeginIfWaiting();
+  }
+}
+
+void Http2Client::EndInput() {
+  input_ended_ = true;
+  connection_.Send();
+}
+
+// ---- out
+
+void Http2Client::OnTurnEnd() {
+  // What a stream adds now, the application sees in the next turn.
+  if (session_.Deliver()) connection_.reactor().RequestTurn();
+  session_.Fill(connection_.output(), rpc::kHighWaterBytes);
+  output_full_ = connection_.output().size() >= rpc::kHighWaterBytes;
+  if (session_.open_streams() > 0) {
+    idle_since_.reset();
+  } else if (!idle_since_) {
+    idle_since_ = connection_.reactor().now();
+  }
+  ArmTick();
+}
+
+bool Http2Client::OnRoom() {
+  if (output_full_) connection_.Send();
+  return false;
+}
+
+// ---- time, and the end
+
+// A stream of events needs no timer here.
+void Http2Client::ArmTick() {
+  const bool waits = idle_since_ || leaving_ == Leaving::kNotified ||
+                     session_.partial_messages() > 0 || session_.finishing_calls() > 0;
+  if (waits && !tick_.active()) tick_.StartOnce(kTickEvery);
+}
+
+void Http2Client::OnTick() {
+  const Instant now = connection_.reactor().now();
+  session_.EndStalledMessages(now - kRequestTime);
+  session_.EndStalledFinishes(now - session_.environment().limits.finish_stall_timeout);
+  if (leaving_ == Leaving::kNotified) TakeNoMore();
+  if (idle_since_ && now - *idle_since_ >= kIdleTime) GoAway();
+  ArmTick();
+}
+
+void Http2Client::GoAway() {
+  if (leaving_ != Leaving::kNo) return;
+  leaving_ = Leaving::kNotified;
+  session_.SendDrainNotice();
+  for (const auto& stream : session_.streams()) static_cast<Http2Request&>(*stream).GoAway();
+}
+
+void Http2Client::TakeNoMore() {
+  leaving_ = Leaving::kLast;
+  session_.SendDrainGoaway();
+  for (const auto& stream : session_.streams()) static_cast<Http2Request&>(*stream).GoAway();
+}
+
+}  // namespace belfry::http

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// An HTTP/2 client on its connection: many requests at once, each on a stream of its own. A
+// response that the client does not read delays no other.
+//
+// Threads: Confined to the connection's reactor. Ownership: by the connection.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "net/http/connection_context.h"
+#include "net/reactor/timer.h"
+
+namespace belfry::http {
+
+class Http2Client final : public stream::Talk, private rpc::Http2Session::Owner, private Throttle {
+ public:
+  Http2Client(const ConnectionContext& context, stream::Connection& connection);
+
+  void OnInput(std::string_view bytes) override;
+  void Continue() override {}
+  // Also while no request may begin: streamed responses wait for the client's window updates.
+  bool reading() const override { return true; }
+  bool behind() const override { return false; }
+  void EndInput() override;
+  bool OnRoom() override;
+  void OnTurnEnd() override;
+  void GoAway() override;
+  bool ending() const override { return input_ended_ || session_.finished(); }
+
+  // For Http2Request.
+  const ConnectionContext& context() const { return context_; }
+  HandlerFactory& handlers() { return *handlers_; }
+  bool begins_requests() const { return begins_requests_; }
+
+ private:
+  enum class Leaving : uint8_t {
+    kNo,
+    kNotified,  // by a GOAWAY that names no stream: requests may be on their way
+    kLast,      // the second GOAWAY is out; the connection ends with its last stream
+  };
+
+  void OnWork() override { connection_.Send(); }
+  std::unique_ptr<rpc::Http2Stream> Accept(int32_t stream_id) override;
+  bool MoveTo(reactor::Reactor&) override { return false; }
+  void SetReading(bool reading) override;
+
+  void TakeNoMore();
+  void OnTick();
+  void ArmTick();
+
+  const ConnectionContext& context_;
+  stream::Connection& connection_;
+  const std::unique_ptr<HandlerFactory> handlers_;
+  rpc::Http2Session session_;
+  reactor::Timer tick_;
+  // None: there are requests.
+  std::optional<Instant> idle_since_;
+  Leaving leaving_ = Leaving::kNo;
+  bool output_full_ = false;
+  bool broken_ = false;
+  bool input_ended_ = false;
+  bool begins_requests_ = true;
+};
+
+}  // namespace belfry::http

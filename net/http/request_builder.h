@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Puts a request together from the pieces that come in, within limits.
+//
+// Threads: Confined to its client's reactor. Fails: each Add returns false once the request is
+// refused. The rest of its head may still be added: a browser shows a refusal only if the response
+// repeats the header Origin.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/http/handler.h"
+
+namespace belfry::http {
+
+class RequestBuilder {
+ public:
+  static constexpr size_t kTargetBytesMax = 64 << 10;
+  static constexpr size_t kHeadersBytesMax = 32 << 10;
+
+  explicit RequestBuilder(size_t body_bytes_max) : body_bytes_max_(body_bytes_max) {}
+
+  void SetMethod(std::string_view method) { request_.method = method; }
+  bool AddTarget(std::string_view part);
+  // Of a header's name, then of its value.
+  bool AddName(std::string_view part);
+  bool AddValue(std::string_view part);
+  // A whole one, as HTTP/2 has them: there, each cookie may have a header of its own.
+  bool AddHeader(std::string_view name, std::string_view value);
+  // The length of the body, as the client announces it.
+  bool Expect(size_t body_bytes);
+  bool AddBody(std::string_view part);
+  bool Refuse(int status, std::string_view why);
+
+  const Request& request() const { return request_; }
+  bool refused() const { return refusal_.has_value(); }
+  // Only if refused.
+  const Response& refusal() const { return *refusal_; }
+  Response Refusal(const HandlerFactory& application) const;
+  // Then the next one begins.
+  Request Take();
+
+ private:
+  bool CountHeader(size_t bytes);
+
+  const size_t body_bytes_max_;
+  Request request_;
+  size_t headers_bytes_ = 0;
+  bool in_name_ = false;
+  std::optional<size_t> cookies_at_;
+  std::optional<Response> refusal_;
+};
+
+}  // namespace belfry::http

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "net/http/response.h"
+
+#include <fmt/format.h>
+
+#include <iterator>
+
+#include "net/http/http1_parser.h"
+
+namespace belfry::http {
+namespace {
+
+void WriteHead(const Response& response, std::string_view length, bool keep_alive,
+               rpc::ByteChain& out) {
+  std::string head;
+  const auto end = std::back_inserter(head);
+  fmt::format_to(end, "HTTP/1.1 {} {}\r\n", response.status, ReasonOf(response.status));
+  if (!response.type.empty()) fmt::format_to(end, "content-type: {}\r\n", response.type);
+  for (const auto& [name, value] : response.headers) {
+    fmt::format_to(end, "{}: {}\r\n", name, value);
+  }
+  fmt::format_to(end, "{}{}\r\n", length, keep_alive ? "" : "connection: close\r\n");
+  out.Append(head);
+}
+
+}  // namespace
+
+Response Response::Refusal(int status, std::string_view why) {
+  return {.status = status, .body = fmt::format("{}\n", why)};
+}
+
+void Write(const Response& response, bool keep_alive, bool head, rpc::ByteChain& out) {
+  const bool has_body = response.status != 204;
+  WriteHead(response,
+            has_body ? fmt::format("content-length: {}\r\n", response.body.size()) : std::string(),
+            keep_alive, out);
+  if (!head && has_body) out.Append(response.body);
+}
+
+void BeginStream(const Response& response, bool keep_alive, bool chunked, rpc::ByteChain& out) {
+  WriteHead(response, chunked ? "transfer-encoding: chunked\r\n" : "", keep_alive && chunked, out);
+}
+
+void WriteChunk(std::string_view part, bool chunked, rpc::ByteChain& out) {
+  // An empty one would be the end.
+  if (part.empty()) return;
+  if (!chunked) return out.Append(part);
+  out.Append(fmt::format("{:x}\r\n", part.size()));
+  out.Append(part);
+  out.Append("\r\n");
+}
+
+void EndStream(bool chunked, rpc::ByteChain& out) {
+  if (chunked) out.Append("0\r\n\r\n");
+}
+
+}  // namespace belfry::http
