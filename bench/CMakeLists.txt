@@ -1,17 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-# The pure part, for `belfry bench` and the comparison alike; no grpc++, so that its tests run under TSan.
+# The pure part, for `belfry bench` and the comparison alike.
 belfry_library(belfry_load
   SOURCES load/histogram.cc load/plan.cc load/publisher.cc load/replay_plan.cc load/replay_result.cc
           load/replay_run.cc load/result.cc load/run.cc load/settlements.cc load/tally.cc
   DEPS belfry_common fmt::fmt)
 
-if(BELFRY_GRPC)
-  belfry_library(belfry_load_client
-    SOURCES load/belfry_door.cc load/belfry_replay.cc load/belfry_system.cc
-    DEPS belfry_load belfry::client)
-endif()
+belfry_library(belfry_load_client
+  SOURCES load/belfry_door.cc load/belfry_replay.cc load/belfry_system.cc
+  DEPS belfry_load belfry::client)
 # Only `./dev bench` and `./dev test --long` need it: without the packages of [bench] it is not built.
-if(BELFRY_GRPC AND TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
+if(TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
   set(sources idle_clients.cc main.cc nats_connect.cc nats_replay.cc nats_system.cc process_cpu.cc readers.cc
               redis_connection.cc redis_publisher.cc redis_replay.cc redis_subscribers.cc redis_system.cc web_system.cc)
   # Two systems of one kind have the same helpers.

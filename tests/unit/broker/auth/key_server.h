@@ -27,7 +27,9 @@ class KeyServer {
         listener_(
             {.threads = 1, .connections_max = 16, .exchange = {}}, TlsOf(tls),
             [](std::string_view) { return false; },
-            [this](std::string_view request) { return Answer(request); }) {
+            [this](std::string_view request, rpc::ByteChain& answer) {
+              answer.Append(Answer(request));
+            }) {
     const auto port = listener_.Start("127.0.0.1", 0);
     EXPECT_TRUE(port.ok()) << port.status();
     port_ = port.value_or(0);

@@ -56,7 +56,7 @@ class FetchCallTest : public testing::Test {
   test::ReplayNode node_;
   reactor::Reactor reactor_;
   test::FakeCall call_;
-  test::ApiContext api_{node_};
+  test::ApiContext api_{node_.node()};
   ServiceContext context_{api_.context};
   v1::FetchRequest request_;
   std::unique_ptr<FetchCall> fetch_;
