@@ -11,7 +11,9 @@ import unittest
 import urllib.error
 import urllib.request
 
+from cluster_test import ClusterCase
 from command_case import CommandCase
+from logins import bearer, login_of, table, users
 from processes import PATIENCE, ROOT, eventually
 
 CONFIG = ROOT / "conf/examples/replay.toml"
@@ -186,6 +188,115 @@ class Rights(GroupCase):
                                        "publish belfry.group.billing")):
             self.assertEqual(self.post(target, token=tokens[name]),
                              (403, f"PERMISSION_DENIED: {name} may not {missing}\n"))
+
+
+class Teams:
+    """The shop's group consumes orders.>. The user ops looks after all groups, and may not see an order.
+    self.nodes has the ports of each node."""
+
+    def configuration(self):
+        everything = dict.fromkeys(("publish", "subscribe", "read", "operate", "administer"), [">"])
+        groups = {"publish": ["belfry.group.>", "ops.>"], "operate": ["belfry.group.>"],
+                  "administer": ["belfry.group.>"]}
+        config = self.stage.folder / "teams.toml"
+        config.write_text(
+            table("topics", match="orders.>", replay="disk") + table("topics", match="ops.>", replay="disk") + users(
+                self.stage.folder, default=everything, ops={**groups, "subscribe": ["ops.>"], "read": ["ops.>"]},
+                live={**groups, "subscribe": ["orders.>"]}, chat={"operate": ["rooms.>"]},
+                partly={**groups, "subscribe": ["orders.eu"], "read": [">"]},
+                shop={**groups, "subscribe": ["orders.>"], "read": ["orders.>"]}))
+        return config
+
+    def run_as(self, user, ports, *words):
+        token = self.stage.folder / "token"
+        token.write_text(login_of(user).token)
+        return self.belfry(*words, "--token-file", token, "--server", f"127.0.0.1:{ports['grpc']}")
+
+    def assert_allowed(self, user, ports, *words):
+        done = self.run_as(user, ports, *words)
+        self.assertEqual(done.returncode, 0, done)
+        return done.stdout.decode()
+
+    def ask(self, user, port, target, body=None):
+        request = urllib.request.Request(f"http://127.0.0.1:{port}{target}", body, bearer(login_of(user)))
+        try:
+            with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
+                return answer.status, answer.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+
+    def create_group(self):
+        eventually("the group is created", lambda: self.run_as(
+            "shop", self.nodes[0], "group", "set", "billing", "--filter", "orders.>").returncode == 0)
+
+    def test_permissions(self):
+        """One test, because a cluster takes ten seconds to form."""
+        for check in (self.the_messages_of_a_group_need_the_permissions_for_its_filter,
+                      self.looking_after_a_group_does_not, self.metrics_show_a_group_only_to_those_who_may_inspect_it):
+            with self.subTest(check.__name__):
+                check()
+
+    def the_messages_of_a_group_need_the_permissions_for_its_filter(self):
+        self.create_group()
+        missing = {"ops": "subscribe", "partly": "subscribe", "live": "read"}
+        for ports in self.nodes:
+            self.ok("pub", "orders.eu", "order", "--ack", "stored", "--server", f"127.0.0.1:{ports['grpc']}")
+            pulled = self.ask("shop", ports["web"], "/pull?group=billing&topic=orders.%3E&wait=50s", b"")[1]
+            ack = "/ack?group=billing&receipt=" + json.loads(pulled)["messages"][0]["receipt"]
+            for user, right in missing.items():
+                denial = f"{user} may not {right} orders.>"
+                for more in ("", "&error=failed"):
+                    self.assertEqual(self.ask(user, ports["web"], ack + more, b""),
+                                     (403, f"PERMISSION_DENIED: {denial}\n"))
+                done = self.run_as(user, ports, "group", "set", "billing", "--dead-letter", "ops.dead")
+                self.assertIn(denial, done.stderr.decode())
+            # Nor does it help to name a filter of one's own.
+            self.assertEqual(self.run_as("ops", ports, "group", "set", "billing", "--filter", "ops.>", "--dead-letter",
+                                         "ops.dead").returncode, 1)
+            self.assertNotIn("ops.dead", self.assert_allowed("ops", ports, "group", "show", "billing"))
+            self.assertEqual(json.loads(self.ask("shop", ports["web"], ack, b"")[1]), {"acknowledged": 1})
+            self.assertEqual(self.ask("ops", ports["web"], "/ack?group=none&receipt=1", b"")[0], 404)
+        for number, ports in enumerate(self.nodes):
+            self.assert_allowed("shop", ports, "group", "set", "billing", "--dead-letter", f"ops.{number}")
+            self.assertIn(f"ops.{number}", self.assert_allowed("ops", ports, "group", "show", "billing"))
+
+    def looking_after_a_group_does_not(self):
+        for ports in self.nodes:
+            self.create_group()
+            for words in (("show",), ("set", "--deadline", "1m"), ("replay", "--from", "earliest", "--yes"),
+                          ("delete", "--yes")):
+                self.assert_allowed("ops", ports, "group", words[0], "billing", *words[1:])
+
+    def metrics_show_a_group_only_to_those_who_may_inspect_it(self):
+        self.create_group()
+        eventually("ops sees it", lambda: any(
+            'group="billing"' in self.ask("ops", ports["http"], "/metrics")[1] for ports in self.nodes))
+        for ports in self.nodes:
+            status, page = self.ask("chat", ports["http"], "/metrics")
+            self.assertEqual(status, 200)
+            self.assertIn("\nbelfry_daemon_ready 1\n", page)
+            self.assertEqual([line for line in page.splitlines() if "billing" in line], [])
+
+
+class TeamsOnOneNode(Teams, GroupCase):
+    def setUp(self):
+        super().setUp()
+        self.start(self.configuration())
+        self.nodes = [self.ports]
+
+
+class TeamsInACluster(Teams, ClusterCase):
+    """One node has the group, and each is asked."""
+
+    def setUp(self):
+        super().setUp()
+        config, nodes = self.configuration(), []
+        for name in "abc":
+            nodes.append(self.start(name, *(node.peer for node in nodes), config=config, sets=(
+                "listen.web=127.0.0.1:0", "cluster.nodes=a,b,c", f"node.data_dir={self.stage.folder}/{name}")))
+        for node in nodes:
+            self.await_ready(node.server)
+        self.nodes = [node.ports for node in nodes]
 
 
 class StoredFormat(GroupCase):

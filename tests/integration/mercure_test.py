@@ -11,6 +11,7 @@ import time
 import unittest
 import urllib.parse
 
+from logins import base64url
 from processes import BIN, PATIENCE, ROOT
 from web_case import WebCase
 
@@ -41,10 +42,6 @@ read = ["glob:{CHANNEL}*"]
 deny_subscribe = ["glob:{CHANNEL}private-*"]
 deny_read = ["glob:{CHANNEL}private-*"]
 """
-
-
-def base64url(data):
-    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
 
 
 def sign(claims, kind="at+jwt", secret=SECRET):
@@ -279,6 +276,108 @@ class Mercure(WebCase):
         self.publish(by=old, topic="live.x/y", data="not this")
         self.publish(by=old, topic="live.x", data="this")
         self.assertEqual(events.next()["data"], "this")
+
+    def follow(self, target, by):
+        events = self.open_events(target, Authorization=f"Bearer {by}")
+        self.assertEqual(events.answer.status, 200, events.answer.status != 200 and events.answer.read())
+        self.assertEqual(events.next()["event"], "subscribed")
+        return events
+
+    def test_a_selector_with_a_variable_permits_one_segment(self):
+        self.start()
+        for orders in ("https://example.com/orders/", "https://laravel.example/orders/"):  # live, and stored
+            old = sign({"mercure": {"subscribe": [orders + "{id}"]}}, "JWT")
+            new = sign({"aud": AUDIENCE, "iss": APPLICATION, "sub": "7", "exp": int(time.time()) + 300,
+                        "authorization_details": [{"type": DETAIL, "actions": ["subscribe"], "topics": [
+                            {"match": orders + ":id", "match_type": "urlpattern"}]}]})
+            for by in (old, new):
+                pages = {target: self.follow(target, by) for target in (
+                    f"{HUB}?topic={orders}1", f"{HUB}?topic={orders}%7Bid%7D", f"{HUB}?topic={orders}%7B%2Ball%7D",
+                    f"{HUB}?match_urlpattern={orders}*", f"/subscribe?topic={orders}1",
+                    f"/subscribe?topic=glob:{orders}*")}
+                for topic, data in (("1/invoice", "secret"), ("1", "paid"), ("1/invoice", "secret"), ("1", "sent")):
+                    self.publish(topic=orders + topic, data=data, private="on")
+                for target, events in pages.items():
+                    self.assertEqual([events.next()["data"] for _ in range(2)], ["paid", "sent"], target)
+                for path in (HUB, "/subscribe", "/fetch"):
+                    answer = self.ask("GET", f"{path}?topic={orders}1/invoice", Authorization=f"Bearer {by}")
+                    self.assertEqual(answer[0], 403, answer[1])
+
+    def test_ids_and_gaps_name_no_topic_beyond_a_selector(self):
+        self.start(config=CONFIG.replace('replay = "memory"', 'replay = "memory"\nretain_messages = 1'))
+        for number, shape in enumerate((HUB + "?topic={}%7B%2Ball%7D", "/subscribe?topic=glob:{}*",
+                                        "/subscribe?topic=glob:{}*&from=now")):
+            orders = f"https://laravel.example/{number}/orders/"
+            target, by = shape.format(orders), sign({"mercure": {"subscribe": [orders + "{id}"]}}, "JWT")
+            first = self.follow(target, by)
+            first.close()
+            for topic, data in [("1/invoice", "secret")] * 5 + [("1", "lost"), ("1", "paid")]:
+                self.publish(topic=orders + topic, data=data, private="on")
+            again = self.follow(f"{target}&last_event_id={first.last_id}", by)
+            events = [again.next()]
+            for awaited, topic in (("paid", "2"), ("marker", "3")):
+                while events[-1]["data"] != awaited:
+                    events.append(again.next())
+                self.publish(topic=orders + topic, data="marker", private="on")
+            gaps = [json.loads(each["data"]) for each in events if each.get("event") == "gap"]
+            self.assertIn([gap["count"] for gap in gaps if gap["cause"] == "retention"], ([1], [None]), target)
+            self.assertNotRegex(str(events), "invoice|secret")
+            for last_id in (first.last_id, *(each["id"] for each in events if "id" in each)):
+                positions = last_id.removeprefix("2.").partition("~")[0]
+                self.assertNotIn(b"invoice", base64.urlsafe_b64decode(positions + "=="), target)
+
+    def test_a_selector_with_a_variable_limits_publishes(self):
+        self.start()
+        orders = "https://laravel.example/orders/"
+        by = sign({"mercure": {"publish": [orders + "{id}"]}}, "JWT")
+        events = self.follow(f"{HUB}?topic={orders}1&topic={orders}1/invoice", token(subscribe=["*"]))
+        for topics in ([orders + "1/invoice"], [orders + "1", orders + "1/invoice"]):
+            self.assertEqual(self.post(by=by, topic=topics, data="forged")[0], 403)
+        for topic, status in (("1/invoice", 403), ("2", 200)):
+            answer = self.ask("POST", f"/publish?topic={orders}{topic}", "x", Authorization=f"Bearer {by}")
+            self.assertEqual(answer[0], status, answer[1])
+        self.publish(by=by, topic=orders + "1", data="paid")
+        self.publish(topic=orders + "1/invoice", data="marker")
+        self.assertCountEqual([events.next()["data"] for _ in range(2)], ["paid", "marker"])
+
+    def test_the_templates_of_api_platform(self):
+        self.start()
+        site = "https://example.com/"
+        for template, selected in (("books/{id}{._format}", ["books/1", "books/1.jsonld"]),
+                                   ("books{/id}", ["books", "books/1", "books/1.jsonld"])):
+            query = urllib.parse.urlencode({"topic": [site + template, "live.marker"]}, doseq=True)
+            # As what a page asks for, and as what its token permits.
+            pages = [self.follow(f"{HUB}?{query}", sign({"mercure": {"subscribe": selectors}}, "JWT"))
+                     for selectors in (["*"], [site + template, "live.marker"])]
+            for topic in ("books", "books/1", "books/1/reviews", "bookshops", "books/1.jsonld"):
+                self.publish(topic=site + topic, data=topic)
+            self.publish(topic="live.marker", data="marker")
+            for events in pages:
+                self.assertEqual(list(iter(lambda events=events: events.next()["data"], "marker")), selected, template)
+
+    def test_a_token_that_grants_nothing_leaves_the_public_channels(self):
+        """Laravel sets its cookie also for a page that has joined no private channel."""
+        self.start()
+        claims = {"aud": AUDIENCE, "iss": APPLICATION, "client_id": "Shop", "exp": int(time.time()) + 300}
+        for more in ({"sub": "7"}, {"sub": "anonymous"}, {"sub": "7", "authorization_details": []}):
+            with self.subTest(**more):
+                empty = sign({**claims, **more})
+                events = self.listen([CHANNEL + "a", CHANNEL + "private-a"], by=empty)
+                self.assertEqual(events.next()["event"], "refused")
+                self.broadcast(["private-a"], "secret", private=True)
+                self.broadcast(["a"], "open")
+                self.assertEqual(self.texts(events, 1), ["open"])
+                self.assertEqual(self.post(by=empty, topic=CHANNEL + "a", data="x")[0], 403)
+
+    def test_a_relative_pattern_is_resolved_against_the_hub(self):
+        self.start("web.origins=" + APPLICATION)
+        events = self.open_events(f"{HUB}?match_urlpattern=/books/:id", Host="shop.example", X_Forwarded_Proto="https",
+                                  Authorization=f"Bearer {token(subscribe=['*'])}")
+        self.assertEqual(events.next()["event"], "subscribed")
+        for topic in ("https://other.example/books/1", "http://shop.example/books/1", f"{APPLICATION}/books/1/reviews",
+                      f"{APPLICATION}/books/1", "/books/2"):
+            self.publish(topic=topic, data=topic)
+        self.assertEqual([events.next()["data"] for _ in range(2)], [f"{APPLICATION}/books/1", "/books/2"])
 
     def test_no_client_imitates_the_events_of_a_stream(self):
         self.start()

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """listen.metrics: what Prometheus and probes on other machines get of a node."""
 import contextlib
+import gzip
 import http.client
 import signal
 import socket
@@ -53,6 +54,22 @@ class MetricsListener(unittest.TestCase):
         status, page = self.get("/metrics", "first")
         self.assertEqual(status, 200)
         self.assertIn("\nbelfry_daemon_ready 1\n", page)
+
+    def test_metrics_are_compressed_for_a_client_that_accepts_gzip(self):
+        ports = self.stage.start("b", "belfryd", *self.settings(grpc="127.0.0.1:0", http="127.0.0.1:0", peer=""))[1]
+        context = ssl.create_default_context(cafile=str(self.cert))
+        for connection in (http.client.HTTPSConnection("127.0.0.1", self.ports["metrics"], timeout=PATIENCE,
+                                                       context=context),
+                           http.client.HTTPConnection("127.0.0.1", ports["http"], timeout=PATIENCE)):
+            for accepted, encoding in (("gzip", "gzip"), ("deflate, gzip;q=0.5", "gzip"), ("identity", None),
+                                       ("gzip;q=0", None)):
+                with self.subTest(port=connection.port, accepted=accepted), contextlib.closing(connection):
+                    connection.request("GET", "/metrics",
+                                       headers={"Authorization": "Bearer first", "Accept-Encoding": accepted})
+                    answer = connection.getresponse()
+                    body = answer.read()
+                    self.assertEqual((answer.status, answer.headers["content-encoding"]), (200, encoding))
+                    self.assertIn(b"\nbelfry_daemon_ready ", gzip.decompress(body) if encoding else body)
 
     def test_a_reload_takes_a_new_token(self):
         self.token.write_text("second\r\n")

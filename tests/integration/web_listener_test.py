@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """listen.web: publishing and subscribing by HTTP, with nothing but a socket."""
+import http.client
 import json
 import socket
 import unittest
@@ -261,6 +262,38 @@ class WebListener(WebCase):
         self.assertEqual(self.ask("POST", "/publish?topic=a", "x", Origin="https://shop.example")[0], 200)
         self.assertEqual(self.ask("POST", "/publish?topic=a", "x", Host="shop.example")[0], 200)
         self.assertEqual(self.ask("OPTIONS", "/publish", Origin="https://shop.example")[0], 204)
+
+    def test_head_answers_as_get_does_and_the_connection_goes_on(self):
+        self.start()
+        self.publish("?topic=log.a&ack=stored", "old")
+        with socket.create_connection(("127.0.0.1", self.port), timeout=PATIENCE) as client, \
+                client.makefile("rb") as answers:
+            for target, status, kind in (("/fetch?topic=log.a", 200, "ndjson"),
+                                         ("/fetch?topic=live", 400, "text/plain"),
+                                         ("/subscribe?topic=log.a&from=earliest", 200, "text/event-stream"),
+                                         ("/subscribe?topic=a", 200, "text/event-stream"),
+                                         ("/.well-known/mercure?topic=a", 200, "text/event-stream"),
+                                         ("/events.js", 200, "javascript"), ("/publish?topic=a", 405, "text/plain")):
+                client.sendall(f"HEAD {target} HTTP/1.1\r\nhost: localhost\r\n\r\n".encode())
+                # A body of the last response would stand here.
+                self.assertRegex(answers.readline().decode(), f"^HTTP/1.1 {status} ", target)
+                self.assertIn(kind, http.client.parse_headers(answers)["content-type"], target)
+            client.sendall(b"POST /publish?topic=a HTTP/1.1\r\nhost: localhost\r\ncontent-length: 0\r\n\r\n")
+            self.assertEqual(answers.readline(), b"HTTP/1.1 200 OK\r\n")
+            result = json.loads(answers.read(int(http.client.parse_headers(answers)["content-length"])))
+        self.assertEqual(result["subscribers"], 0)
+
+    def test_a_page_can_read_that_its_request_was_too_large(self):
+        site = "https://shop.example"
+        self.start(f"web.origins={site}")
+        for status, method, target, large in ((413, "POST", "/publish?topic=a", {"Content_Length": str(9 << 20)}),
+                                              (414, "GET", "/fetch?topic=" + "a" * 70_000, {"Accept": "*/*"}),
+                                              (431, "GET", "/fetch?topic=log.a", {"Cookie": "a=" + "b" * 40_000})):
+            for origin, allowed in ((site, site), ("https://evil.example", None)):
+                for headers in ({"Origin": origin, **large}, {**large, "Accept_Language": "en", "Origin": origin}):
+                    with self.subTest(status=status, origin=origin, first=next(iter(headers))):
+                        answer = self.ask(method, target, **headers)
+                        self.assertEqual((answer[0], answer[2]["access-control-allow-origin"]), (status, allowed))
 
     def test_a_drain_sends_streams_away(self):
         self.start("session.drain_window=2s")

@@ -53,3 +53,19 @@ test('a page continues where it was after its proxy has answered 502', async () 
   await page.waitForFunction('globalThis.texts.length === 3');
   assert.deepEqual(await page.evaluate('globalThis.texts'), ['0', '1', '2']);
 });
+
+test('a page of another site gets messages where all sites are allowed', async t => {
+  const otherStage = new Stage();
+  t.after(() => otherStage.end());
+  const broker = await otherStage.startBroker(0, ['listen.web=127.0.0.1:0', 'web.origins=*']);
+  const node = `http://127.0.0.1:${broker.ports.web}`;
+  const site = new PageProxy(PAGE.replace('/events.js', `${node}/events.js`).replace('log.a&from=now', 'news'));
+  await site.start();
+  t.after(() => site.end());
+  const page = await browser.newPage();
+  await page.goto(site.url);
+  await page.waitForFunction('globalThis.subscribed');
+  await fetch(`${node}/publish?topic=news`, { method: 'POST', body: 'hello' });
+  await page.waitForFunction('globalThis.texts.length === 1');
+  assert.deepEqual(await page.evaluate('globalThis.texts'), ['hello']);
+});

@@ -1,0 +1,90 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Event streams in a cluster: an id holds on every node, and a stream does not wait for a node that is away."""
+import signal
+import unittest
+
+from cluster_test import ClusterCase
+from logins import table
+from processes import eventually
+from web_resume_test import BOTH, HUB, ID_BYTES_MAX, SUBSCRIBE, Pages, address, pattern, texts_of
+
+
+class ThreeNodes(Pages, ClusterCase):
+    def setUp(self):
+        super().setUp()
+        config = self.stage.folder / "belfry.toml"
+        config.write_text(table("topics", match="log.>", replay="disk", replicas=1)
+                          + table("topics", match="copied.>", replay="disk", replicas=3))
+        self.nodes = {}
+        for name in "abc":
+            self.nodes[name] = self.start(name, *(node.peer for node in self.nodes.values()), config=config, sets=(
+                "listen.web=127.0.0.1:0", "cluster.nodes=a,b,c", f"node.data_dir={self.stage.folder}/{name}"))
+        for name, node in self.nodes.items():
+            self.await_states(node, **{each: "self" if each == name else "up" for each in "abc"})
+            self.await_ready(node.server)
+        self.port = self.nodes["a"].ports["web"]
+
+    def test_streams(self):
+        """One cluster for all, because it takes ten seconds to form."""
+        self.a_page_continues_on_another_node()
+        self.a_stream_opens_while_the_node_of_its_topic_hangs()
+        self.a_stream_opens_while_the_node_of_its_topic_has_ended()
+
+    def a_page_continues_on_another_node(self):
+        eventually("logs have their copies", lambda: all(
+            (each["copies"] or {}).get("whole") == 16 for each in self.of(self.nodes["a"], "cluster")))
+        b, c = (self.nodes[name].ports["web"] for name in "bc")
+        cases = [(path, kind, count) for path in BOTH for kind in ("log", "copied") for count in (8, 300)]
+        for number, (path, kind, count) in enumerate(cases):
+            with self.subTest(path=path, kind=kind, count=count):
+                topics = [f"{kind}.{number}.{each}" for each in range(count)]
+                target = address(path, topics if count == 8 else pattern(path, f"{kind}.{number}"))
+                self.publish("old", topics[::2])
+                last_id = self.id_after(target, port=b)
+                rendered = self.publish("one", topics)[0]
+                second = self.open(target, last_id, port=c)
+                self.assertEqual(second.read(texts_of("one", topics)), [])
+                second.close()
+                self.publish("two", topics)
+                pages = [self.open(target, second.last_id), self.open(target, rendered, port=b)]
+                self.publish("end", topics)
+                for page in pages:
+                    self.assertLessEqual(set(texts_of("two", topics)), set(page.read(texts_of("end", topics))))
+                    self.assertLessEqual(page.longest_id, ID_BYTES_MAX)
+                    self.assertEqual(page.gaps, [])
+                if count == 8:
+                    self.assertEqual(len(pages[0].texts), 2 * count)
+
+    def topic_of(self, name):
+        def owner(topic):
+            self.publish("old", [topic])
+            return self.of(self.nodes["a"], "topic", "show", topic)[0]["owner"]
+        return next(topic for topic in (f"log.{number}" for number in range(100)) if owner(topic) == name)
+
+    def a_stream_opens_while_the_node_of_its_topic_has_ended(self):
+        away, here = self.topic_of("b"), self.topic_of("a")
+        self.stage.end(self.nodes["b"].process)
+        for path in BOTH:
+            self.open(address(path, away))
+            self.assertEqual(self.rest(self.open(address(path, [away, here, "live.a"])), [here, "live.a"]), [])
+
+    def a_stream_opens_while_the_node_of_its_topic_hangs(self):
+        away = self.topic_of("b")
+        last_id = self.id_after(address(HUB, away))
+        self.publish("missed", [away])
+        hanging = self.nodes["b"].process
+        hanging.send_signal(signal.SIGSTOP)
+        self.addCleanup(hanging.send_signal, signal.SIGCONT)
+        fresh, resumed = self.open(address(SUBSCRIBE, away)), self.open(address(HUB, away), last_id)
+        hanging.send_signal(signal.SIGCONT)
+        eventually("the node is back", lambda: self.belfry(
+            "pub", away, "back", "--ack", "stored", "--server", self.nodes["a"].server).returncode == 0)
+        # Nothing is lost silently.
+        self.assertIn(f"missed {away}", resumed.read(["back"]))
+        while "back" not in fresh.texts and not fresh.gaps:
+            fresh.next()
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
