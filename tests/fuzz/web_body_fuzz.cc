@@ -83,7 +83,7 @@ void TryForm(ByteSource& source) {
 
 void TryGzip(ByteSource& source) {
   const std::string header("\x1f\x8b\x08\0\0\0\0\0\0\x03", 10);
-  const auto plain = Gunzip(header + source.Bytes(200), 1000);
+  const auto plain = belfry::http::Gunzip(header + source.Bytes(200), 1000);
   EXPECT_TRUE(!plain.ok() || plain->size() <= 1000);
 }
 
