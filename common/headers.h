@@ -18,5 +18,10 @@ inline constexpr std::string_view kRemovedHeader = "belfry-removed";
 inline constexpr std::string_view kReplyToHeader = "belfry-reply-to";
 inline constexpr std::string_view kRequestIdHeader = "belfry-request-id";
 inline constexpr std::string_view kErrorHeader = "belfry-error";
+// How many milliseconds the requester waits.
+inline constexpr std::string_view kTimeoutHeader = "belfry-timeout";
+
+// Of a message that was published again by a restore: the part of its unique id after the topic.
+inline constexpr std::string_view kOriginHeader = "belfry-origin";
 
 }  // namespace belfry
