@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/question.h"
 #include "cli/admin_problem.h"
 #include "cli/channel.h"
 #include "cli/client_setup.h"
@@ -283,6 +284,7 @@ StatusOr<v1::TopicSettings> Admin::SetTopic(const TopicSetCommand& command, Dura
   request.set_wildcard(command.wildcard);
   request.set_reset(command.reset);
   request.set_delete_messages(command.yes);
+  request.set_protect_messages(CanAsk());
   v1::TopicSettings& settings = *request.mutable_settings();
   if (command.replay) settings.set_replay(std::string(ReplayKindName(*command.replay)));
   if (command.durability) settings.set_durability(std::string(DurabilityName(*command.durability)));

@@ -468,6 +468,9 @@ void AddWorkerGroups(CLI::App& app, Parsed& parsed) {
       ->required();
   replay.AddFlag("--yes", again.yes, "skip the confirmation prompt");
 
+  fill({*group, parsed, "retry", "deliver a consumer group's dead letters again", kGroupRetryHelp},
+       Action::kRetry, nullptr);
+
   const CommandOptions erase(*group, parsed, "delete", "delete a consumer group", kGroupDeleteHelp);
   erase.AddFlag("--yes", fill(erase, Action::kDelete, nullptr).yes, "skip the confirmation prompt");
 }

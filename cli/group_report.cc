@@ -113,6 +113,7 @@ std::string GroupJson(const v1::GroupStatus& group) {
       .Number("lag", group.lag())
       .Number("open", group.open())
       .Number("retrying", group.retrying())
+      .Number("dead_retrying", group.dead_retrying())
       .Number("oldest_ms", group.oldest_ms())
       .Number("done", group.done())
       .Number("failed", group.failed())

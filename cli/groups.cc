@@ -51,6 +51,7 @@ v1::ChangeGroupRequest ChangeOf(const GroupCommand& command) {
   change.set_group(command.group);
   change.set_action(command.action == GroupCommand::Action::kSet      ? Change::ACTION_SET
                     : command.action == GroupCommand::Action::kReplay ? Change::ACTION_REPLAY
+                    : command.action == GroupCommand::Action::kRetry ? Change::ACTION_RETRY
                                                                       : Change::ACTION_DELETE);
   change.set_filter(command.filter);
   FillSettings(command.settings, *change.mutable_settings());
@@ -90,7 +91,11 @@ int RunGroups(const GlobalOptions& global) {
     if (!printed) break;
   }
   if (!list.End()) return Fail(kCannotWrite);
-  if (list.count() == 0) Remark("# no consumer groups");
+  if (overview->replay_incomplete()) {
+    Remark("# some shards are unavailable, so the list may lack consumer groups");
+  } else if (list.count() == 0) {
+    Remark("# no consumer groups");
+  }
   for (const v1::MissingNode& node : overview->missing_nodes()) {
     Remark(fmt::format("# node {} is not responding, so the list may be incomplete",
                        TerminalText(node.node_id())));

@@ -185,6 +185,13 @@ inline constexpr char kGroupReplayHelp[] =
     "Examples:\n"
     "  belfry group replay billing --from age:2h\n"
     "  belfry group replay billing --from now --yes";
+inline constexpr char kGroupRetryHelp[] =
+    "Delivers the group's dead letters to its workers again, with their original topic and a new\n"
+    "set of attempts. Other groups and subscribers do not see them. Each dead letter is retried\n"
+    "once, and stays in the dead-letter topic.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry group retry billing";
 inline constexpr char kGroupDeleteHelp[] =
     "Deletes a group's settings and positions. The group must have no workers. Its topics and\n"
     "its dead-letter topic are not deleted.\n"

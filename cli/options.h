@@ -145,7 +145,7 @@ struct ReplyCommand {
 struct GroupsCommand {};
 
 struct GroupCommand {
-  enum class Action : uint8_t { kShow, kSet, kReplay, kDelete };
+  enum class Action : uint8_t { kShow, kSet, kReplay, kRetry, kDelete };
   Action action = Action::kShow;
   std::string group;
   // A wildcard; empty: not given.

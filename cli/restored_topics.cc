@@ -20,6 +20,7 @@
 #include "cli/printer.h"
 #include "cli/text.h"
 #include "common/headers.h"
+#include "common/quantity.h"
 #include "common/topic/filter.h"
 
 namespace belfry::cli {
@@ -27,6 +28,7 @@ namespace {
 
 // Its value is OFFSET@TIME, of the log in the backup.
 constexpr char kOrigin[] = "belfry-restored";
+constexpr char kTtl[] = "belfry-ttl";
 
 // Publishes without an outcome: a disk syncs them together.
 constexpr size_t kWindow = 1000;
@@ -56,16 +58,32 @@ std::string OriginOf(const Message& message) {
   return origin ? std::string(*origin) : PlaceOf(message);
 }
 
-PublishOptions CopiedOptions(const Message& message, const std::string& origin, Duration patience) {
+// What is left of its time to live; none: it has no such limit.
+std::optional<std::chrono::milliseconds> TtlLeft(const Message& message) {
+  const std::optional<Duration> ttl = ParseDuration(message.Header(kTtl).value_or(""));
+  if (!ttl) return std::nullopt;
+  return std::chrono::floor<std::chrono::milliseconds>(message.time() + *ttl -
+                                                       std::chrono::system_clock::now());
+}
+
+// An expired value comes back as its removal, because it has replaced an earlier one.
+std::future<PublishOutcome> PublishAgain(Client& broker, const Message& message,
+                                         const std::string& origin, Duration patience) {
   PublishOptions options;
   options.ack = AckLevel::kStored;
   options.key = message.key();
   options.timeout = Millis(std::max(patience, kPublishPatience));
   message.ForEachHeader([&options](std::string_view name, std::string_view value) {
-    if (name != kOrigin) options.headers.emplace_back(name, value);
+    if (name == kOrigin || name == kTtl || name == kOriginHeader) return;
+    options.headers.emplace_back(name, value);
   });
   options.headers.emplace_back(kOrigin, origin);
-  return options;
+  options.headers.emplace_back(kOriginHeader, message.uid().substr(message.topic().size() + 1));
+  const auto left = TtlLeft(message);
+  const bool has_expired = left && left->count() <= 0;
+  if (has_expired) options.headers.emplace_back(kRemovedHeader, "expired");
+  if (left && !has_expired) options.headers.emplace_back(kTtl, fmt::format("{}ms", left->count()));
+  return broker.Publish(message.topic(), has_expired ? "" : message.payload(), options);
 }
 
 }  // namespace
@@ -201,8 +219,7 @@ Status RestoredTopics::Publish(Topic& topic) {
       ++topic.present;
       removed = false;
     } else if (!removed) {
-      outcomes_.push_back(broker_->Publish(topic.name, message.payload(),
-                                           CopiedOptions(message, origin, global_.timeout)));
+      outcomes_.push_back(PublishAgain(*broker_, message, origin, global_.timeout));
     }
     progress_.Show([&] {
       return fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));

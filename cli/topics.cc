@@ -41,7 +41,10 @@ void TellAbsentNodes(Admin& admin, Duration patience, const v1::TopicStatus& mis
   const std::vector<std::string> absent = AbsentNodes(*cluster, *keepers);
   for (const v1::MissingNode& node : missing.missing_nodes()) {
     const bool told = std::find(absent.begin(), absent.end(), node.node_id()) != absent.end();
-    if (!told) TellNotCounted(node);
+    if (!told && !node.node_id().empty()) TellNotCounted(node);
+  }
+  if (missing.replay_incomplete() && absent.empty()) {
+    Remark("# some shards have no leader, so the list may lack replay topics");
   }
   if (absent.empty()) return;
   Remark(

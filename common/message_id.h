@@ -7,6 +7,7 @@
 #pragma once
 
 #include <charconv>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +21,18 @@ std::string MessageId(const Position& position) {
   char* const dash = std::to_chars(text, text + sizeof text, position.epoch, 16).ptr;
   *dash = '-';
   return std::string(text, std::to_chars(dash + 1, text + sizeof text, position.offset).ptr);
+}
+
+// What no restore changes of a stored message, but for its topic: "TIME-OFFSET". `origin`: its
+// header belfry-origin, which has that of a message that was published again; empty: none.
+inline std::string MessageOrigin(int64_t time_unix_us, uint64_t offset, std::string_view origin) {
+  if (!origin.empty()) return std::string(origin);
+  return std::to_string(time_unix_us) + '-' + std::to_string(offset);
+}
+
+// Unique for good.
+inline std::string MessageUid(std::string_view topic, std::string_view origin) {
+  return std::string(topic).append(1, '/').append(origin);
 }
 
 template <class Position>

@@ -74,6 +74,7 @@ StatusOr<store::TopicChange> ChangeOf(const v1::SetTopicRequest& request) {
   change.is_filter = request.wildcard();
   change.reset = request.reset();
   change.delete_messages = request.delete_messages();
+  change.protect_messages = request.protect_messages();
   for (const auto take : {TakeReplay, TakeDurability, TakeRetention}) {
     if (valid = take(request.settings(), change); !valid.ok()) return valid;
   }

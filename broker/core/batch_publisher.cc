@@ -25,11 +25,11 @@ const PublishOutcome& BatchPublisher::Collect(PublishOutcome outcome) {
   return outcomes_.emplace_back(outcome);
 }
 
-void BatchPublisher::Send(Done done) {
+void BatchPublisher::Send(Done done, uint64_t tenure) {
   if (pending_ == 0) return done(std::exchange(outcomes_, {}));
   done_ = std::move(done);
   if (waiter_ == 0) waiter_ = broker_.AddWaiter(*this);
-  broker_.SendAppends(waiter_, producer_id_);
+  broker_.SendAppends(waiter_, producer_id_, tenure);
 }
 
 void BatchPublisher::OnSettled(const SettledAppend& settled) {

@@ -35,8 +35,8 @@ class BatchPublisher final : private AppendWaiter {
   // As Broker::Publish and Broker::PublishNamed.
   const PublishOutcome& Add(const wire::PublishView& publish, const Publisher& publisher);
   const PublishOutcome& AddNamed(const wire::PublishView& publish, const Publisher& publisher);
-  // Calls `done` before it returns if no message waits for a log.
-  void Send(Done done);
+  // Calls `done` before it returns if no message waits for a log. `tenure`: see Append.
+  void Send(Done done, uint64_t tenure = 0);
   // Some outcomes are still to come.
   bool busy() const { return pending_ != 0; }
 

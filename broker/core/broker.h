@@ -69,8 +69,8 @@ class Broker {
   // See Ingress.
   PublishOutcome PassOn(const Record& record) { return ingress_.PassOn(record); }
   // What was gathered goes to the logs, as one batch of this producer (empty: of nobody).
-  void SendAppends(uint64_t waiter, std::string_view producer_id) {
-    ingress_.SendAppends(waiter, producer_id);
+  void SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure = 0) {
+    ingress_.SendAppends(waiter, producer_id, tenure);
   }
   // Who waits for outcomes of logs, until it says that it does not any more.
   uint64_t AddWaiter(AppendWaiter& waiter) { return ingress_.AddWaiter(waiter); }

@@ -73,6 +73,13 @@ void CommitDispatcher::Take(Commit& commit, std::vector<Way>& ways) const {
     });
   }
   for (Settled& settled : commit.settled) {
+    // The log may have fewer replicas than the publisher is promised.
+    if (settled.owner.waiter != 0 && node_.replay != nullptr &&
+        !node_.replay->IsDecided(commit.topic->name())) {
+      for (AppendPart& part : settled.parts) {
+        if (part.error == ErrorCode::kNone) part.error = ErrorCode::kOwnerLost;
+      }
+    }
     ways[settled.owner.reactor].settled.push_back({.waiter = settled.owner.waiter,
                                                    .epoch = commit.topic->epoch(),
                                                    .stored = commit.stored,

@@ -45,8 +45,11 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
       log_(log),
       budget_(node.memory),
       open_disk_(std::move(open_disk)),
-      // Clients give a silent node up after three heartbeats.
-      holders_(node.interest, clock, 3 * config.session.heartbeat),
+      // Clients give a silent node up after three heartbeats. They count from two heartbeats after
+      // the last good news, which a node that is cut off may still send for some seconds.
+      holders_(node.interest, clock,
+               2 * config.session.heartbeat +
+                   std::max<Duration>(config.session.heartbeat, std::chrono::seconds(5))),
       memory_dispatcher_(std::make_unique<store::Workers>("mem-dispatch", 1)),
       memory_readers_(std::make_unique<store::Workers>("mem-reader", 1)),
       backups_(std::make_unique<store::Workers>("store-backup", 1)) {

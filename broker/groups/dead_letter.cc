@@ -1,47 +1,105 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/groups/dead_letter.h"
 
-#include <string_view>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
 
 #include "belfry/v1/broker.pb.h"
 #include "broker/core/message/value_change.h"
 #include "common/headers.h"
 #include "common/message_id.h"
+#include "common/topic/topic.h"
 #include "common/wire/header_block.h"
 
 namespace belfry::groups {
+namespace {
 
-void AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& letter,
+constexpr std::string_view kDead = "belfry-dead-";
+constexpr std::string_view kFirst = "belfry-dead-first-";
+// The groups in which the message has failed before the last one, each followed by a blank.
+constexpr std::string_view kEarlierGroups = "belfry-dead-earlier-groups";
+constexpr size_t kEarlierGroupsBytesMax = 1024;
+
+// Empty: there is none.
+std::string_view HeaderOf(const wire::MessageView& message, std::string_view name) {
+  std::string_view value;
+  message.headers.ForEach([&](const wire::HeaderView& header) {
+    if (header.key == name) value = header.value;
+  });
+  return value;
+}
+
+}  // namespace
+
+bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& letter,
                    const std::string& group, const std::string& topic) {
-  // Key and headers together may have 32 KiB, and the new headers need up to 5 KiB.
-  constexpr size_t kAttributeBytesMax = 26 << 10;
   wire::MessageView message;
   wire::MessageView::Parse(letter.record->bytes(), &message);
-  std::string_view key = message.key;
+  const std::string_view last_group = HeaderOf(message, "belfry-dead-group");
+  std::string earlier(HeaderOf(message, kEarlierGroups));
+  if (!last_group.empty()) earlier.append(last_group).append(" ");
+  if ((" " + earlier).find(" " + group + " ") != std::string::npos) return false;
+  const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
   wire::HeaderBlock headers;
   message.headers.ForEach([&](const wire::HeaderView& header) {
     // These would be instructions to the dead-letter topic, or are replaced below.
     if (core::ChangesValue(header.key) || header.key == kReplyToHeader ||
-        header.key.starts_with("belfry-dead-")) {
+        header.key == kOriginHeader) {
       return;
     }
-    headers.Add(header.key, header.value);
+    if (!header.key.starts_with(kDead) || header.key.starts_with(kFirst)) {
+      return headers.Add(header.key, header.value);
+    }
+    const std::string_view what = header.key.substr(kDead.size());
+    if (!has_first && (what == "group" || what == "topic" || what == "id")) {
+      headers.Add(fmt::format("{}{}", kFirst, what), header.value);
+    }
   });
-  if (key.size() + headers.view().bytes() > kAttributeBytesMax) {
-    key = {};
-    headers = {};
+  const core::Position& position = letter.record->position();
+  headers.Add(kOriginHeader, MessageOrigin(message.time_unix_us, position.offset,
+                                           HeaderOf(message, kOriginHeader)));
+  if (!earlier.empty() && earlier.size() <= kEarlierGroupsBytesMax) {
+    headers.Add(kEarlierGroups, earlier);
   }
   headers.Add("belfry-dead-group", group);
   headers.Add("belfry-dead-topic", message.topic);
-  headers.Add("belfry-dead-id", MessageId(letter.record->position()));
+  headers.Add("belfry-dead-id", MessageId(position));
+  headers.Add("belfry-dead-time", std::to_string(message.time_unix_us));
   headers.Add("belfry-dead-tries", std::to_string(letter.tries));
   headers.Add("belfry-dead-reason", letter.reason);
   batch.AddNamed({.topic = topic,
                   .payload = message.payload,
-                  .key = key,
+                  .key = message.key,
                   .headers = headers.view(),
                   .ack = v1::ACK_LEVEL_STORED},
-                 core::Publisher::Trusted());
+                 core::Publisher::Trusted(message.publisher));
+  return true;
+}
+
+Ref<core::Record> MessageOfDeadLetter(std::string_view letter, std::string_view group,
+                                      core::MemoryBudget& memory) {
+  wire::MessageView message;
+  if (!wire::MessageView::Parse(letter, &message)) return {};
+  const std::string_view topic = HeaderOf(message, "belfry-dead-topic");
+  if (HeaderOf(message, "belfry-dead-group") != group || !IsTopic(topic)) return {};
+  const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
+  wire::HeaderBlock headers;
+  message.headers.ForEach([&](const wire::HeaderView& header) {
+    if (!header.key.starts_with(kDead) || header.key.starts_with(kFirst)) {
+      headers.Add(header.key, header.value);
+    }
+  });
+  for (const std::string_view what : {"group", "topic", "id"}) {
+    const std::string_view value = HeaderOf(message, fmt::format("{}{}", kDead, what));
+    if (!has_first) headers.Add(fmt::format("{}{}", kFirst, what), value);
+  }
+  const std::string_view time = HeaderOf(message, "belfry-dead-time");
+  std::from_chars(time.begin(), time.end(), message.time_unix_us);
+  return core::Record::Encode(
+      {.topic = topic, .payload = message.payload, .key = message.key, .headers = headers.view()},
+      {.time_unix_us = message.time_unix_us, .publisher = message.publisher, .budget = &memory});
 }
 
 }  // namespace belfry::groups

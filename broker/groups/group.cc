@@ -23,6 +23,12 @@ constexpr Duration kCheckEvery = std::chrono::milliseconds(50);
 constexpr Duration kRetryWriteAfter = std::chrono::seconds(1);
 // Workers send their requests again.
 constexpr size_t kWaitingMax = 10'000;
+constexpr Duration kWakingMax = std::chrono::milliseconds(500);
+// A group without workers keeps no more in memory, and checks its logs only every so many ticks.
+constexpr size_t kIdleBytesMax = 64 << 10;
+constexpr uint64_t kIdleCheckTicks = 5;
+
+bool ChangesGroup(v1::GroupRequest::Kind kind) { return kind > v1::GroupRequest::KIND_SHOW; }
 
 }  // namespace
 
@@ -38,9 +44,18 @@ std::string NoGroupText(const std::string& name) {
   return fmt::format("there is no consumer group {}; belfry groups lists them", name);
 }
 
-Group::Group(const Context& context, std::string name)
+std::string NoLeaderText(const std::string& name) {
+  return fmt::format(
+      "consumer group {} has no leader that this node can reach; a majority of the nodes that "
+      "store {} must be up (see belfry cluster)",
+      name, GroupStateTopic(name));
+}
+
+Group::Group(const Context& context, std::string name, uint64_t tenure)
     : context_(context),
       name_(std::move(name)),
+      state_topic_(GroupStateTopic(name_)),
+      tenure_(tenure),
       store_(broker(), *this, name_),
       dead_letters_(broker()),
       timer_(context.home.reactor(), [this] { Step(); }),
@@ -64,39 +79,51 @@ void Group::OnRequest(v1::GroupRequest request) {
     // Its results are of an earlier dispatcher.
     request.clear_done();
     request.clear_failed();
+    request.clear_returned();
+    request.clear_extend();
     // A copy, because a cleared field keeps its memory.
     waiting_.push_back(request);
   }
 }
 
 void Group::FinishLoading() {
-  if (store_.state() == GroupStore::State::kLoaded) {
+  if (store_.state() != GroupStore::State::kLoaded) {
+    if (listing_) return;
+    const auto creator = std::find_if(waiting_.begin(), waiting_.end(), MayCreate);
+    if (creator == waiting_.end()) return End(ErrorCode::kNoGroup, NoGroupText(name_));
+    if (creator->kind() == v1::GroupRequest::KIND_SET && creator->start().now()) {
+      const v1::GroupRequest request = *creator;
+      return AfterListing(request, {FilterKind::kWildcard, request.filter()},
+                          [this, request](const auto& now) { Create(request, now.committed); });
+    }
+    Create(*creator, {});
+  } else if (!dispatcher_) {
     unused_ = std::chrono::milliseconds(store_.group().unused_ms());
     totals_.set_gaps(store_.progress().gaps().size());
     for (const core::Gap& gap : store_.progress().gaps())
       totals_.set_lost(totals_.lost() + gap.count);
     Restart();
-  } else {
-    const auto creator = std::find_if(waiting_.begin(), waiting_.end(), MayCreate);
-    if (creator == waiting_.end()) return End(ErrorCode::kNoGroup, NoGroupText(name_));
-    Create(*creator);
   }
   phase_ = Phase::kRunning;
   for (v1::GroupRequest& request : std::exchange(waiting_, {})) OnRequest(std::move(request));
 }
 
-void Group::Create(const v1::GroupRequest& request) {
+void Group::Create(const v1::GroupRequest& request, const std::vector<core::StorePosition>& now) {
   v1::StoredGroup& group = store_.Change();
   group.set_filter(request.filter());
   *group.mutable_settings() = DefaultSettings(name_);
   group.mutable_settings()->MergeFrom(request.settings());
   was_used_ = true;
-  BeginAt(request.start());
+  BeginAt(request.start(), now);
+  // The worker had joined a group that has expired or was deleted since.
+  const bool skips = request.start().now() || request.start().has_age_us();
+  if (request.kind() == v1::GroupRequest::KIND_WORK && skips) {
+    dispatcher_->AddGap(core::Gap::OfUnknownCount(core::GapCause::kReconnect));
+  }
   context_.log.Info("consumer group created", {{"group", name_}, {"filter", request.filter()}});
 }
 
 void Group::Handle(const v1::GroupRequest& request) {
-  using Request = v1::GroupRequest;
   const std::string& filter = store_.group().filter();
   if (!request.filter().empty() && request.filter() != filter) {
     return SendError(
@@ -104,48 +131,100 @@ void Group::Handle(const v1::GroupRequest& request) {
         fmt::format("consumer group {} consumes {}, not {}; use that filter, or another group",
                     name_, filter, request.filter()));
   }
-  was_used_ = was_used_ || request.kind() <= Request::KIND_ACKNOWLEDGE;
-  switch (request.kind()) {
-    case Request::KIND_DELETE:
-      if (dispatcher_->workers() == 0) return Delete(request.mailbox());
-      return SendError(
-          broker(), request.mailbox(), ErrorCode::kBadGroup,
-          fmt::format("consumer group {} has workers, which would recreate it; stop them first",
-                      name_));
-    case Request::KIND_REPLAY:
-      if (std::exchange(replayed_for_, request.mailbox()) == request.mailbox()) break;
+  if (request.kind() <= v1::GroupRequest::KIND_ACKNOWLEDGE) return HandleWorker(request);
+  // An operator who has given up was told that nothing has changed.
+  if (IsConnected(request.mailbox())) HandleOperator(request);
+}
+
+void Group::HandleWorker(const v1::GroupRequest& request) {
+  using Request = v1::GroupRequest;
+  was_used_ = true;
+  if (request.kind() == Request::KIND_JOIN) ChangeSettings(request.settings());
+  // This worker had joined before the group lost track of it, or began on this node.
+  if (request.kind() == Request::KIND_WORK && dispatcher_->workers() == 0 &&
+      !broker().node().replay->OnlyReplay({FilterKind::kWildcard, store_.group().filter()})) {
+    dispatcher_->AddGap(core::Gap::OfUnknownCount(core::GapCause::kReconnect));
+  }
+  v1::GroupReply reply;
+  reply.set_acknowledged(dispatcher_->OnRequest(request, broker().now()));
+  if (request.kind() == Request::KIND_JOIN) AwaitSave(request);
+  if (request.kind() == Request::KIND_ACKNOWLEDGE) {
+    Send(request.mailbox(), reply.SerializeAsString());
+  }
+}
+
+void Group::HandleOperator(const v1::GroupRequest& request) {
+  using Request = v1::GroupRequest;
+  const bool is_repeated = request.mailbox() == changed_for_;
+  if (request.kind() == Request::KIND_DELETE) {
+    if (dispatcher_->workers() == 0) return Delete(request.mailbox());
+    return SendError(
+        broker(), request.mailbox(), ErrorCode::kBadGroup,
+        fmt::format("consumer group {} has workers, which would recreate it; stop them first",
+                    name_));
+  }
+  if (request.kind() == Request::KIND_REPLAY && !is_repeated) {
+    const auto replay = [this, request](const core::ReplayCatalog::Listing& now) {
       context_.log.Info("consumer group restarts from a new position",
                         {{"group", name_}, {"start", request.start().ShortDebugString()}});
-      BeginAt(request.start());
-      break;
-    case Request::KIND_SET:
-      ChangeSettings(request.settings());
-      if (request.start().skip_damaged() && !store_.group().start().skip_damaged()) {
-        store_.Change().mutable_start()->set_skip_damaged(true);
-        Restart();
-      }
-      break;
-    case Request::KIND_JOIN:
-      ChangeSettings(request.settings());
-      dispatcher_->OnRequest(request, broker().now());
-      break;
-    case Request::KIND_SHOW:
-      break;
-    default: {
-      // This worker had joined before the group lost track of it, or began on this node.
-      if (request.kind() == Request::KIND_WORK && dispatcher_->workers() == 0 &&
-          !broker().node().replay->OnlyReplay({FilterKind::kWildcard, filter})) {
-        dispatcher_->AddGap(core::Gap::OfUnknownCount(core::GapCause::kReconnect));
-      }
-      v1::GroupReply reply;
-      reply.set_acknowledged(dispatcher_->OnRequest(request, broker().now()));
-      if (request.kind() != Request::KIND_ACKNOWLEDGE) return;
-      return Send(request.mailbox(), reply.SerializeAsString());
+      BeginAt(request.start(), now.committed);
+      AwaitSave(request);
+    };
+    return AfterListing(request, {FilterKind::kWildcard, store_.group().filter()}, replay);
+  }
+  if (request.kind() == Request::KIND_RETRY && !is_repeated) {
+    const auto retry = [this, request](const core::ReplayCatalog::Listing& letters) {
+      context_.log.Info("consumer group retries its dead letters", {{"group", name_}});
+      if (!letters.topics.empty()) RetryReader::Extend(store_, *letters.topics.front());
+      next_save_ = {};
+      AwaitSave(request);
+    };
+    const std::string& topic = store_.group().settings().dead_letter();
+    return AfterListing(request, {FilterKind::kLiteral, topic}, retry);
+  }
+  if (request.kind() == Request::KIND_SET) {
+    ChangeSettings(request.settings());
+    if (request.start().skip_damaged() && !store_.group().start().skip_damaged()) {
+      store_.Change().mutable_start()->set_skip_damaged(true);
+      Restart();
     }
   }
+  AwaitSave(request);
+}
+
+void Group::AwaitSave(const v1::GroupRequest& request) {
   if (confirmations_.size() < kWaitingMax) {
     confirmations_.push_back({request.mailbox(), request.kind(), store_.version()});
   }
+}
+
+void Group::AfterListing(const v1::GroupRequest& request, FilterView filter,
+                         std::function<void(const core::ReplayCatalog::Listing&)> then) {
+  // The request comes again.
+  if (std::exchange(listing_, true)) return;
+  const auto on_listed = [mailbox = request.mailbox(), text = std::string(filter.text),
+                          then = std::move(then)](Group& group, const auto& listing) {
+    group.listing_ = false;
+    if (group.phase_ >= Phase::kPaused) return;
+    if (listing.complete() && group.IsConnected(mailbox)) {
+      group.changed_for_ = mailbox;
+      then(listing);
+      return group.AskForStep();
+    }
+    const std::string why = fmt::format("nothing was changed, because {} cannot be read: {}", text,
+                                        ErrorCodeText(listing.error));
+    if (group.phase_ == Phase::kLoading) return group.End(ErrorCode::kGroupUnavailable, why);
+    SendError(group.broker(), mailbox, ErrorCode::kGroupUnavailable, why);
+  };
+  using Want = core::ReplayCatalog::Want;
+  broker().node().replay->List(
+      filter, filter.kind == FilterKind::kLiteral ? Want::kLogs : Want::kPositions,
+      [&reactor = context_.home.reactor(), weak = weak_from_this(),
+       on_listed](core::ReplayCatalog::Listing listing) {
+        reactor.Post([weak, on_listed, listing = std::move(listing)] {
+          if (const auto self = weak.lock()) on_listed(*self, listing);
+        });
+      });
 }
 
 void Group::ChangeSettings(const v1::GroupSettings& given) {
@@ -160,19 +239,35 @@ void Group::ChangeSettings(const v1::GroupSettings& given) {
   if (after.order_by_key() != before.order_by_key()) Restart();
 }
 
-void Group::BeginAt(v1::GroupStart start) {
+void Group::BeginAt(v1::GroupStart start, const std::vector<core::StorePosition>& now) {
   if (start.has_age_us()) start.set_time_unix_us(broker().UnixMicrosAgo(start.age_us()));
   store_.BeginAt(start);
+  if (start.now() && !now.empty()) SetAsOf(now);
   start_version_ = store_.version();
   next_save_ = {};
   Restart();
 }
 
+void Group::SetAsOf(const std::vector<core::StorePosition>& positions) {
+  v1::StoredGroup& group = store_.Change();
+  for (const core::StorePosition& position : positions) {
+    v1::StoredGroup::Commit& commit = *group.add_as_of();
+    commit.set_store(position.store);
+    commit.set_sequence(position.sequence);
+  }
+  group.set_as_of_unix_us(broker().WallUnixMicros());
+  start_version_ = store_.version();
+  next_save_ = {};
+}
+
 void Group::Restart() {
   reader_.reset();
+  retries_.reset();
   // Ids stay below 2^53, which JavaScript counts exactly.
   dispatcher_.emplace(static_cast<Mailboxes&>(*this), store_.progress(), store_.group().settings(),
-                      totals_, (RandomId() >> 12) + 1);
+                      totals_, (RandomId() >> 12) + 1, &context_.budget);
+  dispatcher_->SetWallClock(broker().now(), broker().WallUnixMicros());
+  log_check_.emplace(broker(), *dispatcher_, [this] { AskForStep(); });
   reader_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_.group(),
                   store_.progress(), *dispatcher_);
 }
@@ -184,20 +279,29 @@ bool Group::has_begun() const {
 
 void Group::Confirm() {
   const std::string problem = confirmations_.empty() ? "" : Problem();
+  bool is_unsaved = false;
   std::erase_if(confirmations_, [&](const Confirmation& waiting) {
     const bool is_join = waiting.kind == v1::GroupRequest::KIND_JOIN;
-    const bool is_settled = has_begun() && (is_join || store_.saved_version() >= waiting.version);
+    const bool is_saved = store_.saved_version() >= waiting.version;
     const bool is_stuck = !store_.error().empty() || (!has_begun() && !problem.empty());
-    if (!is_settled && !is_stuck) return false;
+    const bool changes = ChangesGroup(waiting.kind);
+    // A change that is stored has been made, whether or not the topics can be read.
+    const bool is_settled = (has_begun() && (is_join || is_saved)) || (changes && is_saved && is_stuck);
+    if (!is_settled && (changes ? store_.error().empty() || store_.writing() : !is_stuck)) {
+      return false;
+    }
     if (is_settled || waiting.kind == v1::GroupRequest::KIND_SHOW) {
       v1::GroupReply reply;
       if (!is_join) *reply.mutable_status() = Describe().value_or(v1::GroupStatus());
       Send(waiting.mailbox, reply.SerializeAsString());
     } else {
+      is_unsaved = is_unsaved || changes;
       SendError(broker(), waiting.mailbox, ErrorCode::kGroupUnavailable, problem);
     }
     return true;
   });
+  // It is loaded again without the change.
+  if (is_unsaved) End(ErrorCode::kGroupUnavailable, problem);
 }
 
 // ---- steps
@@ -217,24 +321,49 @@ void Group::Step() {
   if (store_.state() == GroupStore::State::kFailed) {
     return End(ErrorCode::kGroupUnavailable, store_.error());
   }
+  if (!HasTenure()) {
+    if (!ended() && !timer_.active()) timer_.StartOnce(kCheckEvery);
+    return;
+  }
   if (phase_ == Phase::kLoading) FinishLoading();
-  if (phase_ >= Phase::kDeleting) return;
+  if (phase_ >= Phase::kDeleting || phase_ == Phase::kLoading) return;
   const Instant now = broker().now();
   if (now >= next_check_) {
     next_check_ = now + kCheckEvery;
+    dispatcher_->SetWallClock(now, broker().WallUnixMicros());
     dispatcher_->Tick(now);
   }
   FollowReader();
-  Confirm();
-  if (phase_ == Phase::kRunning && has_begun()) {
-    const bool is_reading = reader_ && dispatcher_->wants_messages() && reader_->Behind(1) != 0;
-    dispatcher_->Dispatch(now, is_reading);
-    if (reader_) reader_->ReadOn();
-  }
+  if (phase_ == Phase::kRunning && has_begun()) Dispatch(now);
   Write(now);
-  if (!timer_.active() && (store_.changed() || dispatcher_->has_timers())) {
+  Confirm();
+  if (!timer_.active() && (store_.changed() || dispatcher_->has_timers() || now < waking_until_)) {
     timer_.StartOnce(kCheckEvery);
   }
+}
+
+bool Group::HasTenure() {
+  const uint64_t tenure = broker().node().replay->TenureOf(state_topic_);
+  if (tenure != 0 && tenure != tenure_) {
+    End(ErrorCode::kGroupUnavailable, "the consumer group is moving to a new leader");
+  }
+  return tenure == tenure_;
+}
+
+void Group::Dispatch(Instant now) {
+  if (std::exchange(idle_, !dispatcher_->in_use()) && !idle_) {
+    waking_until_ = now + kWakingMax;
+    log_check_->Begin(Duration(0));
+  }
+  if (reader_) reader_->ReadOn();
+  if (retries_) retries_->ReadOn();
+  if (idle_) return;
+  const bool is_behind = (reader_ && reader_->Behind(1) != 0) || (retries_ && retries_->Behind() != 0);
+  const bool is_reading = is_behind && dispatcher_->wants_messages();
+  if (now < waking_until_ && (is_reading || log_check_->busy())) return;
+  waking_until_ = {};
+  dispatcher_->Dispatch(now, is_reading);
+  if (reader_) reader_->ReadOn();
 }
 
 void Group::FollowReader() {
@@ -243,16 +372,11 @@ void Group::FollowReader() {
     reader_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, group,
                     store_.progress(), *dispatcher_);
   }
-  if (!reader_ || reader_->state() != GroupReader::State::kReading) return;
-  if (group.as_of().empty() && !reader_->as_of().empty()) {
-    for (const core::StorePosition& position : reader_->as_of()) {
-      v1::StoredGroup::Commit& commit = *store_.Change().add_as_of();
-      commit.set_store(position.store);
-      commit.set_sequence(position.sequence);
-    }
-    start_version_ = store_.version();
-    next_save_ = {};
+  if (!retries_ && RetryReader::IsNeeded(store_)) {
+    retries_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
   }
+  if (!reader_ || reader_->state() != GroupReader::State::kReading) return;
+  if (group.as_of().empty() && !reader_->as_of().empty()) SetAsOf(reader_->as_of());
   if (dispatcher_->workers() == 0 && dispatcher_->messages() == 0 &&
       context_.rules.IsLive(group.filter())) {
     reader_.reset();
@@ -263,7 +387,7 @@ void Group::Write(Instant now) {
   if (store_.changed() && !store_.writing() && now >= next_save_) {
     // A little less than the timer, which would otherwise come just too early.
     next_save_ = now + (store_.error().empty() ? kCheckEvery * 9 / 10 : kRetryWriteAfter);
-    store_.Save();
+    store_.Save(tenure_);
   }
   if (!dead_letters_.busy() && now >= next_dead_letters_) WriteDeadLetters();
 }
@@ -272,8 +396,12 @@ void Group::WriteDeadLetters() {
   const std::string& topic = store_.group().settings().dead_letter();
   std::vector<uint64_t> ids;
   for (const Dispatcher::DeadLetter& letter : dispatcher_->DeadLetters()) {
-    AddDeadLetter(dead_letters_, letter, name_, topic);
-    ids.push_back(letter.id);
+    if (AddDeadLetter(dead_letters_, letter, name_, topic)) {
+      ids.push_back(letter.id);
+    } else {
+      dispatcher_->OnDeadLetterStored(letter.id);
+      AskForStep();
+    }
   }
   if (ids.empty()) return dead_letter_error_.clear();
   dead_letters_.Send([this, topic, ids](auto outcomes) {
@@ -301,9 +429,12 @@ void Group::Tick() {
         "a consumer group has lost messages",
         {{"group", name_}, {"gaps", totals_.gaps()}, {"lost_at_least", totals_.lost()}});
   }
-  if (reader_ && reader_->state() == GroupReader::State::kRefused) Restart();
+  const bool holds_too_much = dispatcher_->bytes() > kIdleBytesMax && dispatcher_->messages() > 1 &&
+                              dispatcher_->is_replaceable();
+  if (holds_too_much || (reader_ && reader_->state() == GroupReader::State::kRefused)) Restart();
+  if (!idle_ || ++ticks_ % kIdleCheckTicks == 0) log_check_->Begin(std::chrono::seconds(1));
   Step();
-  if (phase_ == Phase::kRunning) CountUnused(broker().now());
+  if (phase_ == Phase::kRunning && HasTenure()) CountUnused(broker().now());
 }
 
 void Group::CountUnused(Instant now) {
@@ -340,7 +471,7 @@ void Group::Delete(const std::string& mailbox) {
     group.phase_ = Phase::kEnded;
   };
   broker().node().replay->Delete(
-      GroupStateTopic(name_),
+      state_topic_,
       [&reactor = context_.home.reactor(), weak = weak_from_this(), finish](const Status& status) {
         reactor.Post([weak, finish, status = MakeStatus(status.code(), MessageOf(status))] {
           if (const auto self = weak.lock()) finish(*self, status);
@@ -359,6 +490,9 @@ void Group::End(ErrorCode code, const std::string& why) {
 
 std::string Group::Problem() const {
   if (!store_.error().empty()) return store_.error();
+  if (broker().node().partitioned && !broker().node().replay->Reaches(state_topic_)) {
+    return NoLeaderText(name_);
+  }
   if (!reader_ || reader_->trouble() == ErrorCode::kNone) return dead_letter_error_;
   return fmt::format("topics matching {} cannot be read: {}", store_.group().filter(),
                      ErrorCodeText(reader_->trouble()));
@@ -372,6 +506,8 @@ std::optional<v1::GroupStatus> Group::Describe() const {
   status.set_node_id(context_.node_id);
   *status.mutable_settings() = store_.group().settings();
   if (reader_) status.set_lag(reader_->Behind(std::numeric_limits<size_t>::max()));
+  if (retries_) status.set_dead_retrying(retries_->Behind());
+  status.set_lag(status.lag() + status.dead_retrying());
   dispatcher_->Describe(broker().now(), broker().WallUnixMicros(), status);
   if (!dispatcher_->in_use()) status.set_unused_ms(ToMilliseconds(unused_));
   status.set_problem(Problem());

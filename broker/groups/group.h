@@ -8,12 +8,16 @@
 // Events only take note, and ask for a Step in a turn of its own. So all requests of a turn share
 // one dispatch, and nothing is published from within a session's flush.
 //
+// A group belongs to one tenure of its node over the group's state (ReplayCatalog::TenureOf). It
+// stands still while the node has none, and ends with the next one: another node has run it since.
+//
 // Threads: Confined to the host's reactor. Ownership: by the host, which removes it once it has
 // ended. The next request then loads the group again.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +29,8 @@
 #include "broker/groups/group_reader.h"
 #include "broker/groups/group_store.h"
 #include "broker/groups/group_topic_rules.h"
+#include "broker/groups/log_check.h"
+#include "broker/groups/retry_reader.h"
 #include "broker/observability/logging.h"
 #include "broker/reactors/broker_reactor.h"
 #include "net/reactor/timer.h"
@@ -34,6 +40,7 @@ namespace belfry::groups {
 void SendError(core::Broker& broker, const std::string& mailbox, ErrorCode code,
                const std::string& text);
 std::string NoGroupText(const std::string& name);
+std::string NoLeaderText(const std::string& name);
 
 class Group final : public std::enable_shared_from_this<Group>,
                     private Mailboxes,
@@ -45,9 +52,10 @@ class Group final : public std::enable_shared_from_this<Group>,
     const GroupTopicRules& rules;
     observability::Log& log;
     std::string node_id;
+    TaskBudget& budget;
   };
 
-  Group(const Context& context, std::string name);
+  Group(const Context& context, std::string name, uint64_t tenure);
   void Load() { store_.Load(); }
 
   // Its rights have been checked.
@@ -88,12 +96,25 @@ class Group final : public std::enable_shared_from_this<Group>,
   void Step();
   void FinishLoading();
   void Handle(const v1::GroupRequest& request);
-  void Create(const v1::GroupRequest& request);
+  void HandleWorker(const v1::GroupRequest& request);
+  void HandleOperator(const v1::GroupRequest& request);
+  // For changes that must not be made unless they can be made now. Calls `then` with the complete
+  // listing if the requester still waits, or tells the requester why not.
+  void AfterListing(const v1::GroupRequest& request, FilterView filter,
+                    std::function<void(const core::ReplayCatalog::Listing&)> then);
+  // `now`: see BeginAt.
+  void Create(const v1::GroupRequest& request, const std::vector<core::StorePosition>& now);
   void ChangeSettings(const v1::GroupSettings& given);
-  void BeginAt(v1::GroupStart start);
+  // `now`: where the stores are; none: the reader finds out.
+  void BeginAt(v1::GroupStart start, const std::vector<core::StorePosition>& now);
+  void SetAsOf(const std::vector<core::StorePosition>& positions);
+  void AwaitSave(const v1::GroupRequest& request);
   // With a new dispatcher, which knows no worker and no open message.
   void Restart();
   void FollowReader();
+  void Dispatch(Instant now);
+  // False: another node may run the group.
+  bool HasTenure();
   // The group's start is fixed and stored.
   bool has_begun() const;
   void Confirm();
@@ -108,6 +129,8 @@ class Group final : public std::enable_shared_from_this<Group>,
 
   const Context& context_;
   const std::string name_;
+  const std::string state_topic_;
+  const uint64_t tenure_;
   Phase phase_ = Phase::kLoading;
   GroupStore store_;
   // Only its counters are used.
@@ -115,14 +138,22 @@ class Group final : public std::enable_shared_from_this<Group>,
   std::optional<Dispatcher> dispatcher_;
   // None while a group of live topics has no worker, so that requests find nobody there.
   std::optional<GroupReader> reader_;
+  std::optional<RetryReader> retries_;
+  std::optional<LogCheck> log_check_;
   core::BatchPublisher dead_letters_;
   std::string dead_letter_error_;
 
   // Those that came while it was loading.
   std::deque<v1::GroupRequest> waiting_;
   std::vector<Confirmation> confirmations_;
-  // The mailbox of the last replay, whose request may come more than once.
-  std::string replayed_for_;
+  // The mailbox of the last replay or retry, whose request may come more than once.
+  std::string changed_for_;
+  // AfterListing is under way.
+  bool listing_ = false;
+  // It had no workers at the last step; and until when its first ones wait for fresh messages.
+  bool idle_ = true;
+  Instant waking_until_{};
+  uint64_t ticks_ = 0;
   // The version of the definition that has the start.
   uint64_t start_version_ = 0;
   bool step_due_ = false;

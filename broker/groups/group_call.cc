@@ -13,6 +13,8 @@ namespace {
 
 // Less than the 10 s that the command line waits.
 constexpr Duration kCallPatience = std::chrono::seconds(7);
+// A change is not asked for so late that it could be made after the call has failed.
+constexpr Duration kChangePatience = std::chrono::milliseconds(3500);
 // The broker ticks once a second, so this means each tick.
 constexpr Duration kAskAgainAfter = std::chrono::milliseconds(500);
 
@@ -51,6 +53,9 @@ void GroupCall::Ask() {
   core::GroupRequests* const groups = broker_.node().groups;
   if (groups == nullptr) return Fail(ErrorCode::kUnsupported);
   if (broker_.now() >= wait_until_ + kCallPatience) return Fail(ErrorCode::kGroupUnavailable);
+  if (request_.kind() > v1::GroupRequest::KIND_SHOW && broker_.now() >= wait_until_ + kChangePatience) {
+    return;
+  }
   if (request_.kind() == v1::GroupRequest::KIND_PULL && broker_.now() >= wait_until_) {
     request_.set_kind(v1::GroupRequest::KIND_LAST_PULL);
   }
@@ -67,12 +72,24 @@ void GroupCall::OnRecord(Ref<const core::Record> record) {
     return;
   }
   if (caller_.token_ended()) {
+    Return(reply);
     Fail(ErrorCode::kLoginEnded);
   } else if (reply.error_code() == static_cast<uint32_t>(ErrorCode::kGroupUnavailable)) {
     refusal_ = reply.error_text();
   } else {
     Finish(std::move(reply));
   }
+}
+
+void GroupCall::Return(const v1::GroupReply& reply) {
+  if (reply.deliveries().empty()) return;
+  v1::GroupRequest back;
+  back.set_kind(v1::GroupRequest::KIND_ACKNOWLEDGE);
+  back.set_group(request_.group());
+  back.set_mailbox(request_.mailbox());
+  for (const v1::GroupDelivery& delivery : reply.deliveries()) back.add_returned(delivery.id());
+  // Otherwise they wait for their deadline.
+  (void)broker_.node().groups->Submit(back.SerializeAsString(), caller_.user(), nullptr);
 }
 
 void GroupCall::Fail(ErrorCode code) {

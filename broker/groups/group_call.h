@@ -32,6 +32,8 @@ class GroupCall final : private InternalSink {
   void SendHeartbeat() override { Ask(); }
   void Close(ErrorCode reason) override { Fail(reason); }
   void Ask();
+  // The caller will not get these messages.
+  void Return(const v1::GroupReply& reply);
   void Fail(ErrorCode code);
   void Finish(v1::GroupReply reply);
 

@@ -17,7 +17,10 @@ namespace belfry::groups {
 GroupHost::GroupHost(reactors::BrokerReactor& home, std::string node_id,
                      GroupTopicRules::Sources sources, const core::ReplayCatalog& logs,
                      observability::Log& log)
-    : logs_(logs), rules_(std::move(sources)), context_{home, rules_, log, std::move(node_id)} {}
+    : logs_(logs), rules_(std::move(sources)), context_{home, rules_, log, std::move(node_id), budget_} {
+  // Well below the level at which the node refuses work.
+  if (const size_t limit = broker().node().memory.limit(); limit != 0) budget_.limit = limit / 4;
+}
 
 void GroupHost::Start() {
   reactor().Call([this] {
@@ -167,9 +170,17 @@ void GroupHost::Route(v1::GroupRequest request, Origin origin) {
     }
   }
   const std::string_view node = NodeOf(request.group());
+  // Workers that have joined go on asking.
+  const bool awaits_reply = request.kind() != v1::GroupRequest::KIND_WORK &&
+                            request.kind() != v1::GroupRequest::KIND_LEAVE;
+  if (awaits_reply && broker().node().partitioned &&
+      !broker().node().replay->Reaches(GroupStateTopic(request.group()))) {
+    return SendError(broker(), request.mailbox(), ErrorCode::kGroupUnavailable,
+                     NoLeaderText(request.group()));
+  }
   if (node == context_.node_id) {
-    Group& group = GroupNamed(request.group());
-    return group.OnRequest(std::move(request));
+    if (Group* const group = GroupNamed(request.group())) group->OnRequest(std::move(request));
+    return;
   }
   groups_.erase(request.group());
   // Otherwise the nodes disagree about the leader for now, and the client asks again.
@@ -208,14 +219,16 @@ std::string_view GroupHost::NodeOf(const std::string& group) const {
   return catalog.shared() ? catalog.OwnerOf(GroupStateTopic(group)) : context_.node_id;
 }
 
-Group& GroupHost::GroupNamed(const std::string& name) {
-  std::shared_ptr<Group>& group = groups_[name];
-  if (group == nullptr || group->ended()) {
-    group = std::make_shared<Group>(context_, name);
-    group->Load();
-    if (!list_soon_->active()) list_soon_->StartOnce(std::chrono::milliseconds(30));
-  }
-  return *group;
+Group* GroupHost::GroupNamed(const std::string& name) {
+  const auto found = groups_.find(name);
+  if (found != groups_.end() && !found->second->ended()) return found->second.get();
+  const uint64_t tenure = broker().node().replay->TenureOf(GroupStateTopic(name));
+  if (tenure == 0) return nullptr;
+  const std::shared_ptr<Group>& group = groups_[name] =
+      std::make_shared<Group>(context_, name, tenure);
+  group->Load();
+  if (!list_soon_->active()) list_soon_->StartOnce(std::chrono::milliseconds(30));
+  return group.get();
 }
 
 // ---- each second

@@ -6,8 +6,8 @@
 //     client ─ "$g" ─▶ Submit: rights ─▶ Route ─▶ Group
 //                                          └─ "$g.NODE" ─▶ that node's Route
 //
-// For a moment after a change of leader two nodes may run a group. That repeats messages, and loses
-// none (progress.h).
+// For a moment after a change of leader two nodes may deliver messages of a group. That repeats
+// messages, and loses none (progress.h).
 //
 // Lifecycle: Start and Stop on the main thread, while the reactor runs. Threads: Submit and
 // Statuses are Thread-safe; the rest is Confined to the reactor. Ownership: the arguments outlive
@@ -69,7 +69,8 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   void OnRulesSet(const std::optional<std::string>& error);
   // Empty: no node does now.
   std::string_view NodeOf(const std::string& group) const;
-  Group& GroupNamed(const std::string& name);
+  // Null: this node cannot load it now.
+  Group* GroupNamed(const std::string& name);
   void Tick();
   void UpdateStatuses();
   void ListenToPeers();
@@ -81,6 +82,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
 
   const core::ReplayCatalog& logs_;
   const GroupTopicRules rules_;
+  TaskBudget budget_;
   const Group::Context context_;
   // None: stopped, or not started.
   std::optional<reactor::Timer> timer_;

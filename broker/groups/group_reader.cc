@@ -12,7 +12,8 @@ namespace {
 core::ReplayStart StartOf(const v1::StoredGroup& group, const Progress& progress) {
   using At = core::ReplayStart::At;
   core::ReplayStart start{.topics = progress.Resume(),
-                          .skip_damaged = group.start().skip_damaged()};
+                          .skip_damaged = group.start().skip_damaged(),
+                          .continues = true};
   if (group.start().has_time_unix_us()) {
     start.at = At::kTime;
     start.value = static_cast<uint64_t>(std::max<int64_t>(group.start().time_unix_us(), 0));
@@ -21,6 +22,7 @@ core::ReplayStart StartOf(const v1::StoredGroup& group, const Progress& progress
   } else {
     start.at = At::kResume;
     start.others_from_earliest = !group.start().now();
+    if (group.start().now()) start.others_since = static_cast<uint64_t>(group.as_of_unix_us());
     for (const auto& commit : group.as_of()) {
       start.others_after.push_back({commit.store(), commit.sequence()});
     }
@@ -38,8 +40,19 @@ GroupReader::GroupReader(core::Broker& broker, Owner& owner, const std::string& 
       group_(group),
       dispatcher_(dispatcher),
       session_(broker.OpenInternal(*this, {.client_id = "group " + name})) {
+  session_->set_read_ahead(ReadAhead());
   session_->SubscribeReplay(0, {FilterKind::kWildcard, group.filter()},
                             core::OverflowPolicy::kDropOldest, StartOf(group, progress));
+}
+
+core::ReadAhead GroupReader::ReadAhead() const {
+  if (dispatcher_.in_use()) return core::ReadAhead::kFully;
+  return dispatcher_.messages() == 0 ? core::ReadAhead::kLittle : core::ReadAhead::kNothing;
+}
+
+void GroupReader::ReadOn() {
+  session_->set_read_ahead(ReadAhead());
+  if (dispatcher_.in_use()) session_->Touch();
 }
 
 ErrorCode GroupReader::trouble() const {
@@ -57,12 +70,13 @@ uint64_t GroupReader::Behind(size_t topics_max) const {
 }
 
 bool GroupReader::IsOwn(std::string_view topic) const {
+  if (IsOwnTopic(topic) && !IsOwnTopic(group_.filter())) return true;
   return topic.starts_with(kGroupStatePrefix) || topic == group_.settings().dead_letter();
 }
 
 void GroupReader::OnRecord(Ref<const core::Record> record) {
   if (IsOwn(record->topic())) return;
-  dispatcher_.Add(std::move(record));
+  dispatcher_.Add(std::move(record), broker_.now());
   owner_.OnReaderNews();
 }
 
@@ -73,11 +87,12 @@ void GroupReader::SendChunk(uint32_t /*lane*/, const Ref<const core::RecordBatch
   core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view bytes) {
     if (Ref<core::Record> record = core::Record::Copy(bytes, {.budget = &broker_.node().memory})) {
       record->Place(at);
-      dispatcher_.Add(std::move(record));
+      dispatcher_.Add(std::move(record), broker_.now());
     }
     ++at.offset;
     return true;
   });
+  if (ReadAhead() == core::ReadAhead::kNothing) session_->set_read_ahead(ReadAhead());
   owner_.OnReaderNews();
 }
 

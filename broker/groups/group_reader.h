@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A group's one subscription to its topics. It is an ordinary session, so it follows new topics,
-// moves and changes of leader as any reader does. It reads only while the dispatcher wants more.
+// moves and changes of leader as any reader does. It reads only while the dispatcher wants more;
+// without workers just enough to know the oldest message.
 //
 // Threads: Confined to the group's reactor. Ownership: the arguments of the constructor outlive it.
 #pragma once
@@ -39,18 +40,19 @@ class GroupReader final : private InternalSink {
   // Once it is reading: what "now" is counted from.
   const std::vector<core::StorePosition>& as_of() const { return as_of_; }
   // The dispatcher may want messages again.
-  void ReadOn() { session_->Touch(); }
+  void ReadOn();
   // Messages that the dispatcher has not got yet. Counts those of at most so many topics.
   uint64_t Behind(size_t topics_max) const;
 
  private:
-  bool writable() const override { return dispatcher_.wants_messages(); }
+  bool writable() const override { return !dispatcher_.in_use() || dispatcher_.wants_messages(); }
   void OnRecord(Ref<const core::Record> record) override;
   void SendSubscribeResults(std::span<const core::SubscribeResult> results) override;
   void SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) override;
   void SendGap(uint32_t lane, const core::Gap& gap) override;
   void SendNotice(ErrorCode code, uint32_t lane) override;
-  // A group that reads ">" would feed on its own state and dead letters.
+  core::ReadAhead ReadAhead() const;
+  // Groups that read ">" would feed on their states and dead letters.
   bool IsOwn(std::string_view topic) const;
 
   core::Broker& broker_;

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -18,6 +19,7 @@ namespace {
 
 constexpr uint32_t kStoredFormat = 1;
 constexpr std::string_view kPositionKey = "at:";
+constexpr std::string_view kPageKey = "page:";
 constexpr size_t kPositionsPerWrite = 10'000;
 
 }  // namespace
@@ -67,10 +69,27 @@ GroupStore::State GroupStore::TakeValues() {
                         progress_.Load(topic, position);
     if (!counts) progress_.MarkChanged(topic);
   }
+  TakePages(exists);
   for (const std::string& bytes : group_.gaps()) {
     if (const std::optional<core::Gap> gap = DecodeGap(bytes)) progress_.KeepGap(*gap);
   }
   return exists ? State::kLoaded : State::kEmpty;
+}
+
+void GroupStore::TakePages(bool group_exists) {
+  for (const auto& [key, value] : values_) {
+    if (!key.starts_with(kPageKey)) continue;
+    uint64_t page = 0;
+    const char* const end = key.data() + key.size();
+    const char* const colon = std::from_chars(key.data() + kPageKey.size(), end, page).ptr;
+    if (colon == end) continue;
+    const std::string_view topic(colon + 1, end);
+    v1::StoredPosition stored;
+    const bool counts = group_exists && stored.ParseFromString(value) &&
+                        stored.generation() == group_.generation() &&
+                        progress_.LoadPage(topic, page, stored);
+    if (!counts) progress_.MarkChanged(topic, page);
+  }
 }
 
 v1::StoredGroup& GroupStore::Change() {
@@ -83,11 +102,12 @@ v1::StoredGroup& GroupStore::Change() {
 void GroupStore::BeginAt(const v1::GroupStart& start) {
   *Change().mutable_start() = start;
   group_.clear_as_of();
+  group_.clear_as_of_unix_us();
   group_.set_generation(RandomId());
   progress_.ForgetAll();
 }
 
-void GroupStore::Save() {
+void GroupStore::Save(uint64_t tenure) {
   // Without the setting keys the log would take the values, and retention would remove them.
   wire::HeaderBlock condition;
   condition.Add(core::kValueIfHeader, "any");
@@ -105,27 +125,36 @@ void GroupStore::Save() {
     for (const core::Gap& gap : progress_.gaps()) group_.add_gaps(EncodeGap(gap));
   }
   if (saved_version_ != version_) add(kGroupKey, group_.SerializeAsString());
-  std::vector<std::string> topics;
+  std::vector<Entry> entries;
+  const auto add_position = [&](const std::string& key, std::optional<v1::StoredPosition>& stored) {
+    if (stored) stored->set_generation(group_.generation());
+    add(key, stored ? stored->SerializeAsString() : "");
+  };
   for (Progress::Change& change : progress_.TakeChanges(kPositionsPerWrite)) {
-    if (change.position) change.position->set_generation(group_.generation());
-    add(std::string(kPositionKey) + change.topic,
-        change.position ? change.position->SerializeAsString() : "");
-    topics.push_back(std::move(change.topic));
+    for (auto& [page, stored] : change.pages) {
+      add_position(fmt::format("{}{}:{}", kPageKey, page, change.topic), stored);
+      entries.emplace_back(change.topic, page);
+    }
+    add_position(std::string(kPositionKey) + change.topic, change.position);
+    entries.emplace_back(std::move(change.topic), std::nullopt);
   }
-  writer_.Send([this, version = version_, topics = std::move(topics)](auto outcomes) {
-    OnSaved(version, topics, outcomes);
-  });
+  writer_.Send([this, version = version_, entries = std::move(entries)](
+                   auto outcomes) { OnSaved(version, entries, outcomes); },
+               tenure);
 }
 
-void GroupStore::OnSaved(uint64_t version, const std::vector<std::string>& topics,
+void GroupStore::OnSaved(uint64_t version, const std::vector<Entry>& entries,
                          std::span<const core::PublishOutcome> outcomes) {
   error_.clear();
-  const size_t first_position = outcomes.size() - topics.size();
+  const size_t first_position = outcomes.size() - entries.size();
   for (size_t i = 0; i < outcomes.size(); ++i) {
     const core::PublishOutcome& outcome = outcomes[i];
     if (!outcome.ok()) {
       error_ = fmt::format("{} cannot be written: {}", topic_, ErrorCodeText(outcome.error));
-      if (i >= first_position) progress_.MarkChanged(topics[i - first_position]);
+      if (i >= first_position) {
+        const auto& [topic, page] = entries[i - first_position];
+        progress_.MarkChanged(topic, page);
+      }
       continue;
     }
     if (i < first_position) saved_version_ = version;

@@ -59,8 +59,8 @@ class GroupStore final : private core::History::Reader {
 
   bool writing() const { return writer_.busy(); }
   bool changed() const { return saved_version_ != version_ || progress_.changed(); }
-  // Writes what has changed, or a part of it. Not while it is writing.
-  void Save();
+  // Writes what has changed, or a part of it. Not while it is writing. `tenure`: see core::Append.
+  void Save(uint64_t tenure);
 
  private:
   bool writable() const override { return true; }
@@ -71,7 +71,10 @@ class GroupStore final : private core::History::Reader {
   void OnNoLog() override { OnEnd(ErrorCode::kNone); }
   void OnEnd(ErrorCode error) override;
   State TakeValues();
-  void OnSaved(uint64_t version, const std::vector<std::string>& topics,
+  void TakePages(bool group_exists);
+  // A topic, and none for its position or one of its pages.
+  using Entry = std::pair<std::string, std::optional<uint64_t>>;
+  void OnSaved(uint64_t version, const std::vector<Entry>& entries,
                std::span<const core::PublishOutcome> outcomes);
 
   Owner& owner_;

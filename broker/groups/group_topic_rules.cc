@@ -15,6 +15,8 @@ v1::SetTopicRequest OnDisk(std::string_view prefix) {
   request.set_topic(std::string(prefix) + ">");
   request.set_wildcard(true);
   request.mutable_settings()->set_replay("disk");
+  request.mutable_settings()->set_durability("sync");
+  request.mutable_settings()->set_keys(0);
   request.mutable_settings()->set_retain_age_ms(0);
   request.mutable_settings()->set_retain_messages(0);
   request.mutable_settings()->set_retain_bytes(0);
@@ -27,7 +29,7 @@ bool GroupTopicRules::keeps_state() const {
   // A rule for ">" was not written with groups in mind.
   std::string filter;
   return sources_.topics->rules()->For(GroupStateTopic("any"), &filter).settings.keys != 0 &&
-         filter.starts_with(kGroupStatePrefix);
+         IsOwnTopic(filter);
 }
 
 bool GroupTopicRules::keeps_dead_letters() const {
@@ -48,16 +50,19 @@ bool GroupTopicRules::IsLive(std::string_view filter) const {
 }
 
 void GroupTopicRules::Complete(const std::function<void(Status)>& done) const {
-  const auto set_dead_letters = [this, done](const Status& before) {
-    if (!before.ok() || keeps_dead_letters()) return done(before);
-    Set(OnDisk(kDeadLetterPrefix), done);
+  const auto set_state = [this, done](const Status& before) {
+    if (!before.ok() || keeps_state()) return done(before);
+    v1::SetTopicRequest state = OnDisk(kGroupStatePrefix);
+    state.mutable_settings()->set_keys(kKeysMax);
+    // Only the values count, and they outlive retention.
+    state.mutable_settings()->set_retain_bytes(1 << 20);
+    Set(state, done);
   };
-  if (keeps_state()) return set_dead_letters(Status());
-  v1::SetTopicRequest state = OnDisk(kGroupStatePrefix);
-  state.mutable_settings()->set_keys(kKeysMax);
-  // Only the values count, and they outlive retention.
-  state.mutable_settings()->set_retain_bytes(1 << 20);
-  Set(state, set_dead_letters);
+  // Dead letters that a user's wildcard has stored already stay under it.
+  std::string filter;
+  sources_.topics->rules()->For(std::string(kDeadLetterPrefix) + "any", &filter);
+  if (keeps_dead_letters() && (keeps_state() || IsOwnTopic(filter))) return set_state(Status());
+  Set(OnDisk(kDeadLetterPrefix), set_state);
 }
 
 void GroupTopicRules::Set(const v1::SetTopicRequest& request,

@@ -12,64 +12,127 @@ namespace belfry::groups {
 using core::Mutant;
 using core::Mutated;
 
-bool Progress::Load(const std::string& topic, const v1::StoredPosition& stored) {
+namespace {
+
+// Of the stored format.
+constexpr core::Offset kPageOffsets = 256;
+// A position with more numbers begins to use pages.
+constexpr int kUnpagedNumbersMax = 300;
+
+}  // namespace
+
+// ---- as it is stored
+
+bool Progress::Decode(const v1::StoredPosition& stored, core::Offset from, Topic& topic) {
   // Far more than a dispatcher ever has.
   constexpr uint64_t kUndoneMax = 1 << 20;
-  Topic loaded{.epoch = stored.epoch(), .end = stored.end()};
-  if (loaded.epoch == 0 || stored.undone_size() % 3 != 0) return false;
+  if (stored.undone_size() % 3 != 0 || stored.backoffs_size() % 2 != 0) return false;
   core::Offset next = 0;
   for (int i = 0; i < stored.undone_size(); i += 3) {
     const uint64_t distance = stored.undone(i);
     const uint64_t length = stored.undone(i + 1);
-    if (distance > loaded.end - next || length > loaded.end - next - distance ||
-        length > kUndoneMax - loaded.undone.size()) {
-      return false;
-    }
-    next += distance;
-    for (const core::Offset end = next + length; next < end; ++next) {
-      loaded.undone.emplace(next, static_cast<uint32_t>(stored.undone(i + 2)));
-    }
+    if (distance > stored.end() - next || length > stored.end() - next - distance) return false;
+    const core::Offset end = next + distance + length;
+    next = std::clamp(from, next + distance, end);
+    if (end - next > kUndoneMax - topic.undone.size()) return false;
+    for (; next < end; ++next) topic.undone[next] = {static_cast<uint32_t>(stored.undone(i + 2))};
   }
+  for (int i = 0; i < stored.backoffs_size(); i += 2) {
+    const auto undone = topic.undone.find(stored.backoffs(i));
+    if (undone == topic.undone.end()) continue;
+    undone->second.due_unix_ms = static_cast<int64_t>(stored.backoffs(i + 1));
+  }
+  return true;
+}
+
+bool Progress::Load(const std::string& topic, const v1::StoredPosition& stored) {
+  Topic loaded{.epoch = stored.epoch(), .end = stored.end(), .paged_until = stored.paged_until()};
+  if (loaded.epoch == 0 || loaded.paged_until > loaded.end) return false;
+  if (!Decode(stored, loaded.paged_until, loaded)) return false;
   topics_[topic] = std::move(loaded);
   return true;
 }
 
-v1::StoredPosition Progress::Store(const Topic& topic) {
+bool Progress::LoadPage(std::string_view topic, uint64_t page, const v1::StoredPosition& stored) {
+  const auto found = topics_.find(topic);
+  return found != topics_.end() && found->second.epoch == stored.epoch() &&
+         page < found->second.paged_until / kPageOffsets &&
+         stored.end() == (page + 1) * kPageOffsets &&
+         Decode(stored, page * kPageOffsets, found->second);
+}
+
+v1::StoredPosition Progress::Encode(const Topic& topic, core::Offset first, core::Offset from,
+                                    core::Offset to) {
   v1::StoredPosition stored;
   stored.set_epoch(topic.epoch);
-  stored.set_end(topic.end);
+  stored.set_end(to);
   if (Mutated(Mutant::kUndoneNotStored)) return stored;
   core::Offset next = 0;
-  for (const auto& [offset, tries] : topic.undone) {
+  const auto add = [&](core::Offset offset, uint64_t length, uint64_t tries) {
     const int size = stored.undone_size();
     if (size != 0 && offset == next && stored.undone(size - 1) == tries) {
-      stored.set_undone(size - 2, stored.undone(size - 2) + 1);
+      stored.set_undone(size - 2, stored.undone(size - 2) + length);
     } else {
-      for (const uint64_t number : {offset - next, uint64_t{1}, uint64_t{tries}}) {
-        stored.add_undone(number);
-      }
+      for (const uint64_t number : {offset - next, length, tries}) stored.add_undone(number);
     }
-    next = offset + 1;
+    next = offset + length;
+  };
+  if (first < from) add(first, from - first, 0);
+  for (auto at = topic.undone.lower_bound(from); at != topic.undone.end() && at->first < to; ++at) {
+    add(at->first, 1, at->second.failed_tries);
+    if (at->second.due_unix_ms == 0) continue;
+    stored.add_backoffs(at->first);
+    stored.add_backoffs(static_cast<uint64_t>(at->second.due_unix_ms));
   }
+  return stored;
+}
+
+v1::StoredPosition Progress::Store(Topic& topic, std::set<uint64_t>& pages) {
+  const core::Offset first = topic.undone.empty() ? topic.end : topic.undone.begin()->first;
+  if (first >= topic.paged_until) topic.paged_until = 0;
+  v1::StoredPosition stored = Encode(topic, first, topic.paged_until, topic.end);
+  const core::Offset last_page = topic.end - topic.end % kPageOffsets;
+  if (stored.undone_size() + stored.backoffs_size() > kUnpagedNumbersMax) {
+    for (auto at = topic.undone.lower_bound(topic.paged_until);
+         at != topic.undone.end() && at->first < last_page; ++at) {
+      pages.insert(at->first / kPageOffsets);
+    }
+    topic.paged_until = last_page;
+    stored = Encode(topic, first, last_page, topic.end);
+  }
+  stored.set_paged_until(topic.paged_until);
   return stored;
 }
 
 std::vector<core::ReplayStart::TopicNext> Progress::Resume() const {
   std::vector<core::ReplayStart::TopicNext> resume;
   for (const auto& [name, topic] : topics_) {
-    const core::Offset next = topic.undone.empty() ? topic.end : topic.undone.begin()->first;
-    resume.push_back({name, {topic.epoch, next}});
+    if (name != kRetryTopic) resume.push_back({name, *ResumeOf(name)});
   }
   return resume;
 }
 
-Progress::Topic* Progress::Find(std::string_view topic, core::Epoch epoch) {
+std::optional<core::Position> Progress::ResumeOf(std::string_view name) const {
+  const auto found = topics_.find(name);
+  if (found == topics_.end()) return std::nullopt;
+  const Topic& topic = found->second;
+  return core::Position{topic.epoch,
+                        topic.undone.empty() ? topic.end : topic.undone.begin()->first};
+}
+
+// ---- messages
+
+Progress::Topic* Progress::Find(std::string_view topic, const core::Position& position) {
   const auto found = topics_.find(topic);
-  return found != topics_.end() && found->second.epoch == epoch ? &found->second : nullptr;
+  if (found == topics_.end()) return nullptr;
+  const core::Position& former = found->second.former;
+  const bool is_former = position.epoch == former.epoch && position.offset < former.offset;
+  return position.epoch == found->second.epoch || is_former ? &found->second : nullptr;
 }
 
 Progress::Topic& Progress::FindOrBegin(std::string_view topic, const core::Position& first) {
-  if (Topic* const known = Find(topic, first.epoch)) return *known;
+  if (Topic* const known = Find(topic, first)) return *known;
+  Forget(topic);
   return topics_[std::string(topic)] = {.epoch = first.epoch, .end = first.offset};
 }
 
@@ -77,35 +140,49 @@ std::optional<uint32_t> Progress::OnRead(std::string_view topic, const core::Pos
   Topic& known = FindOrBegin(topic, position);
   if (position.offset >= known.end) {
     known.end = position.offset + 1;
-    known.undone.emplace_hint(known.undone.end(), position.offset, 0);
+    known.undone.emplace_hint(known.undone.end(), position.offset, Undone());
     return 0;
   }
   const auto undone = known.undone.find(position.offset);
-  if (undone != known.undone.end()) return undone->second;
+  if (undone != known.undone.end()) return undone->second.failed_tries;
   return Mutated(Mutant::kDoneReadAgain) ? std::optional(0U) : std::nullopt;
 }
 
 void Progress::OnDone(std::string_view topic, const core::Position& position) {
-  Topic* const known = Find(topic, position.epoch);
-  if (known != nullptr && known->undone.erase(position.offset) != 0) MarkChanged(topic);
+  Topic* const known = Find(topic, position);
+  if (known == nullptr || known->undone.erase(position.offset) == 0) return;
+  MarkOffset(topic, *known, position.offset);
 }
 
-void Progress::OnFailed(std::string_view topic, const core::Position& position, uint32_t tries) {
-  Topic* const known = Find(topic, position.epoch);
+void Progress::OnFailed(std::string_view topic, const core::Position& position, uint32_t tries,
+                        int64_t due_unix_ms) {
+  Topic* const known = Find(topic, position);
   if (known == nullptr || !known->undone.contains(position.offset)) return;
-  known->undone[position.offset] = tries;
-  MarkChanged(topic);
+  known->undone[position.offset] = {tries, due_unix_ms};
+  MarkOffset(topic, *known, position.offset);
+}
+
+int64_t Progress::DueOf(std::string_view topic, const core::Position& position) {
+  const Topic* const known = Find(topic, position);
+  if (known == nullptr) return 0;
+  const auto undone = known->undone.find(position.offset);
+  return undone == known->undone.end() ? 0 : undone->second.due_unix_ms;
 }
 
 core::Gap Progress::OnGap(core::Gap gap) {
   for (core::TopicGap& lost : gap.topics) {
     if (lost.epoch == 0) continue;
-    MarkChanged(lost.topic);
     if (gap.cause == core::GapCause::kTopicReset) {
-      if (Find(lost.topic, lost.epoch) != nullptr) topics_.erase(lost.topic);
+      const std::optional<core::Position> at = ResumeOf(lost.topic);
+      if (lost.continued.epoch != 0) {
+        Continue(lost.topic, lost.epoch, lost.continued);
+      } else if (at && at->epoch == lost.epoch) {
+        Forget(lost.topic);
+      }
       continue;
     }
     Topic& known = FindOrBegin(lost.topic, {lost.epoch, lost.from});
+    MarkPages(lost.topic, known, lost.from, lost.to);
     const auto first = known.undone.lower_bound(lost.from);
     const auto last = known.undone.lower_bound(lost.to);
     const uint64_t unread = lost.to - std::clamp(known.end, lost.from, lost.to);
@@ -119,9 +196,31 @@ core::Gap Progress::OnGap(core::Gap gap) {
   return gap;
 }
 
+void Progress::Continue(std::string_view name, core::Epoch old, const core::Position& next) {
+  const auto found = topics_.find(name);
+  if (found == topics_.end() || found->second.epoch != old) return;
+  Topic& topic = found->second;
+  MarkPages(name, topic, 0, topic.end);
+  topic.undone.erase(topic.undone.lower_bound(next.offset), topic.undone.end());
+  topic.epoch = next.epoch;
+  topic.former = {old, next.offset};
+  topic.end = std::min(topic.end, next.offset);
+  topic.paged_until = std::min(topic.paged_until, topic.end - topic.end % kPageOffsets);
+}
+
+void Progress::Forget(std::string_view topic) {
+  const auto found = topics_.find(topic);
+  if (found == topics_.end()) return;
+  MarkPages(topic, found->second, 0, found->second.end);
+  topics_.erase(found);
+}
+
 void Progress::ForgetAll() {
-  for (const auto& [name, topic] : topics_) MarkChanged(name);
-  topics_.clear();
+  for (const auto& [name, topic] : topics_) MarkPages(name, topic, 0, topic.end);
+  for (auto at = topics_.begin(); at != topics_.end();) {
+    const auto one = at++;
+    if (one->first != kRetryTopic) topics_.erase(one);
+  }
 }
 
 bool Progress::KeepGap(const core::Gap& gap) {
@@ -141,10 +240,28 @@ std::vector<core::Gap> Progress::TakeGaps() {
   return std::exchange(gaps_, {});
 }
 
-void Progress::MarkChanged(std::string_view topic) {
-  if (changed_.contains(topic)) return;
-  changed_.emplace(topic);
-  change_order_.emplace_back(topic);
+// ---- what is to be stored
+
+void Progress::MarkChanged(std::string_view topic, std::optional<uint64_t> page) {
+  auto found = changed_.find(topic);
+  if (found == changed_.end()) {
+    found = changed_.try_emplace(std::string(topic)).first;
+    change_order_.emplace_back(topic);
+  }
+  if (page) found->second.insert(*page);
+}
+
+void Progress::MarkOffset(std::string_view name, const Topic& topic, core::Offset offset) {
+  offset < topic.paged_until ? MarkChanged(name, offset / kPageOffsets) : MarkChanged(name);
+}
+
+void Progress::MarkPages(std::string_view name, const Topic& topic, core::Offset from,
+                         core::Offset to) {
+  MarkChanged(name);
+  to = std::min(to, topic.paged_until);
+  for (auto at = topic.undone.lower_bound(from); at != topic.undone.end() && at->first < to; ++at) {
+    MarkChanged(name, at->first / kPageOffsets);
+  }
 }
 
 std::vector<Progress::Change> Progress::TakeChanges(size_t most) {
@@ -152,9 +269,16 @@ std::vector<Progress::Change> Progress::TakeChanges(size_t most) {
   for (size_t i = 0; i < changes.size(); ++i) {
     Change& change = changes[i];
     change.topic = std::move(change_order_[i]);
-    changed_.erase(change.topic);
+    std::set<uint64_t> pages = std::move(changed_.extract(change.topic).mapped());
     const auto found = topics_.find(change.topic);
-    if (found != topics_.end()) change.position = Store(found->second);
+    if (found != topics_.end()) change.position = Store(found->second, pages);
+    for (const uint64_t page : pages) {
+      std::optional<v1::StoredPosition>& stored = change.pages[page];
+      const core::Offset from = page * kPageOffsets;
+      if (found == topics_.end() || from >= found->second.paged_until) continue;
+      stored = Encode(found->second, from, from, from + kPageOffsets);
+      if (stored->undone().empty()) stored.reset();
+    }
   }
   change_order_.erase(change_order_.begin(),
                       change_order_.begin() + static_cast<ptrdiff_t>(changes.size()));

@@ -6,7 +6,8 @@
 //                                           ^ end
 //
 // Each stored position is true by itself, whenever it was written. So a write that is lost or late
-// repeats messages, and never loses one.
+// repeats messages, and never loses one. A position with many holes has its older part in pages,
+// which are written with it when they change.
 //
 // Threads: Confined to the group's reactor.
 #pragma once
@@ -14,7 +15,9 @@
 #include <absl/container/btree_map.h>
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,25 +30,40 @@
 
 namespace belfry::groups {
 
+// In place of a topic: the dead letters that are retried.
+inline constexpr std::string_view kRetryTopic = "$retry";
+
 class Progress {
  public:
   struct Change {
     std::string topic;
     // None: the topic has no position any more.
     std::optional<v1::StoredPosition> position;
+    // By their numbers. None: the page goes.
+    std::map<uint64_t, std::optional<v1::StoredPosition>> pages{};
   };
 
   // False: it is malformed.
   bool Load(const std::string& topic, const v1::StoredPosition& stored);
+  // After its position. False: it is not of that position.
+  bool LoadPage(std::string_view topic, uint64_t page, const v1::StoredPosition& stored);
   // Where each topic with a position is read from.
   std::vector<core::ReplayStart::TopicNext> Resume() const;
+  std::optional<core::Position> ResumeOf(std::string_view topic) const;
 
   // The message was read. Returns how many of its tries have failed; none: it is done already.
   std::optional<uint32_t> OnRead(std::string_view topic, const core::Position& position);
   void OnDone(std::string_view topic, const core::Position& position);
-  void OnFailed(std::string_view topic, const core::Position& position, uint32_t tries);
+  // `due_unix_ms`: the end of its backoff; 0: it has none.
+  void OnFailed(std::string_view topic, const core::Position& position, uint32_t tries,
+                int64_t due_unix_ms = 0);
+  int64_t DueOf(std::string_view topic, const core::Position& position);
   // Returns the gap without the messages that were done before.
   core::Gap OnGap(core::Gap gap);
+  // The topic's log goes on in the epoch of `next`, and has the old one's messages up to its offset.
+  void Continue(std::string_view topic, core::Epoch old, const core::Position& next);
+  void Forget(std::string_view topic);
+  // But for kRetryTopic.
   void ForgetAll();
 
   // Gaps that no worker has got yet, at most one for each cause. False: it has joined another one.
@@ -58,25 +76,37 @@ class Progress {
   bool changed() const { return !changed_.empty() || gaps_changed_; }
   // Of at most so many topics, those that have waited longest first.
   std::vector<Change> TakeChanges(size_t most);
-  // Its position is to be stored, or removed, again.
-  void MarkChanged(std::string_view topic);
+  // Its position is to be stored, or removed, again; with that page.
+  void MarkChanged(std::string_view topic, std::optional<uint64_t> page = std::nullopt);
 
  private:
+  struct Undone {
+    uint32_t failed_tries = 0;
+    int64_t due_unix_ms = 0;
+  };
   struct Topic {
     core::Epoch epoch = 0;
     core::Offset end = 0;
-    // With the number of failed tries.
-    absl::btree_map<core::Offset, uint32_t> undone{};
+    core::Offset paged_until = 0;
+    // Messages under way may still have this epoch, before this offset.
+    core::Position former{};
+    absl::btree_map<core::Offset, Undone> undone{};
   };
 
   // Null: the position is not in the topic's present log.
-  Topic* Find(std::string_view topic, core::Epoch epoch);
+  Topic* Find(std::string_view topic, const core::Position& position);
   Topic& FindOrBegin(std::string_view topic, const core::Position& first);
-  static v1::StoredPosition Store(const Topic& topic);
+  void MarkOffset(std::string_view name, const Topic& topic, core::Offset offset);
+  void MarkPages(std::string_view name, const Topic& topic, core::Offset from, core::Offset to);
+  static bool Decode(const v1::StoredPosition& stored, core::Offset from, Topic& topic);
+  // The offsets in [from, to). `first`: where a range begins that lasts until `from`.
+  static v1::StoredPosition Encode(const Topic& topic, core::Offset first, core::Offset from,
+                                   core::Offset to);
+  static v1::StoredPosition Store(Topic& topic, std::set<uint64_t>& pages);
 
   TopicMap<Topic> topics_;
-  // The same topics, as a set and in their order.
-  TopicSet changed_;
+  // The same topics, with their changed pages and in their order.
+  TopicMap<std::set<uint64_t>> changed_;
   std::vector<std::string> change_order_;
   std::vector<core::Gap> gaps_;
   bool gaps_changed_ = false;

@@ -2,11 +2,13 @@
 #include "broker/replicas/led_topics.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <utility>
 
 #include "broker/core/node/mutant.h"
 #include "broker/replicas/remote/shard_map.h"
+#include "common/fnv1a.h"
 
 namespace belfry::replicas {
 
@@ -110,6 +112,7 @@ core::ReplayCatalog::Entry LedTopics::OpenFor(std::string_view topic, const Rout
                                          : cluster_.HandleAtLeader(topic, settings.replicas);
     entry.error = ErrorCode::kNone;
   }
+  entry.keeps_values = settings.keys != 0;
   return entry;
 }
 
@@ -151,8 +154,12 @@ core::ReplayCatalog::Entry LedTopics::OpenAlone(std::string_view topic,
                        core::Mutated(core::Mutant::kLogMadeAtHomeTooEarly);
   Entry alone = is_sure ? Entry() : FindAlone(topic, own_.Find(topic));
   if (alone.error != ErrorCode::kNone) return alone;
-  if (cluster_.CopiesWhenFormed(topic) != 1)
-    return {.error = ErrorCode::kOwnerAway, .replay = true};
+  if (settings.replay != ReplayKind::kNone) {
+    const ReplicaCount replicas = cluster_.ReplicasOf(topic);
+    if (!replicas.decided() || replicas.count != 1) {
+      return {.error = ErrorCode::kOwnerAway, .replay = true};
+    }
+  }
   return own_.Open(topic);
 }
 
@@ -199,7 +206,16 @@ core::ReplayCatalog::Entry LedTopics::Find(std::string_view topic) const {
 
 core::ReplayCatalog::Entry LedTopics::FindOnce(std::string_view topic) const {
   Entry entry = own_.Find(topic);
-  if (entry.replicas == 1 && entry.replay) entry.replicas = cluster_.CopiesWhenFormed(topic);
+  if (entry.replicas == 1 && entry.replay) {
+    const ReplicaCount replicas = cluster_.ReplicasOf(topic);
+    if (!replicas.known()) {
+      entry.topic = {};
+      entry.error = ErrorCode::kOwnerAway;
+      return entry;
+    }
+    // Settings that have just changed count the next time.
+    if (!replicas.decided()) entry.replicas = replicas.count;
+  }
   if (entry.replicas == 1) return FindAlone(topic, std::move(entry));
   const uint32_t group = ShardMap::GroupOf(topic, entry.replicas);
   const auto log = LogOf(group);
@@ -215,7 +231,7 @@ void LedTopics::Delete(std::string topic, std::function<void(Status)> done) {
   const auto has_all = [&] {
     return arriving_.HasAll(ShardMap::PlaceOf(topic, entry.replicas), own_.rules());
   };
-  if (entry.replicas == 1 && (entry.in_memory || has_all())) {
+  if (entry.replicas == 1 && IsDecided(topic) && (entry.in_memory || has_all())) {
     return own_.Delete(std::move(topic), std::move(done));
   }
   if (entry.error != ErrorCode::kNone) {
@@ -234,44 +250,100 @@ void LedTopics::Delete(std::string topic, std::function<void(Status)> done) {
   }
 }
 
+uint64_t LedTopics::TenureOf(std::string_view topic) const {
+  const uint64_t replicas = own_.Find(topic).replicas;
+  if (replicas == 1) return 1;
+  const uint32_t group = ShardMap::GroupOf(topic, replicas);
+  return LogOf(group) != nullptr && !doubts_.at(group) && cluster_.sure_of_leadership() ? 1 : 0;
+}
+
+// ---- listings
+
+uint64_t LedTopics::DigestOf(const CopyRules::Rules& rules) const {
+  return Fnv1a(fmt::format("{}", fmt::join(copies_.Of(rules)->places, " "))) | 1;
+}
+
+core::ReplayCatalog::Placement LedTopics::PlacementOf(FilterView filter) const {
+  // First: the rules change before it does.
+  const bool decided = cluster_.decided();
+  const CopyRules::Rules rules = own_.rules();
+  return {rules->ReplicasWithin(filter), DigestOf(rules), decided};
+}
+
+LedTopics::Serving LedTopics::ServingBy(const CopyRules::Rules& rules) const {
+  Serving serving{};
+  if (!cluster_.decided()) return serving;
+  serving[0] = arriving_.HasAllAlone() ? 1 : 0;
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    const uint64_t times = arriving_.times_served(group);
+    if (arriving_.HasAll(group, rules) && LogOf(group) != nullptr) serving.at(group) = times + 1;
+  }
+  return serving;
+}
+
 void LedTopics::List(FilterView filter, Want want, std::function<void(Listing)> done) const {
-  own_.List(filter, want,
-            [this, filter = Filter(filter), want, done = std::move(done)](Listing listing) {
-              // In this order, as ReplayCatalog has it.
-              AddCommitted(listing.committed);
-              if (filter.kind == FilterKind::kLiteral) {
-                // Only this lookup counts: the log may have moved since the own store's.
-                Entry entry = want == Want::kLogs ? Find(filter.text) : Entry();
-                listing.error = entry.error;
-                listing.topics.clear();
-                if (entry.topic) listing.topics.push_back(std::move(entry.topic));
-                return done(std::move(listing));
-              }
-              for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
-                if (arriving_.served(group) != ArrivingLogs::Served::kPartly) continue;
-                listing.error = ErrorCode::kOwnerAway;
-              }
-              if (!arriving_.HasAllAlone()) listing.error = ErrorCode::kOwnerAway;
-              if (want != Want::kLogs) return done(std::move(listing));
-              ForEachInMemory([&](const Ref<const core::ReplayTopic>& topic, uint32_t group) {
-                if (Matches(filter, topic->name()) && LogOf(group) != nullptr) {
-                  listing.topics.push_back(topic);
-                }
-              });
-              for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
-                const auto log = LogOf(group);
-                if (log == nullptr) continue;
-                log->ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings&) {
-                  // As Find has it: not those that another place has by now.
-                  const uint64_t replicas = own_.Find(topic->name()).replicas;
-                  if (Matches(filter, topic->name()) &&
-                      ShardMap::PlaceOf(topic->name(), replicas) == group) {
-                    listing.topics.push_back(topic);
-                  }
-                });
-              }
-              done(std::move(listing));
-            });
+  if (filter.kind == FilterKind::kLiteral) {
+    return ListOne(std::string(filter.text), want, std::move(done));
+  }
+  const CopyRules::Rules rules = own_.rules();
+  const auto add_led = [this, filter = Filter(filter), want, rules, before = ServingBy(rules),
+                        done = std::move(done)](Listing listing) {
+    // In this order, as ReplayCatalog has it.
+    AddCommitted(listing.committed);
+    if (want == Want::kLogs) AddLed(filter, listing.topics);
+    // For nodes that do not read the coverage.
+    for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+      if (arriving_.served(group) != ArrivingLogs::Served::kPartly) continue;
+      listing.error = ErrorCode::kOwnerAway;
+    }
+    if (!arriving_.HasAllAlone()) listing.error = ErrorCode::kOwnerAway;
+    // A place counts if it was served in one piece from the first lookup to the last.
+    const CopyRules::Rules now = own_.rules();
+    const Serving after = ServingBy(now);
+    Coverage& coverage = listing.coverage.emplace(Coverage{.placement = DigestOf(rules)});
+    for (uint32_t place = 0; place < after.size() && coverage.placement == DigestOf(now); ++place) {
+      if (after.at(place) != 0 && after.at(place) == before.at(place)) {
+        coverage.shards |= uint64_t{1} << place;
+      }
+    }
+    done(std::move(listing));
+  };
+  own_.List(filter, want, add_led);
+}
+
+void LedTopics::ListOne(std::string topic, Want want, std::function<void(Listing)> done) const {
+  const uint64_t replicas = own_.Find(topic).replicas;
+  const uint32_t group = replicas == 1 ? 0 : ShardMap::GroupOf(topic, replicas);
+  const auto find = [this, topic = std::move(topic), want, done](Listing listing) {
+    // In this order, as ReplayCatalog has it.
+    AddCommitted(listing.committed);
+    Entry entry = want == Want::kLogs ? Find(topic) : Entry();
+    listing.error = entry.error;
+    if (entry.topic) listing.topics.push_back(std::move(entry.topic));
+    done(std::move(listing));
+  };
+  const auto list = [this, find] { own_.List({FilterKind::kWildcard, ">"}, Want::kPositions, find); };
+  if (group == 0) return list();
+  // Reads begin here, and have to see all that was acknowledged before them.
+  cluster_.ConfirmLeadership(group, [list, done = std::move(done)](bool leads) {
+    leads ? list() : done({.error = ErrorCode::kOwnerAway});
+  });
+}
+
+void LedTopics::AddLed(FilterView filter, std::vector<Ref<const core::ReplayTopic>>& logs) const {
+  ForEachInMemory([&](const Ref<const core::ReplayTopic>& topic, uint32_t group) {
+    if (Matches(filter, topic->name()) && LogOf(group) != nullptr) logs.push_back(topic);
+  });
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    const auto log = LogOf(group);
+    if (log == nullptr) continue;
+    log->ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings&) {
+      if (!Matches(filter, topic->name())) return;
+      // As Find has it: not those that another place has by now.
+      const uint64_t replicas = own_.Find(topic->name()).replicas;
+      if (ShardMap::PlaceOf(topic->name(), replicas) == group) logs.push_back(topic);
+    });
+  }
 }
 
 std::vector<core::StorePosition> LedTopics::committed() const {

@@ -66,12 +66,26 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   Entry OpenFor(std::string_view topic, const Route& route) override;
   Entry Find(std::string_view topic) const override;
   bool OnlyReplay(FilterView filter) const override { return own_.OnlyReplay(filter); }
+  bool IsDecided(std::string_view topic) const override {
+    return cluster_.decided() || cluster_.ReplicasOf(topic).decided();
+  }
+  // 0 while another node may lead the topic's group without this one knowing.
+  uint64_t TenureOf(std::string_view topic) const override;
+  Placement PlacementOf(FilterView filter) const override;
   void Delete(std::string topic, std::function<void(Status)> done) override;
   void List(FilterView filter, Want want, std::function<void(Listing)> done) const override;
   std::vector<core::StorePosition> committed() const override;
   ErrorCode health() const override { return own_.health(); }
 
  private:
+  // By place: how often it has begun to be served, plus 1; 0: this node lacks some of its logs. At
+  // 0: all that this node keeps alone.
+  using Serving = std::array<uint64_t, ShardMap::kGroups + 1>;
+
+  Serving ServingBy(const CopyRules::Rules& rules) const;
+  uint64_t DigestOf(const CopyRules::Rules& rules) const;
+  void ListOne(std::string topic, Want want, std::function<void(Listing)> done) const;
+  void AddLed(FilterView filter, std::vector<Ref<const core::ReplayTopic>>& logs) const;
   // None: this node does not answer for the group, or not yet.
   std::shared_ptr<store::TopicStore> LogOf(uint32_t group) const;
   // Of the groups that this node answers for.
@@ -102,6 +116,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   observability::Log& lines_;
   std::array<std::atomic<bool>, ShardMap::kGroups + 1> uses_memory_{};
   std::array<std::atomic<bool>, ShardMap::kGroups + 1> doubts_{};
+  mutable CopyRules copies_;
   WaitingAppends waiting_;
 };
 

@@ -42,6 +42,7 @@ ReplicaHost::ReplicaHost(Options options)
       arriving_(*this, options_.topics, options_.clock, options_.log),
       led_(*this, options_.topics, arriving_, options_.listener, options_.clock, options_.log),
       balancer_(options_.node_id) {
+  if (!HomeOf(ShardMap::kRestoredPlace).empty()) ExpectArrivals();
   arriving_.Start();
 }
 
@@ -109,13 +110,29 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
   return prepared.ok() && !settled() ? unfinished : prepared;
 }
 
-uint64_t ReplicaHost::CopiesWhenFormed(std::string_view topic) const {
-  if (core::Mutated(core::Mutant::kOneCopyWhileForming)) return 1;
-  return options_.settings.CopiesWhenFormed(topic);
+ReplicaCount ReplicaHost::ReplicasOf(std::string_view topic) const {
+  if (core::Mutated(core::Mutant::kOneCopyWhileForming)) {
+    return ReplicaCount::Decided(options_.topics.Find(topic).replicas);
+  }
+  return options_.settings.ReplicasOf(topic);
 }
 
-void ReplicaHost::OnFirstGroups() {
-  // From now on groups may have logs of topics that this node is to keep alone.
+bool ReplicaHost::decided() const {
+  return options_.settings.decided() || core::Mutated(core::Mutant::kOneCopyWhileForming);
+}
+
+void ReplicaHost::ConfirmLeadership(uint32_t group, std::function<void(bool)> done) {
+  if (formation_.opened_driver() == nullptr) return done(false);
+  driver().ConfirmLeadership(group, std::move(done));
+}
+
+std::string ReplicaHost::HomeOf(uint32_t place) const {
+  if (place == ShardMap::kRestoredPlace) return options_.topics.rules()->run_time().restored_by;
+  return keepers_.homes().get()->OwnerOf(place);
+}
+
+void ReplicaHost::ExpectArrivals() {
+  if (keepers_.homes().get() == nullptr || expects_arrivals_.exchange(true)) return;
   for (uint32_t home = ShardMap::kGroups + 1; home <= ShardMap::kPlaces; ++home) {
     if (keepers_.homes().get()->OwnerOf(home) == options_.node_id) arriving_.Lead(home);
   }
@@ -203,8 +220,11 @@ Status ReplicaHost::MayMove(const std::vector<std::string>& next) const {
   const KnownGroups known = Known();
   const auto rules = rules_.Of(options_.topics.rules());
   for (const uint32_t group : Groups()) {
-    const std::string& home = keepers_.homes().get()->OwnerOf(group);
-    if (!now->Has(home) || std::find(next.begin(), next.end(), home) != next.end()) continue;
+    const auto leaves = [&](const std::string& node_id) {
+      return now->Has(node_id) && std::find(next.begin(), next.end(), node_id) == next.end();
+    };
+    const std::string home = HomeOf(leaves(HomeOf(group)) ? group : ShardMap::kRestoredPlace);
+    if (!leaves(home)) continue;
     const auto found = known.find(group);
     if (found == known.end()) {
       return Unavailable("a shard has no leader: start its nodes with their disks, then try again");
@@ -332,8 +352,7 @@ void ReplicaHost::OnSure(GroupId group, bool sure) {
 }
 
 std::string ReplicaHost::NameOf(uint32_t place) const {
-  if (ShardMap::IsHome(place))
-    return fmt::format("node {}", keepers_.homes().get()->OwnerOf(place));
+  if (ShardMap::IsHome(place)) return fmt::format("node {}", HomeOf(place));
   return fmt::format("the shards with {} replicas", ShardMap::ReplicasOf(place));
 }
 
@@ -344,7 +363,9 @@ ReplicaStore* ReplicaHost::CopyOf(uint32_t group) const {
 void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, const Answered& done) {
   const peer::v1::LeavingLogs none;
   if (ShardMap::IsHome(place)) {
-    const std::string& home = keepers_.homes().get()->OwnerOf(place);
+    const std::string home = HomeOf(place);
+    // As the shard's home it has been asked already, or is the place that asks.
+    if (place == ShardMap::kRestoredPlace && home == HomeOf(question.group())) return done(&none);
     // Before it was removed, the last log had left it.
     if (!keepers_.map()->Has(home)) return done(&none);
     const std::string renamed = members_.NewNameOf(home);
@@ -426,6 +447,7 @@ void ReplicaHost::ForEachLed(const store::TopicStore::Visit& visit) const {
 }
 
 void ReplicaHost::Conform() {
+  if (!HomeOf(ShardMap::kRestoredPlace).empty()) ExpectArrivals();
   for (const uint32_t group : Groups()) led_.Conform(group, /*may_end=*/true);
   led_.ForgetMemory([this](std::string_view topic) {
     return keepers_.homes().OwnerOf(topic) == options_.node_id;

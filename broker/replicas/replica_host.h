@@ -140,7 +140,11 @@ class ReplicaHost final : private Places,
   RaftDriver& driver() const { return *formation_.opened_driver(); }
   // From any thread.
   void PostAnnouncement();
-  void OnFirstGroups() override;
+  void OnFirstGroups() override { ExpectArrivals(); }
+  // From now on, other places may have logs of topics that this node is to keep alone.
+  void ExpectArrivals();
+  // The node whose own store is this place, or has the same shard as this group.
+  std::string HomeOf(uint32_t place) const;
   void BalanceLeaders();
   void Send(GroupId group, MemberId to, std::string_view message) override;
   void Receive(std::string_view message);
@@ -151,7 +155,9 @@ class ReplicaHost final : private Places,
   bool sure_of_leadership() const override { return driver().sure(); }
   std::string NameOf(uint32_t place) const override;
   bool agreed() const override { return options_.settings.agreed(); }
-  uint64_t CopiesWhenFormed(std::string_view topic) const override;
+  ReplicaCount ReplicasOf(std::string_view topic) const override;
+  bool decided() const override;
+  void ConfirmLeadership(uint32_t group, std::function<void(bool)> done) override;
   Ref<const core::ReplayTopic> HandleAtLeader(std::string_view topic, uint64_t replicas) override {
     return shared_logs_->HandleOf(topic, replicas);
   }
@@ -191,6 +197,7 @@ class ReplicaHost final : private Places,
   Instant reconciled_{};
   LeaderBalancer balancer_;
   std::atomic<bool> gives_logs_{false};
+  std::atomic<bool> expects_arrivals_{false};
   // Whether its disk is full, how many groups have topics in memory, and how many members have
   // forgotten something, as others know it.
   std::tuple<bool, ptrdiff_t, size_t> announced_{};

@@ -127,8 +127,8 @@ Status SharedTopics::Join(cluster::Mesh& mesh) {
 void SharedTopics::Tick() {
   // Settings first: the groups follow what all nodes agree on.
   changes_->Tick();
-  const bool forming = settings_->forming();
-  if (std::exchange(was_forming_, forming) && !forming) {
+  const bool decided = settings_->decided();
+  if (!std::exchange(was_decided_, decided) && decided) {
     // If topics keep one copy after all, their readers wait for groups that will never answer.
     for (const std::string& home : settings_->homes()) core::TellLogsBack(node_, home);
   }

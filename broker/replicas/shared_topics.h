@@ -104,8 +104,8 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   std::unique_ptr<SettingsChanges> changes_;
   GroupRecovery recovery_;
   cluster::Mesh* mesh_ = nullptr;
-  // SettingsExchange::forming at the last tick.
-  bool was_forming_ = false;
+  // SettingsExchange::decided at the last tick.
+  bool was_decided_ = false;
   // As of the last UseKeepers.
   std::vector<std::string> keepers_;
   // Why this node has none of the copies that it should have; empty: it can keep them.

@@ -9,7 +9,7 @@ belfry_library(belfry_store_files SOURCES directory_lock.cc file_bytes.cc folder
 
 # Which topics have replay, over any stores.
 belfry_library(belfry_store_catalog
-  SOURCES backup.cc crash_counter.cc offline_rules.cc settings_file.cc topic_catalog.cc topic_change.cc topic_rules.cc
+  SOURCES backup.cc crash_counter.cc losses.cc offline_rules.cc restore_marker.cc settings_file.cc topic_catalog.cc topic_change.cc topic_rules.cc
   DEPS belfry_store_files belfry_store_memory belfry_topic)
 
 belfry_library(belfry_store

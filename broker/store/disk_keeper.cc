@@ -154,14 +154,13 @@ bool DiskKeeper::RemoveExpiredBatch() {
     std::string row;
     const Ref<DiskTopic> topic = topics_.FindId(value.topic);
     const bool is_recent = value.row.empty();
-    const bool is_there = topic && (is_recent || store_.db()
-                                                     .Get(rocksdb::ReadOptions(), store_.state(),
-                                                          ValueKey(value.topic, value.offset), &row)
-                                                     .ok());
-    if (!is_there) {
-      if (!is_recent) stale.push_back(value.row);
-      continue;
-    }
+    const bool has_value = is_recent || store_.db()
+                                            .Get(rocksdb::ReadOptions(), store_.state(),
+                                                 ValueKey(value.topic, value.offset), &row)
+                                            .ok();
+    if (!has_value) stale.push_back(value.row);
+    // A log that is still arriving gets its removals when it is whole.
+    if (!has_value || !topic) continue;
     core::Append& append = removals[value.topic];
     append.topic = topic->handle;
     append.removes_values = true;

@@ -25,13 +25,15 @@ class HolderWatch;
 
 struct DiskTopic final : RefCounted {
   DiskTopic(Ref<const core::ReplayTopic> the_handle, core::Durability the_durability,
-            std::vector<PastEpoch> the_past)
-      : handle(std::move(the_handle)), past(std::move(the_past)), durability(the_durability) {}
+            std::span<const PastEpoch> past)
+      : handle(std::move(the_handle)), durability(the_durability) {
+    handle->SetPast(past);
+  }
 
   uint64_t id() const { return handle->id(); }
   // In which epoch the batch with this base was written.
   core::Epoch EpochOf(core::Offset base) const {
-    for (const PastEpoch& earlier : past) {
+    for (const PastEpoch& earlier : handle->past()) {
       if (base < earlier.end) return earlier.epoch;
     }
     return handle->epoch();
@@ -44,7 +46,6 @@ struct DiskTopic final : RefCounted {
 
   // Immutable.
   const Ref<const core::ReplayTopic> handle;
-  const std::vector<PastEpoch> past;
 
   // Of the writer: where the next batch goes, ahead of handle->head() while a group is written; and
   // whether the topic's row is on its way to the disk.

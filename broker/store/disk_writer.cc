@@ -235,7 +235,7 @@ const rocksdb::WriteBatch* DiskWriter::Plan() {
     if (works.empty()) return nullptr;
     PlanWorks(std::move(works));
     const rocksdb::WriteBatch& batch = planned_->group.Finish();
-    if (batch.Count() != 0) return &batch;
+    if (batch.Count() != 0 || planned_->group.tells_of_values()) return &batch;
     // All of it was refused, or stored before.
     Dispatch();
   }

@@ -87,7 +87,8 @@ class DiskWriter {
   // Nothing is given to it any more.
   void Stop();
 
-  // Of a group's log: the changes that wait, for the group to agree on. None: nothing waits.
+  // Of a group's log: the changes that wait, for the group to agree on. None: nothing waits. Empty:
+  // there are only refusals that depend on values, which hold if this node still leads.
   const rocksdb::WriteBatch* Plan();
   // They are stored and applied.
   void Finish();

@@ -102,9 +102,8 @@ void HolderWatch::Note(const core::Hold& hold, const Topic& topic, Offset offset
     Wake();
   }
   Holder& holder = found->second;
-  if (holder.state != Holder::State::kMoved && !core::Mutated(core::Mutant::kHolderStaysGone)) {
-    holder.state = Holder::State::kThere;
-  }
+  holder.seen = true;
+  if (!core::Mutated(core::Mutant::kHolderStaysGone)) holder.state = Holder::State::kThere;
   holder.topics[topic.get()] = {topic, offset};
   if (holder.topics.size() < holder.prune_at) return;
   // A server that runs for months has been in many rooms that are empty by now.
@@ -148,21 +147,25 @@ uint64_t HolderWatch::holders() const {
 void HolderWatch::Observe(Holder& holder, Duration elapsed) const {
   using State = Holder::State;
   const core::InterestTable::Subscribers subscribers = interest_.SubscribersOf(holder.name);
-  const bool was_there = holder.state == State::kThere || holder.state == State::kMoved;
   if (subscribers.active != 0) {
-    holder.state = subscribers.away != 0 ? State::kMoved : State::kThere;
+    holder.state = State::kThere;
+    holder.seen = true;
+    holder.stale_sessions = subscribers.away;
     return;
   }
-  if (was_there) {
-    const bool is_unreachable = subscribers.away != 0 && holder.state != State::kMoved;
-    holder.state = is_unreachable ? State::kUnreachable : State::kAbsent;
+  const bool may_be_away = !holder.seen || subscribers.away > holder.stale_sessions;
+  if (holder.state == State::kThere) {
+    holder.state = may_be_away ? State::kUnreachable : State::kAbsent;
     holder.absent_for = Duration(0);
     holder.counted_as_gone = false;
     return;
   }
   holder.absent_for += elapsed;
-  // Its node is back, and says that the holder has left it.
-  if (holder.state == State::kUnreachable && subscribers.away == 0) holder.state = State::kAbsent;
+  // Its node is back, and says that the holder has left it. It may have done so just now.
+  if (holder.state == State::kUnreachable && !may_be_away && holder.absent_for < failover_) {
+    holder.state = State::kAbsent;
+    holder.absent_for = Duration(0);
+  }
   const Duration extra = holder.state == State::kUnreachable ? failover_ : Duration(0);
   if (holder.absent_for >= holder.leave_after + extra) holder.state = State::kGone;
 }

@@ -37,7 +37,7 @@ class HolderWatch {
  public:
   using Topic = Ref<const core::ReplayTopic>;
 
-  // `failover`: how long a client needs to notice that its node is silent. Its values stay so much
+  // `failover`: how long a client needs to notice that its node is silent or partitioned. Its values stay so much
   // longer if that node cannot be reached.
   HolderWatch(const core::InterestTable& interest, const Clock& clock, Duration failover)
       : interest_(interest), clock_(clock), failover_(failover) {}
@@ -67,8 +67,6 @@ class HolderWatch {
   struct Holder {
     enum class State : uint8_t {
       kThere,
-      // It is there, and a node that is away still counts an earlier session of it.
-      kMoved,
       kAbsent,
       // It was last seen on a node that is away.
       kUnreachable,
@@ -78,6 +76,10 @@ class HolderWatch {
     std::string name;
     Duration leave_after{0};
     State state = State::kThere;
+    // False: only its values are known, so it may be on a node that this one has never heard of.
+    bool seen = false;
+    // Earlier sessions that nodes which are away still counted while it was there.
+    uint32_t stale_sessions = 0;
     Duration absent_for{0};
     bool counted_as_gone = false;
     // Some may have none of its values any more, or be led by another node by now.

@@ -13,6 +13,7 @@
 #include "broker/store/disk_values.h"
 #include "broker/store/store_bytes.h"
 #include "broker/store/store_format.h"
+#include "broker/store/topic_scan.h"
 
 namespace belfry::store {
 namespace {
@@ -24,6 +25,8 @@ enum class Kind : char {
   kTopic = 'T',
   kEnd = 'E',
   kBatch = 'B',
+  // The messages before this offset are damaged.
+  kHole = 'H',
   kProducer = 'P',
   kValue = 'V',
   kWhole = 'W'
@@ -159,6 +162,11 @@ class Import {
       arrival.next = std::max(arrival.next, batch->head.end());
       arrival.batches.push_back(*batch);
       return {};
+    }
+    if (kind == Kind::kHole) {
+      BytesReader end(value);
+      arrival.next = std::max(arrival.next, end.Take<uint64_t>());
+      return end.good() ? Status() : Broken();
     }
     if (kind == Kind::kProducer) {
       std::optional<ProducerRow> producer = DecodeProducer(key, value);
@@ -304,7 +312,7 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
                         .epoch = topic.handle->epoch(),
                         .floor = topic.handle->floor(),
                         .floor_bytes = topic.floor_bytes,
-                        .past = topic.past};
+                        .past = {topic.handle->past().begin(), topic.handle->past().end()}};
   const std::string topic_key = TopicKey(topic.id());
   PutRow(rows, Kind::kTopic, topic_key, EncodeTopic(topic_key, row));
   // As of here: what is appended later comes the next time.
@@ -324,22 +332,43 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
   const std::unique_ptr<rocksdb::Iterator> at(store.db().NewIterator(options, store.batches()));
   place.next = std::max(place.next, row.floor);
   const core::Moved& moved = topic.handle->moved();
-  for (at->SeekForPrev(BatchKey(topic.id(), place.next)); place.next < end->head; at->Next()) {
+  const auto put_batch = [&](const StoredBatch& batch) {
+    BatchHead head = batch.head;
+    // To who counts in this store, it came with the move.
+    if (head.base < moved.end) head.commit = moved.commit;
+    PutRow(rows, Kind::kBatch, BatchKey(topic.id(), head.base), EncodeBatch(head, batch.records));
+    place.next = head.end();
+  };
+  std::optional<DamagedScan> damaged;
+  for (at->SeekForPrev(BatchKey(topic.id(), place.next)); place.next < end->head;) {
     if (rows.size() >= bytes_max) return {};
-    if (!at->Valid()) return unreadable(at->status());
-    const std::optional<StoredBatch> batch = DecodeBatch(ViewOf(at->key()), ViewOf(at->value()));
-    const bool goes_on = batch && batch->head.topic == topic.id() &&
-                         batch->head.base <= place.next && place.next < batch->head.end();
-    if (!goes_on) return unreadable(rocksdb::Status::Corruption(fmt::format("at {}", place.next)));
-    if (batch->head.base < moved.end) {
-      // To who counts in this store, it came with the move.
-      BatchHead head = batch->head;
-      head.commit = moved.commit;
-      PutRow(rows, Kind::kBatch, ViewOf(at->key()), EncodeBatch(head, batch->records));
-    } else {
-      PutRow(rows, Kind::kBatch, ViewOf(at->key()), ViewOf(at->value()));
+    const std::optional<StoredBatch> batch =
+        at->Valid() ? DecodeBatch(ViewOf(at->key()), ViewOf(at->value())) : std::nullopt;
+    if (batch && batch->head.topic == topic.id() && batch->head.base <= place.next &&
+        place.next < batch->head.end()) {
+      put_batch(*batch);
+      at->Next();
+      continue;
     }
-    place.next = batch->head.end();
+    // An earlier restore has left the messages out.
+    const bool is_hole = at->status().ok() && (batch || !at->Valid()) && !topic.handle->dead() &&
+                         topic.handle->floor() <= place.next;
+    if (!is_hole && !place.skip_damaged) {
+      return unreadable(at->status().ok()
+                            ? rocksdb::Status::Corruption(fmt::format("at {}", place.next))
+                            : at->status());
+    }
+    if (!damaged) damaged.emplace(store, topic);
+    if (const std::optional<StoredBatch> hidden = damaged->Find(place.next)) {
+      put_batch(*hidden);
+    } else {
+      const Offset whole = std::max(damaged->FirstWhole(place.next, end->head), place.next + 1);
+      place.skipped_messages += whole - std::exchange(place.next, whole);
+      std::string hole_end;
+      PutNumber(hole_end, whole);
+      PutRow(rows, Kind::kHole, {}, hole_end);
+    }
+    at->SeekForPrev(BatchKey(topic.id(), place.next));
   }
   if (!topic.handle->moved_away()) return {};
   const std::string prefix = ProducerPrefix(topic.id());
@@ -354,7 +383,7 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
     PutRow(rows, Kind::kProducer, key, ViewOf(producer->value()));
     place.producer = rest;
   }
-  if (!producer->status().ok()) return unreadable(producer->status());
+  if (!producer->status().ok() && !place.skip_damaged) return unreadable(producer->status());
   bool full = false;
   const auto put = [&](Offset offset, const ValueRow& value) {
     full = rows.size() >= bytes_max;
@@ -365,7 +394,8 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
     return true;
   };
   if (!ScanValues(store, around.recent, topic.id(), place.value, bytes_max, put)) {
-    return unreadable(rocksdb::Status::Corruption("its key-value entries"));
+    if (!place.skip_damaged) return unreadable(rocksdb::Status::Corruption("its key-value entries"));
+    place.skipped_values = true;
   }
   if (full) return {};
   PutRow(rows, Kind::kWhole, {}, {});

@@ -2,6 +2,7 @@
 #include "broker/store/restoring.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 #include <map>
@@ -14,7 +15,7 @@
 #include "broker/store/disk_log.h"
 #include "broker/store/file_bytes.h"
 #include "broker/store/pending_changes.h"
-#include "broker/store/settings_file.h"
+#include "broker/store/restore_marker.h"
 
 namespace belfry::store {
 namespace {
@@ -57,7 +58,8 @@ StatusOr<std::set<std::string>> FindParts(const std::string& data_dir) {
   return parts;
 }
 
-Status MoveLogs(TopicStore& from, TopicStore& to) {
+// `damage` gets what was left out.
+Status MoveLogs(TopicStore& from, TopicStore& to, std::vector<std::string>& damage) {
   std::map<std::string, core::TopicSettings, std::less<>> logs;
   PendingChanges sealed;
   from.ForEach([&](const Ref<const core::ReplayTopic>& log, const core::TopicSettings& settings) {
@@ -70,19 +72,23 @@ Status MoveLogs(TopicStore& from, TopicStore& to) {
   const auto settings = [&logs](std::string_view name) { return logs.find(name)->second; };
   std::string rows;
   for (const auto& [name, unused] : logs) {
-    MovingPlace place;
+    MovingPlace place{.skip_damaged = true};
     while (!place.whole) {
       if (Status read = from.Export(name, kRowsBytes, place, rows); !read.ok()) return read;
       if (rows.size() < kRowsBytes) continue;
       if (Status written = to.Import(rows, settings).status(); !written.ok()) return written;
       rows.clear();
     }
+    if (place.skipped_messages != 0) {
+      damage.push_back(fmt::format("{} messages of topic {}", place.skipped_messages, name));
+    }
+    if (place.skipped_values) damage.push_back(fmt::format("key-value entries of topic {}", name));
   }
   return rows.empty() ? Status() : to.Import(rows, settings).status();
 }
 
 Status Gather(const std::string& data_dir, const std::set<std::string>& parts, const Clock& clock,
-              observability::Log& log) {
+              observability::Log& log, std::vector<std::string>& damage) {
   NoListener listener;
   const auto open = [&](const std::string& folder) {
     return DiskLog::Open({.directory = folder, .ballast = 0}, listener, clock, log);
@@ -94,28 +100,9 @@ Status Gather(const std::string& data_dir, const std::set<std::string>& parts, c
   for (const std::string& part : parts) {
     const auto from = open(data_dir + "/" + part);
     if (!from.ok()) return from.status();
-    if (Status moved = MoveLogs(**from, **whole); !moved.ok()) return moved;
+    if (Status moved = MoveLogs(**from, **whole, damage); !moved.ok()) return moved;
   }
   return {};
-}
-
-// Without other nodes more copies would be waited for.
-Status KeepOneCopy(const std::string& data_dir) {
-  const std::string path = SettingsFilePath(data_dir);
-  TopicRules rules;
-  if (Status read = ReadSettingsFile(path, rules); !read.ok()) return read;
-  TopicRules alone;
-  for (auto [topic, settings] : rules.topics()) {
-    settings.replicas = 1;
-    alone.SetTopic(topic, settings);
-  }
-  // What is set later comes first.
-  for (auto filter = rules.filters().rbegin(); filter != rules.filters().rend(); ++filter) {
-    core::TopicSettings settings = filter->settings;
-    settings.replicas = 1;
-    alone.SetFilter(filter->match, settings);
-  }
-  return alone == rules ? Status() : WriteSettingsFile(path, alone, {});
 }
 
 }  // namespace
@@ -124,9 +111,10 @@ StatusOr<CheckedStore> CompleteRestore(const std::string& data_dir, const Clock&
                                        observability::Log& log) {
   const auto parts = FindParts(data_dir);
   if (!parts.ok()) return parts.status();
+  std::vector<std::string> damage;
   if (!parts->empty()) {
-    Status made = Gather(data_dir, *parts, clock, log);
-    if (made.ok()) made = KeepOneCopy(data_dir);
+    Status made = Gather(data_dir, *parts, clock, log, damage);
+    if (made.ok()) made = MarkRestored(data_dir);
     if (!made.ok()) return made;
     // With its tip the store would look as if no message were missing.
     for (const char* const rest : {"nodes", "groups", "parts", "store/tip", "store/lock"}) {
@@ -134,7 +122,14 @@ StatusOr<CheckedStore> CompleteRestore(const std::string& data_dir, const Clock&
       fs::remove_all(fs::path(data_dir) / rest, ignored);
     }
   }
-  return CheckStore(data_dir + "/store", log);
+  auto checked = CheckStore(data_dir + "/store", log);
+  constexpr size_t kNamedMax = 10;
+  if (damage.size() > kNamedMax) {
+    damage[kNamedMax] = fmt::format("more in {} other places", damage.size() - kNamedMax);
+    damage.resize(kNamedMax + 1);
+  }
+  if (checked.ok() && !damage.empty()) checked->damage = fmt::format("{}", fmt::join(damage, ", "));
+  return checked;
 }
 
 }  // namespace belfry::store

@@ -17,7 +17,8 @@ namespace belfry::store {
 namespace {
 
 constexpr std::string_view kMagic = "belfry-topic-settings ";
-constexpr uint64_t kFormatMax = 3;
+constexpr uint64_t kFormatMax = 4;
+constexpr std::string_view kRestoredLine = "restored ";
 // A million topics of the longest names do not fit; nobody sets those one by one.
 constexpr size_t kSettingsFileBytesMax = size_t{256} << 20;
 constexpr uint64_t kNanosPerMilli = 1'000'000;
@@ -49,7 +50,8 @@ bool TakeNumber(std::string_view& line, uint64_t* number) {
   return part && ParseNumber(*part, number);
 }
 
-bool TakeSettings(std::string_view& line, uint64_t format, TopicSettings* settings) {
+bool TakeSettings(std::string_view& line, uint64_t format, PartialSettings& set) {
+  TopicSettings* const settings = &set.values;
   const auto replay = Take(line, ' ');
   const auto durability = Take(line, ' ');
   uint64_t age_ms = 0;
@@ -60,7 +62,12 @@ bool TakeSettings(std::string_view& line, uint64_t format, TopicSettings* settin
   if (format > 1 && !TakeNumber(line, &settings->replicas)) return false;
   uint64_t keys = 0;
   if (format > 2 && !TakeNumber(line, &keys)) return false;
-  if (keys > kKeysMax) return false;
+  uint64_t fields = field::kWhole;
+  if (format > 3 && !TakeNumber(line, &fields)) return false;
+  if (keys > kKeysMax || fields == 0 || (fields > field::kAll && fields != field::kWhole)) {
+    return false;
+  }
+  set.fields = static_cast<SettingFields>(fields);
   settings->keys = static_cast<uint32_t>(keys);
   const auto kind = ReplayKindOf(*replay);
   const auto how = DurabilityOf(*durability);
@@ -70,58 +77,62 @@ bool TakeSettings(std::string_view& line, uint64_t format, TopicSettings* settin
   settings->replay = *kind;
   settings->durability = *how;
   settings->retain_age = Duration(static_cast<int64_t>(age_ms * kNanosPerMilli));
-  return ValidateTopicSettings(*settings).ok();
+  // The fields of a part have to be valid for some topic.
+  return ValidateTopicSettings(set.whole() ? *settings : Consistent(set.Over({ReplayKind::kDisk})))
+      .ok();
 }
 
 struct Line {
   bool is_filter = false;
-  FilterSettings entry{};
+  FilterPart entry{};
 };
 
 bool ParseLine(std::string_view text, uint64_t format, Line* line) {
   const auto kind = Take(text, ' ');
   if (!kind || (*kind != "topic" && *kind != "filter")) return false;
   line->is_filter = *kind == "filter";
-  if (!TakeSettings(text, format, &line->entry.settings)) return false;
+  if (!TakeSettings(text, format, line->entry.set)) return false;
   line->entry.match = text;
   const FilterKind filter = line->is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
   return ValidateFilter({filter, text}, kTopicBytesMax).ok();
 }
 
 std::string LineText(uint64_t format, std::string_view kind, std::string_view match,
-                     const TopicSettings& settings) {
+                     const PartialSettings& set) {
+  const TopicSettings& settings = set.values;
+  const std::string fields = format > 3 ? fmt::format("{} ", set.fields) : "";
   const std::string copies = format > 1 ? fmt::format("{} ", settings.replicas) : "";
   const std::string keys = format > 2 ? fmt::format("{} ", settings.keys) : "";
-  return fmt::format("{} {} {} {} {} {} {}{}{}\n", kind, ReplayKindName(settings.replay),
+  return fmt::format("{} {} {} {} {} {} {}{}{}{}\n", kind, ReplayKindName(settings.replay),
                      DurabilityName(settings.durability),
                      static_cast<uint64_t>(settings.retain_age.count()) / kNanosPerMilli,
-                     settings.retain_bytes, settings.retain_messages, copies, keys, match);
+                     settings.retain_bytes, settings.retain_messages, copies, keys, fields, match);
 }
 
 // Older versions know 1, so nothing else is written without need.
-uint64_t FormatFor(const TopicRules& rules) {
-  uint64_t format = 1;
-  const auto need = [&](const TopicSettings& settings) {
-    if (settings.replicas != 1) format = std::max<uint64_t>(format, 2);
-    if (settings.keys != 0) format = 3;
+uint64_t FormatFor(const TopicRules::RunTime& rules) {
+  uint64_t format = rules.restored_by.empty() ? 1 : 4;
+  const auto need = [&](const PartialSettings& set) {
+    if (set.values.replicas != 1) format = std::max<uint64_t>(format, 2);
+    if (set.values.keys != 0) format = std::max<uint64_t>(format, 3);
+    if (!set.whole()) format = 4;
   };
-  for (const FilterSettings& filter : rules.filters()) need(filter.settings);
-  for (const auto& [topic, settings] : rules.topics()) need(settings);
+  for (const FilterPart& filter : rules.filters) need(filter.set);
+  for (const auto& [topic, set] : rules.topics) need(set);
   return format;
 }
 
-std::string TextOf(const TopicRules& rules) {
+std::string TextOf(const TopicRules::RunTime& rules) {
   const uint64_t format = FormatFor(rules);
   std::string text = fmt::format("{}{}\n", kMagic, format);
-  for (const FilterSettings& filter : rules.filters()) {
-    text += LineText(format, "filter", filter.match, filter.settings);
+  if (!rules.restored_by.empty()) text += fmt::format("{}{}\n", kRestoredLine, rules.restored_by);
+  for (const FilterPart& filter : rules.filters) {
+    text += LineText(format, "filter", filter.match, filter.set);
   }
-  for (const auto& [topic, settings] : rules.topics()) {
-    text += LineText(format, "topic", topic, settings);
-  }
+  for (const auto& [topic, set] : rules.topics) text += LineText(format, "topic", topic, set);
   const uint64_t check = Fnv1a(text);
-  fmt::format_to(std::back_inserter(text), "end {} {:016x}\n",
-                 rules.filters().size() + rules.topics().size(), check);
+  const auto lines = std::count(text.begin(), text.end(), '\n') - 1;
+  fmt::format_to(std::back_inserter(text), "end {} {:016x}\n", lines, check);
   return text;
 }
 
@@ -138,29 +149,28 @@ Status Parse(const std::string& path, std::string_view text, TopicRules& rules) 
                     "that wrote it",
                     path, first->substr(kMagic.size(), 20), kFormatMax));
   }
-  std::vector<FilterSettings> filters;
-  TopicRules read = rules;
+  TopicRules::RunTime read;
   for (uint64_t lines = 0;; ++lines) {
     const size_t begin = whole.size() - text.size();
     const auto line = Take(text, '\n');
     if (!line) return Damaged(path, fmt::format("it is truncated at line {}", lines + 2));
     if (*line == fmt::format("end {} {:016x}", lines, Fnv1a(whole.substr(0, begin)))) break;
+    if (format > 3 && line->starts_with(kRestoredLine)) {
+      read.restored_by = line->substr(kRestoredLine.size());
+      continue;
+    }
     Line parsed;
     if (!ParseLine(*line, format, &parsed)) {
       return Damaged(path, fmt::format("line {} has been changed or damaged", lines + 2));
     }
     if (parsed.is_filter) {
-      filters.push_back(std::move(parsed.entry));
+      read.filters.push_back(std::move(parsed.entry));
     } else {
-      read.SetTopic(parsed.entry.match, parsed.entry.settings);
+      read.topics.insert_or_assign(parsed.entry.match, parsed.entry.set);
     }
   }
   if (!text.empty()) return Damaged(path, "it has more text after its last line");
-  // Each that is set comes before those that were set earlier.
-  for (auto filter = filters.rbegin(); filter != filters.rend(); ++filter) {
-    read.SetFilter(filter->match, filter->settings);
-  }
-  rules = std::move(read);
+  rules.SetRunTime(std::move(read));
   return {};
 }
 
@@ -180,7 +190,7 @@ Status WriteSettingsFile(const std::string& path, const TopicRules& rules,
   if (Status status = MakeFolder(std::filesystem::path(path).parent_path()); !status.ok()) {
     return status;
   }
-  return ReplaceFile(path, TextOf(rules), before_it_counts);
+  return ReplaceFile(path, TextOf(rules.run_time()), before_it_counts);
 }
 
 }  // namespace belfry::store

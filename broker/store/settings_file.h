@@ -7,6 +7,8 @@
 //     line   = kind " " replay " " durability " " age " " bytes " " messages " " text "\n"
 //     format = 1; 2 if any topic has more than one copy: lines have their number before `text`;
 //              3 if any topic keeps values: lines have the number of copies and the number of keys
+//              4 if any setting is partial: lines also have their SettingFields, and a filter may
+//                have several lines; or after a restore: there is a line "restored " node "\n"
 //     kind   = "topic" | "filter"        filters in their order of precedence
 //     replay = "none" | "memory" | "disk"        durability = "sync" | "async"
 //     age    = milliseconds; 0: no limit, as for bytes and messages

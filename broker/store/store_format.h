@@ -18,6 +18,7 @@
 
 #include "broker/core/message/position.h"
 #include "broker/core/message/record.h"
+#include "broker/core/replay/replay_topic.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/core/replay/replay_topic.h"
 #include "broker/core/replay/topic_settings.h"
@@ -30,13 +31,7 @@ inline constexpr uint32_t kFormatVersion = 3;
 // Of a store without topics that keep values, so that the release before can still open it.
 inline constexpr uint32_t kFormatWithoutValues = 1;
 
-// An earlier epoch of a topic whose records are still here: up to `end`, which is not among them.
-struct PastEpoch {
-  core::Epoch epoch = 0;
-  core::Offset end = 0;
-
-  bool operator==(const PastEpoch&) const = default;
-};
+using core::PastEpoch;
 
 struct TopicRow {
   std::string name{};

@@ -179,9 +179,14 @@ Status Write(RocksStore& store, const std::string& directory, rocksdb::WriteBatc
 void BeginEpoch(Found& topic, const std::function<uint64_t()>& random, observability::Log& lines,
                 std::string_view reason) {
   const core::Epoch old = topic.row.epoch;
-  const core::Offset past_end = topic.row.past.empty() ? 0 : topic.row.past.back().end;
-  // Also if nothing of it is left: it tells where the new one begins.
-  if (topic.end.head > past_end) topic.row.past.push_back({.epoch = old, .end = topic.end.head});
+  // Also if nothing of it is left, for it tells where the new one begins; and the last few without
+  // messages, in which consumer groups may have their positions.
+  constexpr size_t kEmptyEpochsMax = 8;
+  std::vector<PastEpoch>& past = topic.row.past;
+  if (past.size() > kEmptyEpochsMax && past.rbegin()[kEmptyEpochsMax].end == topic.end.head) {
+    past.erase(past.end() - kEmptyEpochsMax);
+  }
+  if (topic.end.head != 0) past.push_back({.epoch = old, .end = topic.end.head});
   topic.row.epoch = random();
   lines.Debug("a replay topic starts a new epoch",
               {{"topic", topic.row.name}, {"epoch", topic.row.epoch}, {"reason", reason}});
@@ -248,7 +253,7 @@ void AddTopics(std::vector<Found> found, uint64_t sequence, core::MessageLog& lo
     handle->RaiseFloor(one.row.floor, RemovedBefore(one, sequence));
     handle->Commit(one.end.head, one.end.commit);
     auto topic = Ref<DiskTopic>::Adopt(
-        new DiskTopic(std::move(handle), one.row.settings.durability, std::move(one.row.past)));
+        new DiskTopic(std::move(handle), one.row.settings.durability, one.row.past));
     topic->end = one.end;
     topic->written = true;
     topic->sealed = one.sealed;

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include <filesystem>
-#include <set>
 #include <utility>
 
+#include "broker/store/losses.h"
 #include "broker/store/pending_changes.h"
 #include "broker/store/settings_file.h"
 #include "common/check.h"
@@ -22,42 +22,11 @@ Status Offline(std::string_view why) {
   return FailedPrecondition(fmt::format("the store on disk is offline: {}", why));
 }
 
-// Messages that go with their logs.
-class Losses {
- public:
-  void Add(const TopicStore& store, std::string_view topic) {
-    const auto log = store.Find(topic);
-    const core::Offset floor = log ? log->floor() : 0;
-    const uint64_t kept = log ? log->head() - floor : 0;
-    if (kept == 0) return;
-    messages_ += kept;
-    topics_.emplace(topic);
-  }
-  bool any() const { return messages_ != 0; }
-  // "3 messages of 2 topics: a, b"
-  std::string Text() const {
-    constexpr size_t kNamedMax = 3;
-    std::string text =
-        fmt::format("{} message{} of {}", messages_, messages_ == 1 ? "" : "s",
-                    topics_.size() == 1 ? "topic " : fmt::format("{} topics: ", topics_.size()));
-    size_t named = 0;
-    for (const std::string& topic : topics_) {
-      if (named == kNamedMax) return text + fmt::format(" and {} more", topics_.size() - named);
-      text.append(named++ == 0 ? "" : ", ").append(topic);
-    }
-    return text;
-  }
-
- private:
-  uint64_t messages_ = 0;
-  std::set<std::string> topics_;
-};
-
 // Logs that go, and what is told of them.
 class Deletions {
  public:
   void Add(TopicStore& store, std::string_view topic) {
-    losses_.Add(store, topic);
+    if (const auto log = store.Find(topic)) losses_.Add(*log);
     pending_.Await([&](auto done) { return store.Delete(topic, done); });
   }
   // Until they are gone for good.
@@ -140,18 +109,23 @@ void TopicCatalog::Change(TopicChange change,
     const std::string* const topic = change.is_filter ? nullptr : &change.name;
     const Status status =
         Adopt(*std::move(next), topic,
-              {.persist = true, .may_go = change.delete_messages ? MayGo::kAll : MayGo::kNone});
+              {.persist = true,
+               .may_go = change.delete_messages ? MayGo::kAll : MayGo::kNone,
+               .may_shrink = MayShrink(change)});
     if (!status.ok()) return done(status);
     done(AnswerOf(*rules(), change));
   });
 }
 
-void TopicCatalog::Check(Next next, bool delete_messages, std::function<void(Status)> done) {
-  changes_([this, next = std::move(next), delete_messages, done = std::move(done)] {
+void TopicCatalog::Check(Next next, bool delete_messages, std::function<void(Status)> done,
+                         SettingFields may_shrink) {
+  const Adoption how = {.may_go = delete_messages ? MayGo::kAll : MayGo::kNone,
+                        .may_shrink = may_shrink};
+  changes_([this, next = std::move(next), how, done = std::move(done)] {
     const Rules before = rules();
     const StatusOr<TopicRules> after = next(*before);
     if (!after.ok()) return done(after.status());
-    done(CheckLogs(*before, *after, nullptr, delete_messages ? MayGo::kAll : MayGo::kNone));
+    done(CheckLogs(*before, *after, nullptr, how));
   });
 }
 
@@ -175,6 +149,10 @@ Status TopicCatalog::DeleteNow(const std::string& topic) {
   // What is set to none may have a log there, too.
   if (const auto why = offline(); why && answer.settings.replay != ReplayKind::kMemory) {
     return Offline(*why);
+  }
+  // It has got replicas since the caller looked, and its log may be on its way to them.
+  if (answer.settings.replay == ReplayKind::kDisk && answer.settings.replicas != 1) {
+    return Unavailable(fmt::format("topic {} is moving to its replicas; try again", topic));
   }
   bool known = answer.source == SettingsSource::kRunTimeTopic;
   if (known) {
@@ -254,7 +232,7 @@ Status TopicCatalog::LockSettings() {
 
 Status TopicCatalog::Adopt(TopicRules next, const std::string* topic, Adoption how) {
   const Rules before = rules();
-  const auto check = [&] { return CheckLogs(*before, next, topic, how.may_go); };
+  const auto check = [&] { return CheckLogs(*before, next, topic, how); };
   // What is refused makes no file and opens no store.
   if (Status status = check(); !status.ok()) return status;
   if (how.persist) {
@@ -283,7 +261,8 @@ Status TopicCatalog::Adopt(TopicRules next, const std::string* topic, Adoption h
 }
 
 Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
-                               const std::string* topic, MayGo may_go) const {
+                               const std::string* topic, const Adoption& how) const {
+  const MayGo may_go = how.may_go;
   const std::optional<std::string> why_offline = offline();
   bool needs_disk = false;
   Losses losses;
@@ -293,10 +272,15 @@ Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
                // (DropStaleLogs).
                const bool served = before.ReplayOf(name) == kind;
                const ReplayKind wanted = next.ReplayOf(name);
+               const Ref<const core::ReplayTopic> log = store.Find(name);
+               if (log && served && wanted == kind) {
+                 losses.AddShrinking(*log, before.For(name).settings, next.For(name).settings,
+                                     how.may_shrink);
+               }
                if (served == (wanted == kind)) return;
                needs_disk = needs_disk || wanted == ReplayKind::kDisk;
                if (may_go == MayGo::kAll || (served && may_go == MayGo::kServed)) return;
-               losses.Add(store, name);
+               if (log) losses.Add(*log);
              });
   if (needs_disk && why_offline) return Offline(*why_offline);
   if (!losses.any()) return {};

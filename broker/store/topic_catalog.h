@@ -78,9 +78,10 @@ class TopicCatalog final : public core::ReplayCatalog {
   // to.
   void Change(TopicChange change, std::function<void(StatusOr<TopicRules::Answer>)> done);
   // Whether the logs here allow these rules. It changes nothing. `delete_messages`: as of
-  // TopicChange.
+  // TopicChange; `may_shrink`: see MayShrink.
   using Next = std::function<StatusOr<TopicRules>(const TopicRules&)>;
-  void Check(Next next, bool delete_messages, std::function<void(Status)> done);
+  void Check(Next next, bool delete_messages, std::function<void(Status)> done,
+             SettingFields may_shrink = field::kAll);
   // `edit` makes the rules what other nodes have already. `delete_messages`: as of TopicChange;
   // without it those may go that are served now, as with SetConfiguration.
   void Follow(std::function<void(TopicRules&)> edit, bool delete_messages,
@@ -102,6 +103,9 @@ class TopicCatalog final : public core::ReplayCatalog {
   Entry Open(std::string_view topic) override;
   Entry Find(std::string_view topic) const override;
   bool OnlyReplay(FilterView filter) const override;
+  Placement PlacementOf(FilterView filter) const override {
+    return {.replicas = rules()->ReplicasWithin(filter)};
+  }
   void List(FilterView filter, Want want, std::function<void(Listing)> done) const override;
   std::vector<core::StorePosition> committed() const override;
   ErrorCode health() const override;
@@ -128,6 +132,7 @@ class TopicCatalog final : public core::ReplayCatalog {
     // In the settings file.
     bool persist = false;
     MayGo may_go = MayGo::kNone;
+    SettingFields may_shrink = field::kAll;
   };
   // Makes `next` the rules that hold, and the logs what they say: those of `topic`, or all. After
   // an error everything is as it was, but that logs which were not served may be gone if the very
@@ -136,7 +141,7 @@ class TopicCatalog final : public core::ReplayCatalog {
   Status LockSettings();
   // Whether the logs allow it. ABORTED: one with messages would go that may not.
   Status CheckLogs(const TopicRules& before, const TopicRules& next, const std::string* topic,
-                   MayGo may_go) const;
+                   const Adoption& how) const;
   void DropStaleLogs(const TopicRules& before, const TopicRules& next, const std::string* topic);
   // On the disk, before these rules hold: whoever reads the logs that they do not serve later must
   // learn that messages went past them.

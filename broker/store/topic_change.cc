@@ -3,17 +3,48 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <vector>
+
 #include "common/topic/topic.h"
 
 namespace belfry::store {
 namespace {
 
-bool SaysNothing(const TopicChange& change) {
-  return !change.replay && !change.durability && !change.retain_age && !change.retain_bytes &&
-         !change.retain_messages && !change.replicas && !change.keys;
+PartialSettings NamedBy(const TopicChange& change) {
+  PartialSettings set{.fields = 0};
+  const auto take = [&set](const auto& given, SettingFields bit, auto member) {
+    if (!given) return;
+    set.values.*member = *given;
+    set.fields |= bit;
+  };
+  take(change.replay, field::kReplay, &TopicSettings::replay);
+  take(change.durability, field::kDurability, &TopicSettings::durability);
+  take(change.retain_age, field::kRetainAge, &TopicSettings::retain_age);
+  take(change.retain_bytes, field::kRetainBytes, &TopicSettings::retain_bytes);
+  take(change.retain_messages, field::kRetainMessages, &TopicSettings::retain_messages);
+  take(change.replicas, field::kReplicas, &TopicSettings::replicas);
+  take(change.keys, field::kKeys, &TopicSettings::keys);
+  return set;
 }
 
-// What holds before the change.
+bool SaysNothing(const TopicChange& change) { return NamedBy(change).fields == 0; }
+
+bool HasLog(const TopicSettings& settings) { return settings.replay != ReplayKind::kNone; }
+
+// A new kind of replay resets the fields that do not go together with it.
+PartialSettings SetBy(const TopicChange& change) {
+  PartialSettings set = NamedBy(change);
+  if (!change.replay) return set;
+  if (change.replay == ReplayKind::kNone) set.fields = field::kAll;
+  if (change.replay == ReplayKind::kMemory || set.values.replicas != 1) {
+    set.fields |= field::kDurability;
+  }
+  if (change.is_filter && change.durability == Durability::kAsync) set.fields |= field::kReplicas;
+  return set;
+}
+
+// For a whole change: what holds before it.
 TopicSettings Base(const TopicRules& rules, const TopicChange& change) {
   if (!change.is_filter) return rules.For(change.name).settings;
   if (const auto own = rules.OfFilter(change.name)) return *own;
@@ -23,23 +54,14 @@ TopicSettings Base(const TopicRules& rules, const TopicChange& change) {
   return rules.OfCover(change.name).value_or(TopicSettings());
 }
 
-TopicSettings Applied(TopicSettings settings, const TopicChange& change) {
-  if (change.replay && *change.replay != settings.replay) {
-    settings.replay = *change.replay;
-    // What the other kind had is not carried to one where it means nothing.
-    if (settings.replay == ReplayKind::kNone) settings = TopicSettings();
-    if (settings.replay != ReplayKind::kDisk) {
-      settings.durability = Durability::kSync;
-      settings.replicas = 1;
-    }
+Status Validate(const TopicChange& change, const TopicSettings& result) {
+  if (change.replicas && !HasLog(result)) {
+    return InvalidArgument(
+        fmt::format("{} does not store messages, so there is nothing to replicate; set replay to "
+                    "\"disk\" as well",
+                    change.name));
   }
-  if (change.durability) settings.durability = *change.durability;
-  if (change.retain_age) settings.retain_age = *change.retain_age;
-  if (change.retain_bytes) settings.retain_bytes = *change.retain_bytes;
-  if (change.retain_messages) settings.retain_messages = *change.retain_messages;
-  if (change.replicas) settings.replicas = *change.replicas;
-  if (change.keys) settings.keys = *change.keys;
-  return settings;
+  return ValidateTopicSettings(result);
 }
 
 Status ValidateName(const TopicChange& change) {
@@ -70,25 +92,39 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change)
         "no setting given; set at least one of replay, durability, retain_age, retain_bytes, "
         "retain_messages, replicas, keys");
   }
-  const TopicSettings settings = Applied(Base(rules, change), change);
-  if (change.replicas && settings.replay == ReplayKind::kNone) {
-    return InvalidArgument(
-        fmt::format("{} does not store messages, so there is nothing to replicate; set replay to "
-                    "\"disk\" as well",
-                    change.name));
+  PartialSettings set = SetBy(change);
+  if (change.whole) set = {set.Over(Base(rules, change))};
+  std::vector<TopicSettings> before = {rules.For(change.name).settings};
+  if (change.is_filter) before = rules.Within(change.name);
+  // A filter may also match live topics, for which the fields mean nothing.
+  if (!change.replay && std::any_of(before.begin(), before.end(), HasLog)) {
+    std::erase_if(before, [](const TopicSettings& settings) { return !HasLog(settings); });
   }
-  if (Status status = ValidateTopicSettings(settings); !status.ok()) return status;
+  for (const TopicSettings& settings : before) {
+    if (Status status = Validate(change, set.Over(settings)); !status.ok()) return status;
+  }
   if (change.is_filter) {
-    changed.SetFilter(change.name, settings);
+    changed.SetFilter(change.name, set.values, set.fields);
   } else {
-    changed.SetTopic(change.name, settings);
+    changed.SetTopic(change.name, set.values, set.fields);
   }
   return changed;
 }
 
+SettingFields MayShrink(const TopicChange& change) {
+  if (change.delete_messages) return field::kAll;
+  return change.protect_messages ? 0 : NamedBy(change).fields;
+}
+
 TopicRules::Answer AnswerOf(const TopicRules& rules, const TopicChange& change) {
   if (!change.is_filter) return rules.For(change.name);
-  if (const auto own = rules.OfFilter(change.name)) return {*own, SettingsSource::kRunTimeFilter};
+  if (auto own = rules.OfFilter(change.name)) {
+    // Of a filter with live topics and others, those that the change was meant for.
+    for (const TopicSettings& some : rules.Within(change.name)) {
+      if (!HasLog(*own) && !change.replay) own = some;
+    }
+    return {*own, SettingsSource::kRunTimeFilter};
+  }
   const auto configured = rules.OfConfiguration(change.name);
   if (configured) return {*configured, SettingsSource::kConfiguration};
   return {};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What an operator changes of the settings of a topic, or of all topics of a filter, at run time.
-// What is not said stays as it is; what it leaves is the whole setting from then on.
+// What is not said stays as it is.
 //
 // Threads: values. Errors: INVALID_ARGUMENT for settings that do not go together.
 #pragma once
@@ -29,7 +29,14 @@ struct TopicChange {
   std::optional<uint32_t> keys{};
   // Messages may go with the log that a topic loses.
   bool delete_messages = false;
+  // Without delete_messages, not even a field that the change names may delete anything.
+  bool protect_messages = false;
+  // It fixes all fields, because some node of the cluster knows no other kind of setting.
+  bool whole = false;
 };
+
+// The fields whose new values may delete messages or key-value entries.
+SettingFields MayShrink(const TopicChange& change);
 
 // The rules with the change in them.
 StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change);

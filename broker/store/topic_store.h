@@ -37,6 +37,10 @@ struct MovingPlace {
   core::Offset value = 0;
   // The log has moved as a whole.
   bool whole = false;
+  // What cannot be read is left out, and is damaged in the new store, too.
+  bool skip_damaged = false;
+  uint64_t skipped_messages = 0;
+  bool skipped_values = false;
 };
 
 struct MovingLog {

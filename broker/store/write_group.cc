@@ -23,9 +23,9 @@ void PutTopicRow(RocksStore& store, rocksdb::WriteBatch& batch, DiskTopic& topic
                .floor = topic.handle->floor(),
                .floor_bytes = topic.floor_bytes.load(std::memory_order_relaxed)};
   row.settings.durability = topic.durability;
-  // The last one stays, for it tells where the present epoch begins.
-  for (const PastEpoch& past : topic.past) {
-    if (past.end > row.floor || past == topic.past.back()) row.past.push_back(past);
+  // Those that end where the present epoch begins stay, for they tell where that is.
+  for (const PastEpoch& past : topic.handle->past()) {
+    if (past.end > row.floor || past.end == topic.handle->begin()) row.past.push_back(past);
   }
   const std::string key = TopicKey(topic.id());
   batch.Put(store.topics(), key, EncodeTopic(key, row));
@@ -214,6 +214,19 @@ void WriteGroup::MakeVisible() {
     }
   });
   around_.changed.Expire(values_.due_us());
+}
+
+bool WriteGroup::tells_of_values() const {
+  const auto depends = [](const core::AppendPart& part) {
+    return part.error == ErrorCode::kConditionFailed || part.error == ErrorCode::kTooManyKeys ||
+           part.error == ErrorCode::kNotANumber;
+  };
+  for (const Pending& pending : pending_) {
+    for (const core::Settled& settled : pending.settled) {
+      if (std::ranges::any_of(settled.parts, depends)) return true;
+    }
+  }
+  return false;
 }
 
 void WriteGroup::MarkUnknown() {

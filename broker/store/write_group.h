@@ -63,6 +63,8 @@ class WriteGroup {
   uint64_t sequence() const { return sequence_; }
   // Some append's outcome speaks of the disk.
   bool tells_stored() const { return tells_stored_; }
+  // Some append was refused because of the topic's values.
+  bool tells_of_values() const;
   // After it was written: heads rise, readers see it.
   void MakeVisible();
   // Instead: nobody knows whether it was.

@@ -19,6 +19,8 @@ class Segments {
   // A last ">": one segment or more.
   bool rest() const { return last() && segment() == ">"; }
   bool any() const { return segment() == "*"; }
+  // This segment and all after it.
+  std::string_view tail() const { return text_.substr(at_); }
   void Next() { at_ = end() + 1; }
 
  private:
@@ -106,6 +108,18 @@ bool Meets(std::string_view wildcard, FilterView other) {
   }
   BELFRY_CHECK(false);
   __builtin_unreachable();
+}
+
+std::string Intersection(std::string_view left_text, std::string_view right_text) {
+  std::string both;
+  Segments left(left_text);
+  Segments right(right_text);
+  for (; !left.rest() && !right.rest(); left.Next(), right.Next()) {
+    both += left.any() ? right.segment() : left.segment();
+    if (left.last()) return both;
+    both += '.';
+  }
+  return both.append(left.rest() ? right.tail() : left.tail());
 }
 
 }  // namespace belfry

@@ -12,6 +12,8 @@
 // Threads: Thread-safe, pure functions. Expects filters that passed ValidateFilter.
 #pragma once
 
+#include <string>
+
 #include "common/topic/filter.h"
 
 namespace belfry {
@@ -21,5 +23,8 @@ bool Covers(std::string_view outer, FilterView inner);
 
 // Some topic matches both.
 bool Meets(std::string_view wildcard, FilterView other);
+
+// The wildcard filter of the topics that match both. Expects wildcard filters that meet.
+std::string Intersection(std::string_view left, std::string_view right);
 
 }  // namespace belfry

@@ -19,6 +19,8 @@ namespace belfry {
 inline constexpr std::string_view kGroupRequestsTopic = "$g";
 // Followed by a node's id: other nodes pass on requests for the groups that it runs.
 inline constexpr std::string_view kGroupHostPrefix = "$g.";
+// The broker's own topics. In settings and groups, only filters that begin like this match them.
+inline constexpr std::string_view kOwnTopicsPrefix = "belfry.";
 // Followed by a group's name: its settings and positions, and its dead letters by default.
 inline constexpr std::string_view kGroupStatePrefix = "belfry.group.";
 inline constexpr std::string_view kDeadLetterPrefix = "belfry.dead.";
@@ -26,6 +28,9 @@ inline constexpr std::string_view kDeadLetterPrefix = "belfry.dead.";
 inline std::string GroupStateTopic(std::string_view group) {
   return std::string(kGroupStatePrefix).append(group);
 }
+
+// Also of a filter.
+inline bool IsOwnTopic(std::string_view topic) { return topic.starts_with(kOwnTopicsPrefix); }
 
 inline Status ValidateGroupName(std::string_view name) {
   constexpr size_t kBytesMax = 128;

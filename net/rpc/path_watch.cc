@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "net/reactor/host_port.h"
 #include "net/reactor/narrow_paths.h"
@@ -35,8 +36,10 @@ bool PathWatch::Look(Instant now) {
     acknowledged_bytes_ = info.tcpi_bytes_acked;
     stuck_since_.reset();
     heard_.reset();
-    loses_large_packets_ = false;
+    is_cut_ = loses_large_packets_ = false;
   }
+  const Received before = std::exchange(
+      received_, {info.tcpi_data_segs_in, info.tcpi_rcv_ooopack, info.tcpi_bytes_received});
   // After a reset nothing is under way, and what was known of the path stays.
   if (info.tcpi_unacked == 0) return false;
   if (info.tcpi_retransmits == 0) return true;
@@ -46,10 +49,17 @@ bool PathWatch::Look(Instant now) {
       now - std::chrono::milliseconds(std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv));
   // The stuck data was repeated then, perhaps not for the first time.
   if (!stuck_since_) stuck_since_ = sent;
-  if (!heard_ && heard > *stuck_since_) heard_ = heard;
+  if (!heard_ && (heard > *stuck_since_ || info.tcpi_sacked != 0)) heard_ = heard;
+  // The peer repeats data that is here already, so it lacks the acknowledgements, which are small.
+  is_cut_ = is_cut_ || (received_.segments != before.segments && received_.bytes == before.bytes &&
+                        received_.out_of_order == before.out_of_order);
   const bool is_overdue = now - sent > 2 * std::chrono::microseconds(info.tcpi_rtt);
-  const bool others_arrive = info.tcpi_sacked != 0 || (heard_ && sent > *heard_ && is_overdue);
-  if (others_arrive && info.tcpi_retransmits >= kRepeatedMin) loses_large_packets_ = true;
+  const bool others_arrive = heard_ && sent > *heard_ && is_overdue;
+  const bool is_large = info.tcpi_bytes_sent - info.tcpi_bytes_retrans >
+                        info.tcpi_bytes_acked + reactor::NarrowPaths::kLeastBytes;
+  loses_large_packets_ =
+      !is_cut_ && (loses_large_packets_ ||
+                   (others_arrive && is_large && info.tcpi_retransmits >= kRepeatedMin));
   return true;
 }
 

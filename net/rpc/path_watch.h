@@ -7,7 +7,8 @@
 //     sent     [ large ][ small ]      the kernel repeats `large`, more and more slowly
 //     arrives            [ small ]     acknowledged out of order (SACK), or the peer's own packets
 //                                      go on without acknowledging `large`: large packets are lost
-//     arrives  nothing                 the network is cut, or the machine is gone
+//     arrives  nothing                 the network is cut, or the machine is gone; if it is cut in
+//                                      this direction alone, the peer repeats what it has sent
 //
 // Lifecycle: Look while something is under way; Finish before the descriptor is closed. Threads:
 // Confined to its connection. Source: tcp(7), and struct tcp_info of Linux.
@@ -52,6 +53,15 @@ class PathWatch {
   std::optional<Instant> stuck_since_;
   // When the peer was first heard after that. Data that is repeated later should arrive.
   std::optional<Instant> heard_;
+  // The peer has not got small packets either, since the last progress.
+  bool is_cut_ = false;
+  // Of the last look.
+  struct Received {
+    uint32_t segments = 0;
+    uint32_t out_of_order = 0;
+    uint64_t bytes = 0;
+  };
+  Received received_;
   bool loses_large_packets_ = false;
 };
 

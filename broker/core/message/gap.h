@@ -34,6 +34,8 @@ struct TopicGap {
   Epoch epoch = 0;
   Offset from = 0;
   Offset to = 0;
+  // Of a reset, see ReplayStart::continues: the new epoch, and where the old one ends in it.
+  Position continued{};
 };
 
 struct Gap {

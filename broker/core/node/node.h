@@ -45,6 +45,8 @@ struct Node {
   std::atomic<size_t> topics_tracked{0};
   // See ReplayPace.
   std::atomic<Instant> live_at{};
+  // For a second or more, this node has not reached the leaders of some replay topics.
+  std::atomic<bool> partitioned{false};
   // None: this node has no replay topics. Set before the first broker runs.
   ReplayCatalog* replay = nullptr;
   // None: this node has no groups. Set before the first broker runs.

@@ -17,6 +17,18 @@ namespace {
 constexpr uint32_t kAckAccepted = 1;
 constexpr uint32_t kAckStored = 2;
 constexpr uint32_t kAckReplicated = 3;
+// The broker may add headers to a message that has as many as a client may send.
+constexpr size_t kOwnHeadersBytesMax = 12 << 10;
+
+// A request that was stored could run after its requester has given up.
+bool IsLiveRequest(const wire::PublishView& publish, const ReplayCatalog::Entry& topic) {
+  if (publish.headers.empty() || publish.ack >= kAckStored || topic.keeps_values) return false;
+  bool is_request = false;
+  publish.headers.ForEach([&](const wire::HeaderView& header) {
+    is_request = is_request || header.key == kReplyToHeader;
+  });
+  return is_request;
+}
 
 uint32_t AckMax(const ReplayCatalog::Entry* topic) {
   if (topic == nullptr || !topic->replay) return kAckAccepted;
@@ -26,12 +38,16 @@ uint32_t AckMax(const ReplayCatalog::Entry* topic) {
 }  // namespace
 
 ErrorCode Ingress::CheckPublish(const wire::PublishView& publish,
+                                const Publisher& publisher,
                                 const ReplayCatalog::Entry* topic) const {
   if (publish.payload.size() > context_.limits.payload_bytes_max)
     return ErrorCode::kPayloadTooLarge;
+  // What the topic supports may be unknown.
+  if (topic != nullptr && topic->error != ErrorCode::kNone) return topic->error;
   if (publish.ack > AckMax(topic)) return ErrorCode::kNoReplay;
   if (context_.memory_level == MemoryLevel::kRefusePublishes) return ErrorCode::kNodeMemory;
-  if (publish.key.size() + publish.headers.bytes() > context_.limits.attributes_bytes_max) {
+  const size_t extra = publisher.guard == nullptr ? kOwnHeadersBytesMax : 0;
+  if (publish.key.size() + publish.headers.bytes() > context_.limits.attributes_bytes_max + extra) {
     return ErrorCode::kBadHeader;
   }
   bool headers_ok = true;
@@ -99,7 +115,7 @@ PublishOutcome Ingress::PublishToClient(const wire::PublishView& publish,
              !publisher.MayPublish(to->owner, TopicHash(to->owner))) {
     outcome.error = ErrorCode::kPermissionDenied;
   } else {
-    outcome.error = CheckPublish(publish, nullptr);
+    outcome.error = CheckPublish(publish, publisher, nullptr);
   }
   if (outcome.ok() && !publisher.MaySend(publish.payload.size(), context_.clock)) {
     outcome.error = ErrorCode::kRateLimited;
@@ -138,9 +154,8 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
       may_replay && !IsHidden(publish.topic)
           ? &replay_topics_.Open(*context_.node.replay, publish.topic)
           : nullptr;
-  const bool replay = entry != nullptr && entry->replay;
-  outcome.error = CheckPublish(publish, entry);
-  if (outcome.ok() && replay) outcome.error = entry->error;
+  const bool replay = entry != nullptr && entry->replay && !IsLiveRequest(publish, *entry);
+  outcome.error = CheckPublish(publish, publisher, replay ? entry : nullptr);
   // Workers have the right to publish to their group's state, but only through their requests.
   if (replay && entry->keeps_values && publish.topic.starts_with(kGroupStatePrefix) &&
       publisher.guard != nullptr &&
@@ -222,8 +237,9 @@ Append& Ingress::AppendFor(const Ref<const ReplayTopic>& topic) {
   return appends_[place->second];
 }
 
-void Ingress::SendAppends(uint64_t waiter, std::string_view producer_id) {
+void Ingress::SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure) {
   for (Append& append : appends_) {
+    append.tenure = tenure;
     append.producer_id = producer_id;
     append.owner = {context_.self, waiter};
     MessageLog& log = append.topic->log();

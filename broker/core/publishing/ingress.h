@@ -42,7 +42,7 @@ class Ingress {
   void PublishInternal(std::string_view topic, std::string_view payload);
   // A message that another node has taken in for the topic's log, which it has no more.
   PublishOutcome PassOn(const Record& record);
-  void SendAppends(uint64_t waiter, std::string_view producer_id);
+  void SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure = 0);
   bool has_appends() const { return !appends_.empty(); }
   uint64_t AddWaiter(AppendWaiter& waiter);
   void RemoveWaiter(uint64_t waiter) { waiters_.erase(waiter); }
@@ -65,7 +65,7 @@ class Ingress {
   // refused.
   PublishOutcome PublishToClient(const wire::PublishView& publish, const Publisher& publisher);
   // Of one whose topic is one.
-  ErrorCode CheckPublish(const wire::PublishView& publish, const ReplayCatalog::Entry* topic) const;
+  ErrorCode CheckPublish(const wire::PublishView& publish, const Publisher& publisher, const ReplayCatalog::Entry* topic) const;
   // The next message is of this topic.
   void TurnTo(std::string_view topic);
   // Tells the ledger of what has come since.

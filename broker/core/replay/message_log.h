@@ -58,6 +58,8 @@ struct Append {
   // The broker itself removes values that have expired or whose holder is gone. A full disk does
   // not refuse that.
   bool removes_values = false;
+  // Not 0: it is refused unless this node has the log with this tenure (ReplayCatalog::TenureOf).
+  uint64_t tenure = 0;
 
   // What it takes in memory.
   size_t bytes() const;

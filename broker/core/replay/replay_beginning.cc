@@ -131,6 +131,9 @@ ReplayBeginning BeginningOf(const ReplayTopic& topic, const ReplayStart& start,
     case ReplayStart::At::kState:
       return AfterAsOf(topic, stores);
     case ReplayStart::At::kResume:
+      if (start.others_since != 0 && !topic.past().empty() && !AfterKnown(topic, stores)) {
+        return Behind(topic, {Landmark::Kind::kTime, start.others_since});
+      }
       return start.others_from_earliest && !start.values
                  ? BeginningOfLater(topic, stores, /*unread=*/true)
                  : AfterAsOf(topic, stores);
@@ -160,6 +163,16 @@ ReplayBeginning ResumeAt(const ReplayTopic& topic, const Position& wanted, Offse
     beginning.verdict = Verdict::kResumed;
     if (Mutated(Mutant::kResumeSkipsOne) && wanted.offset < topic.head()) ++beginning.next;
   }
+  return beginning;
+}
+
+std::optional<ReplayBeginning> ContinueAt(const ReplayTopic& topic, const Position& wanted) {
+  const std::optional<Offset> end = topic.EndOf(wanted.epoch);
+  if (!end) return std::nullopt;
+  ReplayBeginning beginning{.next = std::min(wanted.offset, *end),
+                            .verdict = Verdict::kReset,
+                            .gap = Gap::OfReset(topic.name(), wanted.epoch, wanted.offset)};
+  beginning.gap->topics.front().continued = {topic.epoch(), *end};
   return beginning;
 }
 

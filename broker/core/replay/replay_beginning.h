@@ -62,5 +62,7 @@ void AddRemoved(const ReplayTopic& topic, const Landmark& landmark, ReplayBeginn
 // Of one that goes on at a position.
 // `values_end`: see ReplayStart::TopicNext.
 ReplayBeginning ResumeAt(const ReplayTopic& topic, const Position& wanted, Offset values_end = 0);
+// See ReplayStart::continues. None: the log has not taken over that epoch.
+std::optional<ReplayBeginning> ContinueAt(const ReplayTopic& topic, const Position& wanted);
 
 }  // namespace belfry::core

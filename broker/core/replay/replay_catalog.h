@@ -10,6 +10,8 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,12 +46,31 @@ class ReplayCatalog {
   };
 
   enum class Want : uint8_t { kPositions, kLogs };
+  // Which logs one node's part of a wildcard listing has. See peer::v1::LogListing::Coverage.
+  struct Coverage {
+    uint64_t shards = 0;
+    uint64_t placement = 0;
+  };
   struct Listing {
     // kOwnerAway: a node that may keep such logs cannot be asked; what others have is here.
     ErrorCode error = ErrorCode::kNone;
     // Of each store that may keep such logs, as of before they were looked for.
     std::vector<StorePosition> committed{};
     std::vector<Ref<const ReplayTopic>> topics{};
+    // None: the node does not say.
+    std::optional<Coverage> coverage{};
+
+    // Only then does a topic that is not listed have no log.
+    bool complete() const { return error == ErrorCode::kNone; }
+  };
+  // Where the logs of a filter's topics may be.
+  struct Placement {
+    // The numbers of replicas that they may have.
+    std::set<uint64_t> replicas{};
+    // As in Coverage; 0: nothing is checked.
+    uint64_t digest = 0;
+    // False: the cluster has not recorded those numbers, or this node does not have the record.
+    bool decided = true;
   };
 
   // Raised whenever an answer of Open may change: what was cached before is stale. 0: no topic has
@@ -61,6 +82,15 @@ class ReplayCatalog {
   virtual std::string_view OwnerOf(std::string_view) const { return {}; }
   // What news about its log come under (node_news.h): of a topic with copies not that node.
   virtual std::string_view KeeperOf(std::string_view topic) const { return OwnerOf(topic); }
+  // This node is in touch with the one that has the topic's log, or the topic is live.
+  virtual bool Reaches(std::string_view /*topic*/) const { return true; }
+  // Not 0 while this node has the topic's log. The same number later means that no other node has
+  // had it in between.
+  virtual uint64_t TenureOf(std::string_view /*topic*/) const { return 1; }
+  // The cluster has recorded how many replicas the topic has. Before that, nothing that is stored
+  // for it may be acknowledged.
+  virtual bool IsDecided(std::string_view /*topic*/) const { return true; }
+  virtual Placement PlacementOf(FilterView /*filter*/) const { return {.replicas = {1}}; }
 
   // For a publish: a topic with replay gets its log now, if it has none.
   virtual Entry Open(std::string_view topic) = 0;

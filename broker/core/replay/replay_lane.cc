@@ -18,6 +18,7 @@ namespace {
 constexpr size_t kHintBytesMax = 1 << 20;
 // The log is read when less than this waits to be sent.
 constexpr size_t kReadBelowBytes = 256 << 10;
+constexpr size_t kLittleBytes = 1 << 10;
 // Hints kept aside while a read is under way.
 constexpr size_t kAsideBytesMax = 1 << 20;
 // The most messages with other keys that a client reads again when it resumes.
@@ -92,7 +93,7 @@ void ReplayLane::OnHint(Ref<const Record> record) {
   const bool follows = at.offset == cursor->next || Mutated(Mutant::kHintUnchecked) ||
                        (Mutated(Mutant::kOldHintDelivered) && at.offset < cursor->next);
   const bool may_queue = follows && !cursor->waiting && cursor->topic.get() != reading_.get() &&
-                         queued_bytes_ < kHintBytesMax;
+                         queued_bytes_ < kHintBytesMax && owner_.read_ahead() == ReadAhead::kFully;
   if (may_queue) {
     lanes_.pace().NoteLive(lanes_.now());
     QueueRecord(*cursor, std::move(record));
@@ -338,7 +339,9 @@ std::optional<uint64_t> ReplayLane::Behind(std::string_view topic) const {
   if (found == cursors_.end()) return std::nullopt;
   // Of a log on another node, hints are newer than the handle.
   const Offset head = std::max(found->second.topic->head(), found->second.head_seen);
-  return head - std::min(head, found->second.next);
+  // What is gone does not wait.
+  if (found->second.topic->dead()) return 0;
+  return head - std::min(head, std::max(found->second.next, found->second.topic->floor()));
 }
 
 // ---- reading
@@ -353,7 +356,9 @@ void ReplayLane::AwaitLog(Cursor& cursor) {
 void ReplayLane::Pump() {
   const bool may_read = resolved_ && !reading_ && queued_bytes_ < kReadBelowBytes &&
                         owner_.attended() && refused_ == ErrorCode::kNone && !resting_;
-  if (!may_read) return;
+  const ReadAhead ahead = owner_.read_ahead();
+  if (!may_read || ahead == ReadAhead::kNothing) return;
+  if (ahead == ReadAhead::kLittle && queued_bytes_ != 0) return;
   while (!behind_.empty()) {
     const Ref<const ReplayTopic> topic = behind_.front();
     Cursor* const cursor = Find(topic->name());
@@ -372,7 +377,7 @@ void ReplayLane::Pump() {
         {.topic = topic,
          .from = from,
          .to = cursor->reads_values() ? cursor->values_end : std::numeric_limits<Offset>::max(),
-         .bytes_max = lanes_.ReadBytes(owner_.gives_way()),
+         .bytes_max = ahead == ReadAhead::kLittle ? kLittleBytes : lanes_.ReadBytes(owner_.gives_way()),
          .skip_damaged = start_.skip_damaged,
          .values = cursor->reads_values()},
         lanes_.AtHome(key_, [topic, from](ReplayLane& lane, const ReadAnswer& answer) {

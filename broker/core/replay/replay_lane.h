@@ -73,6 +73,7 @@ class ReplayLane final : public Lane {
     // Its reads rest while live messages flow (ReplayPace). Those of a group do not, because the
     // group's own deliveries are live messages.
     virtual bool gives_way() const { return true; }
+    virtual ReadAhead read_ahead() const { return ReadAhead::kFully; }
     virtual void OnJoined(ReplayLane& lane, const Subscription& subscription) = 0;
     // The start is resolved, or refused.
     virtual void OnReplayResolved(ReplayLane& lane, ErrorCode error) = 0;

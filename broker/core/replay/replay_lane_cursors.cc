@@ -67,14 +67,15 @@ void ReplayLane::AskOthers() {
 void ReplayLane::OnBeginning(Listing listing) {
   asking_ = false;
   if (refused_ != ErrorCode::kNone) return;
-  if (listing.error != ErrorCode::kNone) {
+  if (!listing.complete()) {
     if (ask_again_) return AskOthers();
     // What the missing node has is taken up when it is back (OnHintsMissed), from a place that is
-    // known then as well. "Now" would be another one.
+    // known then as well. "Now" would be another one, and a snapshot would look whole.
+    const bool is_snapshot =
+        start_.values && start_.others_from_earliest && start_.others_after.empty();
     const bool may_begin =
-        filter_.kind != FilterKind::kLiteral &&
-        (start_.at == ReplayStart::At::kEarliest || start_.at == ReplayStart::At::kResume ||
-         start_.at == ReplayStart::At::kState);
+        filter_.kind != FilterKind::kLiteral && !is_snapshot &&
+        (start_.at == ReplayStart::At::kEarliest || start_.at == ReplayStart::At::kResume);
     // One that is there and says no is not waited for, as this node's own store is not.
     if (!may_begin && listing.error != ErrorCode::kOwnerAway) return Refuse(listing.error);
     TellTrouble(listing.error);
@@ -182,7 +183,9 @@ ReplayLane::Cursor* ReplayLane::FollowMove(Cursor& cursor, const Ref<const Repla
 ReplayBeginning ReplayLane::BeginningFor(const ReplayTopic& topic) const {
   const auto resumes = resume_at_.find(topic.name());
   if (resumes != resume_at_.end()) {
-    return ResumeAt(topic, resumes->second.next, resumes->second.values_end);
+    const ReplayStart::TopicNext& wanted = resumes->second;
+    const auto continued = start_.continues ? ContinueAt(topic, wanted.next) : std::nullopt;
+    return continued ? *continued : ResumeAt(topic, wanted.next, wanted.values_end);
   }
   if (start_.values && lanes_.catalog().Find(topic.name()).keeps_values) return {};
   const KnownStores stores = {.as_of = as_of_, .all = !lanes_.catalog().shared()};
@@ -314,8 +317,8 @@ void ReplayLane::TellTrouble(ErrorCode error) {
 
 void ReplayLane::OnListedAgain(Listing listing) {
   asking_ = false;
-  if (listing.error == ErrorCode::kNone) trouble_told_ = ErrorCode::kNone;
-  const bool all = listing.error == ErrorCode::kNone;
+  const bool all = listing.complete();
+  if (all) trouble_told_ = ErrorCode::kNone;
   // Also of a partial listing: that of a pattern stays partial while any node is away.
   CheckLogsInMemory(listing.topics);
   OnListed(std::move(listing.topics), all);
@@ -384,6 +387,14 @@ void ReplayLane::TellReset(Cursor& cursor) {
 }
 
 ReplayLane::Cursor& ReplayLane::FollowReset(Cursor& cursor, const Ref<const ReplayTopic>& topic) {
+  const Position next = {cursor.topic->epoch(), cursor.next};
+  auto continued = start_.continues && !cursor.locating ? ContinueAt(*topic, next) : std::nullopt;
+  if (continued) {
+    cursors_.erase(topic->name());
+    Cursor& fresh = cursors_[topic->name()] = {.topic = topic, .verdict = Verdict::kReset};
+    Place(fresh, *std::move(continued));
+    return fresh;
+  }
   // Of a log that goes on in a new epoch nothing is lost to who had nothing of it.
   const bool lost = cursor.is_owed() && topic->begin() == 0;
   if (cursor.attached || lost) TellReset(cursor);

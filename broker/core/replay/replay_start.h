@@ -24,6 +24,9 @@ enum class Verdict : uint8_t {
   kRemoved = 5,
 };
 
+// How much a lane takes from its logs before its reader has asked for it.
+enum class ReadAhead : uint8_t { kNothing, kLittle, kFully };
+
 struct ReplayStart {
   // kState: the latest value of each key, and then what is new.
   enum class At : uint8_t { kNow, kEarliest, kLastN, kOffset, kTime, kResume, kState };
@@ -48,6 +51,11 @@ struct ReplayStart {
   // With kState and kResume: topics without a position begin with their values, as do topics of
   // which retention has removed what comes next.
   bool values = false;
+  // Where a log has taken over the messages of a position's epoch, as after a restore, the reader
+  // goes on at that offset, behind the RESET. Otherwise it reads them again.
+  bool continues = false;
+  // With `continues`: when `others_after` was taken, for restored logs in other stores. 0: unknown.
+  uint64_t others_since = 0;
 };
 
 // Which messages of a topic a subscription gets, by their keys.

@@ -16,9 +16,12 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/core/message/position.h"
 #include "broker/core/replay/topic_settings.h"
@@ -54,6 +57,14 @@ struct Moved {
   uint64_t commit = 0;
 };
 
+// An earlier epoch of a log, whose messages before `end` the log has taken over.
+struct PastEpoch {
+  Epoch epoch = 0;
+  Offset end = 0;
+
+  bool operator==(const PastEpoch&) const = default;
+};
+
 class ReplayTopic final : public RefCounted {
  public:
   // `begin`: see begin().
@@ -70,7 +81,18 @@ class ReplayTopic final : public RefCounted {
 
   const Moved& moved() const {
     static constexpr Moved kNever;
-    return moved_ ? *moved_ : kNever;
+    return origin_ ? origin_->moved : kNever;
+  }
+  // The oldest first.
+  std::span<const PastEpoch> past() const {
+    return origin_ ? std::span<const PastEpoch>(origin_->past) : std::span<const PastEpoch>();
+  }
+  // Up to which offset this log has the messages of that earlier epoch. None: it is not its own.
+  std::optional<Offset> EndOf(Epoch earlier) const {
+    for (const PastEpoch& one : past()) {
+      if (one.epoch == earlier) return one.end;
+    }
+    return std::nullopt;
   }
   // It is in another store by now, and is to be looked up again.
   bool moved_away() const { return moved_away_.load(std::memory_order_acquire); }
@@ -122,18 +144,32 @@ class ReplayTopic final : public RefCounted {
   }
   void Die() const { dead_.store(true, std::memory_order_release); }
   void MoveAway(bool away = true) const { moved_away_.store(away, std::memory_order_release); }
-  // Before anybody else has it.
+  // These two before anybody else has it.
   void SetMoved(const Moved& moved) const {
-    if (moved.store != 0) moved_ = std::make_unique<const Moved>(moved);
+    if (moved.store != 0) MutableOrigin().moved = moved;
+  }
+  void SetPast(std::span<const PastEpoch> past) const {
+    if (!past.empty()) MutableOrigin().past.assign(past.begin(), past.end());
   }
 
  private:
+  // Few logs have any.
+  struct Origin {
+    Moved moved{};
+    std::vector<PastEpoch> past{};
+  };
+
+  Origin& MutableOrigin() const {
+    if (!origin_) origin_ = std::make_unique<Origin>();
+    return *origin_;
+  }
+
   MessageLog& log_;
   const std::string name_;
   const Epoch epoch_;
   const uint64_t id_;
   const Offset begin_;
-  mutable std::unique_ptr<const Moved> moved_;
+  mutable std::unique_ptr<Origin> origin_;
   mutable std::atomic<Offset> floor_{0};
   mutable std::atomic<Offset> head_{0};
   mutable std::atomic<uint64_t> last_commit_{0};

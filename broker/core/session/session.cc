@@ -508,7 +508,9 @@ ErrorCode Session::Tick(Instant now) {
     return Mutated(Mutant::kSilenceTolerated) ? ErrorCode::kNone : ErrorCode::kHeartbeatTimeout;
   }
   if (Mutated(Mutant::kNoHeartbeat)) return ErrorCode::kNone;
-  if (now - sent_at_ >= options_.heartbeat && sink_->writable()) {
+  const bool partitioned = host_.context.node.partitioned;
+  if ((now - sent_at_ >= options_.heartbeat || partitioned != partitioned_) && sink_->writable()) {
+    partitioned_ = partitioned;
     sink_->SendHeartbeat();
     sent_at_ = now;
   }

@@ -145,6 +145,11 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
 
   // The connection gives it up, and another takes it at once.
   void Detach() { sink_ = nullptr; }
+  // Of its replay lanes.
+  void set_read_ahead(ReadAhead how) {
+    if (std::exchange(read_ahead_, how) < how && replay_ != nullptr) replay_->PumpAll();
+  }
+  ReadAhead read_ahead() const override { return read_ahead_; }
   bool attended() const override { return sink_ != nullptr; }
   // It has no connection and waits for one: routed, but not active any more.
   void Park(Instant now);
@@ -265,6 +270,9 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   ErrorCode doom_ = ErrorCode::kNone;
   Instant heard_at_;
   Instant sent_at_;
+  // Node::partitioned, as of the last heartbeat that Tick has sent.
+  bool partitioned_ = false;
+  ReadAhead read_ahead_ = ReadAhead::kFully;
   bool parked_ = false;
   Instant parked_at_{};
 

@@ -93,6 +93,7 @@ class ClusterGathering : public std::enable_shared_from_this<ClusterGathering> {
     *lists_.add_statuses() = one.node();
     lists_.set_topics_total(lists_.topics_total() + one.topics_total());
     lists_.set_replay_topics_total(lists_.replay_topics_total() + one.replay_topics_total());
+    lists_.set_replay_incomplete(lists_.replay_incomplete() || one.replay_incomplete());
     lists_.set_slow_sessions_total(lists_.slow_sessions_total() + one.slow_sessions_total());
     for (const v1::TopicStatus& topic : one.busiest_topics()) merged_busiest_.Add(topic);
     for (const v1::TopicStatus& topic : one.replay_topics()) merged_replay_.Add(topic);

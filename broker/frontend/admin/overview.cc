@@ -71,14 +71,14 @@ class ListGathering : public std::enable_shared_from_this<ListGathering> {
 
   void Begin() {
     if (sources_.logs == nullptr || sources_.logs->version() == 0) {
-      return BeginAtHome(ReplayRanking(kOverviewListMax), 0);
+      return BeginAtHome(ReplayRanking(kOverviewListMax), 0, /*complete=*/true);
     }
     // Ranked on the catalog's thread: it may be a long list.
     sources_.logs->List({FilterKind::kWildcard, ">"}, core::ReplayCatalog::Want::kLogs,
                         [self = shared_from_this()](const core::ReplayCatalog::Listing& listing) {
                           ReplayRanking largest(kOverviewListMax);
                           for (const auto& log : listing.topics) largest.Add(log, 0);
-                          self->BeginAtHome(std::move(largest), listing.topics.size());
+                          self->BeginAtHome(std::move(largest), listing.topics.size(), listing.complete());
                         });
   }
 
@@ -97,9 +97,10 @@ class ListGathering : public std::enable_shared_from_this<ListGathering> {
     return static_cast<core::DestinationId>(reactor + 1);
   }
 
-  void BeginAtHome(ReplayRanking largest, uint64_t logs) {
+  void BeginAtHome(ReplayRanking largest, uint64_t logs, bool complete) {
     sources_.node().control(
-        kHome, [self = shared_from_this(), largest = std::move(largest), logs](core::Broker&) {
+        kHome, [self = shared_from_this(), largest = std::move(largest), logs, complete](core::Broker& broker) {
+          self->overview_.set_replay_incomplete(!complete || broker.node().partitioned);
           self->logs_ = largest;
           self->overview_.set_replay_topics_total(logs);
           self->AskLedger(0, kLedgerEnd);

@@ -147,8 +147,8 @@ v1::TopicStatus StatusOf(const NodeSources& sources, std::string_view topic,
   const core::ReplayCatalog* const replay = sources.node().replay;
   if (view.entry.replay && replay != nullptr) status.set_owner(std::string(replay->OwnerOf(topic)));
   const bool elsewhere = status.owner() != sources.node_id || view.entry.replicas != 1;
-  if (!status.owner().empty() && elsewhere) {
-    view.entry = {.topic = sums.elsewhere};
+  if ((!status.owner().empty() && elsewhere) || sums.not_told != ErrorCode::kNone) {
+    view.entry = {.topic = sums.elsewhere, .error = sums.not_told};
   }
   FillReplay(view, status);
   FillNumbers(sources, sums, status);
@@ -192,12 +192,13 @@ void AskTopic(const NodeSources& sources, core::DestinationId home, std::string 
                  then = std::move(then)](core::ReplayCatalog::Listing listing) mutable {
                   sources.node().control(
                       home, [&sources, home, topic = std::move(topic), then = std::move(then),
-                             logs = std::move(listing.topics)](core::Broker&) mutable {
+                             listing = std::move(listing)](core::Broker&) mutable {
                         AskReactors(sources, home, {topic},
                                     [then = std::move(then),
-                                     logs = std::move(logs)](const std::vector<TopicSums>& sums) {
+                                     listing = std::move(listing)](const std::vector<TopicSums>& sums) {
                                       TopicSums of_topic = sums.front();
-                                      if (!logs.empty()) of_topic.elsewhere = logs.front();
+                                      of_topic.not_told = listing.error;
+ if (!listing.topics.empty()) of_topic.elsewhere = listing.topics.front();
                                       then(of_topic);
                                     });
                       });

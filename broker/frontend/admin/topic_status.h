@@ -29,6 +29,8 @@ struct TopicSums {
   std::optional<core::Broker::Readers> readers{};
   // Its log, if another node keeps it and has told.
   Ref<const core::ReplayTopic> elsewhere{};
+  // Why it has not.
+  ErrorCode not_told = ErrorCode::kNone;
 };
 
 v1::TopicStatus StatusOf(const NodeSources& sources, std::string_view topic, const TopicSums& sums);

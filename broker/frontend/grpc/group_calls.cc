@@ -65,6 +65,8 @@ std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
     request.set_kind(v1::GroupRequest::KIND_SET);
     request.set_filter(change.filter());
     *request.mutable_settings() = change.settings();
+  } else if (change.action() == Change::ACTION_RETRY) {
+    request.set_kind(v1::GroupRequest::KIND_RETRY);
   } else {
     request.set_kind(change.action() == Change::ACTION_REPLAY ? v1::GroupRequest::KIND_REPLAY
                                                               : v1::GroupRequest::KIND_DELETE);

@@ -22,6 +22,7 @@ namespace {
 constexpr uint32_t kVersion = 1;
 constexpr size_t kClientIdBytesMax = 128;
 constexpr size_t kResumeTokenBytes = 16;
+constexpr int kPingTopicsMax = 1000;
 
 Status ProtocolError(std::string_view text) {
   return InvalidArgument(fmt::format("{}: {}", ErrorCodeName(ErrorCode::kProtocolError), text));
@@ -82,15 +83,9 @@ void SessionStream::OnFrame(const v1::ClientFrame& frame) {
     case v1::ClientFrame::kUnsubscribe:
       for (const uint32_t id : frame.unsubscribe().ids()) session_->Unsubscribe(id);
       return;
-    case v1::ClientFrame::kPing: {
-      if (!OnAcknowledged(frame.ping().frames_through())) return;
-      v1::ServerFrame answer;
-      answer.mutable_heartbeat()->set_nonce(frame.ping().nonce());
-      TellEndpoints(answer.mutable_heartbeat()->mutable_endpoints());
-      Send(answer);
-      session_->Sent(broker_->now());
+    case v1::ClientFrame::kPing:
+      OnPing(frame.ping());
       return;
-    }
     case v1::ClientFrame::kAck:
       OnAcknowledged(frame.ack().frames_through());
       return;
@@ -109,6 +104,28 @@ void SessionStream::OnFrame(const v1::ClientFrame& frame) {
       // Of a newer release.
       return;
   }
+}
+
+void SessionStream::OnPing(const v1::Ping& ping) {
+  if (!OnAcknowledged(ping.frames_through())) return;
+  v1::ServerFrame answer = HeartbeatFrame();
+  v1::Heartbeat& heartbeat = *answer.mutable_heartbeat();
+  heartbeat.set_nonce(ping.nonce());
+  const core::ReplayCatalog* const catalog = broker_->node().replay;
+  for (int i = 0; catalog != nullptr && i < ping.topics_size(); ++i) {
+    const bool reaches = i < kPingTopicsMax && ping.topics(i).size() <= kTopicBytesMax &&
+                         catalog->Reaches(ping.topics(i));
+    if (!reaches) heartbeat.add_unreachable(static_cast<uint32_t>(i));
+  }
+  Send(answer);
+  session_->Sent(broker_->now());
+}
+
+v1::ServerFrame SessionStream::HeartbeatFrame() {
+  v1::ServerFrame frame;
+  frame.mutable_heartbeat()->set_partitioned(broker_->node().partitioned);
+  TellEndpoints(frame.mutable_heartbeat()->mutable_endpoints());
+  return frame;
 }
 
 bool SessionStream::OnAcknowledged(uint64_t frames_through) {
@@ -172,7 +189,7 @@ Status SessionStream::LogIn(const std::string& token) {
 void SessionStream::OnAuth(const v1::Auth& auth) {
   if (!LogIn(auth.token()).ok()) return SendNotice(ErrorCode::kUnauthenticated, 0);
   session_->set_login(caller_->login());
-  v1::ServerFrame answer;
+  v1::ServerFrame answer = HeartbeatFrame();
   answer.mutable_heartbeat()->set_login_ends_ms(LoginEndsMs());
   Send(answer);
 }
@@ -247,6 +264,7 @@ void SessionStream::SendWelcome(bool resumed) {
   welcome.set_cluster_id(context_.cluster_id);
   welcome.set_resume_token(session_->options().resume_token);
   welcome.set_resumed(resumed);
+  welcome.set_partitioned(broker_->node().partitioned);
   welcome.set_publishes_through(session_->publishes_through());
   welcome.set_heartbeat_ms(static_cast<uint32_t>(ToMilliseconds(context_.heartbeat)));
   const core::BrokerLimits& limits = broker_->limits();
@@ -399,11 +417,7 @@ void SessionStream::SendGap(uint32_t lane, const core::Gap& gap) {
   Send(frame);
 }
 
-void SessionStream::SendHeartbeat() {
-  v1::ServerFrame frame;
-  TellEndpoints(frame.mutable_heartbeat()->mutable_endpoints());
-  Send(frame);
-}
+void SessionStream::SendHeartbeat() { Send(HeartbeatFrame()); }
 
 void SessionStream::SendGoAway(ErrorCode reason, uint32_t after_ms) {
   Send(GoAwayFrame(context_, call_.peer(), reason, after_ms, session_->id()));

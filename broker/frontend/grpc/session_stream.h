@@ -65,6 +65,8 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   static std::string LibraryOf(const v1::Hello& hello);
   Status CheckHello(const v1::Hello& hello) const;
   Status LogIn(const std::string& token);
+  void OnPing(const v1::Ping& ping);
+  v1::ServerFrame HeartbeatFrame();
   void OnAuth(const v1::Auth& auth);
   // 0: never.
   uint64_t LoginEndsMs() const;

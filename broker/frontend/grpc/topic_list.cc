@@ -76,9 +76,11 @@ void TopicList::AskCatalog() {
       {FilterKind::kWildcard, filter.empty() ? ">" : filter}, core::ReplayCatalog::Want::kLogs,
       [&node = home().node(), reactor = home().self(),
        weak = std::weak_ptr(self_)](core::ReplayCatalog::Listing listing) {
-        node.control(reactor, [weak, logs = std::move(listing.topics)](core::Broker&) mutable {
+        node.control(reactor, [weak, listing = std::move(listing)](core::Broker&) mutable {
           const auto self = weak.lock();
-          if (self != nullptr && !(*self)->ended_) (*self)->OnLogs(std::move(logs));
+          if (self == nullptr || (*self)->ended_) return;
+          (*self)->lacks_logs_ = (*self)->lacks_logs_ || !listing.complete();
+          (*self)->OnLogs(std::move(listing.topics));
         });
       });
 }
@@ -184,8 +186,14 @@ void TopicList::Write() {
       return Later(&TopicList::GatherLiterals);
     } else {
       ended_ = true;
+      if (lacks_logs_ && others_.missing.empty()) {
+        // Older clients know the final message by its missing nodes.
+        v1::MissingNode& shards = others_.missing.emplace_back();
+        shards.set_reason("some shards have no leader");
+      }
       if (!others_.missing.empty()) {
         v1::TopicStatus last;
+        last.set_replay_incomplete(lacks_logs_);
         last.mutable_missing_nodes()->Add(others_.missing.begin(), others_.missing.end());
         rpc::WriteMessage(call_, last);
       }

@@ -78,6 +78,7 @@ class TopicList final : public rpc::CallHandler {
   std::vector<std::string> names_;
   // Still to be taken in.
   std::vector<Ref<const core::ReplayTopic>> logs_;
+  bool lacks_logs_ = false;
   // Those that other nodes keep, as they have told. The views are the logs' own.
   TopicMap<Ref<const core::ReplayTopic>, std::string_view> elsewhere_;
   bool incomplete_ = false;

@@ -14,6 +14,9 @@
 #include "broker/frontend/web/start.h"
 #include "broker/groups/gap_encoding.h"
 #include "broker/groups/group_call.h"
+#include "common/duration.h"
+#include "common/headers.h"
+#include "common/message_id.h"
 #include "common/quantity.h"
 #include "common/topic/group_topics.h"
 
@@ -29,6 +32,14 @@ nlohmann::json JsonOfPull(const v1::GroupReply& reply) {
     wire::MessageView view;
     if (!wire::MessageView::Parse(delivery.message(), &view)) continue;
     nlohmann::json message = JsonOf(view, {delivery.epoch(), delivery.offset()});
+    if (delivery.epoch() != 0) {
+      std::string_view origin;
+      view.headers.ForEach([&origin](const wire::HeaderView& header) {
+        if (header.key == kOriginHeader) origin = header.value;
+      });
+      message["uid"] =
+          MessageUid(view.topic, MessageOrigin(view.time_unix_us, delivery.offset(), origin));
+    }
     message["receipt"] = std::to_string(delivery.id());
     message["tries"] = delivery.tries();
     json["messages"].push_back(std::move(message));
@@ -119,10 +130,16 @@ Status ReadPull(const Query& query, const core::Broker& broker, v1::GroupRequest
 }
 
 Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
-  Status valid = query.Check("ack", {"receipt"}, {"group", "error"});
+  Status valid = query.Check("ack", {"receipt"}, {"group", "error", "extend"});
   if (valid.ok()) valid = ReadGroup(query, request);
   if (!valid.ok()) return valid;
   const std::string_view error = query.Find("error").value_or("");
+  const auto extend = query.Find("extend");
+  const std::optional<Duration> more = extend ? ParseDuration(*extend) : std::nullopt;
+  if (extend && (!more || *more < std::chrono::milliseconds(1) || *more > std::chrono::hours(24))) {
+    return InvalidArgument("extend must be a duration with a unit, from 1ms to 1d");
+  }
+  if (extend && !error.empty()) return InvalidArgument("specify either error or extend");
   constexpr std::string_view kWrongCount = "specify 1 to 1000 messages: receipt=A,B";
   uint64_t count = 0;
   for (const std::string_view list : query.All("receipt")) {
@@ -131,6 +148,12 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
       if (++count > kPullLimitMax) return InvalidArgument(kWrongCount);
       const auto id = config::ParseInteger({text.data(), text.size()});
       if (!id) return InvalidArgument("invalid receipt; send the receipt field of each message");
+      if (more) {
+        v1::GroupRequest::Extension& extension = *request.add_extend();
+        extension.set_id(*id);
+        extension.set_ms(ToMilliseconds(*more));
+        continue;
+      }
       if (error.empty()) {
         request.add_done(*id);
         continue;

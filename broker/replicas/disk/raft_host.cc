@@ -153,11 +153,17 @@ void RaftHost::Add(const Group& group, std::unique_ptr<ReplicaStore> store) {
 }
 
 void RaftHost::End() {
+  std::vector<std::pair<GroupId, ReadRounds::Done>> reads;
   {
     MutexLock lock(mutex_);
     ended_ = true;
+    reads.swap(reads_);
   }
-  for (auto& [group, copy] : copies_) copy.store->StepDown(copy.led_term);
+  for (const auto& [group, done] : reads) done(false);
+  for (auto& [group, copy] : copies_) {
+    copy.reads.Fail();
+    copy.store->StepDown(copy.led_term);
+  }
   store::Drain(threads_.copies);
   store::Drain(threads_.read);
   for (const auto& [group, copy] : copies_) {
@@ -216,6 +222,22 @@ void RaftHost::Receive(GroupId group, MemberId from, std::string message) {
     messages_.emplace_back(group, std::move(message));
   }
   threads_.wake();
+}
+
+void RaftHost::ConfirmLeadership(GroupId group, ReadRounds::Done done) {
+  bool waits = Find(group) != nullptr;
+  {
+    MutexLock lock(mutex_);
+    waits = waits && !ended_;
+    if (waits) reads_.emplace_back(group, done);
+  }
+  waits ? threads_.wake() : done(false);
+}
+
+void RaftHost::OnConfirmed(GroupId group, uint64_t round) {
+  ReadRounds& reads = copies_.at(group).reads;
+  reads.OnConfirmed(round);
+  if (const auto next = reads.Begin()) replicas_->Confirm(group, *next);
 }
 
 void RaftHost::Post(std::function<void()> task) {
@@ -427,6 +449,9 @@ void RaftHost::Turn() {
   TakeInput();
   if (replicas_ == nullptr) return;
   Propose();
+  for (auto& [group, copy] : copies_) {
+    if (const auto round = copy.reads.Begin()) replicas_->Confirm(group, *round);
+  }
   replicas_->Turn();
   SendDueCommitNotices();
   ReconcileLeadership();
@@ -443,8 +468,10 @@ void RaftHost::SendDueCommitNotices() {
 void RaftHost::TakeInput() {
   std::vector<std::pair<GroupId, std::string>> messages;
   std::vector<std::function<void()>> tasks;
+  std::vector<std::pair<GroupId, ReadRounds::Done>> reads;
   {
     MutexLock lock(mutex_);
+    reads.swap(reads_);
     messages.swap(messages_);
     tasks.swap(tasks_);
     for (const GroupId group : std::exchange(leaving_, {})) {
@@ -452,6 +479,10 @@ void RaftHost::TakeInput() {
     }
   }
   for (const auto& task : tasks) task();
+  for (auto& [group, done] : reads) {
+    Copy& copy = copies_.at(group);
+    copy.led_term == 0 ? done(false) : copy.reads.Add(std::move(done));
+  }
   const Instant now = threads_.clock.Now();
   if (IsFull()) {
     for (auto& [group, copy] : copies_) {
@@ -464,7 +495,7 @@ void RaftHost::TakeInput() {
   }
   // After a pause of the process one tick, not all that were missed.
   if (now >= next_tick_) {
-    if (now >= sure_until_.load()) ConfirmLeadership();
+    if (now >= sure_until_.load()) DoubtLeadership();
     sure_until_ = now + kElectionTicks * options_.tick;
     next_tick_ = now + options_.tick;
     if (replicas_ != nullptr) Tick();
@@ -472,7 +503,7 @@ void RaftHost::TakeInput() {
   for (const auto& [group, message] : messages) replicas_->Step(group, message);
 }
 
-void RaftHost::ConfirmLeadership() {
+void RaftHost::DoubtLeadership() {
   for (auto& [group, copy] : copies_) {
     if (copy.led_term == 0) continue;
     if (copy.doubt == 0) options_.owner.OnSure(group, false);
@@ -533,12 +564,17 @@ void RaftHost::Propose() {
   for (auto& [group, copy] : copies_) {
     const Replicas::State& state = replicas_->state(group);
     if (copy.led_term == 0 || state.role != Role::kLeader || state.term != copy.led_term) continue;
+    if (copy.refuses) continue;
     if (!copy.proposal) {
       // Heartbeats come before the next log.
       if (has_planned && threads_.clock.Now() >= next_tick_) return threads_.wake();
       const rocksdb::WriteBatch* const changes = copy.store->Plan(copy.led_term);
       if (changes == nullptr) continue;
       has_planned = true;
+      if (changes->Count() == 0) {
+        AwaitConfirmedRefusals(copy);
+        continue;
+      }
       const uint64_t token = options_.disk.random();
       copy.proposal = {.token = token,
                        .entry = ReplicaStore::Encode(copy.led_term, token, *changes)};
@@ -550,6 +586,17 @@ void RaftHost::Propose() {
       copy.store->Finish(copy.led_term);
     }
   }
+}
+
+void RaftHost::AwaitConfirmedRefusals(Copy& copy) {
+  copy.refuses = true;
+  copy.reads.Add([this, &copy](bool leads) {
+    copy.refuses = false;
+    // Otherwise the log steps down, and the next leader is asked.
+    if (!leads) return;
+    copy.store->Finish(copy.led_term);
+    threads_.wake();
+  });
 }
 
 void RaftHost::OnDropped(GroupId group, uint64_t token) {
@@ -645,6 +692,7 @@ void RaftHost::StepDown(GroupId group, Copy& copy) {
   const Term led = std::exchange(copy.led_term, 0);
   if (led == 0) return;
   copy.proposal.reset();
+  copy.reads.Fail();
   copy.store->StepDown(led);
   threads_.leads([this, group, store = copy.store.get()] {
     store->Yield();

@@ -33,6 +33,7 @@
 
 #include "broker/replicas/disk/copy_exchange.h"
 #include "broker/replicas/disk/raft_members.h"
+#include "broker/replicas/disk/read_rounds.h"
 #include "broker/replicas/disk/replica_store.h"
 #include "broker/replicas/disk/stored_raft_log.h"
 #include "broker/replicas/raft/replicas.h"
@@ -154,6 +155,8 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   void DropIfRemoved(GroupId group, LeaderView view);
   // No other node leads what this one does. False after it stood still, until Owner::OnSure.
   bool sure() const { return threads_.clock.Now() < sure_until_.load(); }
+  // Asks a majority whether this node still leads the group. `done` in a turn, or at once after End.
+  void ConfirmLeadership(GroupId group, ReadRounds::Done done);
   // What this node has of a group, for one that has lost too many of its members.
   struct Remains {
     GroupId group = 0;
@@ -232,6 +235,9 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
     // The term in which this node leads and may append; 0: none.
     Term led_term = 0;
     std::optional<Proposal> proposal{};
+    ReadRounds reads{};
+    // Its log has planned only refusals that depend on its values, and waits among `reads`.
+    bool refuses = false;
     // See Owner::OnLeading.
     bool unheard = false;
     // The token of the barrier that confirms that this node still leads; 0: it is sure.
@@ -260,10 +266,12 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   // The disk has no room for what others send: this node is as good as away, until it has.
   bool IsFull();
   void Propose();
+  // A later leader may have changed the values that conditions have failed on.
+  void AwaitConfirmedRefusals(Copy& copy);
   void SendDueCommitNotices();
   void Tick();
   // After this node has stood still.
-  void ConfirmLeadership();
+  void DoubtLeadership();
   void SetOutdated(GroupId group, std::string_view why);
   // After each turn: follows the roles that raft has given.
   void ReconcileLeadership();
@@ -306,6 +314,7 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   }
   void Apply(GroupId group, std::span<const LogEntry> entries) override;
   void OnDropped(GroupId group, uint64_t token) override;
+  void OnConfirmed(GroupId group, uint64_t round) override;
   std::string FolderOf(GroupId group) const override;
   Status CopyTo(GroupId group, const std::string& path) override {
     return Find(group)->CopyTo(path);
@@ -326,6 +335,7 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
 
   Mutex mutex_;
   std::vector<std::pair<GroupId, std::string>> messages_ BELFRY_GUARDED_BY(mutex_);
+  std::vector<std::pair<GroupId, ReadRounds::Done>> reads_ BELFRY_GUARDED_BY(mutex_);
   std::vector<std::function<void()>> tasks_ BELFRY_GUARDED_BY(mutex_);
   std::set<GroupId> leaving_ BELFRY_GUARDED_BY(mutex_);
   bool ended_ BELFRY_GUARDED_BY(mutex_) = false;

@@ -90,6 +90,7 @@ std::vector<uint32_t> ArrivingLogs::SourcesOf(uint32_t place) const {
     if (group != place && (group - 1) % ShardMap::kShards == shard) others.push_back(group);
   }
   if (!ShardMap::IsHome(place)) others.push_back(ShardMap::kGroups + 1 + shard);
+  if (!topics_.rules()->run_time().restored_by.empty()) others.push_back(ShardMap::kRestoredPlace);
   return others;
 }
 

@@ -16,6 +16,7 @@
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/replicas/disk/replica_store.h"
+#include "broker/replicas/settings/replica_count.h"
 
 namespace belfry::replicas {
 
@@ -34,13 +35,17 @@ class Places {
   }
   // False after this node stood still for so long that other nodes may lead its groups.
   virtual bool sure_of_leadership() const = 0;
+  // Asks a majority of the group whether this node still leads it. If so, its copy has all that was
+  // acknowledged before the call. `done` on any thread.
+  virtual void ConfirmLeadership(uint32_t group, std::function<void(bool)> done) = 0;
   // The place, as messages name it.
   virtual std::string NameOf(uint32_t place) const = 0;
 
   // All connected nodes have the settings of this one.
   virtual bool agreed() const = 0;
   // See SettingsExchange.
-  virtual uint64_t CopiesWhenFormed(std::string_view topic) const = 0;
+  virtual ReplicaCount ReplicasOf(std::string_view topic) const = 0;
+  virtual bool decided() const = 0;
 
   // Asks the node that serves `place` for logs. `done` gets null if no node answers.
   virtual void Ask(uint32_t place, const peer::v1::LookLeaving& question, const Answered& done) = 0;

@@ -170,6 +170,8 @@ const RaftOutput& RaftCore::Drive() {
     message.bytes = in.TakeBytes(in.Take<uint32_t>());
   }
   in.TakeEntries(output_.committed);
+  output_.confirmed.resize(in.Take<uint32_t>());
+  for (uint64_t& round : output_.confirmed) round = in.Take<uint64_t>();
   return output_;
 }
 

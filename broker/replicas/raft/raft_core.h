@@ -91,6 +91,8 @@ struct RaftOutput {
   // To be sent when that is done.
   std::vector<Message> messages{};
   std::vector<LogEntry> committed{};
+  // Rounds of Confirm that a majority has answered, in their order.
+  std::vector<uint64_t> confirmed{};
 };
 
 class RaftCore {
@@ -119,6 +121,11 @@ class RaftCore {
   }
   // It leads no more in this term, if it does.
   void Resign() { Put<uint8_t>(kBelfryRaftResign); }
+  // Asks a majority whether this member still leads. No answer comes if it does not.
+  void Confirm(uint64_t round) {
+    Put<uint8_t>(kBelfryRaftConfirm);
+    Put<uint64_t>(round);
+  }
   // The entries up to here are not needed any more: see RaftLog.
   void Forget(LogIndex through) {
     Put<uint8_t>(kBelfryRaftForget);

@@ -73,6 +73,10 @@ void Replicas::Lead(GroupId group, MemberId member) {
   if (Member* const own = Touch(group)) own->core.Lead(member);
 }
 
+void Replicas::Confirm(GroupId group, uint64_t round) {
+  if (Member* const own = Touch(group)) own->core.Confirm(round);
+}
+
 void Replicas::Resign(GroupId group) {
   if (Member* const own = Touch(group)) own->core.Resign();
 }
@@ -167,6 +171,9 @@ void Replicas::Turn() {
       if (!is_leader) SendMessages(*member, /*early=*/false);
       if (!member->output->committed.empty()) {
         owner_.Apply(member->group, member->output->committed);
+      }
+      if (!member->output->confirmed.empty()) {
+        owner_.OnConfirmed(member->group, member->output->confirmed.back());
       }
       if (is_leader) SendMessages(*member, /*early=*/false);
       member->core.Advance();

@@ -37,6 +37,8 @@ class Replicas {
     virtual void Apply(GroupId group, std::span<const LogEntry> entries) = 0;
     // This proposal was not taken, and is certainly not in the log.
     virtual void OnDropped(GroupId group, uint64_t token) = 0;
+    // A majority has confirmed this round and all earlier ones (Confirm).
+    virtual void OnConfirmed(GroupId /*group*/, uint64_t /*round*/) {}
 
    protected:
     ~Owner() = default;
@@ -76,6 +78,7 @@ class Replicas {
   void Lead(GroupId group, MemberId member);
   void Resign(GroupId group);
   // See RaftCore.
+  void Confirm(GroupId group, uint64_t round);
   void Propose(GroupId group, MemberChange change, MemberId member, std::string_view note);
   // The entries up to here are not needed any more (RaftLog).
   void Forget(GroupId group, LogIndex through);

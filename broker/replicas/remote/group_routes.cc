@@ -130,10 +130,9 @@ std::optional<LogsAt> GroupRoutes::Find(std::string_view node_id) const {
   return there == there_.end() ? std::nullopt : std::optional(there->second);
 }
 
-bool GroupRoutes::all_up() const {
-  return std::all_of(groups_.begin() + 1, groups_.end(), [](const auto& group) {
-    return group->leader == nullptr || group->log->requests().up();
-  });
+std::string_view GroupRoutes::ServerOf(uint32_t group) const {
+  const Group& one = *groups_.at(group);
+  return one.log->requests().up() ? std::string_view(*one.leader.load()) : std::string_view();
 }
 
 std::vector<std::string> GroupRoutes::Problems(const std::set<uint64_t>& replicas) const {

@@ -54,8 +54,8 @@ class GroupRoutes {
   void Tick(Instant now);
   // None: this node has no connection to that one.
   std::optional<LogsAt> Find(std::string_view node_id) const;
-  // Every group that a node has led so far can be asked.
-  bool all_up() const;
+  // The node that answers for the group now; empty: none does.
+  std::string_view ServerOf(uint32_t group) const;
   // `replicas`: that topics ask for.
   std::vector<std::string> Problems(const std::set<uint64_t>& replicas) const;
 

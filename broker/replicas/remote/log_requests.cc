@@ -97,6 +97,8 @@ void LogRequests::Add(LogRequest request, Instant now) {
 void LogRequests::OnUp(LogsAt at, const core::ReplayCatalog::Route& route) {
   at_ = at;
   asks_own_ = std::holds_alternative<LogService*>(at);
+  reached_ = true;
+  tenure_ = asks_own_ ? route.term + 1 : 0;
   if (route.term != route_.term || route.served != route_.served) ++routes_;
   route_ = route;
   unsent_.clear();
@@ -106,7 +108,8 @@ void LogRequests::OnUp(LogsAt at, const core::ReplayCatalog::Route& route) {
 void LogRequests::OnDown(Instant now) {
   if (!up()) return;
   at_.reset();
-  asks_own_ = false;
+  asks_own_ = reached_ = false;
+  tenure_ = 0;
   down_since_ = now;
   std::erase_if(open_, [](const auto& each) {
     const Open& open = each.second;
@@ -168,7 +171,9 @@ void LogRequests::EndTurn() {
   while (!unsent_.empty() && TakesRequests()) {
     const auto found = open_.find(unsent_.front());
     unsent_.pop_front();
-    if (found != open_.end()) Send(found->second);
+    if (found == open_.end()) continue;
+    const uint64_t tenure = found->second.request.tenure;
+    tenure == 0 || tenure == tenure_ ? Send(found->second) : GiveUp(open_.extract(found).mapped());
   }
 }
 

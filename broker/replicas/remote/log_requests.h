@@ -14,7 +14,7 @@
 //
 // New settings may have moved the log: what is refused then goes to where it is now (MoveBy).
 //
-// Threads: Confined to the mesh, but for asks_own. Ownership: connection and service belong to the
+// Threads: Confined to the mesh, but where it says otherwise. Ownership: connection and service belong to the
 // mesh, which tells when they are over. Fails: by a status, for which the connection is to be
 // closed.
 #pragma once
@@ -62,6 +62,8 @@ struct LogRequest {
   // Of an append or a read.
   Ref<const core::ReplayTopic> topic{};
   core::Append append{};
+  // See core::Append.
+  uint64_t tenure = 0;
 
   bool changes() const { return kind >= Kind::kChange; }
   // From now on it has `bytes`.
@@ -116,6 +118,11 @@ class LogRequests {
   bool up() const { return at_.has_value(); }
   // This node answers. As of a moment ago: it may be another one by now. Thread-safe.
   bool asks_own() const { return asks_own_.load(std::memory_order_relaxed); }
+  // As up(), a moment ago. Thread-safe.
+  bool reached() const { return reached_.load(std::memory_order_relaxed); }
+  // Of a group's log, see ReplayCatalog::TenureOf; never 1, which a log with one copy has.
+  // Thread-safe.
+  uint64_t tenure() const { return tenure_.load(std::memory_order_relaxed); }
   // For longer than anybody waits.
   bool gone(Instant now) const { return !up() && now - down_since_ >= patience_; }
   size_t open() const { return open_.size(); }
@@ -149,6 +156,8 @@ class LogRequests {
   // None: nobody answers.
   std::optional<LogsAt> at_;
   std::atomic<bool> asks_own_{false};
+  std::atomic<bool> reached_{false};
+  std::atomic<uint64_t> tenure_{0};
   core::ReplayCatalog::Route route_;
   // How often that was another one.
   uint64_t routes_ = 0;

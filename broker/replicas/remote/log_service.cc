@@ -329,6 +329,10 @@ LogsAnswer LogService::NextPart() {
     store.set_id(committed.store);
     store.set_committed(committed.sequence);
   }
+  if (const auto coverage = std::exchange(listed.listing.coverage, std::nullopt)) {
+    told.mutable_coverage()->set_shards(coverage->shards);
+    told.mutable_coverage()->set_placement(coverage->placement);
+  }
   const auto& topics = listed.listing.topics;
   const size_t end = std::min(listed.topics_told + kLogsPerPart, topics.size());
   for (size_t& next = listed.topics_told; next < end; ++next) {
@@ -345,6 +349,11 @@ LogsAnswer LogService::NextPart() {
     log.set_values(topic.values());
     log.set_begin(topic.begin());
     SetRemoved(topic, *log.mutable_removed());
+    for (const core::PastEpoch& earlier : topic.past()) {
+      peer::v1::LogListing::Past& past = *log.add_past();
+      past.set_epoch(earlier.epoch);
+      past.set_end(earlier.end);
+    }
     if (const core::Moved& moved = topic.moved(); moved.store != 0) {
       log.mutable_moved()->set_store(moved.store);
       log.mutable_moved()->set_end(moved.end);

@@ -133,6 +133,7 @@ void RemoteLog::Append(core::Append append) {
     Settle(owner, {.parts = PartsOf(sequences, error)});
   };
   request.topic = append.topic;
+  request.tenure = append.tenure;
   request.append = std::move(append);
   // On this thread, for reactor 0 has more to do.
   if (!requests_.asks_own()) request.Encode();
@@ -235,6 +236,9 @@ Ref<const ReplayTopic> RemoteLog::HandleOf(const peer::v1::LogListing::Log& log)
   auto handle = Ref<const ReplayTopic>::Adopt(new ReplayTopic(
       *this, log.topic(), log.epoch(), log.store(), told ? log.begin() : log.floor()));
   handle->SetMoved({log.moved().store(), log.moved().end(), log.moved().commit()});
+  std::vector<core::PastEpoch> past;
+  for (const auto& earlier : log.past()) past.push_back({earlier.epoch(), earlier.end()});
+  handle->SetPast(past);
   if (log.floor() != 0) handle->RaiseFloor(log.floor(), RemovedOf(told, log.removed()));
   handle->Commit(log.head(), log.last_commit());
   handle->SetBytes(log.bytes());
@@ -246,6 +250,7 @@ Ref<const ReplayTopic> RemoteLog::Adopt(const ReplayTopic& topic) {
   auto handle = Ref<const ReplayTopic>::Adopt(new ReplayTopic(
       *this, topic.name(), topic.epoch(), topic.log().StoreOf(topic), topic.begin()));
   handle->SetMoved(topic.moved());
+  handle->SetPast(topic.past());
   // In this order: see ReplayTopic.
   if (const core::Offset floor = topic.floor(); floor != 0) {
     handle->RaiseFloor(floor, topic.removed());
@@ -270,6 +275,9 @@ void RemoteLog::List(FilterView filter, core::ReplayCatalog::Want want,
         const peer::v1::LogListing& part = answer.listing();
         // Asked anew after a break, it begins anew.
         if (part.part() == 0) *all = {.error = ErrorOf(answer)};
+        if (part.has_coverage()) {
+          all->coverage = {part.coverage().shards(), part.coverage().placement()};
+        }
         for (const peer::v1::LogListing::Store& store : part.stores()) {
           all->committed.push_back({store.id(), store.committed()});
         }

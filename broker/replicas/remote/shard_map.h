@@ -49,6 +49,8 @@ class ShardMap {
   static uint32_t PlaceOf(std::string_view topic, uint64_t replicas) {
     return replicas == 1 ? kGroups + 1 + ShardOf(topic) : GroupOf(topic, replicas);
   }
+  // Logs only leave this place: the store of the node on which a cluster's backup was restored.
+  static constexpr uint32_t kRestoredPlace = kPlaces + 1;
   static bool IsHome(uint32_t place) { return place > kGroups; }
   std::vector<std::string> MembersOf(uint32_t group) const;
   // Who is to keep it, so that all nodes have about as many; the first of them is to lead.

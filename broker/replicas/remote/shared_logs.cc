@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/replicas/remote/shared_logs.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "broker/core/broker.h"
@@ -8,6 +10,14 @@
 #include "common/check.h"
 
 namespace belfry::replicas {
+namespace {
+
+// Longer than most changes of a leader take.
+constexpr Duration kPartitionedAfter = std::chrono::seconds(1);
+constexpr Duration kRepeatListingsMin = std::chrono::milliseconds(100);
+constexpr Duration kRepeatListingsMax = std::chrono::seconds(5);
+
+}  // namespace
 
 SharedLogs::SharedLogs(core::Node& node, core::ReplayCatalog& own, const Clock& clock,
                        SharedLogsOptions options)
@@ -125,17 +135,30 @@ std::string_view SharedLogs::KeeperOf(std::string_view topic) const {
   return replicas == 1 ? homes_.OwnerOf(topic) : groups_.NameOf(topic, replicas);
 }
 
+bool SharedLogs::Reaches(std::string_view topic) const {
+  if (!own_.Find(topic).replay) return true;
+  RemoteLog* const log = LogOf(topic);
+  return log != nullptr && log->requests().reached();
+}
+
+uint64_t SharedLogs::TenureOf(std::string_view topic) const {
+  const uint64_t replicas = own_.Find(topic).replicas;
+  if (replicas == 1) return IsOwnAlone(topic) && IsDecided(topic) ? 1 : 0;
+  return own_.TenureOf(topic) == 0 ? 0 : groups_.Of(topic, replicas).requests().tenure();
+}
+
 core::ReplayCatalog::Entry SharedLogs::Open(std::string_view topic) {
-  if (Entry entry = own_.Find(topic); entry.replicas != 1) {
-    return {.topic = groups_.Of(topic, entry.replicas).HandleOf(topic),
+  const Entry own = own_.Find(topic);
+  if (own.replicas != 1) {
+    return {.topic = groups_.Of(topic, own.replicas).HandleOf(topic),
             .replay = true,
-            .in_memory = entry.in_memory,
-            .keeps_values = entry.keeps_values,
-            .replicas = entry.replicas};
+            .in_memory = own.in_memory,
+            .keeps_values = own.keeps_values,
+            .replicas = own.replicas};
   }
+  if (own.replay && !IsDecided(topic)) return {.error = ErrorCode::kOwnerAway, .replay = true};
   if (IsOwnAlone(topic)) return own_.Open(topic);
   // Its settings are the same there.
-  const Entry own = own_.Find(topic);
   Entry entry{.replay = own.replay, .keeps_values = own.keeps_values};
   if (!entry.replay) return entry;
   RemoteLog* const home = HomeOf(topic);
@@ -176,6 +199,7 @@ void SharedLogs::List(FilterView filter, Want want, std::function<void(Listing)>
   }
   const auto gathering = std::make_shared<Gathering>();
   gathering->ups = ups_;
+  gathering->placement = own_.PlacementOf(filter);
   std::vector<std::pair<std::string, RemoteLog*>> others;
   {
     MutexLock lock(mutex_);
@@ -191,29 +215,94 @@ void SharedLogs::List(FilterView filter, Want want, std::function<void(Listing)>
   gathering->done = std::move(done);
   const auto gather = [this, gathering](const std::string& node_id, Listing part) {
     node_.control(0, [this, gathering, node_id, part = std::move(part)](core::Broker&) mutable {
-      Listing& all = gathering->all;
-      if (part.error != ErrorCode::kNone) all.error = part.error;
-      all.committed.insert(all.committed.end(), part.committed.begin(), part.committed.end());
-      for (Ref<const core::ReplayTopic>& topic : part.topics) {
-        const uint64_t replicas = own_.Find(topic->name()).replicas;
-        if (replicas != 1) {
-          // A node that stood still may not know yet that another one leads.
-          if (groups_.LeaderOf(topic->name(), replicas) != node_id) continue;
-          topic = groups_.Of(topic->name(), replicas).Adopt(*topic);
-        }
-        all.topics.push_back(std::move(topic));
-      }
-      if (--gathering->missing != 0) return;
-      // Whoever asks hears of that, and asks again.
-      if (gathering->ups != ups_) all = {.error = ErrorCode::kOwnerAway};
-      if (!groups_.all_up() || homes_.get() == nullptr) all.error = ErrorCode::kOwnerAway;
-      gathering->done(std::move(all));
+      OnPart(*gathering, node_id, std::move(part));
     });
   };
   own_.List(filter, want, std::bind_front(gather, options_.node_id));
   for (const auto& [node_id, other] : others) {
     other->List(filter, want, std::bind_front(gather, node_id));
   }
+}
+
+void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id, Listing part) const {
+  Listing& all = gathering.all;
+  all.committed.insert(all.committed.end(), part.committed.begin(), part.committed.end());
+  for (Ref<const core::ReplayTopic>& topic : part.topics) {
+    const uint64_t replicas = own_.Find(topic->name()).replicas;
+    // A node that stood still may not know yet that another one leads.
+    if (OwnerOf(topic->name()) != node_id) continue;
+    if (replicas != 1) topic = groups_.Of(topic->name(), replicas).Adopt(*topic);
+    all.topics.push_back(std::move(topic));
+  }
+  gathering.parts[node_id] = {.error = part.error, .coverage = part.coverage};
+  if (--gathering.missing != 0) return;
+  all.error = WhyIncomplete(gathering);
+  if (gathering.ups != ups_) all = {.error = ErrorCode::kOwnerAway};
+  // Otherwise readers hear of it when the missing node is back.
+  if (all.error == ErrorCode::kOwnerAway && ReachesAll(gathering.placement.replicas)) {
+    listings_to_repeat_ = true;
+  }
+  gathering.done(std::move(all));
+}
+
+ErrorCode SharedLogs::WhyIncomplete(const Gathering& gathering) const {
+  const Placement& placement = gathering.placement;
+  if (!placement.decided && !placement.replicas.empty()) return ErrorCode::kOwnerAway;
+  for (const auto& [place, node_id] : ServersOf(placement.replicas)) {
+    const auto found = gathering.parts.find(node_id);
+    if (found == gathering.parts.end()) return ErrorCode::kOwnerAway;
+    const Listing& part = found->second;
+    if (!part.complete()) return part.error;
+    if (!part.coverage) continue;
+    // A node with other settings may keep the logs elsewhere.
+    const bool agrees = placement.digest == 0 || placement.digest == part.coverage->placement;
+    if (!agrees || (part.coverage->shards & place) == 0) return ErrorCode::kOwnerAway;
+  }
+  return ErrorCode::kNone;
+}
+
+std::vector<std::pair<uint64_t, std::string_view>> SharedLogs::ServersOf(
+    const std::set<uint64_t>& replicas) const {
+  std::vector<std::pair<uint64_t, std::string_view>> servers;
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    if (!replicas.contains(ShardMap::ReplicasOf(group))) continue;
+    servers.emplace_back(uint64_t{1} << group, groups_.ServerOf(group));
+  }
+  if (!replicas.contains(1)) return servers;
+  const ShardMap* const homes = homes_.get();
+  if (homes == nullptr) return {{1, ""}};
+  for (const std::string& home : homes->nodes()) {
+    // A rule with one copy that no topic uses may outlive a home.
+    if (leaving_.contains(home) && !Answers(home)) continue;
+    const bool answers = home == options_.node_id || Answers(home);
+    servers.emplace_back(1, answers ? std::string_view(home) : std::string_view());
+  }
+  return servers;
+}
+
+bool SharedLogs::ReachesAll(const std::set<uint64_t>& replicas) const {
+  return std::ranges::none_of(ServersOf(replicas),
+                              [](const auto& server) { return server.second.empty(); });
+}
+
+void SharedLogs::WatchReach(Instant now) {
+  if (const uint64_t version = own_.version(); version != all_replicas_.first) {
+    all_replicas_ = {version, own_.PlacementOf({FilterKind::kWildcard, ">"}).replicas};
+  }
+  if (ReachesAll(all_replicas_.second)) {
+    unreached_since_.reset();
+  } else if (!unreached_since_) {
+    unreached_since_ = now;
+  }
+  node_.partitioned = unreached_since_ && now - *unreached_since_ >= kPartitionedAfter;
+}
+
+void SharedLogs::RepeatListings(Instant now) {
+  if (!listings_to_repeat_ || now - repeated_at_ < repeat_after_) return;
+  listings_to_repeat_ = false;
+  const bool goes_on = now - std::exchange(repeated_at_, now) < 2 * repeat_after_;
+  repeat_after_ = goes_on ? std::min(2 * repeat_after_, kRepeatListingsMax) : kRepeatListingsMin;
+  TellLogsBack(node_, "");
 }
 
 void SharedLogs::OnService(std::string_view node_id, const peer::v1::Service& service,
@@ -274,6 +363,8 @@ void SharedLogs::EndTurn() {
 void SharedLogs::Tick(Instant now) {
   groups_.Tick(now);
   here_->requests().Tick(now);
+  WatchReach(now);
+  RepeatListings(now);
   std::set<std::string> removed;
   ForEachOther([&](const std::string& node_id, RemoteLog& other) {
     other.requests().Tick(now);

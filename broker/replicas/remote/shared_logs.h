@@ -15,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -59,6 +60,10 @@ class SharedLogs final : public core::ReplayCatalog,
   bool shared() const override { return true; }
   std::string_view OwnerOf(std::string_view topic) const override;
   std::string_view KeeperOf(std::string_view topic) const override;
+  bool Reaches(std::string_view topic) const override;
+  uint64_t TenureOf(std::string_view topic) const override;
+  bool IsDecided(std::string_view topic) const override { return own_.IsDecided(topic); }
+  Placement PlacementOf(FilterView filter) const override { return own_.PlacementOf(filter); }
   Entry Open(std::string_view topic) override;
   Entry Find(std::string_view topic) const override;
   bool OnlyReplay(FilterView filter) const override { return own_.OnlyReplay(filter); }
@@ -103,7 +108,10 @@ class SharedLogs final : public core::ReplayCatalog,
     // ups_ when it began.
     uint64_t ups = 0;
     size_t missing = 0;
+    Placement placement{};
     Listing all{};
+    // What each node has answered, without its logs.
+    std::map<std::string, Listing, std::less<>> parts{};
     std::function<void(Listing)> done;
   };
 
@@ -112,6 +120,17 @@ class SharedLogs final : public core::ReplayCatalog,
   bool takes_answers() const override { return true; }
   void OnAnswer(peer::v1::LogsAnswer answer) override;
   Status OnAnswer(std::string_view node_id, peer::v1::LogsAnswer answer);
+  void OnPart(Gathering& gathering, const std::string& node_id, Listing part) const;
+  // kNone: each place that may have such logs was listed by the node that serves it.
+  ErrorCode WhyIncomplete(const Gathering& gathering) const;
+  // The places that have topics with these numbers of replicas, as bits of Coverage::shards, and
+  // the node that serves each. Empty name: none does.
+  std::vector<std::pair<uint64_t, std::string_view>> ServersOf(
+      const std::set<uint64_t>& replicas) const;
+  bool ReachesAll(const std::set<uint64_t>& replicas) const;
+  void WatchReach(Instant now);
+  // Readers whose listing was incomplete for a reason of which no news will come ask again.
+  void RepeatListings(Instant now);
   std::unique_ptr<RemoteLog> MakeLog();
   // Of a topic with one copy: where it is kept. None: nobody knows yet.
   RemoteLog* HomeOf(std::string_view topic) const;
@@ -152,6 +171,12 @@ class SharedLogs final : public core::ReplayCatalog,
   std::set<std::string_view> gone_;
   // How often one of them came up: what was listed before may be of its last life.
   std::atomic<uint64_t> ups_{0};
+  // The numbers of replicas of all topics, as of this version().
+  std::pair<uint64_t, std::set<uint64_t>> all_replicas_{};
+  std::optional<Instant> unreached_since_;
+  mutable bool listings_to_repeat_ = false;
+  Instant repeated_at_{};
+  Duration repeat_after_{0};
 };
 
 }  // namespace belfry::replicas

@@ -52,10 +52,12 @@ std::optional<uint64_t> CopiesOf(const store::TopicRules& rules, FilterView filt
   return CopiesBy(FiltersOf(rules), filter);
 }
 
-WantedCopies WantedBy(const store::TopicRules& rules) {
+WantedCopies WantedBy(const store::TopicRules& settings_in_force) {
+  const store::TopicRules rules = settings_in_force.PlacementOnly();
+  const std::string& restored_by = rules.run_time().restored_by;
   WantedCopies wanted;
   const Filters all = FiltersOf(rules);
-  std::string filters;
+  std::string filters = restored_by;
   std::array<std::string, kShards> topics;
   // `below`: the rules that would hold without it.
   const auto look = [&wanted](std::string& text, FilterView name, const TopicSettings& settings,
@@ -76,8 +78,8 @@ WantedCopies WantedBy(const store::TopicRules& rules) {
 
   for (uint32_t place = 1; place < wanted.places.size(); ++place) {
     // Without copies no setting moves a log.
-    wanted.places[place] =
-        wanted.replicas.empty() ? 1 : Fnv1a(filters + topics[(place - 1) % kShards]) | 2;
+    const bool is_fixed = wanted.replicas.empty() && restored_by.empty();
+    wanted.places[place] = is_fixed ? 1 : Fnv1a(filters + topics[(place - 1) % kShards]) | 2;
   }
   return wanted;
 }

@@ -33,7 +33,7 @@ void FileRules::OnReload() {
 }
 
 bool FileRules::AllAgree() const {
-  if (settings_.homes().empty() || settings_.file_holds()) return false;
+  if (settings_.homes().empty() || settings_.lost() || settings_.file_holds()) return false;
   if (!nodes_.missing(/*moves_logs=*/false).empty()) return false;
   return std::all_of(nodes_.members().begin(), nodes_.members().end(), [this](const auto& member) {
     return member.second.left || member.second.service.file_rules() == settings_.file_digest();

@@ -42,7 +42,8 @@ Nodes HomesOfOthers(const cluster::Membership& membership) {
   return {};
 }
 
-Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::SeedAddresses>& seeds) {
+Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::SeedAddresses>& seeds,
+                      bool lost) {
   const cluster::Membership& membership = mesh.membership();
   const std::string& self = membership.options().node_id;
   if (const std::set<Nodes> lists = ListsOf(membership); !lists.empty()) {
@@ -97,7 +98,9 @@ Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::Seed
     }
     return found;
   }
-  if (membership.service().has_logs()) {
+  // Its cluster exists, and a node that is away may have the settings.
+  const bool may_be_founded = lost && (!missing.empty() || seeds.size() == 1);
+  if (membership.service().has_logs() && !may_be_founded) {
     // Others may just be about to say that they are of a cluster.
     if (mesh.ready()) found.nodes = {self};
     found.soon = true;
@@ -121,7 +124,7 @@ Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::Seed
 
 void Founding::Tick() {
   if (done()) return;
-  founders_ = FindFounders(*mesh_, seeds_);
+  founders_ = FindFounders(*mesh_, seeds_, settings_.lost());
   // A cluster whose topics are all live decides nothing, and writes nothing to disk.
   const auto& members = mesh_->membership().members();
   const bool any_topics = node_.topics.any_replay() ||
@@ -162,7 +165,7 @@ Status Founding::FoundWith(std::set<std::string> homes) {
   for (const std::string& node_id : homes) {
     const auto member = mesh_->membership().members().find(node_id);
     const bool has_logs =
-        node_id == node_.node_id ? settings_.had_logs() : member->second.service.has_logs();
+        node_id == node_.node_id ? settings_.had_logs() && homes.size() > 1 : member->second.service.has_logs();
     if (has_logs) return FailedPrecondition(founders_.missing);
   }
   Found({homes.begin(), homes.end()});

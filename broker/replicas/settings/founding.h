@@ -34,7 +34,9 @@ struct Founders {
   // Those of cluster.seeds that are there.
   std::vector<std::string> there{};
 };
-Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::SeedAddresses>& seeds);
+// `lost`: see SettingsExchange::lost.
+Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::SeedAddresses>& seeds,
+                      bool lost = false);
 
 // What other nodes have decided already, and an undecided one takes over: the nodes that keep their
 // topics. None: nobody has, or they are of different clusters and none of those has this node.

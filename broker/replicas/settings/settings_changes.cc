@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "broker/api/topic_settings.h"
 #include "broker/replicas/remote/wanted_copies.h"
 #include "broker/replicas/settings/keeper_rules.h"
+#include "common/topic/group_topics.h"
 
 namespace belfry::replicas {
 namespace {
@@ -36,6 +38,12 @@ std::string LossOf(const Status& status) {
   return text.starts_with(kDeletes) ? text.substr(kDeletes.size()) : text;
 }
 
+StatusOr<store::TopicChange> ChangeIn(const peer::v1::LookSettings& what) {
+  auto change = api::ChangeOf(what.change());
+  if (change.ok()) change->whole = !what.partial();
+  return change;
+}
+
 // The rules with the change in them.
 StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
                                     const peer::v1::LookSettings& what) {
@@ -44,7 +52,7 @@ StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
     next.SetConfiguration(RulesOf(what.rules()));
     return next;
   }
-  const auto change = api::ChangeOf(what.change());
+  const auto change = ChangeIn(what);
   if (!change.ok()) return change.status();
   return store::Changed(rules, *change);
 }
@@ -130,11 +138,31 @@ void SettingsChanges::ChangeNodes(const v1::ChangeNodesRequest& request, const N
     Add({.kind = Kind::kNodes,
          .nodes = request,
          .done =
-             [this, done](const auto& result) {
+             [this, request, done](const auto& result) {
                if (!result.ok()) return done(result.status());
-               done(settings_.nodes());
+               if (!request.has_copies() && !request.confirm_format()) {
+                 return done(settings_.nodes());
+               }
+               ReplicateOwnTopics(request.has_copies() ? request.copies() : 3, 0, done);
              },
          .patient_until = node_.clock.Now() + kNodesPatience});
+  });
+}
+
+void SettingsChanges::ReplicateOwnTopics(uint32_t copies, size_t next, const NodesDone& done) {
+  constexpr std::array kPrefixes = {kGroupStatePrefix, kDeadLetterPrefix};
+  if (next == kPrefixes.size()) return done(settings_.nodes());
+  v1::SetTopicRequest request;
+  request.set_topic(std::string(kPrefixes.at(next)) + ">");
+  request.set_wildcard(true);
+  request.mutable_settings()->set_replicas(copies);
+  const std::optional<TopicSettings> now = node_.topics.rules()->OfFilter(request.topic());
+  const bool follows =
+      now && now->replay == ReplayKind::kDisk && now->durability == Durability::kSync;
+  if (!follows || now->replicas == copies) return ReplicateOwnTopics(copies, next + 1, done);
+  Change(std::move(request), [=, this](const auto& result) {
+    if (!result.ok()) return done(result.status());
+    ReplicateOwnTopics(copies, next + 1, done);
   });
 }
 
@@ -242,6 +270,10 @@ void SettingsChanges::Begin(const Pointer& change) {
       return Wait(change, Unavailable("nothing was changed: " + file_.problem()));
     }
     *change->what.mutable_change() = WithCopies(change->topic, *node_.topics.rules());
+    // Also nodes that are away: they take the setting over later.
+    change->what.set_partial(std::ranges::all_of(nodes_.members(), [](const auto& node) {
+      return node.second.service.version() == 0 || node.second.service.partial_settings();
+    }));
   } else if (AnyOther(change, changes_rules)) {
     return Wait(change, Unavailable("another membership change is in progress; try again"));
   } else if (change->kind == Kind::kFile) {
@@ -466,19 +498,22 @@ void SettingsChanges::Check(const peer::v1::LookSettings& what,
     if (Status may = logs_.MayMove(next_keepers); !may.ok()) return done(may);
   }
   const auto next = [what](const store::TopicRules& rules) { return Changed(rules, what); };
-  node_.topics.Check(next, what.change().delete_messages(),
-                     [this, next, next_keepers, delete_messages = what.change().delete_messages(),
-                      done = std::move(done)](const Status& status) {
-                       // The cluster may have been founded since this node was asked.
-                       const std::vector<std::string> keepers =
-                           next_keepers.empty() ? settings_.nodes() : next_keepers;
-                       // It keeps nothing before it knows who does.
-                       if (!status.ok() || keepers.empty()) return done(status);
-                       // The catalog's check has shown that there are such rules.
-                       const store::TopicRules rules = *next(*node_.topics.rules());
-                       const Status enough = settings_.CheckKeepers(rules, keepers);
-                       done(enough.ok() ? settings_.CheckCopies(rules, delete_messages) : enough);
-                     });
+  const auto change = ChangeIn(what);
+  // [[topics]] say all fields.
+  const store::SettingFields may_shrink = change.ok() ? MayShrink(*change) : store::field::kAll;
+  const bool delete_messages = what.change().delete_messages();
+  const auto checked = [=, this, done = std::move(done)](const Status& status) {
+    // The cluster may have been founded since this node was asked.
+    const std::vector<std::string> keepers =
+        next_keepers.empty() ? settings_.nodes() : next_keepers;
+    // It keeps nothing before it knows who does.
+    if (!status.ok() || keepers.empty()) return done(status);
+    // The catalog's check has shown that there are such rules.
+    const store::TopicRules rules = *next(*node_.topics.rules());
+    const Status enough = settings_.CheckKeepers(rules, keepers);
+    done(enough.ok() ? settings_.CheckCopies(rules, delete_messages, may_shrink) : enough);
+  };
+  node_.topics.Check(next, delete_messages, checked, may_shrink);
 }
 
 void SettingsChanges::OnAnswer(const Pointer& change, const Status& answer) {
@@ -605,7 +640,7 @@ void SettingsChanges::Make(const Pointer& change) {
   }
   change->state = State::kMaking;
   if (change->kind == Kind::kTopic) {
-    const auto what = api::ChangeOf(change->what.change());
+    const auto what = ChangeIn(change->what);
     if (!what.ok()) return Finish(change, what.status());
     return node_.topics.Change(*what,
                                [this, change](const auto& result) { OnMade(change, result); });

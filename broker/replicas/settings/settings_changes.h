@@ -62,6 +62,9 @@ class SettingsChanges {
   using State = SettingChange::State;
   using Pointer = std::shared_ptr<SettingChange>;
 
+  // The topics of groups and dead letters get the cluster's new number of copies, from the `next`
+  // of their filters on.
+  void ReplicateOwnTopics(uint32_t copies, size_t next, const NodesDone& done);
   void Add(SettingChange change);
   // Each change goes as far as it can.
   void Run();

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
+#include <future>
 #include <set>
 #include <utility>
 
@@ -13,6 +15,8 @@
 #include "broker/replicas/remote/wanted_copies.h"
 #include "broker/replicas/settings/founding.h"
 #include "broker/store/file_bytes.h"
+#include "broker/store/losses.h"
+#include "broker/store/restore_marker.h"
 
 namespace belfry::replicas {
 namespace {
@@ -33,11 +37,19 @@ bool IsOlder(const cluster::Member& node) {
          service.homes().empty();
 }
 
-bool HasLogs(store::TopicStore* disk) {
-  bool any = false;
-  if (disk != nullptr) disk->ForEach([&](const auto&...) { any = true; });
+// A store that is offline may have some.
+bool HasLogs(const store::TopicCatalog& topics) {
+  bool any = topics.offline().has_value();
+  if (topics.disk() != nullptr) topics.disk()->ForEach([&](const auto&...) { any = true; });
   return any;
 }
+
+bool Exists(const std::string& path) {
+  std::error_code none;
+  return std::filesystem::exists(path, none);
+}
+
+constexpr uint32_t kUsualCopies = 3;
 
 Status EnoughKeepers(const store::TopicRules& rules, const std::vector<std::string>& keepers) {
   for (const uint64_t replicas : WantedBy(rules).replicas) {
@@ -75,6 +87,15 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
                     "start each node once: afterwards it can be left out",
                     exchange->path()));
   }
+  const Options& node = exchange->options_;
+  if (!settings->rules() && node.nodes.size() > 1 && std::ranges::count(node.nodes, node.node_id)) {
+    if (auto restored = store::RestoredSettings(node.data_dir, node.topics.rules()->run_time())) {
+      if (Status begun = exchange->BeginRestored(*std::move(restored)); !begun.ok()) return begun;
+      return exchange;
+    }
+  }
+  exchange->lost_file_ = !settings->rules() && (exchange->had_replicas_ ||
+                                                Exists(config::KeptNodeIdPath(node.data_dir)));
   const bool is_new = exchange->Begin(*settings);
   if (Status owned = exchange->CheckOwners(exchange->homes()); !owned.ok()) return owned;
   if (is_new || !exchange->KeepsId()) exchange->Save();
@@ -84,7 +105,8 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
 SettingsExchange::SettingsExchange(Options options, MovableLogs& logs)
     : options_(std::move(options)),
       logs_(logs),
-      had_logs_(HasLogs(options_.topics.disk())),
+      had_logs_(HasLogs(options_.topics)),
+      had_replicas_(Exists(options_.data_dir + "/replicas")),
       file_(options_.file) {}
 
 bool SettingsExchange::Begin(const SharedSettings& stored) {
@@ -92,7 +114,7 @@ bool SettingsExchange::Begin(const SharedSettings& stored) {
   SharedSettings settings = stored;
   settings.Begin(rules->configuration(), FirstCopiesOf(options_.nodes.size()));
   const bool is_home = std::ranges::count(options_.nodes, options_.node_id) != 0;
-  if (!stored.rules() && had_logs_ && is_home) settings.KeepOneCopy(options_.node_id);
+  if (!stored.rules() && !lost_file_ && had_logs_ && is_home) settings.KeepOneCopy(options_.node_id);
   settings.Learn(*rules, This());
   {
     MutexLock lock(mutex_);
@@ -102,12 +124,53 @@ bool SettingsExchange::Begin(const SharedSettings& stored) {
   return settings != stored;
 }
 
+Status SettingsExchange::BeginRestored(store::TopicRules::RunTime restored) {
+  const uint32_t usual = options_.nodes.size() < kUsualCopies ? 1 : kUsualCopies;
+  store::TopicRules next;
+  next.SetRunTime(std::move(restored));
+  SharedSettings settings;
+  settings.BeginRestored(options_.node_id, options_.nodes, usual, FileWith(usual));
+  // Without a time, so that it undoes no change in a cluster that is still running.
+  settings.Learn(next, {options_.node_id, 0});
+  settings.PutInto(next);
+  if (Status enough = EnoughKeepers(next, options_.nodes); !enough.ok()) {
+    return FailedPrecondition(
+        fmt::format("the backup in {} needs more nodes than cluster.nodes lists: {}",
+                    options_.data_dir, MessageOf(enough)));
+  }
+  std::promise<Status> followed;
+  options_.topics.Follow([&next](store::TopicRules& rules) { rules = next; },
+                         /*delete_messages=*/false,
+                         [&followed](Status status) { followed.set_value(std::move(status)); });
+  if (Status status = followed.get_future().get(); !status.ok()) return status;
+  {
+    MutexLock lock(mutex_);
+    settings_ = std::move(settings);
+  }
+  Save();
+  if (const std::string why = problem(); !why.empty()) return FailedPrecondition(why);
+  store::RemoveRestoreMarker(options_.data_dir);
+  options_.log.Info("this node has a cluster's backup, and hands its topics to the other nodes");
+  return {};
+}
+
+bool SettingsExchange::lost() const { return lost_file_ && rules_version() == 0; }
+
+bool SettingsExchange::AllHaveLost() const {
+  const auto& members = mesh_->membership().members();
+  const auto has_none = [&](const std::string& node_id) {
+    const auto found = members.find(node_id);
+    return node_id == options_.node_id || (found != members.end() && found->second.connected() &&
+                                           found->second.service.settings() == digest_);
+  };
+  return lost() && !options_.nodes.empty() && std::ranges::all_of(options_.nodes, has_none);
+}
+
 SharedSettings::FirstCopies SettingsExchange::FirstCopiesOf(size_t nodes) const {
-  constexpr uint32_t kUsual = 3;
   // Topics with messages keep their number of copies until an operator changes it.
-  if (had_logs_ || nodes < kUsual) return {.usual = 1, .awaited = false};
+  if ((had_logs_ && !had_replicas_) || nodes < kUsualCopies) return {.usual = 1, .awaited = false};
   const uint64_t in_force = DigestOf(options_.topics.rules()->configuration());
-  return {.usual = kUsual, .awaited = DigestOf(FileWith(kUsual)) != in_force};
+  return {.usual = kUsualCopies, .awaited = DigestOf(FileWith(kUsualCopies)) != in_force};
 }
 
 std::string SettingsExchange::path() const { return SharedSettings::PathIn(options_.data_dir); }
@@ -116,6 +179,7 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_settings(digest_);
   service.set_file_rules(file_digest_);
   service.set_seeds(options_.seeds);
+  service.set_partial_settings(true);
   const std::vector<std::string> own = homes();
   service.mutable_homes()->Assign(own.begin(), own.end());
   service.set_has_logs(own.empty() && had_logs_);
@@ -137,6 +201,8 @@ std::vector<std::string> SettingsExchange::homes() const {
 
 Status SettingsExchange::CheckOwners(const std::vector<std::string>& homes) const {
   if (homes.empty() || options_.topics.disk() == nullptr) return {};
+  // The others fetch their logs from here.
+  if (options_.topics.rules()->run_time().restored_by == options_.node_id) return {};
   const ShardMap owners(homes);
   size_t strangers = 0;
   std::string example;
@@ -268,6 +334,10 @@ void SettingsExchange::Tick() {
         },
         [this] { taking_ = false; });
   }
+  if (!taking_ && AllHaveLost()) {
+    taking_ = true;
+    Edit([this](SharedSettings& settings) { Establish(settings); }, [this] { taking_ = false; });
+  }
   if (taking_ || now < ask_after_) return;
   const std::vector<std::string> ahead = Others(/*ahead=*/true);
   if (!ahead.empty()) AskFor(ahead[next_++ % ahead.size()]);
@@ -303,7 +373,15 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
     if (!own.empty() && !theirs.empty() && own != theirs) return;
     if (own.empty()) joins = theirs;
     merged = settings_;
-    if (!merged.Take(others)) {
+    const bool is_foreign = settings_.IsOfAnotherRestore(others.rules());
+    if (is_foreign && settings_.begins_restored()) {
+      problem_ = fmt::format(
+          "this node has a cluster's backup, but node {} has data of its own; a backup is "
+          "restored into one node, and all other nodes start with an empty node.data_dir",
+          node_id);
+      return;
+    }
+    if (is_foreign || !merged.Take(others)) {
       // That one asks this node for what it lacks.
       const uint64_t own = digest_;
       if (std::exchange(behind_of_, own) != own) behind_.clear();
@@ -399,32 +477,30 @@ Status SettingsExchange::CheckKeepers(store::TopicRules rules,
   return CheckHomes(rules, homes(), keepers);
 }
 
-Status SettingsExchange::CheckCopies(const store::TopicRules& next, bool delete_messages) const {
+Status SettingsExchange::CheckCopies(const store::TopicRules& next, bool delete_messages,
+                                     store::SettingFields may_shrink) const {
   const auto before = options_.topics.rules();
   // Logs move to where the settings want them; but not those that a node had before it joined.
-  const bool joins = rules_version() == 0;
+  const bool joins = rules_version() == 0 && !lost_file_;
   std::string example;
-  std::string ends;
-  uint64_t messages = 0;
+  store::Losses losses;
   const auto check = [&](const Ref<const core::ReplayTopic>& log, const TopicSettings&) {
     const TopicSettings now = before->For(log->name()).settings;
     const TopicSettings wanted = next.For(log->name()).settings;
-    const bool goes = now.replay == ReplayKind::kDisk && wanted.replay != ReplayKind::kDisk;
-    if (log->head() == log->floor()) return;
     if (joins) {
-      if (now.replicas != wanted.replicas) example = log->name();
-    } else if (goes && !delete_messages) {
-      messages += log->head() - log->floor();
-      ends = log->name();
+      if (now.replicas != wanted.replicas && log->head() != log->floor()) example = log->name();
+    } else if (now.replay != ReplayKind::kDisk || delete_messages) {
+      return;
+    } else if (wanted.replay != ReplayKind::kDisk) {
+      losses.Add(*log);
+    } else {
+      losses.AddShrinking(*log, now, wanted, may_shrink);
     }
   };
   logs_.ForEachLed(check);
   if (joins && options_.topics.disk() != nullptr) options_.topics.disk()->ForEach(check);
-  if (example.empty() && messages != 0) {
-    return Aborted(
-        fmt::format("this deletes {} replicated message{}, for example in topic {}; set "
-                    "delete_messages to allow it",
-                    messages, messages == 1 ? "" : "s", ends));
+  if (example.empty() && losses.any()) {
+    return Aborted(fmt::format("this deletes {}; set delete_messages to allow it", losses.Text()));
   }
   if (example.empty()) return {};
   return FailedPrecondition(
@@ -448,19 +524,26 @@ void SettingsExchange::Keep(const peer::v1::LookSettings& what) {
 }
 
 void SettingsExchange::TakeDigests() {
+  TakeReplicaCounts();
   MutexLock lock(mutex_);
-  std::vector<store::FilterSettings> file = FileWithCopies(UsualCopies());
-  file_digest_ = DigestOf(file);
+  file_digest_ = DigestOf(FileWithCopies(UsualCopies()));
   rules_digest_ = DigestOf(*settings_.rules());
   digest_ = settings_.digest();
+}
+
+void SettingsExchange::TakeReplicaCounts() {
+  MutexLock lock(mutex_);
+  std::vector<store::FilterSettings> file = FileWithCopies(UsualCopies());
   when_formed_.reset();
-  if (settings_.awaits_copies() && file_digest_ != rules_digest_) {
+  if (settings_.awaits_copies() && DigestOf(file) != DigestOf(*settings_.rules())) {
     store::TopicRules rules = *options_.topics.rules();
     rules.SetConfiguration(std::move(file));
     when_formed_ = std::make_shared<const store::TopicRules>(std::move(rules));
   }
+  recorded_ = !Homes().empty() && !(lost_file_ && settings_.rules_version() == 0);
+  forming_ = when_formed_ != nullptr;
   // Publishes that wait for copies may belong elsewhere now.
-  if (forming_.exchange(when_formed_ != nullptr)) options_.topics.RaiseVersion();
+  if (!decided_.exchange(recorded_ && !forming_)) options_.topics.RaiseVersion();
 }
 
 bool SettingsExchange::FindsOlderCluster() const {
@@ -470,10 +553,15 @@ bool SettingsExchange::FindsOlderCluster() const {
          std::ranges::any_of(members, [](const auto& member) { return IsOlder(member.second); });
 }
 
-uint64_t SettingsExchange::CopiesWhenFormed(std::string_view topic) const {
-  if (!forming_) return 1;
+ReplicaCount SettingsExchange::ReplicasOf(std::string_view topic) const {
+  // The rules are read last: they change before the state does.
+  const auto in_force = [&] { return options_.topics.rules()->For(topic).settings.replicas; };
+  if (decided_) return ReplicaCount::Decided(in_force());
   MutexLock lock(mutex_);
-  return when_formed_ == nullptr ? 1 : when_formed_->For(topic).settings.replicas;
+  if (!recorded_) return {};
+  const uint64_t expected = when_formed_ ? when_formed_->For(topic).settings.replicas : in_force();
+  if (expected == in_force()) return ReplicaCount::Decided(expected);
+  return {ReplicaCount::State::kExpected, expected};
 }
 
 std::shared_ptr<const store::TopicRules> SettingsExchange::RulesWhenFormed() const {
@@ -485,6 +573,8 @@ std::shared_ptr<const store::TopicRules> SettingsExchange::RulesWhenFormed() con
 void SettingsExchange::Save() {
   // Before others hear that they hold here.
   saving_ = true;
+  // Before logs can be made on the nodes that were just chosen.
+  TakeReplicaCounts();
   logs_.Conform();
   TakeDigests();
   saving_ = false;
@@ -492,7 +582,7 @@ void SettingsExchange::Save() {
   {
     MutexLock lock(mutex_);
     // Nothing of it is shared yet.
-    if (Homes().empty()) return;
+    if (!recorded_) return;
     settings = settings_;
   }
   // The settings themselves are saved already. What fails here counts as a change of this node at
@@ -538,16 +628,16 @@ void SettingsExchange::Edit(const std::function<void(SharedSettings&)>& edit,
 void SettingsExchange::OnReady() {
   {
     MutexLock lock(mutex_);
-    if (Homes().empty()) return;
+    if (!recorded_) return;
     if (settings_.rules_version() != 0 && settings_.homes() == Homes()) return;
   }
+  Edit([this](SharedSettings& settings) { Establish(settings); }, [] {});
+}
+
+void SettingsExchange::Establish(SharedSettings& settings) const {
+  settings.Establish();
   // The cluster has let it in with these: they can be left out of its file from now on.
-  Edit(
-      [this](SharedSettings& settings) {
-        settings.Establish();
-        if (!options_.nodes.empty()) settings.SetHomes(options_.nodes);
-      },
-      [] {});
+  if (!options_.nodes.empty()) settings.SetHomes(options_.nodes);
 }
 
 void SettingsExchange::Found(const std::vector<std::string>& homes, std::function<void()> done) {
@@ -560,8 +650,13 @@ void SettingsExchange::Found(const std::vector<std::string>& homes, std::functio
 }
 
 std::string SettingsExchange::problem() const {
+  const bool is_lost = lost();
   MutexLock lock(mutex_);
-  return problem_;
+  if (!is_lost || !problem_.empty()) return problem_;
+  return fmt::format(
+      "{} is missing, so replay topics are unavailable until another node sends the settings; "
+      "start the other nodes",
+      path());
 }
 
 bool SettingsExchange::DiffersInFile(const peer::v1::Service& service) const {

@@ -26,6 +26,7 @@
 #include "broker/cluster/mesh.h"
 #include "broker/observability/logging.h"
 #include "broker/replicas/settings/movable_logs.h"
+#include "broker/replicas/settings/replica_count.h"
 #include "broker/replicas/settings/service_announcer.h"
 #include "broker/replicas/settings/shared_settings.h"
 #include "broker/store/topic_catalog.h"
@@ -61,6 +62,9 @@ class SettingsExchange {
   MovableLogs& logs() const { return logs_; }
   // This node had logs on its disk when it started.
   bool had_logs() const { return had_logs_; }
+  // This node was in a cluster, has lost the file with its settings, and has not got them back.
+  // Thread-safe.
+  bool lost() const;
 
   void Join(cluster::Mesh& mesh) { mesh_ = &mesh; }
   void FillService(peer::v1::Service& service) const;
@@ -101,13 +105,15 @@ class SettingsExchange {
   // nodes have been there once. Until then no log of such a topic begins: it would be on one disk.
   // Thread-safe.
   bool forming() const { return forming_; }
-  // How many this topic gets then; 1: as many as it has.
-  uint64_t CopiesWhenFormed(std::string_view topic) const;
+  // Of a topic with replay. Thread-safe.
+  ReplicaCount ReplicasOf(std::string_view topic) const;
+  // ReplicasOf is what the settings in force say, for all topics. Thread-safe.
+  bool decided() const { return decided_; }
   // The rules by which topics have as many copies as they are to have.
   std::shared_ptr<const store::TopicRules> RulesWhenFormed() const;
 
   // All nodes that are there have the settings of this one, as of the last tick. Thread-safe.
-  bool agreed() const { return !saving_ && agreed_ == digest_; }
+  bool agreed() const { return !saving_ && agreed_ == digest_ && !lost(); }
 
   // This node serves clients from now on.
   void OnReady();
@@ -125,7 +131,8 @@ class SettingsExchange {
   Status CheckKeepers(store::TopicRules rules, const std::vector<std::string>& keepers) const;
   // What these rules would do to logs that have as many copies as they had. On the catalog's
   // thread.
-  Status CheckCopies(const store::TopicRules& next, bool delete_messages) const;
+  Status CheckCopies(const store::TopicRules& next, bool delete_messages,
+                     store::SettingFields may_shrink = store::field::kAll) const;
   // The catalog has made this change: others get it from here. On the catalog's thread.
   void Keep(const peer::v1::LookSettings& what);
 
@@ -134,6 +141,11 @@ class SettingsExchange {
   std::string path() const;
   // Begins with the settings from the disk. Returns whether this start has added to them.
   bool Begin(const SharedSettings& stored);
+  // In place of Begin, if the node has a cluster's backup: it has the logs of all nodes.
+  Status BeginRestored(store::TopicRules::RunTime restored);
+  void Establish(SharedSettings& settings) const;
+  // No other node has the settings that this one has lost, so it begins with its own.
+  bool AllHaveLost() const;
   // Of a cluster that this node begins with so many nodes.
   SharedSettings::FirstCopies FirstCopiesOf(size_t nodes) const;
 
@@ -154,6 +166,7 @@ class SettingsExchange {
   // On the catalog's thread: they have changed.
   void Save();
   void TakeDigests();
+  void TakeReplicaCounts();
   // There is nothing to note of it, or it is noted.
   bool KeepsId() const;
   // This node has assumed a new cluster, and is connected to a node of a release without copies.
@@ -164,6 +177,9 @@ class SettingsExchange {
   const Options options_;
   MovableLogs& logs_;
   const bool had_logs_;
+  const bool had_replicas_;
+  // At the start. Not changed after Open.
+  bool lost_file_ = false;
   cluster::Mesh* mesh_ = nullptr;
   // Other settings are being asked for, or saved.
   bool taking_ = false;
@@ -181,12 +197,15 @@ class SettingsExchange {
   // With which digest_ they do.
   std::atomic<uint64_t> agreed_{0};
   std::atomic<bool> forming_{false};
+  std::atomic<bool> decided_{false};
   // Others hold already than digest_ says.
   std::atomic<bool> saving_{false};
   mutable Mutex mutex_;
   // Changed on the catalog's thread alone.
   SharedSettings settings_ BELFRY_GUARDED_BY(mutex_);
   std::vector<store::FilterSettings> file_ BELFRY_GUARDED_BY(mutex_);
+  // This node has the cluster's record of how many copies topics have.
+  bool recorded_ BELFRY_GUARDED_BY(mutex_) = false;
   // None: the cluster is formed.
   std::shared_ptr<const store::TopicRules> when_formed_ BELFRY_GUARDED_BY(mutex_);
   std::string problem_ BELFRY_GUARDED_BY(mutex_);

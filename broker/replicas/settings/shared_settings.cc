@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <vector>
@@ -20,6 +21,8 @@ namespace {
 using peer::v1::SharedSetting;
 
 constexpr std::string_view kMagic = "belfry-shared-settings 1 ";
+// New nodes begin with 0 or 1, and a change has the time of the wall clock.
+constexpr uint64_t kRestoredVersion = 2;
 constexpr size_t kCheckDigits = 16;
 constexpr size_t kBytesMax = size_t{256} << 20;
 
@@ -32,6 +35,38 @@ std::optional<TopicSettings> SettingsOf(const SharedSetting& setting) {
   if (!setting.has_settings()) return std::nullopt;
   const auto settings = api::SettingsOf(setting.settings());
   return settings.ok() ? std::optional(*settings) : std::nullopt;
+}
+
+// The latest first. None: it was reset.
+struct VersionedPart {
+  store::PartialSettings set;
+  uint64_t version;
+};
+std::vector<VersionedPart> PartsOf(const SharedSetting& setting) {
+  std::vector<VersionedPart> parts;
+  for (const SharedSetting::Part& part : setting.parts()) {
+    const auto values = api::SettingsOf(part.values());
+    if (values.ok()) parts.push_back({{*values, part.fields()}, part.version()});
+  }
+  const auto whole = parts.empty() ? SettingsOf(setting) : std::nullopt;
+  if (whole) parts.push_back({{*whole}, setting.version()});
+  return parts;
+}
+
+void SetParts(const std::vector<VersionedPart>& parts, SharedSetting& setting) {
+  setting.clear_settings();
+  setting.clear_parts();
+  if (parts.empty()) return;
+  TopicSettings all;
+  for (auto part = parts.rbegin(); part != parts.rend(); ++part) all = part->set.Over(all);
+  api::FillSettings(store::Consistent(all), *setting.mutable_settings());
+  if (parts.size() == 1 && parts.front().set.whole()) return;
+  for (const VersionedPart& part : parts) {
+    SharedSetting::Part& out = *setting.add_parts();
+    out.set_fields(part.set.fields);
+    api::FillSettings(part.set.values, *out.mutable_values());
+    out.set_version(part.version);
+  }
 }
 
 bool IsLater(const peer::v1::SharedRules& one, const std::optional<peer::v1::SharedRules>& other) {
@@ -106,40 +141,57 @@ Status SharedSettings::Write(const std::string& path) const {
   return store::ReplaceFile(path, fmt::format("{}{:016x}\n", kMagic, Fnv1a(message)) + message);
 }
 
-void SharedSettings::Change(const std::string& name, bool is_filter, const store::TopicRules& rules,
-                            const By& by, bool delete_messages) {
+SharedSetting& SharedSettings::Renew(const Key& key, const By& by) {
   version_ = std::max(version_ + 1, static_cast<uint64_t>(by.time));
-  SharedSetting& setting = settings_[{is_filter, name}];
-  setting.set_name(name);
-  setting.set_wildcard(is_filter);
+  SharedSetting& setting = settings_[key];
+  setting.Clear();
+  setting.set_name(key.second);
+  setting.set_wildcard(key.first);
   setting.set_version(version_);
   setting.set_node_id(by.node_id);
+  return setting;
+}
+
+void SharedSettings::Change(const std::string& name, bool is_filter, const store::TopicRules& rules,
+                            const By& by, bool delete_messages) {
+  const std::vector<VersionedPart> before = PartsOf(settings_[{is_filter, name}]);
+  SharedSetting& setting = Renew({is_filter, name}, by);
   setting.set_delete_messages(delete_messages);
-  setting.clear_settings();
-  const auto settings = is_filter ? rules.OfFilter(name) : rules.OfTopic(name);
-  if (settings) api::FillSettings(*settings, *setting.mutable_settings());
+  std::vector<VersionedPart> parts;
+  for (const store::PartialSettings& set : rules.run_time().PartsOf(name, is_filter)) {
+    // All but the first are what is left of earlier changes, and keep their precedence.
+    const auto earlier = std::find_if(before.begin(), before.end(), [&](const VersionedPart& part) {
+      return part.set.whole() == set.whole() && (part.set.fields & set.fields) != 0;
+    });
+    parts.push_back({set, parts.empty() || earlier == before.end() ? version_ : earlier->version});
+  }
+  SetParts(parts, setting);
 }
 
 void SharedSettings::Learn(const store::TopicRules& rules, const By& by) {
-  std::vector<Key> changed;
-  const auto look = [&](const Key& key, const TopicSettings& settings) {
-    const auto known = settings_.find(key);
-    if (known == settings_.end() || SettingsOf(known->second) != settings) changed.push_back(key);
+  const store::TopicRules::RunTime& now = rules.run_time();
+  std::set<Key> same;
+  for (const auto& [key, setting] : settings_) {
+    std::vector<store::PartialSettings> known;
+    for (const VersionedPart& part : PartsOf(setting)) known.push_back(part.set);
+    if (known == now.PartsOf(key.second, key.first)) {
+      same.insert(key);
+    } else {
+      Renew(key, by);
+    }
+  }
+  const auto add = [&](const Key& key, const store::PartialSettings& set) {
+    if (same.contains(key)) return;
+    std::vector<VersionedPart> parts = PartsOf(settings_[key]);
+    SharedSetting& setting = Renew(key, by);
+    parts.insert(parts.begin(), {set, version_});
+    SetParts(parts, setting);
   };
   // The one that was set first comes last.
-  const std::vector<store::FilterSettings>& filters = rules.filters();
-  for (auto filter = filters.rbegin(); filter != filters.rend(); ++filter) {
-    look({true, filter->match}, filter->settings);
+  for (auto part = now.filters.rbegin(); part != now.filters.rend(); ++part) {
+    add({true, part->match}, part->set);
   }
-  for (const auto& [topic, settings] : rules.topics()) look({false, topic}, settings);
-  for (const auto& [key, setting] : settings_) {
-    const bool there =
-        (key.first ? rules.OfFilter(key.second) : rules.OfTopic(key.second)).has_value();
-    if (setting.has_settings() && !there) changed.push_back(key);
-  }
-  for (const Key& key : changed) {
-    Change(key.second, key.first, rules, by, /*delete_messages=*/false);
-  }
+  for (const auto& [topic, set] : now.topics) add({false, topic}, set);
 }
 
 void SharedSettings::SetHomes(const std::vector<std::string>& nodes) {
@@ -161,6 +213,26 @@ void SharedSettings::Begin(const std::vector<store::FilterSettings>& rules, Firs
   if (copies.usual == 1) return;
   rules_->set_copies(copies.usual);
   rules_->set_awaits_copies(copies.awaited);
+}
+
+void SharedSettings::BeginRestored(const std::string& node_id,
+                                   const std::vector<std::string>& homes, uint32_t copies,
+                                   const std::vector<store::FilterSettings>& rules) {
+  rules_ = SharedRulesOf(rules);
+  rules_->set_version(kRestoredVersion);
+  rules_->set_node_id(node_id);
+  rules_->set_restored_by(node_id);
+  rules_->set_copies(copies);
+  SetHomes(homes);
+}
+
+bool SharedSettings::begins_restored() const {
+  return rules_version() == kRestoredVersion && !rules_->restored_by().empty();
+}
+
+bool SharedSettings::IsOfAnotherRestore(const peer::v1::SharedRules& others) const {
+  return std::min(rules_version(), others.version()) >= kRestoredVersion &&
+         rules_->restored_by() != others.restored_by();
 }
 
 void SharedSettings::Establish() {
@@ -186,6 +258,7 @@ void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& b
   if (rules.copies() == 0) rules_->set_copies(before.copies());
   if (rules.nodes().empty()) *rules_->mutable_nodes() = before.nodes();
   if (rules.homes().empty()) *rules_->mutable_homes() = before.homes();
+  rules_->set_restored_by(before.restored_by());
   rules_->set_version(version);
   rules_->set_node_id(by.node_id);
 }
@@ -242,22 +315,27 @@ peer::v1::SharedSettings SharedSettings::Deletions(const peer::v1::SharedSetting
 }
 
 void SharedSettings::PutInto(store::TopicRules& rules) const {
-  if (rules_) rules.SetConfiguration(RulesOf(*rules_));
-  rules.ForgetRunTime();
-  std::vector<const SharedSetting*> filters;
+  store::TopicRules::RunTime all;
+  std::vector<std::pair<VersionedPart, const SharedSetting*>> filters;
   for (const auto& [key, setting] : settings_) {
-    const auto settings = SettingsOf(setting);
-    if (!settings) continue;
-    if (key.first) {
-      filters.push_back(&setting);
-    } else {
-      rules.SetTopic(key.second, *settings);
+    for (const VersionedPart& part : PartsOf(setting)) {
+      if (key.first) {
+        filters.emplace_back(part, &setting);
+      } else {
+        all.topics.emplace(key.second, part.set);
+      }
     }
   }
-  std::sort(filters.begin(), filters.end(), [](const SharedSetting* a, const SharedSetting* b) {
-    return OrderOf(*a) < OrderOf(*b);
+  std::stable_sort(filters.begin(), filters.end(), [](const auto& a, const auto& b) {
+    return std::tie(a.first.version, a.second->node_id()) >
+           std::tie(b.first.version, b.second->node_id());
   });
-  for (const SharedSetting* filter : filters) rules.SetFilter(filter->name(), *SettingsOf(*filter));
+  for (const auto& [part, setting] : filters) all.filters.push_back({setting->name(), part.set});
+  if (rules_) {
+    rules.SetConfiguration(RulesOf(*rules_));
+    all.restored_by = rules_->restored_by();
+  }
+  rules.SetRunTime(std::move(all));
 }
 
 uint64_t SharedSettings::digest() const {

@@ -62,6 +62,14 @@ class SharedSettings {
   };
   // [[topics]] of this node's file, which hold until a node has changed them.
   void Begin(const std::vector<store::FilterSettings>& rules, FirstCopies copies = {1, false});
+  // This node has a cluster's backup, and begins that cluster again. These rules outrank those of
+  // new nodes, and no others.
+  void BeginRestored(const std::string& node_id, const std::vector<std::string>& homes,
+                     uint32_t copies, const std::vector<store::FilterSettings>& rules);
+  // The rules are still those of BeginRestored.
+  bool begins_restored() const;
+  // The other node's cluster has not come from the same restore as this one's.
+  bool IsOfAnotherRestore(const peer::v1::SharedRules& others) const;
   // It is all that of a cluster from now on, which new nodes take over.
   void Establish();
   // This node takes its cluster for a new one, and nothing has confirmed that yet.
@@ -107,6 +115,8 @@ class SharedSettings {
   // Whether it is a filter, and the name.
   using Key = std::pair<bool, std::string>;
 
+  // Gives it the next version, and no settings.
+  peer::v1::SharedSetting& Renew(const Key& key, const By& by);
   bool IsNews(const peer::v1::SharedSetting& setting) const;
   peer::v1::SharedSettings Whole() const;
 

@@ -101,7 +101,12 @@ class MoveNode final : private replicas::Places {
   bool sure_of_leadership() const override { return true; }
   std::string NameOf(uint32_t place) const override { return std::to_string(place); }
   bool agreed() const override;
-  uint64_t CopiesWhenFormed(std::string_view) const override { return 1; }
+  replicas::ReplicaCount ReplicasOf(std::string_view topic) const override {
+    return replicas::ReplicaCount::Decided(catalog().Find(topic).replicas);
+  }
+  bool decided() const override { return true; }
+  // This simulation reads no values.
+  void ConfirmLeadership(uint32_t, std::function<void(bool)> done) override { done(true); }
   void Ask(uint32_t place, const peer::v1::LookLeaving& question, const Answered& done) override;
   Ref<const core::ReplayTopic> HandleAtLeader(std::string_view, uint64_t) override { return {}; }
   void OnServed(uint32_t place) override;

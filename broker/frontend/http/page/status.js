@@ -375,7 +375,10 @@ function showLists(status) {
   // A topic that is published to through several nodes counts for each.
   topics.atMost = status.statuses.length > 1;
   topics.show(status.busiest_topics, status.topics_total);
+  const partial = status.replay_incomplete || status.missing_nodes.length > 0;
+  replay.remark = groups.remark = partial ? "incomplete: some shards or nodes are unavailable" : "";
   replay.show(status.replay_topics, status.replay_topics_total);
+  if (partial) replay.section.querySelector(".empty").hidden = true;
   groups.show(status.groups.sort((a, b) => b.lag - a.lag), status.groups.length);
   groups.section.hidden = status.groups.length === 0;
   sessions.remark = status.slow_sessions_total > 0 ? `${count(status.slow_sessions_total)} slow` : "";

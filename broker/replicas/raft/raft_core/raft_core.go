@@ -472,6 +472,11 @@ func (self *core) take(in input) (dropped []int) {
 			if status := self.node.BasicStatus(); status.RaftState == raft.StateLeader {
 				_ = self.node.Step(pb.Message{Type: pb.MsgReadIndex, From: status.ID, To: status.ID, Term: status.Term + 1})
 			}
+		case C.kBelfryRaftConfirm:
+			// A follower would pass it on.
+			if round := in.u64(); self.node.BasicStatus().RaftState == raft.StateLeader {
+				self.node.ReadIndex(le.AppendUint64(nil, round))
+			}
 		case C.kBelfryRaftAdvance:
 			self.advance()
 		case C.kBelfryRaftForget:
@@ -610,6 +615,10 @@ func (self *core) tell(dropped []int) {
 		out.message(&ready.Messages[i])
 	}
 	out.entries(ready.CommittedEntries)
+	out.u32(len(ready.ReadStates))
+	for i := range ready.ReadStates {
+		out.u64(le.Uint64(ready.ReadStates[i].RequestCtx))
+	}
 	for i := range ready.CommittedEntries {
 		if entry := &ready.CommittedEntries[i]; entry.Type != pb.EntryNormal {
 			self.node.ApplyConfChange(changeOf(entry))

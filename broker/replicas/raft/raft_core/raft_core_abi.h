@@ -64,6 +64,7 @@ typedef void (*belfry_raft_work)(void* argument);
  *         kPropose size:u32 data
  *         kLead member:u64            make it the leader, if this one is
  *         kResign                     it does not lead in this term any more
+ *         kConfirm round:u64          ask a majority whether it still leads (raft's read index)
  *         kAdvance                    all that the last output asked for is done
  *         kForget index:u64           the entries up to there are not needed any more
  *         kChange change:u8 member:u64 size:u32 note
@@ -82,6 +83,7 @@ typedef void (*belfry_raft_work)(void* argument);
  *         count:u32 entry*        to be stored, instead of any at and behind their place
  *         count:u32 (to:u64 kind:u8 size:u32 message)*        to be sent when that is done
  *         count:u32 entry*        committed, to be applied
+ *         count:u32 (round:u64)*  confirmed, in their order
  *   entry:  index:u64 term:u64 size:u32 data
  *           of a change the data is kChanged change:u8 member:u64 note; no other begins so
  */
@@ -95,6 +97,7 @@ enum {
   kBelfryRaftChange = 7,
   kBelfryRaftInstall = 8,
   kBelfryRaftResign = 9,
+  kBelfryRaftConfirm = 10,
 };
 
 /* Kinds of messages. A commit notice is an append without entries. */

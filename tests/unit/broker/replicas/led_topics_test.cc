@@ -41,9 +41,9 @@ class LedTopicsTest : public OneNodePlaces {
   mutable std::function<void()> after_lookup_;
 
  private:
-  uint64_t CopiesWhenFormed(std::string_view) const override {
+  ReplicaCount ReplicasOf(std::string_view) const override {
     if (after_lookup_) std::exchange(after_lookup_, nullptr)();
-    return copies_when_formed_;
+    return undecided_.value_or(ReplicaCount::Decided(1));
   }
 };
 
@@ -62,12 +62,12 @@ TEST_F(LedTopicsTest, TakesWhatWasSentToThisLeadershipAlone) {
 
 TEST_F(LedTopicsTest, ALogWaitsUntilItMayBegin) {
   Begin({.replay = ReplayKind::kDisk});
-  copies_when_formed_ = 3;
+  undecided_ = {ReplicaCount::State::kExpected, 3};
   EXPECT_EQ(led_.Find(topic_).replicas, 3u) << "it is asked for where its copies will be";
   // Publishes to it wait behind this handle.
   EXPECT_NE(&led_.Open(topic_).topic->log(), &own_.log());
   EXPECT_FALSE(own_.log().Find(topic_));
-  copies_when_formed_ = 1;
+  undecided_.reset();
   EXPECT_TRUE(led_.Open(topic_).topic);
   EXPECT_TRUE(own_.log().Find(topic_));
 }

@@ -58,7 +58,8 @@ class OneNodePlaces : public testing::Test, protected Places, private RaftHost::
   // Other places are connected and never answer; how often they were asked then.
   std::atomic<bool> frozen_{false};
   std::atomic<int> unanswered_{0};
-  uint64_t copies_when_formed_ = 1;
+  // None: as the settings say.
+  std::optional<ReplicaCount> undecided_;
   std::unique_ptr<RaftDriver> driver_;
   ArrivingLogs arriving_{*this, topics_, around_.clock, around_.log};
 
@@ -73,7 +74,13 @@ class OneNodePlaces : public testing::Test, protected Places, private RaftHost::
   bool sure_of_leadership() const override { return driver_->sure(); }
   std::string NameOf(uint32_t) const override { return "node b"; }
   bool agreed() const override { return agreed_; }
-  uint64_t CopiesWhenFormed(std::string_view) const override { return copies_when_formed_; }
+  ReplicaCount ReplicasOf(std::string_view topic) const override {
+    return undecided_.value_or(ReplicaCount::Decided(topics_.Find(topic).replicas));
+  }
+  bool decided() const override { return !undecided_; }
+  void ConfirmLeadership(uint32_t group, std::function<void(bool)> done) override {
+    driver_->ConfirmLeadership(group, std::move(done));
+  }
   void Ask(uint32_t, const peer::v1::LookLeaving& question, const Answered& done) override {
     if (!there_) return done(nullptr);
     if (frozen_) return void(++unanswered_);

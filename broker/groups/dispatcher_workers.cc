@@ -1,0 +1,379 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The workers of a Dispatcher: their results, their turns and their deadlines.
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <utility>
+
+#include "broker/core/node/mutant.h"
+#include "broker/groups/dispatcher.h"
+#include "broker/groups/gap_encoding.h"
+#include "common/duration.h"
+#include "common/wire/wire_writer.h"
+
+namespace belfry::groups {
+namespace {
+
+// Well below slow.queue_bytes, beyond which a mailbox loses messages.
+constexpr size_t kOpenBytesMax = 2 << 20;
+constexpr size_t kReplyBytesMax = 256 << 10;
+constexpr uint32_t kWindowMax = 2048;
+
+// Workers send a request each second: after one that is missing, and after three.
+constexpr Duration kQuietAfter = std::chrono::milliseconds(1500);
+constexpr Duration kSilentAfter = std::chrono::seconds(3);
+// Time for a worker to connect to another node.
+constexpr Duration kGoneAfter = std::chrono::seconds(1);
+constexpr Duration kLastPullWait = std::chrono::seconds(1);
+// Without a result for so long, a worker gets no messages ahead, and those that it has may go to an
+// idle one.
+constexpr Duration kStalledAfter = std::chrono::milliseconds(100);
+// So long at most a worker gets nothing else for the sake of a suspect, before it and beside it.
+constexpr Duration kIsolationMax = std::chrono::seconds(5);
+constexpr uint64_t kExtensionMsMax = uint64_t{24} * 3'600'000;
+
+int64_t MillisecondsAt(Instant now) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
+}
+
+// GroupReply.deliveries. Generated code would copy the message twice.
+void AppendDelivery(uint64_t id, uint32_t tries, const core::Record& record, uint64_t waited_ms,
+ std::string& reply) {
+  using Delivery = v1::GroupDelivery;
+  const core::Position& at = record.position();
+  size_t size = wire::VarintFieldSize(Delivery::kIdFieldNumber, id) +
+                wire::VarintFieldSize(Delivery::kTriesFieldNumber, tries) +
+                wire::BytesFieldSize(Delivery::kMessageFieldNumber, record.bytes().size());
+  if (record.has_position()) {
+    size += wire::Fixed64FieldSize(Delivery::kEpochFieldNumber) +
+            wire::VarintFieldSize(Delivery::kOffsetFieldNumber, at.offset);
+  }
+  if (waited_ms != 0) size += wire::VarintFieldSize(Delivery::kWaitedMsFieldNumber, waited_ms);
+  const size_t before = reply.size();
+  reply.resize(before + wire::BytesFieldSize(v1::GroupReply::kDeliveriesFieldNumber, size));
+  wire::WireWriter writer(reply.data() + before);
+  writer.BytesHead(v1::GroupReply::kDeliveriesFieldNumber, size);
+  writer.VarintField(Delivery::kIdFieldNumber, id);
+  writer.VarintField(Delivery::kTriesFieldNumber, tries);
+  if (record.has_position()) {
+    writer.Fixed64Field(Delivery::kEpochFieldNumber, at.epoch);
+    writer.VarintField(Delivery::kOffsetFieldNumber, at.offset);
+  }
+  writer.BytesField(Delivery::kMessageFieldNumber, record.bytes());
+  if (waited_ms != 0) writer.VarintField(Delivery::kWaitedMsFieldNumber, waited_ms);
+}
+
+}  // namespace
+
+// ---- requests
+
+uint32_t Dispatcher::OnRequest(const v1::GroupRequest& request, Instant now) {
+  const auto known = workers_.find(request.mailbox());
+  Worker* const sender = known == workers_.end() ? nullptr : &known->second;
+  const uint32_t valid = TakeResults(request, sender, now);
+  if (request.kind() == v1::GroupRequest::KIND_LEAVE) {
+    if (sender == nullptr) return valid;
+    while (!sender->open.tasks.empty()) MakeReady(std::prev(sender->open.tasks.end()));
+    Stand(*sender, nullptr);
+    workers_.erase(known);
+  } else if (request.kind() != v1::GroupRequest::KIND_ACKNOWLEDGE) {
+    Register(request, now);
+  }
+  return valid;
+}
+
+uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender, Instant now) {
+  uint32_t valid = 0;
+  // Also after the deadline: the work is done, and need not be done again.
+  for (const uint64_t receipt : request.done()) {
+    const auto task = Find(receipt);
+    // A message that was never sent has no result.
+    if (!task || (*task)->sent_at == Instant()) continue;
+    Worker* const holder = (*task)->queue->worker;
+    // The next message of its key has to wait for the attempt that runs now.
+    if (by_key_ && holder != nullptr && receipt != (*task)->id + (*task)->attempt) continue;
+    if (Worker* const worker = sender != nullptr ? sender : holder) ++worker->done;
+    Finish(*task);
+    ++valid;
+  }
+  totals_.set_done(totals_.done() + valid);
+  // Of an earlier attempt, the deadline has counted the failure.
+  for (const v1::GroupRequest::Failure& failure : request.failed()) {
+    const auto task = FindOpen(failure.id());
+    if (!task) continue;
+    Fail(*task, Failure::kReported, failure.reason(), now);
+    ++valid;
+  }
+  if (sender != nullptr && request.done_size() + request.failed_size() != 0) {
+    sender->progress_at = now;
+  }
+  // The first of them is the next to go out.
+  for (auto receipt = request.returned().rbegin(); receipt != request.returned().rend();
+       ++receipt) {
+    if (const auto task = FindOpen(*receipt)) MakeReady(*task);
+  }
+  for (const v1::GroupRequest::Extension& extension : request.extend()) {
+    const auto task = FindOpen(extension.id());
+    if (!task) continue;
+    const uint64_t ms = extension.ms() == 0 ? settings_.deadline_ms() : extension.ms();
+    (*task)->extended_until = now + std::chrono::milliseconds(std::min(ms, kExtensionMsMax));
+    (*task)->prefetched = false;
+    ++valid;
+  }
+  return valid;
+}
+
+void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {
+  const auto [place, is_new] = workers_.try_emplace(request.mailbox());
+  Worker& worker = place->second;
+  if (is_new) {
+    worker.mailbox = request.mailbox();
+    worker.name = request.worker();
+    worker.open.worker = &worker;
+  }
+  if (request.clock_ms() != 0) {
+    // The request that was quickest knows best. Clocks drift, so that wears off.
+    const auto ahead = static_cast<int64_t>(request.clock_ms() % (uint64_t{1} << 53)) -
+                       MillisecondsAt(now);
+    const int64_t drift = MillisecondsAt(now) / 1000 - MillisecondsAt(worker.heard_at) / 1000;
+    worker.clock_ahead_ms = std::max(ahead, worker.clock_ahead_ms.value_or(ahead) - drift);
+  }
+  worker.heard_at = now;
+  // The pull was repeated while its reply was under way.
+  if (worker.state == Worker::State::kPulled) return;
+  const bool is_last = request.kind() == v1::GroupRequest::KIND_LAST_PULL;
+  const bool pulls = is_last || request.kind() == v1::GroupRequest::KIND_PULL;
+  worker.state = pulls ? Worker::State::kPulling : Worker::State::kWorking;
+  worker.window = std::min(request.window(), kWindowMax);
+  worker.parallel = std::min(std::max(request.parallel(), 1U), worker.window);
+  worker.held = request.held();
+  if (is_last) last_pulls_.emplace_back(worker.mailbox, now + kLastPullWait);
+  // It is about to leave.
+  if (worker.window == 0) return Stand(worker, nullptr);
+  if (worker.line != &beginners_) Stand(worker, &beginners_);
+}
+
+// ---- turns
+
+void Dispatcher::Stand(Worker& worker, Line* line) {
+  if (worker.line != nullptr && line != nullptr) {
+    line->splice(line->end(), *worker.line, worker.place);
+  } else if (worker.line != nullptr) {
+    worker.line->erase(worker.place);
+  } else if (line != nullptr) {
+    worker.place = line->insert(line->end(), &worker);
+  }
+  worker.line = line;
+}
+
+const Dispatcher::Task* Dispatcher::SuspectOf(const Worker& worker) const {
+  const auto held = worker.suspect == 0 ? by_id_.end() : by_id_.find(worker.suspect);
+  return held != by_id_.end() && held->second->queue == &worker.open ? &*held->second : nullptr;
+}
+
+bool Dispatcher::CanBegin(const Worker& worker, Instant now) const {
+  if (worker.state == Worker::State::kSilent || worker.state == Worker::State::kPulled ||
+      &worker == reserved_) {
+    return false;
+  }
+  const Task* const suspect = SuspectOf(worker);
+  if (suspect != nullptr && IsLastTry(*suspect) && now - suspect->sent_at < kIsolationMax) {
+    return false;
+  }
+  return worker.has() < worker.parallel && worker.open.bytes < 2 * kOpenBytesMax;
+}
+
+bool Dispatcher::CanPrefetch(const Worker& worker, Instant now) const {
+  if (worker.state == Worker::State::kSilent || worker.state == Worker::State::kPulled) {
+    return false;
+  }
+  // A message behind a suspect could kill the worker before it has reported the suspect's result;
+  // and suspects wait for a handler to become free.
+  if (SuspectOf(worker) != nullptr || !suspects_.tasks.empty()) return false;
+  return worker.has() < worker.window && worker.open.bytes < kOpenBytesMax &&
+         now - worker.progress_at < kStalledAfter;
+}
+
+Dispatcher::Worker* Dispatcher::NextIn(Line& line, Instant now) {
+  const bool begins = &line == &beginners_;
+  while (!line.empty()) {
+    Worker& worker = *line.front();
+    // Its next request puts it in line again.
+    if (worker.reply.empty() && !mailboxes_.IsConnected(worker.mailbox)) {
+      Stand(worker, nullptr);
+    } else if (begins ? CanBegin(worker, now) : CanPrefetch(worker, now)) {
+      return &worker;
+    } else {
+      Stand(worker, begins ? &prefetchers_ : nullptr);
+    }
+  }
+  return nullptr;
+}
+
+void Dispatcher::PlaceSuspects(Instant now, std::vector<Worker*>& served) {
+  while (!suspects_.tasks.empty()) {
+    const auto task = suspects_.tasks.begin();
+    Worker* worker = nullptr;
+    if (IsLastTry(*task) && workers() != 0) {
+      if (!isolating_since_) isolating_since_ = now;
+      for (auto& [mailbox, one] : workers_) {
+        if (!CanBegin(one, now) || !mailboxes_.IsConnected(mailbox)) continue;
+        if (worker == nullptr || one.open.tasks.size() < worker->open.tasks.size()) worker = &one;
+      }
+      const bool is_patient = now - *isolating_since_ < kIsolationMax;
+      if (worker != nullptr && !worker->open.tasks.empty() && is_patient) {
+        reserved_ = worker;
+        return;
+      }
+    } else {
+      worker = NextIn(beginners_, now);
+    }
+    if (worker == nullptr) return;
+    isolating_since_.reset();
+    Assign(task, *worker, now, served);
+  }
+  isolating_since_.reset();
+}
+
+void Dispatcher::Dispatch(Instant now, bool more_coming) {
+  std::vector<Worker*> served;
+  PlaceSuspects(now, served);
+  while (!ready_.tasks.empty()) {
+    const auto task = ready_.tasks.begin();
+    if (now >= task->expires_at) {
+      Finish(task);
+      continue;
+    }
+    Worker* worker = NextIn(beginners_, now);
+    if (worker == nullptr) worker = NextIn(prefetchers_, now);
+    if (worker == nullptr) break;
+    Assign(task, *worker, now, served);
+  }
+  reserved_ = nullptr;
+  for (Worker* const worker : served) {
+    if (!worker->reply.empty()) Send(*worker, now);
+  }
+  for (const Line* line : {&beginners_, &prefetchers_}) {
+    if (progress_.gaps().empty() || line->empty()) continue;
+    if (mailboxes_.IsConnected(line->front()->mailbox)) Send(*line->front(), now);
+  }
+  AnswerLastPulls(now, more_coming);
+}
+
+void Dispatcher::Assign(TaskRef task, Worker& worker, Instant now, std::vector<Worker*>& served) {
+  if (worker.reply.empty()) {
+    served.push_back(&worker);
+  } else if (worker.reply.size() + task->record->bytes().size() > kReplyBytesMax) {
+    return Send(worker, now);
+  }
+  if (worker.has() == 0) worker.progress_at = now;
+  ++task->attempt;
+  task->sent_at = now;
+  task->extended_until = {};
+  task->prefetched = worker.has() >= worker.parallel;
+  if (task->suspect) worker.suspect = task->id;
+  const bool is_request = task->expires_at != Instant::max();
+  AppendDelivery(task->id + task->attempt, task->failed_tries + 1, *task->record,
+                 is_request ? ToMilliseconds(now - task->added_at) : 0, worker.reply);
+  // Handlers past their deadline are among what it holds, and not among what is open.
+  if (worker.held > worker.open.tasks.size()) ++worker.held;
+  Move(task, worker.open);
+  Stand(worker, worker.line);
+}
+
+void Dispatcher::Send(Worker& worker, Instant now, bool give_back) {
+  v1::GroupReply rest;
+  rest.set_deadline_ms(settings_.deadline_ms());
+  rest.set_give_back(give_back);
+  if (worker.clock_ahead_ms) {
+    rest.set_clock_ms(static_cast<uint64_t>(MillisecondsAt(now) + *worker.clock_ahead_ms));
+  }
+  for (const core::Gap& gap : progress_.TakeGaps()) rest.add_gaps(EncodeGap(gap));
+  rest.AppendToString(&worker.reply);
+  mailboxes_.Send(worker.mailbox, worker.reply);
+  worker.reply.clear();
+  if (worker.state != Worker::State::kPulling) return;
+  worker.state = Worker::State::kPulled;
+  worker.reply.shrink_to_fit();
+  Stand(worker, nullptr);
+}
+
+void Dispatcher::AnswerLastPulls(Instant now, bool more_coming) {
+  std::erase_if(last_pulls_, [&](const std::pair<std::string, Instant>& pull) {
+    const auto worker = workers_.find(pull.first);
+    if (worker == workers_.end() || worker->second.state != Worker::State::kPulling) return true;
+    if (more_coming && now < pull.second) return false;
+    Send(worker->second, now);
+    return true;
+  });
+}
+
+// ---- with time
+
+bool Dispatcher::CheckOn(Worker& worker, Instant now) {
+  std::list<Task>& open = worker.open.tasks;
+  const bool is_silent = now - worker.heard_at > kSilentAfter;
+  // A handler that hangs in a worker which lives harms no other message.
+  const Failure late =
+      now - worker.heard_at > kQuietAfter ? Failure::kWorkerLost : Failure::kDeadline;
+  bool is_late = false;
+  for (auto next = open.begin(); next != open.end() && now - next->sent_at >= deadline();) {
+    const auto task = next++;
+    if (now < task->extended_until) continue;
+    is_late = true;
+    if (!core::Mutated(core::Mutant::kDeadlineIgnored)) {
+      Fail(task, late, "no result within the deadline", now);
+    }
+  }
+  if (worker.state == Worker::State::kWorking && (is_silent || is_late)) {
+    worker.state = Worker::State::kSilent;
+  }
+  if (worker.state != Worker::State::kPulled && !mailboxes_.IsConnected(worker.mailbox)) {
+    if (!worker.absent_since) worker.absent_since = now;
+    if (!open.empty() && now - *worker.absent_since < kGoneAfter) return true;
+    while (!open.empty()) Fail(open.begin(), Failure::kWorkerLost, "the worker is gone", now);
+    return false;
+  }
+  worker.absent_since.reset();
+  return !open.empty() || !is_silent;
+}
+
+void Dispatcher::AskBack(Instant now) {
+  if (!ready_.tasks.empty() || NextIn(beginners_, now) == nullptr) return;
+  for (auto& [mailbox, worker] : workers_) {
+    if (worker.has() <= worker.parallel || worker.open.tasks.empty()) continue;
+    const Task& last = worker.open.tasks.back();
+    const Instant since = std::max(last.sent_at, worker.asked_back_at);
+    // Older libraries do not tell their clock, and give nothing back.
+    if (!worker.clock_ahead_ms || !last.prefetched || now - since < kStalledAfter) continue;
+    worker.asked_back_at = now;
+    Send(worker, now, /*give_back=*/true);
+  }
+}
+
+void Dispatcher::Tick(Instant now) {
+  for (auto worker = workers_.begin(); worker != workers_.end();) {
+    if (CheckOn(worker->second, now)) {
+      ++worker;
+    } else {
+      Stand(worker->second, nullptr);
+      worker = workers_.erase(worker);
+    }
+  }
+  // Before new messages, and among themselves in their order.
+  const auto end = due_.upper_bound(now);
+  for (auto due = std::make_reverse_iterator(end); due != due_.rend(); ++due) {
+    if (const auto task = Find(due->second)) MakeReady(*task);
+  }
+  due_.erase(due_.begin(), end);
+  if (workers() != 0) return AskBack(now);
+  // Live messages are for workers that are there.
+  for (auto task = ready_.tasks.begin(); task != ready_.tasks.end();) {
+    const auto next = std::next(task);
+    if (!task->record->has_position()) LoseLive(task, core::GapCause::kReconnect);
+    task = next;
+  }
+}
+
+}  // namespace belfry::groups

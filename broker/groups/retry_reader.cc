@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/groups/retry_reader.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "broker/groups/dead_letter.h"
+
+namespace belfry::groups {
+namespace {
+
+// Moves the retry into the epoch of this log. False: the log does not have those letters.
+bool FollowEpoch(GroupStore& store, const core::ReplayTopic& log) {
+  const core::Epoch old = store.group().retry_epoch();
+  if (old == log.epoch()) return true;
+  const std::optional<core::Offset> end = log.EndOf(old);
+  if (end) {
+    store.progress().Continue(kRetryTopic, old, {log.epoch(), *end});
+  } else {
+    store.progress().Forget(kRetryTopic);
+  }
+  v1::StoredGroup& group = store.Change();
+  group.set_retry_epoch(log.epoch());
+  group.set_retry_end(std::min(group.retry_end(), end.value_or(0)));
+  return end.has_value();
+}
+
+core::Offset FirstUndone(GroupStore& store) {
+  return store.progress().ResumeOf(kRetryTopic).value_or(core::Position()).offset;
+}
+
+}  // namespace
+
+void RetryReader::Extend(GroupStore& store, const core::ReplayTopic& dead_letters) {
+  FollowEpoch(store, dead_letters);
+  store.Change().set_retry_end(dead_letters.head());
+}
+
+bool RetryReader::IsNeeded(GroupStore& store) {
+  return FirstUndone(store) < store.group().retry_end();
+}
+
+RetryReader::RetryReader(core::Broker& broker, GroupReader::Owner& owner, const std::string& name,
+                         GroupStore& store, Dispatcher& dispatcher)
+    : broker_(broker),
+      owner_(owner),
+      name_(name),
+      store_(store),
+      dispatcher_(dispatcher),
+      next_(FirstUndone(store)) {}
+
+void RetryReader::ReadOn() {
+  if (begin_at_ == Instant::max()) return history_->ReadOn();
+  if (Behind() == 0 || broker_.now() < begin_at_ || !writable()) return;
+  begin_at_ = Instant::max();
+  history_.emplace(
+      broker_, static_cast<core::History::Reader&>(*this),
+      core::History::Request{
+          .topic = store_.group().settings().dead_letter(),
+          .start = {.at = core::ReplayStart::At::kOffset, .value = next_, .skip_damaged = true},
+          .to = end()});
+  history_->Begin();
+}
+
+void RetryReader::OnChunk(const Ref<const core::RecordBatch>& chunk) {
+  FollowEpoch(store_, chunk->topic());
+  core::Position at = {chunk->topic().epoch(), chunk->base()};
+  core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view bytes) {
+    if (at.offset >= end()) return false;
+    Ref<core::Record> record = MessageOfDeadLetter(bytes, name_, broker_.node().memory);
+    if (record && Matches({FilterKind::kWildcard, store_.group().filter()}, record->topic())) {
+      record->Place(at);
+      dispatcher_.Add(std::move(record), broker_.now(), Dispatcher::Source::kDeadLetters);
+    } else {
+      store_.progress().OnRead(kRetryTopic, at);
+      store_.progress().OnDone(kRetryTopic, at);
+    }
+    next_ = ++at.offset;
+    return true;
+  });
+  owner_.OnReaderNews();
+}
+
+void RetryReader::OnEnd(ErrorCode error) {
+  if (error == ErrorCode::kBadPosition || error == ErrorCode::kNoReplay) return GiveUp();
+  begin_at_ = broker_.now() + std::chrono::seconds(error == ErrorCode::kNone ? 0 : 1);
+  // Retention has removed the rest.
+  if (error == ErrorCode::kNone) next_ = std::max(next_, std::min(end(), history_->first_head().offset));
+  if (error == ErrorCode::kNone && history_->first_head().offset < end() &&
+      history_->first_head().epoch != store_.group().retry_epoch()) {
+    GiveUp();
+  }
+  owner_.OnReaderNews();
+}
+
+void RetryReader::GiveUp() {
+  begin_at_ = {};
+  next_ = 0;
+  store_.progress().Forget(kRetryTopic);
+  store_.Change().clear_retry_end();
+  owner_.OnReaderNews();
+}
+
+}  // namespace belfry::groups

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The fields of a topic's settings that one change has set. The other fields stay as they are.
+//
+// Threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "common/topic/topic_settings.h"
+
+namespace belfry::store {
+
+// A set of the bits below. They are stored, and sent to other nodes.
+using SettingFields = uint32_t;
+
+namespace field {
+inline constexpr SettingFields kReplay = 1;
+inline constexpr SettingFields kDurability = 2;
+inline constexpr SettingFields kRetainAge = 4;
+inline constexpr SettingFields kRetainBytes = 8;
+inline constexpr SettingFields kRetainMessages = 16;
+inline constexpr SettingFields kReplicas = 32;
+inline constexpr SettingFields kKeys = 64;
+inline constexpr SettingFields kAll = 127;
+// All fields, of the broker's own topics too. Every setting of releases up to 0.3 is whole.
+inline constexpr SettingFields kWhole = 255;
+}  // namespace field
+
+struct PartialSettings {
+  TopicSettings values{};
+  SettingFields fields = field::kWhole;
+
+  bool whole() const { return fields == field::kWhole; }
+
+  TopicSettings Over(TopicSettings below) const {
+    const auto take = [&](SettingFields bit, auto member) {
+      if ((fields & bit) != 0) below.*member = values.*member;
+    };
+    take(field::kReplay, &TopicSettings::replay);
+    take(field::kDurability, &TopicSettings::durability);
+    take(field::kRetainAge, &TopicSettings::retain_age);
+    take(field::kRetainBytes, &TopicSettings::retain_bytes);
+    take(field::kRetainMessages, &TopicSettings::retain_messages);
+    take(field::kReplicas, &TopicSettings::replicas);
+    take(field::kKeys, &TopicSettings::keys);
+    return below;
+  }
+
+  PartialSettings Only(SettingFields some) const {
+    const PartialSettings part = {values, fields & some};
+    return {part.Over({}), part.fields};
+  }
+
+  bool operator==(const PartialSettings&) const = default;
+};
+
+// Fields that come from different rules may not go together. Those without a meaning are dropped,
+// and replicas outrank async durability.
+inline TopicSettings Consistent(TopicSettings settings) {
+  if (settings.replay == ReplayKind::kNone) return {};
+  if (settings.replay != ReplayKind::kDisk || settings.replicas != 1) {
+    settings.durability = Durability::kSync;
+  }
+  return settings;
+}
+
+}  // namespace belfry::store

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/store/restore_marker.h"
+
+#include <filesystem>
+
+#include "broker/store/settings_file.h"
+
+namespace belfry::store {
+namespace {
+
+std::string MarkerIn(const std::string& data_dir) { return data_dir + "/restored-settings"; }
+
+// Without other nodes, more replicas would be waited for.
+TopicRules::RunTime WithOneReplica(TopicRules::RunTime rules) {
+  for (auto& [topic, set] : rules.topics) set.values.replicas = 1;
+  for (FilterPart& filter : rules.filters) filter.set.values.replicas = 1;
+  rules.restored_by.clear();
+  return rules;
+}
+
+}  // namespace
+
+Status MarkRestored(const std::string& data_dir) {
+  const std::string path = SettingsFilePath(data_dir);
+  TopicRules rules;
+  if (Status read = ReadSettingsFile(path, rules); !read.ok()) return read;
+  if (Status marked = WriteSettingsFile(MarkerIn(data_dir), rules); !marked.ok()) return marked;
+  TopicRules alone;
+  alone.SetRunTime(WithOneReplica(rules.run_time()));
+  return alone == rules ? Status() : WriteSettingsFile(path, alone);
+}
+
+std::optional<TopicRules::RunTime> RestoredSettings(const std::string& data_dir,
+                                                    const TopicRules::RunTime& now) {
+  std::error_code none;
+  if (!std::filesystem::exists(MarkerIn(data_dir), none)) return std::nullopt;
+  TopicRules backup;
+  const bool is_unchanged =
+      ReadSettingsFile(MarkerIn(data_dir), backup).ok() && WithOneReplica(backup.run_time()) == now;
+  return is_unchanged ? backup.run_time() : now;
+}
+
+void RemoveRestoreMarker(const std::string& data_dir) {
+  // If it stays, the shared settings outrank it.
+  std::error_code ignored;
+  std::filesystem::remove(MarkerIn(data_dir), ignored);
+}
+
+}  // namespace belfry::store
