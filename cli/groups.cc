@@ -51,7 +51,7 @@ v1::ChangeGroupRequest ChangeOf(const GroupCommand& command) {
   change.set_group(command.group);
   change.set_action(command.action == GroupCommand::Action::kSet      ? Change::ACTION_SET
                     : command.action == GroupCommand::Action::kReplay ? Change::ACTION_REPLAY
-                    : command.action == GroupCommand::Action::kRetry ? Change::ACTION_RETRY
+                    : command.action == GroupCommand::Action::kRetry  ? Change::ACTION_RETRY
                                                                       : Change::ACTION_DELETE);
   change.set_filter(command.filter);
   FillSettings(command.settings, *change.mutable_settings());

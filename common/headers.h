@@ -21,7 +21,8 @@ inline constexpr std::string_view kErrorHeader = "belfry-error";
 // How many milliseconds the requester waits.
 inline constexpr std::string_view kTimeoutHeader = "belfry-timeout";
 
-// Of a message that was published again, by a restore or as a dead letter: the part of its unique id after the topic.
+// Of a message that was published again, by a restore or as a dead letter: the part of its unique
+// id after the topic.
 inline constexpr std::string_view kOriginHeader = "belfry-origin";
 
 }  // namespace belfry

@@ -39,7 +39,7 @@ int64_t MillisecondsAt(Instant now) {
 
 // GroupReply.deliveries. Generated code would copy the message twice.
 void AppendDelivery(uint64_t id, uint32_t tries, const core::Record& record, uint64_t waited_ms,
- std::string& reply) {
+                    std::string& reply) {
   using Delivery = v1::GroupDelivery;
   const core::Position& at = record.position();
   size_t size = wire::VarintFieldSize(Delivery::kIdFieldNumber, id) +
@@ -134,8 +134,8 @@ void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {
   }
   if (request.clock_ms() != 0) {
     // The request that was quickest knows best. Clocks drift, so that wears off.
-    const auto ahead = static_cast<int64_t>(request.clock_ms() % (uint64_t{1} << 53)) -
-                       MillisecondsAt(now);
+    const auto ahead =
+        static_cast<int64_t>(request.clock_ms() % (uint64_t{1} << 53)) - MillisecondsAt(now);
     const int64_t drift = MillisecondsAt(now) / 1000 - MillisecondsAt(worker.heard_at) / 1000;
     worker.clock_ahead_ms = std::max(ahead, worker.clock_ahead_ms.value_or(ahead) - drift);
   }

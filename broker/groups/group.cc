@@ -217,14 +217,14 @@ void Group::AfterListing(const v1::GroupRequest& request, FilterView filter,
     SendError(group.broker(), mailbox, ErrorCode::kGroupUnavailable, why);
   };
   using Want = core::ReplayCatalog::Want;
-  broker().node().replay->List(
-      filter, filter.kind == FilterKind::kLiteral ? Want::kLogs : Want::kPositions,
-      [&reactor = context_.home.reactor(), weak = weak_from_this(),
-       on_listed](core::ReplayCatalog::Listing listing) {
-        reactor.Post([weak, on_listed, listing = std::move(listing)] {
-          if (const auto self = weak.lock()) on_listed(*self, listing);
-        });
-      });
+  broker().node().replay->List(filter,
+                               filter.kind == FilterKind::kLiteral ? Want::kLogs : Want::kPositions,
+                               [&reactor = context_.home.reactor(), weak = weak_from_this(),
+                                on_listed](core::ReplayCatalog::Listing listing) {
+                                 reactor.Post([weak, on_listed, listing = std::move(listing)] {
+                                   if (const auto self = weak.lock()) on_listed(*self, listing);
+                                 });
+                               });
 }
 
 void Group::ChangeSettings(const v1::GroupSettings& given) {
@@ -286,7 +286,8 @@ void Group::Confirm() {
     const bool is_stuck = !store_.error().empty() || (!has_begun() && !problem.empty());
     const bool changes = ChangesGroup(waiting.kind);
     // A change that is stored has been made, whether or not the topics can be read.
-    const bool is_settled = (has_begun() && (is_join || is_saved)) || (changes && is_saved && is_stuck);
+    const bool is_settled =
+        (has_begun() && (is_join || is_saved)) || (changes && is_saved && is_stuck);
     if (!is_settled && (changes ? store_.error().empty() || store_.writing() : !is_stuck)) {
       return false;
     }
@@ -358,7 +359,8 @@ void Group::Dispatch(Instant now) {
   if (reader_) reader_->ReadOn();
   if (retries_) retries_->ReadOn();
   if (idle_) return;
-  const bool is_behind = (reader_ && reader_->Behind(1) != 0) || (retries_ && retries_->Behind() != 0);
+  const bool is_behind =
+      (reader_ && reader_->Behind(1) != 0) || (retries_ && retries_->Behind() != 0);
   const bool is_reading = is_behind && dispatcher_->wants_messages();
   if (now < waking_until_ && (is_reading || log_check_->busy())) return;
   waking_until_ = {};
@@ -373,7 +375,8 @@ void Group::FollowReader() {
                     store_.progress(), *dispatcher_);
   }
   if (!retries_ && RetryReader::IsNeeded(store_)) {
-    retries_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
+    retries_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_,
+                     *dispatcher_);
   }
   if (!reader_ || reader_->state() != GroupReader::State::kReading) return;
   if (group.as_of().empty() && !reader_->as_of().empty()) SetAsOf(reader_->as_of());

@@ -53,7 +53,8 @@ void GroupCall::Ask() {
   core::GroupRequests* const groups = broker_.node().groups;
   if (groups == nullptr) return Fail(ErrorCode::kUnsupported);
   if (broker_.now() >= wait_until_ + kCallPatience) return Fail(ErrorCode::kGroupUnavailable);
-  if (request_.kind() > v1::GroupRequest::KIND_SHOW && broker_.now() >= wait_until_ + kChangePatience) {
+  if (request_.kind() > v1::GroupRequest::KIND_SHOW &&
+      broker_.now() >= wait_until_ + kChangePatience) {
     return;
   }
   if (request_.kind() == v1::GroupRequest::KIND_PULL && broker_.now() >= wait_until_) {

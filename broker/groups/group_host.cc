@@ -17,7 +17,9 @@ namespace belfry::groups {
 GroupHost::GroupHost(reactors::BrokerReactor& home, std::string node_id,
                      GroupTopicRules::Sources sources, const core::ReplayCatalog& logs,
                      observability::Log& log)
-    : logs_(logs), rules_(std::move(sources)), context_{home, rules_, log, std::move(node_id), budget_} {
+    : logs_(logs),
+      rules_(std::move(sources)),
+      context_{home, rules_, log, std::move(node_id), budget_} {
   // Well below the level at which the node refuses work.
   if (const size_t limit = broker().node().memory.limit(); limit != 0) budget_.limit = limit / 4;
 }

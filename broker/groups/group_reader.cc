@@ -11,9 +11,8 @@ namespace {
 
 core::ReplayStart StartOf(const v1::StoredGroup& group, const Progress& progress) {
   using At = core::ReplayStart::At;
-  core::ReplayStart start{.topics = progress.Resume(),
-                          .skip_damaged = group.start().skip_damaged(),
-                          .continues = true};
+  core::ReplayStart start{
+      .topics = progress.Resume(), .skip_damaged = group.start().skip_damaged(), .continues = true};
   if (group.start().has_time_unix_us()) {
     start.at = At::kTime;
     start.value = static_cast<uint64_t>(std::max<int64_t>(group.start().time_unix_us(), 0));

@@ -60,7 +60,8 @@ class Progress {
   int64_t DueOf(std::string_view topic, const core::Position& position);
   // Returns the gap without the messages that were done before.
   core::Gap OnGap(core::Gap gap);
-  // The topic's log goes on in the epoch of `next`, and has the old one's messages up to its offset.
+  // The topic's log goes on in the epoch of `next`, and has the old one's messages up to its
+  // offset.
   void Continue(std::string_view topic, core::Epoch old, const core::Position& next);
   void Forget(std::string_view topic);
   // But for kRetryTopic.

@@ -86,7 +86,8 @@ void RetryReader::OnEnd(ErrorCode error) {
   if (error == ErrorCode::kBadPosition || error == ErrorCode::kNoReplay) return GiveUp();
   begin_at_ = broker_.now() + std::chrono::seconds(error == ErrorCode::kNone ? 0 : 1);
   // Retention has removed the rest.
-  if (error == ErrorCode::kNone) next_ = std::max(next_, std::min(end(), history_->first_head().offset));
+  if (error == ErrorCode::kNone)
+    next_ = std::max(next_, std::min(end(), history_->first_head().offset));
   if (error == ErrorCode::kNone && history_->first_head().offset < end() &&
       history_->first_head().epoch != store_.group().retry_epoch()) {
     GiveUp();

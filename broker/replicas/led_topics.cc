@@ -322,7 +322,9 @@ void LedTopics::ListOne(std::string topic, Want want, std::function<void(Listing
     if (entry.topic) listing.topics.push_back(std::move(entry.topic));
     done(std::move(listing));
   };
-  const auto list = [this, find] { own_.List({FilterKind::kWildcard, ">"}, Want::kPositions, find); };
+  const auto list = [this, find] {
+    own_.List({FilterKind::kWildcard, ">"}, Want::kPositions, find);
+  };
   if (group == 0) return list();
   // Reads begin here, and have to see all that was acknowledged before them.
   cluster_.ConfirmLeadership(group, [list, done = std::move(done)](bool leads) {

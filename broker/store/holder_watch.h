@@ -37,8 +37,8 @@ class HolderWatch {
  public:
   using Topic = Ref<const core::ReplayTopic>;
 
-  // `failover`: how long a client needs to notice that its node is silent or partitioned. Its values stay so much
-  // longer if that node cannot be reached.
+  // `failover`: how long a client needs to notice that its node is silent or partitioned. Its
+  // values stay so much longer if that node cannot be reached.
   HolderWatch(const core::InterestTable& interest, const Clock& clock, Duration failover)
       : interest_(interest), clock_(clock), failover_(failover) {}
   ~HolderWatch() { Stop(); }

@@ -394,7 +394,8 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
     return true;
   };
   if (!ScanValues(store, around.recent, topic.id(), place.value, bytes_max, put)) {
-    if (!place.skip_damaged) return unreadable(rocksdb::Status::Corruption("its key-value entries"));
+    if (!place.skip_damaged)
+      return unreadable(rocksdb::Status::Corruption("its key-value entries"));
     place.skipped_values = true;
   }
   if (full) return {};

@@ -7,8 +7,8 @@
 //     groups/7/db  ─┐
 //     nodes/a/db   ─┴─ log by log ─▶ store/db ─▶ each of its tables is read
 //
-// That of a single node has store/db already, and no `parts`. Topics have one copy afterwards, until
-// the node starts in a cluster (restore_marker.h).
+// That of a single node has store/db already, and no `parts`. Topics have one copy afterwards,
+// until the node starts in a cluster (restore_marker.h).
 //
 // Threads: a function; it blocks on the disk. Errors: as Status, saying what is missing or damaged;
 // the directory is of no use then. Damaged messages are none: readers stop there.

@@ -37,8 +37,7 @@ uint32_t AckMax(const ReplayCatalog::Entry* topic) {
 
 }  // namespace
 
-ErrorCode Ingress::CheckPublish(const wire::PublishView& publish,
-                                const Publisher& publisher,
+ErrorCode Ingress::CheckPublish(const wire::PublishView& publish, const Publisher& publisher,
                                 const ReplayCatalog::Entry* topic) const {
   if (publish.payload.size() > context_.limits.payload_bytes_max)
     return ErrorCode::kPayloadTooLarge;

@@ -65,7 +65,8 @@ class Ingress {
   // refused.
   PublishOutcome PublishToClient(const wire::PublishView& publish, const Publisher& publisher);
   // Of one whose topic is one.
-  ErrorCode CheckPublish(const wire::PublishView& publish, const Publisher& publisher, const ReplayCatalog::Entry* topic) const;
+  ErrorCode CheckPublish(const wire::PublishView& publish, const Publisher& publisher,
+                         const ReplayCatalog::Entry* topic) const;
   // The next message is of this topic.
   void TurnTo(std::string_view topic);
   // Tells the ledger of what has come since.

@@ -377,7 +377,8 @@ void ReplayLane::Pump() {
         {.topic = topic,
          .from = from,
          .to = cursor->reads_values() ? cursor->values_end : std::numeric_limits<Offset>::max(),
-         .bytes_max = ahead == ReadAhead::kLittle ? kLittleBytes : lanes_.ReadBytes(owner_.gives_way()),
+         .bytes_max =
+             ahead == ReadAhead::kLittle ? kLittleBytes : lanes_.ReadBytes(owner_.gives_way()),
          .skip_damaged = start_.skip_damaged,
          .values = cursor->reads_values()},
         lanes_.AtHome(key_, [topic, from](ReplayLane& lane, const ReadAnswer& answer) {

@@ -155,7 +155,8 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   void DropIfRemoved(GroupId group, LeaderView view);
   // No other node leads what this one does. False after it stood still, until Owner::OnSure.
   bool sure() const { return threads_.clock.Now() < sure_until_.load(); }
-  // Asks a majority whether this node still leads the group. `done` in a turn, or at once after End.
+  // Asks a majority whether this node still leads the group. `done` in a turn, or at once after
+  // End.
   void ConfirmLeadership(GroupId group, ReadRounds::Done done);
   // What this node has of a group, for one that has lost too many of its members.
   struct Remains {

@@ -14,9 +14,9 @@
 //
 // New settings may have moved the log: what is refused then goes to where it is now (MoveBy).
 //
-// Threads: Confined to the mesh, but where it says otherwise. Ownership: connection and service belong to the
-// mesh, which tells when they are over. Fails: by a status, for which the connection is to be
-// closed.
+// Threads: Confined to the mesh, but where it says otherwise. Ownership: connection and service
+// belong to the mesh, which tells when they are over. Fails: by a status, for which the connection
+// is to be closed.
 #pragma once
 
 #include <atomic>

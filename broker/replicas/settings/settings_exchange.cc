@@ -94,8 +94,8 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
       return exchange;
     }
   }
-  exchange->lost_file_ = !settings->rules() && (exchange->had_replicas_ ||
-                                                Exists(config::KeptNodeIdPath(node.data_dir)));
+  exchange->lost_file_ = !settings->rules() &&
+                         (exchange->had_replicas_ || Exists(config::KeptNodeIdPath(node.data_dir)));
   const bool is_new = exchange->Begin(*settings);
   if (Status owned = exchange->CheckOwners(exchange->homes()); !owned.ok()) return owned;
   if (is_new || !exchange->KeepsId()) exchange->Save();
@@ -114,7 +114,8 @@ bool SettingsExchange::Begin(const SharedSettings& stored) {
   SharedSettings settings = stored;
   settings.Begin(rules->configuration(), FirstCopiesOf(options_.nodes.size()));
   const bool is_home = std::ranges::count(options_.nodes, options_.node_id) != 0;
-  if (!stored.rules() && !lost_file_ && had_logs_ && is_home) settings.KeepOneCopy(options_.node_id);
+  if (!stored.rules() && !lost_file_ && had_logs_ && is_home)
+    settings.KeepOneCopy(options_.node_id);
   settings.Learn(*rules, This());
   {
     MutexLock lock(mutex_);

@@ -138,7 +138,8 @@ TEST_F(FirstCopies, AreNotAwaitedWhenTheFilesOfARunningClusterChange) {
     Start("abc");
     for (const auto& [id, node] : nodes_) {
       node->changes().SetFile(next);
-      EXPECT_TRUE(node->exchange().ReplicasOf("log.1").decided()) << "publishes would wait at " << id;
+      EXPECT_TRUE(node->exchange().ReplicasOf("log.1").decided())
+          << "publishes would wait at " << id;
     }
     Settle();
     ExpectCopies(3);
