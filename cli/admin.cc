@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "cli/advice.h"
 #include "cli/admin.h"
 
 #include <fmt/format.h>
@@ -203,7 +204,10 @@ StatusOr<std::unique_ptr<Admin>> Admin::Create(const GlobalOptions& global) {
                                        .cert_key = "--tls-cert",
                                        .key_key = "--tls-key",
                                        .ca_key = "--tls-ca"});
-    if (!context.ok()) return context.status();
+    if (!context.ok()) {
+      return InvalidArgument(
+          WithAdvice(std::string(MessageOf(context.status())), "check the path and its permissions"));
+    }
     options.tls_context = *std::move(context);
   }
   // Signals are for the command's own threads; a new thread has the mask of its maker.

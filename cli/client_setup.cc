@@ -17,8 +17,9 @@ void LastReason::Note(const StateChange& change) {
   const MutexLock lock(mutex_);
   if (change.state == State::kConnected) {
     reason_ = Error();
-    said_ = connected_ = true;
+    said_ = connected_ = in_session_ = true;
   } else if (change.reason) {
+    in_session_ = false;
     reason_ = change.reason;
   }
 }
@@ -41,7 +42,7 @@ void LastReason::SayFirst(const GlobalOptions& global) {
 
 std::string LastReason::Explain(const GlobalOptions& global) const {
   const MutexLock lock(mutex_);
-  return ConnectProblem(global, reason_);
+  return in_session_ ? ServeProblem(global, reason_) : ConnectProblem(global, reason_);
 }
 
 bool LastReason::Hopeless() const {
@@ -71,6 +72,7 @@ std::unique_ptr<Client> PatientClient(const GlobalOptions& global, LastReason& l
     if (last_reason.Hopeless()) return client.get()->Close();
     if (!busy || !busy()) last_reason.SayFirst(global);
   };
+  options.on_notice = [&last_reason](const Error& notice) { last_reason.Note(notice); };
   Error wrong;
   std::unique_ptr<Client> client = Client::Create(std::move(options), LoginFor(global), &wrong);
   if (client == nullptr) {

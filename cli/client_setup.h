@@ -37,7 +37,9 @@ class LastReason {
   mutable Mutex mutex_;
   Error reason_ BELFRY_GUARDED_BY(mutex_);
   bool said_ BELFRY_GUARDED_BY(mutex_) = false;
+  // At any time, and now.
   bool connected_ BELFRY_GUARDED_BY(mutex_) = false;
+  bool in_session_ BELFRY_GUARDED_BY(mutex_) = false;
   const SystemClock clock_{};
   const Instant since_ = clock_.Now();
 };

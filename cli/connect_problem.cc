@@ -10,9 +10,19 @@
 namespace belfry::cli {
 namespace {
 
-// That it says nothing any more is noticed by both sides.
-bool IsRefusal(uint32_t code) {
-  return IsSaidByBroker(code) && code != Error::kHeartbeatTimeout;
+// That the broker says nothing any more is noticed by both sides.
+bool IsSilence(uint32_t code) {
+  return code == 0 || code == Error::kConnectionLost || code == Error::kHeartbeatTimeout;
+}
+
+// The broker refuses a client with these, and with the others only what the client has asked for.
+bool RefusesConnection(uint32_t code) {
+  const bool ends_session = code >= Error::kShuttingDown && code <= Error::kRateLimited;
+  return ends_session || code == Error::kNodeMemory;
+}
+
+std::string ServersOf(const GlobalOptions& global) {
+  return TerminalText(fmt::format("{}", fmt::join(global.servers, ",")));
 }
 
 std::string_view AdviceFor(const Error& refusal) {
@@ -26,17 +36,29 @@ std::string_view AdviceFor(const Error& refusal) {
   }
 }
 
+std::string Refusal(const GlobalOptions& global, std::string_view what, const Error& reason) {
+  return fmt::format("{} {} ({}): {}", ServersOf(global), what,
+                     ErrorCodeName(static_cast<ErrorCode>(reason.code)),
+                     WithAdvice(TerminalText(reason.text), AdviceFor(reason)));
+}
+
 }  // namespace
 
 std::string ConnectProblem(const GlobalOptions& global, const Error& reason) {
-  const std::string servers = TerminalText(fmt::format("{}", fmt::join(global.servers, ",")));
-  if (IsRefusal(reason.code)) {
-    return fmt::format("{} refused the connection ({}): {}", servers,
-                       ErrorCodeName(static_cast<ErrorCode>(reason.code)),
-                       WithAdvice(TerminalText(reason.text), AdviceFor(reason)));
+  if (RefusesConnection(reason.code) && !IsSilence(reason.code)) {
+    return Refusal(global, "refused the connection", reason);
   }
-  return fmt::format("cannot reach {}{}; start the broker or check --server", servers,
+  if (!IsSilence(reason.code)) return ServeProblem(global, reason);
+  return fmt::format("cannot reach {}{}; start the broker or check --server", ServersOf(global),
                      reason.text.empty() ? "" : fmt::format(" ({})", TerminalText(reason.text)));
+}
+
+std::string ServeProblem(const GlobalOptions& global, const Error& reason) {
+  if (IsSaidByBroker(reason.code)) return Refusal(global, "cannot serve the request", reason);
+  if (reason.ok() || reason.code == Error::kTimeout) {
+    return ServersOf(global) + " did not respond in time; check belfry status, or raise --timeout";
+  }
+  return WithAdvice(TerminalText(reason.text), AdviceFor(reason));
 }
 
 }  // namespace belfry::cli

@@ -15,5 +15,7 @@ namespace belfry::cli {
 // "cannot reach 127.0.0.1:7450 (why); start the broker or give another --server", or
 // "127.0.0.1:7450 refuses: why; what to do". `reason` may be none.
 std::string ConnectProblem(const GlobalOptions& global, const Error& reason);
+// The same for a client that is connected. No `reason`: the broker has not answered.
+std::string ServeProblem(const GlobalOptions& global, const Error& reason);
 
 }  // namespace belfry::cli

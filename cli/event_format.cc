@@ -187,6 +187,7 @@ std::string MessageJson(const MessageFields& message) {
     json.Text("key_base64", Base64(message.key));
   }
   AddPosition(json, message.position);
+  if (!message.uid.empty()) json.Text("uid", message.uid);
   if (!message.publisher.empty()) json.Text("publisher", message.publisher);
   if (message.tries) json.Number("tries", *message.tries);
   return json.Text("time", Rfc3339(message.time_unix_us)).Line();

@@ -34,6 +34,8 @@ struct MessageFields {
   int64_t time_unix_us = 0;
   // For a worker of a group: which try this is.
   std::optional<uint32_t> tries = {};
+  // Empty for a live message.
+  std::string uid = {};
 };
 
 std::string MessageText(const MessageFields& message, const Style& style = Style());

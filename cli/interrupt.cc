@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <thread>
 #include <utility>
 
 #include "common/check.h"
@@ -19,6 +20,16 @@ namespace {
 int PollMillis(Duration patience) {
   const auto millis = std::chrono::ceil<std::chrono::milliseconds>(patience).count();
   return static_cast<int>(std::clamp<int64_t>(millis, 0, 1'000'000'000));
+}
+
+// A thread that writes to a full pipe cannot be stopped, and the process would wait for it.
+void ExitIfNobodyReads() {
+  constexpr Duration kReaderPatience = std::chrono::seconds(2);
+  pollfd output = {STDOUT_FILENO, POLLOUT, 0};
+  while (poll(&output, 1, PollMillis(kReaderPatience)) != 0) {
+    std::this_thread::sleep_for(kReaderPatience / 10);
+  }
+  _exit(1);
 }
 
 }  // namespace
@@ -97,6 +108,9 @@ Interrupt::Cause Interrupt::Wait(std::optional<Duration> patience) {
   return Cause::kInput;
 }
 
-void Interrupt::LetSignalsEnd() { pthread_sigmask(SIG_UNBLOCK, &set_, nullptr); }
+void Interrupt::LetSignalsEnd() {
+  if (ending_) std::thread(ExitIfNobodyReads).detach();
+  pthread_sigmask(SIG_UNBLOCK, &set_, nullptr);
+}
 
 }  // namespace belfry::cli

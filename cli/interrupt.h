@@ -50,7 +50,8 @@ class Interrupt {
   // Without patience: as long as it takes.
   Cause Wait(std::optional<Duration> patience);
 
-  // From now on a signal ends the process as usual.
+  // From now on a signal ends the process as usual. If one has come already, so does an output
+  // that nobody reads.
   void LetSignalsEnd();
 
  private:

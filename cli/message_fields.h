@@ -19,6 +19,7 @@ inline MessageFields FieldsOf(const Message& message) {
   fields.key = message.key();
   fields.publisher = message.publisher();
   fields.position = message.position();
+  fields.uid = message.uid();
   fields.time_unix_us =
       std::chrono::duration_cast<std::chrono::microseconds>(message.time().time_since_epoch())
           .count();

@@ -332,7 +332,7 @@ int SubRun::Run() {
             : client->SubscribeToKeys(filter.text, command_.keys, print, OptionsOf(i)));
   }
   std::string problem = Wait();
-  // A line that nobody reads may keep the handler for ever; another Ctrl-C then ends the process.
+  // A line that nobody reads may keep the handler for ever.
   interrupt_.LetSignalsEnd();
   worker_.Stop();
   client->Close();

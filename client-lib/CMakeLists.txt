@@ -33,6 +33,7 @@ belfry_library(belfry_client_core
     src/client_identity.cc
     src/connect_failure.cc
     src/connection_options.cc
+    src/contact.cc
     src/event_queue.cc
     src/executor.cc
     src/fanout_table.cc
@@ -61,6 +62,7 @@ belfry_library(belfry_client_core
     src/record.cc
     src/replay_progress.cc
     src/requests.cc
+    src/serving.cc
     src/session_call.cc
     src/session_machine.cc
     src/step_timer.cc

@@ -32,7 +32,8 @@ ConnectFailureKind KindOfConnectFailure(std::string_view text, bool tls) {
   if (Contains(text, {"it does not speak TLS", "wrong version number"})) {
     return ConnectFailureKind::kNoTls;
   }
-  return cut ? ConnectFailureKind::kMayWantCertificate : ConnectFailureKind::kOther;
+  const bool alert = Contains(text, {"certificate required", "unknown ca", "bad certificate"});
+  return cut || alert ? ConnectFailureKind::kMayWantCertificate : ConnectFailureKind::kOther;
 }
 
 }  // namespace belfry

@@ -83,7 +83,8 @@ Ref<core::Record> MessageOfDeadLetter(std::string_view letter, std::string_view 
   wire::MessageView message;
   if (!wire::MessageView::Parse(letter, &message)) return {};
   const std::string_view topic = HeaderOf(message, "belfry-dead-topic");
-  if (HeaderOf(message, "belfry-dead-group") != group || !IsTopic(topic)) return {};
+  if (HeaderOf(message, "belfry-dead-group") != group) return {};
+  if (!ValidateTopic(topic, kTopicBytesMax).ok()) return {};
   const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
   wire::HeaderBlock headers;
   message.headers.ForEach([&](const wire::HeaderView& header) {

@@ -4,7 +4,6 @@
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/deadline.h"
 #include "client-lib/src/held_values.h"
-#include "client-lib/src/requests.h"
 
 namespace belfry {
 namespace client {
@@ -88,14 +87,14 @@ void Claim::Call(std::function<void()> callback) {
   });
 }
 
-MessageHandler Claim::ServingHandler(ClientCore& core) {
-  return
-      [self = shared_from_this(),
-       serve = Serving(core, /*filter=*/"", wanted_.options.on_request)](const Message& request) {
-        const std::lock_guard lock(self->calling_);
-        const bool has_lost = self->wanted_.kind == Kind::kLease && !self->lease_number();
-        if (!self->released_ && !has_lost) serve(request);
-      };
+Server Claim::MakeServer(ClientCore& core) {
+  Server server = core.serving().MakeServer(/*subscriber=*/"", wanted_.options.on_request);
+  server.answer = [self = shared_from_this(), server](const Message& request) {
+    const std::lock_guard lock(self->calling_);
+    const bool has_lost = self->wanted_.kind == Kind::kLease && !self->lease_number();
+    (self->released_ || has_lost ? server.decline : server.answer)(request);
+  };
+  return server;
 }
 
 }  // namespace client

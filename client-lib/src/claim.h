@@ -18,6 +18,7 @@
 #include "belfry/hold.h"
 #include "belfry/subscription.h"
 #include "client-lib/src/process_origin.h"
+#include "client-lib/src/serving.h"
 #include "common/mutex.h"
 
 namespace belfry::client {
@@ -53,7 +54,7 @@ class Claim : public std::enable_shared_from_this<Claim> {
   void OnLost(const Error& why);
   void OnEnded(const Error& why);
   // HoldOptions::on_request, for as long as the claim has not ended.
-  MessageHandler ServingHandler(ClientCore& core);
+  Server MakeServer(ClientCore& core);
 
  private:
   enum class Stage : uint8_t { kWaiting, kHeld, kEnded };

@@ -56,6 +56,14 @@ Hold Claim(const std::shared_ptr<client::ClientCore>& core, client::Claim::Wante
   return Hold(claim);
 }
 
+Worker BeginWorker(client::ClientCore& core, client::Membership membership, MessageHandler handler,
+                   MessageHandler decline) {
+  const auto worker = std::make_shared<client::GroupWorker>(core, std::move(membership),
+                                                            std::move(handler), std::move(decline));
+  worker->Begin();
+  return Worker(worker);
+}
+
 }  // namespace
 
 std::unique_ptr<Client> Client::Create(ClientOptions options, Error* error) {
@@ -258,29 +266,29 @@ void Client::Request(std::string_view topic, std::string_view payload,
 Worker Client::Work(std::string_view group, std::string_view filter, MessageHandler handler,
                     WorkOptions options) {
   if (core_->forked()) return Worker();
-  const auto worker = std::make_shared<client::GroupWorker>(
-      *core_, client::Membership{std::string(group), std::string(filter), std::move(options)},
-      std::move(handler));
-  worker->Begin();
-  return Worker(worker);
+  return BeginWorker(*core_, {std::string(group), std::string(filter), std::move(options)},
+                     std::move(handler), nullptr);
 }
 
 Worker Client::ServeInGroup(std::string_view group, std::string_view filter, RequestHandler handler,
                             WorkOptions options) {
+  if (core_->forked()) return Worker();
   // A group counts as a subscriber of its own.
-  const std::string subscriber = "group " + std::string(group);
-  return Work(group, filter, client::Serving(*core_, subscriber, std::move(handler)),
-              std::move(options));
+  client::Server server =
+      core_->serving().MakeServer("group " + std::string(group), std::move(handler));
+  return BeginWorker(*core_, {std::string(group), std::string(filter), std::move(options)},
+                     std::move(server.answer), std::move(server.decline));
 }
 
 Subscription Client::Serve(TopicFilter filter, RequestHandler handler, SubscribeOptions options) {
+  if (core_->forked()) return Subscription();
   const std::string name = std::to_string(static_cast<int>(filter.kind)) + filter.text;
-  return Subscribe(std::move(filter), client::Serving(*core_, name, std::move(handler)),
-                   std::move(options));
+  return core_->Serve(std::move(filter), core_->serving().MakeServer(name, std::move(handler)),
+                      std::move(options));
 }
 
 void Client::Reply(const Message& request, std::string_view payload) {
-  if (!core_->forked()) client::Reply(*core_, request, payload);
+  if (!core_->forked()) core_->serving().Reply(request, payload);
 }
 
 FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,

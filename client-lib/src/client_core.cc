@@ -294,7 +294,8 @@ bool ClientCore::Flush(std::chrono::milliseconds timeout) {
 
 bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
-  const bool stopped = StopWorkers(until);
+  const bool workers_stopped = StopWorkers(until);
+  const bool stopped = serving_.Stop(until) && workers_stopped;
   const bool in_time = ReleaseHeldValues(until, hand_over) && stopped;
   Work work;
   {
@@ -315,6 +316,10 @@ void ClientCore::Close() {
   requests().Close();
   held_values().Close();
   for (const auto& worker : Workers()) worker->End(MakeError(ErrorCode::kClientClosed));
+  serving_.Stop(std::chrono::steady_clock::now());
+  // Enough to write the replies, and little delay if the node is silent.
+  constexpr std::chrono::milliseconds kLastRepliesWait{250};
+  if (serving_.TakeDeclined()) Flush(kLastRepliesWait);
   Work work;
   {
     MutexLock lock(mutex_);

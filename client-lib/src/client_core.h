@@ -35,6 +35,7 @@
 #include "client-lib/src/process_origin.h"
 #include "client-lib/src/publish_queue.h"
 #include "client-lib/src/serial_queue.h"
+#include "client-lib/src/serving.h"
 #include "client-lib/src/session_machine.h"
 #include "client-lib/src/step_timer.h"
 #include "client-lib/src/transport.h"
@@ -69,7 +70,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // No `keys`: all messages.
   Subscription Subscribe(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
                          std::optional<std::vector<std::string>> keys = {},
-                         LocalSubscription::ValuesCall on_values = nullptr);
+                         LocalSubscription::Calls calls = {});
+  Subscription Serve(TopicFilter filter, Server server, SubscribeOptions options);
   // The subscription of a Mirror.
   Subscription Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table);
   void Publish(std::string_view topic, std::string_view payload, const PublishOptions& options,
@@ -77,13 +79,13 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
 
   // ---- for the parts that are built on the above (library_part.h)
   Requests& requests();
+  Serving& serving() { return serving_; }
   HeldValues& held_values();
   // Drain stops the worker, and Close ends it. False: the client is closed.
   bool AddWorker(const std::shared_ptr<GroupWorker>& worker);
   // These take the topics of common/topic/client_topics.h, too. Callbacks of the two "in place"
   // run on the thread that has the news, and must not block; such a publish never waits for room.
-  Subscription SubscribeToClientTopic(std::string topic, MessageHandler handler,
-                                      SubscribeOptions options);
+  Subscription ServeClientTopic(std::string topic, Server server, SubscribeOptions options);
   Subscription SubscribeInPlace(std::string topic, MessageHandler handler,
                                 SubscribeOptions options);
   void PublishToClient(std::string_view topic, std::string_view payload,
@@ -93,12 +95,15 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // The task runs on the thread that keeps the time, unless the client is closed before.
   Alarms::Id SetAlarm(Duration after, Alarms::Task task);
   void CancelAlarm(const Alarms::Id& alarm);
-  // The same for a task that runs as soon as a broker has welcomed this client for the first time.
+  // The same for a task that runs as soon as the client has a session: at once, if it has one.
   void AfterWelcome(Alarms::Task task);
   // As of the last welcome; none: an older broker.
   std::optional<std::string> user() const;
-  // Since the last session broke; 0: there is one.
-  Duration offline_for() const;
+  // See Contact. CheckContact also moves to another node if this one is of no use any more.
+  void WatchTopic(const std::string& topic);
+  void ForgetTopic(const std::string& topic);
+  void ConfirmTopic(const std::string& topic);
+  std::vector<Contact::Danger> CheckContact();
   // Runs code of the application on the executor; CallInOrder one callback after the other.
   void Call(std::function<void()> callback);
   void CallInOrder(std::function<void()> callback);
@@ -156,7 +161,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   Subscription Subscribe(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
                          TopicFilter filter, MessageHandler handler, SubscribeOptions options,
                          std::optional<std::vector<std::string>> keys = {},
-                         LocalSubscription::ValuesCall on_values = nullptr);
+                         LocalSubscription::Calls calls = {});
   void Publish(Error wrong, std::string_view topic, std::string_view payload,
                const PublishOptions& options, Completion done);
 
@@ -169,7 +174,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
       BELFRY_REQUIRES(mutex_);
   // What is wrong with a subscription, or nothing. A name's positions replace its start.
   Error CheckSubscribe(const TopicFilter& filter, SubscribeOptions* options);
-  LocalSubscription::Calls CallsOf();
+  // Adds those that all subscriptions have.
+  LocalSubscription::Calls CallsOf(LocalSubscription::Calls calls);
 
   // By kind of frame, after the common part.
   bool OnWelcome(std::string_view body);
@@ -218,6 +224,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // Null without a login.
   std::shared_ptr<LoginCaller> login_;
   FanoutTable fanout_;
+  Serving serving_{*this};
   // Null before Start.
   std::shared_ptr<StepTimer> timer_;
   std::vector<std::shared_ptr<NetworkLoop>> loops_;
@@ -245,7 +252,6 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   Alarms alarms_ BELFRY_GUARDED_BY(mutex_);
   std::vector<Alarms::Task> after_welcome_ BELFRY_GUARDED_BY(mutex_);
   std::optional<std::string> user_ BELFRY_GUARDED_BY(mutex_);
-  std::optional<Instant> offline_since_ BELFRY_GUARDED_BY(mutex_);
   // Made at their first use.
   std::unique_ptr<Requests> requests_ BELFRY_GUARDED_BY(mutex_);
   std::unique_ptr<HeldValues> held_values_ BELFRY_GUARDED_BY(mutex_);

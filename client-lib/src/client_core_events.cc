@@ -95,7 +95,6 @@ bool ClientCore::OnWelcome(std::string_view body) {
     resumed = machine_.OnWelcome(welcome, clock_->Now(), &work.effects);
     if (resumed) {
       user_ = welcome.has_user() ? std::optional(welcome.user()) : std::nullopt;
-      offline_since_.reset();
       for (Alarms::Task& task : std::exchange(after_welcome_, {})) {
         alarms_.Set(clock_->Now(), std::move(task));
       }
@@ -222,7 +221,6 @@ void ClientCore::OnTransportClosed(Error reason) {
     MutexLock lock(mutex_);
     for (const uint32_t id : ended) machine_.subscriptions().Remove(id);
     transport_ = nullptr;
-    if (!offline_since_) offline_since_ = std::min(clock_->Now(), machine_.given_up_from());
     machine_.OnClosed(std::move(reason), clock_->Now(), &work.effects);
     Collect(&work);
     changed_.notify_all();

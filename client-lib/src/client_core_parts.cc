@@ -62,10 +62,12 @@ bool ClientCore::ReleaseHeldValues(Instant until, HandOver hand_over) {
   return all_released.wait_until(until) == std::future_status::ready;
 }
 
-Subscription ClientCore::SubscribeToClientTopic(std::string topic, MessageHandler handler,
-                                                SubscribeOptions options) {
-  return Subscribe(Error(), runner_, Literal(std::move(topic)), std::move(handler),
-                   std::move(options));
+Subscription ClientCore::ServeClientTopic(std::string topic, Server server,
+                                          SubscribeOptions options) {
+  LocalSubscription::Calls calls;
+  calls.decline = std::move(server.decline);
+  return Subscribe(Error(), runner_, Literal(std::move(topic)), std::move(server.answer),
+                   std::move(options), {}, std::move(calls));
 }
 
 Subscription ClientCore::SubscribeInPlace(std::string topic, MessageHandler handler,
@@ -107,7 +109,7 @@ void ClientCore::CancelAlarm(const Alarms::Id& alarm) {
 void ClientCore::AfterWelcome(Alarms::Task task) {
   {
     MutexLock lock(mutex_);
-    if (machine_.connects() == 0) return after_welcome_.push_back(std::move(task));
+    if (!machine_.in_session()) return after_welcome_.push_back(std::move(task));
   }
   task();
 }
@@ -117,9 +119,37 @@ std::optional<std::string> ClientCore::user() const {
   return user_;
 }
 
-Duration ClientCore::offline_for() const {
+void ClientCore::WatchTopic(const std::string& topic) {
+  Work work;
+  {
+    MutexLock lock(mutex_);
+    machine_.contact().Add(topic);
+    Collect(&work);
+  }
+  Perform(work);
+}
+
+void ClientCore::ForgetTopic(const std::string& topic) {
   MutexLock lock(mutex_);
-  return offline_since_ ? clock_->Now() - *offline_since_ : Duration(0);
+  machine_.contact().Remove(topic);
+}
+
+void ClientCore::ConfirmTopic(const std::string& topic) {
+  MutexLock lock(mutex_);
+  machine_.contact().Confirm(topic, clock_->Now());
+}
+
+std::vector<Contact::Danger> ClientCore::CheckContact() {
+  Work work;
+  std::vector<Contact::Danger> in_danger;
+  {
+    MutexLock lock(mutex_);
+    in_danger = machine_.contact().InDanger(clock_->Now());
+    machine_.CheckContact(clock_->Now(), &work.effects);
+    Collect(&work);
+  }
+  Perform(work);
+  return in_danger;
 }
 
 void ClientCore::Call(std::function<void()> callback) {

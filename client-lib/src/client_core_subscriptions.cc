@@ -25,8 +25,7 @@ Error Invalid(std::string_view text) { return MakeError(ErrorCode::kInvalidOptio
 
 }  // namespace
 
-LocalSubscription::Calls ClientCore::CallsOf() {
-  LocalSubscription::Calls calls;
+LocalSubscription::Calls ClientCore::CallsOf(LocalSubscription::Calls calls) {
   calls.on_end = [core = weak_from_this()](const std::shared_ptr<LocalSubscription>& local) {
     if (const auto alive = core.lock()) alive->EndSubscription(local);
   };
@@ -71,18 +70,18 @@ Error ClientCore::CheckSubscribe(const TopicFilter& filter, SubscribeOptions* op
 Subscription ClientCore::Subscribe(TopicFilter filter, MessageHandler handler,
                                    SubscribeOptions options,
                                    std::optional<std::vector<std::string>> keys,
-                                   LocalSubscription::ValuesCall on_values) {
+                                   LocalSubscription::Calls calls) {
   const Status valid = ValidateFilter(ViewOf(filter), kTopicBytesMax);
   return Subscribe(valid.ok() ? Error() : MakeError(ErrorCode::kBadFilter, MessageOf(valid)),
                    runner_, std::move(filter), std::move(handler), std::move(options),
-                   std::move(keys), std::move(on_values));
+                   std::move(keys), std::move(calls));
 }
 
 Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
                                    TopicFilter filter, MessageHandler handler,
                                    SubscribeOptions options,
                                    std::optional<std::vector<std::string>> keys,
-                                   LocalSubscription::ValuesCall on_values) {
+                                   LocalSubscription::Calls calls) {
   if (options.queue_messages_max == 0) {
     options.queue_messages_max = options_.subscription_queue_messages_max;
   }
@@ -92,11 +91,11 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
   if (wrong.ok()) wrong = CheckSubscribe(filter, &options);
   if (wrong) options.parallel = 1;
   const std::string name = options.name;
-  LocalSubscription::Calls calls = CallsOf();
-  calls.on_values = std::move(on_values);
+  const bool serves = calls.decline != nullptr;
   auto local =
       std::make_shared<LocalSubscription>(std::move(filter), std::move(handler), std::move(options),
-                                          std::move(keys), runner, counts_, std::move(calls));
+                                          std::move(keys), runner, counts_, CallsOf(std::move(calls)));
+  if (serves) serving_.Add(local);
   if (wrong.ok() && !name.empty() && !saver_->Add(name, local)) {
     wrong = Invalid(
         "name: already used by another subscription of this client; end that subscription first");
@@ -128,9 +127,18 @@ Subscription ClientCore::Follow(TopicFilter filter, const std::shared_ptr<Mirror
   SubscribeOptions options;
   options.start = belfry::Start::State();
   options.on_attached = [table](const TopicAttached& attached) { table->OnAttached(attached); };
+  LocalSubscription::Calls calls;
+  calls.on_values = [table](std::string_view topic) { table->OnValuesSent(topic); };
   return Subscribe(
       std::move(filter), [table](const Message& message) { table->OnMessage(message); },
-      std::move(options), {}, [table](std::string_view topic) { table->OnValuesSent(topic); });
+      std::move(options), {}, std::move(calls));
+}
+
+Subscription ClientCore::Serve(TopicFilter filter, Server server, SubscribeOptions options) {
+  LocalSubscription::Calls calls;
+  calls.decline = std::move(server.decline);
+  return Subscribe(std::move(filter), std::move(server.answer), std::move(options), {},
+                   std::move(calls));
 }
 
 void ClientCore::EndSubscription(const std::shared_ptr<LocalSubscription>& local) {

@@ -37,7 +37,7 @@ class EndpointRing {
     }
     std::string name = InTurn();
     // The node that was tried last may be here by another name.
-    for (size_t passed = 1; passed < size() && IsLast(name); ++passed) name = InTurn();
+    for (size_t passed = 1; passed < size() && Is(last_, name); ++passed) name = InTurn();
     last_ = {std::move(name)};
     return last_;
   }
@@ -58,24 +58,44 @@ class EndpointRing {
   void Learn(std::vector<std::string> endpoints) {
     std::shuffle(endpoints.begin(), endpoints.end(), random_);
     std::erase_if(endpoints, [&](const std::string& endpoint) {
-      return std::find(configured_.begin(), configured_.end(), endpoint) != configured_.end();
+      return Has(configured_, endpoint);
     });
     if (endpoints.size() > kToldMax) endpoints.resize(kToldMax);
+    former_.insert(former_.begin(), learned_.begin(), learned_.end());
     learned_ = std::move(endpoints);
+    std::erase_if(former_, [this](const std::string& name) { return Has(learned_, name); });
+    if (former_.size() > kFormerMax) former_.resize(kFormerMax);
+  }
+  // Configured ones come last, because they may be other names of the same node.
+  std::vector<std::string> OtherThan(const Endpoint& node) const {
+    std::vector<std::string> others;
+    for (const auto* names : {&learned_, &former_, &configured_}) {
+      for (const std::string& name : *names) {
+        if (!Is(node, name)) others.push_back(name);
+      }
+    }
+    return others;
   }
 
  private:
+  // More than a cluster has nodes. Their addresses may change with each restart.
+  static constexpr size_t kFormerMax = 16;
+
   const std::string& InTurn() {
     const size_t place = next_++ % size();
     return place < configured_.size() ? configured_[place] : learned_[place - configured_.size()];
   }
-  bool IsLast(const std::string& name) const {
-    return name == last_.name || std::find(last_.shortcuts.begin(), last_.shortcuts.end(), name) !=
-                                     last_.shortcuts.end();
+  static bool Has(const std::vector<std::string>& names, const std::string& name) {
+    return std::find(names.begin(), names.end(), name) != names.end();
+  }
+  static bool Is(const Endpoint& node, const std::string& name) {
+    return name == node.name || Has(node.shortcuts, name);
   }
 
   std::vector<std::string> configured_;
   std::vector<std::string> learned_;
+  // A node tells only of the nodes that it reaches. If it is cut off, these are the ones to move to.
+  std::vector<std::string> former_;
   std::minstd_rand random_;
   size_t next_ = 0;
   std::deque<Endpoint> preferred_;

@@ -81,8 +81,30 @@ bool ReadFields(std::string_view message, const Visit& visit) {
   return true;
 }
 
-bool ParseDelivery(std::string_view encoded, WorkerReply::Delivery& delivery) {
+// GroupRequest.clock_ms must not be 0.
+constexpr Instant kClockOrigin = Instant() - std::chrono::milliseconds(1);
+
+template <class Time>
+uint64_t WholeMillis(Time time) {
+  return static_cast<uint64_t>(std::chrono::floor<std::chrono::milliseconds>(time).count());
+}
+
+// Bounded, so that an instant plus or minus it cannot overflow.
+Duration FromMillis(uint64_t millis) {
+  constexpr uint64_t kMillisMax = uint64_t{1} << 41;  // 70 years
+  return std::chrono::milliseconds(std::min(millis, kMillisMax));
+}
+
+void PutReceipts(std::string& out, uint32_t field, const std::vector<uint64_t>& ids) {
+  std::string packed;
+  for (const uint64_t id : ids) PutVarint(packed, id);
+  PutBytes(out, field, packed);
+}
+
+bool ParseDelivery(std::string_view encoded, Instant now, WorkerReply::Delivery& delivery) {
   Record& record = delivery.record;
+  record.arrived = now;
+  record.deadline = &delivery.deadline;
   Position position;
   const bool read = ReadFields(encoded, [&](uint32_t field, uint64_t number, auto bytes) {
     if (field == 1) delivery.id = number;
@@ -90,6 +112,7 @@ bool ParseDelivery(std::string_view encoded, WorkerReply::Delivery& delivery) {
     if (field == 3) position.epoch = number;
     if (field == 4) position.offset = number;
     if (field == 5) record.encoded = bytes;
+    if (field == 6) record.arrived = now - FromMillis(number);
     return true;
   });
   if (position.epoch != 0) record.position = position;
@@ -97,6 +120,12 @@ bool ParseDelivery(std::string_view encoded, WorkerReply::Delivery& delivery) {
 }
 
 }  // namespace
+
+void WorkResults::Append(const WorkResults& more) {
+  done.insert(done.end(), more.done.begin(), more.done.end());
+  failed.insert(failed.end(), more.failed.begin(), more.failed.end());
+  returned.insert(returned.end(), more.returned.begin(), more.returned.end());
+}
 
 std::string Encode(const Membership& membership, const WorkerRequest& request,
                    const WorkResults& results) {
@@ -111,33 +140,48 @@ std::string Encode(const Membership& membership, const WorkerRequest& request,
   PutNumber(out, 8, membership.options.parallel);
   PutNumber(out, 9, request.window);
   PutNumber(out, 10, request.held);
-  std::string packed;
-  for (const uint64_t id : results.done) PutVarint(packed, id);
-  PutBytes(out, 11, packed);
+  PutReceipts(out, 11, results.done);
   for (const auto& [id, reason] : results.failed) {
     std::string failure;
     PutNumber(failure, 1, id);
     PutBytes(failure, 2, reason);
     PutBytes(out, 12, failure);
   }
+  PutNumber(out, 13, WholeMillis(request.now - kClockOrigin));
+  if (!results.returned.empty()) PutReceipts(out, 14, results.returned);
+  for (const auto& [id, due] : request.extended) {
+    std::string extension;
+    PutNumber(extension, 1, id);
+    PutNumber(extension, 2, WholeMillis(due - request.now) + 1);
+    PutBytes(out, 15, extension);
+  }
   return out;
 }
 
-std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier) {
+std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier, Instant now,
+                                                    std::function<void()> on_extended) {
   auto reply = std::make_shared<WorkerReply>(WorkerReply{carrier});
+  reply->group.on_extended = std::move(on_extended);
+  // The reply may have been held up on its way.
+  Instant sent = now;
   uint64_t code = 0;
   std::string_view text;
   const bool read = ReadFields(carrier.payload(), [&](uint32_t field, uint64_t number, auto bytes) {
     if (field == 1) code = number;
     if (field == 2) text = bytes;
-    if (field == 3) reply->deadline = std::chrono::milliseconds(number);
-    if (field == 4) return ParseDelivery(bytes, reply->deliveries.emplace_back());
+    if (field == 3) reply->group.deadline = FromMillis(number);
+    if (field == 4) return ParseDelivery(bytes, now, reply->deliveries.emplace_back());
+    if (field == 8 && number != 0) sent = std::min(now, kClockOrigin + FromMillis(number));
+    if (field == 9) reply->give_back = number != 0;
     if (field != 5) return true;
     v1::Gap gap;
     if (!gap.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
     reply->gaps.push_back(GapFromWire(gap));
     return true;
   });
+  for (WorkerReply::Delivery& delivery : reply->deliveries) {
+    delivery.deadline.Begin(sent + reply->group.deadline, reply->group);
+  }
   if (code != 0) reply->error = MakeError(static_cast<ErrorCode>(code), text);
   return read ? reply : nullptr;
 }

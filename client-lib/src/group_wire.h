@@ -7,6 +7,8 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,6 +17,7 @@
 
 #include "belfry/message.h"
 #include "belfry/worker.h"
+#include "client-lib/src/delivery_deadline.h"
 #include "client-lib/src/record.h"
 #include "common/clock.h"
 
@@ -30,8 +33,11 @@ struct Membership {
 struct WorkResults {
   std::vector<uint64_t> done;
   std::vector<std::pair<uint64_t, std::string>> failed;
+  // Not started.
+  std::vector<uint64_t> returned;
 
-  size_t size() const { return done.size() + failed.size(); }
+  size_t size() const { return done.size() + failed.size() + returned.size(); }
+  void Append(const WorkResults& more);
 };
 
 struct WorkerRequest {
@@ -42,6 +48,9 @@ struct WorkerRequest {
   std::string_view worker;
   uint32_t window = 0;
   uint32_t held = 0;
+  Instant now{};
+  // Receipts, each with the deadline that its handler has asked for.
+  std::vector<std::pair<uint64_t, Instant>> extended{};
 };
 std::string Encode(const Membership& membership, const WorkerRequest& request,
                    const WorkResults& results);
@@ -50,15 +59,19 @@ struct WorkerReply {
   struct Delivery {
     uint64_t id = 0;
     Record record;
+    DeliveryDeadline deadline;
   };
   // Has the bytes that the records point into.
   Message carrier;
   Error error{};
-  Duration deadline{0};
-  std::vector<Delivery> deliveries{};
+  DeliveryDeadline::Group group{};
+  std::deque<Delivery> deliveries{};
   std::vector<Gap> gaps{};
+  // Another worker is idle.
+  bool give_back = false;
 };
 // Null: malformed.
-std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier);
+std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier, Instant now,
+                                                    std::function<void()> on_extended);
 
 }  // namespace belfry::client

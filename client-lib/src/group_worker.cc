@@ -59,10 +59,12 @@ Error BrokerWithoutGroups() {
 
 }  // namespace
 
-GroupWorker::GroupWorker(ClientCore& core, Membership membership, MessageHandler handler)
+GroupWorker::GroupWorker(ClientCore& core, Membership membership, MessageHandler handler,
+                         MessageHandler decline)
     : core_(core.weak_from_this()),
       membership_(std::move(membership)),
-      handler_(std::move(handler)) {}
+      handler_(std::move(handler)),
+      decline_(std::move(decline)) {}
 
 template <class Method>
 auto GroupWorker::Bound(Method method) {
@@ -112,29 +114,36 @@ void GroupWorker::OnMailboxOpen(ClientCore& core) {
 }
 
 void GroupWorker::OnReply(ClientCore& core, const Message& carrier) {
-  const std::shared_ptr<const WorkerReply> reply = ParseWorkerReply(carrier);
+  const std::shared_ptr<const WorkerReply> reply =
+      ParseWorkerReply(carrier, std::chrono::steady_clock::now(), Bound(&GroupWorker::SendRequest));
   if (reply == nullptr) return;
   if (reply->error) {
     return reply->error.retryable ? Notice(core, reply->error) : Refuse(core, reply->error);
   }
-  const Instant begin_by = std::chrono::steady_clock::now() + reply->deadline;
   bool joined = false;
+  bool gives_back = false;
   {
     MutexLock lock(mutex_);
-    if (stage_ > Stage::kWorking) return;
-    joined = std::exchange(stage_, Stage::kWorking) != Stage::kWorking;
+    if (stage_ == Stage::kEnded) return;
+    joined = stage_ < Stage::kWorking;
+    if (joined) stage_ = Stage::kWorking;
     confirming_ = confirming_ || joined;
     last_notice_.clear();
     for (const WorkerReply::Delivery& delivery : reply->deliveries) {
-      queue_.push_back({delivery.id, Message({reply, &delivery.record}), begin_by});
+      queue_.push_back({delivery.id, Message({reply, &delivery.record}), &delivery.deadline});
     }
+    gives_back = stage_ != Stage::kWorking ||
+                 (reply->give_back && running_.size() >= membership_.options.parallel);
+    gives_back = gives_back && !queue_.empty();
     if (joined) changed_.notify_all();
   }
   if (joined) Call(core, [this, &core] { Confirm(core); });
   for (const Gap& gap : reply->gaps) {
     if (membership_.options.on_gap) Call(core, [this, gap] { membership_.options.on_gap(gap); });
   }
-  StartHandlers(core);
+  if (!gives_back) return StartHandlers(core);
+  GiveBack();
+  SendRequest(core);
 }
 
 void GroupWorker::Confirm(ClientCore& core) {
@@ -217,19 +226,40 @@ void GroupWorker::RunHandlers(ClientCore& core) {
 
 std::optional<GroupWorker::Task> GroupWorker::NextTask(Instant now) {
   MutexLock lock(mutex_);
-  while (!queue_.empty() && queue_.front().begin_by <= now) queue_.pop_front();
+  ReturnOverdue(now);
   if (queue_.empty() || stage_ != Stage::kWorking) return std::nullopt;
-  std::optional<Task> task = std::move(queue_.front());
+  running_.push_back(std::move(queue_.front()));
   queue_.pop_front();
-  ++running_;
-  return task;
+  return running_.back();
+}
+
+void GroupWorker::ReturnOverdue(Instant now) {
+  for (; !queue_.empty() && queue_.front().deadline->due() <= now; queue_.pop_front()) {
+    results_.returned.push_back(queue_.front().id);
+  }
+}
+
+void GroupWorker::GiveBack() {
+  std::vector<Message> declined;
+  {
+    MutexLock lock(mutex_);
+    ReturnOverdue(std::chrono::steady_clock::now());
+    for (const Task& task : std::exchange(queue_, {})) {
+      // A live request that is given back is lost if the group has no other worker, and its
+      // requester would wait in vain.
+      const bool declines = decline_ && stage_ != Stage::kWorking && !task.message.position();
+      (declines ? results_.done : results_.returned).push_back(task.id);
+      if (declines) declined.push_back(task.message);
+    }
+  }
+  for (const Message& request : declined) decline_(request);
 }
 
 bool GroupWorker::Finish(ClientCore& core, uint64_t id, std::optional<std::string> failure,
                          Duration took) {
   {
     MutexLock lock(mutex_);
-    --running_;
+    std::erase_if(running_, [id](const Task& task) { return task.id == id; });
     ++handled_;
     // The estimate rises faster than it falls.
     handler_time_ += (took - handler_time_) / (took > handler_time_ ? 2 : 8);
@@ -262,6 +292,8 @@ void GroupWorker::Heartbeat(ClientCore& core) {
     MutexLock lock(mutex_);
     if (stage_ >= Stage::kLeaving) return;
     if (stage_ == Stage::kJoining) next = kJoinEvery;
+    // No handler may come for them.
+    ReturnOverdue(std::chrono::steady_clock::now());
   }
   SendRequest(core);
   core.SetAlarm(next, Bound(&GroupWorker::Heartbeat));
@@ -279,13 +311,18 @@ void GroupWorker::SendRequest(ClientCore& core) {
     if (leaves) stage_ = Stage::kLeaving;
     const Kind kind = leaves ? Kind::kLeave : stage_ == Stage::kJoining ? Kind::kJoin : Kind::kWork;
     sent_ = std::exchange(results_, {});
-    request = Encode(membership_,
-                     {.kind = kind,
-                      .mailbox = mailbox_,
-                      .worker = core.client_id(),
-                      .window = stage_ >= Stage::kStopping ? 0 : Window(),
-                      .held = static_cast<uint32_t>(queue_.size()) + running_},
-                     *sent_);
+    WorkerRequest fields{.kind = kind,
+                         .mailbox = mailbox_,
+                         .worker = core.client_id(),
+                         .window = stage_ >= Stage::kStopping ? 0 : Window(),
+                         .held = static_cast<uint32_t>(queue_.size() + running_.size()),
+                         .now = std::chrono::steady_clock::now()};
+    // Each request has them, because any request can be lost.
+    for (const Task& task : running_) {
+      const Instant due = task.deadline->due();
+      if (task.deadline->extended() && due > fields.now) fields.extended.emplace_back(task.id, due);
+    }
+    request = Encode(membership_, fields, *sent_);
   }
   // Keeps the worker alive, so that it leaves also if the Worker is gone.
   core.PublishInPlace(kGroupRequestsTopic, request, {},
@@ -300,10 +337,7 @@ void GroupWorker::OnPublished(ClientCore& core, const PublishOutcome& outcome) {
   {
     MutexLock lock(mutex_);
     // They go with the next heartbeat.
-    if (!outcome.ok() && sent_) {
-      results_.done.insert(results_.done.end(), sent_->done.begin(), sent_->done.end());
-      results_.failed.insert(results_.failed.end(), sent_->failed.begin(), sent_->failed.end());
-    }
+    if (!outcome.ok() && sent_) results_.Append(*sent_);
     sent_.reset();
     left = stage_ == Stage::kLeaving;
     again = request_due_ && (outcome.ok() || stage_ == Stage::kStopping);
@@ -347,6 +381,7 @@ void GroupWorker::BeginStop() {
     changed_.notify_all();
   }
   if (core == nullptr || !has_asked) return End(Error());
+  GiveBack();
   SendRequest(*core);
 }
 
@@ -367,12 +402,14 @@ bool GroupWorker::AwaitStop(Instant until) const {
 void GroupWorker::End(const Error& why) {
   // Ended without the lock, for it waits for its handler.
   Subscription subscription;
-  MutexLock lock(mutex_);
-  if (std::exchange(stage_, Stage::kEnded) == Stage::kEnded) return;
-  error_ = why;
-  queue_.clear();
-  subscription = std::move(subscription_);
-  changed_.notify_all();
+  {
+    MutexLock lock(mutex_);
+    if (std::exchange(stage_, Stage::kEnded) == Stage::kEnded) return;
+    error_ = why;
+    subscription = std::move(subscription_);
+    changed_.notify_all();
+  }
+  GiveBack();
 }
 
 }  // namespace client

@@ -3,6 +3,7 @@
 // One call of Client::Work.
 //
 //     mailbox ─ deliveries ─▶ queue ─▶ handlers, on the executor ─▶ results ─▶ next request
+//                               └─ past the deadline, asked for, or the worker stops ─▶ returned
 //
 // One request is under way at a time, so results gather while the network is busy. A request goes
 // out at least once a second; that is how a node that takes the group over learns of the worker.
@@ -16,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "belfry/publish.h"
 #include "belfry/subscription.h"
@@ -30,7 +32,9 @@ class ClientCore;
 
 class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
  public:
-  GroupWorker(ClientCore& core, Membership membership, MessageHandler handler);
+  // `decline`, of a worker that serves requests, fails one that will not be started.
+  GroupWorker(ClientCore& core, Membership membership, MessageHandler handler,
+              MessageHandler decline = nullptr);
   void Begin();
 
   bool WaitUntilConfirmed(std::chrono::milliseconds timeout) const;
@@ -48,8 +52,8 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   struct Task {
     uint64_t id;
     Message message;
-    // After that another worker has the message.
-    Instant begin_by;
+    // Lives as long as the message.
+    const DeliveryDeadline* deadline;
   };
 
   // A callback that calls `method` if the worker and its client are still there.
@@ -66,6 +70,9 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   void StartHandlers(ClientCore& core);
   void RunHandlers(ClientCore& core);
   std::optional<Task> NextTask(Instant now);
+  void ReturnOverdue(Instant now) BELFRY_REQUIRES(mutex_);
+  // Empties the queue.
+  void GiveBack();
   // True: the results are to be sent now.
   bool Finish(ClientCore& core, uint64_t id, std::optional<std::string> failure, Duration took);
   void OnCallbackOver(ClientCore& core);
@@ -80,6 +87,7 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   const std::weak_ptr<ClientCore> core_;
   const Membership membership_;
   const MessageHandler handler_;
+  const MessageHandler decline_;
 
   mutable Mutex mutex_;
   mutable Condition changed_;
@@ -92,7 +100,7 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   // Tasks on the executor: all, and those that run handlers. And the handlers that run now.
   uint32_t callbacks_ BELFRY_GUARDED_BY(mutex_) = 0;
   uint32_t loops_ BELFRY_GUARDED_BY(mutex_) = 0;
-  uint32_t running_ BELFRY_GUARDED_BY(mutex_) = 0;
+  std::vector<Task> running_ BELFRY_GUARDED_BY(mutex_);
   // Handlers wait for on_confirmed.
   bool confirming_ BELFRY_GUARDED_BY(mutex_) = false;
   WorkResults results_ BELFRY_GUARDED_BY(mutex_);

@@ -12,7 +12,9 @@ namespace belfry::client {
 namespace {
 
 constexpr Duration kWriteAgain = std::chrono::milliseconds(250);
-constexpr Duration kWatchConnectionEvery = std::chrono::milliseconds(100);
+// How often to check the contact with the topics' leaders, with leases and with members only.
+constexpr Duration kWatchLeasesEvery = std::chrono::milliseconds(100);
+constexpr Duration kWatchMembersEvery = std::chrono::milliseconds(500);
 // By then the client's own write has come back in its subscription, unless the log was lost.
 constexpr Duration kCheckEpochAfter = std::chrono::seconds(1);
 constexpr size_t kDataBytesMax = 16 << 10;
@@ -64,7 +66,7 @@ void HeldValues::Add(ClaimPointer claim, std::string data) {
       key.stage = Key::Stage::kToWrite;
       ++key.version;
     }
-    WatchConnection();
+    WatchContact();
     Reconcile(name);
   });
 }
@@ -141,6 +143,7 @@ void HeldValues::OnFailed(const Error& error) {
   // Without the holder's subscription the broker removes the values by itself.
   for (auto& [name, topic] : std::exchange(topics_, {})) {
     for (auto& [key_name, key] : topic.keys) EndClaims(key, error);
+    core_.ForgetTopic(name);
   }
   leases_ = 0;
   for (const auto& done : std::exchange(drained_, {})) done();
@@ -149,6 +152,7 @@ void HeldValues::OnFailed(const Error& error) {
 // ---- the log of a topic
 
 void HeldValues::Follow(const std::string& topic) {
+  core_.WatchTopic(topic);
   SubscribeOptions options;
   options.start = Start::Now();
   options.on_confirmed = Queued([this, topic] {
@@ -326,6 +330,7 @@ void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
   const bool is_taken =
       key.kind == Claim::Kind::kLease && outcome.error.code == Error::kConditionFailed;
   if (!outcome.ok() && !is_taken) return EndClaims(key, outcome.error);
+  core_.ConfirmTopic(name.topic);
   key.as_of = outcome.position.value_or(Position());
   if (is_taken) key.written = false;
   const auto number = static_cast<uint64_t>(outcome.sum.value_or(0));
@@ -344,7 +349,10 @@ void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
 void HeldValues::Forget(const Name& name) {
   const auto topic = topics_.find(name.topic);
   if (topic->second.keys.extract(name.key).mapped().kind == Claim::Kind::kLease) --leases_;
-  if (topic->second.keys.empty()) topics_.erase(topic);
+  if (topic->second.keys.empty()) {
+    core_.ForgetTopic(name.topic);
+    topics_.erase(topic);
+  }
   if (!topics_.empty()) return;
   for (const auto& done : std::exchange(drained_, {})) done();
 }
@@ -360,9 +368,9 @@ bool HeldValues::Serve(const Name& name, Claimant& claimant) {
       claim->OnEnded(error);
       Remove(claim);
     });
-    claimant.requests = std::make_shared<Subscription>(core_.SubscribeToClientTopic(
-        ClientTopic{ClientTopic::Kind::kKey, name.topic}.Name(name.key),
-        claimant.claim->ServingHandler(core_), std::move(options)));
+    claimant.requests = std::make_shared<Subscription>(
+        core_.ServeClientTopic(ClientTopic{ClientTopic::Kind::kKey, name.topic}.Name(name.key),
+                               claimant.claim->MakeServer(core_), std::move(options)));
   }
   return claimant.requests->confirmed();
 }
@@ -373,29 +381,28 @@ void HeldValues::StopServing(Claimant& claimant) {
   core_.CallInOrder([requests = std::move(claimant.requests)] { requests->Unsubscribe(); });
 }
 
-// ---- leases without a connection
+// ---- contact with the topics' leaders
 
-void HeldValues::WatchConnection() {
-  if (leases_ == 0 || std::exchange(watches_connection_, true)) return;
-  core_.SetAlarm(kWatchConnectionEvery, Queued([this] {
-                   watches_connection_ = false;
-                   WatchConnection();
-                   if (const Duration offline = core_.offline_for(); offline != Duration(0)) {
-                     GiveUpLeases(offline);
-                   }
+void HeldValues::WatchContact() {
+  if (topics_.empty() || std::exchange(watches_contact_, true)) return;
+  core_.SetAlarm(leases_ != 0 ? kWatchLeasesEvery : kWatchMembersEvery, Queued([this] {
+                   watches_contact_ = false;
+                   WatchContact();
+                   for (const auto& [topic, lasts] : core_.CheckContact())
+                     GiveUpLeases(topic, lasts);
                  }));
 }
 
-void HeldValues::GiveUpLeases(Duration offline) {
-  for (auto& [topic_name, topic] : topics_) {
-    for (auto& [key_name, key] : topic.keys) {
-      if (key.claimants.empty()) continue;
-      const Claim& claim = *key.claimants.front().claim;
-      if (!claim.lease_number() || offline < claim.wanted().options.leave_after * 3 / 4) continue;
-      Lose(key, "the client has been disconnected for almost leave_after");
-      Doubt(key);
-      Reconcile({topic_name, key_name});
-    }
+void HeldValues::GiveUpLeases(const std::string& topic, Duration danger) {
+  const auto found = topics_.find(topic);
+  if (found == topics_.end() || leases_ == 0) return;
+  for (auto& [name, key] : found->second.keys) {
+    if (key.claimants.empty()) continue;
+    const Claim& claim = *key.claimants.front().claim;
+    if (!claim.lease_number() || danger < claim.wanted().options.leave_after * 3 / 4) continue;
+    Lose(key, "the client has not reached the topic's leader for almost leave_after");
+    Doubt(key);
+    Reconcile({topic, name});
   }
 }
 

@@ -109,14 +109,14 @@ class HeldValues final : public LibraryPart {
   void Lose(Key& key, std::string_view why);
   void EndClaims(Key& key, const Error& why);
   void Forget(const Name& name);
-  void WatchConnection();
-  // Before the broker gives them to others. `offline`: so long the client has had no connection.
-  void GiveUpLeases(Duration offline);
+  void WatchContact();
+  // Before the broker gives them to others. `danger`: so long it may have missed this client.
+  void GiveUpLeases(const std::string& topic, Duration danger);
 
   std::map<std::string, Topic, std::less<>> topics_;
   uint64_t writes_ = 0;
   std::atomic<size_t> leases_ = 0;
-  bool watches_connection_ = false;
+  bool watches_contact_ = false;
   bool draining_ = false;
   std::vector<std::function<void()>> drained_;
 };

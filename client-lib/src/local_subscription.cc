@@ -51,7 +51,9 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
       on_room_(std::move(calls.on_room)),
       on_keys_(std::move(calls.on_keys)),
       on_threw_(std::move(calls.on_threw)),
+      decline_(std::move(calls.decline)),
       replay_(options.start.has_value()),
+      is_mirror_(calls.on_values != nullptr),
       on_values_(std::move(calls.on_values)),
       handler_(std::move(handler)),
       options_(std::move(options)),
@@ -180,6 +182,8 @@ void LocalSubscription::OnReplayResult(ReplayResult result) {
     MutexLock lock(mutex_);
     if (stage_ != Stage::kWaiting && stage_ != Stage::kConfirmed) return;
     begins_anew = progress_.begins_anew();
+    if (BeginsSnapshot()) progress_.OnSnapshotBegun();
+    takes_up_ = false;
     progress_.OnResult(std::move(result.as_of), result.nothing_left_out, result.topics_with_values);
     if (stage_ == Stage::kWaiting) BecomeConfirmed(&posts);
     if (!quiet_ || result.verdict != Verdict::kResumed) PushVerdict(result.verdict, &posts);
@@ -207,6 +211,9 @@ void LocalSubscription::OnValuesSent(TopicAttached sent) {
 
 void LocalSubscription::PushComplete(StrandSet::Posts* posts) {
   if (std::exchange(told_complete_, true)) return;
+  for (const TopicAttached& gone : progress_.GoneSinceEarlierSnapshots()) {
+    if (strands_.PushAttached(gone, posts)) progress_.OnAttached(gone);
+  }
   strands_.PushControl(QueuedEvent::Kind::kComplete, posts);
 }
 
@@ -235,7 +242,7 @@ bool LocalSubscription::Pause() {
   MutexLock lock(mutex_);
   if (flow_ != Flow::kGivingUp) return false;
   flow_ = strands_.HalfFree() ? Flow::kFlowing : Flow::kPaused;
-  quiet_ = true;
+  quiet_ = takes_up_ = true;
   live_lost_ = live_too();
   return flow_ == Flow::kFlowing;
 }
@@ -245,10 +252,13 @@ void LocalSubscription::OnPassed(std::string_view topic, const Position& next) {
   if (stage_ == Stage::kConfirmed && flow_ == Flow::kFlowing) progress_.OnPassed(topic, next);
 }
 
+bool LocalSubscription::BeginsSnapshot() const { return is_mirror_ && !told_complete_ && !takes_up_; }
+
 v1::Subscribe LocalSubscription::NextSubscribe() const {
   MutexLock lock(mutex_);
   v1::Subscribe subscribe;
-  *subscribe.mutable_start() = progress_.NextStart();
+  *subscribe.mutable_start() =
+      BeginsSnapshot() ? ReplayProgress(Start::State()).NextStart() : progress_.NextStart();
   if (!keys_) return subscribe;
   for (const std::string& key : *keys_) subscribe.add_keys(key);
   // Without keys the broker would send all messages.
@@ -311,10 +321,10 @@ void LocalSubscription::Refuse(Error error) {
 }
 
 void LocalSubscription::Silence() {
+  BecomeEnded();
   EndCall on_end;
   {
     MutexLock lock(mutex_);
-    BecomeEnded();
     on_end = std::exchange(on_end_, nullptr);
   }
   DropHandlersIfEnded();
@@ -366,16 +376,24 @@ std::optional<Positions> LocalSubscription::TakeHandledNews() {
 }
 
 void LocalSubscription::End() {
-  {
-    MutexLock lock(mutex_);
-    BecomeEnded();
-  }
+  BeginEnd();
+  AwaitEnd(Instant::max());
+}
+
+void LocalSubscription::BeginEnd() {
+  BecomeEnded();
   LeaveTable();
+}
+
+bool LocalSubscription::AwaitEnd(Instant until) {
   if (!runner_->Inside()) {
     MutexLock lock(mutex_);
-    while (strands_.running() > 0) changed_.wait(lock);
+    while (strands_.running() > 0) {
+      if (changed_.wait_until(lock, until) == std::cv_status::timeout) return false;
+    }
   }
   DropHandlersIfEnded();
+  return true;
 }
 
 void LocalSubscription::BecomeRefused(Error error, StrandSet::Posts* posts) {
@@ -395,10 +413,22 @@ void LocalSubscription::LeaveTable() {
 }
 
 void LocalSubscription::BecomeEnded() {
-  silent_.store(true, std::memory_order_relaxed);
-  stage_ = Stage::kEnded;
-  strands_.Clear();
-  changed_.notify_all();
+  std::vector<QueuedEvent> left;
+  {
+    MutexLock lock(mutex_);
+    silent_.store(true, std::memory_order_relaxed);
+    stage_ = Stage::kEnded;
+    strands_.Clear(decline_ ? &left : nullptr);
+    changed_.notify_all();
+  }
+  for (const QueuedEvent& event : left) Decline(event);
+}
+
+void LocalSubscription::Decline(const QueuedEvent& event, uint32_t first) {
+  if (!decline_ || event.kind != QueuedEvent::Kind::kMessage) return;
+  for (uint32_t i = first; i < event.count; ++i) {
+    decline_(Message({event.record, event.record.get() + i}));
+  }
 }
 
 void LocalSubscription::PostDrains(const StrandSet::Posts& posts) {
@@ -423,6 +453,7 @@ void LocalSubscription::Drain(size_t strand) {
     }
     ++handled;
   }
+  for (size_t i = handled; i < events.size(); ++i) Decline(events[i]);
   if (!replay_) events.clear();
   StrandSet::Posts posts;
   bool room = false;
@@ -461,8 +492,8 @@ void LocalSubscription::NoteHandled(const QueuedEvent& event) {
 
 void LocalSubscription::HandleMessages(QueuedEvent& event) {
   if (!handler_) return;
-  // Replay messages are looked at once more when they are done.
-  Message message(replay_ ? event.record : std::move(event.record));
+  // Replay messages are looked at once more when they are done, and requests if they are not.
+  Message message(replay_ || decline_ ? event.record : std::move(event.record));
   uint32_t handled = 0;
   while (true) {
     CallGuarded([&] { handler_(message); }, on_threw_);
@@ -470,6 +501,7 @@ void LocalSubscription::HandleMessages(QueuedEvent& event) {
     const Record* const next = message.record_.get() + 1;
     message.record_ = std::shared_ptr<const Record>(std::move(message.record_), next);
   }
+  Decline(event, handled);
   event.count = handled;
 }
 

@@ -77,6 +77,8 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
     EndCall on_keys;
     ThrewCall on_threw;
     ValuesCall on_values;
+    // Of a server: gets the messages that the handler has not had when the subscription ends.
+    MessageHandler decline;
   };
 
   LocalSubscription(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
@@ -144,6 +146,9 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   // Falls silent, leaves the table, and waits for a handler that runs unless it was called from
   // one.
   void End();
+  // Its two halves. False: `until` came first.
+  void BeginEnd();
+  bool AwaitEnd(Instant until);
 
  private:
   enum class Stage { kWaiting, kConfirmed, kRefused, kEnded };
@@ -163,7 +168,12 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   // What waits is still handled, and then the refusal.
   void BecomeConfirmed(StrandSet::Posts* posts) BELFRY_REQUIRES(mutex_);
   void BecomeRefused(Error error, StrandSet::Posts* posts) BELFRY_REQUIRES(mutex_);
-  void BecomeEnded() BELFRY_REQUIRES(mutex_);
+  void BecomeEnded() BELFRY_EXCLUDES(mutex_);
+  // Of the event's messages, those from `first` on.
+  void Decline(const QueuedEvent& event, uint32_t first = 0);
+  // A mirror that has lost its session before it was complete begins again, because a resume may
+  // leave out the topics of a silent shard.
+  bool BeginsSnapshot() const BELFRY_REQUIRES(mutex_);
   void LeaveTable() BELFRY_EXCLUDES(mutex_);
   // The handlers may hold what must go with the subscription, or the subscription itself.
   void DropHandlersIfEnded() BELFRY_EXCLUDES(mutex_);
@@ -176,7 +186,9 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   const EndCall on_room_;
   const EndCall on_keys_;
   const ThrewCall on_threw_;
+  const MessageHandler decline_;
   const bool replay_;
+  const bool is_mirror_;
   ValuesCall on_values_;
   // Only called by running drains, until there can be none.
   MessageHandler handler_;
@@ -202,6 +214,8 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   Flow flow_ BELFRY_GUARDED_BY(mutex_) = Flow::kFlowing;
   // It was taken up again by our own choice: that it goes on is no news.
   bool quiet_ BELFRY_GUARDED_BY(mutex_) = false;
+  // The lane was given up, and the broker has not answered since.
+  bool takes_up_ BELFRY_GUARDED_BY(mutex_) = false;
   // Live messages may have passed while it was given up.
   bool live_lost_ BELFRY_GUARDED_BY(mutex_) = false;
   // All values had come once; and the handler has had them.

@@ -47,6 +47,7 @@ std::shared_ptr<const DeliverBatch> Parse(FrameBytes frame, std::string_view bod
                                           const Layout& layout) {
   auto batch = std::make_shared<DeliverBatch>();
   batch->frame = std::move(frame);
+  const Instant arrived = std::chrono::steady_clock::now();
   std::vector<std::string_view> runs;
   wire::WireReader reader(body);
   uint32_t field;
@@ -63,6 +64,7 @@ std::shared_ptr<const DeliverBatch> Parse(FrameBytes frame, std::string_view bod
       }
       Record& record = batch->records.emplace_back();
       record.encoded = encoded;
+      record.arrived = arrived;
       if (!wire::MessageView::Parse(encoded, &record.view)) return nullptr;
     } else if (field == layout.runs && type == wire::WireType::kBytes) {
       std::string_view run;
@@ -103,6 +105,7 @@ std::shared_ptr<const Record> CopyRecord(const Record& record) {
   copy->bytes.assign(record.encoded);
   copy->record.encoded = copy->bytes;
   copy->record.position = record.position;
+  copy->record.arrived = record.arrived;
   BELFRY_CHECK(wire::MessageView::Parse(copy->record.encoded, &copy->record.view));
   return std::shared_ptr<const Record>(copy, &copy->record);
 }

@@ -14,9 +14,12 @@
 
 #include "belfry/message.h"
 #include "client-lib/src/transport.h"
+#include "common/clock.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::client {
+
+class DeliveryDeadline;
 
 struct Record {
   // As it stands in the frame; its size is what queues count.
@@ -24,6 +27,10 @@ struct Record {
   wire::MessageView view;
   std::optional<Position> position;
   uint32_t tries = 1;
+  // When it reached this process, less the time that it had waited in a group.
+  Instant arrived{};
+  // Null but for a worker. It lives as long as the record.
+  DeliveryDeadline* deadline = nullptr;
 };
 
 struct DeliverBatch {

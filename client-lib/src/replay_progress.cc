@@ -136,9 +136,21 @@ void ReplayProgress::OnAttached(const TopicAttached& attached) {
   // Nothing below is wanted of a topic that was not known.
   Progress& progress = topics_.try_emplace(attached.topic, Progress{next, next}).first->second;
   progress.received = next;
+  progress.snapshot = snapshots_;
   if (!start_.with_values() || attached.verdict == Verdict::kResumed) return;
   progress.values_end = attached.head;
   progress.values_due = attached.head > 0;
+}
+
+std::vector<TopicAttached> ReplayProgress::GoneSinceEarlierSnapshots() const {
+  std::vector<TopicAttached> gone;
+  if (snapshots_ < 2) return gone;
+  for (const auto& [topic, progress] : topics_) {
+    if (progress.snapshot == snapshots_) continue;
+    gone.emplace_back().topic = topic;
+    gone.back().verdict = Verdict::kReset;
+  }
+  return gone;
 }
 
 ReplayProgress::Arrival ReplayProgress::Look(std::string_view topic, const Position& position) {

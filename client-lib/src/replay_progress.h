@@ -47,6 +47,10 @@ class ReplayProgress {
   void OnResult(std::vector<StorePosition> as_of, bool nothing_left_out,
                 uint32_t topics_with_values = 0);
   void OnAttached(const TopicAttached& attached);
+  // The next result is that of a start with all values, whatever has come before.
+  void OnSnapshotBegun() { ++snapshots_; }
+  // The topics that the last of those starts has not attached again, each as a deleted topic.
+  std::vector<TopicAttached> GoneSinceEarlierSnapshots() const;
 
   enum class Arrival {
     kNext,
@@ -88,6 +92,7 @@ class ReplayProgress {
     bool values_due = false;
     // The last result after which all values have come.
     uint32_t complete_since = 0;
+    uint32_t snapshot = 0;
   };
   struct Hash {
     using is_transparent = void;
@@ -104,6 +109,7 @@ class ReplayProgress {
   bool took_all_ = false;
   bool news_ = false;
   uint32_t results_ = 0;
+  uint32_t snapshots_ = 0;
   // Those whose values are to come since the last result.
   uint32_t topics_due_ = 0;
   Topics topics_;

@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client-lib/src/requests.h"
 
-#include <absl/hash/hash.h>
-
-#include <algorithm>
-#include <tuple>
 #include <utility>
 
-#include "client-lib/src/call_guarded.h"
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/deadline.h"
@@ -19,6 +14,7 @@ namespace belfry::client {
 void Requests::Ask(std::string_view topic, std::string_view payload, const RequestOptions& options,
                    Done done) {
   Request asked{std::string(topic), std::string(payload), options, std::move(done)};
+  asked.ends = DeadlineAfter(std::chrono::steady_clock::now(), options.timeout);
   Run([this, asked = std::move(asked)]() mutable {
     const std::string id = NewId();
     Request& request = open_.emplace(id, std::move(asked)).first->second;
@@ -30,8 +26,9 @@ void Requests::Ask(std::string_view topic, std::string_view payload, const Reque
           Finish(id,
                  MakeError(ErrorCode::kTimeout, "no reply arrived within the request's timeout"));
         }));
-    if (Open()) return Send(id);
+    while (!unsent_.empty() && !open_.contains(unsent_.front())) unsent_.pop_front();
     unsent_.push_back(id);
+    if (Open()) OnOpen();
   });
 }
 
@@ -45,8 +42,13 @@ std::string Requests::NewId() {
   return id;
 }
 
+// A request says how much time it has left, so it must not wait in the queue of publishes.
 void Requests::OnOpen() {
-  for (const std::string& id : std::exchange(unsent_, {})) Send(id);
+  if (std::exchange(awaits_session_, true)) return;
+  core_.AfterWelcome(Queued([this] {
+    awaits_session_ = false;
+    for (; !unsent_.empty() && Open(); unsent_.pop_front()) Send(unsent_.front());
+  }));
 }
 
 void Requests::OnFailed(const Error& error) {
@@ -58,11 +60,15 @@ void Requests::Send(const std::string& id) {
   const auto found = open_.find(id);
   if (found == open_.end()) return;
   Request& request = found->second;
+  const auto left =
+      std::chrono::ceil<std::chrono::milliseconds>(request.ends - std::chrono::steady_clock::now());
+  if (left.count() <= 0) return;
   PublishOptions options;
   options.headers = std::move(request.options.headers);
   options.headers.emplace_back(kReplyToHeader, own_topic());
   options.headers.emplace_back(kRequestIdHeader, id);
-  options.timeout = request.options.timeout;
+  options.headers.emplace_back(kTimeoutHeader, std::to_string(left.count()));
+  options.timeout = left;
   options.want_counts = true;
   std::string topic = request.topic;
   if (request.options.key) {
@@ -114,51 +120,6 @@ void Requests::Finish(const std::string& id, Error error) {
   core_.CancelAlarm(request.deadline);
   if (request.replies.ok()) request.replies.error = std::move(error);
   request.done(std::move(request.replies));
-}
-
-// ---- replies
-
-bool Requests::IsFirstReply(std::string_view filter, const Message& request) {
-  constexpr size_t kRememberedMax = 10'000;
-  // With the time, because other clients may use an id again.
-  const size_t hash =
-      absl::Hash<std::tuple<std::string_view, std::string_view, std::string_view, int64_t>>()(
-          {filter, request.Header(kReplyToHeader).value_or(""),
-           request.Header(kRequestIdHeader).value_or(""),
-           request.time().time_since_epoch().count()});
-  MutexLock lock(mutex_);
-  if (!replied_.insert(hash).second) return false;
-  replied_order_.push_back(hash);
-  if (replied_order_.size() > kRememberedMax) {
-    replied_.erase(replied_order_.front());
-    replied_order_.pop_front();
-  }
-  return true;
-}
-
-void Reply(ClientCore& core, const Message& request, std::string_view payload,
-           std::optional<std::string> error) {
-  const std::string_view mailbox = request.Header(kReplyToHeader).value_or("");
-  // Otherwise a requester could publish to any topic with the rights of this client.
-  if (!ClientTopic::Is(ClientTopic::Kind::kMailbox, mailbox)) return;
-  PublishOptions options;
-  options.ack = AckLevel::kNone;
-  options.key = request.Header(kRequestIdHeader).value_or("");
-  constexpr size_t kErrorBytesMax = 1024;
-  if (error) options.headers.emplace_back(kErrorHeader, error->substr(0, kErrorBytesMax));
-  core.PublishToClient(mailbox, payload, options);
-}
-
-MessageHandler Serving(ClientCore& core, std::string filter, RequestHandler handler) {
-  return [core = core.weak_from_this(), filter = std::move(filter),
-          handler = std::move(handler)](const Message& request) {
-    const auto alive = core.lock();
-    if (alive == nullptr || !request.Header(kReplyToHeader)) return;
-    std::string payload;
-    std::optional<std::string> error;
-    CallGuarded([&] { payload = handler(request); }, [&](std::string_view what) { error = what; });
-    if (alive->requests().IsFirstReply(filter, request)) Reply(*alive, request, payload, error);
-  };
 }
 
 }  // namespace belfry::client

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A client's open requests, and how it replies to those of others.
+// A client's open requests.
 //
 //     Ask ─ publish, with the mailbox and an id ─▶ subscribers ─ replies, the id as key ─▶ mailbox
 //               └─ the outcome says how many subscribers there are
@@ -15,14 +15,11 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <unordered_set>
-#include <vector>
 
 #include "belfry/publish.h"
 #include "belfry/request.h"
 #include "client-lib/src/alarms.h"
 #include "client-lib/src/library_part.h"
-#include "common/mutex.h"
 
 namespace belfry::client {
 
@@ -34,9 +31,6 @@ class Requests final : public LibraryPart {
   explicit Requests(ClientCore& core) : LibraryPart(core, ClientTopic::Kind::kMailbox) {}
   void Ask(std::string_view topic, std::string_view payload, const RequestOptions& options,
            Done done);
-  // A client counts as one subscriber for each filter, so of its handlers with the same `filter`
-  // only the first to finish replies. Thread-safe.
-  bool IsFirstReply(std::string_view filter, const Message& request);
 
  private:
   struct Request {
@@ -44,6 +38,7 @@ class Requests final : public LibraryPart {
     std::string payload;
     RequestOptions options;
     Done done;
+    Instant ends{};
     Alarms::Id deadline{};
     // None: the outcome of the publish has not come yet.
     std::optional<uint32_t> subscribers{};
@@ -62,21 +57,11 @@ class Requests final : public LibraryPart {
 
   // By id.
   std::unordered_map<std::string, Request> open_;
-  // Ids that wait for the mailbox, in their order.
-  std::vector<std::string> unsent_;
+  // Ids that wait for the mailbox or for a session, in their order.
+  std::deque<std::string> unsent_;
+  bool awaits_session_ = false;
   // Random bytes for the next ids: a client that has seen one request cannot answer others.
   std::string random_;
-
-  Mutex mutex_;
-  // Hashes of the latest requests that got a reply, and their order.
-  std::unordered_set<size_t> replied_ BELFRY_GUARDED_BY(mutex_);
-  std::deque<size_t> replied_order_ BELFRY_GUARDED_BY(mutex_);
 };
-
-// Publishes the reply to a request; `error`: it has failed. Other messages get none.
-void Reply(ClientCore& core, const Message& request, std::string_view payload,
-           std::optional<std::string> error = {});
-// Calls the handler for requests, and replies with its result. `filter`: see IsFirstReply.
-MessageHandler Serving(ClientCore& core, std::string filter, RequestHandler handler);
 
 }  // namespace belfry::client

@@ -98,11 +98,12 @@ void SessionMachine::Tick(Instant now, SessionEffects* effects) {
       return;
     case Phase::kLive:
       if (now >= last_heard_ + kSilentIntervals * heartbeat_) {
-        EndNow(MakeError(ErrorCode::kHeartbeatTimeout), effects);
+        AbandonNode(MakeError(ErrorCode::kHeartbeatTimeout), effects);
         return;
       }
       if (now >= ping_at_) {
         ping_due_ = true;
+        contact_.AskAgain();
         ping_at_ = NextPing(now);
       }
       if (now >= subscribe_again_at_) {
@@ -154,7 +155,7 @@ std::optional<OutFrame> SessionMachine::NextFrame(Instant now, SessionEffects* e
   } else if (phase_ == Phase::kEnding) {
     if (std::exchange(goodbye_due_, false)) frame = Goodbye(now);
   } else if (phase_ == Phase::kLive) {
-    if (ping_due_) {
+    if (ping_due_ || contact_.has_questions()) {
       frame = PingFrame();
     } else if (!fresh_token_.empty()) {
       frame = AuthFrame();
@@ -187,6 +188,7 @@ void SessionMachine::OnWriteDone(SessionEffects* effects) {
 }
 
 void SessionMachine::OnNumbered(size_t bytes) {
+  contact_.OnFrame(last_heard_);
   ++frames_received_;
   unacknowledged_bytes_ += bytes;
   if (unacknowledged_bytes_ >= kAckBytes) ack_due_ = true;
@@ -224,6 +226,7 @@ std::optional<bool> SessionMachine::OnWelcome(const v1::Welcome& welcome, Instan
           ? kHeartbeatDefault
           : std::max<Duration>(kHeartbeatMin, std::chrono::milliseconds(welcome.heartbeat_ms()));
   ping_at_ = NextPing(now);
+  contact_.OnWelcome(now, heartbeat_, welcome.partitioned());
   // Those of the broker before do not count any more, even if this one names none.
   const v1::Limits& limits = welcome.limits();
   payload_bytes_max_ = limits.payload_bytes() > 0 ? limits.payload_bytes() : kPayloadBytesUnknown;
@@ -286,6 +289,7 @@ void SessionMachine::LearnEndpoints(const google::protobuf::RepeatedPtrField<std
 
 void SessionMachine::OnHeartbeat(const v1::Heartbeat& heartbeat, Instant now) {
   LearnEndpoints(heartbeat.endpoints());
+  if (in_session()) contact_.OnHeartbeat(now, heartbeat);
   if (heartbeat.login_ends_ms() > 0) NoteLoginEnd(heartbeat.login_ends_ms(), now);
 }
 
@@ -330,6 +334,7 @@ void SessionMachine::OnClosed(Error reason, Instant now, SessionEffects* effects
   if (live_since_ && !moved) endpoints_.Prefer(SameNode());
   retry_at_ = NextTry(now, moved);
   live_since_.reset();
+  contact_.OnEnd(now);
   if (!end_reason_.ok()) reason = std::exchange(end_reason_, Error());
   not_let_in_ = Error();
   if (reason.code == Error::kUnauthenticated || reason.code == Error::kPermissionDenied) {
@@ -383,6 +388,28 @@ Instant SessionMachine::NextTry(Instant now, bool moved) {
 void SessionMachine::RaiseIncarnation() {
   incarnation_ += raise_us_;
   raise_us_ = std::min(raise_us_ * 60, kLastRaiseUs);
+}
+
+void SessionMachine::CheckContact(Instant now, SessionEffects* effects) {
+  const std::optional<std::string> topic = contact_.CheckMove(now);
+  if (!topic || phase_ != Phase::kLive || OtherNodes().empty()) return;
+  contact_.OnMove();
+  const bool silent = now >= last_heard_ + (kSilentIntervals - 1) * heartbeat_;
+  AbandonNode(silent ? MakeError(ErrorCode::kHeartbeatTimeout)
+                     : MakeError(ErrorCode::kOwnerAway,
+                                 endpoint_.name + " cannot reach the leader of " + *topic),
+              effects);
+}
+
+void SessionMachine::AbandonNode(Error reason, SessionEffects* effects) {
+  const std::vector<std::string> others = OtherNodes();
+  moving_ = !others.empty();
+  endpoints_.Prefer(others);
+  EndNow(std::move(reason), effects);
+}
+
+std::vector<std::string> SessionMachine::OtherNodes() const {
+  return endpoints_.OtherThan(SameNode());
 }
 
 void SessionMachine::Drain(SessionEffects* effects) {
@@ -439,6 +466,7 @@ OutFrame SessionMachine::PingFrame() {
   v1::ClientFrame frame;
   frame.mutable_ping()->set_nonce(++ping_nonce_);
   frame.mutable_ping()->set_frames_through(frames_received_);
+  contact_.AddQuestions(*frame.mutable_ping());
   return Encode(frame);
 }
 

@@ -24,6 +24,7 @@
 #include "belfry/error.h"
 #include "belfry/state.h"
 #include "belfry/v1/broker.pb.h"
+#include "client-lib/src/contact.h"
 #include "client-lib/src/endpoint_ring.h"
 #include "client-lib/src/login_caller.h"
 #include "client-lib/src/publish_queue.h"
@@ -68,6 +69,7 @@ class SessionMachine {
 
   PublishQueue& publishes() { return publishes_; }
   SubscriptionLedger& subscriptions() { return subscriptions_; }
+  Contact& contact() { return contact_; }
   const PublishQueue& publishes() const { return publishes_; }
   const SubscriptionLedger& subscriptions() const { return subscriptions_; }
 
@@ -101,9 +103,6 @@ class SessionMachine {
   void OnReached(std::string address);
   // Anything was heard.
   void OnHeard(Instant now) { last_heard_ = now; }
-  // If nothing is heard any more, the broker may give the connection up this early: it waits for
-  // three heartbeats from the client's last one, which may be a whole interval older.
-  Instant given_up_from() const { return last_heard_ + 2 * heartbeat_; }
   // A numbered frame of `bytes` was taken in.
   void OnNumbered(size_t bytes);
   // Whether the session is resumed; nothing if no Welcome was waited for, and it is not taken.
@@ -121,6 +120,9 @@ class SessionMachine {
   void OnNonsense(std::string_view what, SessionEffects* effects);
   void OnClosed(Error reason, Instant now, SessionEffects* effects);
 
+  // Leaves a node that does not keep the client in touch with the leaders of its topics.
+  void CheckContact(Instant now, SessionEffects* effects);
+
   void Drain(SessionEffects* effects);
   // Settles everything. The transport, if there is one, is given a moment to say Goodbye.
   void Close(Instant now, SessionEffects* effects);
@@ -134,6 +136,9 @@ class SessionMachine {
   OutFrame AuthFrame();
   OutFrame Goodbye(Instant now);
   void EndNow(Error reason, SessionEffects* effects);
+  // Ends the session without waiting for outcomes, which may never come. Other nodes are tried first.
+  void AbandonNode(Error reason, SessionEffects* effects);
+  std::vector<std::string> OtherNodes() const;
   // After an attempt that ended now.
   Instant NextTry(Instant now, bool moved);
   Instant NextPing(Instant now) const;
@@ -156,6 +161,7 @@ class SessionMachine {
   Instant subscribe_again_at_ = Instant::max();
   PublishQueue publishes_;
   SubscriptionLedger subscriptions_;
+  Contact contact_;
 
   Phase phase_ = Phase::kWaiting;
   bool closing_ = false;

@@ -140,8 +140,13 @@ void StrandSet::End(size_t strand, Posts* posts) {
   PostIfDue(strand, posts);
 }
 
-void StrandSet::Clear() {
-  for (Strand& strand : strands_) strand.queue.Clear();
+void StrandSet::Clear(std::vector<QueuedEvent>* left) {
+  for (Strand& strand : strands_) {
+    while (left != nullptr && !strand.queue.empty()) {
+      if (!strand.queue.TakeBarrier()) strand.queue.Take(SIZE_MAX, left);
+    }
+    strand.queue.Clear();
+  }
   barriers_.clear();
 }
 

@@ -46,7 +46,8 @@ class StrandSet {
   void Begin(size_t strand, size_t max, std::vector<QueuedEvent>* out);
   // It has handled that.
   void End(size_t strand, Posts* posts);
-  void Clear();
+  // `left`, if given, gets what was waiting.
+  void Clear(std::vector<QueuedEvent>* left = nullptr);
 
   // Drains that are between Begin and End.
   size_t running() const { return running_; }

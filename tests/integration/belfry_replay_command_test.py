@@ -204,7 +204,7 @@ class Replay(CommandCase):
         self.start_broker(f"node.runtime_dir={self.broken_runtime_dir()}", config=self.config)
         done = self.belfry("--timeout", "2s", "sub", "log.a", "--from", "earliest")
         self.assertEqual(done.returncode, 1)
-        self.assertIn("refused the connection (STORE_OFFLINE)", done.stderr.decode().splitlines()[-1])
+        self.assertIn("cannot serve the request (STORE_OFFLINE)", done.stderr.decode().splitlines()[-1])
 
     def test_a_break_is_told_where_live_topics_match(self):
         subs = {filter: self.start_sub(filter, "--from", "now", "--json") for filter in ("rooms.>", "log.>")}

@@ -33,7 +33,7 @@ class Claim;
 }  // namespace client
 
 struct HoldOptions {
-  // The value is removed when the client has had no connection for so long. 1 s to 1 h.
+  // The value is removed when the topic's leader has missed the client for so long. 1 s to 1 h.
   std::chrono::milliseconds leave_after = std::chrono::seconds(10);
   // Answers requests with RequestOptions::key, while the key is held. Their topic() is a hidden
   // one.

@@ -28,6 +28,7 @@ namespace client {
 struct Record;
 class LocalSubscription;
 class MirrorTable;
+class RequestEnvelope;
 }  // namespace client
 
 class BELFRY_API Message {
@@ -47,6 +48,17 @@ class BELFRY_API Message {
   std::optional<Position> position() const;
   // For a worker of a group: which try this is. Otherwise 1.
   uint32_t tries() const;
+  // Identifies a stored message for good, also after a restore, so use it as the idempotency key.
+  // Empty for a live message.
+  std::string uid() const;
+
+  // For a worker of a group: when the group delivers the message again. A long handler should check
+  // past_deadline() and return. Otherwise time_point::max().
+  std::chrono::steady_clock::time_point deadline() const;
+  bool past_deadline() const;
+  // Sets the deadline to `time` from now: by default the group's deadline, at most 1 day. Has no
+  // effect once the deadline has passed.
+  void ExtendDeadline(std::optional<std::chrono::milliseconds> time = std::nullopt) const;
 
   // Calls visit(name, value) for each header, in order.
   void ForEachHeader(
@@ -59,6 +71,8 @@ class BELFRY_API Message {
   friend class client::LocalSubscription;
   // Keeps messages without their frames.
   friend class client::MirrorTable;
+  // Reads when a request arrived.
+  friend class client::RequestEnvelope;
   std::shared_ptr<const client::Record> record_;
 };
 

@@ -8,7 +8,8 @@
 //
 // A message is done when the handler returns. If its topic has replay, the message comes again when
 // the handler throws or misses the deadline, or when the worker dies. So a handler may get a
-// message twice. Live messages come at most once. The first worker creates the group.
+// message twice; Message::uid() recognises it, and Message::ExtendDeadline() gives a long handler
+// more time. Live messages come at most once. The first worker creates the group.
 //
 // Destroying a Worker, or Stop, ends it: afterwards no handler runs, unless it is ended inside a
 // callback of its client. It may outlive its Client.

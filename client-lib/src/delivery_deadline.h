@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The deadline of one delivery of a message to a worker. The handler reads and extends it through
+// its Message.
+//
+// Threads: Thread-safe after Begin.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <functional>
+#include <optional>
+
+#include "common/clock.h"
+
+namespace belfry::client {
+
+class DeliveryDeadline {
+ public:
+  // What the deliveries of one reply share.
+  struct Group {
+    Duration deadline{0};
+    std::function<void()> on_extended;
+  };
+
+  void Begin(Instant due, const Group& group) {
+    due_ = due;
+    group_ = &group;
+  }
+  Instant due() const { return due_; }
+  bool extended() const { return extended_; }
+
+  // None: by the group's deadline.
+  void Extend(Instant now, std::optional<Duration> time) {
+    constexpr Duration kExtensionMax = std::chrono::hours(24);
+    if (now >= due()) return;
+    due_ = now + std::clamp(time.value_or(group_->deadline), Duration(0), kExtensionMax);
+    extended_ = true;
+    group_->on_extended();
+  }
+
+ private:
+  std::atomic<Instant> due_{};
+  std::atomic<bool> extended_{false};
+  const Group* group_ = nullptr;
+};
+
+}  // namespace belfry::client
