@@ -4,8 +4,10 @@
 // none overtakes one with its key.
 //
 // G1: workers are killed and frozen. A message is handled no more often than its tries say.
-// G2: the node that runs the group is killed and frozen, and topics move. The row prints
-// how many messages were handled again. With --long the two rows have 10 million messages each.
+// G2: the node that runs the group is killed, frozen and cut off, also with a worker and one way;
+// all nodes restart, and topics move. A node that returns repeats nothing that was done meanwhile.
+// The row prints how many messages were handled again. With --long the two rows have 10 million
+// messages each.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -36,12 +38,13 @@ class GroupAtWork {
 
   Town& town() { return town_; }
   std::list<TestProgram>& workers() { return workers_; }
-  void AddWorker(int pause_us = 0) {
+  void AddWorker(int pause_us = 0, const std::vector<std::string>& where = {}) {
     std::vector<std::string> words = {"group_worker", folder_.Path("ledger"),
                                       std::to_string(pause_us)};
     words.insert(words.end(), addresses_.begin(), addresses_.end());
-    workers_.emplace_back(words, "/dev/null");
+    workers_.emplace_back(words, "/dev/null", where);
   }
+  void PublishThrough(int node) { publisher_ = Client::Create(QuickOptions(town_.address(node))); }
   std::string Belfry(std::vector<std::string> words) {
     words.insert(words.begin(), {"belfry", "--server", addresses_.front(), "--timeout", "60s"});
     ProgramResult result;
@@ -81,14 +84,20 @@ class GroupAtWork {
   }
 
   void PrintTotals(const char* row) const {
+    const auto stored =
+        static_cast<uint64_t>(std::count(ledger_.stored, ledger_.stored + published_, true));
+    EXPECT_GT(stored, 0U);
+    std::cout << row << ": " << stored << " of " << published_ << " messages stored, "
+              << Repeats(published_) << " repeats\n";
+  }
+  uint64_t published() const { return published_; }
+  // Of the messages before `end`.
+  uint64_t Repeats(uint64_t end) const {
     uint64_t repeats = 0;
-    for (uint64_t number = 0; number < published_; ++number) {
+    for (uint64_t number = 0; number < end; ++number) {
       repeats += std::max<uint64_t>(ledger_.handled[number], 1) - 1;
     }
-    const uint64_t stored = publisher_->stats().outcomes_ok;
-    EXPECT_GT(stored, 0U);
-    std::cout << row << ": " << stored << " of " << published_ << " messages stored, " << repeats
-              << " repeats\n";
+    return repeats;
   }
   // Messages that were handled more often than they were tried.
   uint64_t RepeatsWithoutTry() const {
@@ -163,6 +172,31 @@ TEST(G2Nodes, NothingIsLost) {
       });
     }
     ASSERT_TRUE(town.WaitUntilJoined() && town.WaitUntilWhole());
+  }
+  group.PrintTotals("G2");
+}
+
+TEST(G2Nodes, ANodeThatReturnsRepeatsNothing) {
+  GroupAtWork group(/*nodes=*/3);
+  Town& town = group.town();
+  const auto messages = static_cast<uint64_t>(Rounds(10'000, 250'000));
+  for (int round = 0; round < Rounds(3, 18) && !HasFailure(); ++round) {
+    const int node = group.NodeOfGroup();
+    group.PublishThrough((node + 1) % 3);
+    group.AddWorker(0, town.Beside(node));
+    group.Round(messages, [&] {
+      if (round % 3 == 0) return town.Isolate(node);
+      if (round % 3 == 2) return town.RestartAll();
+      for (const int other : {node + 1, node + 2}) town.CutOneWay(node, other % 3);
+    });
+    const uint64_t end = group.published();
+    const uint64_t repeats = group.Repeats(end);
+    town.Heal();
+    ASSERT_TRUE(town.WaitUntilJoined() && town.WaitUntilWhole());
+    group.Round(messages, [] {});
+    // The last messages of a key may have been under way, but not all since the cut.
+    EXPECT_LT(group.Repeats(end) - repeats, messages / 10) << "round " << round;
+    group.workers().pop_back();
   }
   group.PrintTotals("G2");
 }

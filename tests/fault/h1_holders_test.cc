@@ -4,11 +4,15 @@
 //
 // H1: servers are killed, frozen and replaced. Their members leave, those of the others
 // stay, and no lease number is given twice.
-// H3: nodes are killed and frozen, leaders among them. Nobody leaves, and the lease stays.
+// H3: nodes are killed and frozen, leaders among them; links are cut one way, all nodes restart,
+// and the number of replicas changes. Nobody leaves, and the lease stays. A server that is cut off
+// with its node stops before another one gets the lease, and that node answers no read with an old
+// value.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <set>
@@ -27,7 +31,8 @@ constexpr size_t kMembers = 500;
 
 class MemberServers {
  public:
-  MemberServers(std::chrono::seconds leave_after, const std::string& heartbeat)
+  MemberServers(std::chrono::seconds leave_after, const std::string& heartbeat,
+                size_t servers = kServers)
       : leave_after_(leave_after), town_(3, {"session.heartbeat=" + heartbeat}, true, 3) {
     EXPECT_TRUE(town_.WaitUntilJoined() && town_.WaitUntilWhole());
     const ProgramResult set = RunProgram(
@@ -35,35 +40,60 @@ class MemberServers {
     EXPECT_EQ(set.exit_status, 0) << set.err;
     watcher_ = Client::Create(QuickOptions(town_.address(0), {town_.address(1), town_.address(2)}));
     room_.emplace(*watcher_, "log.room");
-    for (size_t server = 0; server < kServers; ++server) Add();
-    EXPECT_EQ(room_->Take(kServers * kMembers).size(), kServers * kMembers);
+    // With a key of its own it leaves a node that is cut off.
+    watching_ = watcher_->Join("log.watchers", "watcher", "");
+    for (size_t server = 0; server < servers; ++server) Add();
+    EXPECT_EQ(room_->Take(servers * kMembers).size(), servers * kMembers);
   }
 
   Town& town() { return town_; }
 
   // Returns its name.
-  std::string Add() {
+  std::string Add(const std::vector<std::string>& where = {}) {
     const std::string name = "s" + std::to_string(added_++);
     std::vector<std::string> words = {"member_server", name, std::to_string(kMembers),
                                       std::to_string(leave_after_.count() * 1000)};
     for (int node = 0; node < town_.size(); ++node) words.push_back(town_.address(node));
-    servers_.try_emplace(name, words, folder_.Path(name));
+    servers_.try_emplace(name, words, folder_.Path(name), where);
     return name;
   }
   void Signal(const std::string& name, int signal) { servers_.at(name).Signal(signal); }
-  void Kill(const std::string& name) { servers_.erase(name); }
+  void Kill(const std::string& name) {
+    servers_.erase(name);
+    killed_at_[name] = std::chrono::steady_clock::now().time_since_epoch().count();
+  }
+  void SetReplicas(const std::string& count) {
+    EXPECT_TRUE(WaitFor([&] {
+      return RunProgram({"belfry", "--server", town_.address(0), "--timeout", "60s", "topic", "set",
+                         "log.>", "--replicas", count})
+                 .exit_status == 0;
+    }));
+  }
 
   // By number, from what the servers have printed.
   std::map<uint64_t, std::string> Leases() const {
     std::map<uint64_t, std::string> leases;
-    for (size_t server = 0; server < added_; ++server) {
-      const std::string name = "s" + std::to_string(server);
-      std::istringstream numbers(ReadFile(folder_.Path(name)));
-      for (uint64_t number = 0; numbers >> number;) {
-        EXPECT_EQ(leases.emplace(number, name).first->second, name) << "two hold lease " << number;
-      }
+    for (const Tenure& tenure : Tenures()) {
+      EXPECT_EQ(leases.emplace(tenure.number, tenure.server).first->second, tenure.server)
+          << "two hold lease " << tenure.number;
     }
     return leases;
+  }
+  // It holds only if no server was frozen.
+  void ExpectNoOverlap() const {
+    const std::vector<Tenure> tenures = Tenures();
+    for (size_t next = 1; next < tenures.size(); ++next) {
+      EXPECT_LE(tenures[next - 1].end, tenures[next].begin)
+          << tenures[next - 1].server << " and " << tenures[next].server << " overlap";
+    }
+  }
+  // A read through this node fails, or has what was stored before it began.
+  void ExpectNoStaleRead(Client& reader) {
+    const std::string value = std::to_string(++writes_);
+    EXPECT_TRUE(WaitFor([&] { return watcher_->Put("log.leases", "mark", value).get().ok(); }));
+    Error error;
+    const auto read = reader.Get("log.leases", "mark", &error, std::chrono::seconds(2));
+    EXPECT_TRUE(error || (read && read->payload() == value));
   }
   // Waits until the latest lease is that of a server other than `but`.
   std::string Owner(const std::string& but = "") const {
@@ -93,12 +123,40 @@ class MemberServers {
   }
 
  private:
+  struct Tenure {
+    std::string server;
+    uint64_t number = 0;
+    int64_t begin = 0;
+    int64_t end = 0;
+  };
+
+  // From what the servers have printed, by their beginning.
+  std::vector<Tenure> Tenures() const {
+    std::vector<Tenure> tenures;
+    for (size_t server = 0; server < added_; ++server) {
+      const std::string name = "s" + std::to_string(server);
+      const int64_t end = killed_at_.contains(name) ? killed_at_.at(name) : INT64_MAX;
+      std::istringstream lines(ReadFile(folder_.Path(name)));
+      uint64_t number = 0;
+      for (int64_t time = 0; lines >> number >> time;) {
+        if (number != 0) tenures.push_back({name, number, time, end});
+        if (number == 0) tenures.back().end = time;
+      }
+    }
+    std::sort(tenures.begin(), tenures.end(),
+              [](const Tenure& one, const Tenure& other) { return one.begin < other.begin; });
+    return tenures;
+  }
+
   const std::chrono::seconds leave_after_;
   Town town_;
   const TempFolder folder_;
   std::map<std::string, TestProgram> servers_;
+  std::map<std::string, int64_t> killed_at_;
   size_t added_ = 0;
+  int writes_ = 0;
   std::unique_ptr<Client> watcher_;
+  Hold watching_;
   std::optional<PresenceLog> room_;
 };
 
@@ -146,6 +204,71 @@ TEST(H3Nodes, NobodyLeaves) {
   servers.Kill(owner);
   servers.Expect("gone", owner);
   servers.Owner(/*but=*/owner);
+}
+
+TEST(H3Nodes, AHolderThatIsCutOffStopsBeforeTheNextBegins) {
+  MemberServers servers(std::chrono::seconds(3), "1s", /*servers=*/0);
+  Town& town = servers.town();
+  // Each node in turn, so also the leader of each topic.
+  for (int round = 0; round < Rounds(3, 30) && !HasFailure(); ++round) {
+    const int node = round % 3;
+    const std::string stranded = servers.Add(town.Beside(node));
+    servers.Expect("joined", stranded);
+    EXPECT_TRUE(WaitFor([&] { return servers.Owner() == stranded; }));
+    const std::string waiter = servers.Add();
+    servers.Expect("joined", waiter);
+    const auto reader = Client::Create(QuickOptions(town.address(node)));
+    servers.ExpectNoStaleRead(*reader);
+
+    town.Isolate(node);
+    servers.ExpectNoStaleRead(*reader);
+    servers.Expect("gone", stranded);
+    EXPECT_EQ(servers.Owner(/*but=*/stranded), waiter);
+    servers.ExpectNoOverlap();
+    Mirror late = reader->Mirror(Wildcard("log.>"));
+
+    town.Heal();
+    ASSERT_TRUE(town.WaitUntilJoined() && town.WaitUntilWhole());
+    ASSERT_TRUE(late.WaitUntilComplete(std::chrono::seconds(60)));
+    EXPECT_TRUE(late.Get("log.room", waiter + "-0"));
+    servers.Expect("joined", stranded);
+    servers.ExpectAllThere();
+    for (const std::string& server : {stranded, waiter}) {
+      servers.Kill(server);
+      servers.Expect("gone", server);
+    }
+  }
+  servers.ExpectNoOverlap();
+}
+
+TEST(H3Nodes, NobodyLeavesForCutsRestartsOrReplicas) {
+  MemberServers servers(std::chrono::seconds(10), "1s", /*servers=*/4);
+  Town& town = servers.town();
+  const auto reader = Client::Create(QuickOptions(town.address(0)));
+  const auto leave_after_passes = [&servers] {
+    const std::string witness = servers.Add();
+    servers.Expect("joined", witness);
+    servers.Kill(witness);
+    servers.Expect("gone", witness);
+  };
+  for (int round = 0; round < Rounds(3, 36) && !HasFailure(); ++round) {
+    if (round % 3 == 0) {
+      const int node = round / 3 % 3;
+      for (const int other : {node + 1, node + 2}) town.CutOneWay(node, other % 3);
+    } else if (round % 3 == 1) {
+      town.RestartAll();
+    } else {
+      servers.SetReplicas("1");
+      servers.SetReplicas("3");
+    }
+    servers.ExpectNoStaleRead(*reader);
+    leave_after_passes();
+    town.Heal();
+    ASSERT_TRUE(town.WaitUntilJoined() && town.WaitUntilWhole());
+    servers.ExpectAllThere();
+  }
+  EXPECT_EQ(servers.Leases().size(), 1u);
+  servers.ExpectNoOverlap();
 }
 
 TEST(H3Nodes, MembersInMemoryReturnWhenTheirNodeIsLost) {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // An application server for rows H1 and H3: member_server NAME MEMBERS LEAVE_AFTER_MS ENDPOINT...
-// It joins log.room with NAME-0, NAME-1 and so on, and wants the lease "doc" of log.leases. Each
-// time that it gets the lease it prints its number.
+// It joins log.room with NAME-0, NAME-1 and so on, and wants the lease "doc" of log.leases. When
+// it gets the lease, it prints its number and the monotonic clock; when it loses it, 0 and the
+// clock.
 #include <unistd.h>
 
+#include <chrono>
 #include <iostream>
 #include <string>
 #include <vector>
@@ -23,7 +25,12 @@ int main(int argc, char** argv) {
     holds.push_back(
         client->Join("log.room", std::string(argv[1]) + "-" + std::to_string(member), "", hold));
   }
+  const auto print = [](uint64_t number) {
+    const auto now = std::chrono::steady_clock::now().time_since_epoch();
+    std::cout << number << ' ' << now.count() << '
+' << std::flush;
+  };
   holds.push_back(client->Acquire(
-      "log.leases", "doc", [](uint64_t number) { std::cout << number << std::endl; }, {}, hold));
+      "log.leases", "doc", print, [print](const belfry::Error&) { print(0); }, hold));
   while (true) pause();
 }

@@ -39,6 +39,22 @@ TEST(N12LargePackets, LinksSendSmallOnes) {
   MessagesPass(&Town::LoseLarge, "between brokers", "belfry_cluster_small_packets");
 }
 
+TEST(N12LargePackets, ACutIsNotTakenForASmallMtu) {
+  Town town;
+  ASSERT_TRUE(town.WaitUntilJoined());
+  TownTraffic traffic(town, kLargeMessages);
+  ASSERT_TRUE(traffic.Start());
+  town.CutOneWay(0, 1);
+  ASSERT_TRUE(town.WaitUntilParted(0, 1));
+  town.Heal();
+  ASSERT_TRUE(town.WaitUntilJoined());
+  ASSERT_TRUE(traffic.Flows());
+  for (int node = 0; node < town.size(); ++node) {
+    EXPECT_EQ(town.Metric(node, "belfry_cluster_small_packets"), 0) << node;
+  }
+  traffic.Finish("N12", "a cut in one direction", RunSeed());
+}
+
 // First of the two: clients of this process remember what they find out.
 TEST(N12LargePackets, BrokersSendSmallOnesToClients) {
   MessagesPass(&Town::LoseLargeToClients, "to clients", "belfry_small_packets_total");

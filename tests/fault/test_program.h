@@ -20,10 +20,12 @@ namespace belfry::test {
 
 class TestProgram {
  public:
-  // `words`: a program of the build, and its arguments. `output`: a file.
-  TestProgram(std::vector<std::string> words, const std::string& output) {
+  // `words`: a program of the build, and its arguments. `output`: a file. `where`: Town::Beside.
+  TestProgram(std::vector<std::string> words, const std::string& output,
+              const std::vector<std::string>& where = {}) {
     words.front() = ProgramPath(words.front());
     words.insert(words.begin(), {"/usr/bin/setpriv", "--pdeathsig", "KILL"});
+    words.insert(words.begin(), where.begin(), where.end());
     std::vector<char*> argv;
     argv.reserve(words.size() + 1);
     for (std::string& word : words) argv.push_back(word.data());

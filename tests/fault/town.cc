@@ -136,6 +136,22 @@ void Town::Cut(int a, int b) {
       " }");
 }
 
+void Town::Isolate(int node) {
+  for (int other = 0; other < size(); ++other) {
+    if (other != node) Cut(node, other);
+  }
+}
+
+std::vector<std::string> Town::Beside(int node) const {
+  return {"/usr/bin/nsenter", "--net=" + nodes_[static_cast<size_t>(node)].network->path()};
+}
+
+void Town::RestartAll() {
+  for (int node = 0; node < size(); ++node) broker(node).Kill();
+  for (int node = 0; node < size(); ++node) broker(node).Launch();
+  for (int node = 0; node < size(); ++node) EXPECT_TRUE(broker(node).WaitUntilServing());
+}
+
 void Town::Mend(int a, int b) {
   Nft("delete element bridge town cut { " + Ip(a) + " . " + Ip(b) + ", " + Ip(b) + " . " + Ip(a) +
       " }");

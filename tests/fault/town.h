@@ -44,10 +44,13 @@ class Town {
   // Where clients reach it, and where peers do.
   std::string address(int node) const { return Ip(node) + ":7450"; }
   std::string peer_address(int node) const { return Ip(node) + ":7451"; }
+  // A command that begins with these words runs beside this broker, and is cut off with it.
+  std::vector<std::string> Beside(int node) const;
 
   // Between two brokers: what one sends does not arrive at the other, and nobody is told.
   void CutOneWay(int from, int to);
   void Cut(int a, int b);
+  void Isolate(int node);
   void Mend(int a, int b);
   // All cuts are mended, and nothing is lost any more.
   void Heal();
@@ -76,6 +79,8 @@ class Town {
   bool WaitUntilParted(int a, int b);
   // All but one have noticed that it is gone.
   bool WaitUntilMissed(int node);
+  // Kills all brokers, and starts them again.
+  void RestartAll();
   // Every node has all of its copies, as all say.
   bool WaitUntilWhole();
   // Its copies are gone. While it does not run.

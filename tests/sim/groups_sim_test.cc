@@ -72,6 +72,7 @@ class GroupWorld final : private groups::Mailboxes {
     bool may_be_reported = false;
     // Of its last delivery. Empty: there is a reason for another one.
     std::string holder{};
+    uint64_t receipt = 0;
     Instant sent_at{};
   };
   struct Topic {
@@ -161,7 +162,7 @@ class GroupWorld final : private groups::Mailboxes {
     for (const auto& resume : progress_->Resume()) {
       topics_[std::stoul(resume.topic)].read = resume.next.offset;
     }
-    first_id_ += 1'000'000;
+    first_id_ += uint64_t{1} << 24;
     dispatcher_.emplace(static_cast<groups::Mailboxes&>(*this), *progress_, settings_, totals_,
                         first_id_);
   }
@@ -185,11 +186,11 @@ class GroupWorld final : private groups::Mailboxes {
       if (id < first_id_) continue;
       Message& message = MessageOf(id);
       message.may_be_reported = true;
-      if (!settings_.order_by_key() || message.holder == request.mailbox()) message.reported = true;
+      if (!settings_.order_by_key() || message.receipt == id) message.reported = true;
     }
     for (const Request::Failure& failure : request.failed()) {
       Message& message = MessageOf(failure.id());
-      if (failure.id() >= first_id_ && message.holder == request.mailbox()) message.holder.clear();
+      if (failure.id() >= first_id_ && message.receipt == failure.id()) message.holder.clear();
     }
     if (request.kind() == Request::KIND_LEAVE) absent_at_[request.mailbox()] = now_;
     dispatcher_->OnRequest(request, now_);
@@ -198,7 +199,8 @@ class GroupWorld final : private groups::Mailboxes {
   void StoreDeadLetters() {
     for (const groups::Dispatcher::DeadLetter& letter : dispatcher_->DeadLetters()) {
       if (!healed_ && Below(20) != 0) return;
-      Message& message = MessageOf(letter.id);
+      const core::Position position = letter.record->position();
+      Message& message = topics_[position.epoch - 1].log[position.offset];
       if (only_poison_ && !message.is_poison) Violate("G4: a harmless message is a dead letter");
       message.finished = message.reported = message.may_be_reported = true;
       dispatcher_->OnDeadLetterStored(letter.id);
@@ -228,6 +230,7 @@ class GroupWorld final : private groups::Mailboxes {
       sent_[delivery.id()] = {delivery.epoch() - 1, delivery.offset()};
       Check(topics_[delivery.epoch() - 1].log, delivery.offset());
       MessageOf(delivery.id()).holder = mailbox;
+      MessageOf(delivery.id()).receipt = delivery.id();
       MessageOf(delivery.id()).sent_at = now_;
     }
     Post(replies_, std::pair(mailbox, std::move(reply)));

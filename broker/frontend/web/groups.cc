@@ -135,8 +135,8 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
   if (!valid.ok()) return valid;
   const std::string_view error = query.Find("error").value_or("");
   const auto extend = query.Find("extend");
-  const std::optional<Duration> more = extend ? ParseDuration(*extend) : std::nullopt;
-  if (extend && (!more || *more < std::chrono::milliseconds(1) || *more > std::chrono::hours(24))) {
+  const Duration more = ParseDuration(extend.value_or("")).value_or(Duration(0));
+  if (extend && (more < std::chrono::milliseconds(1) || more > std::chrono::hours(24))) {
     return InvalidArgument("extend must be a duration with a unit, from 1ms to 1d");
   }
   if (extend && !error.empty()) return InvalidArgument("specify either error or extend");
@@ -148,10 +148,10 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
       if (++count > kPullLimitMax) return InvalidArgument(kWrongCount);
       const auto id = config::ParseInteger({text.data(), text.size()});
       if (!id) return InvalidArgument("invalid receipt; send the receipt field of each message");
-      if (more) {
+      if (extend) {
         v1::GroupRequest::Extension& extension = *request.add_extend();
         extension.set_id(*id);
-        extension.set_ms(ToMilliseconds(*more));
+        extension.set_ms(ToMilliseconds(more));
         continue;
       }
       if (error.empty()) {

@@ -139,6 +139,8 @@ void HostNode::Tick() {
   if (client_ == nullptr && topics_->WaitingFor(joined).empty() && joined) {
     topics_->settings().OnReady();
     ReplaceClient(options_.client);
+    // At the first instant, to a topic without a log.
+    client_->Publish("log.usual." + options_.client, 1);
   }
   AnnounceService();
   if (ticked_ - broker_ticked_ < std::chrono::seconds(1)) return;

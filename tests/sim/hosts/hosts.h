@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Four or five whole nodes (host_node.h), from their first start on. Each has a client that
-// publishes and reads all the time; message_truth.h checks what the clients observe. Operators add
-// and remove nodes and change numbers of copies. Meanwhile nodes are killed and cut off, and
-// threads stall. In seeds with an even number, no topic is given a single copy, and nodes lose
-// their disks.
+// publishes and reads all the time, from the instant at which its node is ready; message_truth.h
+// checks what the clients observe. Operators add and remove nodes and change numbers of copies.
+// Meanwhile nodes are killed and cut off, and threads stall. In seeds with an even number, no topic
+// is given a single copy, and nodes lose their disks.
 //
 // When the faults end, the cluster has to become healthy by itself, take every publish, and accept
 // the next changes of nodes and copies.
