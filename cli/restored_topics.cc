@@ -60,7 +60,7 @@ std::string OriginOf(const Message& message) {
 
 // What is left of its time to live; none: it has no such limit.
 std::optional<std::chrono::milliseconds> TtlLeft(const Message& message) {
-  const std::optional<Duration> ttl = ParseDuration(message.Header(kTtl).value_or(""));
+  const std::optional<Duration> ttl = belfry::ParseDuration(message.Header(kTtl).value_or(""));
   if (!ttl) return std::nullopt;
   return std::chrono::floor<std::chrono::milliseconds>(message.time() + *ttl -
                                                        std::chrono::system_clock::now());

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # The part without I/O, which the simulation compiles again with planted bugs.
 belfry_library(belfry_group_dispatch
-  SOURCES dispatcher.cc progress.cc settings.cc
+  SOURCES dispatcher.cc dispatcher_workers.cc progress.cc settings.cc
   DEPS belfry_core belfry_proto)
 belfry_library(belfry_groups
   SOURCES dead_letter.cc group.cc group_call.cc group_host.cc group_metrics.cc group_reader.cc group_store.cc
-          group_topic_rules.cc request_check.cc stored_filter.cc
+          group_topic_rules.cc log_check.cc request_check.cc retry_reader.cc stored_filter.cc
   DEPS belfry_api belfry_group_dispatch belfry_observability belfry_reactors)
