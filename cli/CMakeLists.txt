@@ -2,7 +2,7 @@
 # The pure parts, for the unit tests.
 belfry_library(belfry_cli_core
   SOURCES admin_problem.cc amount_text.cc cluster_report.cc command_line.cc command_reference.cc
-          command_tree.cc completion.cc connect_problem.cc display_width.cc event_format.cc file_copy.cc
+          broker_url.cc command_tree.cc completion.cc connect_problem.cc display_width.cc event_format.cc file_copy.cc
           group_report.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc progress.cc
           pub_summary.cc rights_report.cc session_report.cc start_text.cc style.cc table.cc text.cc text_lines.cc top_view.cc
           topic_report.cc value_format.cc
@@ -17,7 +17,7 @@ target_include_directories(belfry_idle_executor PUBLIC "${PROJECT_SOURCE_DIR}/cl
 belfry_executable(belfry_cli
   SOURCES admin.cc backup.cc backup_broker.cc backup_copy.cc belfryd_process.cc bench_door.cc bench_run.cc broker_cpu.cc channel.cc client_setup.cc cluster.cc fetch.cc get.cc groups.cc interrupt.cc lasting_client.cc list_printer.cc
           live_terminal.cc main.cc members.cc password.cc patient_output.cc printer.cc pub.cc put.cc question.cc recover.cc replay_bench.cc request.cc restore.cc restored_topics.cc rights.cc sessions.cc standard_input.cc
-          status.cc sub.cc top.cc top_feed.cc topic_settings.cc topics.cc wait.cc
+          status.cc sub.cc top.cc top_feed.cc topic_delete.cc topic_settings.cc topics.cc wait.cc
   DEPS belfry_cli_core belfry_idle_executor belfry_load_client belfry::client belfry_rpc crypt)
 set_target_properties(belfry_cli PROPERTIES OUTPUT_NAME belfry)
 

@@ -49,6 +49,9 @@ std::string AdminProblem(const Status& status) {
       if (const size_t hint = text.find("; "); hint != std::string::npos) {
         return fmt::format("no response ({}){}", text.substr(0, hint), text.substr(hint));
       }
+      if (text.ends_with(kNoDataInTime)) {
+        return fmt::format("no response ({}); {}", text, kLateAdvice);
+      }
       return fmt::format("no response ({}); start the broker or check --server", text);
     case StatusCode::kUnimplemented:
       if (text.find("; ") != std::string::npos) return text;

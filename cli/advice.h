@@ -22,6 +22,12 @@ inline std::string WithAdvice(std::string problem, std::string_view advice) {
 inline constexpr std::string_view kLoginAdvice = "check --user and the password, or --token-file";
 inline constexpr std::string_view kRightsAdvice = "belfry whoami shows your permissions";
 
+// A node that is connected, and lets a request wait.
+inline constexpr std::string_view kNoDataInTime = "timed out waiting for data";
+inline constexpr std::string_view kLateAdvice =
+    "the node may be waiting for a leader, a quorum or disk space: check belfry status, or raise "
+    "--timeout";
+
 // What the client library says of a missing right, as the Admin service says it.
 inline std::string RightsProblem(const std::string& text) {
   return "PERMISSION_DENIED: " + WithAdvice(text, kRightsAdvice);

@@ -21,7 +21,8 @@ namespace {
 constexpr int kCannotRun = 127;
 
 // In the new process, where only what is safe in a signal handler may be called.
-[[noreturn]] void Become(const char* program, char* const* words, int output, pid_t parent) {
+[[noreturn]] void Become(const char* program, char* const* words, char* const* environment,
+                         int output, pid_t parent) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   // It may have ended before that.
   if (getppid() != parent) _exit(kCannotRun);
@@ -31,8 +32,18 @@ constexpr int kCannotRun = 127;
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
-  execv(program, words);
+  execve(program, words, environment);
   _exit(kCannotRun);
+}
+
+// The settings in the environment are meant for the broker that serves, not for this one.
+std::vector<char*> EnvironmentWithoutSettings() {
+  std::vector<char*> variables;
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    if (!std::string_view(*variable).starts_with("BELFRYD_")) variables.push_back(*variable);
+  }
+  variables.push_back(nullptr);
+  return variables;
 }
 
 int ExitStatus(pid_t child) {
@@ -55,11 +66,12 @@ StatusOr<BelfrydProcess> BelfrydProcess::Start(const std::vector<std::string>& o
   std::vector<char*> words = {program.data()};
   for (std::string& text : texts) words.push_back(text.data());
   words.push_back(nullptr);
+  const std::vector<char*> environment = EnvironmentWithoutSettings();
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return Unavailable(std::strerror(errno));
   const pid_t parent = getpid();
   const pid_t child = fork();
-  if (child == 0) Become(program.c_str(), words.data(), ends[1], parent);
+  if (child == 0) Become(program.c_str(), words.data(), environment.data(), ends[1], parent);
   const int error = errno;
   close(ends[1]);
   if (child > 0) return BelfrydProcess(child, ends[0]);

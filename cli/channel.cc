@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "cli/advice.h"
+
 namespace belfry::cli {
 namespace {
 
@@ -92,7 +94,7 @@ std::optional<std::string> Channel::Next(Responses& responses, Instant deadline,
   }
   if (cancelled_ || responses.messages.empty()) {
     end = cancelled_ ? Cancelled("interrupted")
-                     : responses.end.value_or(DeadlineExceeded("timed out waiting for data"));
+                     : responses.end.value_or(DeadlineExceeded(std::string(kNoDataInTime)));
     return std::nullopt;
   }
   std::string message = std::move(responses.messages.front());

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/command_tree.h"
 
+#include <cstdlib>
+#include <memory>
+
+#include "cli/broker_url.h"
+
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -74,16 +79,37 @@ Status CheckLogin(const GlobalOptions& global) {
   return Status();
 }
 
+// Options win over the URL's login.
+void UseUrl(const BrokerUrl& url, GlobalOptions& global) {
+  global.servers = url.servers;
+  if (url.user.empty() || !global.token_file.empty()) return;
+  if (global.user.empty()) global.user = url.user;
+  global.has_password = url.password && global.user == url.user && global.password_file.empty();
+  if (global.has_password) global.password = *url.password;
+}
+
+Status UseServer(const std::optional<BrokerUrl>& given, GlobalOptions& global) {
+  const char* const variable = std::getenv("BELFRY_URL");
+  if (!given && (variable == nullptr || *variable == '\0')) return Status();
+  const StatusOr<BrokerUrl> url = given ? *given : ParseBrokerUrl(variable);
+  if (!url.ok()) return InvalidArgument("BELFRY_URL: " + MessageOf(url.status()));
+  UseUrl(*url, global);
+  return Status();
+}
+
 void AddGlobalOptions(CLI::App& app, Parsed& parsed) {
   const CommandOptions options(app, parsed);
   GlobalOptions& global = parsed.invocation.global;
-  app.callback([&parsed] {
+  const auto url = std::make_shared<std::optional<BrokerUrl>>();
+  app.callback([&parsed, url] {
+    parsed.Note(UseServer(*url, parsed.invocation.global));
     parsed.Note(CheckTls(parsed.invocation.global));
     parsed.Note(CheckLogin(parsed.invocation.global));
   });
   options
-      .Add("--server", "ADDRESS", global.servers, ParseServers,
-           "broker addresses, HOST:PORT[,HOST:PORT] (default 127.0.0.1:7450)")
+      .Add("--server", "ADDRESS", *url, ParseBrokerUrl,
+           "broker addresses, HOST:PORT[,HOST:PORT] or a belfry:// URL (default: BELFRY_URL, or "
+           "127.0.0.1:7450)")
       ->envname("BELFRY_SERVER");
   const auto add_file = [&app](const char* name, std::string& file, const char* variable,
                                const char* description) {
@@ -207,6 +233,9 @@ Status CheckSub(SubCommand& sub) {
     return InvalidArgument(
         "a consumer group has a single filter; use a wildcard, or one group per filter");
   }
+  if (sub.group && sub.caught_up) {
+    return InvalidArgument("--caught-up and --group are mutually exclusive; use only one");
+  }
   if (sub.group) return CheckGroupStart(sub.from);
   if (!sub.keys.empty() && !sub.filters.empty()) {
     if (sub.filters.size() > 1 || sub.filters.front().kind != FilterKind::kLiteral) {
@@ -254,6 +283,8 @@ void AddSub(CLI::App& app, Parsed& parsed) {
       options.Add("--from", "START", sub.from, ParseStart,
                   "replay from: now, earliest, state, last:N, offset:N, time:RFC3339 or age:DUR");
   options.AddFlag("--skip-damaged", sub.skip_damaged, kSkipDamaged)->needs(from);
+  options.AddFlag("--caught-up", sub.caught_up, "say when the stored messages have been printed")
+      ->needs(from);
   AddKeys(options, sub.keys,
           "receive only messages with this key from a single replay topic (repeatable)");
   CLI::Option* literal = options.AddFlag("--literal", "treat FILTER as a literal topic name");
@@ -287,13 +318,17 @@ void AddFetch(CLI::App& app, Parsed& parsed) {
   auto& fetch = options.Fill<FetchCommand>(CheckFetch);
   options.AddTopic(fetch.topic, "replay topic to read",
                    OneTopic("to read several topics, use belfry sub FILTER --from"));
-  options.Add(
+  CLI::Option* const from = options.Add(
       "--from", "START", fetch.from, ParseStart,
-      "start at: earliest (default), state, last:N, offset:N, time:RFC3339, age:DUR or now");
+      "start at: earliest (default), state, last:N, last-matching:N, offset:N, time:RFC3339, age:DUR or now");
   AddKeys(options, fetch.keys, "print only messages with this key (repeatable)");
-  options.AddFlag("--skip-damaged", fetch.skip_damaged, kSkipDamaged);
-  options.Add("--to", "END", fetch.to_offset, ParseEnd,
+  CLI::Option* const skip = options.AddFlag("--skip-damaged", fetch.skip_damaged, kSkipDamaged);
+  CLI::Option* const to = options.Add("--to", "END", fetch.to_offset, ParseEnd,
               "stop before this offset, written as offset:N");
+  options
+      .Add("--before", "ID", fetch.before, ParseValueId,
+           "print the last 50 messages, or --count, before the one with this id")
+      ->excludes(from, to, skip);
   options.AddNumber("--count", fetch.count, {uint64_t{1}, kFetchCountMax}, "exit after N messages");
 }
 
@@ -550,7 +585,11 @@ void AddTopics(CLI::App& app, Parsed& parsed) {
   const CommandOptions erase(*topic, parsed, "delete",
                              "delete a topic's stored messages and settings", kTopicDeleteHelp);
   auto& erased = erase.Fill<TopicDeleteCommand>();
-  erase.AddTopic(erased.topic, "topic to delete", OneTopic("delete topics one at a time"));
+  erase.AddTopic(erased.topic, "topic to delete, or a wildcard filter",
+                 [&erased](std::string_view text, bool literal) {
+                   erased.wildcard = !literal && LooksLikeFilter(text);
+                   return erased.wildcard ? ParseWildcard(text) : ParseTopic(text, literal, "");
+                 });
   erase.AddFlag("--yes", erased.yes, "skip the confirmation prompt");
 }
 

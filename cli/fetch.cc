@@ -116,8 +116,13 @@ int FetchRun::Run() {
     if (!Show(gap)) output_failed_ = true;
     for (const TopicGap& topic : gap.topics) next_ = topic.to_offset;
   };
+  constexpr uint32_t kPageMessages = 50;
   const FetchResult result =
-      command_.keys.empty()
+      command_.before
+          ? client->FetchBefore(command_.topic, *command_.before,
+                                command_.count ? options.max_messages : kPageMessages, print,
+                                command_.keys, options.patience)
+      : command_.keys.empty()
           ? client->Fetch(command_.topic, options, print, on_gap)
           : client->FetchKeys(command_.topic, command_.keys, options, print, on_gap);
   // Of the end nothing may be left.

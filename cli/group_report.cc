@@ -76,6 +76,9 @@ std::string GroupText(const v1::GroupStatus& group, const Style& style) {
   text += fmt::format("\nacked      {}; {} failed {}, {}, since this node took over the group\n",
                       group.done(), group.failed(), group.failed() == 1 ? "attempt" : "attempts",
                       Plural(group.dead(), "dead letter"));
+  if (group.dead_retrying() != 0) {
+    text += fmt::format("retrying   {}\n", Plural(group.dead_retrying(), "dead letter"));
+  }
   if (group.gaps() != 0) {
     const std::string lost = fmt::format("at least {}, in {}", Plural(group.lost(), "message"),
                                          Plural(group.gaps(), "gap"));

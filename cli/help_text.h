@@ -50,7 +50,7 @@ inline constexpr char kSubHelp[] =
     "replay topic. A pattern can also match topics without replay, which deliver only live\n"
     "messages. --from state starts with the latest message for each key, and skips keys whose\n"
     "latest message is empty. It requires the keys setting on the topic (see belfry help\n"
-    "topic set).\n"
+    "topic set). --caught-up prints a status line when the stored messages have been printed.\n"
     "\n"
     "If part of a topic's log is corrupt, delivery from that topic stops there.\n"
     "--skip-damaged skips the corrupt part and reports a gap.\n"
@@ -75,6 +75,10 @@ inline constexpr char kFetchHelp[] =
     "exits. Messages that retention has removed are reported as a gap. --to is exclusive: the\n"
     "message at that offset is not printed. The exit code is 1 if the topic has no history.\n"
     "\n"
+    "--from last-matching:N starts N messages from the end, and counts only those that have\n"
+    "one of the keys in --key. --before ID ends before that message, so the two together page\n"
+    "backwards through a history.\n"
+    "\n"
     "If part of the log is corrupt, the command stops there. --skip-damaged skips the corrupt\n"
     "part and reports a gap.\n"
     "\n"
@@ -82,6 +86,7 @@ inline constexpr char kFetchHelp[] =
     "  belfry fetch orders.eu\n"
     "  belfry fetch orders.eu --from last:10 --json\n"
     "  belfry fetch rooms.1 --from state --key topic\n"
+    "  belfry fetch rooms.1 --from last-matching:20 --key ann\n"
     "  belfry fetch orders.eu --from offset:100 --to offset:200\n"
     "  belfry fetch orders.eu --from time:2026-11-25T20:00:00Z --count 5";
 inline constexpr char kPutHelp[] =
@@ -211,14 +216,15 @@ inline constexpr char kTopicsHelp[] =
     "  belfry topics 'town.>' --json";
 inline constexpr char kTopicHelp[] = "Example:\n  belfry topic show town.square";
 inline constexpr char kTopicSetHelp[] =
-    "Changes the settings of one topic or, with --wildcard, of every matching topic that has\n"
-    "no settings of its own. These settings override the broker's configuration file and\n"
-    "survive restarts. Settings that you omit are unchanged. The command prints the resulting\n"
-    "settings. If you pass several --server addresses, it uses the first one that responds.\n"
+    "Changes the settings that you name, for one topic or for every topic that matches a\n"
+    "filter. Each setting of a topic comes from the topic's own rule, else from the latest\n"
+    "filter that names it, else from the broker's configuration file. The settings survive\n"
+    "restarts. The command prints the resulting settings. If you pass several --server\n"
+    "addresses, it uses the first one that responds.\n"
     "\n"
-    "Changing --replay deletes the topic's stored messages. The command shows how many and\n"
-    "asks for confirmation; without a terminal, pass --yes. Lowering retention deletes\n"
-    "messages without confirmation.\n"
+    "If a change would delete messages or values as a side effect, as a change of --replay\n"
+    "does, the command shows what and asks for confirmation; without a terminal, pass --yes.\n"
+    "A shorter retention and --keys none delete by design, and ask only on a terminal.\n"
     "\n"
     "--replicas copies the stored messages to other nodes and returns when all replicas are\n"
     "in sync.\n"
@@ -234,8 +240,12 @@ inline constexpr char kTopicDeleteHelp[] =
     "a new epoch. The command asks for confirmation; without a terminal, pass --yes. If you\n"
     "pass several --server addresses, it uses the first one that responds.\n"
     "\n"
-    "Example:\n"
-    "  belfry topic delete orders.eu --yes";
+    "With a filter, the command deletes every stored topic that matches. Settings made for\n"
+    "the filter stay.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry topic delete orders.eu --yes\n"
+    "  belfry topic delete 'answers.>' --yes";
 inline constexpr char kTopicShowHelp[] =
     "The subscriber count includes every active subscription that would receive a message\n"
     "published now, including wildcards and glob patterns. For a replay topic, the output\n"

@@ -49,6 +49,9 @@ Usage error.
 found that the permission is denied.
 .SH ENVIRONMENT
 .TP
+.B BELFRY_URL
+The servers and the login, as belfry://USER:PASSWORD@HOST:PORT,HOST:PORT. Options and the other variables override it.
+.TP
 .B BELFRY_SERVER
 Default for
 .BR \-\-server .

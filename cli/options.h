@@ -43,6 +43,8 @@ struct GlobalOptions {
   std::string password_file;
   // What was found there, before the command runs.
   std::string password;
+  // The URL has given it, so it is not asked for.
+  bool has_password = false;
   // For what a command waits for: the connection, an outcome, readiness. Long enough for a broker
   // that is just starting.
   Duration timeout = std::chrono::seconds(10);
@@ -73,6 +75,7 @@ struct SubCommand {
   // Unset: live.
   std::optional<Start> from;
   bool skip_damaged = false;
+  bool caught_up = false;
   // Ends after that many messages.
   std::optional<uint64_t> count;
   // Ends after the global timeout, which was given for that.
@@ -90,6 +93,8 @@ struct FetchCommand {
   bool skip_damaged = false;
   // Exclusive; 0: to the end.
   uint64_t to_offset = 0;
+  // Instead of `from`: the last `count` messages before this one.
+  std::optional<Position> before;
   std::optional<uint64_t> count;
 };
 
@@ -190,6 +195,8 @@ struct TopicSetCommand {
 
 struct TopicDeleteCommand {
   std::string topic;
+  // `topic` is a filter.
+  bool wildcard = false;
   // Nobody need be asked.
   bool yes = false;
 };

@@ -101,6 +101,7 @@ StatusOr<std::string> Ask(const std::string& user) {
 
 StatusOr<std::string> ReadPassword(const GlobalOptions& global) {
   if (global.user.empty()) return "";
+  if (global.has_password) return global.password;
   if (global.password_file.empty()) return Ask(global.user);
   if (global.password_file == "-") return FirstLine(stdin, "standard input");
   const std::string name = TerminalText(global.password_file);

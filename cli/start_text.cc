@@ -68,6 +68,7 @@ StatusOr<Start> ParseStart(std::string_view text) {
   const bool whole = error == std::errc() && end == value.data() + value.size();
   if (kind == "offset" && whole) return Start::AtOffset(number);
   if (kind == "last" && whole && number > 0) return Start::Last(number);
+  if (kind == "last-matching" && whole && number > 0) return Start::LastMatching(number);
   return Wrong(text);
 }
 

@@ -20,6 +20,7 @@
 #include "cli/idle_executor.h"
 #include "cli/interrupt.h"
 #include "cli/loss_tally.h"
+#include "cli/json_writer.h"
 #include "cli/message_fields.h"
 #include "cli/printer.h"
 #include "cli/style.h"
@@ -326,10 +327,22 @@ int SubRun::Run() {
   for (size_t i = 0; i < command_.filters.size() && !command_.group; ++i) {
     const auto print = [this, i](const Message& message) { OnMessage(i, message); };
     const Filter& filter = command_.filters[i];
-    subscriptions.push_back(
-        command_.keys.empty()
-            ? client->Subscribe(ToTopicFilter(filter), print, OptionsOf(i))
-            : client->SubscribeToKeys(filter.text, command_.keys, print, OptionsOf(i)));
+    std::function<void()> on_caught_up;
+    if (command_.caught_up) {
+      on_caught_up = [this, &filter] {
+        Tell("# caught up with " + TerminalText(filter.text),
+             JsonObject().Text("type", "caught_up").Text("filter", filter.text).Line());
+      };
+    }
+    if (!command_.keys.empty()) {
+      subscriptions.push_back(
+          client->SubscribeToKeys(filter.text, command_.keys, print, OptionsOf(i), on_caught_up));
+    } else if (command_.from) {
+      subscriptions.push_back(
+          client->Subscribe(ToTopicFilter(filter), print, OptionsOf(i), on_caught_up));
+    } else {
+      subscriptions.push_back(client->Subscribe(ToTopicFilter(filter), print, OptionsOf(i)));
+    }
   }
   std::string problem = Wait();
   // A line that nobody reads may keep the handler for ever.

@@ -64,26 +64,4 @@ int RunTopicSet(const GlobalOptions& global, const TopicSetCommand& command) {
   return PrintBlock(global.json ? KeepsJson(command.topic, *keeps) : text) ? 0 : Fail(kCannotWrite);
 }
 
-int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& command) {
-  if (!command.yes && !CanAsk()) {
-    Fail("deleting a topic cannot be undone, and there is no terminal to confirm on; add --yes");
-    return kCannotAsk;
-  }
-  if (!command.yes &&
-      !Confirmed(fmt::format("Delete topic {} and all of its stored messages on {}?",
-                             TerminalText(command.topic), fmt::join(global.servers, " or ")))) {
-    return Fail("nothing was deleted; answer y to delete the topic");
-  }
-  auto admin = Admin::Create(global);
-  if (!admin.ok()) return Fail(MessageOf(admin.status()));
-  if (Status status = (*admin)->DeleteTopic(command.topic, global.timeout); !status.ok()) {
-    return Fail(AdminProblem(status));
-  }
-  const std::string json = JsonObject().Text("topic", command.topic).Bool("deleted", true).Line();
-  return PrintBlock(global.json ? json
-                                : fmt::format("deleted: topic {}", TerminalText(command.topic)))
-             ? 0
-             : Fail(kCannotWrite);
-}
-
 }  // namespace belfry::cli

@@ -34,6 +34,7 @@ belfry_library(belfry_client_core
     src/connect_failure.cc
     src/connection_options.cc
     src/contact.cc
+    src/ensure_topics.cc
     src/event_queue.cc
     src/executor.cc
     src/fanout_table.cc

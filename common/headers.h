@@ -12,6 +12,8 @@ namespace belfry {
 
 inline constexpr std::string_view kHoldHeader = "belfry-hold";
 inline constexpr std::string_view kLeaseHeader = "belfry-lease";
+// Of the message that frees a lease: the holders whose turn it is, separated by spaces.
+inline constexpr std::string_view kNextHeader = "belfry-next";
 // Why a value was removed: "expired", "left" or "gone".
 inline constexpr std::string_view kRemovedHeader = "belfry-removed";
 

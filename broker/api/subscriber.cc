@@ -74,7 +74,13 @@ void Subscriber::SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& ch
 }
 
 void Subscriber::SendAttached(uint32_t lane, const core::TopicAttached& attached) {
-  if (Shows(attached.topic, /*stored=*/true)) OnAttached(lane, attached);
+  if (attached.checkpoint != nullptr) {
+    const auto shown = std::make_shared<core::Checkpoint>(*attached.checkpoint);
+    std::erase_if(shown->forgotten,
+                  [this](const std::string& topic) { return !Shows(topic, /*stored=*/true); });
+    return OnAttached(lane, {.checkpoint = shown});
+  }
+  if (attached.caught_up || Shows(attached.topic, /*stored=*/true)) OnAttached(lane, attached);
 }
 
 void Subscriber::SendGap(uint32_t lane, const core::Gap& gap) {

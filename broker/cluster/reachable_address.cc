@@ -23,7 +23,9 @@ std::string WithPort(std::string_view host, uint16_t port) {
 
 std::string ReachableAddress(std::string_view said, std::string_view heard_from) {
   const StatusOr<config::Address> address = config::ParseAddress(said);
-  if (!address.ok() || address->port == 0) return {};
+  // A name is one that the operator has advertised.
+  if (!address.ok()) return config::ParseHostPort(said).ok() ? std::string(said) : std::string();
+  if (address->port == 0) return {};
   const bool loopback = config::IsLoopback(*address);
   if (loopback || config::IsAnyInterface(*address)) {
     const StatusOr<config::Address> from = config::ParseAddress(heard_from);

@@ -56,6 +56,12 @@ struct ListenConfig {
   std::string web;
 };
 
+// Where others reach a node behind NAT or a port mapping. Empty: where it listens.
+struct AdvertiseConfig {
+  std::string grpc;
+  std::string peer;
+};
+
 // For clients of listen.web.
 struct WebConfig {
   // Web sites whose pages may use it, as browsers name them: "https://shop.example"; "*": all.
@@ -153,6 +159,8 @@ struct StoreConfig {
   uint64_t queue_bytes = uint64_t{256} << 20;
   // Threads that read history.
   uint64_t readers = 2;
+  // Logs without messages and values that each store keeps; it forgets older ones.
+  uint64_t empty_topics = 10'000;
 };
 
 struct LogConfig {
@@ -266,6 +274,7 @@ struct IssuerConfig {
 struct Config {
   NodeConfig node;
   ListenConfig listen;
+  AdvertiseConfig advertise;
   RedisConfig redis;
   WebConfig web;
   IoConfig io;

@@ -58,6 +58,15 @@ const Key kKeys[] = {
      .doc = "Address for applications and browsers that publish and subscribe over HTTP/1.1 or "
             "HTTP/2; empty: disabled"},
 
+    {.name = "advertise.grpc", .kind = KeyKind::kHost,
+     .field = +[](Config& c) { return &c.advertise.grpc; }, .may_be_empty = true,
+     .doc = "HOST:PORT at which clients reach this node behind NAT or a port mapping; empty: "
+            "listen.grpc"},
+    {.name = "advertise.peer", .kind = KeyKind::kAddress,
+     .field = +[](Config& c) { return &c.advertise.peer; }, .may_be_empty = true,
+     .doc = "Address at which other nodes reach this node behind NAT or a port mapping; empty: "
+            "listen.peer"},
+
     {.name = "web.origins", .kind = KeyKind::kTexts,
      .field = +[](Config& c) { return &c.web.origins; }, .may_be_empty = true,
      .doc = "Origins whose pages may use listen.web (CORS), such as \"https://shop.example\"; "
@@ -196,6 +205,10 @@ const Key kKeys[] = {
     {.name = "store.readers", .kind = KeyKind::kInteger,
      .field = +[](Config& c) { return &c.store.readers; }, .min = 1, .max = 64,
      .doc = "Number of threads that read history"},
+    {.name = "store.empty_topics", .kind = KeyKind::kInteger,
+     .field = +[](Config& c) { return &c.store.empty_topics; }, .min = 0, .max = 100'000'000,
+     .doc = "Number of topics without messages or keys that a store keeps; it forgets those that "
+            "have been empty for longest"},
 
     {.name = "log.level", .kind = KeyKind::kChoice,
      .field = +[](Config& c) { return &c.log.level; }, .reloadable = true,

@@ -30,8 +30,8 @@ Status CheckTopics(const Config& config, const ElementPlaces& places) {
     for (size_t earlier = 0; earlier < i; ++earlier) {
       if (config.topics[earlier].match != rule.match) continue;
       return InvalidArgument(fmt::format(
-          "{} match = {} already appears on line {}, and the first match wins; remove one of them",
-          where, Quoted(rule.match), places.lines.at("topics")[earlier]));
+          "{} match = {} already appears on {}, and the first match wins; remove one of them",
+          where, Quoted(rule.match), places.Briefly("topics", earlier)));
     }
   }
   return {};
@@ -52,9 +52,9 @@ Status CheckUnique(std::string_view list, const std::vector<Element>& elements,
     }
     const auto [earlier, is_new] = seen.emplace(value, i);
     if (is_new) continue;
-    return InvalidArgument(fmt::format("{} {} = {} already appears on line {}; remove one of them",
+    return InvalidArgument(fmt::format("{} {} = {} already appears on {}; remove one of them",
                                        places.Of(list, i), key, Quoted(value),
-                                       places.lines.at(std::string(list))[earlier->second]));
+                                       places.Briefly(list, earlier->second)));
   }
   return {};
 }
@@ -118,7 +118,22 @@ Status CheckUsers(const Config& config, const ElementPlaces& places) {
 }  // namespace
 
 std::string ElementPlaces::Of(std::string_view list, size_t element) const {
+  if (const std::string* const variable = VariableOf(list, element)) {
+    return fmt::format("{}: [[{}]]", *variable, list);
+  }
   return fmt::format("{}:{}: [[{}]]", file, lines.find(list)->second[element], list);
+}
+
+std::string ElementPlaces::Briefly(std::string_view list, size_t element) const {
+  const std::string* const variable = VariableOf(list, element);
+  return variable != nullptr ? *variable
+                             : fmt::format("line {}", lines.find(list)->second[element]);
+}
+
+const std::string* ElementPlaces::VariableOf(std::string_view list, size_t element) const {
+  const auto of_file = lines.find(list);
+  const size_t in_file = of_file == lines.end() ? 0 : of_file->second.size();
+  return element < in_file ? nullptr : &variables.find(list)->second[element - in_file];
 }
 
 Status CheckLists(const Config& config, const ElementPlaces& places) {

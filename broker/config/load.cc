@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/config/default_node_id.h"
+#include "broker/config/environment.h"
 #include "broker/config/key_table.h"
 #include "broker/config/key_value.h"
 #include "broker/config/list_check.h"
@@ -182,6 +183,25 @@ Status ApplySet(std::string_view set, Config& config) {
   return SetKey("--set", *key, literal, config);
 }
 
+Status ApplyEnvironment(std::span<const std::string> environment, Config& config,
+                        ElementPlaces& places) {
+  std::pair<const TableList*, uint64_t> table;
+  for (const Variable& variable : SettingsIn(environment)) {
+    if (variable.key == nullptr) continue;
+    const std::pair own(variable.list, variable.element);
+    if (variable.list != nullptr && std::exchange(table, own) != own) {
+      variable.list->add(config);
+      places.variables[std::string(variable.list->name)].push_back(
+          variable.name.substr(0, variable.name.rfind("__")));
+    }
+    const Literal literal{Literal::Type::kAny, std::string(Trimmed(variable.value))};
+    if (Status status = SetKey(variable.name, *variable.key, literal, config); !status.ok()) {
+      return status;
+    }
+  }
+  return {};
+}
+
 // Files may have bounds that were enough for a smaller default.
 uint64_t DefaultPayloadBytes(const Config& config) {
   const uint64_t room = std::min(config.limits.frame_bytes, config.slow.queue_bytes);
@@ -204,9 +224,13 @@ void FillSizes(Config& config) {
 }  // namespace
 
 StatusOr<Config> LoadText(std::string_view text, const std::string& file,
-                          std::span<const std::string> sets) {
+                          std::span<const std::string> sets,
+ const Surroundings& surroundings) {
   Config config;
   ForgetSizes(config);
+  for (const std::string& set : surroundings.defaults) {
+    if (Status status = ApplySet(set, config); !status.ok()) return status;
+  }
   StatusOr<std::vector<TomlEntry>> entries = ParseTomlEntries(text, file);
   if (!entries.ok()) return entries.status();
   if (Status status = CheckOneSpelling(*entries, file); !status.ok()) return status;
@@ -214,6 +238,9 @@ StatusOr<Config> LoadText(std::string_view text, const std::string& file,
   for (const TomlEntry& entry : *entries) {
     if (Status status = Apply(entry, file, config); !status.ok()) return status;
     if (entry.element && entry.is_table) places.lines[entry.key].push_back(entry.line);
+  }
+  if (Status status = ApplyEnvironment(surroundings.environment, config, places); !status.ok()) {
+    return status;
   }
   for (TopicRule& rule : config.topics) {
     rule.settings.replicas = std::max<uint64_t>(rule.replicas, 1);
@@ -229,8 +256,9 @@ StatusOr<Config> LoadText(std::string_view text, const std::string& file,
   return config;
 }
 
-StatusOr<Config> Load(const std::optional<std::string>& path, std::span<const std::string> sets) {
-  if (!path) return LoadText("", "", sets);
+StatusOr<Config> Load(const std::optional<std::string>& path, std::span<const std::string> sets,
+ const Surroundings& surroundings) {
+  if (!path) return LoadText("", "", sets, surroundings);
   const StatusOr<std::string> bytes = ReadFile(*path);
   if (!bytes.ok()) return bytes.status();
   const StatusOr<std::string> text = DecodeSavedText(*bytes);
@@ -238,7 +266,7 @@ StatusOr<Config> Load(const std::optional<std::string>& path, std::span<const st
     return InvalidArgument(
         fmt::format("the configuration file {} {}", *path, MessageOf(text.status())));
   }
-  return LoadText(*text, *path, sets);
+  return LoadText(*text, *path, sets, surroundings);
 }
 
 }  // namespace belfry::config

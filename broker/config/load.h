@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// From a file and the command line to a Config: defaults, then the file, then each --set in its
-// order (a later one wins over an earlier one for the same key). All of it is checked before any of
-// it is returned.
+// From a file, the environment and the command line to a Config: defaults, then the file, then the
+// variables, then each --set in its order (a later one wins over an earlier one for the same key).
+// All of it is checked before any of it is returned.
 //
 // Threads: Immutable function; reads the file and the machine's name.
 // How it fails: one line that names file and line (or --set), the key, the value and what is
@@ -13,17 +13,27 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "broker/config/config.h"
 #include "common/status.h"
 
 namespace belfry::config {
 
+struct Surroundings {
+  // "key=value", in place of the built-in defaults.
+  std::vector<std::string> defaults{};
+  // "NAME=value"; see environment.h.
+  std::vector<std::string> environment{};
+};
+
 // `sets` are "key=value", the value without quotes.
-StatusOr<Config> Load(const std::optional<std::string>& path, std::span<const std::string> sets);
+StatusOr<Config> Load(const std::optional<std::string>& path, std::span<const std::string> sets,
+ const Surroundings& surroundings = {});
 
 // As Load, for a text that is already in memory; `file` is its name in errors.
 StatusOr<Config> LoadText(std::string_view text, const std::string& file,
-                          std::span<const std::string> sets);
+                          std::span<const std::string> sets,
+ const Surroundings& surroundings = {});
 
 }  // namespace belfry::config

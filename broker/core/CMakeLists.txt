@@ -6,7 +6,7 @@ belfry_library(belfry_core
           node/interest_entry.cc node/interest_table.cc node/session_directory.cc
           routing/fanout.cc routing/outbox.cc routing/outboxes.cc routing/router.cc routing/subscription.cc
           replay/message_log.cc replay/record_batch.cc replay/replay_beginning.cc replay/replay_lane.cc
-          replay/replay_lane_cursors.cc replay/replay_lanes.cc
+          replay/replay_lane_checkpoints.cc replay/replay_lane_cursors.cc replay/last_messages.cc replay/replay_lanes.cc
           publishing/append_waiter.cc publishing/catalog_cache.cc publishing/ingress.cc publishing/publish.cc
           publishing/topic_ledger.cc
           session/leftovers.cc session/live_lane.cc session/memory_shedding.cc session/sent_frames.cc session/session.cc

@@ -34,6 +34,7 @@ void Broker::EndTurn() {
 void Broker::Tick() {
   sessions_.Tick();
   ingress_.Tick(now());
+  replay_lanes_.Tick();
 }
 
 }  // namespace belfry::core

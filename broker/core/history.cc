@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/core/replay/last_messages.h"
 #include "broker/core/replay/replay_catalog.h"
 
 namespace belfry::core {
@@ -73,6 +74,14 @@ void History::BeginIn(const Ref<const ReplayTopic>& topic) {
   const Offset head = topic_->head();
   head_ = head;
   end_ = request_.to == 0 ? head : std::min(request_.to, head);
+  if (const std::optional<Position>& before = request_.before) {
+    const bool is_own = before->epoch == 0 || before->epoch == topic_->epoch();
+    // A restored log has the messages of its earlier epochs.
+    const std::optional<Offset> limit = is_own ? head : topic_->EndOf(before->epoch);
+    if (!limit) return End(ErrorCode::kBadPosition);
+    if (reads_values()) return End(ErrorCode::kBadStart);
+    end_ = std::min({end_, before->offset, *limit});
+  }
   // Those that change while they are read move to its end.
   if (reads_values()) end_ = std::numeric_limits<Offset>::max();
   messages_left_ = request_.messages_max;
@@ -89,6 +98,8 @@ void History::BeginIn(const Ref<const ReplayTopic>& topic) {
       const Offset wanted = head - std::min(head, start.value);
       return BeginBehind({.next = wanted}, std::max(floor, wanted));
     }
+    case ReplayStart::At::kLastMatching:
+      return BeginAtLastMatching();
     case ReplayStart::At::kOffset:
       if (start.value > head) return End(ErrorCode::kBadPosition);
       return BeginAt(start.value);
@@ -103,6 +114,22 @@ void History::BeginIn(const Ref<const ReplayTopic>& topic) {
     case ReplayStart::At::kResume:
       return End(ErrorCode::kBadStart);
   }
+}
+
+void History::BeginAtLastMatching() {
+  const uint64_t count = request_.start.value;
+  if (selected_.empty() || count == 0) {
+    return BeginAt(std::max(topic_->floor(), end_ - std::min(end_, count)));
+  }
+  FindLast({.topic = topic_,
+            .before = end_,
+            .count = count,
+            .keys = selected_,
+            .skip_damaged = request_.start.skip_damaged,
+            .asker = self_},
+           AtHome([](History& history, ErrorCode error, Offset offset) {
+             error == ErrorCode::kNone ? history.BeginAt(offset) : history.End(error);
+           }));
 }
 
 void History::BeginAtTime(const Landmark& time, Offset from) {

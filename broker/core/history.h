@@ -64,6 +64,8 @@ class History {
     std::vector<std::string> keys{};
     // Exclusive; 0: the head.
     Offset to = 0;
+    // Another end, also at offset 0. Epoch 0: of any log.
+    std::optional<Position> before{};
     uint64_t messages_max = std::numeric_limits<uint64_t>::max();
     uint64_t bytes_max = std::numeric_limits<uint64_t>::max();
     // Instead of messages, how many keys have a value.
@@ -86,6 +88,7 @@ class History {
  private:
   // `topic`: its log, which may be on another node; null if it has none yet.
   void BeginIn(const Ref<const ReplayTopic>& topic);
+  void BeginAtLastMatching();
   // At the first message since `time` that the log still has.
   void BeginAtTime(const Landmark& time, Offset from);
   // At `from`, and reports the requested messages before it that are gone.

@@ -10,12 +10,14 @@
 #include "broker/auth/tls_files.h"
 #include "broker/config/address.h"
 #include "broker/config/default_node_id.h"
+#include "broker/config/environment.h"
 #include "broker/config/load.h"
 #include "broker/config/reload.h"
 #include "broker/config/validate.h"
 #include "broker/daemon/machine_share.h"
 #include "broker/daemon/node_backup.h"
 #include "broker/daemon/node_metrics.h"
+#include "broker/daemon/dev_mode.h"
 #include "broker/daemon/ports_file.h"
 #include "broker/daemon/signals.h"
 #include "broker/daemon/store_metrics.h"
@@ -103,6 +105,16 @@ config::Config WithTopicsInForce(config::Config config) {
 
 std::string Joined(const std::vector<std::string>& names) {
   return fmt::format("{}", fmt::join(names, ", "));
+}
+
+reactor::HostPort Advertised(const config::Config& config, const reactor::HostPort& listening) {
+  const auto address = config::ParseHostPort(config.advertise.grpc);
+  if (!address.ok()) return listening;
+  // Other nodes take a numeric loopback address for one that only this machine can use.
+  if (config::IsLoopback(*address)) return {.host = "localhost", .port = address->port};
+  return {.host = address->host,
+          .port = address->port,
+          .v6 = address->host.find(':') != std::string::npos};
 }
 
 }  // namespace
@@ -205,6 +217,9 @@ Status Application::Start() {
   if (!take_users.ok()) return take_users.status();
   (*take_users)();
   NotifySystemdStatus("opening the store");
+  for (const auto& warning : config::UnknownVariables(command_line_.surroundings.environment)) {
+    log_.Warn("unknown variable", {{"why", warning}});
+  }
   if (const Status status = stores_.Start(); !status.ok()) return status;
   node_.replay = &stores_.catalog();
   FillServices();
@@ -224,6 +239,10 @@ Status Application::Start() {
   if (command_line_.ports_path) {
     const Status status = WritePortsFile(*command_line_.ports_path, ports);
     if (!status.ok()) return status;
+  }
+  if (command_line_.dev) {
+    std::fputs(AddressesOf(config_, ports).c_str(), stdout);
+    std::fflush(stdout);
   }
   memory_watch_.Observe();
   if (const Status status = reload_socket_.Open(); !status.ok()) {
@@ -361,7 +380,7 @@ void Application::StartReactors() {
 }
 
 Status Application::StartCluster() {
-  const reactor::HostPort& endpoint = grpc_server_->local_address();
+  const reactor::HostPort endpoint = Advertised(config_, grpc_server_->local_address());
   if (config_.listen.peer.empty()) {
     if (!endpoint.any_interface()) services_.endpoints.Set({endpoint.ToString(), {}});
     return Status();
@@ -625,7 +644,7 @@ void Application::Reload() {
   NotifySystemd("RELOADING=1");
   const auto askers = std::make_shared<ReloadAskers>();
   reload_socket_.TakeAskers(*askers);
-  const auto loaded = config::Load(command_line_.config_path, command_line_.sets);
+  const auto loaded = config::Load(command_line_.config_path, command_line_.sets, command_line_.surroundings);
   const StatusOr<config::ReloadPlan> plan =
       loaded.ok() ? config::PlanReload(config_, *loaded) : loaded.status();
   Status status = plan.status();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/daemon/command_line.h"
 
+#include <unistd.h>
+
 #include <CLI/CLI.hpp>
 #include <cstdio>
 
@@ -13,6 +15,7 @@ std::variant<CommandLine, int> ParseCommandLine(int argc, char** argv) {
   CLI::App app("belfryd: the Belfry broker", "belfryd");
   app.footer(
       "Without --config, belfryd uses its built-in defaults: one node on loopback.\n"
+      "A variable such as BELFRYD_NODE__ID overrides the file, and --set overrides both.\n"
       "Signals: TERM and INT drain and stop the node, HUP reloads the configuration.\n\n"
       "Example:\n"
       "  belfryd --config /etc/belfry/belfry.toml --set log.level=debug");
@@ -26,6 +29,9 @@ std::variant<CommandLine, int> ParseCommandLine(int argc, char** argv) {
   app.add_option("--ports-file", line.ports_path,
                  "write the listeners' ports to this file as JSON once all are listening")
       ->type_name("FILE");
+  app.add_flag("--dev", line.dev,
+               "run for development: a temporary data directory, the HTTP API and the Redis "
+               "listener on loopback, pages from localhost allowed");
   app.add_flag("--check-config", line.check_config, "check the configuration and exit");
   app.add_flag("--print-config", line.print_config,
                "print the effective configuration with every key, and exit");
@@ -44,6 +50,9 @@ std::variant<CommandLine, int> ParseCommandLine(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     std::fprintf(stderr, "belfryd: %s; see belfryd --help\n", error.what());
     return 2;
+  }
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    line.surroundings.environment.emplace_back(*entry);
   }
   return line;
 }

@@ -11,12 +11,16 @@
 #include <variant>
 #include <vector>
 
+#include "broker/config/load.h"
+
 namespace belfry::daemon {
 
 struct CommandLine {
   std::optional<std::string> config_path;
   std::vector<std::string> sets;
   std::optional<std::string> ports_path;
+  config::Surroundings surroundings;
+  bool dev = false;
   bool check_config = false;
   bool print_config = false;
   bool reload = false;

@@ -10,11 +10,13 @@
 #include <variant>
 
 #include "broker/auth/authenticator.h"
+#include "broker/config/environment.h"
 #include "broker/config/load.h"
 #include "broker/config/print.h"
 #include "broker/config/validate.h"
 #include "broker/daemon/application.h"
 #include "broker/daemon/command_line.h"
+#include "broker/daemon/dev_mode.h"
 #include "broker/daemon/reload_socket.h"
 #include "broker/daemon/signals.h"
 #include "broker/daemon/start_check.h"
@@ -49,19 +51,29 @@ int CompleteRestore(const std::string& folder) {
 
 int main(int argc, char** argv) {
   using namespace belfry;
-  const auto parsed = daemon::ParseCommandLine(argc, argv);
+  auto parsed = daemon::ParseCommandLine(argc, argv);
   if (const int* exit_status = std::get_if<int>(&parsed)) return *exit_status;
-  const auto& command_line = std::get<daemon::CommandLine>(parsed);
+  auto& command_line = std::get<daemon::CommandLine>(parsed);
 
   if (command_line.reload) return daemon::AskForReload();
   if (command_line.restored_path) return CompleteRestore(*command_line.restored_path);
-  const auto config = config::Load(command_line.config_path, command_line.sets);
+  daemon::DevMode dev;
+  if (command_line.dev) {
+    auto defaults = dev.Begin();
+    if (!defaults.ok()) return Fail(defaults.status());
+    command_line.surroundings.defaults = *std::move(defaults);
+  }
+  const auto config =
+      config::Load(command_line.config_path, command_line.sets, command_line.surroundings);
   if (!config.ok()) return Fail(config.status());
   if (command_line.print_config) {
     std::fputs(config::Print(*config).c_str(), stdout);
     return 0;
   }
   if (command_line.check_config) {
+    for (const auto& warning : config::UnknownVariables(command_line.surroundings.environment)) {
+      std::fprintf(stderr, "belfryd: warning: %s\n", warning.c_str());
+    }
     for (const auto doubts : {&config::DoubtsAbout, &auth::Authenticator::DoubtsAbout}) {
       for (const std::string& doubt : doubts(*config)) {
         std::fprintf(stderr, "belfryd: warning: %s\n", doubt.c_str());

@@ -50,6 +50,7 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
       holders_(node.interest, clock,
                2 * config.session.heartbeat +
                    std::max<Duration>(config.session.heartbeat, std::chrono::seconds(5))),
+      empty_logs_{config.store.empty_topics, &node.interest},
       memory_dispatcher_(std::make_unique<store::Workers>("mem-dispatch", 1)),
       memory_readers_(std::make_unique<store::Workers>("mem-reader", 1)),
       backups_(std::make_unique<store::Workers>("store-backup", 1)) {
@@ -58,7 +59,8 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
       store::MemoryLog::Options{.dispatcher = memory_dispatcher_->executor(),
                                 .readers = memory_readers_->executor(),
                                 .budget = &budget_,
-                                .holders = &holders_});
+                                .holders = &holders_,
+ .empty_logs = empty_logs_});
   catalog_ = std::make_unique<store::TopicCatalog>(
       store::TopicCatalog::Options{.memory = memory_.get(),
                                    .open_disk = [this](auto may) { return OpenStore(may); },
@@ -118,7 +120,8 @@ StatusOr<store::TopicStore*> StoreHost::OpenStore(store::MayGoOn may_go_on) {
                             .readers = store_.readers,
                             .budget = &budget_,
                             .may_go_on = std::move(may_go_on),
-                            .holders = &holders_},
+                            .holders = &holders_,
+ .empty_logs = empty_logs_},
                            listener_, clock_, log_);
   if (!opened.ok()) return opened.status();
   disk_ = *std::move(opened);

@@ -103,6 +103,7 @@ class StoreHost {
   const OpenDisk open_disk_;
 
   store::HolderWatch holders_;
+  const store::EmptyLogOptions empty_logs_;
   std::unique_ptr<store::MemoryLog> memory_;
   std::unique_ptr<store::Workers> memory_dispatcher_;
   std::unique_ptr<store::Workers> memory_readers_;

@@ -21,6 +21,8 @@ constexpr std::string_view kFirst = "belfry-dead-first-";
 // The groups in which the message has failed before the last one, each followed by a blank.
 constexpr std::string_view kEarlierGroups = "belfry-dead-earlier-groups";
 constexpr size_t kEarlierGroupsBytesMax = 1024;
+// A dead letter has an identity of its own; a retry gives the message its identity back.
+constexpr std::string_view kDeadOrigin = "belfry-dead-origin";
 
 // Empty: there is none.
 std::string_view HeaderOf(const wire::MessageView& message, std::string_view name) {
@@ -58,8 +60,8 @@ bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
     }
   });
   const core::Position& position = letter.record->position();
-  headers.Add(kOriginHeader, MessageOrigin(message.time_unix_us, position.offset,
-                                           HeaderOf(message, kOriginHeader)));
+  headers.Add(kDeadOrigin, MessageOrigin(message.time_unix_us, position.offset,
+                                         HeaderOf(message, kOriginHeader)));
   if (!earlier.empty() && earlier.size() <= kEarlierGroupsBytesMax) {
     headers.Add(kEarlierGroups, earlier);
   }
@@ -88,6 +90,8 @@ Ref<core::Record> MessageOfDeadLetter(std::string_view letter, std::string_view 
   const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
   wire::HeaderBlock headers;
   message.headers.ForEach([&](const wire::HeaderView& header) {
+    if (header.key == kDeadOrigin) return headers.Add(kOriginHeader, header.value);
+    if (header.key == kOriginHeader) return;
     if (!header.key.starts_with(kDead) || header.key.starts_with(kFirst)) {
       headers.Add(header.key, header.value);
     }

@@ -30,6 +30,16 @@ constexpr uint64_t kIdleCheckTicks = 5;
 
 bool ChangesGroup(v1::GroupRequest::Kind kind) { return kind > v1::GroupRequest::KIND_SHOW; }
 
+void StoreCommits(const std::vector<core::StorePosition>& positions,
+                  google::protobuf::RepeatedPtrField<v1::StoredGroup::Commit>& commits) {
+  commits.Clear();
+  for (const core::StorePosition& position : positions) {
+    v1::StoredGroup::Commit& commit = *commits.Add();
+    commit.set_store(position.store);
+    commit.set_sequence(position.sequence);
+  }
+}
+
 }  // namespace
 
 void SendError(core::Broker& broker, const std::string& mailbox, ErrorCode code,
@@ -175,7 +185,10 @@ void Group::HandleOperator(const v1::GroupRequest& request) {
   if (request.kind() == Request::KIND_RETRY && !is_repeated) {
     const auto retry = [this, request](const core::ReplayCatalog::Listing& letters) {
       context_.log.Info("consumer group retries its dead letters", {{"group", name_}});
+      const core::Epoch epoch = store_.group().retry_epoch();
       if (!letters.topics.empty()) RetryReader::Extend(store_, *letters.topics.front());
+      // The reader's offset is one of another log.
+      if (store_.group().retry_epoch() != epoch) retries_.reset();
       next_save_ = {};
       AwaitSave(request);
     };
@@ -250,11 +263,7 @@ void Group::BeginAt(v1::GroupStart start, const std::vector<core::StorePosition>
 
 void Group::SetAsOf(const std::vector<core::StorePosition>& positions) {
   v1::StoredGroup& group = store_.Change();
-  for (const core::StorePosition& position : positions) {
-    v1::StoredGroup::Commit& commit = *group.add_as_of();
-    commit.set_store(position.store);
-    commit.set_sequence(position.sequence);
-  }
+  StoreCommits(positions, *group.mutable_as_of());
   group.set_as_of_unix_us(broker().WallUnixMicros());
   start_version_ = store_.version();
   next_save_ = {};
@@ -380,6 +389,9 @@ void Group::FollowReader() {
   }
   if (!reader_ || reader_->state() != GroupReader::State::kReading) return;
   if (group.as_of().empty() && !reader_->as_of().empty()) SetAsOf(reader_->as_of());
+  if (const auto checkpoint = reader_->TakeCheckpoint(); !checkpoint.empty()) {
+    StoreCommits(checkpoint, *store_.Change().mutable_checkpoint());
+  }
   if (dispatcher_->workers() == 0 && dispatcher_->messages() == 0 &&
       context_.rules.IsLive(group.filter())) {
     reader_.reset();

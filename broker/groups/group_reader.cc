@@ -13,6 +13,11 @@ core::ReplayStart StartOf(const v1::StoredGroup& group, const Progress& progress
   using At = core::ReplayStart::At;
   core::ReplayStart start{
       .topics = progress.Resume(), .skip_damaged = group.start().skip_damaged(), .continues = true};
+  // A group's start stays as it is, so that each stored position is true by itself.
+  start.checkpoints = core::ReplayStart::Checkpoints::kOfGoneLogs;
+  for (const auto& commit : group.checkpoint()) {
+    start.checkpoint.push_back({commit.store(), commit.sequence()});
+  }
   if (group.start().has_time_unix_us()) {
     start.at = At::kTime;
     start.value = static_cast<uint64_t>(std::max<int64_t>(group.start().time_unix_us(), 0));
@@ -32,11 +37,11 @@ core::ReplayStart StartOf(const v1::StoredGroup& group, const Progress& progress
 }  // namespace
 
 GroupReader::GroupReader(core::Broker& broker, Owner& owner, const std::string& name,
-                         const v1::StoredGroup& group, const Progress& progress,
-                         Dispatcher& dispatcher)
+                         const v1::StoredGroup& group, Progress& progress, Dispatcher& dispatcher)
     : broker_(broker),
       owner_(owner),
       group_(group),
+      progress_(progress),
       dispatcher_(dispatcher),
       session_(broker.OpenInternal(*this, {.client_id = "group " + name})) {
   session_->set_read_ahead(ReadAhead());
@@ -100,6 +105,13 @@ void GroupReader::SendSubscribeResults(std::span<const core::SubscribeResult> re
   state_ = result.error == ErrorCode::kNone ? State::kReading : State::kRefused;
   trouble_ = result.error;
   as_of_ = result.as_of;
+  owner_.OnReaderNews();
+}
+
+void GroupReader::SendAttached(uint32_t /*lane*/, const core::TopicAttached& attached) {
+  if (attached.checkpoint == nullptr || attached.checkpoint->forgotten.empty()) return;
+  for (const std::string& topic : attached.checkpoint->forgotten) progress_.ForgetIfDone(topic);
+  checkpoint_ = attached.checkpoint->as_of;
   owner_.OnReaderNews();
 }
 

@@ -32,13 +32,15 @@ class GroupReader final : private InternalSink {
   };
 
   GroupReader(core::Broker& broker, Owner& owner, const std::string& name,
-              const v1::StoredGroup& group, const Progress& progress, Dispatcher& dispatcher);
+              const v1::StoredGroup& group, Progress& progress, Dispatcher& dispatcher);
 
   State state() const { return state_; }
   // Why it was refused, or why some topics cannot be read. kNone: all is well.
   ErrorCode trouble() const;
   // Once it is reading: what "now" is counted from.
   const std::vector<core::StorePosition>& as_of() const { return as_of_; }
+  // The last checkpoint that has dropped topics, once. Empty: there is no new one.
+  std::vector<core::StorePosition> TakeCheckpoint() { return std::exchange(checkpoint_, {}); }
   // The dispatcher may want messages again.
   void ReadOn();
   // Messages that the dispatcher has not got yet. Counts those of at most so many topics.
@@ -49,6 +51,7 @@ class GroupReader final : private InternalSink {
   void OnRecord(Ref<const core::Record> record) override;
   void SendSubscribeResults(std::span<const core::SubscribeResult> results) override;
   void SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) override;
+  void SendAttached(uint32_t lane, const core::TopicAttached& attached) override;
   void SendGap(uint32_t lane, const core::Gap& gap) override;
   void SendNotice(ErrorCode code, uint32_t lane) override;
   core::ReadAhead ReadAhead() const;
@@ -58,10 +61,12 @@ class GroupReader final : private InternalSink {
   core::Broker& broker_;
   Owner& owner_;
   const v1::StoredGroup& group_;
+  Progress& progress_;
   Dispatcher& dispatcher_;
   State state_ = State::kStarting;
   ErrorCode trouble_ = ErrorCode::kNone;
   std::vector<core::StorePosition> as_of_;
+  std::vector<core::StorePosition> checkpoint_;
   std::unique_ptr<core::Session> session_;
 };
 

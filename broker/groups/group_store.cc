@@ -102,6 +102,7 @@ v1::StoredGroup& GroupStore::Change() {
 void GroupStore::BeginAt(const v1::GroupStart& start) {
   *Change().mutable_start() = start;
   group_.clear_as_of();
+  group_.clear_checkpoint();
   group_.clear_as_of_unix_us();
   group_.set_generation(RandomId());
   progress_.ForgetAll();

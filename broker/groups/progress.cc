@@ -208,6 +208,11 @@ void Progress::Continue(std::string_view name, core::Epoch old, const core::Posi
   topic.paged_until = std::min(topic.paged_until, topic.end - topic.end % kPageOffsets);
 }
 
+void Progress::ForgetIfDone(std::string_view topic) {
+  const auto found = topics_.find(topic);
+  if (found != topics_.end() && found->second.undone.empty()) Forget(topic);
+}
+
 void Progress::Forget(std::string_view topic) {
   const auto found = topics_.find(topic);
   if (found == topics_.end()) return;

@@ -64,6 +64,7 @@ class Progress {
   // offset.
   void Continue(std::string_view topic, core::Epoch old, const core::Position& next);
   void Forget(std::string_view topic);
+  void ForgetIfDone(std::string_view topic);
   // But for kRetryTopic.
   void ForgetAll();
 

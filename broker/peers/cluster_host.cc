@@ -170,7 +170,8 @@ Status ClusterHost::ShareLogs(core::Node& node, store::TopicCatalog& own,
                 .queue_bytes = config_.store.queue_bytes,
                 .readers = 1,
                 .budget = &node.memory,
-                .holders = &holders},
+                .holders = &holders,
+                .empty_logs = {config_.store.empty_topics, &node.interest}},
        .node = node,
        .listener = dispatcher});
   if (!opened.ok()) return opened.status();
@@ -195,7 +196,8 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
   membership.cluster_id = config_.cluster.id;
   membership.node_id = config_.node.id;
   membership.incarnation = static_cast<uint64_t>(clock_.WallUnixMicros());
-  membership.peer_address = address().ToString();
+  membership.peer_address =
+      config_.advertise.peer.empty() ? address().ToString() : config_.advertise.peer;
   membership.client_address = own_endpoint.ToString();
   membership.redis_address = redis_address;
   membership.peers_max =

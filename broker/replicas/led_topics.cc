@@ -16,6 +16,18 @@ std::shared_ptr<store::TopicStore> LedTopics::LogOf(uint32_t group) const {
   return arriving_.served(group) == ArrivingLogs::Served::kNot ? nullptr : cluster_.LedLog(group);
 }
 
+std::vector<core::Forgotten> LedTopics::ForgottenOf(FilterView filter) const {
+  std::vector<core::Forgotten> forgotten = own_.ForgottenOf(filter);
+  const bool is_literal = filter.kind == FilterKind::kLiteral;
+  const uint32_t own_place =
+      is_literal ? ShardMap::PlaceOf(filter.text, own_.Find(filter.text).replicas) : 0;
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    if (is_literal && group != own_place) continue;
+    if (const auto log = LogOf(group)) log->AddForgotten(filter, forgotten);
+  }
+  return forgotten;
+}
+
 void LedTopics::AddCommitted(std::vector<core::StorePosition>& positions) const {
   for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
     if (LogOf(group) != nullptr) positions.push_back(cluster_.CopyOf(group)->committed());
@@ -291,6 +303,7 @@ void LedTopics::List(FilterView filter, Want want, std::function<void(Listing)> 
     // In this order, as ReplayCatalog has it.
     AddCommitted(listing.committed);
     if (want == Want::kLogs) AddLed(filter, listing.topics);
+    listing.forgotten = ForgottenOf(filter);
     // For nodes that do not read the coverage.
     for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
       if (arriving_.served(group) != ArrivingLogs::Served::kPartly) continue;
@@ -320,6 +333,7 @@ void LedTopics::ListOne(std::string topic, Want want, std::function<void(Listing
     Entry entry = want == Want::kLogs ? Find(topic) : Entry();
     listing.error = entry.error;
     if (entry.topic) listing.topics.push_back(std::move(entry.topic));
+    listing.forgotten = ForgottenOf({FilterKind::kLiteral, topic});
     done(std::move(listing));
   };
   const auto list = [this, find] {
@@ -333,14 +347,17 @@ void LedTopics::ListOne(std::string topic, Want want, std::function<void(Listing
 }
 
 void LedTopics::AddLed(FilterView filter, std::vector<Ref<const core::ReplayTopic>>& logs) const {
-  ForEachInMemory([&](const Ref<const core::ReplayTopic>& topic, uint32_t group) {
-    if (Matches(filter, topic->name()) && LogOf(group) != nullptr) logs.push_back(topic);
-  });
+  own_.memory().ForEachMatch(
+      filter, [&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
+        if (settings.replicas == 1) return;
+        if (LogOf(ShardMap::GroupOf(topic->name(), settings.replicas)) != nullptr) {
+          logs.push_back(topic);
+        }
+      });
   for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
     const auto log = LogOf(group);
     if (log == nullptr) continue;
-    log->ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings&) {
-      if (!Matches(filter, topic->name())) return;
+    log->ForEachMatch(filter, [&](const Ref<const core::ReplayTopic>& topic, const TopicSettings&) {
       // As Find has it: not those that another place has by now.
       const uint64_t replicas = own_.Find(topic->name()).replicas;
       if (ShardMap::PlaceOf(topic->name(), replicas) == group) logs.push_back(topic);

@@ -74,6 +74,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   Placement PlacementOf(FilterView filter) const override;
   void Delete(std::string topic, std::function<void(Status)> done) override;
   void List(FilterView filter, Want want, std::function<void(Listing)> done) const override;
+  std::vector<core::Forgotten> ForgottenOf(FilterView filter) const override;
   std::vector<core::StorePosition> committed() const override;
   ErrorCode health() const override { return own_.health(); }
 

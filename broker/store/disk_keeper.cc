@@ -10,6 +10,8 @@
 #include <memory>
 #include <utility>
 
+#include "broker/store/row_eraser.h"
+
 namespace belfry::store {
 
 using core::Offset;
@@ -48,7 +50,8 @@ int64_t Micros(Duration duration) {
 DiskKeeper::DiskKeeper(RocksStore& store, DiskTopics& topics, ChangedTopics& changed,
                        RecentValues& recent, DiskReader& reader, DiskWriter& writer,
                        SpaceWatch& space, DiskCounters& counters, StorageTimes& times,
-                       const Clock& clock, KeeperThread& thread)
+                       const Clock& clock, KeeperThread& thread, EmptyLogOptions empty_logs,
+ Forget forget)
     : store_(store),
       topics_(topics),
       changed_topics_(changed),
@@ -61,6 +64,8 @@ DiskKeeper::DiskKeeper(RocksStore& store, DiskTopics& topics, ChangedTopics& cha
       clock_(clock),
       sweep_(store),
       passed_(wait_clock_.Now()),
+      empty_(empty_logs),
+      forget_(std::move(forget)),
       thread_(thread) {
   thread_.Add(*this);
 }
@@ -116,10 +121,11 @@ void DiskKeeper::Pass() {
   }
   if (!trimmed.empty()) Write(trimmed);
   RemoveExpired();
+  if (auto logs = empty_.Step(clock_.SinceBoot()); !logs.empty()) forget_(std::move(logs));
   std::vector<std::string> idle = sweep_.Step(now_us);
   if (!idle.empty()) {
     writer_.Review([this, now_us, idle = std::move(idle)](rocksdb::WriteBatch& batch) {
-      for (const std::string& producer : idle) Forget(store_, batch, producer, now_us);
+      for (const std::string& producer : idle) store::Forget(store_, batch, producer, now_us);
     });
   }
   std::vector<Ref<DiskTopic>> deleted;
@@ -144,8 +150,11 @@ void DiskKeeper::RemoveExpired() {
 
 bool DiskKeeper::RemoveExpiredBatch() {
   const int64_t now_us = clock_.WallUnixMicros();
-  if (!changed_topics_.TakeExpired(now_us)) return false;
-  const DueValues due = FindDue(store_, recent_, now_us, kRemovalsPerBatch);
+  const std::optional<int64_t> earliest_us = changed_topics_.TakeExpired(now_us);
+  if (!earliest_us) return false;
+  expired_until_us_ = std::min(expired_until_us_, *earliest_us);
+  const DueValues due = FindDue(store_, recent_, expired_until_us_, now_us, kRemovalsPerBatch);
+  if (due.values.empty()) expired_until_us_ = std::min(now_us, due.next_us);
   // What the log refuses now is tried again.
   changed_topics_.Expire(due.values.empty() ? due.next_us : now_us);
   std::map<uint64_t, core::Append> removals;
@@ -202,6 +211,7 @@ std::vector<DiskKeeper::Trimmed> DiskKeeper::TrimTopics(int64_t now_us) {
     const auto settings = topics_.SettingsOf(topic->id());
     Trimmed one;
     if (settings && TrimTopic(topic, *settings, now_us, &one)) trimmed.push_back(std::move(one));
+    empty_.AddIfEmpty(topic);
   }
   // One pass may not have been enough for them.
   for (const Trimmed& one : trimmed) due_.Wait(one.topic, now_us);
@@ -246,7 +256,8 @@ bool DiskKeeper::TrimTopic(const Ref<DiskTopic>& of, const core::TopicSettings& 
   DiskCounters::Add(counters_.trimmed_records, floor - before);
   trimmed->topic = of;
   const uint64_t enough = std::clamp((bytes - kept_bytes) / 4, kPurgeBytesMin, kPurgeBytesMax);
-  if (kept_bytes - topic.purged_bytes >= enough) {
+  trimmed->is_much = kept_bytes - topic.purged_bytes >= enough;
+  if (trimmed->is_much || !first) {
     trimmed->purge_before = kept;
     topic.purged = kept;
     topic.purged_bytes = kept_bytes;
@@ -341,9 +352,17 @@ std::optional<int64_t> DiskKeeper::OldestOf(DiskTopic& topic) {
 
 void DiskKeeper::Write(const std::vector<Trimmed>& trimmed) {
   std::vector<std::pair<std::string, std::string>> ranges;
+  std::vector<std::pair<std::string, std::string>> large;
+  std::vector<std::string> rows;
   for (const Trimmed& one : trimmed) {
     if (one.purge_before == 0) continue;
-    ranges.emplace_back(BatchKey(one.topic->id(), 0), BatchKey(one.topic->id(), one.purge_before));
+    const std::pair range(BatchKey(one.topic->id(), 0), BatchKey(one.topic->id(), one.purge_before));
+    if (one.is_much || space_.full()) ranges.push_back(range);
+    if (const auto few = FewRowsIn(store_, store_.batches(), range.first, range.second)) {
+      rows.insert(rows.end(), few->begin(), few->end());
+    } else {
+      large.push_back(range);
+    }
   }
   std::promise<void> written;
   writer_.Remove(
@@ -353,7 +372,8 @@ void DiskKeeper::Write(const std::vector<Trimmed>& trimmed) {
           const auto settings = topics_.SettingsOf(one.topic->id());
           if (settings) PutTopicRow(store_, batch, *one.topic, *settings);
         }
-        for (const auto& [from, to] : ranges) batch.DeleteRange(store_.batches(), from, to);
+        for (const std::string& row : rows) batch.Delete(store_.batches(), row);
+        for (const auto& [from, to] : large) batch.DeleteRange(store_.batches(), from, to);
       },
       /*sync=*/!ranges.empty(), [&] { written.set_value(); });
   written.get_future().wait();

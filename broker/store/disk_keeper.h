@@ -9,7 +9,7 @@
 // oldest message gets too old; the others cost nothing. A pass is bounded: at most 10,000 topics
 // are looked at and 1,000 trimmed, each by at most 256 MiB; the next pass goes on there. Messages
 // are gone once the floor has passed them; their bytes are removed from the disk, whole batches at
-// a time, when there is enough of them. The floor is on the disk before that, so that a crash never
+// a time, when there is enough of them or no message is left. The floor is on the disk before that, so that a crash never
 // leaves a hole above it. Age is judged by RetentionClock, which no jump of the wall clock
 // moves. Values that have expired are removed within a second, by messages that the log publishes
 // itself. Producers that stored nothing on a topic for a week are forgotten there
@@ -28,6 +28,7 @@
 #include "broker/store/disk_reader.h"
 #include "broker/store/disk_topic.h"
 #include "broker/store/disk_writer.h"
+#include "broker/store/empty_logs.h"
 #include "broker/store/keeper_thread.h"
 #include "broker/store/producer_sweep.h"
 #include "broker/store/storage_times.h"
@@ -37,9 +38,13 @@ namespace belfry::store {
 
 class DiskKeeper final : private KeeperThread::Keeper {
  public:
+  // Forgets those of these logs that are still idle and empty.
+  using Forget = std::function<void(std::vector<Ref<DiskTopic>> idle)>;
+
   DiskKeeper(RocksStore& store, DiskTopics& topics, ChangedTopics& changed, RecentValues& recent,
              DiskReader& reader, DiskWriter& writer, SpaceWatch& space, DiskCounters& counters,
-             StorageTimes& times, const Clock& clock, KeeperThread& thread);
+             StorageTimes& times, const Clock& clock, KeeperThread& thread,
+ EmptyLogOptions empty_logs, Forget forget);
   ~DiskKeeper();
 
   // A pass now; `done` when it is through, on this thread.
@@ -67,6 +72,8 @@ class DiskKeeper final : private KeeperThread::Keeper {
     Ref<DiskTopic> topic{};
     // The first offset that stays on the disk; 0: nothing is to be removed.
     core::Offset purge_before = 0;
+    // So much is removed that merges should give it back soon.
+    bool is_much = false;
   };
 
   void Turn() override;
@@ -126,7 +133,11 @@ class DiskKeeper final : private KeeperThread::Keeper {
   bool merged_ = false;
   // The last pass left values that have expired: the next one follows at once, too.
   bool expiry_is_behind_ = false;
+  // All values that expire before this time have been removed.
+  int64_t expired_until_us_ = 0;
   DueTopics<DiskTopic> due_;
+  EmptyLogs<DiskTopic> empty_;
+  const Forget forget_;
 
   Mutex mutex_;
   std::vector<TopicStore::Done> asked_ BELFRY_GUARDED_BY(mutex_);

@@ -12,6 +12,7 @@
 #include "broker/store/disk_values.h"
 #include "broker/store/disk_writer.h"
 #include "broker/store/holder_watch.h"
+#include "broker/store/forgotten_rows.h"
 #include "broker/store/moving_log.h"
 #include "broker/store/storage_times.h"
 #include "broker/store/store_opening.h"
@@ -53,6 +54,8 @@ class RocksLog final : public DiskLog {
   bool Configure(std::string_view name, const core::TopicSettings& settings, Done done) override;
   bool Delete(std::string_view name, Done done) override;
   void ForEach(const Visit& visit) const override;
+  void ForEachMatch(FilterView filter, const Visit& visit) const override;
+  void AddForgotten(FilterView filter, std::vector<core::Forgotten>& all) const override;
   void Trim(Done done) override { keeper_->Trim(std::move(done)); }
   bool Seal(std::string_view name, Done done) override;
   void Reopen(std::string_view name) override;
@@ -80,7 +83,9 @@ class RocksLog final : public DiskLog {
   void WriteRow(Ref<DiskTopic> topic, bool sync, Done done);
   ReadAnswer ReadValuesNow(const core::ReadRequest& request);
   // On the writer's thread. False: the topic had none.
-  bool DropValues(const Ref<DiskTopic>& topic, rocksdb::WriteBatch& batch);
+  bool DropValues(const Ref<DiskTopic>& topic, RowEraser& rows);
+  void DropLog(const Ref<DiskTopic>& topic, RowEraser& rows);
+  void ForgetIdle(std::vector<Ref<DiskTopic>> idle);
   MovingAround Moving() {
     return {*rocks_,  store_.id, topics_, arriving_, changed_,
             *recent_, *writer_,  *times_, *face_,    last_topic_id_};
@@ -94,6 +99,7 @@ class RocksLog final : public DiskLog {
   // Logs that move here, and are not whole yet.
   DiskTopics arriving_;
   ChangedTopics changed_;
+  ForgottenLogs forgotten_;
   DiskCounters own_counters_;
   DiskCounters& counters_ = options_.counters == nullptr ? own_counters_ : *options_.counters;
   std::atomic<uint64_t> last_topic_id_{0};
@@ -175,7 +181,7 @@ void RocksLog::Begin() {
   }
   writer_ = std::make_unique<DiskWriter>(
       DiskWriter::Around{rocks, topics_, changed_, *recent_, tip_.get(), store_.visible.get(),
-                         group_, *space_, *times_, counters_, listener_, clock_, log_},
+                         group_, *space_, *times_, counters_, listener_, clock_, log_, options_.budget},
       store_.sequence, options_.queue_bytes, options_.directory);
   // Retention knows nothing of them yet.
   for (const DiskTopics::Entry& entry : topics_.All()) {
@@ -183,9 +189,15 @@ void RocksLog::Begin() {
     changed_.CountValues(*entry.topic);
   }
   reader_ = std::make_unique<DiskReader>(rocks, topics_, counters_, options_.budget, clock_, log_);
+  LoadForgotten(rocks, forgotten_);
+  EmptyLogOptions empty_logs = options_.empty_logs;
+  if (group_ != nullptr && empty_logs.kept != EmptyLogOptions().kept) {
+    empty_logs.kept /= RocksStore::kStoresPerNode;
+  }
   keeper_ = std::make_unique<DiskKeeper>(rocks, topics_, changed_, *recent_, *reader_, *writer_,
                                          *space_, counters_, *times_, clock_,
-                                         group_ == nullptr ? keepers_ : group_->keepers);
+                                         group_ == nullptr ? keepers_ : group_->keepers, empty_logs,
+ std::bind_front(&RocksLog::ForgetIdle, this));
   if (group_ == nullptr) {
     keepers_.Start("store-keeper");
     readers_ = std::make_unique<Workers>("store-reader", std::max<size_t>(options_.readers, 1));
@@ -250,8 +262,9 @@ void RocksLog::WriteRow(Ref<DiskTopic> topic, bool sync, Done done) {
         // With a sync alone: what is appended behind it may be seen before it is synced itself, and
         // recovery goes by the row that it finds.
         if (settings && sync) topic->durability = settings->durability;
+        RowEraser rows(*rocks_, batch);
         if (settings) PutTopicRow(*rocks_, batch, *topic, *settings);
-        if (settings && settings->keys == 0 && DropValues(topic, batch)) {
+        if (settings && settings->keys == 0 && DropValues(topic, rows)) {
           const std::string key = EndKey(topic->id());
           batch.Put(rocks_->topics(), key, EncodeEnd(key, topic->end));
         }
@@ -259,24 +272,66 @@ void RocksLog::WriteRow(Ref<DiskTopic> topic, bool sync, Done done) {
       sync, std::move(done));
 }
 
-bool RocksLog::DropValues(const Ref<DiskTopic>& topic, rocksdb::WriteBatch& batch) {
+bool RocksLog::DropValues(const Ref<DiskTopic>& topic, RowEraser& rows) {
   const bool had_values = std::exchange(topic->end.values, 0) != 0;
   if (!recent_->Drop(topic) && !had_values) return false;
   changed_.CountValues(*topic);
-  DropValueRows(*rocks_, topic->id(), batch);
+  DropValueRows(rows, topic->id());
   return true;
+}
+
+void RocksLog::DropLog(const Ref<DiskTopic>& topic, RowEraser& rows) {
+  rocksdb::WriteBatch& batch = rows.batch();
+  const uint64_t id = topic->id();
+  // Its id is not given again, lest another topic finds rows of this one.
+  batch.Put(rocks_->state(), SliceOf(kTopicKey), EncodeNumber(kTopicKey, last_topic_id_.load()));
+  DropRows(rows, id);
+  DropValues(topic, rows);
+  if (topic->handle->moved().store != 0) {
+    batch.Delete(rocks_->state(), MovedKey(id));
+    batch.Delete(rocks_->state(), MovedAheadKey(id));
+  }
+  if (topic->sealed) batch.Delete(rocks_->state(), SealedKey(id));
+}
+
+// On the writer's thread no append can come between the check and the removal.
+void RocksLog::ForgetIdle(std::vector<Ref<DiskTopic>> idle) {
+  // Appends have their turn in between.
+  constexpr size_t kLogsPerWrite = 200;
+  while (!idle.empty()) {
+    const auto first = idle.end() - static_cast<ptrdiff_t>(std::min(idle.size(), kLogsPerWrite));
+    writer_->Review([this, some = std::vector(first, idle.end())](rocksdb::WriteBatch& batch) {
+      RowEraser rows(*rocks_, batch);
+      for (const Ref<DiskTopic>& topic : some) {
+        const auto summarize = [&] { PutForgotten(*rocks_, batch, *topic, forgotten_); };
+        if (topic->sealed || !topic->handle->empty() || !topics_.RemoveIdle(*topic, summarize)) {
+          topic->handle->SetIdle(false);
+          if (!topic->sealed) changed_.Add(topic);
+          continue;
+        }
+        topic->handle->Die();
+        DropLog(topic, rows);
+      }
+    });
+    idle.erase(first, idle.end());
+  }
 }
 
 Ref<const ReplayTopic> RocksLog::Create(std::string_view name,
                                         const core::TopicSettings& settings) {
-  if (Ref<const ReplayTopic> found = Find(name)) return found;
+  if (const Ref<DiskTopic> found = topics_.Open(name)) return found->handle;
   const auto [topic, made] = topics_.FindOrAdd(name, settings, [&] {
-    return Ref<DiskTopic>::Adopt(
+    auto fresh = Ref<DiskTopic>::Adopt(
         new DiskTopic(Ref<const ReplayTopic>::Adopt(new ReplayTopic(
                           *face_, std::string(name), options_.random(), ++last_topic_id_)),
                       settings.durability, {}));
+    fresh->is_new = true;
+    return fresh;
   });
-  if (made) WriteRow(topic, /*sync=*/false, {});
+  if (!made) return topic->handle;
+  WriteRow(topic, /*sync=*/false, {});
+  // It may never get a message.
+  changed_.Add(topic);
   return topic->handle;
 }
 
@@ -303,18 +358,10 @@ bool RocksLog::Delete(std::string_view name, Done done) {
   if (!topic) return false;
   topic->handle->Die();
   // All of it at once, so that a crash leaves either everything or nothing.
-  writer_->Change(
-      [this, topic, id = topic->id(),
-       moved = topic->handle->moved().store != 0](rocksdb::WriteBatch& batch) {
-        RocksStore& rocks = *rocks_;
-        // Its id is not given again, lest another topic finds rows of this one.
-        batch.Put(rocks.state(), SliceOf(kTopicKey),
-                  EncodeNumber(kTopicKey, last_topic_id_.load()));
-        DropRows(rocks, id, batch);
-        DropValues(topic, batch);
-        if (moved) batch.Delete(rocks.state(), MovedKey(id));
-        if (moved) batch.Delete(rocks.state(), MovedAheadKey(id));
-        if (topic->sealed) batch.Delete(rocks.state(), SealedKey(id));
+  writer_->Erase(
+      [this, topic](rocksdb::WriteBatch& batch) {
+        RowEraser rows(*rocks_, batch);
+        DropLog(topic, rows);
       },
       /*sync=*/true,
       [this, topic, done = std::move(done)] {
@@ -422,6 +469,15 @@ std::vector<MovingLog> RocksLog::Arriving() const {
 
 void RocksLog::ForEach(const Visit& visit) const {
   for (const auto& [topic, settings] : topics_.All()) visit(topic->handle, settings);
+}
+
+void RocksLog::ForEachMatch(FilterView filter, const Visit& visit) const {
+  for (const auto& [topic, settings] : topics_.Matching(filter)) visit(topic->handle, settings);
+}
+
+void RocksLog::AddForgotten(FilterView filter, std::vector<core::Forgotten>& all) const {
+  const core::Removed::Stored last = forgotten_.LastOf(filter);
+  if (last.commit != 0) all.push_back({store_.id, last});
 }
 
 Status RocksLog::CopyTo(const std::string& path) {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "broker/core/message/memory_budget.h"
+#include "broker/store/empty_logs.h"
 #include "broker/store/topic_store.h"
 
 namespace belfry::store {
@@ -39,6 +40,8 @@ struct DiskLogOptions {
   MayGoOn may_go_on{};
   // Learns of held values; outlives the log. None: they stay.
   HolderWatch* holders = nullptr;
+  // A group's log keeps a sixteenth of them.
+  EmptyLogOptions empty_logs{};
   // Shared with other logs; outlives the log. None: the log has its own.
   DiskCounters* counters = nullptr;
 };

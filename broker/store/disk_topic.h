@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -51,6 +52,9 @@ struct DiskTopic final : RefCounted {
   // whether the topic's row is on its way to the disk.
   EndRow end{};
   bool written = false;
+  // A publish has made it, so it goes on behind a forgotten log of its name; that log's epoch.
+  bool is_new = false;
+  core::Epoch forgotten_epoch = 0;
   // Nothing is appended any more: another store takes the log over (moving_log.h).
   bool sealed = false;
   // As the topic's row on the disk says, after which recovery judges it: not yet what the settings
@@ -72,6 +76,7 @@ struct DiskTopic final : RefCounted {
   // were removed from the disk; when the batch with the floor was written, 0 until that is looked
   // up; and when the topic is to be looked at. Both by the retention clock.
   bool recalled = false;
+  bool is_listed_empty = false;
   core::Offset purged = 0;
   uint64_t purged_bytes = 0;
   int64_t oldest_us = 0;
@@ -114,12 +119,11 @@ class ChangedTopics {
     MutexLock lock(mutex_);
     expires_us_ = std::min(expires_us_, at_us);
   }
-  // Whether one may have expired. Who looks says when the next one does.
-  bool TakeExpired(int64_t now_us) {
+  // The earliest of those times, if it has come. Who looks says when the next value expires.
+  std::optional<int64_t> TakeExpired(int64_t now_us) {
     MutexLock lock(mutex_);
-    if (expires_us_ > now_us) return false;
-    expires_us_ = kNever;
-    return true;
+    if (expires_us_ > now_us) return std::nullopt;
+    return std::exchange(expires_us_, kNever);
   }
 
  private:

@@ -249,7 +249,8 @@ bool HasHeldValues(RocksStore& store, RecentValues& recent, uint64_t topic) {
   return held || (rows && HasHeldValueRows(store, topic));
 }
 
-DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t now_us, size_t most) {
+DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t from_us, int64_t now_us,
+                  size_t most) {
   DueValues due;
   recent.ForEachTopic([&](const RecentValues::Topic& topic) {
     due.next_us = std::min(due.next_us, topic.table.due_us());
@@ -260,7 +261,7 @@ DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t now_us, size_
           {.topic = topic.log->id(), .offset = entry.value.offset, .key = std::string(entry.key)});
     }
   });
-  FindDueRows(store, now_us, most, due);
+  FindDueRows(store, from_us, now_us, most, due);
   return due;
 }
 

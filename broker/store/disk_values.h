@@ -112,7 +112,9 @@ bool ScanValues(RocksStore& store, RecentValues& recent, uint64_t topic, core::O
                 size_t bytes_max, VisitValueRow visit);
 
 bool HasHeldValues(RocksStore& store, RecentValues& recent, uint64_t topic);
-// Values that expire at `now_us` or before: up to `most` recent ones, and as many in rows.
-DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t now_us, size_t most);
+// Values that expire at `now_us` or before: up to `most` recent ones, and as many in rows. No
+// row expires before `from_us`.
+DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t from_us, int64_t now_us,
+                  size_t most);
 
 }  // namespace belfry::store

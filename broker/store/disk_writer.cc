@@ -27,7 +27,8 @@ DiskWriter::DiskWriter(const Around& around, uint64_t sequence, size_t queue_byt
       directory_(std::move(directory)),
       probe_(directory_ + "/lock"),
       committed_(sequence),
-      producers_(ProducerCache::kBytesMax),
+      producers_(ProducerCache::BytesWithin(
+ around.budget, around.group == nullptr ? 1 : RocksStore::kStoresPerNode)),
       damaged_(around.log, around.clock),
       sequence_(sequence),
       synced_(sequence) {
@@ -99,6 +100,12 @@ void DiskWriter::Change(StoreChange change, bool sync, TopicStore::Done done) {
 
 void DiskWriter::Remove(StoreChange change, bool sync, TopicStore::Done done) {
   PushChange({.change = std::move(change), .sync = sync, .removes = true, .done = std::move(done)});
+}
+
+void DiskWriter::Erase(StoreChange change, bool sync, TopicStore::Done done) {
+  Work work{.change = std::move(change), .sync = sync, .done = std::move(done)};
+  work.begins_group = true;
+  PushChange(std::move(work));
 }
 
 void DiskWriter::Review(StoreChange change) {

@@ -71,6 +71,7 @@ class DiskWriter {
     core::CommitListener& listener;
     const Clock& clock;
     observability::Log& log;
+    const core::MemoryBudget* budget = nullptr;
   };
   DiskWriter(const Around& around, uint64_t sequence, size_t queue_bytes_max,
              std::string directory);
@@ -84,6 +85,8 @@ class DiskWriter {
   void Remove(StoreChange change, bool sync, TopicStore::Done done);
   // A change, not synced, that begins a group: it finds in the store all that was given before it.
   void Review(StoreChange change);
+  // A Change that begins a group, so that it sees all rows that came before it.
+  void Erase(StoreChange change, bool sync, TopicStore::Done done);
   // Nothing is given to it any more.
   void Stop();
 

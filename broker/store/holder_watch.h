@@ -27,6 +27,7 @@
 #include "broker/core/message/value_change.h"
 #include "broker/core/node/interest_table.h"
 #include "broker/core/replay/message_log.h"
+#include "broker/store/lease_queues.h"
 #include "broker/store/on_demand_worker.h"
 #include "common/clock.h"
 #include "common/mutex.h"
@@ -55,6 +56,7 @@ class HolderWatch {
   // Client processes that have held values in logs which this node leads, or have had some.
   uint64_t holders() const;
   // How many of them were gone and have lost values.
+  LeaseQueues& lease_queues() { return lease_queues_; }
   uint64_t gone_total() const { return gone_total_; }
 
  private:
@@ -99,6 +101,7 @@ class HolderWatch {
   const Clock& clock_;
   const Duration failover_;
   std::atomic<uint64_t> gone_total_{0};
+  LeaseQueues lease_queues_;
   // Of the sweeps.
   Instant swept_{};
 

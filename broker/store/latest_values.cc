@@ -128,12 +128,21 @@ AppendPart LatestValues::TakeHold(const core::ValueChange& change, const Value* 
   if (request.payload.empty()) {
     if (!holds) return {.error = ErrorCode::kConditionFailed};
     if (others.empty() && !HeaderOf(request, kRemovedHeader)) decided.Add(kRemovedHeader, "left");
+    if (holders_ != nullptr && HeaderOf(stored, kLeaseHeader)) {
+      const std::string next = holders_->lease_queues().Next(handle_->epoch(), request.key);
+      if (!next.empty()) decided.Add(kNextHeader, next);
+    }
     const wire::MessageView& rest = others.empty() ? request : stored;
     record = Decided(rest, rest.payload, *record, std::move(decided));
     return {};
   }
   const std::optional<std::string_view> lease = HeaderOf(stored, kLeaseHeader);
   const bool is_free = change.lease ? before == nullptr || (lease && holds) : !lease;
+  if (change.lease && holders_ != nullptr) {
+    LeaseQueues& queues = holders_->lease_queues();
+    is_free ? queues.OnGranted(handle_->epoch(), request.key, change.hold->holder)
+            : queues.OnRefused(handle_->epoch(), request.key, change.hold->holder);
+  }
   if (!is_free && !core::Mutated(core::Mutant::kLeaseShared)) {
     return {.error = ErrorCode::kConditionFailed};
   }

@@ -95,7 +95,8 @@ MemoryLog::MemoryLog(core::CommitListener& listener, const Clock& clock, Options
       clock_(clock),
       options_(WithDefaults(std::move(options))),
       store_id_(NewEpoch()),
-      producers_(ProducerCache::kBytesMax) {
+      empty_(options_.empty_logs),
+      producers_(ProducerCache::BytesWithin(options_.budget)) {
   BELFRY_CHECK(options_.dispatcher && options_.readers);
 }
 
@@ -164,6 +165,7 @@ void MemoryLog::Store(Topic& topic, core::Append append, Commit* commit) {
     window =
         &producers_.Use(append.topic->id(), append.producer_id, [] { return ProducerWindow(); });
   }
+  if (topic.head == 0 && topic.settings.keys != 0) topic.time_unix_us = gone_time_us_;
   std::optional<ChangingValues> values;
   if (topic.settings.keys != 0) values.emplace(*this, topic);
   AppendPlan plan =
@@ -255,6 +257,7 @@ void MemoryLog::CountValues(const Topic& topic) {
 }
 
 void MemoryLog::WaitUntilDue(const Ref<Topic>& topic) {
+  empty_.AddIfEmpty(topic);
   if (topic->values != nullptr && topic->values->due_us() < LatestValues::kHeld) {
     due_.Wait(topic, Duration(std::chrono::microseconds(topic->values->due_us())).count());
   }
@@ -295,7 +298,31 @@ void MemoryLog::Trim(Done done) {
     WaitUntilDue(topic);
   }
   if (first) options_.dispatcher([this] { HandOn(); });
+  ForgetEmptyLogs();
   if (done) options_.dispatcher(std::move(done));
+}
+
+void MemoryLog::ForgetEmptyLogs() {
+  std::vector<Ref<Topic>> idle;
+  {
+    MutexLock lock(mutex_);
+    idle = empty_.Step(clock_.SinceBoot());
+  }
+  for (const Ref<Topic>& topic : idle) {
+    const ReplayTopic& log = *topic->handle;
+    MutexLock lock(mutex_);
+    const auto summarize = [&] {
+      if (topic->head != 0) forgotten_.Add(log.name(), log.removed().last);
+    };
+    if (!log.empty() || !topics_.RemoveIdle(*topic, summarize)) {
+      log.SetIdle(false);
+      empty_.AddIfEmpty(topic);
+      continue;
+    }
+    log.Die();
+    due_.Remove(topic);
+    gone_time_us_ = std::max(gone_time_us_, topic->time_unix_us);
+  }
 }
 
 void MemoryLog::Read(core::ReadRequest request, std::function<void(ReadAnswer)> done) {
@@ -377,6 +404,7 @@ core::StorePosition MemoryLog::committed() const {
 
 Ref<const ReplayTopic> MemoryLog::Create(std::string_view name,
                                          const core::TopicSettings& settings) {
+  if (const Ref<Topic> topic = topics_.Open(name)) return topic->handle;
   return topics_
       .FindOrAdd(name, settings,
                  [&] {
@@ -419,6 +447,7 @@ bool MemoryLog::Delete(std::string_view name, Done done) {
     MutexLock lock(mutex_);
     topic->handle->Die();
     due_.Remove(topic);
+    gone_time_us_ = std::max(gone_time_us_, topic->time_unix_us);
     topic->pieces = {};
     topic->values.reset();
     CountValues(*topic);
@@ -430,6 +459,15 @@ bool MemoryLog::Delete(std::string_view name, Done done) {
 
 void MemoryLog::ForEach(const Visit& visit) const {
   for (const auto& [topic, settings] : topics_.All()) visit(topic->handle, settings);
+}
+
+void MemoryLog::ForEachMatch(FilterView filter, const Visit& visit) const {
+  for (const auto& [topic, settings] : topics_.Matching(filter)) visit(topic->handle, settings);
+}
+
+void MemoryLog::AddForgotten(FilterView filter, std::vector<core::Forgotten>& all) const {
+  const core::Removed::Stored last = forgotten_.LastOf(filter);
+  if (last.commit != 0) all.push_back({store_id_, last});
 }
 
 StoreStats MemoryLog::stats() const {

@@ -4,7 +4,7 @@
 // node's memory budget. An append is committed within the call, and its commit handed on behind it.
 //
 // Retention by count and by bytes holds after every append, by age after Trim, whoever calls it.
-// Producers that were used last are remembered, in up to 64 MiB; one that was forgotten counts as
+// Producers that were used last are remembered, in bounded memory; one that was forgotten counts as
 // new. Commits wait for the listener in bounded memory; beyond it appends are refused (kStoreBusy)
 // and nothing of them is stored.
 //
@@ -26,6 +26,8 @@
 #include "broker/core/message/memory_budget.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/store/due_topics.h"
+#include "broker/store/empty_logs.h"
+#include "broker/store/forgotten_logs.h"
 #include "broker/store/producer_cache.h"
 #include "broker/store/topic_store.h"
 #include "broker/store/topic_table.h"
@@ -50,6 +52,7 @@ class MemoryLog final : public TopicStore {
     std::function<uint64_t()> random{};
     // Learns of held values; outlives the log. None: they stay.
     HolderWatch* holders = nullptr;
+    EmptyLogOptions empty_logs{};
   };
 
   MemoryLog(core::CommitListener& listener, const Clock& clock, Options options);
@@ -68,6 +71,8 @@ class MemoryLog final : public TopicStore {
   bool Configure(std::string_view name, const core::TopicSettings& settings, Done done) override;
   bool Delete(std::string_view name, Done done) override;
   void ForEach(const Visit& visit) const override;
+  void ForEachMatch(FilterView filter, const Visit& visit) const override;
+  void AddForgotten(FilterView filter, std::vector<core::Forgotten>& all) const override;
   // To be called about once a second: nothing here does it by itself.
   void Trim(Done done) override;
   StoreStats stats() const override;
@@ -93,6 +98,7 @@ class MemoryLog final : public TopicStore {
     core::Offset head = 0;
     int64_t time_unix_us = 0;
     int64_t due = DueTopics<Topic>::kNever;
+    bool is_listed_empty = false;
     // None: it keeps none.
     std::unique_ptr<ValueTable> values{};
   };
@@ -101,6 +107,7 @@ class MemoryLog final : public TopicStore {
 
   core::Epoch NewEpoch();
   void HandOn();
+  void ForgetEmptyLogs();
   // The topic may have more or fewer values now.
   void CountValues(const Topic& topic) BELFRY_REQUIRES(mutex_);
   // By the clock that values expire by.
@@ -122,6 +129,7 @@ class MemoryLog final : public TopicStore {
   const Options options_;
   const uint64_t store_id_;
   TopicTable<Topic> topics_;
+  ForgottenLogs forgotten_;
 
   std::atomic<uint64_t> last_topic_id_{0};
 
@@ -131,6 +139,9 @@ class MemoryLog final : public TopicStore {
   // Of these, and of those that the listener is just taking.
   size_t waiting_bytes_ BELFRY_GUARDED_BY(mutex_) = 0;
   DueTopics<Topic> due_ BELFRY_GUARDED_BY(mutex_);
+  EmptyLogs<Topic> empty_ BELFRY_GUARDED_BY(mutex_);
+  // The latest time, and so the greatest fencing token, of any log that is gone.
+  int64_t gone_time_us_ BELFRY_GUARDED_BY(mutex_) = 0;
   uint64_t sequence_ BELFRY_GUARDED_BY(mutex_) = 0;
   ProducerCache producers_ BELFRY_GUARDED_BY(mutex_);
   StoreStats stats_ BELFRY_GUARDED_BY(mutex_);

@@ -285,16 +285,18 @@ class Import {
 }  // namespace
 
 void DropArrivingRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch) {
-  DropRows(store, topic, batch);
-  DropValueRows(store, topic, batch);
+  RowEraser rows(store, batch);
+  DropRows(rows, topic);
+  DropValueRows(rows, topic);
   batch.Delete(store.state(), MovedKey(topic));
 }
 
-void DropRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch) {
-  batch.Delete(store.topics(), TopicKey(topic));
-  batch.Delete(store.topics(), EndKey(topic));
-  batch.DeleteRange(store.batches(), BatchKey(topic, 0), BatchKey(topic + 1, 0));
-  batch.DeleteRange(store.producers(), ProducerPrefix(topic), ProducerPrefix(topic + 1));
+void DropRows(RowEraser& rows, uint64_t topic) {
+  RocksStore& store = rows.store();
+  rows.batch().Delete(store.topics(), TopicKey(topic));
+  rows.batch().Delete(store.topics(), EndKey(topic));
+  rows.Erase(store.batches(), BatchKey(topic, 0), BatchKey(topic + 1, 0));
+  rows.Erase(store.producers(), ProducerPrefix(topic), ProducerPrefix(topic + 1));
 }
 
 Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t bytes_max,

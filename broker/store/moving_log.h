@@ -28,6 +28,7 @@
 #include "broker/store/disk_topic.h"
 #include "broker/store/disk_writer.h"
 #include "broker/store/rocks_store.h"
+#include "broker/store/row_eraser.h"
 #include "broker/store/storage_times.h"
 #include "broker/store/topic_store.h"
 #include "common/status.h"
@@ -51,7 +52,7 @@ struct MovingAround {
 };
 
 // All rows of a topic but its own number.
-void DropRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch);
+void DropRows(RowEraser& rows, uint64_t topic);
 // For a log that has only partly arrived. After a restart, another topic may get its id.
 void DropArrivingRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch);
 

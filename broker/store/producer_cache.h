@@ -8,12 +8,14 @@
 
 #include <absl/container/flat_hash_set.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <list>
 #include <string>
 #include <string_view>
 
+#include "broker/core/message/memory_budget.h"
 #include "broker/store/producer_window.h"
 
 namespace belfry::store {
@@ -23,6 +25,13 @@ class ProducerCache {
   // Of one store's: enough for the windows of ten thousand busy producers, or for three hundred
   // thousand that have stored one batch each.
   static constexpr size_t kBytesMax = 64 << 20;
+
+  // Of a store that is one of `stores` on a node with this budget; null: there is none.
+  static size_t BytesWithin(const core::MemoryBudget* budget, size_t stores = 1) {
+    constexpr size_t kPartsOfBudget = 32;
+    const size_t limit = budget == nullptr ? 0 : budget->limit();
+    return (limit == 0 ? kBytesMax : std::min(kBytesMax, limit / kPartsOfBudget)) / stores;
+  }
 
   explicit ProducerCache(size_t bytes_max) : bytes_max_(bytes_max) {}
 

@@ -56,14 +56,14 @@ void Forget(RocksStore& store, rocksdb::WriteBatch& batch, const std::string& pr
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   const std::unique_ptr<rocksdb::Iterator> row(store.db().NewIterator(options, store.producers()));
+  std::vector<std::string> keys;
   for (row->Seek(producer); row->Valid() && ProducerOfKey(ViewOf(row->key())) == producer;
        row->Next()) {
     if (!IsOld(*row, now_unix_us)) return;
+    keys.push_back(row->key().ToString());
   }
   if (!row->status().ok()) return;
-  // The slot is the last byte of a key; the highest one is among them.
-  batch.DeleteRange(store.producers(), producer,
-                    producer + std::string(2, static_cast<char>(0xff)));
+  for (const std::string& key : keys) batch.Delete(store.producers(), key);
 }
 
 }  // namespace belfry::store

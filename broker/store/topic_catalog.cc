@@ -432,6 +432,7 @@ void TopicCatalog::List(FilterView filter, Want want, std::function<void(Listing
   lists_.Post([this, filter = Filter(filter), want, done = std::move(done)] {
     Listing listing{.committed = committed()};
     if (want == Want::kLogs) listing.topics = ListNow(filter);
+    listing.forgotten = ForgottenOf(filter);
     done(std::move(listing));
   });
 }
@@ -446,14 +447,22 @@ std::vector<Ref<const core::ReplayTopic>> TopicCatalog::ListNow(FilterView filte
   for (const ReplayKind kind : {ReplayKind::kMemory, ReplayKind::kDisk}) {
     const TopicStore* const store = StoreOf(kind);
     if (store == nullptr) continue;
-    store->ForEach([&](const Ref<const core::ReplayTopic>& log, const TopicSettings&) {
-      if (!Matches(filter, log->name())) return;
+    store->ForEachMatch(filter, [&](const Ref<const core::ReplayTopic>& log, const TopicSettings&) {
       const TopicSettings settings = now->For(log->name()).settings;
       // One with copies is about to move to where they are.
       if (settings.replay == kind && settings.replicas == 1) logs.push_back(log);
     });
   }
   return logs;
+}
+
+std::vector<core::Forgotten> TopicCatalog::ForgottenOf(FilterView filter) const {
+  std::vector<core::Forgotten> forgotten;
+  for (const ReplayKind kind : {ReplayKind::kMemory, ReplayKind::kDisk}) {
+    if (filter.kind == FilterKind::kLiteral && rules()->ReplayOf(filter.text) != kind) continue;
+    if (const TopicStore* const store = StoreOf(kind)) store->AddForgotten(filter, forgotten);
+  }
+  return forgotten;
 }
 
 std::vector<core::StorePosition> TopicCatalog::committed() const {

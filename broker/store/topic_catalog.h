@@ -107,6 +107,7 @@ class TopicCatalog final : public core::ReplayCatalog {
     return {.replicas = rules()->ReplicasWithin(filter)};
   }
   void List(FilterView filter, Want want, std::function<void(Listing)> done) const override;
+  std::vector<core::Forgotten> ForgottenOf(FilterView filter) const override;
   std::vector<core::StorePosition> committed() const override;
   ErrorCode health() const override;
   // Makes publishers and waiting requests look their topics up again.

@@ -111,6 +111,20 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change)
   return changed;
 }
 
+std::optional<TopicSettings> AlreadySet(const TopicRules& rules, const TopicChange& change) {
+  if (!ValidateName(change).ok() || SaysNothing(change)) return std::nullopt;
+  std::vector<TopicSettings> all = {rules.For(change.name).settings};
+  if (change.is_filter) {
+    const auto own = rules.OfFilter(change.name);
+    all = own ? std::vector{*own} : rules.Within(change.name);
+  }
+  const auto has = [named = NamedBy(change)](const TopicSettings& settings) {
+    return named.Over(settings) == settings;
+  };
+  if (all.empty() || !std::all_of(all.begin(), all.end(), has)) return std::nullopt;
+  return all.front();
+}
+
 SettingFields MayShrink(const TopicChange& change) {
   if (change.delete_messages) return field::kAll;
   return change.protect_messages ? 0 : NamedBy(change).fields;

@@ -40,9 +40,7 @@ auto FindFilter(auto& filters, std::string_view filter) {
 // Whether `test` holds for the settings of any topic that matches.
 bool AnyMatching(const std::map<std::string, TopicSettings, std::less<>>& topics, FilterView filter,
                  const std::function<bool(const TopicSettings&)>& test) {
-  const std::string_view prefix = filter.kind == FilterKind::kWildcard
-                                      ? filter.text.substr(0, filter.text.find_first_of("*>"))
-                                      : std::string_view();
+  const std::string_view prefix = PrefixOf(filter);
   for (auto at = topics.lower_bound(prefix); at != topics.end(); ++at) {
     if (!at->first.starts_with(prefix)) break;
     if (Matches(filter, at->first) && test(at->second)) return true;

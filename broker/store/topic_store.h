@@ -21,6 +21,7 @@
 #include "broker/core/replay/topic_settings.h"
 #include "broker/store/store_stats.h"
 #include "common/status.h"
+#include "common/topic/filter.h"
 
 namespace belfry::store {
 
@@ -74,6 +75,14 @@ class TopicStore : public core::MessageLog {
   virtual bool Delete(std::string_view name, Done done) = 0;
   // All logs as of the call, in no order; nothing is locked meanwhile.
   virtual void ForEach(const Visit& visit) const = 0;
+  // The same of those that match, at the cost of those that have the filter's prefix.
+  virtual void ForEachMatch(FilterView filter, const Visit& visit) const {
+    ForEach([&](const Ref<const core::ReplayTopic>& log, const core::TopicSettings& settings) {
+      if (Matches(filter, log->name())) visit(log, settings);
+    });
+  }
+  // Adds what it remembers of such logs that it has forgotten (empty_logs.h), if there are any.
+  virtual void AddForgotten(FilterView /*filter*/, std::vector<core::Forgotten>& /*all*/) const {}
 
   // One pass of retention by age, now, beside the passes that a store makes by itself; `done` when
   // it is through.

@@ -9,6 +9,7 @@
 // works with it.
 #pragma once
 
+#include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
@@ -24,6 +25,7 @@
 #include "broker/store/simulation_hooks.h"
 #include "common/mutex.h"
 #include "common/ref_counted.h"
+#include "common/topic/filter.h"
 #include "common/topic/topic.h"
 
 namespace belfry::store {
@@ -40,6 +42,14 @@ class TopicTable {
     ReaderLock lock(mutex_);
     const auto found = names_.find(name);
     return found == names_.end() ? Ref<Topic>() : Retained(*found);
+  }
+  // For a publisher: a log that was idle stays.
+  Ref<Topic> Open(std::string_view name) const {
+    ReaderLock lock(mutex_);
+    const auto found = names_.find(name);
+    if (found == names_.end()) return {};
+    if ((*found)->handle->idle()) (*found)->handle->SetIdle(false);
+    return Retained(*found);
   }
   Ref<Topic> FindId(uint64_t id) const {
     ReaderLock lock(mutex_);
@@ -63,6 +73,7 @@ class TopicTable {
     if (found != names_.end()) return {Retained(*found), false};
     Ref<Topic> topic = make();
     names_.insert(topic.get());
+    ordered_.emplace(topic->handle->name(), topic->handle->id());
     topics_.emplace(topic->handle->id(), Entry{topic, settings});
     return {std::move(topic), true};
   }
@@ -77,11 +88,30 @@ class TopicTable {
     WriterLock lock(mutex_);
     const auto found = names_.find(name);
     if (found == names_.end()) return {};
-    const auto entry = topics_.find((*found)->handle->id());
-    Ref<Topic> topic = std::move(entry->second.topic);
-    names_.erase(found);
-    topics_.erase(entry);
-    return topic;
+    return Erase(**found);
+  }
+  // False: it has been opened or removed since it became idle. `before` runs under the lock.
+  template <class Before>
+  bool RemoveIdle(const Topic& topic, Before&& before) {
+    WriterLock lock(mutex_);
+    if (!topic.handle->idle() || !topics_.contains(topic.handle->id())) return false;
+    before();
+    Erase(topic);
+    return true;
+  }
+
+  std::vector<Entry> Matching(FilterView filter) const {
+    const std::string_view prefix = PrefixOf(filter);
+    if (prefix.empty() || list_topics_in_order) return Among(All(), filter);
+    std::vector<Entry> found;
+    {
+      ReaderLock lock(mutex_);
+      for (auto at = ordered_.lower_bound(prefix);
+           at != ordered_.end() && at->first.starts_with(prefix); ++at) {
+        found.push_back(topics_.at(at->second));
+      }
+    }
+    return Among(std::move(found), filter);
   }
 
   std::vector<Entry> All() const {
@@ -113,6 +143,17 @@ class TopicTable {
     bool operator()(std::string_view a, const Topic* b) const { return a == b->handle->name(); }
   };
 
+  static std::vector<Entry> Among(std::vector<Entry> entries, FilterView filter) {
+    std::erase_if(entries,
+                  [&](const Entry& entry) { return !Matches(filter, entry.topic->handle->name()); });
+    return entries;
+  }
+  Ref<Topic> Erase(const Topic& which) BELFRY_REQUIRES(mutex_) {
+    Ref<Topic> topic = std::move(topics_.extract(which.handle->id()).mapped().topic);
+    names_.erase(topic.get());
+    ordered_.erase(topic->handle->name());
+    return topic;
+  }
   static Ref<Topic> Retained(Topic* topic) {
     topic->Retain();
     return Ref<Topic>::Adopt(topic);
@@ -121,6 +162,8 @@ class TopicTable {
   mutable SharedMutex mutex_;
   absl::flat_hash_map<uint64_t, Entry> topics_ BELFRY_GUARDED_BY(mutex_);
   absl::flat_hash_set<Topic*, Hash, Equal> names_ BELFRY_GUARDED_BY(mutex_);
+  // Ids by names, which are those of the handles.
+  absl::btree_map<std::string_view, uint64_t> ordered_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::store

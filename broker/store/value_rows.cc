@@ -68,12 +68,13 @@ void DeleteValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t top
   for (const std::string& key : keys) batch.Delete(store.state(), key);
 }
 
-void DropValueRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch) {
-  batch.DeleteRange(store.state(), JournalKey(topic, 0), JournalKey(topic + 1, 0));
-  batch.DeleteRange(store.state(), ValueKey(topic, 0), ValueKey(topic + 1, 0));
-  batch.DeleteRange(store.state(), PlaceKey(topic, ""), PlaceKey(topic + 1, ""));
+void DropValueRows(RowEraser& rows, uint64_t topic) {
+  RocksStore& store = rows.store();
+  rows.Erase(store.state(), JournalKey(topic, 0), JournalKey(topic + 1, 0));
+  rows.Erase(store.state(), ValueKey(topic, 0), ValueKey(topic + 1, 0));
+  rows.Erase(store.state(), PlaceKey(topic, ""), PlaceKey(topic + 1, ""));
   // Other rows of expiry go when their time has come.
-  batch.DeleteRange(store.state(), HeldKey(topic), HeldKey(topic + 1));
+  rows.Erase(store.state(), HeldKey(topic), HeldKey(topic + 1));
 }
 
 // ---- reading
@@ -149,10 +150,15 @@ bool HasHeldValueRows(RocksStore& store, uint64_t topic) {
   return at->Valid();
 }
 
-void FindDueRows(RocksStore& store, int64_t now_us, size_t most, DueValues& due) {
-  const std::unique_ptr<rocksdb::Iterator> at(
-      store.db().NewIterator(CheckedReads(), store.state()));
-  for (at->Seek(EncodeDueKey({})); at->Valid(); at->Next(), --most) {
+void FindDueRows(RocksStore& store, int64_t from_us, int64_t now_us, size_t most, DueValues& due) {
+  constexpr int64_t kLookAheadUs = 10'000'000;
+  due.next_us = std::min(due.next_us, now_us + kLookAheadUs);
+  const std::string end = EncodeDueKey({.expires_us = now_us + kLookAheadUs});
+  const rocksdb::Slice bound(end);
+  rocksdb::ReadOptions options = CheckedReads();
+  options.iterate_upper_bound = &bound;
+  const std::unique_ptr<rocksdb::Iterator> at(store.db().NewIterator(options, store.state()));
+  for (at->Seek(EncodeDueKey({.expires_us = from_us})); at->Valid(); at->Next(), --most) {
     const std::string_view row = ViewOf(at->key());
     const std::optional<DueKey> key = DecodeDueKey(row);
     if (!key) break;

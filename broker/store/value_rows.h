@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "broker/store/rocks_store.h"
+#include "broker/store/row_eraser.h"
 #include "broker/store/store_format.h"
 #include "broker/store/value_table.h"
 
@@ -34,7 +35,7 @@ void PutValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic,
 void DeleteValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic,
                      std::span<const ValueTable::Entry> values);
 // All values of a topic, also those in the journal.
-void DropValueRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch);
+void DropValueRows(RowEraser& rows, uint64_t topic);
 
 // Calls `visit` once for each key that has a place. The place is none if it is damaged.
 void FindPlaces(
@@ -65,7 +66,8 @@ struct DueValues {
   // When to look again.
   int64_t next_us = std::numeric_limits<int64_t>::max();
 };
-// Adds the first `most` values that expire at `now_us` or before.
-void FindDueRows(RocksStore& store, int64_t now_us, size_t most, DueValues& due);
+// Adds the first `most` values that expire from `from_us` to `now_us`. The bounds keep the search
+// away from the rows that were deleted.
+void FindDueRows(RocksStore& store, int64_t from_us, int64_t now_us, size_t most, DueValues& due);
 
 }  // namespace belfry::store

@@ -10,6 +10,7 @@
 
 #include "broker/core/replay/record_batch.h"
 #include "broker/store/append_plan.h"
+#include "broker/store/forgotten_rows.h"
 #include "broker/store/store_seal.h"
 #include "common/check.h"
 
@@ -17,6 +18,7 @@ namespace belfry::store {
 
 void PutTopicRow(RocksStore& store, rocksdb::WriteBatch& batch, DiskTopic& topic,
                  const core::TopicSettings& settings) {
+  if (topic.is_new && !topic.written) ContinueForgotten(store, batch, topic);
   TopicRow row{.name = topic.handle->name(),
                .epoch = topic.handle->epoch(),
                .settings = settings,
@@ -27,6 +29,7 @@ void PutTopicRow(RocksStore& store, rocksdb::WriteBatch& batch, DiskTopic& topic
   for (const PastEpoch& past : topic.handle->past()) {
     if (past.end > row.floor || past.end == topic.handle->begin()) row.past.push_back(past);
   }
+  if (topic.forgotten_epoch != 0) row.past.push_back({topic.forgotten_epoch, topic.handle->begin()});
   const std::string key = TopicKey(topic.id());
   batch.Put(store.topics(), key, EncodeTopic(key, row));
   if (settings.keys != 0) store.RaiseFormat(batch);

@@ -11,6 +11,7 @@
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/connection_options.h"
+#include "client-lib/src/ensure_topics.h"
 #include "client-lib/src/group_worker.h"
 #include "client-lib/src/held_values.h"
 #include "client-lib/src/history_call.h"
@@ -120,10 +121,30 @@ Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler,
 
 Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
                                      MessageHandler handler, SubscribeOptions options) {
+  return SubscribeToKeys(topic, std::move(keys), std::move(handler), std::move(options), nullptr);
+}
+
+Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
+                               std::function<void()> on_caught_up) {
+  if (core_->forked()) return Subscription();
+  if (!options.start) options.start = Start::Now();
+  return core_->Subscribe(std::move(filter), std::move(handler), std::move(options), {},
+                          {.on_caught_up = std::move(on_caught_up)});
+}
+
+Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
+                                     MessageHandler handler, SubscribeOptions options,
+                                     std::function<void()> on_caught_up) {
   if (core_->forked()) return Subscription();
   if (!options.start) options.start = Start::Now();
   return core_->Subscribe(Literal(std::string(topic)), std::move(handler), std::move(options),
-                          std::move(keys));
+                          std::move(keys), {.on_caught_up = std::move(on_caught_up)});
+}
+
+Error Client::EnsureTopics(std::string_view filter, const TopicOptions& options,
+                           std::chrono::milliseconds patience) {
+  if (core_->forked()) return ForkedError();
+  return client::EnsureTopics(*history_, *core_, filter, options, patience);
 }
 
 std::future<PublishOutcome> Client::Publish(std::string_view topic, std::string_view payload,
@@ -310,6 +331,14 @@ FetchResult Client::FetchKeys(std::string_view topic, const std::vector<std::str
     return !wanted.contains(message.key()) || visit(message);
   };
   return history_->Fetch(topic, keys, options, {selected, on_gap}, core_->connected_endpoint());
+}
+
+FetchResult Client::FetchBefore(std::string_view topic, const Position& before, uint32_t count,
+                                const FetchVisitor& visit, const std::vector<std::string>& keys,
+                                std::chrono::milliseconds patience) {
+  if (core_->forked()) return FetchInChild();
+  return history_->Fetch(topic, keys, {.start = Start::LastMatching(count), .patience = patience},
+                         {visit, nullptr}, core_->connected_endpoint(), before);
 }
 
 State Client::state() const { return core_->forked() ? State::kClosed : core_->state(); }

@@ -138,6 +138,10 @@ bool ClientCore::OnGap(std::string_view body) {
 bool ClientCore::OnAttached(std::string_view body) {
   v1::TopicAttached wire;
   if (!ParseBody(body, &wire)) return false;
+  if (wire.caught_up() || wire.has_checkpoint()) {
+    fanout_.OnLaneNews(wire);
+    return true;
+  }
   TopicAttached attached;
   attached.topic = wire.topic();
   attached.verdict = VerdictFromWire(wire.verdict());

@@ -44,6 +44,8 @@ struct QueuedEvent {
     // The values of the topic have come; those of all topics.
     kValuesSent,
     kComplete,
+    kCaughtUp,
+    kCheckpoint,
     kRefused,
     kBarrier,
     kReplaced

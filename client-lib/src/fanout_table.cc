@@ -174,6 +174,10 @@ void FanoutTable::OnPassed(uint32_t lane, std::string_view topic, const Position
   if (const auto local = ReplayInLane(lane)) local->OnPassed(topic, next);
 }
 
+void FanoutTable::OnLaneNews(const v1::TopicAttached& news) {
+  if (const auto local = ReplayInLane(news.lane())) local->OnLaneNews(news);
+}
+
 void FanoutTable::OnValuesSent(uint32_t lane, TopicAttached sent) {
   if (const auto local = ReplayInLane(lane)) local->OnValuesSent(std::move(sent));
 }

@@ -50,6 +50,7 @@ class FanoutTable {
                                                               TopicAttached attached);
   void OnPassed(uint32_t lane, std::string_view topic, const Position& next);
   void OnValuesSent(uint32_t lane, TopicAttached sent);
+  void OnLaneNews(const v1::TopicAttached& news);
   // A replay subscription's lane is given up: what still comes in it is passed over. Nothing if it
   // has left the table.
   struct Ids {

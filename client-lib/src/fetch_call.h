@@ -48,6 +48,12 @@ class Fetcher {
   virtual std::shared_ptr<FetchCall> Create(const std::string& endpoint,
                                             const v1::FetchRequest& request, Connection connection,
                                             Error* error) = 0;
+  // The same for another method, whose response comes as a batch.
+  virtual std::shared_ptr<FetchCall> CreateOther(const std::string& /*endpoint*/,
+                                                 std::string_view /*method*/,
+                                                 const std::string& /*request*/, Error* /*error*/) {
+    return nullptr;
+  }
   // Closes idle connections.
   virtual void Close() {}
 };

@@ -7,29 +7,11 @@
 
 #include "client-lib/src/gap_convert.h"
 #include "client-lib/src/make_error.h"
+#include "client-lib/src/put_fields.h"
 #include "common/wire/wire_reader.h"
-#include "common/wire/wire_writer.h"
 
 namespace belfry::client {
 namespace {
-
-void PutVarint(std::string& out, uint64_t value) {
-  char bytes[10];
-  wire::WireWriter writer(bytes);
-  writer.Varint(value);
-  out.append(bytes, writer.at());
-}
-
-void PutNumber(std::string& out, uint32_t field, uint64_t value) {
-  PutVarint(out, uint64_t{field} << 3);
-  PutVarint(out, value);
-}
-
-void PutBytes(std::string& out, uint32_t field, std::string_view bytes) {
-  PutVarint(out, uint64_t{field} << 3 | static_cast<uint8_t>(wire::WireType::kBytes));
-  PutVarint(out, bytes.size());
-  out.append(bytes);
-}
 
 std::string EncodeSettings(const GroupSettings& settings) {
   std::string out;

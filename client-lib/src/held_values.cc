@@ -192,6 +192,7 @@ void HeldValues::OnMessage(const Message& message) {
   message.ForEachHeader([&](std::string_view name, std::string_view value) {
     if (name == kHoldHeader && value.substr(value.find(' ') + 1) == own_topic())
       seen.is_mine = true;
+    if (name == kNextHeader) seen.wait = WaitBehind(value);
   });
   key->second.seen = seen;
   Reconcile({topic->first, key->first});
@@ -243,7 +244,17 @@ void HeldValues::Lose(Key& key, std::string_view why) {
   key.claimants.front().claim->OnLost(MakeError(ErrorCode::kLeaseLost, why));
 }
 
-void HeldValues::TakeSeen(Key& key) {
+Duration HeldValues::WaitBehind(std::string_view next) const {
+  constexpr Duration kTurn = std::chrono::milliseconds(100);
+  const std::string_view before = next.substr(0, next.find(own_topic()));
+  const Duration turns = kTurn * std::count(before.begin(), before.end(), ' ');
+  if (before.size() != next.size()) return turns;
+  // Those that are not named spread out, in case the named ones have left.
+  const auto spread = std::chrono::milliseconds(std::hash<std::string>()(own_topic()) % 400);
+  return turns + kTurn + spread;
+}
+
+void HeldValues::TakeSeen(const Name& name, Key& key) {
   const std::optional<Key::Seen> seen = std::exchange(key.seen, std::nullopt);
   // Messages of other logs are left to CheckEpoch.
   if (!seen || seen->position.epoch != key.as_of.epoch) return;
@@ -251,15 +262,23 @@ void HeldValues::TakeSeen(Key& key) {
   if (key.stage == Key::Stage::kHeld && !seen->is_mine) {
     Lose(key, "the broker removed the lease or granted it to another client");
     Doubt(key);
-  } else if (key.stage == Key::Stage::kTaken && (!seen->has_value || seen->is_mine)) {
-    Doubt(key);
   }
+  key.freed_at.reset();
+  if (key.stage != Key::Stage::kTaken || (seen->has_value && !seen->is_mine)) return;
+  if (seen->wait == Duration(0)) return Doubt(key);
+  key.freed_at = seen->position;
+  core_.SetAlarm(seen->wait, Queued([this, name, freed_at = key.freed_at] {
+                   Key* const later = Find(name);
+                   if (later == nullptr || later->stage != Key::Stage::kTaken) return;
+                   if (later->freed_at == freed_at) Doubt(*later);
+                   Reconcile(name);
+                 }));
 }
 
 void HeldValues::Reconcile(const Name& name) {
   Key* const key = Find(name);
   if (key == nullptr || key->write != 0) return;
-  TakeSeen(*key);
+  TakeSeen(name, *key);
   if (key->stage == Key::Stage::kToRelease && !key->written) {
     if (key->claimants.empty()) return Forget(name);
     key->stage = Key::Stage::kToWrite;
@@ -308,6 +327,10 @@ void HeldValues::Write(const Name& name, Key& key) {
     Key* const now = Find(name);
     if (now == nullptr || now->write != write) return;
     if (!outcome.ok() && IsPassing(outcome) && outcome.error.code != Error::kClientClosed) {
+      const bool is_of_broker = outcome.error && outcome.error.code < Error::kClientClosed;
+      if (is_of_broker && std::exchange(noticed_, outcome.error.code) != outcome.error.code) {
+        core_.TellNotice(outcome.error);
+      }
       core_.SetAlarm(kWriteAgain, Queued([this, name, write] {
                        Key* const later = Find(name);
                        if (later != nullptr && later->write == write) later->write = 0;
@@ -316,6 +339,7 @@ void HeldValues::Write(const Name& name, Key& key) {
       return;
     }
     now->write = 0;
+    noticed_ = 0;
     // After a refusal another release would be refused, too.
     if (releases) now->written = false;
     if (!releases) OnWritten(name, *now, version, outcome);

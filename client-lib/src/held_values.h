@@ -56,6 +56,8 @@ class HeldValues final : public LibraryPart {
       Position position;
       bool has_value = false;
       bool is_mine = false;
+      // Of a lease that is free: how long other waiters go first.
+      Duration wait{0};
     };
 
     Claim::Kind kind = Claim::Kind::kMember;
@@ -72,6 +74,8 @@ class HeldValues final : public LibraryPart {
     Position as_of{};
     std::optional<Seen> seen{};
     uint64_t lease_number = 0;
+    // Where the lease was freed, while the client waits for its turn.
+    std::optional<Position> freed_at{};
   };
   struct Topic {
     Subscription log{};
@@ -95,7 +99,9 @@ class HeldValues final : public LibraryPart {
   void ReconcileAll(const std::string& topic, const std::function<void(Key&)>& change = {});
   // Takes the next step for the key, if one is due.
   void Reconcile(const Name& name);
-  void TakeSeen(Key& key);
+  void TakeSeen(const Name& name, Key& key);
+  // `next`: the header belfry-next.
+  Duration WaitBehind(std::string_view next) const;
   // False: wait, the broker has not confirmed that requests for the key reach the claimant.
   bool Serve(const Name& name, Claimant& claimant);
   void StopServing(Claimant& claimant);
@@ -118,6 +124,8 @@ class HeldValues final : public LibraryPart {
   std::atomic<size_t> leases_ = 0;
   bool watches_contact_ = false;
   bool draining_ = false;
+  // The last refusal of a write that may pass.
+  uint32_t noticed_ = 0;
   std::vector<std::function<void()>> drained_;
 };
 

@@ -32,10 +32,11 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
     rpc::ClientOptions options{};
   };
 
-  Stream(Route route, std::string request)
+  Stream(Route route, std::string_view method, std::string request)
       : loop_(std::move(route.loop)),
         pool_(std::move(route.pool)),
         options_(std::move(route.options)),
+        method_(method),
         request_(std::move(request)),
         reused_(route.reused != nullptr),
         connection_(std::move(route.reused)) {}
@@ -80,6 +81,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
     MutexLock lock(mutex_);
     return std::move(*ended_);
   }
+  bool fetches() const { return method_ == kFetchMethod; }
   bool reused() const { return reused_; }
   bool tls() const { return options_.tls_context != nullptr; }
 
@@ -126,7 +128,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   }
   void OnOpen() override {
     const bool opened =
-        connection_->rpc().Open(kFetchMethod, CallOptions(authorization_), [this](rpc::Call& call) {
+        connection_->rpc().Open(method_, CallOptions(authorization_), [this](rpc::Call& call) {
           call_ = &call;
           call.StartMessage(request_.size()).Append(request_);
           call.Finish(Status());
@@ -170,6 +172,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   const std::shared_ptr<NetworkLoop> loop_;
   const std::shared_ptr<IdleConnections> pool_;
   const rpc::ClientOptions options_;
+  const std::string method_;
   const std::string request_;
   const bool reused_;
 
@@ -185,6 +188,20 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   std::optional<Status> ended_ BELFRY_GUARDED_BY(mutex_);
   Error no_login_ BELFRY_GUARDED_BY(mutex_);
 };
+
+// The Admin service fails with plain gRPC codes.
+void TellAsAdmin(const Status& status, Error& error) {
+  constexpr std::pair<StatusCode, ErrorCode> kCodes[] = {
+      {StatusCode::kAborted, ErrorCode::kConditionFailed},
+      {StatusCode::kInvalidArgument, ErrorCode::kInvalidOption},
+      {StatusCode::kFailedPrecondition, ErrorCode::kUnsupported},
+      {StatusCode::kPermissionDenied, ErrorCode::kPermissionDenied}};
+  for (const auto& [told, code] : kCodes) {
+    if (status.code() == told) error = MakeError(code, MessageOf(status));
+  }
+  if (status.code() != StatusCode::kUnimplemented) return;
+  error = MakeError(ErrorCode::kUnsupported, "the broker is too old for this call; upgrade it");
+}
 
 class HistoryCall final : public FetchCall {
  public:
@@ -212,7 +229,8 @@ class HistoryCall final : public FetchCall {
     const Status status = stream_->TakeEnd();
     answer.no_log = status.code() == StatusCode::kNotFound;
     if (!status.ok()) answer.error = FromStatus(status);
-    if (status.code() == StatusCode::kUnimplemented) {
+    if (!stream_->fetches()) TellAsAdmin(status, answer.error);
+    if (status.code() == StatusCode::kUnimplemented && stream_->fetches()) {
       answer.error =
           MakeError(ErrorCode::kUnsupported, "the broker does not support replay topics");
     } else if (!status.ok() && !heard_ && answer.error.code == Error::kConnectionLost) {
@@ -238,6 +256,17 @@ class HistoryFetcher final : public Fetcher {
 
   std::shared_ptr<FetchCall> Create(const std::string& endpoint, const v1::FetchRequest& request,
                                     Connection connection, Error* error) override {
+    return Begin(endpoint, kFetchMethod, request.SerializeAsString(), connection, error);
+  }
+  std::shared_ptr<FetchCall> CreateOther(const std::string& endpoint, std::string_view method,
+                                         const std::string& request, Error* error) override {
+    return Begin(endpoint, method, request, Connection::kNew, error);
+  }
+  void Close() override { pool_->Close(); }
+
+ private:
+  std::shared_ptr<FetchCall> Begin(const std::string& endpoint, std::string_view method,
+                                   std::string request, Connection connection, Error* error) {
     Stream::Route route{.loop = loop_, .pool = pool_};
     if (loop_->InThread()) {
       // The loop cannot serve a call for which its own thread waits.
@@ -250,11 +279,9 @@ class HistoryFetcher final : public Fetcher {
       if (!error->ok()) return nullptr;
     }
     return std::make_shared<HistoryCall>(
-        std::make_shared<Stream>(std::move(route), request.SerializeAsString()), login_.get());
+        std::make_shared<Stream>(std::move(route), method, std::move(request)), login_.get());
   }
-  void Close() override { pool_->Close(); }
 
- private:
   const std::shared_ptr<NetworkLoop> loop_;
   const std::shared_ptr<const ConnectionOptions> connections_;
   const std::shared_ptr<LoginCaller> login_;

@@ -37,7 +37,8 @@ HistoryReader::HistoryReader(std::vector<std::string> endpoints, std::unique_ptr
 
 FetchResult HistoryReader::Fetch(std::string_view topic, const std::vector<std::string>& keys,
                                  const FetchOptions& options,
-                                 const Visitors& visitors, const std::string& first) {
+                                 const Visitors& visitors, const std::string& first,
+ const std::optional<Position>& before) {
   FetchResult result;
   if (options.start.kind() == Start::Kind::kResume) {
     result.error = MakeError(ErrorCode::kBadStart, "a fetch cannot start at a Resume position");
@@ -50,6 +51,10 @@ FetchResult HistoryReader::Fetch(std::string_view topic, const std::vector<std::
   request.set_max_messages(options.max_messages);
   request.set_max_bytes(options.max_bytes);
   for (const std::string& key : keys) request.add_keys(key);
+  if (before) {
+    request.mutable_before()->set_epoch(before->epoch);
+    request.mutable_before()->set_offset(before->offset);
+  }
   return Ask(request, options.patience, visitors, first);
 }
 
@@ -70,12 +75,7 @@ FetchResult HistoryReader::Ask(const v1::FetchRequest& request, std::chrono::mil
     result.error = MakeError(ErrorCode::kBadTopic, MessageOf(valid));
     return result;
   }
-  std::vector<std::string> order;
-  if (!first.empty()) order.push_back(first);
-  for (const std::string& endpoint : endpoints_) {
-    if (endpoint != first) order.push_back(endpoint);
-  }
-  for (const std::string& endpoint : order) {
+  for (const std::string& endpoint : EndpointsFrom(first)) {
     bool is_final = false;
     for (const auto connection : {Fetcher::Connection::kIdleOrNew, Fetcher::Connection::kNew}) {
       result = FetchResult();
@@ -96,6 +96,30 @@ FetchResult HistoryReader::Ask(const v1::FetchRequest& request, std::chrono::mil
   MutexLock lock(mutex_);
   if (closed_ && !result.ok()) result.error = MakeError(ErrorCode::kClientClosed);
   return result;
+}
+
+std::vector<std::string> HistoryReader::EndpointsFrom(const std::string& first) const {
+  std::vector<std::string> order;
+  if (!first.empty()) order.push_back(first);
+  for (const std::string& endpoint : endpoints_) {
+    if (endpoint != first) order.push_back(endpoint);
+  }
+  return order;
+}
+
+Error HistoryReader::Call(std::string_view method, const std::string& request,
+                          std::chrono::milliseconds patience, const std::string& first) {
+  Error error;
+  for (const std::string& endpoint : EndpointsFrom(first)) {
+    const auto call = fetcher_->CreateOther(endpoint, method, request, &error);
+    if (call == nullptr) continue;
+    if (!Enter(call)) return MakeError(ErrorCode::kClientClosed);
+    FetchCall::Answer answer = call->Next(patience);
+    Leave(call);
+    error = std::move(answer.error);
+    if (error.code != Error::kConnectionLost) break;
+  }
+  return error;
 }
 
 FetchResult HistoryReader::Read(FetchCall& call, std::chrono::milliseconds patience,

@@ -32,13 +32,18 @@ class HistoryReader {
   // No `keys`: all messages. `first` is tried before the others; may be empty.
   FetchResult Fetch(std::string_view topic, const std::vector<std::string>& keys,
                     const FetchOptions& options, const Visitors& visitors,
-                    const std::string& first);
+                    const std::string& first, const std::optional<Position>& before = {});
+  // A call of another method, with one response. Returns how it ended.
+  Error Call(std::string_view method, const std::string& request,
+             std::chrono::milliseconds patience, const std::string& first);
   // FetchResult::messages is the number of keys that have a value.
   FetchResult Count(std::string_view topic, std::chrono::milliseconds patience,
                     const std::string& first);
   void Close();
 
  private:
+  // `first`, then the others.
+  std::vector<std::string> EndpointsFrom(const std::string& first) const;
   FetchResult Ask(const v1::FetchRequest& request, std::chrono::milliseconds patience,
                   const Visitors& visitors, const std::string& first);
   // Until the end of one call.

@@ -55,6 +55,7 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
       replay_(options.start.has_value()),
       is_mirror_(calls.on_values != nullptr),
       on_values_(std::move(calls.on_values)),
+      on_caught_up_(std::move(calls.on_caught_up)),
       handler_(std::move(handler)),
       options_(std::move(options)),
       strands_(replay_ ? ReplayQueuePolicy(overflow_) : overflow_,
@@ -63,7 +64,8 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
       on_end_(std::move(calls.on_end)),
       progress_(replay_ ? *options_.start : Start::Now()),
       selective_(keys || (replay_ && options_.start->with_values())),
-      keys_(keys ? std::optional<KeySet>({keys->begin(), keys->end()}) : std::nullopt) {}
+      keys_(keys ? std::optional<KeySet>({keys->begin(), keys->end()}) : std::nullopt),
+      awaits_caught_up_(on_caught_up_ != nullptr) {}
 
 void LocalSubscription::PushMessages(const std::shared_ptr<const DeliverBatch>& batch,
                                      const std::vector<TopicRun>& runs) {
@@ -209,6 +211,27 @@ void LocalSubscription::OnValuesSent(TopicAttached sent) {
   PostDrains(posts);
 }
 
+void LocalSubscription::OnLaneNews(const v1::TopicAttached& news) {
+  // A handler that stands still must not gather them; a later one makes up for those left out.
+  constexpr size_t kCheckpointsWaitingMax = 64;
+  StrandSet::Posts posts;
+  {
+    MutexLock lock(mutex_);
+    if (stage_ != Stage::kConfirmed || flow_ != Flow::kFlowing) return;
+    if (news.caught_up() && std::exchange(awaits_caught_up_, false)) {
+      strands_.PushControl(QueuedEvent::Kind::kCaughtUp, &posts);
+    }
+    if (news.has_checkpoint()) {
+      const uint32_t number = progress_.OnCheckpoint(news.checkpoint());
+      if (checkpoints_.size() < kCheckpointsWaitingMax) {
+        checkpoints_.emplace_back(number, progress_.others_after());
+        strands_.PushControl(QueuedEvent::Kind::kCheckpoint, &posts);
+      }
+    }
+  }
+  PostDrains(posts);
+}
+
 void LocalSubscription::PushComplete(StrandSet::Posts* posts) {
   if (std::exchange(told_complete_, true)) return;
   for (const TopicAttached& gone : progress_.GoneSinceEarlierSnapshots()) {
@@ -259,6 +282,8 @@ v1::Subscribe LocalSubscription::NextSubscribe() const {
   v1::Subscribe subscribe;
   *subscribe.mutable_start() =
       BeginsSnapshot() ? ReplayProgress(Start::State()).NextStart() : progress_.NextStart();
+  subscribe.mutable_start()->set_checkpoints(true);
+  subscribe.mutable_start()->set_caught_up(awaits_caught_up_);
   if (!keys_) return subscribe;
   for (const std::string& key : *keys_) subscribe.add_keys(key);
   // Without keys the broker would send all messages.
@@ -487,6 +512,9 @@ void LocalSubscription::NoteHandled(const QueuedEvent& event) {
     progress_.ValuesHandled(*event.attached);
   } else if (event.kind == QueuedEvent::Kind::kComplete) {
     complete_ = true;
+  } else if (event.kind == QueuedEvent::Kind::kCheckpoint) {
+    progress_.CheckpointHandled(checkpoints_.front().first, std::move(checkpoints_.front().second));
+    checkpoints_.erase(checkpoints_.begin());
   }
 }
 
@@ -531,7 +559,11 @@ void LocalSubscription::Handle(QueuedEvent& event) {
     case QueuedEvent::Kind::kRefused:
       if (options_.on_refused) options_.on_refused(error());
       return;
+    case QueuedEvent::Kind::kCaughtUp:
+      if (on_caught_up_) on_caught_up_();
+      return;
     case QueuedEvent::Kind::kMessage:
+    case QueuedEvent::Kind::kCheckpoint:
     case QueuedEvent::Kind::kComplete:
     case QueuedEvent::Kind::kBarrier:
     case QueuedEvent::Kind::kReplaced:
@@ -543,11 +575,13 @@ void LocalSubscription::DropHandlersIfEnded() {
   MessageHandler handler;
   SubscribeOptions options;
   ValuesCall on_values;
+  std::function<void()> on_caught_up;
   MutexLock lock(mutex_);
   if (stage_ != Stage::kEnded || strands_.running() > 0) return;
   handler = std::exchange(handler_, nullptr);
   options = std::exchange(options_, SubscribeOptions());
   on_values = std::exchange(on_values_, nullptr);
+  on_caught_up = std::exchange(on_caught_up_, nullptr);
 }
 
 }  // namespace belfry::client

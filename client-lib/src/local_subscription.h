@@ -70,15 +70,16 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   // The handler has had all values of a topic. Null but for a Mirror.
   using ValuesCall = std::function<void(std::string_view topic)>;
   struct Calls {
-    EndCall on_end;
+    EndCall on_end{};
     // A replay subscription that is paused has room again.
-    EndCall on_room;
+    EndCall on_room{};
     // The keys of a subscription have changed.
-    EndCall on_keys;
-    ThrewCall on_threw;
-    ValuesCall on_values;
+    EndCall on_keys{};
+    ThrewCall on_threw{};
+    ValuesCall on_values{};
     // Of a server: gets the messages that the handler has not had when the subscription ends.
-    MessageHandler decline;
+    MessageHandler decline{};
+    std::function<void()> on_caught_up{};
   };
 
   LocalSubscription(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
@@ -118,6 +119,8 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   void OnReplayResult(ReplayResult result);
   // All values of a topic have come; `sent` says which, and where its log goes on.
   void OnValuesSent(TopicAttached sent);
+  // A TopicAttached that is about the whole lane.
+  void OnLaneNews(const v1::TopicAttached& news);
   // What the broker says of the start is told again.
   void OnNewSession();
   // The lane was given up. True: there is room, take it up again.
@@ -190,6 +193,7 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   const bool replay_;
   const bool is_mirror_;
   ValuesCall on_values_;
+  std::function<void()> on_caught_up_;
   // Only called by running drains, until there can be none.
   MessageHandler handler_;
   SubscribeOptions options_;
@@ -221,6 +225,10 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   // All values had come once; and the handler has had them.
   bool told_complete_ BELFRY_GUARDED_BY(mutex_) = false;
   bool complete_ BELFRY_GUARDED_BY(mutex_) = false;
+  bool awaits_caught_up_ BELFRY_GUARDED_BY(mutex_);
+  // One for each kCheckpoint in the queues: its number, and its as_of.
+  std::vector<std::pair<uint32_t, std::vector<StorePosition>>> checkpoints_
+      BELFRY_GUARDED_BY(mutex_);
   // The latest that waits to be told.
   std::optional<Verdict> verdict_ BELFRY_GUARDED_BY(mutex_);
 };

@@ -10,13 +10,15 @@ namespace belfry::client {
 
 bool MirrorTable::Take(const Message& message) {
   MutexLock lock(mutex_);
-  Topic& topic = topics_[std::string(message.topic())];
+  const auto place = topics_.try_emplace(std::string(message.topic())).first;
+  Topic& topic = place->second;
   const auto known = topic.entries.find(message.key());
   if (message.payload().empty()) {
-    if (known == topic.entries.end()) return false;
-    topic.entries.erase(known);
-    --size_;
-    return true;
+    const bool had_value = known != topic.entries.end();
+    if (had_value) topic.entries.erase(known);
+    size_ -= had_value ? 1 : 0;
+    if (topic.entries.empty()) topics_.erase(place);
+    return had_value;
   }
   if (known != topic.entries.end() && known->second.message.position() == message.position()) {
     known->second.pass = topic.pass;
@@ -58,6 +60,7 @@ void MirrorTable::OnValuesSent(std::string_view name) {
       return true;
     });
     size_ -= removed.size();
+    if (topic->second.entries.empty()) topics_.erase(topic);
   }
   if (!on_change_) return;
   std::exception_ptr thrown;

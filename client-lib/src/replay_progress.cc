@@ -39,7 +39,8 @@ void FillResume(v1::Resume* resume, bool others_from_earliest,
 ReplayProgress::ReplayProgress(Start start)
     : start_(std::move(start)),
       others_from_earliest_(OthersFromEarliest(start_)),
-      others_after_(start_.positions().others_after) {
+      others_after_(start_.positions().others_after),
+      handled_after_(others_after_) {
   for (const auto& [topic, next] : start_.positions().topics) topics_[topic] = {next, next};
 }
 
@@ -48,14 +49,15 @@ v1::Start ReplayProgress::NextStart() const {
   wire.set_skip_damaged(start_.skips_damaged());
   // An offset without a log yet is still that offset. "Now" and "earliest" are what they were when
   // they were accepted, and so are the last ones if they were all there were.
-  const bool resume = start_.kind() == Start::Kind::kResume || !topics_.empty() ||
+  const bool resume = start_.kind() == Start::Kind::kResume || !topics_.empty() || checkpoints_ != 0 ||
                       (accepted_ && start_.kind() == Start::Kind::kNow) ||
                       (accepted_ && start_.kind() == Start::Kind::kEarliest) ||
                       (accepted_ && start_.kind() == Start::Kind::kState) ||
-                      (took_all_ && start_.kind() == Start::Kind::kLast);
+                      (took_all_ && counts_back());
   if (resume) {
     v1::Resume* at = wire.mutable_resume();
     for (const auto& [topic, progress] : topics_) {
+      if (progress.forgotten_by != 0) continue;
       // Values that changed while they were read are still to come from the log. A topic that is
       // not named begins with all of them again.
       if (progress.values_end != 0 && progress.received.offset >= progress.values_end) continue;
@@ -85,6 +87,9 @@ v1::Start ReplayProgress::NextStart() const {
     case Start::Kind::kLast:
       wire.set_last_n(start_.number());
       break;
+    case Start::Kind::kLastMatching:
+      wire.set_last_matching(start_.number());
+      break;
     case Start::Kind::kOffset:
       wire.set_offset(start_.number());
       break;
@@ -103,7 +108,7 @@ Positions ReplayProgress::Handled() const {
     if (!progress.values_due) positions.topics[topic] = progress.handled;
   }
   positions.others_from_earliest = others_from_earliest_;
-  positions.others_after = others_after_;
+  positions.others_after = handled_after_;
   return positions;
 }
 
@@ -114,6 +119,30 @@ void ReplayProgress::OnResult(std::vector<StorePosition> as_of, bool nothing_lef
   accepted_ = news_ = true;
   took_all_ = took_all_ || nothing_left_out;
   if (!as_of.empty()) others_after_ = std::move(as_of);
+  if (checkpoints_ == 0) handled_after_ = others_after_;
+}
+
+uint32_t ReplayProgress::OnCheckpoint(const v1::Checkpoint& checkpoint) {
+  ++checkpoints_;
+  others_after_.clear();
+  for (const v1::StorePosition& position : checkpoint.as_of()) {
+    others_after_.push_back({position.store(), position.sequence()});
+  }
+  for (const std::string& topic : checkpoint.forgotten()) {
+    if (Progress* const known = Find(topic)) known->forgotten_by = checkpoints_;
+  }
+  return checkpoints_;
+}
+
+void ReplayProgress::CheckpointHandled(uint32_t number, std::vector<StorePosition> as_of) {
+  news_ = news_ || as_of != handled_after_;
+  handled_after_ = std::move(as_of);
+  const auto is_forgotten = [number](const auto& topic) {
+    return topic.second.forgotten_by != 0 && topic.second.forgotten_by <= number;
+  };
+  if (std::erase_if(topics_, is_forgotten) == 0) return;
+  news_ = true;
+  last_ = nullptr;
 }
 
 ReplayProgress::Progress* ReplayProgress::Find(std::string_view topic) {
@@ -137,6 +166,7 @@ void ReplayProgress::OnAttached(const TopicAttached& attached) {
   Progress& progress = topics_.try_emplace(attached.topic, Progress{next, next}).first->second;
   progress.received = next;
   progress.snapshot = snapshots_;
+  progress.forgotten_by = 0;
   if (!start_.with_values() || attached.verdict == Verdict::kResumed) return;
   progress.values_end = attached.head;
   progress.values_due = attached.head > 0;
@@ -146,7 +176,7 @@ std::vector<TopicAttached> ReplayProgress::GoneSinceEarlierSnapshots() const {
   std::vector<TopicAttached> gone;
   if (snapshots_ < 2) return gone;
   for (const auto& [topic, progress] : topics_) {
-    if (progress.snapshot == snapshots_) continue;
+    if (progress.snapshot == snapshots_ || progress.forgotten_by != 0) continue;
     gone.emplace_back().topic = topic;
     gone.back().verdict = Verdict::kReset;
   }

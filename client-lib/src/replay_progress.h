@@ -40,7 +40,7 @@ class ReplayProgress {
   // The start was accepted before, and is asked for as if it had not been: of what came meanwhile
   // the last ones alone are read.
   bool begins_anew() const {
-    return accepted_ && !took_all_ && topics_.empty() && start_.kind() == Start::Kind::kLast;
+    return accepted_ && !took_all_ && topics_.empty() && checkpoints_ == 0 && counts_back();
   }
   // The broker has accepted the start; what it counts "now" from, and whether the start takes all
   // of the logs that were there. So many topics begin with values.
@@ -75,6 +75,12 @@ class ReplayProgress {
   // All values of a topic have come. True: those of all topics have.
   bool OnValuesSent(const TopicAttached& sent);
 
+  // Returns its number, for CheckpointHandled.
+  uint32_t OnCheckpoint(const v1::Checkpoint& checkpoint);
+  const std::vector<StorePosition>& others_after() const { return others_after_; }
+
+  // Also all before it.
+  void CheckpointHandled(uint32_t number, std::vector<StorePosition> as_of);
   void MessageHandled(std::string_view topic, const Position& position);
   void GapHandled(const Gap& gap);
   void AttachedHandled(const TopicAttached& attached);
@@ -93,6 +99,8 @@ class ReplayProgress {
     // The last result after which all values have come.
     uint32_t complete_since = 0;
     uint32_t snapshot = 0;
+    // The checkpoint that has dropped it; 0: none has.
+    uint32_t forgotten_by = 0;
   };
   struct Hash {
     using is_transparent = void;
@@ -100,11 +108,17 @@ class ReplayProgress {
   };
   using Topics = std::unordered_map<std::string, Progress, Hash, std::equal_to<>>;
 
+  bool counts_back() const {
+    return start_.kind() == Start::Kind::kLast || start_.kind() == Start::Kind::kLastMatching;
+  }
   Progress* Find(std::string_view topic);
 
   const Start start_;
   bool others_from_earliest_;
+  // As received, and as handled.
   std::vector<StorePosition> others_after_;
+  std::vector<StorePosition> handled_after_;
+  uint32_t checkpoints_ = 0;
   bool accepted_ = false;
   bool took_all_ = false;
   bool news_ = false;

@@ -105,6 +105,12 @@ bool Matches(FilterView filter, std::string_view topic) {
   return false;
 }
 
+std::string_view PrefixOf(FilterView filter) {
+  if (filter.kind == FilterKind::kLiteral) return filter.text;
+  if (filter.kind != FilterKind::kWildcard) return {};
+  return filter.text.substr(0, filter.text.find_first_of("*>"));
+}
+
 std::string_view FilterKindName(FilterKind kind) {
   switch (kind) {
     case FilterKind::kLiteral:

@@ -65,6 +65,8 @@ Status ValidateFilter(FilterView filter, size_t max_bytes);
 // literals and wildcards; for globs see glob.h. Of a wildcard that ValidateFilter would refuse,
 // whatever is not a whole "*" or a last whole ">" means itself.
 bool Matches(FilterView filter, std::string_view topic);
+// What all topics that match begin with; it may be empty.
+std::string_view PrefixOf(FilterView filter);
 
 // "literal", "wildcard", "glob", "channel glob".
 std::string_view FilterKindName(FilterKind kind);

@@ -37,7 +37,7 @@ class CatalogCache {
 
     std::string_view topic() const { return name ? *name : entry.topic->name(); }
     bool known() const { return name || entry.topic; }
-    bool IsDead() const { return entry.topic && entry.topic->dead(); }
+    bool IsDead() const { return entry.topic && (entry.topic->dead() || entry.topic->idle()); }
   };
   struct Hash {
     using is_transparent = void;

@@ -119,6 +119,10 @@ ReplayBeginning BeginningOf(const ReplayTopic& topic, const ReplayStart& start,
     case ReplayStart::At::kLastN:
       beginning.next = head - std::min(head, start.value);
       break;
+    // With keys, the lane searches the log.
+    case ReplayStart::At::kLastMatching:
+      beginning.next = std::max(floor, head - std::min(head, start.value));
+      break;
     case ReplayStart::At::kOffset:
       beginning = ResumeAt(topic, {topic.epoch(), start.value});
       // It resumes nothing.

@@ -59,6 +59,8 @@ class ReplayCatalog {
     std::vector<Ref<const ReplayTopic>> topics{};
     // None: the node does not say.
     std::optional<Coverage> coverage{};
+    // As of after the logs were looked for.
+    std::vector<Forgotten> forgotten{};
 
     // Only then does a topic that is not listed have no log.
     bool complete() const { return error == ErrorCode::kNone; }
@@ -117,6 +119,8 @@ class ReplayCatalog {
   // All logs whose topic matches, or the positions alone, on a thread of the catalog's own: it may
   // be a long list. Logs that are made meanwhile may be among them.
   virtual void List(FilterView filter, Want want, std::function<void(Listing)> done) const = 0;
+  // By the stores of this node.
+  virtual std::vector<Forgotten> ForgottenOf(FilterView /*filter*/) const { return {}; }
 
   // The topic's log goes, wherever it is, with what was set for the topic at run time. NOT_FOUND:
   // there is neither.

@@ -39,6 +39,7 @@ ReplayLane::ReplayLane(ReplayLanes& lanes, Owner& owner, uint32_t id, OverflowPo
     resume_at_.insert_or_assign(topic.topic, topic);
   }
   start_.topics = {};
+  reviewed_ = std::move(start_.checkpoint);
 }
 
 ReplayLane::~ReplayLane() { lanes_.Remove(key_); }
@@ -311,7 +312,9 @@ void ReplayLane::ReturnToLog() {
       given = give_up({topic.epoch(), (*chunk)->base()}, topic.name());
     } else if (const auto* gap = std::get_if<Gap>(&item)) {
       // One behind messages that are read again is found again.
-      given = returned.contains(Find(gap->topics.front().topic));
+      given = !gap->topics.empty() && returned.contains(Find(gap->topics.front().topic));
+    } else if (std::get<TopicAttached>(item).caught_up) {
+      given = start_.wants_caught_up = !returned.empty();
     } else {
       // The position may be behind messages that were given up.
       const auto& attached = std::get<TopicAttached>(item);
@@ -327,6 +330,7 @@ void ReplayLane::ReturnToLog() {
   }
   DropAside();
   for (Cursor* const cursor : returned) AwaitLog(*cursor);
+  if (resolved_ && !incomplete_) BeginCatchingUp();
 }
 
 uint32_t ReplayLane::topics_with_values() const {
@@ -354,6 +358,7 @@ void ReplayLane::AwaitLog(Cursor& cursor) {
 }
 
 void ReplayLane::Pump() {
+  if (catching_up_) TellCaughtUp();
   const bool may_read = resolved_ && !reading_ && queued_bytes_ < kReadBelowBytes &&
                         owner_.attended() && refused_ == ErrorCode::kNone && !resting_;
   const ReadAhead ahead = owner_.read_ahead();

@@ -24,6 +24,10 @@
 // A lane may select messages of its topic by key. Its cursor skips the other messages, and the
 // client gets the new position from time to time, so that a resume does not read them again.
 //
+// A lane may be asked for checkpoints. It then lists its logs from time to time, drops the cursors
+// of those that are gone or read to their end and empty, and tells the client how to resume without
+// them.
+//
 // Of logs that other nodes keep (ReplayCatalog::shared) only those know, so the lane asks: before
 // it begins, and for each topic that it hears of. While a node is away, its topics rest, and a lane
 // that cannot begin without it waits.
@@ -126,6 +130,8 @@ class ReplayLane final : public Lane {
   void OnHint(Ref<const Record> record);
   // Some may never have come: looks at all logs again, or soon if it is just doing that.
   void OnHintsMissed();
+  // Time for a checkpoint.
+  void OnCheckpointDue();
   // Nothing comes from the logs of that node for now; or there may be more there than was told.
   void OnLogsAway(std::string_view node_id);
   void OnLogsBack(std::string_view node_id) {
@@ -175,7 +181,8 @@ class ReplayLane final : public Lane {
   void CheckLogsInMemory(const Topics& listed);
   // `all`: no other logs match.
   void OnListed(Topics topics, bool all = true);
-  // To a client that has their values: logs that it knows, and that are gone.
+  // To a client that has their values or asks for checkpoints: logs that it knows, and that are
+  // gone.
   void TellGone();
   void OnToldOf(const std::string& topic, const Listing& listing);
   void OnLocated(const Ref<const ReplayTopic>& topic, const Landmark& landmark, ErrorCode error,
@@ -214,6 +221,16 @@ class ReplayLane final : public Lane {
     // Values that changed while they were read come from the log. The client has all of them when
     // the cursor is here. 0: it has heard so.
     Offset values_complete_at = 0;
+    // The last listing that has shown its log, or that was asked for before it was made.
+    uint64_t listing = 0;
+  };
+  // A complete listing that is being worked in.
+  struct Review {
+    std::vector<StorePosition> committed;
+    // Hints may have been missed before it.
+    bool unsure = false;
+    // Topics whose logs are empty, with their heads.
+    TopicMap<Offset> empty{};
   };
 
   Cursor* Find(std::string_view topic);
@@ -225,6 +242,18 @@ class ReplayLane final : public Lane {
   // its node is asked.
   Cursor* Meet(std::string_view topic, const Position& at);
   void AskOthers();
+  void ListAgain();
+  // Before the listing's topics are taken up.
+  void BeginReview(const Listing& listing);
+  // Reports what may have been in logs that were forgotten before the lane could read them.
+  void TellForgotten(const std::vector<Forgotten>& forgotten);
+  void FinishReviewIfDone();
+  // True: the cursor is not needed any more.
+  bool ReviewCursor(Cursor& cursor, const Review& review);
+  void PlanCheckpoint(bool was_useful);
+  void BeginCatchingUp();
+  void TellCaughtUp();
+  void SearchLast(Cursor& cursor);
   // A topic of it is there, or may be made there.
   bool MayRead(std::string_view node_id) const;
   // Once.
@@ -288,6 +317,22 @@ class ReplayLane final : public Lane {
   // A list of all logs is under way; and another one shall follow, for there may be more since.
   bool asking_ = false;
   bool ask_again_ = false;
+  // Counts the listings that were asked for.
+  uint64_t listings_ = 0;
+  // Hints may have been missed: before the listing that is under way, and since it was asked for.
+  bool asked_unsure_ = false;
+  bool unsure_ = true;
+  // Chunked listings that are not worked in yet.
+  size_t listings_under_way_ = 0;
+  std::unique_ptr<Review> review_;
+  // Logs that were forgotten up to here are accounted for.
+  std::vector<StorePosition> reviewed_;
+  Duration checkpoint_every_{0};
+  // The logs and the heads that the lane has to reach before it says "caught up". None: the heads
+  // are not known yet, or it has said so.
+  std::optional<std::vector<std::pair<Ref<const ReplayTopic>, Offset>>> catching_up_;
+  // Only for SearchLast, which ends with it.
+  std::shared_ptr<bool> searching_;
   // What the client was told that keeps logs away, until all answer again.
   ErrorCode trouble_told_ = ErrorCode::kNone;
   // Topics of which other nodes are asked, or will be, and the last position heard of.

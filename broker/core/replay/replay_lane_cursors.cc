@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/core/replay/last_messages.h"
 #include "broker/core/replay/replay_lane.h"
 #include "broker/core/replay/replay_lanes.h"
 
@@ -26,7 +27,9 @@ ErrorCode ReplayLane::Begin() {
   joined_ = true;
   const ReplayCatalog& catalog = lanes_.catalog();
   const bool literal = filter_.kind == FilterKind::kLiteral;
-  if (start_.at == ReplayStart::At::kOffset && !literal) return ErrorCode::kBadStart;
+  const bool needs_literal =
+      start_.at == ReplayStart::At::kOffset || start_.at == ReplayStart::At::kLastMatching;
+  if (needs_literal && !literal) return ErrorCode::kBadStart;
   ReplayCatalog::Entry entry;
   if (literal) {
     entry = catalog.Find(filter_.text);
@@ -41,12 +44,14 @@ ErrorCode ReplayLane::Begin() {
     return ErrorCode::kNone;
   }
   BeginAfter(catalog.committed());
-  if (literal) return BeginIn(entry.topic);
-  if (start_.at == ReplayStart::At::kNow) {
-    OnListed({});
-  } else {
-    OnHintsMissed();
+  if (!literal && start_.at != ReplayStart::At::kNow) {
+    ListAgain();
+    return ErrorCode::kNone;
   }
+  unsure_ = false;
+  if (!entry.topic || entry.in_memory) TellForgotten(catalog.ForgottenOf(filter_));
+  if (literal) return BeginIn(entry.topic);
+  OnListed({});
   return ErrorCode::kNone;
 }
 
@@ -56,7 +61,8 @@ bool ReplayLane::live_too() const {
 
 void ReplayLane::AskOthers() {
   asking_ = true;
-  ask_again_ = false;
+  ask_again_ = unsure_ = false;
+  ++listings_;
   const bool all_new = filter_.kind != FilterKind::kLiteral && start_.at == ReplayStart::At::kNow;
   lanes_.catalog().List(
       filter_, all_new ? ReplayCatalog::Want::kPositions : ReplayCatalog::Want::kLogs,
@@ -85,6 +91,8 @@ void ReplayLane::OnBeginning(Listing listing) {
     trouble_told_ = ErrorCode::kNone;
   }
   BeginAfter(std::move(listing.committed));
+  const bool has_log = filter_.kind == FilterKind::kLiteral && !listing.topics.empty();
+  if (!has_log || lanes_.catalog().Find(filter_.text).in_memory) TellForgotten(listing.forgotten);
   if (filter_.kind != FilterKind::kLiteral) {
     OnListed(std::move(listing.topics), !incomplete_);
   } else {
@@ -95,7 +103,7 @@ void ReplayLane::OnBeginning(Listing listing) {
   std::set<std::string> heard;
   for (const auto& [topic, at] : heard_) heard.insert(topic);
   for (const std::string& topic : heard) AskAbout(topic);
-  if (ask_again_) OnHintsMissed();
+  if (ask_again_) ListAgain();
 }
 
 void ReplayLane::BeginAfter(std::vector<StorePosition> committed) {
@@ -106,6 +114,7 @@ void ReplayLane::BeginAfter(std::vector<StorePosition> committed) {
     start_.at = start_.values ? ReplayStart::At::kState : ReplayStart::At::kEarliest;
   }
   as_of_ = start_.at == ReplayStart::At::kResume ? start_.others_after : std::move(committed);
+  if (reviewed_.empty()) reviewed_ = as_of_;
   begun_ = true;
 }
 
@@ -133,25 +142,32 @@ void ReplayLane::OnListed(Topics topics, bool all) {
     if (!wanted) continue;
     Cursor* const cursor = TakeUp(topic);
     if (cursor == nullptr) return;
+    cursor->listing = listings_;
     LearnHead(*cursor, topic->head());
   }
   if (!topics.empty()) {
+    ++listings_under_way_;
     return lanes_.AtHome(key_, [all](ReplayLane& lane, Topics rest) {
+      --lane.listings_under_way_;
       lane.OnListed(std::move(rest), all);
     })(std::move(topics));
   }
-  if (all && start_.values) TellGone();
+  const bool forgets =
+      start_.checkpoints != ReplayStart::Checkpoints::kNone && filter_.kind != FilterKind::kLiteral;
+  if (all && (start_.values || forgets)) TellGone();
   listed_ = true;
   ResolveIfDone();
+  if (all && resolved_) BeginCatchingUp();
   Pump();
 }
 
 void ReplayLane::TellGone() {
   for (const auto& [topic, wanted] : resume_at_) {
     PushItem(Gap::OfReset(topic, wanted.next.epoch, wanted.next.offset));
-    PushItem(TopicAttached{.topic = topic, .verdict = Verdict::kReset, .values_sent = true});
+    PushItem(
+        TopicAttached{.topic = topic, .verdict = Verdict::kReset, .values_sent = start_.values});
   }
-  resume_at_.clear();
+  resume_at_ = {};
 }
 
 ReplayLane::Cursor* ReplayLane::TakeUp(const Ref<const ReplayTopic>& topic) {
@@ -208,7 +224,12 @@ ReplayLane::Cursor* ReplayLane::AddCursor(const Ref<const ReplayTopic>& topic) {
   Cursor& cursor = cursors_[topic->name()];
   cursor.topic = topic;
   cursor.verdict = beginning.verdict;
+  cursor.listing = listings_;
   if (!resolved_) verdict_ = Worse(verdict_, cursor.verdict);
+  if (start_.at == ReplayStart::At::kLastMatching && !resolved_ && keys_ && start_.value != 0) {
+    SearchLast(cursor);
+    return &cursor;
+  }
   if (!beginning.landmark) {
     Place(cursor, std::move(beginning));
     return &cursor;
@@ -222,6 +243,26 @@ ReplayLane::Cursor* ReplayLane::AddCursor(const Ref<const ReplayTopic>& topic) {
         lane.OnLocated(topic, landmark, error, offset);
       }));
   return &cursor;
+}
+
+void ReplayLane::SearchLast(Cursor& cursor) {
+  cursor.locating = true;
+  ++locating_;
+  searching_ = std::make_shared<bool>();
+  const Ref<const ReplayTopic> topic = cursor.topic;
+  // No message was committed after it, so retention has removed none that is wanted.
+  constexpr Landmark kNever = {Landmark::Kind::kCommit, std::numeric_limits<uint64_t>::max()};
+  FindLast({.topic = topic,
+            .before = topic->head(),
+            .count = start_.value,
+            .keys = *keys_,
+            .skip_damaged = start_.skip_damaged,
+            .asker = searching_},
+           lanes_.AtHome(key_, [topic, kNever](ReplayLane& lane, ErrorCode error, Offset offset) {
+             // Later it would begin at the floor.
+             if (error == ErrorCode::kOwnerAway && !lane.resolved_) return lane.Refuse(error);
+             lane.OnLocated(topic, kNever, error, offset);
+           }));
 }
 
 void ReplayLane::OnLocated(const Ref<const ReplayTopic>& topic, const Landmark& landmark,
@@ -264,7 +305,8 @@ void ReplayLane::Activate(Cursor& cursor) {
   // than at its floor. Without that position, a resume would repeat messages or hide a loss.
   const Offset floor = cursor.topic->floor();
   const bool elsewhere =
-      (start_.at == ReplayStart::At::kLastN || start_.at == ReplayStart::At::kTime) &&
+      (start_.at == ReplayStart::At::kLastN || start_.at == ReplayStart::At::kLastMatching ||
+       start_.at == ReplayStart::At::kTime) &&
       cursor.next != floor;
   left_out_ = left_out_ || (elsewhere && cursor.next > floor);
   if (filter_.kind == FilterKind::kLiteral || cursor.verdict != Verdict::kNew || elsewhere) {
@@ -274,9 +316,12 @@ void ReplayLane::Activate(Cursor& cursor) {
 }
 
 void ReplayLane::ResolveIfDone() {
-  if (resolved_ || !listed_ || locating_ != 0) return;
+  if (resolved_) return FinishReviewIfDone();
+  if (!listed_ || locating_ != 0) return;
   resolved_ = true;
   owner_.OnReplayResolved(*this, ErrorCode::kNone);
+  if (!incomplete_) BeginCatchingUp();
+  PlanCheckpoint(/*was_useful=*/true);
   if (ready()) NoteReady();
   Pump();
 }
@@ -290,11 +335,19 @@ void ReplayLane::Refuse(ErrorCode error) {
 // ---- what it hears of
 
 void ReplayLane::OnHintsMissed() {
+  unsure_ = true;
+  ListAgain();
+}
+
+void ReplayLane::ListAgain() {
   if (!joined_ || refused_ != ErrorCode::kNone) return;
   ask_again_ = asking_;
   if (asking_) return;
   if (!begun_) return AskOthers();
   asking_ = true;
+  asked_unsure_ = std::exchange(unsure_, false);
+  ++listings_;
+  review_.reset();
   lanes_.catalog().List(filter_, ReplayCatalog::Want::kLogs,
                         lanes_.AtHome(key_, [](ReplayLane& lane, Listing listing) {
                           lane.OnListedAgain(std::move(listing));
@@ -320,9 +373,10 @@ void ReplayLane::OnListedAgain(Listing listing) {
   const bool all = listing.complete();
   if (all) trouble_told_ = ErrorCode::kNone;
   // Also of a partial listing: that of a pattern stays partial while any node is away.
-  CheckLogsInMemory(listing.topics);
+  if (asked_unsure_) CheckLogsInMemory(listing.topics);
+  BeginReview(listing);
   OnListed(std::move(listing.topics), all);
-  if (ask_again_) OnHintsMissed();
+  if (ask_again_) ListAgain();
 }
 
 void ReplayLane::CheckLogsInMemory(const Topics& listed) {
@@ -389,9 +443,14 @@ void ReplayLane::TellReset(Cursor& cursor) {
 ReplayLane::Cursor& ReplayLane::FollowReset(Cursor& cursor, const Ref<const ReplayTopic>& topic) {
   const Position next = {cursor.topic->epoch(), cursor.next};
   auto continued = start_.continues && !cursor.locating ? ContinueAt(*topic, next) : std::nullopt;
+  // Its store has forgotten it, after the cursor had come to its end.
+  const bool is_whole = cursor.topic->dead() && cursor.topic->idle() && !cursor.locating &&
+                        cursor.next >= cursor.topic->head() && !start_.continues;
+  if (is_whole) continued = ReplayBeginning{.next = std::min(topic->floor(), topic->begin())};
   if (continued) {
     cursors_.erase(topic->name());
-    Cursor& fresh = cursors_[topic->name()] = {.topic = topic, .verdict = Verdict::kReset};
+    Cursor& fresh = cursors_[topic->name()] = {
+        .topic = topic, .verdict = continued->verdict, .listing = listings_};
     Place(fresh, *std::move(continued));
     return fresh;
   }
@@ -403,6 +462,7 @@ ReplayLane::Cursor& ReplayLane::FollowReset(Cursor& cursor, const Ref<const Repl
   cursors_.erase(old.topic->name());
   Cursor& fresh = cursors_[topic->name()];
   fresh.topic = topic;
+  fresh.listing = listings_;
   fresh.next = std::min(topic->floor(), topic->begin());
   fresh.verdict = Verdict::kReset;
   if (Mutated(Mutant::kResetUntold)) fresh.attached = true;

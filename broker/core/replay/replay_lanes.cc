@@ -20,6 +20,25 @@ uint64_t ReplayLanes::Add(ReplayLane& lane) {
   return next_key_++;
 }
 
+void ReplayLanes::Remove(uint64_t key) {
+  lanes_.erase(key);
+  if (const auto planned = checkpoint_of_.extract(key)) checkpoints_.erase({planned.mapped(), key});
+}
+
+void ReplayLanes::PlanCheckpoint(uint64_t key, Instant at) {
+  checkpoints_.erase({std::exchange(checkpoint_of_[key], at), key});
+  checkpoints_.emplace(at, key);
+}
+
+void ReplayLanes::Tick() {
+  // Lanes that began together must not all list their logs together.
+  constexpr size_t kCheckpointsPerTick = 200;
+  for (size_t left = kCheckpointsPerTick;
+       left > 0 && !checkpoints_.empty() && checkpoints_.begin()->first <= now(); --left) {
+    Find(checkpoints_.extract(checkpoints_.begin()).value().second)->OnCheckpointDue();
+  }
+}
+
 ReplayLane* ReplayLanes::Find(uint64_t key) const {
   const auto found = lanes_.find(key);
   return found == lanes_.end() ? nullptr : found->second;

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,7 +36,11 @@ class ReplayLanes {
 
   // Returns its key.
   uint64_t Add(ReplayLane& lane);
-  void Remove(uint64_t key) { lanes_.erase(key); }
+  void Remove(uint64_t key);
+  // Replaces the lane's earlier plan.
+  void PlanCheckpoint(uint64_t key, Instant at);
+  // About once a second.
+  void Tick();
   // For an answer of a log or the catalog, which may come on any thread: runs the function on the
   // lane's reactor, with what was answered, if the lane is still there.
   template <class Function>
@@ -77,6 +82,9 @@ class ReplayLanes {
 
   const BrokerContext& context_;
   absl::flat_hash_map<uint64_t, ReplayLane*> lanes_;
+  // The same checkpoints, by lane and by time.
+  absl::flat_hash_map<uint64_t, Instant> checkpoint_of_;
+  std::set<std::pair<Instant, uint64_t>> checkpoints_;
   uint64_t next_key_ = 1;
   ReplayPace pace_;
 };

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -29,7 +30,19 @@ enum class ReadAhead : uint8_t { kNothing, kLittle, kFully };
 
 struct ReplayStart {
   // kState: the latest value of each key, and then what is new.
-  enum class At : uint8_t { kNow, kEarliest, kLastN, kOffset, kTime, kResume, kState };
+  // kLastMatching: as kLastN, but only messages with the selected keys count.
+  enum class At : uint8_t {
+    kNow,
+    kEarliest,
+    kLastN,
+    kOffset,
+    kTime,
+    kResume,
+    kState,
+    kLastMatching
+  };
+  // Which topics checkpoints take out of the reader's position.
+  enum class Checkpoints : uint8_t { kNone, kOfGoneLogs, kOfEmptyLogs };
   struct TopicNext {
     std::string topic{};
     // The next position wanted.
@@ -39,7 +52,7 @@ struct ReplayStart {
   };
 
   At at = At::kNow;
-  // kLastN: how many. kOffset: which. kTime: when.
+  // kLastN, kLastMatching: how many. kOffset: which. kTime: when.
   uint64_t value = 0;
   // kResume: positions, and where other topics that match begin: at their floor, or with what was
   // committed after `others_after`. A store that is not among those begins at the floor, too.
@@ -56,6 +69,10 @@ struct ReplayStart {
   bool continues = false;
   // With `continues`: when `others_after` was taken, for restored logs in other stores. 0: unknown.
   uint64_t others_since = 0;
+  Checkpoints checkpoints = Checkpoints::kNone;
+  // The last checkpoint of a reader that keeps its `others_after`, as kOfGoneLogs allows.
+  std::vector<StorePosition> checkpoint{};
+  bool wants_caught_up = false;
 };
 
 // Which messages of a topic a subscription gets, by their keys.
@@ -64,6 +81,12 @@ struct KeySelection {
   std::vector<std::string> more{};
   // Keys to remove.
   std::vector<std::string> fewer{};
+};
+
+// See belfry.v1.Checkpoint.
+struct Checkpoint {
+  std::vector<StorePosition> as_of{};
+  std::vector<std::string> forgotten{};
 };
 
 // Precedes a topic's first message in a lane.
@@ -77,6 +100,9 @@ struct TopicAttached {
   bool passed = false;
   // All values have been sent that the topic had when the subscription began with them.
   bool values_sent = false;
+  // These two are about the whole lane, and come without a topic.
+  bool caught_up = false;
+  std::shared_ptr<const Checkpoint> checkpoint{};
 };
 
 }  // namespace belfry::core

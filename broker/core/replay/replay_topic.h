@@ -47,6 +47,13 @@ struct Removed {
   uint64_t since = 0;
 };
 
+// The last message of any of the empty logs that a store has forgotten, among those of some topics.
+// It may be later than the truth, because the store keeps only a summary.
+struct Forgotten {
+  uint64_t store = 0;
+  Removed::Stored last{};
+};
+
 // Where a log was before it moved to the store that it is in now.
 struct Moved {
   // 0: it has not moved.
@@ -77,7 +84,7 @@ class ReplayTopic final : public RefCounted {
   // Of the log's own numbering.
   uint64_t id() const { return id_; }
   // The first offset that was given in this epoch: 0, but in a log that goes on in another epoch.
-  Offset begin() const { return begin_; }
+  Offset begin() const { return begin_.load(std::memory_order_acquire); }
 
   const Moved& moved() const {
     static constexpr Moved kNever;
@@ -120,6 +127,13 @@ class ReplayTopic final : public RefCounted {
   // How many of its keys have a value.
   uint32_t values() const { return values_.load(std::memory_order_relaxed); }
   bool dead() const { return dead_.load(std::memory_order_acquire); }
+  // Its store is about to forget it, or has: open the topic again before an append.
+  bool idle() const { return idle_.load(std::memory_order_acquire); }
+  // It has neither messages nor values.
+  bool empty() const {
+    const Offset first = floor();
+    return first == head() && values() == 0;
+  }
 
   // For its log, in this order for the sake of last_commit().
   void Commit(Offset head, uint64_t commit) const {
@@ -143,6 +157,13 @@ class ReplayTopic final : public RefCounted {
     values_.store(static_cast<uint32_t>(values), std::memory_order_relaxed);
   }
   void Die() const { dead_.store(true, std::memory_order_release); }
+  void SetIdle(bool idle) const { idle_.store(idle, std::memory_order_release); }
+  // Before its first append: it goes on behind a log that was forgotten.
+  void BeginAt(Offset begin, const Removed::Stored& last) const {
+    begin_.store(begin, std::memory_order_release);
+    Commit(begin, last.commit);
+    RaiseFloor(begin, {.last = last, .since = last.commit});
+  }
   void MoveAway(bool away = true) const { moved_away_.store(away, std::memory_order_release); }
   // These two before anybody else has it.
   void SetMoved(const Moved& moved) const {
@@ -168,7 +189,7 @@ class ReplayTopic final : public RefCounted {
   const std::string name_;
   const Epoch epoch_;
   const uint64_t id_;
-  const Offset begin_;
+  mutable std::atomic<Offset> begin_;
   mutable std::unique_ptr<Origin> origin_;
   mutable std::atomic<Offset> floor_{0};
   mutable std::atomic<Offset> head_{0};
@@ -182,6 +203,7 @@ class ReplayTopic final : public RefCounted {
   mutable std::atomic<uint64_t> removed_since_{0};
   mutable std::atomic<uint32_t> values_{0};
   mutable std::atomic<bool> dead_{false};
+  mutable std::atomic<bool> idle_{false};
   mutable std::atomic<bool> moved_away_{false};
 };
 

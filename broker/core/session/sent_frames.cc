@@ -137,7 +137,12 @@ void SentFrames::SendGap(SessionSink& sink, uint32_t lane, Gap gap) {
 
 void SentFrames::SendAttached(SessionSink& sink, uint32_t lane, const TopicAttached& attached) {
   sink.SendAttached(lane, attached);
-  if (!OnlyCounts()) KeepRare(lane, sizeof(TopicAttached) + attached.topic.size(), attached);
+  if (OnlyCounts()) return;
+  size_t bytes = sizeof(TopicAttached) + attached.topic.size();
+  if (attached.checkpoint != nullptr) {
+    for (const std::string& topic : attached.checkpoint->forgotten) bytes += topic.size();
+  }
+  KeepRare(lane, bytes, attached);
 }
 
 void SentFrames::SendChunk(SessionSink& sink, uint32_t lane, const Ref<const RecordBatch>& chunk) {

@@ -214,6 +214,12 @@ void AddTopics(rpc::ServiceTable& table, const ServiceContext& context) {
                  const rpc::Responder<v1::TopicSettings>& responder) {
         SetTopic(context, request, responder);
       });
+  rpc::AddUnary<v1::SetTopicRequest, v1::TopicSettings>(
+      table, "/belfry.v1.Admin/EnsureTopics", {},
+      [&context](const v1::SetTopicRequest& request,
+                 const rpc::Responder<v1::TopicSettings>& responder) {
+        EnsureTopics(context, request, responder);
+      });
   rpc::AddUnary<v1::DeleteTopicRequest, v1::DeleteTopicResponse>(
       table, "/belfry.v1.Admin/DeleteTopic", {},
       [&context](const v1::DeleteTopicRequest& request,

@@ -86,6 +86,17 @@ void ToProto(const core::Position& position, v1::Position* out) {
 
 void ToProto(uint32_t lane, const core::TopicAttached& attached, v1::TopicAttached* out) {
   out->set_lane(lane);
+  if (attached.caught_up) return out->set_caught_up(true);
+  if (attached.checkpoint != nullptr) {
+    v1::Checkpoint& checkpoint = *out->mutable_checkpoint();
+    for (const core::StorePosition& position : attached.checkpoint->as_of) {
+      v1::StorePosition& told = *checkpoint.add_as_of();
+      told.set_store(position.store);
+      told.set_sequence(position.sequence);
+    }
+    for (const std::string& topic : attached.checkpoint->forgotten) checkpoint.add_forgotten(topic);
+    return;
+  }
   out->set_topic(attached.topic);
   ToProto(attached.next, out->mutable_next());
   out->set_floor(attached.floor);
@@ -151,6 +162,8 @@ std::optional<core::ReplayStart> FromProto(const v1::Start& start, const core::B
   using At = core::ReplayStart::At;
   core::ReplayStart out;
   out.skip_damaged = start.skip_damaged();
+  out.wants_caught_up = start.caught_up();
+  if (start.checkpoints()) out.checkpoints = core::ReplayStart::Checkpoints::kOfEmptyLogs;
   switch (start.at_case()) {
     case v1::Start::kNow:
       out.at = At::kNow;
@@ -165,6 +178,10 @@ std::optional<core::ReplayStart> FromProto(const v1::Start& start, const core::B
     case v1::Start::kLastN:
       out.at = At::kLastN;
       out.value = start.last_n();
+      return out;
+    case v1::Start::kLastMatching:
+      out.at = At::kLastMatching;
+      out.value = start.last_matching();
       return out;
     case v1::Start::kOffset:
       out.at = At::kOffset;

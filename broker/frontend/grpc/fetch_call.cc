@@ -30,6 +30,7 @@ void FetchCall::Begin(const v1::FetchRequest& request) {
     }
     wanted.start = *std::move(start);
   }
+  if (request.has_before()) wanted.before = {request.before().epoch(), request.before().offset()};
   wanted.count_values = request.count_values();
   wanted.keys = {request.keys().begin(), request.keys().end()};
   auto history = caller_.Read(std::move(wanted), *this);

@@ -54,6 +54,7 @@ constexpr Method kMethods[] = {
     {"/belfry.v1.Admin/ListTopics", Need::kOperateAny},
     {"/belfry.v1.Admin/GetTopic", Need::kOperateAny},
     {"/belfry.v1.Admin/SetTopic", Need::kAdministerAny},
+    {"/belfry.v1.Admin/EnsureTopics", Need::kAdministerAny},
     {"/belfry.v1.Admin/DeleteTopic", Need::kAdministerAny},
     {"/belfry.v1.Admin/GetGroup", Need::kOperateAny},
     {"/belfry.v1.Admin/ChangeGroup", Need::kAdministerAny},

@@ -94,6 +94,24 @@ void SetTopic(const ServiceContext& context, const v1::SetTopicRequest& request,
   context.topics->Change(*std::move(change), std::move(answer_home));
 }
 
+void EnsureTopics(const ServiceContext& context, v1::SetTopicRequest request,
+                  const rpc::Responder<v1::TopicSettings>& responder) {
+  if (request.reset() || request.delete_messages()) {
+    return responder.Fail(InvalidArgument("EnsureTopics never resets or deletes; use SetTopic"));
+  }
+  request.set_protect_messages(true);
+  const StatusOr<store::TopicChange> change = api::ChangeOf(request);
+  if (!change.ok()) return responder.Fail(change.status());
+  const FilterKind kind = change->is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
+  const bool may_look = context.topics != nullptr &&
+                        MayChange(*responder.call(), {kind, change->name}).ok();
+  const auto held = may_look ? store::AlreadySet(*context.topics->rules(), *change) : std::nullopt;
+  if (!held) return SetTopic(context, request, responder);
+  v1::TopicSettings settings;
+  api::FillSettings(*held, settings);
+  responder.Answer(settings);
+}
+
 void DeleteTopic(const ServiceContext& context, const v1::DeleteTopicRequest& request,
                  const rpc::Responder<v1::DeleteTopicResponse>& responder) {
   Status valid = ValidateTopic(request.topic(), kTopicBytesMax);

@@ -15,6 +15,8 @@ namespace belfry::frontend::grpc {
 
 void SetTopic(const ServiceContext& context, const v1::SetTopicRequest& request,
               const rpc::Responder<v1::TopicSettings>& responder);
+void EnsureTopics(const ServiceContext& context, v1::SetTopicRequest request,
+                  const rpc::Responder<v1::TopicSettings>& responder);
 
 void DeleteTopic(const ServiceContext& context, const v1::DeleteTopicRequest& request,
                  const rpc::Responder<v1::DeleteTopicResponse>& responder);

@@ -145,7 +145,8 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     patience_.StartOnce(kStartPatience);
   }
   void SubscribeOne(uint32_t id) {
-    const auto& [filter, start] = request_.subscriptions[id];
+    auto& [filter, start] = request_.subscriptions[id];
+    if (start) start->wants_caught_up = request_.wants_caught_up;
     position_.OnStart(id, start, asker_.broker().WallUnixMicros());
     Subscribe(id, filter, request_.overflow, start, request_.keys);
   }
@@ -223,7 +224,8 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     GoOn();
     // Such a start has its position only with the TopicAttached that follows in this turn.
     const bool awaits_positions = std::ranges::any_of(request_.subscriptions, [](const auto& one) {
-      return one.start && (one.start->at == At::kLastN || one.start->at == At::kOffset);
+      return one.start && (one.start->at == At::kLastN || one.start->at == At::kLastMatching ||
+                           one.start->at == At::kOffset);
     });
     if (!awaits_positions) return BeginResponse();
     asker_.reactor().Post(Guarded([this] { BeginResponse(); }));
@@ -265,6 +267,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
         fmt::format("retry: {}\n{}event: subscribed\ndata: {{}}\n\n", Retry(), IdLine());
     if (has_missed) text += GapOf(core::GapCause::kReconnect);
     asker_.Stream(text + std::exchange(refusals_, {}));
+    TellCaughtUp();
   }
   std::string GapOf(core::GapCause cause) {
     asker_.broker().counters().gaps_out.Add();
@@ -309,7 +312,16 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     if (std::exchange(owes_id_, false)) events_.insert(events_.size() - 1, IdLine());
     if (!events_.empty()) asker_.Stream(std::exchange(events_, {}));
   }
+  void TellCaughtUp() {
+    if (!request_.wants_caught_up || !position_.has_caught_up()) return;
+    request_.wants_caught_up = false;
+    asker_.Stream("event: caught-up\ndata: {}\n\n");
+  }
   void OnAttached(uint32_t lane, const core::TopicAttached& attached) override {
+    if (attached.caught_up) {
+      position_.OnCaughtUp(lane);
+      return stage_ == Stage::kAccepted ? BeginResponse() : TellCaughtUp();
+    }
     if (members_) members_->OnAttached(attached);
     position_.OnAttached(lane, attached);
     if (!attached.passed) return;

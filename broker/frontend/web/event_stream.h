@@ -48,6 +48,8 @@ struct StreamRequest {
   // The starts are Belfry's choice, not the client's: a subscription whose logs cannot be read
   // becomes live.
   bool may_be_live = false;
+  // An event "caught-up" follows the stored messages.
+  bool wants_caught_up = false;
   // None: the client has no id.
   std::optional<Resume> resume{};
   // Appended to each position: together they are the id of an event.

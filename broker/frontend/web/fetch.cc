@@ -12,13 +12,17 @@
 #include "broker/core/history.h"
 #include "broker/frontend/web/json.h"
 #include "broker/frontend/web/start.h"
+#include "common/message_id.h"
 #include "common/topic/filter.h"
 
 namespace belfry::frontend::web {
 namespace {
 
+// Before an id, unless the request has a limit.
+constexpr uint64_t kPageMessages = 50;
+
 StatusOr<core::History::Request> Read(const Query& query, const core::Broker& broker) {
-  const Status known = query.Check("fetch", {"topic", "key"}, {"from", "limit"});
+  const Status known = query.Check("fetch", {"topic", "key"}, {"from", "limit", "before"});
   if (!known.ok()) return known;
   core::History::Request wanted{.topic = std::string(query.Find("topic").value_or(""))};
   if (query.All("topic").size() > 1 || wanted.topic.find_first_of("*>") != std::string::npos) {
@@ -39,6 +43,16 @@ StatusOr<core::History::Request> Read(const Query& query, const core::Broker& br
       return InvalidArgument(fmt::format("limit = \"{}\" is not a number of messages", *limit));
     }
     wanted.messages_max = *number;
+  }
+  if (const auto before = query.Find("before")) {
+    wanted.before = ParseMessageId<core::Position>(*before);
+    if (!wanted.before) {
+      return InvalidArgument(fmt::format("before = \"{}\" is not the id of a message", *before));
+    }
+    if (!query.Has("from")) {
+      wanted.start = {.at = core::ReplayStart::At::kLastMatching,
+                      .value = query.Has("limit") ? wanted.messages_max : kPageMessages};
+    }
   }
   return wanted;
 }

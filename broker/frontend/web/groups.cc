@@ -15,8 +15,6 @@
 #include "broker/groups/gap_encoding.h"
 #include "broker/groups/group_call.h"
 #include "common/duration.h"
-#include "common/headers.h"
-#include "common/message_id.h"
 #include "common/quantity.h"
 #include "common/topic/group_topics.h"
 
@@ -32,14 +30,6 @@ nlohmann::json JsonOfPull(const v1::GroupReply& reply) {
     wire::MessageView view;
     if (!wire::MessageView::Parse(delivery.message(), &view)) continue;
     nlohmann::json message = JsonOf(view, {delivery.epoch(), delivery.offset()});
-    if (delivery.epoch() != 0) {
-      std::string_view origin;
-      view.headers.ForEach([&origin](const wire::HeaderView& header) {
-        if (header.key == kOriginHeader) origin = header.value;
-      });
-      message["uid"] =
-          MessageUid(view.topic, MessageOrigin(view.time_unix_us, delivery.offset(), origin));
-    }
     message["receipt"] = std::to_string(delivery.id());
     message["tries"] = delivery.tries();
     json["messages"].push_back(std::move(message));

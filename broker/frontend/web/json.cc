@@ -7,6 +7,8 @@
 
 #include "broker/core/message/message_id.h"
 #include "common/base64.h"
+#include "common/headers.h"
+#include "common/message_id.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::web {
@@ -18,9 +20,15 @@ Json JsonOf(const wire::MessageView& message, const core::Position& position) {
   if (position.epoch != 0) json["id"] = IdOf(position);
   if (!message.key.empty()) json["key"] = message.key;
   if (!message.publisher.empty()) json["publisher"] = message.publisher;
+  std::string_view origin;
   message.headers.ForEach([&](const wire::HeaderView& header) {
     json["headers"][std::string(header.key)] = header.value;
+    if (header.key == kOriginHeader) origin = header.value;
   });
+  if (position.epoch != 0) {
+    json["uid"] =
+        MessageUid(message.topic, MessageOrigin(message.time_unix_us, position.offset, origin));
+  }
   if (IsUtf8(message.payload)) {
     json["payload"] = message.payload;
   } else {

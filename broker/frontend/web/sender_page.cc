@@ -14,6 +14,16 @@ std::string_view HostOf(std::string_view origin) {
   return scheme == std::string_view::npos ? origin : origin.substr(scheme + 3);
 }
 
+// "http://localhost:*" stands for any port of that site.
+bool Allows(std::string_view allowed, std::string_view origin) {
+  if (!allowed.ends_with(":*")) return allowed == origin;
+  allowed.remove_suffix(2);
+  if (!origin.starts_with(allowed)) return false;
+  const std::string_view port = origin.substr(allowed.size());
+  return port.empty() ||
+         (port.front() == ':' && port.find_first_not_of("0123456789", 1) == std::string_view::npos);
+}
+
 }  // namespace
 
 SenderPage SenderOf(const Request& request, bool loopback, const WebContext& context) {
@@ -38,7 +48,8 @@ SenderPage SenderOf(const Request& request, bool loopback, const WebContext& con
   // known if web.origins names the site.
   const bool is_own =
       HostOf(origin) == host && !is_named && (!context.has_tls || origin.starts_with("https://"));
-  const bool is_known = is_own || has([origin](const std::string& each) { return each == origin; });
+  const bool is_known =
+      is_own || has([origin](const std::string& each) { return Allows(each, origin); });
   return {is_known ? Trust::kFull : of_others, origin};
 }
 

@@ -38,6 +38,10 @@ StatusOr<core::ReplayStart> ParseStart(std::string_view text, const core::Broker
           .at = At::kTime,
           .value = static_cast<uint64_t>(broker.UnixMicrosAgo(static_cast<uint64_t>(micros)))};
     }
+  } else if (kind == "last-matching") {
+    if (const auto number = config::ParseInteger(value)) {
+      return core::ReplayStart{.at = At::kLastMatching, .value = *number};
+    }
   } else if (kind == "last" || kind == "offset") {
     if (const auto number = config::ParseInteger(value)) {
       return core::ReplayStart{.at = kind == "last" ? At::kLastN : At::kOffset, .value = *number};
@@ -45,7 +49,7 @@ StatusOr<core::ReplayStart> ParseStart(std::string_view text, const core::Broker
   }
   return InvalidArgument(
       fmt::format("from = \"{}\" is not a start position; use now, earliest, state, last:N, "
-                  "offset:N, time:2026-11-25T20:00:00Z or age:15m",
+                  "last-matching:N, offset:N, time:2026-11-25T20:00:00Z or age:15m",
                   text));
 }
 

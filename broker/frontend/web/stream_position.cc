@@ -117,6 +117,17 @@ void StreamPosition::OnGap(uint32_t lane, const core::Gap& gap) {
   }
 }
 
+void StreamPosition::OnCaughtUp(uint32_t lane) {
+  if (Part* const part = PartOf(lane)) part->caught_up = true;
+}
+
+bool StreamPosition::has_caught_up() const {
+  return std::ranges::all_of(parts_, [](const Part& part) {
+    return part.caught_up || part.state == Part::State::kLive ||
+           part.state == Part::State::kRefused;
+  });
+}
+
 void StreamPosition::OnMessage(uint32_t lane, std::string_view topic,
                                const core::Position& position) {
   if (Part* const part = PartOf(lane)) {

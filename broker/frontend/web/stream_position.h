@@ -37,6 +37,7 @@ class StreamPosition {
   void OnResult(const core::SubscribeResult& result);
   void OnAttached(uint32_t lane, const core::TopicAttached& attached);
   void OnGap(uint32_t lane, const core::Gap& gap);
+  void OnCaughtUp(uint32_t lane);
   // The message, and all before it.
   void OnMessage(uint32_t lane, std::string_view topic, const core::Position& position);
 
@@ -44,6 +45,8 @@ class StreamPosition {
   bool HasPlace(uint32_t id) const { return parts_[id].rest.kind != Rest::Kind::kNone; }
   // No filter has a start.
   bool is_live() const { return with_start_ == 0; }
+  // Each filter that reads logs has said so.
+  bool has_caught_up() const;
   std::string Id();
 
   // The last id lacked positions, and there have been messages since the last checkpoint.
@@ -66,6 +69,7 @@ class StreamPosition {
     Filter filter;
     State state = State::kLive;
     core::ReplayStart::At at{};
+    bool caught_up = false;
     Rest rest{};
     // The views are the entries' own.
     absl::flat_hash_map<std::string_view, std::list<Entry>::iterator> topics{};

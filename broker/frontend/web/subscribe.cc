@@ -65,8 +65,9 @@ class MessageFormat final : public EventFormat {
 StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query,
                                       api::Caller& caller) {
   const core::Broker& broker = caller.broker();
-  const Status known = query.Check("subscribe", {"topic", "key"},
-                                   {"from", "overflow", "format", "last_event_id", "lastEventId"});
+  const Status known =
+      query.Check("subscribe", {"topic", "key"},
+                  {"from", "overflow", "format", "caught_up", "last_event_id", "lastEventId"});
   if (!known.ok()) return known;
   StreamRequest wanted;
   std::optional<core::ReplayStart> start;
@@ -114,6 +115,11 @@ StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query
     }
     wanted.overflow = static_cast<core::OverflowPolicy>(policy - kPolicies.begin());
   }
+  const std::string_view caught_up = query.Find("caught_up").value_or("false");
+  if (caught_up != "true" && caught_up != "false") {
+    return InvalidArgument(fmt::format("caught_up = \"{}\" is neither true nor false", caught_up));
+  }
+  wanted.wants_caught_up = caught_up == "true";
   const std::string_view format = query.Find("format").value_or("text");
   if (format != "text" && format != "json") {
     return InvalidArgument(fmt::format("format = \"{}\" is neither text nor json", format));

@@ -329,6 +329,12 @@ LogsAnswer LogService::NextPart() {
     store.set_id(committed.store);
     store.set_committed(committed.sequence);
   }
+  for (const core::Forgotten& forgotten : std::exchange(listed.listing.forgotten, {})) {
+    peer::v1::LogListing::Forgotten& one = *told.add_forgotten();
+    one.set_store(forgotten.store);
+    one.set_commit(forgotten.last.commit);
+    one.set_time_unix_us(forgotten.last.time_unix_us);
+  }
   if (const auto coverage = std::exchange(listed.listing.coverage, std::nullopt)) {
     told.mutable_coverage()->set_shards(coverage->shards);
     told.mutable_coverage()->set_placement(coverage->placement);

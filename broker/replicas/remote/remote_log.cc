@@ -281,6 +281,9 @@ void RemoteLog::List(FilterView filter, core::ReplayCatalog::Want want,
         for (const peer::v1::LogListing::Store& store : part.stores()) {
           all->committed.push_back({store.id(), store.committed()});
         }
+        for (const peer::v1::LogListing::Forgotten& one : part.forgotten()) {
+          all->forgotten.push_back({one.store(), {one.commit(), one.time_unix_us()}});
+        }
         for (const peer::v1::LogListing::Log& log : part.logs()) {
           all->topics.push_back(HandleOf(log));
         }

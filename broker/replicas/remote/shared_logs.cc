@@ -227,6 +227,7 @@ void SharedLogs::List(FilterView filter, Want want, std::function<void(Listing)>
 void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id, Listing part) const {
   Listing& all = gathering.all;
   all.committed.insert(all.committed.end(), part.committed.begin(), part.committed.end());
+  all.forgotten.insert(all.forgotten.end(), part.forgotten.begin(), part.forgotten.end());
   for (Ref<const core::ReplayTopic>& topic : part.topics) {
     const uint64_t replicas = own_.Find(topic->name()).replicas;
     // A node that stood still may not know yet that another one leads.

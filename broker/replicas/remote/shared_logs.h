@@ -69,6 +69,9 @@ class SharedLogs final : public core::ReplayCatalog,
   bool OnlyReplay(FilterView filter) const override { return own_.OnlyReplay(filter); }
   void Delete(std::string topic, std::function<void(Status)> done) override;
   void List(FilterView filter, Want want, std::function<void(Listing)> done) const override;
+  std::vector<core::Forgotten> ForgottenOf(FilterView filter) const override {
+    return own_.ForgottenOf(filter);
+  }
   // This node's own.
   std::vector<core::StorePosition> committed() const override { return own_.committed(); }
   ErrorCode health() const override { return own_.health(); }

@@ -39,6 +39,7 @@
 #include "belfry/state.h"
 #include "belfry/subscription.h"
 #include "belfry/topic_filter.h"
+#include "belfry/topic_options.h"
 #include "belfry/values.h"
 #include "belfry/worker.h"
 
@@ -99,6 +100,20 @@ class BELFRY_API Client {
   // start it begins now.
   [[nodiscard]] Subscription SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
                                              MessageHandler handler, SubscribeOptions options = {});
+  // The same two with a start. `on_caught_up` is called once, when the handler has had all messages
+  // that were stored when the subscription began.
+  [[nodiscard]] Subscription Subscribe(TopicFilter filter, MessageHandler handler,
+                                       SubscribeOptions options,
+                                       std::function<void()> on_caught_up);
+  [[nodiscard]] Subscription SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
+                                             MessageHandler handler, SubscribeOptions options,
+                                             std::function<void()> on_caught_up);
+
+  // Gives a topic, or the topics of a wildcard filter, these settings unless they have them. Needs
+  // the permission administer. Every server may call it at each start: it never deletes data, and
+  // fails with kConditionFailed if the change would. Blocks.
+  Error EnsureTopics(std::string_view filter, const TopicOptions& options,
+                     std::chrono::milliseconds patience = std::chrono::seconds(30));
 
   // Publishes; messages of one thread are sent in the order of the calls. While not connected they
   // wait, until their deadline, within publish_in_flight_bytes_max.
@@ -183,6 +198,11 @@ class BELFRY_API Client {
   FetchResult FetchKeys(std::string_view topic, const std::vector<std::string>& keys,
                         const FetchOptions& options, const FetchVisitor& visit,
                         const FetchGapVisitor& on_gap = {});
+  // A page of history: the last `count` messages before `before`, oldest first; with `keys`, of those
+  // keys. A page with fewer is the first that the topic still has.
+  FetchResult FetchBefore(std::string_view topic, const Position& before, uint32_t count,
+                          const FetchVisitor& visit, const std::vector<std::string>& keys = {},
+                          std::chrono::milliseconds patience = std::chrono::seconds(10));
 
   State state() const;
   // False: the time is over, or the client was closed.

@@ -18,7 +18,7 @@ namespace belfry {
 
 class Start {
  public:
-  enum class Kind { kNow, kEarliest, kLast, kOffset, kTime, kResume, kState };
+  enum class Kind { kNow, kEarliest, kLast, kOffset, kTime, kResume, kState, kLastMatching };
   using Time = std::chrono::system_clock::time_point;
   using Steady = std::chrono::steady_clock::time_point;
 
@@ -31,6 +31,9 @@ class Start {
   static Start State() { return Start(Kind::kState).WithValues(); }
   // The last `count` messages of each topic.
   static Start Last(uint64_t count) { return Start(Kind::kLast, count); }
+  // The last so many with one of the keys of SubscribeToKeys or FetchKeys; Last counts those of all
+  // keys. For one topic, without wildcards.
+  static Start LastMatching(uint64_t count) { return Start(Kind::kLastMatching, count); }
   // Needs a Literal filter. An offset below what is kept begins with what is kept, behind a Gap.
   static Start AtOffset(uint64_t offset) { return Start(Kind::kOffset, offset); }
   // What was stored at that time or later. If retention has removed some of it, a Gap says so.

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Settings from the environment. A variable is BELFRYD_, then the key in capitals with two
+// underscores for each dot. A table of a list has a number, which gives its order:
+//
+//     BELFRYD_NODE__ID=a                node.id
+//     BELFRYD_TOPICS__0__MATCH=chat.>   match, of a [[topics]] after those of the file
+//
+// Variables without two underscores in a row, as BELFRYD_PORT of Kubernetes, are not settings.
+//
+// Threads: pure functions.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "broker/config/key_table.h"
+
+namespace belfry::config {
+
+struct Variable {
+  std::string name;
+  std::string value;
+  // Without the number, as "topics.match".
+  std::string key_name;
+  // Null: it names no setting.
+  const Key* key = nullptr;
+  // Null: it is not of a list.
+  const TableList* list = nullptr;
+  uint64_t element = 0;
+};
+
+// Those of each table of a list stand together, in the order of the tables.
+std::vector<Variable> SettingsIn(std::span<const std::string> environment);
+// A warning for each variable that looks like a setting and names none.
+std::vector<std::string> UnknownVariables(std::span<const std::string> environment);
+
+}  // namespace belfry::config

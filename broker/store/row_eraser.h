@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Deletes ranges of rows. After each range deletion, the next read makes RocksDB sort all range
+// deletions in memory again. So a small range is deleted row by row.
+//
+// Threads: Confined. Its calls may block on the disk.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/store/rocks_store.h"
+
+namespace belfry::store {
+
+// The keys in [from, to). None: there are too many for single deletions, or they cannot be read.
+std::optional<std::vector<std::string>> FewRowsIn(RocksStore& store,
+                                                  rocksdb::ColumnFamilyHandle* family,
+                                                  const std::string& from, const std::string& to);
+
+class RowEraser {
+ public:
+  // Rows that are in the batch already cannot be looked up, so then it deletes whole ranges.
+  RowEraser(RocksStore& store, rocksdb::WriteBatch& batch)
+      : store_(store), batch_(batch), sees_all_(batch.Count() == 0) {}
+
+  RocksStore& store() const { return store_; }
+  rocksdb::WriteBatch& batch() const { return batch_; }
+  void Erase(rocksdb::ColumnFamilyHandle* family, const std::string& from, const std::string& to);
+
+ private:
+  RocksStore& store_;
+  rocksdb::WriteBatch& batch_;
+  const bool sees_all_;
+};
+
+}  // namespace belfry::store

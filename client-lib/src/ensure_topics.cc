@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client-lib/src/ensure_topics.h"
+
+#include <string>
+#include <thread>
+
+#include "client-lib/src/client_core.h"
+#include "client-lib/src/deadline.h"
+#include "client-lib/src/history_reader.h"
+#include "client-lib/src/make_error.h"
+#include "client-lib/src/put_fields.h"
+#include "common/topic/filter.h"
+
+namespace belfry::client {
+namespace {
+
+// A belfry.v1.TopicSettings.
+std::string EncodeTopicOptions(const TopicOptions& options) {
+  std::string out;
+  if (options.replay) {
+    PutBytes(out, 1, options.replay == TopicOptions::Replay::kDisk ? "disk" : "memory");
+  }
+  if (options.durability) {
+    PutBytes(out, 2, options.durability == TopicOptions::Durability::kSync ? "sync" : "async");
+  }
+  if (options.retain_age) PutNumber(out, 3, static_cast<uint64_t>(options.retain_age->count()));
+  if (options.retain_bytes) PutNumber(out, 4, *options.retain_bytes);
+  if (options.retain_messages) PutNumber(out, 5, *options.retain_messages);
+  if (options.replicas) PutNumber(out, 6, *options.replicas);
+  if (options.keys) PutNumber(out, 7, *options.keys);
+  return out;
+}
+
+}  // namespace
+
+Error EnsureTopics(HistoryReader& calls, const ClientCore& core, std::string_view filter,
+                   const TopicOptions& options, std::chrono::milliseconds patience) {
+  constexpr std::chrono::milliseconds kEnsureAgain{200};
+  const bool is_wildcard = filter.find_first_of("*>") != std::string_view::npos;
+  const Status valid = ValidateFilter(
+      {is_wildcard ? FilterKind::kWildcard : FilterKind::kLiteral, filter}, kTopicBytesMax);
+  if (!valid.ok()) return MakeError(ErrorCode::kBadFilter, MessageOf(valid));
+  std::string request;
+  PutBytes(request, 1, filter);
+  PutBytes(request, 2, EncodeTopicOptions(options));
+  PutNumber(request, 3, is_wildcard ? 1 : 0);
+  const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), patience);
+  while (true) {
+    Error error =
+        calls.Call("/belfry.v1.Admin/EnsureTopics", request, patience, core.connected_endpoint());
+    patience = std::chrono::floor<std::chrono::milliseconds>(
+        until - std::chrono::steady_clock::now() - kEnsureAgain);
+    const bool may_pass = error.retryable || error.code == Error::kConnectionLost;
+    if (error.ok() || !may_pass || patience < kEnsureAgain) return error;
+    std::this_thread::sleep_for(kEnsureAgain);
+  }
+}
+
+}  // namespace belfry::client
