@@ -2,41 +2,49 @@
 //
 // The Socket.IO adapter. Each namespace of a server has one. The base class serves the sockets of this server; this class sends
 // each call to the other servers, too, and carries out the calls that they send.
-import type { Client, Message } from 'belfry';
-import type { Namespace } from 'socket.io';
+import type { Message } from 'belfry';
+import type { Namespace, Socket } from 'socket.io';
 import { Adapter, type BroadcastOptions, type Room, type SocketId } from 'socket.io-adapter';
-import type { Cluster, Reply, Respondent } from './cluster.js';
-import { isFrom, readFrame, type Frame } from './frames.js';
-import { insideAdapter, type WriteOptions } from './internals.js';
-import { frameOf, joinWrites } from './joined-writes.js';
+import type { Reply } from './answer.js';
+import type { Cluster, Respondent } from './cluster.js';
+import { isFrom, type Frame } from './frames.js';
+import { Gate } from './gate.js';
+import { insideAdapter, insideSocket, type WriteOptions } from './internals.js';
+import { frameOf } from './joined-writes.js';
 import { Outbox, type Header, type Order } from './outbox.js';
-import { EncodedPacket, EVENT, PacketCodec, type Packet } from './packets.js';
+import { EncodedPacket, encodePortable, EVENT, PacketCodec, type Packet } from './packets.js';
 import { Place } from './place.js';
-import type { Recorder } from './recorder.js';
-import { RoomTopics } from './room-topics.js';
-import type { Topics } from './topics.js';
+import { RoomTopics, type SubscriptionMode } from './room-topics.js';
 
-const ANSWER_TIMEOUT = 5000;
+export interface Settings {
+  requestsTimeout: number;
+  subscriptionMode: SubscriptionMode;
+}
+
+const JOINED = Promise.resolve();
 const NO_ROOMS = new Set<Room>();
 
 type Acknowledge = (...values: unknown[]) => void;
 type WrittenOptions = Pick<Header, 'rooms' | 'except' | 'flags'>;
+type SocketsQuestion = WrittenOptions & { onlyRooms?: true };
 
 export class BelfryAdapter extends Adapter implements Respondent {
   protected readonly cluster: Cluster;
   protected readonly codec: PacketCodec;
-  protected readonly outbox: Outbox;
   protected readonly roomTopics: RoomTopics;
+  readonly #outbox: Outbox;
+  readonly #requestsTimeout: number;
   // The last message of each sender that has arrived. Only an arrival moves it: what the log or another server knows of a sender says
   // nothing about the messages that are still on their way here.
   readonly #arrived = new Place();
   readonly #forgetting: NodeJS.Timeout;
 
   /** `memory`: how long, in ms, the last number of a sender is kept after the sender has gone. */
-  constructor(namespace: Namespace, client: Client, topics: Topics, cluster: Cluster, recorder?: Recorder, memory = 60_000) {
+  constructor(namespace: Namespace, cluster: Cluster, settings: Settings, memory = 60_000) {
     super(namespace);
     this.#forgetting = setInterval(() => this.forget(Date.now() - memory), memory).unref();
     this.cluster = cluster;
+    this.#requestsTimeout = settings.requestsTimeout;
     this.codec = new PacketCodec(namespace);
     // The base class encodes each packet with these two.
     Object.assign(this, { encoder: this.codec, _encode: (packet: object, options: WriteOptions) => {
@@ -45,24 +53,32 @@ export class BelfryAdapter extends Adapter implements Respondent {
       return parts;
     } });
     selectQuickly(this);
-    this.outbox = new Outbox(client, topics, cluster.id, namespace.name, socket => this.sids.has(socket), recorder);
-    this.roomTopics = new RoomTopics(client, topics, namespace.name, message => this.#read(message), this.onLoss && (() => this.onLoss!()));
+    this.#outbox = new Outbox(cluster.sender, namespace.name, socket => this.sids.has(socket));
+    const onLoss = this.onLoss && (() => this.onLoss!());
+    this.roomTopics = new RoomTopics(cluster, namespace.name, settings.subscriptionMode, message => this.#read(message), onLoss);
     this.on('delete-room', (room: Room) => this.roomTopics.leave(room));
     cluster.add(namespace.name, this);
-    joinWrites(namespace);
+    Gate.install(namespace);
   }
 
   override async close(): Promise<void> {
     clearInterval(this.#forgetting);
-    await Promise.all([this.roomTopics.close(), this.cluster.remove(this.#name)]);
+    this.roomTopics.close();
+    await this.cluster.remove(this.#name, this);
   }
-  override async serverCount(): Promise<number> {
-    await this.cluster.ready;
-    return 1 + this.cluster.others.size;
+  override serverCount(): Promise<number> {
+    return this.cluster.count();
   }
-  override addAll(socket: SocketId, rooms: Set<Room>): Promise<void> {
-    void super.addAll(socket, rooms);
-    return this.roomTopics.join(socket, rooms);
+  /** Until this server has subscribed to the rooms, the socket's packets wait in both directions, whether the result is awaited or not. */
+  override addAll(id: SocketId, rooms: Set<Room>): Promise<void> {
+    // Socket.IO joins the private room just before it tells the browser that it is connected. Middlewares may have joined rooms before,
+    // and the connection handlers are about to.
+    const connecting = rooms.has(id);
+    const joined = this.roomTopics.join(id, connecting ? [...rooms, ...(this.sids.get(id) ?? [])] : rooms);
+    const socket = (this.nsp as Namespace).sockets.get(id);
+    if (socket !== undefined && (connecting || joined !== undefined)) Gate.of(socket)?.shut(joined);
+    void super.addAll(id, rooms);
+    return joined ?? JOINED;
   }
   /** Forgets the senders that have gone, and whose last message came before a time in ms. */
   protected forget(before: number): void {
@@ -78,13 +94,21 @@ export class BelfryAdapter extends Adapter implements Respondent {
     const encoded = this.codec.prepare(packet);
     // A packet with an id asks a socket of this server for an acknowledgement. No other server needs it.
     if (packet.id === undefined) {
-      encoded.origin = { from: this.cluster.id, header: this.outbox.send(options, undefined, encoded.parts) };
+      const [parts, portable] = this.cluster.hasOtherParsers ? encodePortable(this.#name, packet.data) : [encoded.parts];
+      encoded.origin = { from: this.cluster.id, header: this.#outbox.sendPacket(options, parts, portable) };
     }
     this.pass(encoded, options);
   }
   /** Sends a packet to the sockets of this server. */
   protected pass(packet: EncodedPacket, options: BroadcastOptions): void {
-    super.broadcast(packet, options);
+    if (!Gate.anyShut) return super.broadcast(packet, options);
+    // With uWebSockets.js, the base class writes past the gates.
+    const how = { volatile: options.flags?.volatile, compress: options.flags?.compress };
+    const parts = insideAdapter(this)._encode(packet, how);
+    insideAdapter(this).apply(options, socket => {
+      insideSocket(socket).notifyOutgoingListeners?.(packet);
+      insideSocket(socket).client.writeToEngine(parts, how);
+    });
   }
   override addSockets(options: BroadcastOptions, rooms: Room[]): void {
     this.#order(options, { order: 'join', names: rooms });
@@ -96,7 +120,7 @@ export class BelfryAdapter extends Adapter implements Respondent {
     this.#order(options, { order: 'disconnect', close });
   }
   #order(options: BroadcastOptions, order: Order): void {
-    if (!options.flags?.local) this.outbox.send(options, order);
+    if (!options.flags?.local) this.#outbox.sendOrder(options, order);
     this.#obey(options, order);
   }
   #obey(options: BroadcastOptions, order: Order): void {
@@ -109,11 +133,12 @@ export class BelfryAdapter extends Adapter implements Respondent {
   protected onLoss?(sender?: string, after?: number): void;
 
   #read({ payload }: Message): void {
-    if (!isFrom(this.cluster.id, payload)) this.receive(readFrame<Header>(payload));
+    if (!isFrom(this.cluster.id, payload)) this.receive(this.codec.read(payload));
   }
   receive(frame: Frame<Header>): void {
     const { from, header } = frame;
     if (!this.#arrived.advance(from, header.number)) return;
+    if (header.order === 'join') this.#outbox.expectJoins(header.names!);
     if (header.order === undefined) this.passOn(frame);
     else if (header.order === 'repair') this.onLoss?.(from, header.after);
     else this.#obey(readOptions(header), header as Order);
@@ -132,54 +157,71 @@ export class BelfryAdapter extends Adapter implements Respondent {
    * are reported after the last acknowledgement, so that Socket.IO does not wait for a server that has gone.
    */
   override broadcastWithAck(packet: Packet, options: BroadcastOptions, countClients: (count: number) => void, acknowledge: Acknowledge): void {
-    const servers = 1 + this.cluster.others.size;
+    // Socket.IO asks for the same count next.
+    const servers = this.serverCount();
     let acknowledged = 0;
     const count = (value: unknown): void => {
       ++acknowledged;
       acknowledge(value);
     };
     const content = { data: packet.data, ...writeOptions(options) };
+    const timeout = options.flags?.timeout ?? this.#requestsTimeout;
     const others = options.flags?.local
-      ? Promise.resolve(0)
-      : this.cluster.ask(this.#name, 'broadcast', content, options.flags?.timeout ?? ANSWER_TIMEOUT, count);
+      ? undefined
+      : this.cluster.ask({ namespace: this.#name, question: 'broadcast', content, timeout, onAnswer: count, exact: true });
     const here = new Promise<void>(resolve => this.#broadcastHere(packet, options, (values, last) => {
       values.forEach(count);
       if (last) resolve();
     }));
-    void Promise.all([others, here]).then(([missing]) => {
-      if (missing > 0) return;
+    void Promise.all([servers, others, here]).then(([servers, failure]) => {
+      if (failure !== undefined) return;
       countClients(acknowledged);
       for (let server = 1; server < servers; server++) countClients(0);
     });
   }
-  #broadcastHere(packet: Packet, options: BroadcastOptions, reply: (values: unknown[], last: boolean) => void): void {
+  #broadcastHere(packet: Packet, options: BroadcastOptions, reply: Reply): void {
+    const sockets: Socket[] = [];
+    insideAdapter(this).apply(options, socket => sockets.push(socket));
     let left = 0;
+    let timer: NodeJS.Timeout | undefined;
+    // Each socket would keep its callback for as long as its browser stays without answering.
+    const forget = (): void => sockets.forEach(socket => insideSocket(socket).acks.delete(packet.id!));
     super.broadcastWithAck(packet, options, clients => {
       left = clients;
       if (clients === 0) reply([], true);
-    }, (value: unknown) => reply([value], --left === 0));
+      else timer = setTimeout(forget, options.flags?.timeout ?? this.#requestsTimeout).unref();
+    }, (value: unknown) => {
+      if (--left === 0) clearTimeout(timer);
+      reply([value], left === 0);
+    });
   }
 
   override async fetchSockets(options: BroadcastOptions): Promise<unknown[]> {
-    const sockets: unknown[] = await super.fetchSockets(options);
-    if (options.flags?.local) return sockets;
-    await this.cluster.ready;
-    const timeout = options.flags?.timeout ?? ANSWER_TIMEOUT;
-    const missing = await this.cluster.ask(this.#name, 'sockets', writeOptions(options), timeout, socket => sockets.push(socket));
-    if (missing > 0) throw new Error(`timeout reached: missing ${missing} responses`);
-    return sockets;
+    const here: Promise<unknown[]> = super.fetchSockets(options);
+    const others = options.flags?.local ? [] : await this.#collect(writeOptions(options), options.flags?.timeout);
+    return [...(await here), ...others];
+  }
+  /** The rooms of this namespace on all servers, including the private room of each socket. */
+  async allRooms(): Promise<Set<Room>> {
+    const here = [...this.rooms.keys()];
+    // Earlier versions do not know `onlyRooms`, and answer with their sockets, which have `rooms` too.
+    const others = (await this.#collect({ onlyRooms: true })) as { rooms: Room[] }[];
+    return new Set([...here, ...others.flatMap(({ rooms }) => rooms)]);
+  }
+  async #collect(content: SocketsQuestion, timeout = this.#requestsTimeout): Promise<unknown[]> {
+    const answers: unknown[] = [];
+    const failure = await this.cluster.ask({ namespace: this.#name, question: 'sockets', content, timeout, onAnswer: each => answers.push(each) });
+    if (failure !== undefined) throw failure;
+    return answers;
   }
 
   override serverSideEmit(packet: unknown[]): void {
     const acknowledge = packet.at(-1);
-    if (typeof acknowledge === 'function') void this.#askServers(packet.slice(0, -1), acknowledge as Acknowledge);
-    else this.cluster.emit(this.#name, packet);
-  }
-  async #askServers(event: unknown[], acknowledge: Acknowledge): Promise<void> {
-    await this.cluster.ready;
+    if (typeof acknowledge !== 'function') return this.cluster.emit(this.#name, packet);
     const answers: unknown[] = [];
-    const missing = await this.cluster.ask(this.#name, 'event', event, ANSWER_TIMEOUT, answer => answers.push(answer));
-    acknowledge(missing > 0 ? new Error(`timeout reached: missing ${missing} responses`) : null, answers);
+    const onAnswer = (answer: unknown): unknown => answers.push(answer);
+    void this.cluster.ask({ namespace: this.#name, question: 'event', content: packet.slice(0, -1), timeout: this.#requestsTimeout, onAnswer })
+      .then(failure => (acknowledge as Acknowledge)(failure ?? null, answers));
   }
 
   respond(question: string, content: unknown, reply: Reply | undefined): void {
@@ -191,7 +233,10 @@ export class BelfryAdapter extends Adapter implements Respondent {
       const { data, ...options } = content as WrittenOptions & { data: unknown[] };
       this.#broadcastHere({ type: EVENT, data }, readOptions(options), reply);
     } else if (question === 'sockets') {
-      void super.fetchSockets(readOptions(content as WrittenOptions)).then(sockets => reply(sockets.map(describeSocket)));
+      if ((content as SocketsQuestion).onlyRooms) return reply([{ rooms: [...this.rooms.keys()] }]);
+      const sockets: object[] = [];
+      insideAdapter(this).apply(readOptions(content as WrittenOptions), socket => sockets.push(describeSocket(socket)));
+      reply(sockets);
     } else {
       reply([]);
     }

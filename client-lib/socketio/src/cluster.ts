@@ -2,44 +2,41 @@
 //
 // The other Socket.IO servers of a cluster, as one server sees them, and the questions that servers ask each other.
 //
-// Each server has a topic of its own. The outcome of a publish says how many subscribers the topic has, so the first question to a
-// server that was killed shows that the server has gone, and nobody waits for its answer. A frozen server is still subscribed. It
-// counts as gone after three heartbeats without a message.
-import { randomBytes } from 'node:crypto';
-import type { Client, Message, Subscription } from 'belfry';
-import { ID_LENGTH, isFrom, readFrame, writeFrame } from './frames.js';
+// Each server has a topic of its own. The outcome of a publish says how many subscribers the topic has, so a question to a server that
+// was killed shows that it is absent, and nobody waits for its answer. Later questions are still sent to it: if it has only changed
+// nodes, it is part of the answer as soon as it receives packets again.
+import type { Message, Subscription } from 'belfry';
+import { Answer, type AnswerHeader, type PieceHeader, type QuestionHeader, type Reply } from './answer.js';
+import { isFrom, readFrame, writeFrame } from './frames.js';
+import { expectJoins, joinsOf } from './joining.js';
+import { Members } from './members.js';
+import { Confirmations, PATIENCE, within } from './patience.js';
 import { Question } from './question.js';
 import { report } from './report.js';
-import type { Topics } from './topics.js';
+import type { Sender } from './sender.js';
 import { decodeValue, encodeValue } from './values.js';
 
 const HEARTBEAT = 5000;
-const SILENT_HEARTBEATS = 3;
 // In ms: how often to check that the servers whose answers are missing are still subscribed.
 const CHECK = 200;
 // In ms: how often to repeat a question to them.
 const REPEAT = 2000;
 // In ms: how long a new server waits for the greetings of the others.
 const GREETINGS = 1000;
+// In ms: how long the rest of an answer is kept for a server that does not ask for more.
+const PAUSE_MAX = 30_000;
 
-type Header =
-  | { kind: 'hello' | 'here' | 'goodbye' }
-  | { kind: 'question'; namespace: string; question: string; id?: number }
-  | { kind: 'answer'; id: number; last: boolean };
+type Signal =
+  | { kind: 'hello' | 'here'; parser?: string; beat?: true }
+  | { kind: 'goodbye' }
+  | { kind: 'more'; id: number };
+type Header = Signal | QuestionHeader | AnswerHeader | PieceHeader;
 
-/** Sends an event to the listeners of all servers but the one with the id `from`. */
-export function emitToServers(client: Client, topics: Topics, from: string, namespace: string, event: unknown[]): void {
-  const header: Header = { kind: 'question', namespace, question: 'event' };
-  // A rejection needs no handler here: the client reports what was not published.
-  void client.publish(topics.servers, writeFrame(from, header, encodeValue(event)));
+/** Sends an event to the listeners of all servers but the sender. Throws if it is over the broker's limit. */
+export function emitToServers(sender: Sender, namespace: string, event: unknown[]): void {
+  const header: Header = { kind: 'question', namespace, question: 'event', joining: joinsOf(sender.id) };
+  void sender.publish(sender.topics.servers, writeFrame(sender.id, header, encodeValue(event)));
 }
-
-export function newId(): string {
-  return randomBytes((ID_LENGTH * 3) / 4).toString('base64url');
-}
-
-/** Sends an answer, in one part or in several. */
-export type Reply = (values: unknown[], last?: boolean) => void;
 
 /** Answers the questions about a namespace. */
 export interface Respondent {
@@ -47,157 +44,225 @@ export interface Respondent {
   respond(question: string, content: unknown, reply: Reply | undefined): void;
 }
 
+export interface Asking extends Pick<QuestionHeader, 'namespace' | 'question' | 'exact'> {
+  content: unknown;
+  timeout: number;
+  /** Called for each value in the answers. */
+  onAnswer: (value: unknown) => void;
+  /** The question may be sent again while answers are missing, because a broker may have failed with it. */
+  repeat?: true;
+}
+
 export class Cluster {
-  readonly id = newId();
-  /** Resolves when this server knows the servers that started before it. */
-  readonly ready: Promise<void>;
-  readonly #client: Client;
-  readonly #topics: Topics;
+  readonly id: string;
+  readonly confirmations = new Confirmations();
+  readonly #parser: string;
+  readonly #members: Members;
   readonly #respondents = new Map<string, Respondent>();
-  // When the last message of each other server arrived.
-  readonly #others = new Map<string, number>();
   readonly #questions = new Map<number, Question>();
+  // By the id of the server that has asked, and that of its question.
+  readonly #paused = new Map<string, { answer: Answer; timer: NodeJS.Timeout }>();
   readonly #subscriptions: Promise<Subscription>[];
   readonly #heartbeat: NodeJS.Timeout;
   #checks: NodeJS.Timeout | undefined;
   #lastQuestion = 0;
-  #greeted: (() => void) | undefined;
+  // While this server is finding out who the others are; `patiently` resolves soon even without a broker.
+  #greeting: { ended: Promise<void>; patiently: Promise<void> } | undefined;
+  #onHeard: (() => void) | undefined;
+  #closed = false;
 
-  constructor(client: Client, topics: Topics) {
-    this.#client = client;
-    this.#topics = topics;
-    // Gaps need no report: the server that has asked notices that an answer is missing.
+  /** `parser`: the name of this server's parser. */
+  constructor(readonly sender: Sender, parser: string) {
+    this.id = sender.id;
+    this.#parser = parser;
+    this.#members = new Members(parser);
+    const { client, topics } = sender;
     const receive = (message: Message): void => this.#receive(message);
-    this.#subscriptions = [topics.servers, topics.server(this.id)].map(topic => client.subscribe({ topic }, receive, { onGap: () => {} }));
-    this.ready = this.#greet().catch(error => report('cannot reach the other Socket.IO servers', error));
-    this.#heartbeat = setInterval(() => this.#beat(), HEARTBEAT);
-    this.#heartbeat.unref();
+    this.#subscriptions = [
+      // After a gap, this server and the others may have missed each other's greetings, or have forgotten each other.
+      client.subscribe({ topic: topics.servers }, receive, { onGap: () => this.#greet() }),
+      // A server that has asked notices by itself that an answer is missing.
+      client.subscribe({ topic: topics.server(this.id) }, receive, { onGap: () => {} }),
+    ];
+    // The others must know this server by the time that its first socket connects, which is before its greeting.
+    void this.#signal(topics.servers, { kind: 'here', parser });
+    this.#greet();
+    this.#heartbeat = setInterval(() => this.#beat(), HEARTBEAT).unref();
   }
 
-  get others(): ReadonlyMap<string, number> {
-    return this.#others;
+  /** Resolves when this server knows the servers that started before it. */
+  get ready(): Promise<void> {
+    return this.#greeting?.ended ?? Promise.resolve();
+  }
+  get closed(): boolean {
+    return this.#closed;
+  }
+  get hasOtherParsers(): boolean {
+    return this.#members.hasOtherParsers;
+  }
+  /** The number of servers, this one included. Calls in the same turn have the same result. */
+  async count(): Promise<number> {
+    await this.#greeting?.patiently;
+    return 1 + this.#members.present;
   }
   /** Whether this is the id of a server of the cluster, this one included. */
   includes(id: string): boolean {
-    return id === this.id || this.#others.has(id);
+    return id === this.id || this.#members.has(id);
   }
   add(namespace: string, respondent: Respondent): void {
     this.#respondents.set(namespace, respondent);
   }
   /** The server leaves the cluster with its last namespace. */
-  async remove(namespace: string): Promise<void> {
+  async remove(namespace: string, respondent: Respondent): Promise<void> {
+    // The namespace may have been created again.
+    if (this.#respondents.get(namespace) !== respondent) return;
     this.#respondents.delete(namespace);
     if (this.#respondents.size > 0) return;
+    this.#closed = true;
     clearInterval(this.#heartbeat);
     clearInterval(this.#checks);
-    this.#greeted?.();
+    this.#onHeard?.();
     // No answers arrive after this.
-    for (const server of [...this.#others.keys()]) this.#lose(server);
-    await Promise.allSettled([
-      this.#publish(this.#topics.servers, { kind: 'goodbye' }),
-      ...this.#subscriptions.map(async subscription => (await subscription).close()),
-    ]);
+    for (const server of this.#members.all) this.#forget(server);
+    for (const question of this.#questions.values()) question.seal();
+    for (const subscription of this.#subscriptions) subscription.then(confirmed => confirmed.close(), () => {});
+    if (this.#isConnected) await within(PATIENCE, this.#signal(this.sender.topics.servers, { kind: 'goodbye' }));
   }
 
-  /**
-   * Asks all other servers, and calls `onAnswer` for each value in their answers. Resolves with the number of servers that have not
-   * answered. `repeat`: the question may be sent again while answers are missing, because a broker may have failed with it.
-   */
-  ask(
-    namespace: string, question: string, content: unknown, timeout: number, onAnswer: (value: unknown) => void, repeat = false,
-  ): Promise<number> {
-    if (this.#others.size === 0) return Promise.resolve(0);
+  // ---- questions
+
+  /** Asks all other servers. Resolves to undefined, or to the reason why answers are missing. Throws if the question is over the limit. */
+  ask({ content, timeout, onAnswer, repeat, ...about }: Asking): Promise<Error | undefined> {
+    if (this.#closed || (this.#greeting === undefined && this.#members.all.length === 0)) return Promise.resolve(undefined);
     const id = ++this.#lastQuestion;
-    const frame = this.#frame({ kind: 'question', namespace, question, id }, content);
-    const asked = new Question(this.#others.keys(), timeout, onAnswer);
-    this.#questions.set(id, asked);
-    const send = (): void => {
-      for (const server of asked.waiting) this.#reach(server, frame);
-    };
-    send();
-    const resend = repeat ? setInterval(send, REPEAT) : undefined;
-    void asked.ended.then(() => {
+    const header: Header = { kind: 'question', ...about, id, pieces: true, joining: joinsOf(this.id) };
+    const frame = writeFrame(this.id, header, encodeValue(content, about.exact));
+    const question = new Question(timeout, onAnswer);
+    this.#questions.set(id, question);
+    const resend = repeat && setInterval(() => this.#isConnected && question.waiting.forEach(server => this.#reach(server, frame)), REPEAT);
+    void question.ended.then(() => {
       clearInterval(resend);
       this.#questions.delete(id);
     });
     this.#checks ??= setInterval(() => this.#check(), CHECK);
-    return asked.ended;
+
+    const askAll = (): void => {
+      for (const server of this.#members.all) if (question.add(server)) this.#reach(server, frame);
+    };
+    try {
+      askAll();
+    } catch (error) {
+      question.fail(error as Error);
+      throw error;
+    }
+    if (this.#greeting === undefined) question.seal();
+    else this.#greeting.ended.then(askAll).then(() => question.seal(), (error: Error) => question.fail(error));
+    return question.ended;
   }
   /** Sends an event to the listeners of all other servers. */
   emit(namespace: string, event: unknown[]): void {
-    emitToServers(this.#client, this.#topics, this.id, namespace, event);
+    emitToServers(this.sender, namespace, event);
+  }
+  #respond(from: string, header: QuestionHeader, content: unknown): void {
+    const key = `${from}${header.id}`;
+    const answer: Answer | undefined = header.id === undefined ? undefined : new Answer(this.sender, from, header, () => {
+      this.#paused.set(key, { answer: answer!, timer: setTimeout(() => this.#paused.delete(key), PAUSE_MAX).unref() });
+    });
+    const respondent = this.#respondents.get(header.namespace);
+    if (respondent === undefined) answer?.reply([]);
+    else respondent.respond(header.question, content, answer?.reply);
+  }
+  #resume(key: string): void {
+    const paused = this.#paused.get(key);
+    this.#paused.delete(key);
+    clearTimeout(paused?.timer);
+    paused?.answer.resume();
   }
 
   // ---- members
 
-  async #greet(): Promise<void> {
-    await Promise.all(this.#subscriptions);
-    const { subscribers = 0 } = await this.#client.publish(this.#topics.servers, this.#frame({ kind: 'hello' }), { counts: true });
-    if (this.#others.size >= subscribers - 1) return;
-    await new Promise<void>(resolve => {
-      const timer = setTimeout(resolve, GREETINGS);
-      this.#greeted = () => {
-        if (this.#others.size < subscribers - 1 && this.#respondents.size > 0) return;
-        clearTimeout(timer);
-        resolve();
-      };
+  #greet(): void {
+    if (this.#greeting !== undefined || this.#closed) return;
+    const ended = this.#exchangeGreetings().catch(error => report('cannot reach the other Socket.IO servers', error)).then(() => {
+      this.#greeting = undefined;
     });
+    this.#greeting = { ended, patiently: within(PATIENCE + GREETINGS, ended) };
   }
-  #hear(server: string): void {
-    if (this.#respondents.size === 0) return;
-    this.#others.set(server, performance.now());
-    this.#greeted?.();
+  async #exchangeGreetings(): Promise<void> {
+    await Promise.all(this.#subscriptions);
+    if (this.#closed) return;
+    const hello = this.#frame({ kind: 'hello', parser: this.#parser });
+    const { subscribers = 0 } = await this.sender.client.publish(this.sender.topics.servers, hello, { counts: true });
+    await within(GREETINGS, new Promise<void>(resolve => {
+      this.#onHeard = () => {
+        if (this.#closed || this.#members.present >= subscribers - 1) resolve();
+      };
+      this.#onHeard();
+    }));
+    this.#onHeard = undefined;
   }
   #beat(): void {
-    const silent = performance.now() - SILENT_HEARTBEATS * HEARTBEAT;
-    for (const [server, heard] of this.#others) if (heard < silent) this.#lose(server);
-    void this.#publish(this.#topics.servers, { kind: 'here' });
+    if (this.#isConnected) void this.#signal(this.sender.topics.servers, { kind: 'here', parser: this.#parser, beat: true });
   }
   #check(): void {
-    const missing = new Set([...this.#questions.values()].flatMap(question => [...question.waiting]));
-    for (const server of missing) this.#reach(server, this.#frame({ kind: 'here' }));
+    const missing = new Set([...this.#questions.values()].flatMap(question => question.waiting));
+    if (this.#isConnected) for (const server of missing) this.#reach(server, this.#frame({ kind: 'here', parser: this.#parser }));
     if (this.#questions.size > 0) return;
     clearInterval(this.#checks);
     this.#checks = undefined;
   }
-  #lose(server: string): void {
-    this.#others.delete(server);
+  #forget(server: string): void {
+    this.#members.forget(server);
     for (const question of this.#questions.values()) question.lose(server);
   }
 
   // ---- messages
 
   #receive({ payload }: Message): void {
-    if (isFrom(this.id, payload)) return;
+    if (this.#closed) return;
+    if (isFrom(this.id, payload)) {
+      const { header } = readFrame<Header>(payload);
+      if (header.kind === 'here' && header.beat) for (const server of this.#members.countSilence()) this.#forget(server);
+      return;
+    }
     const { from, header, body } = readFrame<Header>(payload);
-    if (header.kind === 'hello' || header.kind === 'here') this.#hear(from);
-    if (header.kind === 'hello') this.#reach(from, this.#frame({ kind: 'here' }));
-    else if (header.kind === 'goodbye') this.#lose(from);
-    else if (header.kind === 'question') this.#respond(from, header, decodeValue(body));
-    else if (header.kind === 'answer') this.#questions.get(header.id)?.answer(from, decodeValue(body) as unknown[], header.last);
+    if (header.kind === 'goodbye') return this.#forget(from);
+    if (header.kind === 'hello' || header.kind === 'here') this.#members.hear(from, header.parser);
+    // An unknown sender may be an emitter.
+    else if (this.#members.has(from)) this.#members.hear(from);
+    this.#onHeard?.();
+    if ('joining' in header) expectJoins(header.joining!);
+    if (header.kind === 'hello') {
+      this.#reach(from, this.#frame({ kind: 'here', parser: this.#parser }));
+    } else if (header.kind === 'question') {
+      this.#respond(from, header, decodeValue(body));
+    } else if (header.kind === 'answer' || header.kind === 'piece') {
+      const expected = this.#questions.get(header.id)?.receive({ from, header, body });
+      if (expected && header.pause) void this.#signal(this.sender.topics.server(from), { kind: 'more', id: header.id });
+    } else if (header.kind === 'more') {
+      this.#resume(`${from}${header.id}`);
+    }
   }
-  #respond(from: string, { namespace, question, id }: Header & { kind: 'question' }, content: unknown): void {
-    const reply: Reply | undefined = id === undefined ? undefined : (values, last = true) => {
-      void this.#publish(this.#topics.server(from), { kind: 'answer', id, last }, values);
-    };
-    const respondent = this.#respondents.get(namespace);
-    if (respondent === undefined) reply?.([]);
-    else respondent.respond(question, content, reply);
-  }
-  // A server without a subscription to its topic has gone.
+  /** Sends a frame to one server, and learns whether it is subscribed. */
   #reach(server: string, frame: string | Buffer): void {
-    this.#client.publish(this.#topics.server(server), frame, { counts: true }).then(
+    // The outcome says nothing about questions that are asked later.
+    const lastQuestion = this.#lastQuestion;
+    this.sender.publish(this.sender.topics.server(server), frame, { counts: true }).then(
       ({ subscribers }) => {
-        if (subscribers === 0) this.#lose(server);
+        this.#members.setSubscribed(server, subscribers !== 0);
+        if (subscribers === 0) for (const [id, question] of this.#questions) if (id <= lastQuestion) question.lose(server);
       },
       // The client reports the failure. The question ends at its timeout.
       () => {},
     );
   }
-  async #publish(topic: string, header: Header, content: unknown = null): Promise<void> {
-    await this.#client.publish(topic, this.#frame(header, content)).catch(() => {});
+  async #signal(topic: string, signal: Signal): Promise<void> {
+    await this.sender.client.publish(topic, this.#frame(signal)).catch(() => {});
   }
-  #frame(header: Header, content: unknown = null): string | Buffer {
-    return writeFrame(this.id, header, encodeValue(content));
+  #frame(signal: Signal): string | Buffer {
+    return writeFrame(this.id, signal, encodeValue(null));
+  }
+  get #isConnected(): boolean {
+    return this.sender.client.state === 'connected';
   }
 }

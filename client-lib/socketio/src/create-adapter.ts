@@ -1,26 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Client } from 'belfry';
+import { InvalidOption, type Client } from 'belfry';
 import type { Namespace, Server } from 'socket.io';
-import { BelfryAdapter } from './adapter.js';
+import { BelfryAdapter, type Settings } from './adapter.js';
 import { Cluster } from './cluster.js';
-import { insideNamespace } from './internals.js';
-import { RecoveringAdapter } from './recovering-adapter.js';
+import { nameOfParser } from './packets.js';
+import { Recorder } from './recorder.js';
+import { RecoveringAdapter, recoveryWindow } from './recovering-adapter.js';
+import type { SubscriptionMode } from './room-topics.js';
+import { Sender } from './sender.js';
 import { Topics } from './topics.js';
 
 export interface AdapterOptions {
   /** The first segment of all topics, by default 'socketio'. Servers with the same prefix work together. */
   prefix?: string;
+  /** The Redis adapter's name for `prefix`. */
+  key?: string;
+  /** In ms: how long `fetchSockets()`, `allRooms()` and `serverSideEmitWithAck()` wait for other servers; 5,000. */
+  requestsTimeout?: number;
+  /** 'dynamic', the default: the server receives the packets of rooms in which it has a socket. 'static': those of all rooms. */
+  subscriptionMode?: SubscriptionMode;
 }
 
 /** For the option `adapter` of a Socket.IO server. The client stays open when the server is closed. */
-export function createAdapter(client: Client, { prefix = 'socketio' }: AdapterOptions = {}): (namespace: Namespace) => BelfryAdapter {
+export function createAdapter(client: Client, options: AdapterOptions = {}): (namespace: Namespace) => BelfryAdapter {
+  const { key = 'socketio', prefix = key } = options;
   const topics = new Topics(prefix);
+  const settings = settingsOf(options);
   const clusters = new WeakMap<Server, Cluster>();
   // Not an arrow function: Socket.IO calls it with `new`.
   return function (namespace: Namespace): BelfryAdapter {
+    const window = recoveryWindow(namespace);
     let cluster = clusters.get(namespace.server);
-    if (cluster === undefined) clusters.set(namespace.server, (cluster = new Cluster(client, topics)));
-    const Kind = insideNamespace(namespace).server.opts.connectionStateRecovery ? RecoveringAdapter : BelfryAdapter;
-    return new Kind(namespace, client, topics, cluster);
+    if (cluster === undefined || cluster.closed) {
+      const sender = new Sender(client, topics, window === undefined ? undefined : new Recorder(client, window));
+      clusters.set(namespace.server, (cluster = new Cluster(sender, nameOfParser(namespace))));
+    }
+    return new (window === undefined ? BelfryAdapter : RecoveringAdapter)(namespace, cluster, settings);
   };
+}
+
+function settingsOf({ requestsTimeout, subscriptionMode = 'dynamic' }: AdapterOptions): Settings {
+  // As with the Redis adapter, 0 means the default, and the number may be a text from the environment.
+  const timeout = Number(requestsTimeout || 5000);
+  if (!(timeout > 0 && timeout < 2 ** 31)) {
+    throw new InvalidOption(`requestsTimeout: must be a positive number of milliseconds, not ${String(requestsTimeout)}`);
+  }
+  if (subscriptionMode !== 'dynamic' && subscriptionMode !== 'static') {
+    throw new InvalidOption(`subscriptionMode: must be 'dynamic' or 'static', not ${String(subscriptionMode)}`);
+  }
+  return { requestsTimeout: timeout, subscriptionMode };
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Internals of Socket.IO that the adapter uses, and that its types do not declare. Socket.IO 4.6 and later have all of them.
+// Internals of Socket.IO that the adapter uses, and that its types do not declare. Those for recovery exist from Socket.IO 4.6 on.
 import type { EventEmitter } from 'node:events';
 import type { Namespace, Socket } from 'socket.io';
 import type { Adapter, BroadcastOptions, PrivateSessionId, SocketId } from 'socket.io-adapter';
@@ -10,6 +10,7 @@ import type { Packet } from './packets.js';
 
 export interface Encoder {
   encode(packet: object): Part[];
+  replacer?: unknown;
 }
 export interface Decoder {
   on(event: 'decoded', listener: (packet: Packet) => void): void;
@@ -24,6 +25,8 @@ export interface EngineConnection extends EventEmitter {
   server: EventEmitter & { opts: { perMessageDeflate?: unknown } };
   /** Only a WebSocket of the package ws has a stream. */
   transport: { writable: boolean; socket?: { _socket?: unknown } };
+  write(part: Part, options: WriteOptions): unknown;
+  close: (discard?: boolean) => void;
 }
 export interface WriteOptions {
   volatile?: boolean | undefined;
@@ -34,15 +37,22 @@ export interface WriteOptions {
 /** Socket.IO's side of a connection. */
 export interface EngineClient {
   conn: EngineConnection;
+  encoder: Encoder;
   close(): void;
-  writeToEngine(parts: Part[], options: WriteOptions): unknown;
+  /** Its listeners on the connection. */
+  ondata: (part: Part) => void;
+  onclose: (...why: unknown[]) => void;
+  _packet(packet: object, options?: WriteOptions): void;
+  /** Socket.IO 4.0 does not have it, and 4.1 calls it for each part. */
+  writeToEngine(parts: Part[] | Part, options: WriteOptions): unknown;
 }
 
 interface InsideNamespace {
   server: {
     encoder: Encoder;
     _parser: { Decoder: new (options: object) => Decoder };
-    opts: { connectionStateRecovery?: { maxDisconnectionDuration: number } };
+    /** Before Socket.IO 4.6, it is not set yet when the main namespace is created. */
+    opts?: { connectionStateRecovery?: { maxDisconnectionDuration: number } };
   };
   /** Creates the socket of a browser that connects. */
   _add(client: EngineClient, authentication: { pid?: unknown; offset?: unknown }, done: unknown): Promise<void>;
@@ -67,7 +77,10 @@ interface InsideSocket {
   pid: PrivateSessionId;
   conn: Connection;
   client: EngineClient;
-  notifyOutgoingListeners(packet: Packet): void;
+  /** The callbacks for acknowledgements, by the id of the packet. */
+  acks: Map<number, unknown>;
+  /** From Socket.IO 4.5 on. */
+  notifyOutgoingListeners?(packet: Packet): void;
   _onclose(reason: string): void;
 }
 export function insideSocket(socket: Socket): InsideSocket {

@@ -6,36 +6,33 @@
 // The frames are written to the corked stream of the WebSocket, past Engine.IO. Engine.IO and ws write their own frames to the same
 // stream, so the order holds as long as no packet waits in Engine.IO.
 import { Duplex } from 'node:stream';
-import type { Namespace } from 'socket.io';
 import type { Part } from './frames.js';
-import { insideNamespace, type EngineClient, type EngineConnection, type WriteOptions } from './internals.js';
+import type { EngineConnection, WriteOptions } from './internals.js';
 
 const FINAL_TEXT = 0x81;
 // Engine.IO's type of packet, "4".
 const MESSAGE = 0x34;
 
-// Several namespaces may share a client.
-const known = new WeakSet<EngineClient>();
 const corked = new Set<Duplex>();
 
-/** Applies to the browsers that connect to the namespace from now on. */
-export function joinWrites(namespace: Namespace): void {
-  const inside = insideNamespace(namespace);
-  const add = inside._add.bind(namespace);
-  inside._add = (client, ...rest) => {
-    if (!known.has(client)) {
-      known.add(client);
-      const throughEngine = client.writeToEngine.bind(client);
-      client.writeToEngine = (parts, options) => write(client.conn, parts, options) || throughEngine(parts, options);
-    }
-    return add(client, ...rest);
-  };
+/** Writes a packet to a browser. */
+export function writePacket(connection: EngineConnection, parts: Part[], options: WriteOptions): void {
+  if (options.volatile && !connection.transport.writable) return;
+  if (!writeJoined(connection, parts, options)) for (const part of parts) connection.write(part, options);
+}
+
+/** Keeps back what was written to the connection in this turn, if possible, until the result is called. */
+export function keepCorked(connection: EngineConnection): (() => void) | undefined {
+  const stream = connection.transport.socket?._socket;
+  if (!(stream instanceof Duplex) || !corked.has(stream)) return undefined;
+  stream.cork();
+  return () => stream.uncork();
 }
 
 /** The WebSocket frame of a packet, in one piece. A packet with bytes has several frames, which are left to Engine.IO. */
 export function frameOf(parts: Part[]): [Buffer] | undefined {
   const text = parts[0];
-  if (!Array.isArray(parts) || parts.length !== 1 || typeof text !== 'string') return undefined;
+  if (parts.length !== 1 || typeof text !== 'string') return undefined;
   const length = 1 + Buffer.byteLength(text);
   const head = length < 126 ? 2 : length < 65_536 ? 4 : 10;
   const frame = Buffer.allocUnsafe(head + length);
@@ -49,11 +46,10 @@ export function frameOf(parts: Part[]): [Buffer] | undefined {
 }
 
 /** Returns false if Engine.IO has to write the packet. */
-function write(connection: EngineConnection, parts: Part[], options: WriteOptions): boolean {
+function writeJoined(connection: EngineConnection, parts: Part[], options: WriteOptions): boolean {
   const { transport } = connection;
   const stream = transport.socket?._socket;
   if (!(stream instanceof Duplex) || connection.readyState !== 'open' || connection.writeBuffer.length > 0) return false;
-  if (options.volatile && !transport.writable) return false;
   const first = !corked.has(stream);
   if (first && !mayPassBy(connection, stream)) return false;
   const frame = options.wsPreEncodedFrame ?? frameOf(parts);

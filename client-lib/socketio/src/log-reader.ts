@@ -6,8 +6,9 @@ import { BelfryError, type Client, type Message } from 'belfry';
 const KEPT = 10_000;
 // In ms: how long they stay at most. On a busy server, some browser comes back all the time.
 const KEPT_MAX = 60_000;
-// In ms: how long to try again while the brokers cannot reach the log, and how often. A browser waits 20 s for its connection.
-const PATIENCE = 15_000;
+/** In ms: how long to try again while the log cannot be reached. A browser waits 20 s for its connection. */
+export const LOG_PATIENCE = 15_000;
+// In ms: how often.
 const RETRY = 200;
 
 /** Reads the log of a topic. A read within ten seconds of the previous one fetches only the new messages. */
@@ -38,7 +39,7 @@ export class LogReader<Content> {
     if (this.#last === '') [this.#since, this.#begunAt] = [since, now];
     const content = (this.#content ??= this.#begin());
     try {
-      while (!await this.#fetch(content, now + PATIENCE)) await sleep(RETRY);
+      while (!await this.#fetch(content, now + LOG_PATIENCE)) await sleep(RETRY);
     } finally {
       this.#timer = setTimeout(() => this.#forget(), KEPT).unref();
     }

@@ -18,6 +18,7 @@ export interface RoomEvent extends RoomMember, Pick<MemberEvent, 'type' | 'cause
 export interface PresenceOptions extends Pick<JoinOptions, 'leaveAfter'> {
   /** As for `createAdapter`. */
   prefix?: string;
+  key?: string;
   /** Gets the changes in each room in which this server has a member. Every such server gets them, so pass them on with `io.local`. */
   onEvent?: (event: RoomEvent) => unknown;
   /** For how many ms a member stays after its socket has disconnected, so that a page can reload; 5,000. */
@@ -43,7 +44,7 @@ export class Presence {
   constructor(io: Server | Namespace, client: Client, options: PresenceOptions = {}) {
     this.#namespace = 'of' in io ? io.of('/') : io;
     this.#client = client;
-    this.#topics = new Topics(options.prefix ?? 'socketio');
+    this.#topics = new Topics(options.prefix ?? options.key ?? 'socketio');
     this.#options = options;
     this.#namespace.adapter.on('leave-room', (room: string, id: string) => this.#leave(room, id));
   }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Writes the packets and sessions that browsers may need when they come back to the logs of a namespace.
+// Writes the packets and sessions that browsers may need when they come back to the logs. Each sender has one recorder.
 //
 // The frames of one turn of the event loop are published together. While the disk is slow, frames gather here, so that live messages,
 // which use the same connection, do not wait for it.
 import { BelfryError, type Client } from 'belfry';
 import { report } from './report.js';
+import { isTooLarge } from './sender.js';
 
 // How many turns may wait at the same time until their frames are stored.
 const IN_FLIGHT_MAX = 8;
@@ -20,12 +21,20 @@ interface Turn {
   done(): void;
 }
 
+/** Of the packets of a namespace. */
+interface Log {
+  /** The last recorded packet, and its time as of performance.now(). */
+  number: number;
+  at: number;
+  missingUntil: number;
+}
+
 export class Recorder {
   readonly #client: Client;
   readonly #window: number;
   readonly #forEmitter: boolean;
-  #missingUntil = 0;
-  #last = { number: 0, at: 0 };
+  // By topic; the one that was used longest ago first.
+  readonly #logs = new Map<string, Log>();
   #gathering: Turn | undefined;
   readonly #open = new Set<Turn>();
   #inFlight = 0;
@@ -45,17 +54,23 @@ export class Recorder {
     return Promise.all([...this.#open].map(({ stored }) => stored));
   }
   /** The number of the last recorded packet, or 0 if that is too old for any browser to have missed it. */
-  get last(): number {
-    return performance.now() - this.#last.at > this.#window ? 0 : this.#last.number;
+  last(topic: string): number {
+    const log = this.#logs.get(topic);
+    return log === undefined || performance.now() - log.at > this.#window ? 0 : log.number;
   }
-  /** Returns the number of the recorded packet before this one, so that a reader notices missing packets. */
-  link(number: number): number {
-    const previous = this.last;
-    this.#last = { number, at: performance.now() };
-    return previous;
+  /** This packet is the last one now. Each packet names the one before it, so that a reader notices missing packets. */
+  link(topic: string, number: number): void {
+    const at = performance.now();
+    const missingUntil = this.#logs.get(topic)?.missingUntil ?? 0;
+    this.#logs.delete(topic);
+    this.#logs.set(topic, { number, at, missingUntil });
+    for (const [oldest, log] of this.#logs) {
+      if (at - log.at <= this.#window) break;
+      this.#logs.delete(oldest);
+    }
   }
   write(topic: string, frame: string | Uint8Array): void {
-    if (Date.now() < this.#missingUntil) return;
+    if (this.#forEmitter && Date.now() < (this.#logs.get(topic)?.missingUntil ?? 0)) return;
     if (this.#gathering === undefined) {
       let done!: () => void;
       const stored = new Promise<void>(resolve => (done = resolve));
@@ -72,17 +87,22 @@ export class Recorder {
     if (turn === undefined || (this.#inFlight >= IN_FLIGHT_MAX && !this.#forEmitter)) return;
     this.#gathering = undefined;
     ++this.#inFlight;
-    const written = turn.frames.map(([topic, frame]) => this.#client.publish(topic, frame, { ack: 'stored', timeout: PATIENCE }));
-    void Promise.all(written).catch(error => this.#onError(error)).then(async () => {
-      await Promise.allSettled(written);
+    const written = turn.frames.map(([topic, frame]) =>
+      this.#client.publish(topic, frame, { ack: 'stored', timeout: PATIENCE }).catch(error => this.#onError(topic, error)));
+    void Promise.all(written).then(() => {
       --this.#inFlight;
       this.#open.delete(turn);
       turn.done();
       this.#publish();
     });
   }
-  #onError(error: unknown): void {
-    if (this.#forEmitter && error instanceof BelfryError && error.code === 'NO_REPLAY') this.#missingUntil = Date.now() + RETRY;
-    else report('browsers cannot recover all missed packets', error);
+  #onError(topic: string, error: unknown): void {
+    if (this.#forEmitter && error instanceof BelfryError && error.code === 'NO_REPLAY') {
+      const log = this.#logs.get(topic);
+      if (log !== undefined) log.missingUntil = Date.now() + RETRY;
+    } else if (!isTooLarge(error)) {
+      // The client reports a frame that is too large, and emit() has thrown.
+      report('browsers cannot recover all missed packets', error);
+    }
   }
 }

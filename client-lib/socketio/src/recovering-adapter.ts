@@ -2,26 +2,32 @@
 //
 // The adapter of servers with the option `connectionStateRecovery`. Each packet carries an offset, and is recorded for browsers that come
 // back later.
-import type { Client } from 'belfry';
 import type { Namespace, Socket } from 'socket.io';
 import type { BroadcastOptions, PrivateSessionId, Room, Session, SocketId } from 'socket.io-adapter';
-import { BelfryAdapter } from './adapter.js';
-import type { Cluster, Reply } from './cluster.js';
+import { BelfryAdapter, type Settings } from './adapter.js';
+import type { Reply } from './answer.js';
+import type { Cluster } from './cluster.js';
 import type { Frame, Part } from './frames.js';
 import { HeadStarts } from './head-starts.js';
 import { insideAdapter, insideNamespace, insideSocket, type EngineClient, type WriteOptions } from './internals.js';
 import type { Header } from './outbox.js';
 import type { EncodedPacket } from './packets.js';
+import { PATIENCE, within } from './patience.js';
 import { Place } from './place.js';
-import { Recorder } from './recorder.js';
+import type { Recorder } from './recorder.js';
 import { Recovery } from './recovery.js';
 import { Repair } from './repair.js';
 import { SessionLog } from './session-log.js';
 import { REFRESH, Sessions } from './sessions.js';
-import type { Topics } from './topics.js';
 
 // In ms: how long after a packet was written a heartbeat may confirm that the browser has received it.
 const HEARTBEATS = 60_000;
+
+/** In ms: how long the browsers of a server may need a packet. undefined: the server has no recovery. */
+export function recoveryWindow(namespace: Namespace): number | undefined {
+  const recovery = insideNamespace(namespace).server.opts?.connectionStateRecovery;
+  return recovery ? recovery.maxDisconnectionDuration + REFRESH + HEARTBEATS : undefined;
+}
 
 export class RecoveringAdapter extends BelfryAdapter {
   // Up to where the sockets of this server have missed nothing.
@@ -35,17 +41,18 @@ export class RecoveringAdapter extends BelfryAdapter {
   #connecting: EngineClient | undefined;
   readonly #inside: ReturnType<typeof insideNamespace>;
 
-  constructor(namespace: Namespace, client: Client, topics: Topics, cluster: Cluster) {
-    const window = insideNamespace(namespace).server.opts.connectionStateRecovery!.maxDisconnectionDuration + REFRESH + HEARTBEATS;
-    const recorder = new Recorder(client, window);
-    super(namespace, client, topics, cluster, recorder, 2 * window);
+  constructor(namespace: Namespace, cluster: Cluster, settings: Settings) {
+    const window = recoveryWindow(namespace)!;
+    super(namespace, cluster, settings, 2 * window);
+    const { client, topics } = cluster.sender;
+    const recorder = cluster.sender.recorder!;
     this.#recorder = recorder;
     this.#inside = insideNamespace(namespace);
     const sessionLog = new SessionLog(client, topics, namespace.name, recorder, window);
     this.#sessions = new Sessions(namespace, cluster.id, this.#place, sessionLog);
     this.#repair = new Repair(cluster.id, this.#place, this);
     this.#recovery = new Recovery({
-      name: namespace.name, client, cluster, codec: this.codec, outbox: this.outbox, place: this.#place, headStarts: this.#headStarts,
+      name: namespace.name, client, cluster, codec: this.codec, place: this.#place, headStarts: this.#headStarts,
       packetsTopic: topics.packets(namespace.name), recorder,
       rooms: this.rooms, roomTopics: this.roomTopics, sessions: this.#sessions, sessionLog, repair: this.#repair, window,
     });
@@ -58,7 +65,7 @@ export class RecoveringAdapter extends BelfryAdapter {
   override async close(): Promise<void> {
     this.#recovery.close();
     this.#sessions.close();
-    await this.#recorder.settled;
+    await within(PATIENCE, this.#recorder.settled);
     await super.close();
   }
   protected override forget(before: number): void {
@@ -96,7 +103,7 @@ export class RecoveringAdapter extends BelfryAdapter {
       const lead = headStart?.lead.textBeyond(this.#place) ?? '';
       let encoded = byLead.get(lead);
       if (encoded === undefined) byLead.set(lead, (encoded = this.#encode(packet, this.#place.toString() + lead, options)));
-      insideSocket(socket).notifyOutgoingListeners(packet);
+      insideSocket(socket).notifyOutgoingListeners?.(packet);
       insideSocket(socket).client.writeToEngine(...encoded);
     };
     insideAdapter(this).apply(options, write);

@@ -10,11 +10,11 @@
 import type { Client } from 'belfry';
 import type { PrivateSessionId, Room, Session, SocketId } from 'socket.io-adapter';
 import type { Cluster } from './cluster.js';
-import { readFrame, writeFrame, type Frame } from './frames.js';
+import { writeFrame, type Frame } from './frames.js';
 import type { HeadStarts } from './head-starts.js';
 import type { EngineClient } from './internals.js';
-import { LogReader } from './log-reader.js';
-import { NOTE_AFTER, type Header, type Outbox } from './outbox.js';
+import { LOG_PATIENCE, LogReader } from './log-reader.js';
+import { NOTE_AFTER, type Header } from './outbox.js';
 import { PacketLog } from './packet-log.js';
 import type { PacketCodec } from './packets.js';
 import { Place } from './place.js';
@@ -42,6 +42,8 @@ interface Request {
   place: Place;
   connection: EngineClient | undefined;
   resolve(session: Session | null): void;
+  /** The browser has got a new session, because there was no broker. */
+  givenUp?: true;
 }
 
 /** What the recovery of a namespace needs. */
@@ -53,7 +55,6 @@ interface Parts {
   /** Of this server. */
   place: Place;
   headStarts: HeadStarts;
-  outbox: Outbox;
   packetsTopic: string;
   recorder: Recorder;
   rooms: ReadonlyMap<Room, unknown>;
@@ -86,13 +87,17 @@ export class Recovery {
     this.#closed = true;
   }
   get sent(): Sent {
-    const { cluster, outbox, recorder } = this.#parts;
-    return [cluster.id, outbox.number, recorder.last];
+    const { cluster, packetsTopic, recorder } = this.#parts;
+    return [cluster.id, cluster.sender.number, recorder.last(packetsTopic)];
   }
 
+  #ask(question: string, content: unknown, onAnswer: (value: unknown) => void): Promise<Error | undefined> {
+    const { name, cluster } = this.#parts;
+    return cluster.ask({ namespace: name, question, content, timeout: ANSWER_TIMEOUT, onAnswer, repeat: true });
+  }
   #newReader(): LogReader<PacketLog> {
     const { client, codec, packetsTopic } = this.#parts;
-    return new LogReader(client, packetsTopic, () => new PacketLog(codec), (log, payload) => log.add(readFrame<Header>(payload)));
+    return new LogReader(client, packetsTopic, () => new PacketLog(codec), (log, payload) => log.add(codec.read(payload)));
   }
   async #tryToBegin(): Promise<void> {
     const { client, packetsTopic } = this.#parts;
@@ -107,10 +112,10 @@ export class Recovery {
    * was. If none of them does, the log has it.
    */
   async #begin(): Promise<void> {
-    const { name, cluster, roomTopics, place, sessions } = this.#parts;
-    await Promise.all([cluster.ready, roomTopics.join('', [])]);
+    const { cluster, roomTopics, place, sessions } = this.#parts;
+    await Promise.all([cluster.ready, roomTopics.subscribed('', [])]);
     const before: Place[] = [];
-    await cluster.ask(name, 'place', null, ANSWER_TIMEOUT, text => before.push(Place.parse(text as string) ?? new Place()), true);
+    await this.#ask('place', null, text => before.push(Place.parse(text as string) ?? new Place()));
     if (before.length === 0) {
       const log = await this.#newReader().read(Date.now() - this.#parts.window);
       before.push(Place.from(log.last));
@@ -123,10 +128,18 @@ export class Recovery {
   restore(pid: PrivateSessionId, offset: string, connection: EngineClient | undefined): Promise<Session | null> {
     const place = offset === '' ? new Place() : Place.parse(offset);
     if (place === undefined) return Promise.resolve(null);
-    return new Promise(resolve => {
-      this.#requests.push({ pid, place, connection, resolve });
+    let timer: NodeJS.Timeout;
+    return new Promise<Session | null>(resolve => {
+      const request: Request = { pid, place, connection, resolve };
+      timer = setInterval(() => {
+        if (this.#parts.client.state === 'connected') return;
+        request.givenUp = true;
+        this.#requests = this.#requests.filter(other => other !== request);
+        resolve(null);
+      }, LOG_PATIENCE).unref();
+      this.#requests.push(request);
       this.work();
-    });
+    }).finally(() => clearInterval(timer));
   }
   /** A packet was passed on to the sockets of this server. */
   pass(frame: Frame<Header>): void {
@@ -168,10 +181,10 @@ export class Recovery {
   }
   /** Resolves when the log has all packets that were sent before, with what each server has sent. */
   async #settle(): Promise<Settled> {
-    const { name, cluster, packetsTopic, recorder } = this.#parts;
+    const { cluster, packetsTopic, recorder } = this.#parts;
     const answers = [this.sent];
-    const missing = await cluster.ask(name, 'settled', null, ANSWER_TIMEOUT, sent => answers.push(sent as Sent), true);
-    if (missing > 0) throw new Error(`${missing} servers are not responding`);
+    const failure = await this.#ask('settled', null, sent => answers.push(sent as Sent));
+    if (failure !== undefined) throw failure;
     // Emitters send packets, too, but cannot be asked. What they sent before this mark is stored when the mark is.
     recorder.write(packetsTopic, writeFrame(cluster.id, { order: 'note' }, ['']));
     await recorder.settled;
@@ -182,11 +195,11 @@ export class Recovery {
   }
 
   async #restore(requests: Request[]): Promise<void> {
-    const { name, cluster, codec, headStarts, place, recorder, repair, roomTopics, sessions, sessionLog } = this.#parts;
+    const { codec, headStarts, place, recorder, repair, roomTopics, sessions, sessionLog } = this.#parts;
     const pids = requests.map(({ pid }) => pid);
     await this.begun;
     for (const pid of pids) sessions.release(pid);
-    await Promise.all([cluster.ask(name, 'release', pids, ANSWER_TIMEOUT, () => {}, true), recorder.settled]);
+    await Promise.all([this.#ask('release', pids, () => {}), recorder.settled]);
     const found = await sessionLog.find(pids);
     if (found.size === 0) return;
 
@@ -204,7 +217,7 @@ export class Recovery {
       for (const [from, number] of numbers) place.advance(from, number);
       const given = Place.from([...log.last, ...numbers]);
       const recovered: [SocketId, Place][] = [];
-      for (const request of known.filter(({ place }) => log.continues(place, recorded))) {
+      for (const request of known.filter(({ place, givenUp }) => !givenUp && log.continues(place, recorded))) {
         const record = found.get(request.pid)!;
         recovered.push([record.sid, request.place]);
         // Socket.IO creates the socket before the next message can arrive.

@@ -4,9 +4,11 @@
 // connects, joins or leaves a room, and at regular intervals, so that the log has it even if this server is killed.
 import type { Namespace, Socket } from 'socket.io';
 import type { PrivateSessionId, Room, SocketId } from 'socket.io-adapter';
+import { Gate } from './gate.js';
 import { Heartbeats } from './heartbeats.js';
 import { insideSocket } from './internals.js';
 import type { Place } from './place.js';
+import { report } from './report.js';
 import type { SessionLog, SessionRecord } from './session-log.js';
 
 /** In ms: each session is written at least this often. */
@@ -20,7 +22,8 @@ interface Session {
   heartbeats: Heartbeats;
   /** By the time `at`, all packets up to `place` were written to the connection. */
   sent: { place: string; at: number };
-  data: string;
+  /** undefined: it cannot be written as JSON. */
+  data: string | undefined;
   writtenAt: number;
 }
 
@@ -133,17 +136,17 @@ export class Sessions {
   }
   #write(session: Session): void {
     if (!this.#begun) return;
-    session.record.data = session.socket.data;
     session.data = textOf(session.socket.data);
     session.writtenAt = performance.now();
-    this.#log.write(session.record);
+    // Without its data, the session must not be recovered.
+    this.#log.write(session.data === undefined ? { ...session.record, data: null, ended: true } : { ...session.record, data: session.socket.data });
   }
   #look(): void {
     const now = performance.now();
     this.#place.touch();
     const place = this.#place.toString();
     for (const session of this.#sessions.values()) {
-      if (session.heartbeats.arrivedUntil >= session.sent.at) {
+      if (session.heartbeats.arrivedUntil >= session.sent.at && !Gate.of(session.socket)?.isShut) {
         session.record.place = session.sent.place;
         session.sent = { place, at: now };
       }
@@ -152,6 +155,11 @@ export class Sessions {
   }
 }
 
-function textOf(data: unknown): string {
-  return JSON.stringify(data) ?? '';
+function textOf(data: unknown): string | undefined {
+  try {
+    return JSON.stringify(data) ?? '';
+  } catch (error) {
+    report('a session cannot be recovered, because its socket.data is not serializable', error);
+    return undefined;
+  }
 }

@@ -6,5 +6,9 @@ const [address, options] = process.argv.slice(2);
 const server = await new Stage().server({ address }, JSON.parse(options));
 server.on('who', answer => answer('process'));
 server.on('never answered', () => {});
-process.on('message', ([room, ...news]) => (room === null ? server : server.to(room)).emit('news', ...news));
+process.on('message', async message => {
+  if (message === 'names') return process.send(await server.fetchSockets().then(sockets => sockets.map(({ data }) => data.name).sort(), () => []));
+  const [room, ...news] = message;
+  (room === null ? server : server.to(room)).emit('news', ...news);
+});
 process.send(server.url);

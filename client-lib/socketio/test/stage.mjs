@@ -49,7 +49,8 @@ export class Stage extends Brokers {
     this.programs.push({ end: kill });
     const [url] = await soon(child, 'message');
     const emit = (room, ...news) => child.send([room, ...news]);
-    return { url, kill, emit, signal: name => child.kill(name) };
+    const fetchNames = async () => (child.send('names'), (await soon(child, 'message'))[0]);
+    return { url, kill, emit, fetchNames, signal: name => child.kill(name) };
   }
 
   /** `heard`: the values of all events "news" so far. */
