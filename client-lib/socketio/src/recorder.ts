@@ -79,12 +79,12 @@ export class Recorder {
       if (!this.#forEmitter) process.nextTick(() => this.#publish());
     }
     this.#gathering.frames.push([topic, frame]);
-    if (this.#forEmitter) this.#publish();
+    if (this.#forEmitter) this.flush();
   }
-
-  #publish(): void {
+  /** Hands everything to the client now, however slow the disk is. Closing the client then waits for it. */
+  flush(): void {
     const turn = this.#gathering;
-    if (turn === undefined || (this.#inFlight >= IN_FLIGHT_MAX && !this.#forEmitter)) return;
+    if (turn === undefined) return;
     this.#gathering = undefined;
     ++this.#inFlight;
     const written = turn.frames.map(([topic, frame]) =>
@@ -95,6 +95,10 @@ export class Recorder {
       turn.done();
       this.#publish();
     });
+  }
+
+  #publish(): void {
+    if (this.#inFlight < IN_FLIGHT_MAX) this.flush();
   }
   #onError(topic: string, error: unknown): void {
     if (this.#forEmitter && error instanceof BelfryError && error.code === 'NO_REPLAY') {

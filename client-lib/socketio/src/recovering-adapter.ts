@@ -65,6 +65,7 @@ export class RecoveringAdapter extends BelfryAdapter {
   override async close(): Promise<void> {
     this.#recovery.close();
     this.#sessions.close();
+    this.#recorder.flush();
     await within(PATIENCE, this.#recorder.settled);
     await super.close();
   }

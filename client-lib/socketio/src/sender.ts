@@ -9,7 +9,7 @@ import { ID_LENGTH } from './frames.js';
 import type { Recorder } from './recorder.js';
 import type { Topics } from './topics.js';
 
-export const TOO_LARGE = 'PAYLOAD_TOO_LARGE';
+const TOO_LARGE = 'PAYLOAD_TOO_LARGE';
 
 export function newId(): string {
   return randomBytes((ID_LENGTH * 3) / 4).toString('base64url');
@@ -38,11 +38,12 @@ export class Sender {
     const bytes = Buffer.byteLength(frame);
     if (bytes <= this.#fits) return published;
     // Socket.IO's emit() is synchronous. The client knows the limit, but shows it only by returning a promise that is rejected already.
-    const state = inspect(published);
-    if (state.includes(TOO_LARGE)) {
+    const state = inspect(published, { depth: 1, colors: false, customInspect: false });
+    if (!/^[^{]*\{\s*<rejected>/.test(state)) {
+      this.#fits = bytes;
+    } else if (state.includes(TOO_LARGE)) {
       throw new BelfryError(TOO_LARGE, `the packet has ${bytes} bytes, which is over the broker's limit (limits.payload_bytes)`);
     }
-    if (!state.includes('<rejected>')) this.#fits = bytes;
     return published;
   }
 }

@@ -55,7 +55,6 @@ export class Topics {
 
 function segment(text: string): string {
   if (PLAIN.test(text)) return text;
-  if (String(text) === '') return '%empty';
   const name = String(text).replace(SPECIAL, character => `%${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
   if (Buffer.byteLength(name) <= SEGMENT_BYTES_MAX) return name;
   return `%long-${createHash('sha256').update(name).digest('hex')}`;

@@ -85,6 +85,18 @@ test('a browser that comes back while there is no broker gets a new session', LI
   assert.equal(ann.recovered, false);
 });
 
+test('a server that closes while the log is slow has handed all its packets to the client', LIMIT, async t => {
+  const stage = stageOf(t);
+  const server = await stage.server(await stage.brokerWithLog(), RECOVERY);
+  const publish = t.mock.method(server.client, 'publish', () => new Promise(() => {})).mock;
+  for (let number = 0; number < 20; number++) {
+    server.emit('news', number);
+    await nextTurn();
+  }
+  await server.close();
+  assert.equal(publish.calls.filter(({ arguments: [topic, frame] }) => topic === 'socketio.log./' && frame.includes('news')).length, 20);
+});
+
 test('a server is asked again as soon as it gets packets, though it has not announced itself', LIMIT, async t => {
   const stage = stageOf(t);
   manualHeartbeats(t);

@@ -177,16 +177,18 @@ scenario('with static subscriptions, any process emits to a room in the turn of 
   assert.deepEqual(namesOf(ann), ['welcome', 'end']);
 });
 
-scenario('rooms with unusual names', async app => {
-  const [a, b] = await app.servers(2);
-  const ann = await app.browser(a);
-  for (const room of ['', 0, 123, 1.5, ' ', '#', 'a.b', '*', '>', '%empty', '$SYS', '__proto__', 'exactly_twenty_chars', 'é'.repeat(1000)]) {
-    await ann.remote.join(room);
-    b.to(room).emit('news', room);
-    assert.deepEqual(await ann.next('news'), [room]);
-    ann.remote.leave(room);
-  }
-});
+for (const subscriptionMode of ['dynamic', 'static']) {
+  scenario(`rooms with unusual names (${subscriptionMode} subscriptions)`, async app => {
+    const [a, b] = await app.servers(2, { adapter: { subscriptionMode } });
+    const ann = await app.browser(a);
+    for (const room of ['', 0, 123, 1.5, ' ', '#', 'a.b', '*', '>', '$SYS', '__proto__', 'exactly_twenty_chars', 'é'.repeat(1000)]) {
+      await ann.remote.join(room);
+      b.to(room).emit('news', room);
+      assert.deepEqual(await ann.next('news'), [room]);
+      ann.remote.leave(room);
+    }
+  });
+}
 
 // ---- namespaces
 
