@@ -38,6 +38,10 @@ export class Topics {
   room(namespace: string, room: string): string {
     return `${this.#prefix}.room.${segment(namespace)}.${segment(room)}`;
   }
+  /** A filter. */
+  rooms(namespace: string): string {
+    return `${this.#prefix}.room.${segment(namespace)}.*`;
+  }
   members(namespace: string, room: string): string {
     return `${this.#prefix}.members.${segment(namespace)}.${segment(room)}`;
   }
