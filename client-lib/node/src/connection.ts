@@ -5,15 +5,17 @@
 //     waiting -> opening -> live -> ending -> waiting ...          close() -> closed
 //
 // A new attempt begins only when the last call has ended, so frames of two sessions never mix. After a break it returns to the
-// same node first, because only that one can resume the session.
+// same node first, because only that one can resume the session. A node that is silent, or cut off from its cluster, is tried last.
 import { Backoff } from './backoff.js';
 import { Call, type Frame } from './call.js';
+import { Contact } from './contact.js';
 import { Endpoints } from './endpoints.js';
 import { BelfryError, errorFrom, toError } from './errors.js';
 import type { Message } from './message.js';
 import { authorizationOf, targetOf, type CheckedOptions, type State } from './options.js';
 import { encode, Fields, ROOM, type Field } from './protobuf.js';
 import { Notices } from './notices.js';
+import { Pings } from './pings.js';
 import { Publishes } from './publishes.js';
 import { Routes } from './routes.js';
 import { VERSION } from './version.js';
@@ -54,6 +56,8 @@ export class Connection {
   readonly replied = new WeakMap<Message, string[]>();
   readonly publishes: Publishes;
   readonly routes: Routes;
+  readonly contact = new Contact();
+  readonly #pings = new Pings();
   readonly #options: CheckedOptions;
   readonly #endpoints: Endpoints;
   readonly #attempts = new Backoff(...BACKOFF);
@@ -88,7 +92,6 @@ export class Connection {
 
   #liveSince = 0;
   #heard = 0;
-  #awaySince = 0;
   #heartbeat = 5000;
   #pinged = 0;
   #loginEnds = Infinity;
@@ -115,15 +118,25 @@ export class Connection {
   get failures(): number {
     return this.#failures;
   }
-  /** For how many ms the broker may have counted this client as not connected. */
-  get away(): number {
-    // The broker's last sign of life from this client is at most one interval older than this client's from the broker.
-    const since = this.#liveSince > 0 ? this.#heard + (SILENT_INTERVALS - 1) * this.#heartbeat : this.#awaySince;
-    return Math.max(0, performance.now() - since);
-  }
   /** Where a plain call finds a node: first the one that it is connected to. */
   get addresses(): string[] {
     return [...new Set([...(this.#phase === 'live' ? [this.#endpoint] : []), ...this.#options.servers])];
+  }
+
+  /** A client begins to hold or await keys in this topic. */
+  watchTopic(topic: string): void {
+    this.contact.add(topic);
+    if (this.contact.partitioned) this.#ping([topic]);
+  }
+  /** Moves to another node if this one does not keep the client in touch with the leaders of those topics. */
+  checkContact(): void {
+    const topic = this.contact.checkMove(performance.now());
+    if (topic === undefined || this.#phase !== 'live' || this.#otherNodes().length === 0) return;
+    this.contact.onMove();
+    const silence = performance.now() - this.#heard;
+    this.#abandonNode(silence < (SILENT_INTERVALS - 1) * this.#heartbeat
+      ? new BelfryError('OWNER_AWAY', `${this.#endpoint} cannot reach the leader of ${topic}`, { retryable: true, told: true })
+      : this.#unresponsive(Math.round(silence)));
   }
 
   /** Ends the session. What has no outcome fails. Resolves when the connection is gone. */
@@ -198,7 +211,8 @@ export class Connection {
     this.#writing = 0;
     const lived = this.#phase === 'live' || this.#liveSince > 0 ? performance.now() - this.#liveSince : -1;
     const wasLive = this.#liveSince > 0;
-    this.#awaySince = performance.now() - this.away;
+    this.contact.onEnd(performance.now());
+    this.#pings.clear();
     this.#liveSince = 0;
     if (this.#closing) {
       this.#phase = 'closed';
@@ -238,6 +252,19 @@ export class Connection {
     this.#endReason = reason;
     this.#call?.end(reason);
   }
+  // Without waiting for outcomes or for an answer to Goodbye, which may never come.
+  #abandonNode(reason: BelfryError): void {
+    const others = this.#otherNodes();
+    this.#moving = others.length > 0;
+    this.#endpoints.prefer(others);
+    this.#endNow(reason);
+  }
+  #otherNodes(): string[] {
+    return this.#endpoints.otherThan([this.#endpoint, this.#nodeAddress]);
+  }
+  #unresponsive(milliseconds: number): BelfryError {
+    return new BelfryError('HEARTBEAT_TIMEOUT', `${this.#endpoint} has been unresponsive for ${milliseconds} ms`, { retryable: true });
+  }
   #goodbye(reason: string): void {
     this.#phase = 'ending';
     this.#write([[ClientFrame.goodbye, [[wire.Goodbye.reason, reason]]]]);
@@ -262,6 +289,7 @@ export class Connection {
         if (kind === ServerFrame.goAway) this.#endpoints.prefer(new Fields(buffer, at, end).texts(GoAway.targets));
         return;
       }
+      if (kind !== ServerFrame.heartbeat) this.contact.onFrame(this.#heard);
       if (kind === ServerFrame.deliver) this.routes.deliver(buffer, at, end);
       else this.#onRare(kind, new Fields(buffer, at, end));
     } catch (error) {
@@ -291,9 +319,7 @@ export class Connection {
     } else if (kind === ServerFrame.published) {
       this.publishes.onResults(body);
     } else if (kind === ServerFrame.heartbeat) {
-      this.#endpoints.learn(body.texts(Heartbeat.endpoints));
-      const ends = body.number(Heartbeat.loginEndsMs);
-      if (ends > 0) this.#noteLoginEnd(ends);
+      this.#onHeartbeat(body);
     } else if (kind === ServerFrame.goAway) {
       this.#onGoAway(body);
     } else if (kind === ServerFrame.notice) {
@@ -329,22 +355,36 @@ export class Connection {
     this.#noteLoginEnd(welcome.number(Welcome.loginEndsMs));
     this.#heartbeat = Math.max(10, welcome.number(Welcome.heartbeatMs) || 5000);
     this.#setTimer('heartbeat', this.#heartbeat, () => this.#beat(performance.now()));
+    this.contact.onWelcome(this.#heard, this.#heartbeat, welcome.number(Welcome.partitioned) !== 0);
+    if (this.contact.partitioned) this.#ping(this.contact.topics());
     this.#emitState(undefined);
     this.#flush();
     this.#watchDeadlines();
+  }
+
+  #onHeartbeat(heartbeat: Fields): void {
+    this.#endpoints.learn(heartbeat.texts(Heartbeat.endpoints));
+    const ends = heartbeat.number(Heartbeat.loginEndsMs);
+    if (ends > 0) this.#noteLoginEnd(ends);
+    const { contact } = this;
+    const wasPartitioned = contact.partitioned;
+    contact.onHeartbeat(this.#heard, heartbeat.number(Heartbeat.partitioned) !== 0);
+    for (const topic of this.#pings.reached(heartbeat)) contact.confirm(topic, this.#heard);
+    if (contact.partitioned && !wasPartitioned) this.#ping(contact.topics());
   }
 
   #beat(due: number): void {
     const now = performance.now();
     // This process stood still, or was suspended: what the broker has sent meanwhile has not been read yet.
     if (now - this.#pinged > 2 * this.#heartbeat) this.#heard = Math.max(this.#heard, now - (SILENT_INTERVALS - 1) * this.#heartbeat);
-    if (now - this.#heard >= SILENT_INTERVALS * this.#heartbeat) {
-      return this.#endNow(new BelfryError('HEARTBEAT_TIMEOUT', `${this.#endpoint} has been unresponsive for ${SILENT_INTERVALS * this.#heartbeat} ms`, { retryable: true }));
-    }
+    if (now - this.#heard >= SILENT_INTERVALS * this.#heartbeat) return this.#abandonNode(this.#unresponsive(SILENT_INTERVALS * this.#heartbeat));
     this.#pinged = now;
-    this.#unacknowledged = 0;
-    this.#write([[ClientFrame.ping, [[wire.Ping.nonce, 1], [wire.Ping.framesThrough, this.#received]]]]);
+    this.#ping(this.contact.partitioned ? this.contact.topics() : []);
     this.#setTimer('heartbeat', this.#heartbeat, () => this.#beat(due + this.#heartbeat));
+  }
+  #ping(topics: string[]): void {
+    this.#unacknowledged = 0;
+    for (const ping of this.#pings.next(this.#received, topics)) this.#write([[ClientFrame.ping, ping]]);
   }
 
   #onGoAway(goAway: Fields): void {

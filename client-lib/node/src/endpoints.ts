@@ -5,6 +5,8 @@
 import { InvalidOption } from './errors.js';
 
 const DEFAULT_PORT = 7450;
+// More than a cluster has nodes. Their addresses may change with each restart.
+const FORMER_MAX = 16;
 
 /** HOST:PORT of what people write: a port can be left out, an IPv6 address has brackets or no port. */
 export function checkAddress(address: unknown): string {
@@ -18,20 +20,23 @@ export function checkAddress(address: unknown): string {
 export class Endpoints {
   readonly #named: string[];
   #all: string[];
+  #told: string[] = [];
+  // A node tells only of the nodes that it reaches. If it is cut off, these are the ones to move to. The latest come first.
+  #former: string[] = [];
   #next = 0;
   #preferred: string[] = [];
 
   constructor(named: string[]) {
-    this.#named = [...named];
-    for (let at = this.#named.length - 1; at > 0; at--) {
-      const other = Math.floor(Math.random() * (at + 1));
-      [this.#named[at], this.#named[other]] = [this.#named[other], this.#named[at]];
-    }
+    this.#named = shuffled(named);
     this.#all = this.#named;
   }
 
   get size(): number {
-    return this.#all.length;
+    return this.#all.length + this.#former.length;
+  }
+  /** All but these addresses. Named ones come last, because they may be other names of the same node. */
+  otherThan(addresses: string[]): string[] {
+    return [...new Set([...shuffled(this.#told), ...this.#former, ...this.#named])].filter(address => !addresses.includes(address));
   }
   next(): string {
     return this.#preferred.shift() ?? this.#all[this.#next++ % this.#all.length];
@@ -42,6 +47,18 @@ export class Endpoints {
   }
   /** What a node says of its cluster. One that says nothing takes nothing back. */
   learn(told: string[]): void {
-    if (told.length > 0) this.#all = [...new Set([...this.#named, ...told])];
+    if (told.length === 0) return;
+    this.#all = [...new Set([...this.#named, ...told])];
+    this.#former = [...this.#told, ...this.#former].filter(address => !this.#all.includes(address)).slice(0, FORMER_MAX);
+    this.#told = told;
   }
+}
+
+function shuffled(addresses: string[]): string[] {
+  const result = [...addresses];
+  for (let at = result.length - 1; at > 0; at--) {
+    const other = Math.floor(Math.random() * (at + 1));
+    [result[at], result[other]] = [result[other], result[at]];
+  }
+  return result;
 }

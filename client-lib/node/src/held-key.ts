@@ -22,7 +22,7 @@ export interface KeyOwner {
   holder(): string;
   /** The broker has confirmed the subscriptions to the holder and to the log. */
   isReady(): boolean;
-  /** A write has found the value in this log. */
+  /** The topic's leader has answered a write, which has found the value in this log. */
   onOutcome(epoch: string): void;
   forget(key: HeldKey): void;
 }
@@ -30,6 +30,7 @@ export interface KeyOwner {
 // In ms, after a write that has failed for now.
 const WRITE_AGAIN = 250;
 const REMOVED = 'the broker removed it or granted it to another client';
+const OUT_OF_TOUCH = "the client has not reached the topic's leader for almost leaveAfter";
 
 export class HeldKey implements ClaimOwner {
   readonly topic: string;
@@ -137,7 +138,7 @@ export class HeldKey implements ClaimOwner {
   /** Gives up a lease before the broker gives it to another client. `away`: for so many ms the broker may have missed this client. */
   onAway(away: number): void {
     const [first] = this.#claims;
-    if (first?.state === 'held' && away >= first.leaveAfter * 0.75) first.lose('the client has been disconnected for almost leaveAfter');
+    if (first?.state === 'held' && away >= first.leaveAfter * 0.75) first.lose(OUT_OF_TOUCH);
   }
 
   // ---- writing

@@ -49,6 +49,7 @@ export class HeldTopic implements KeyOwner {
     return this.#confirmed && this.#holder.isOpen;
   }
   onOutcome(epoch: string): void {
+    this.link.connection.contact.confirm(this.#name, performance.now());
     if (epoch !== this.#epoch) this.#checkEpochLater();
   }
   forget(key: HeldKey): void {

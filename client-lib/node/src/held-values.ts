@@ -18,7 +18,7 @@ export class HeldValues {
   readonly #serving: Serving;
   readonly #holder: OwnTopic;
   readonly #topics = new Map<string, HeldTopic>();
-  // From the first lease until nothing is held.
+  // From the first claim until nothing is held.
   #connectionWatch: NodeJS.Timeout | undefined;
   #onEmpty: (() => void) | undefined;
 
@@ -39,11 +39,7 @@ export class HeldValues {
 
   add(claim: Claim): Claim['result'] {
     this.#holder.open();
-    const { topic: name } = claim;
-    const topic = this.#topics.get(name) ?? new HeldTopic(name, this.#link, this.#serving, this.#holder, () => this.#forget(name));
-    this.#topics.set(name, topic);
-    topic.add(claim);
-    if (claim.kind === 'lease') this.#connectionWatch ??= setInterval(() => this.#checkConnection(), WATCH_CONNECTION_EVERY).unref();
+    (this.#topics.get(claim.topic) ?? this.#addTopic(claim.topic)).add(claim);
     return claim.result;
   }
 
@@ -67,16 +63,28 @@ export class HeldValues {
   #keys(): HeldKey[] {
     return [...this.#topics.values()].flatMap(topic => [...topic.keys.values()]);
   }
+  #addTopic(name: string): HeldTopic {
+    const topic = new HeldTopic(name, this.#link, this.#serving, this.#holder, () => this.#forget(name));
+    this.#topics.set(name, topic);
+    this.#link.connection.watchTopic(name);
+    this.#connectionWatch ??= setInterval(() => this.#checkConnection(), WATCH_CONNECTION_EVERY).unref();
+    return topic;
+  }
   #forget(name: string): void {
     this.#topics.delete(name);
+    this.#link.connection.contact.remove(name);
     if (this.#topics.size > 0) return;
     clearInterval(this.#connectionWatch);
     this.#connectionWatch = undefined;
     this.#onEmpty?.();
   }
   #checkConnection(): void {
-    const { away } = this.#link.connection;
-    if (away === 0) return;
-    for (const key of this.#keys()) if (key.kind === 'lease') key.onAway(away);
+    const { connection } = this.#link;
+    const now = performance.now();
+    for (const topic of connection.contact.inDanger(now)) {
+      const away = now - connection.contact.dangerFrom(topic);
+      for (const key of [...(this.#topics.get(topic)?.keys.values() ?? [])]) if (key.kind === 'lease') key.onAway(away);
+    }
+    connection.checkContact();
   }
 }

@@ -50,6 +50,10 @@ export class Fields {
     const value = this.#values.get(field)?.at(-1);
     return typeof value === 'number' || typeof value === 'bigint' ? Number(value) : 0;
   }
+  /** A repeated field of varints, packed or not. */
+  numbers(field: number): number[] {
+    return (this.#values.get(field) ?? []).flatMap(value => (value instanceof Buffer ? unpack(value) : Number(value)));
+  }
   /** A sint64, exact up to 2^53. */
   signed(field: number): number {
     const value = this.#values.get(field)?.at(-1);
@@ -80,6 +84,16 @@ export class Fields {
   #all(field: number): Buffer[] {
     return (this.#values.get(field) ?? []).filter((value): value is Buffer => value instanceof Buffer);
   }
+}
+
+function unpack(varints: Buffer): number[] {
+  const numbers = [];
+  for (let begin = 0, at = 0; at < varints.length; at++) {
+    if (varints[at] > 127) continue;
+    numbers.push(Number(exactly(varints.subarray(begin, at + 1))));
+    begin = at + 1;
+  }
+  return numbers;
 }
 
 function exactly(varint: Buffer): bigint {

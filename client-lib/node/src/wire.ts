@@ -14,13 +14,14 @@ export const Hello = {
 } as const;
 export const Welcome = {
   resumeToken: 4, resumed: 5, publishesThrough: 6, limits: 7, heartbeatMs: 8, endpoints: 10, endpoint: 11, loginEndsMs: 12, user: 13,
+  partitioned: 14,
 } as const;
 export const Limits = { payloadBytes: 1, frameBytes: 4 } as const;
 export const Acknowledge = { framesThrough: 1 } as const;
-export const Ping = { nonce: 1, framesThrough: 2 } as const;
+export const Ping = { nonce: 1, framesThrough: 2, topics: 3 } as const;
 export const Auth = { token: 1 } as const;
 export const Goodbye = { reason: 1 } as const;
-export const Heartbeat = { endpoints: 3, loginEndsMs: 4 } as const;
+export const Heartbeat = { nonce: 1, endpoints: 3, loginEndsMs: 4, partitioned: 5, unreachable: 6 } as const;
 export const GoAway = { reason: 1, afterMs: 2, targets: 3 } as const;
 export const Error = { code: 1, text: 2, retryable: 3 } as const;
 
