@@ -5,6 +5,8 @@
 //     attached   the topic's values come, for the first time or again      all that it has may be gone
 //     message    a value, or a change                                      is there; an empty one removes its key
 //     complete   all values have come                                      what has not come again is gone
+//
+// Until the first snapshot of all topics is complete, a new session begins it again.
 import { BelfryError, toError } from './errors.js';
 import type { Message } from './message.js';
 import type { SubscribeOptions, Subscription } from './subscription.js';
@@ -38,8 +40,11 @@ export class Mirror implements Iterable<Message>, AsyncDisposable {
   readonly #topics = new Map<string, Map<string, Message>>();
   // Topics whose values are coming, with the keys that have not come again.
   readonly #missing = new Map<string, Set<string>>();
+  // Topics of a snapshot that was broken off, which the current one has not named yet.
+  #earlier = new Set<string>();
   #size = 0;
-  #topicsLeft = Infinity;
+  // The first snapshot, until it is complete: how many topics it has, and those whose values have come.
+  #loading: { topics: number; loaded: Set<string> } | undefined = { topics: Infinity, loaded: new Set() };
   #subscription!: Subscription;
   #completed!: () => void;
 
@@ -58,25 +63,30 @@ export class Mirror implements Iterable<Message>, AsyncDisposable {
         onGap: () => {},
         onStarted: (verdict, topicsWithValues) => {
           this.#missing.clear();
-          this.#topicsLeft = topicsWithValues;
+          if (this.#loading !== undefined) {
+            this.#loading = { topics: topicsWithValues, loaded: new Set() };
+            this.#earlier = new Set(this.#topics.keys());
+          }
           const { filter } = this.#subscription;
           // The topic was deleted.
           if (verdict === 'reset' && topicsWithValues === 0 && filter.literal) this.#removeAll(filter.text, this.#keysOf(filter.text));
           this.#checkComplete();
         },
         onAttached: ({ topic, verdict, head }) => {
+          this.#earlier.delete(topic);
           // Of a new log without messages no values come.
           if (head === 0) this.#removeAll(topic, this.#keysOf(topic));
           else if (verdict !== 'resumed') this.#missing.set(topic, new Set(this.#keysOf(topic)));
         },
         onComplete: ({ topic, next }) => {
           const gone = next === undefined ? this.#keysOf(topic) : (this.#missing.get(topic) ?? []);
-          if (next !== undefined) --this.#topicsLeft;
+          if (next !== undefined || this.#missing.has(topic)) this.#loading?.loaded.add(topic);
           this.#missing.delete(topic);
           this.#removeAll(topic, gone);
           this.#checkComplete();
         },
       });
+      this.#subscription.replay!.needsSnapshot = true;
       this.#subscription.ready.catch(() => {});
       this.#subscription.onClosed = (why, asked) => {
         // A program that closes what it did not wait for does nothing wrong.
@@ -118,8 +128,14 @@ export class Mirror implements Iterable<Message>, AsyncDisposable {
   }
 
   #checkComplete(): void {
+    const loading = this.#loading;
     // Topics that are new since the beginning are complete, too, and may be so before others.
-    if (this.#topicsLeft <= 0 && this.#missing.size === 0) this.#completed();
+    if (loading === undefined || loading.loaded.size < loading.topics || this.#missing.size > 0) return;
+    this.#loading = undefined;
+    this.#subscription.replay!.needsSnapshot = false;
+    for (const topic of this.#earlier) this.#removeAll(topic, this.#keysOf(topic));
+    this.#earlier.clear();
+    this.#completed();
   }
   #keysOf(topic: string): Iterable<string> {
     return this.#topics.get(topic)?.keys() ?? [];

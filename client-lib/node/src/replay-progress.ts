@@ -34,6 +34,8 @@ export class ReplayProgress {
   #accepted = false;
   #tookAll = false;
   #news = false;
+  /** While this is set, a new session begins with all values again. A resume may leave out the topics of a silent shard. */
+  needsSnapshot = false;
 
   constructor(start: CheckedStart, skipDamaged: boolean, selective: boolean) {
     this.#start = start;
@@ -50,6 +52,11 @@ export class ReplayProgress {
   /** A belfry.v1.Start. */
   nextStart(): Field[] {
     const { kind } = this.#start;
+    if (this.needsSnapshot) {
+      this.#topics.clear();
+      this.#after = [];
+      this.#accepted = false;
+    }
     // An offset without a log yet is still that offset. 'now' and 'earliest' are what they were when they were accepted, and
     // so are the last ones if they were all there were.
     const resumes = kind === 'resume' || this.#topics.size > 0 ||

@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { BelfryError, InvalidOption } from 'belfry';
+import * as wire from '../dist/wire.js';
+import { MockNode } from './mock-node.mjs';
 import { belfry, eventually, Stage } from './stage.mjs';
 
 const stage = new Stage();
@@ -138,6 +140,42 @@ test('the log is replaced, or the broker', async () => {
   broker = await stage.broker({ port: grpc, data: 'other data' });
   await eventually('nothing is left', () => mirror.size === 0);
   await agrees(mirror, [topic], changes);
+});
+
+test('a first snapshot that is broken off begins again, because a resume may lack a shard', async () => {
+  const starts = [];
+  const node = await MockNode.start(stage, {
+    onStart(start) {
+      starts.push(start.has(wire.Start.state) ? 'state' : 'resume');
+      return [[wire.SubscribeResult.topicsWithValues, start.has(wire.Start.state) ? 2 : 0]];
+    },
+  });
+  const changes = [];
+  const loading = (await stage.connect(node)).mirror('x.>', log(changes)).then(contentOf);
+  await eventually('it has subscribed', () => starts.length === 1);
+  node.snapshot('x.deleted', 'a', '1');
+  await eventually('one topic has come', () => changes.length === 1);
+  node.cut();
+  await eventually('it has subscribed again', () => starts.length === 2);
+  // A topic's values come twice if retention overtakes the subscription.
+  for (let i = 0; i < 2; i++) node.snapshot('x.near', 'b', '2');
+  await eventually('another topic has come', () => changes.length >= 2);
+  node.snapshot('x.far', 'c', '3');
+  assert.deepEqual(await loading, ['x.far c=3', 'x.near b=2']);
+  node.cut();
+  await eventually('it has subscribed once more', () => starts.length === 3);
+  assert.deepEqual(starts, ['state', 'state', 'resume']);
+});
+
+test('a mirror is complete although its connection breaks while it loads', async () => {
+  const topics = Array.from({ length: 20 }, (_, at) => `${topic}.${at}`);
+  await Promise.all(topics.map(name => writer.put(name, 'k', 'x'.repeat(200_000))));
+  const proxy = await stage.proxy(broker);
+  const client = await stage.connect(proxy);
+  const changes = [];
+  const mirror = await client.mirror(`${topic}.*`, change => changes.push(change) === 2 && proxy.cut());
+  assert.equal(mirror.size, topics.length);
+  await agrees(mirror, topics, changes);
 });
 
 test('onChange may throw or fail', async () => {
