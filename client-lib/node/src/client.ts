@@ -26,7 +26,8 @@ import { checkServe, Serving, type RequestHandler, type ServeOptions } from './s
 import { checkStart, type Start } from './start.js';
 import { Subscription, type Handler, type SubscribeOptions, type SubscriptionOwner } from './subscription.js';
 import { changeOf, checkKey, type AddOptions, type PutOptions, type RemoveOptions, type Stored } from './values.js';
-import { checkMembership, type WorkOptions } from './work-options.js';
+import { within } from './wait-limit.js';
+import { checkMembership, type Membership, type WorkOptions } from './work-options.js';
 import { Worker, type WorkHandler } from './worker.js';
 
 const PUBLISH_OPTIONS = new Set(['ack', 'headers', 'key', 'timeout', 'counts']);
@@ -276,7 +277,7 @@ export class Client implements AsyncDisposable {
       checkServe(handler, options);
       // A request that is lost ends with a timeout at its sender.
       const events = { ...options, onGap() {} };
-      return this.#subscribe(checked, this.#serving.handlerFor(checked, handler, options.concurrency), events, undefined).ready;
+      return this.#serving.serve(checked, handler, take => this.#subscribe(checked, take, events, undefined), options).ready;
     });
   }
   /** Resolves to the first reply. Rejects with a RequestError whose code is NOBODY_THERE, REQUEST_FAILED or TIMEOUT. */
@@ -295,18 +296,23 @@ export class Client implements AsyncDisposable {
   work(group: string, filter: string, handler: WorkHandler, options?: WorkOptions): Promise<Worker> {
     return this.#whileOpen(() => {
       if (typeof handler !== 'function') throw new InvalidOption(`work: the handler must be a function, not ${describe(handler)}`);
-      const worker: Worker = new Worker(this.#link, checkMembership(group, filter, options ?? {}), handler, () => this.#workers.delete(worker));
-      this.#workers.add(worker);
-      return worker.ready;
+      return this.#addWorker(checkMembership(group, filter, options ?? {}), handler);
     });
   }
   /** As `serve`, but each request goes to only one worker of the group. `concurrency` is 100 by default. */
-  serveInGroup(group: string, filter: string, handler: RequestHandler, options?: WorkOptions): Promise<Worker> {
+  serveInGroup(group: string, filter: string, handler: WorkHandler, options?: WorkOptions): Promise<Worker> {
     return this.#whileOpen(() => {
       checkServe(handler, {});
       // A request that is lost ends with a timeout at its sender.
-      return this.work(group, filter, this.#serving.workHandlerFor(group, handler), { concurrency: 100, onGap() {}, ...options });
+      const membership = checkMembership(group, filter, { concurrency: 100, onGap() {}, ...options });
+      const { answer, decline } = this.#serving.inGroup(group, handler);
+      return this.#addWorker(membership, answer, decline);
     });
+  }
+  #addWorker(membership: Membership, handler: WorkHandler, decline?: (request: Message) => void): Promise<Worker> {
+    const worker: Worker = new Worker(this.#link, membership, handler, () => this.#workers.delete(worker), decline);
+    this.#workers.add(worker);
+    return worker.ready;
   }
 
   // What `call` throws becomes a rejection.
@@ -336,7 +342,7 @@ export class Client implements AsyncDisposable {
   async #stopWorkersFirst(timeout: number, handOver: boolean): Promise<void> {
     const began = performance.now();
     await within(timeout, Promise.all([...this.#workers].map(worker => worker.stop())));
-    for (const worker of [...this.#workers]) worker.end();
+    for (const worker of [...this.#workers]) worker.abandon();
     await (this.#closed = this.#close(Math.max(0, timeout - (performance.now() - began)), handOver));
   }
   async #close(timeout: number, handOver: boolean): Promise<void> {
@@ -351,6 +357,7 @@ export class Client implements AsyncDisposable {
     };
     await within(timeout, this.#held.drain(why, handOver, finish()));
     this.#held.close();
+    await this.#serving.close();
     const released = this.#release();
     this.#connection.observers.delete(this.#observer);
     await released;
@@ -358,13 +365,6 @@ export class Client implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
-}
-
-// Waits for `work`, but at most `timeout` ms.
-async function within(timeout: number, work: Promise<unknown>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  await Promise.race([work, new Promise<void>(resolve => (timer = setTimeout(resolve, timeout)))]);
-  clearTimeout(timer);
 }
 
 function checkPublish(options: PublishOptions): void {

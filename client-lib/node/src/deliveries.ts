@@ -23,6 +23,7 @@ interface Run {
 
 /** The bytes of one frame, which its messages share. */
 export class Delivery {
+  readonly arrived = performance.now();
   #runs: Run[] | undefined;
   // Where the last one was found: messages are mostly asked in their order.
   #at = 0;

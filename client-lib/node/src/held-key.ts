@@ -244,12 +244,10 @@ export class HeldKey implements ClaimOwner {
     const known = this.#requests.get(claim);
     if (onRequest === undefined || known !== undefined) return known?.confirmed ?? true;
     const filter = hiddenFilter(addressOf(this.topic, this.key));
-    const handler = this.#owner.serving.handlerFor(filter, async request => {
-      // The application gets its member or lease before the first request.
-      await claim.result;
-      return onRequest(request.withTopic(this.topic));
-    });
-    const requests = { subscription: this.#owner.link.subscribe(filter, handler, SILENT), confirmed: false };
+    // The application gets its member or lease before the first request.
+    const subscription = this.#owner.serving.serve(filter, request => onRequest(request.withTopic(this.topic)),
+      take => this.#owner.link.subscribe(filter, take, SILENT), { after: claim.result });
+    const requests = { subscription, confirmed: false };
     this.#requests.set(claim, requests);
     watch(requests.subscription, () => {
       requests.confirmed = true;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+export type { Attempt } from './attempt.js';
 export { Client } from './client.js';
 export { connect } from './connect.js';
 export { BelfryError, ConnectError, InvalidOption, PublishError, RequestError, SubscribeError } from './errors.js';

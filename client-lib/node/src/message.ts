@@ -19,7 +19,7 @@ export class Message {
   /** @internal */
   constructor(
     readonly topic: string,
-    private delivery: Pick<Delivery, 'buffer' | 'positionOf'>,
+    private delivery: Pick<Delivery, 'buffer' | 'positionOf' | 'arrived'>,
     private readonly index: number,
     private payloadBegin: number,
     private payloadEnd: number,
@@ -60,7 +60,18 @@ export class Message {
     const position = this.position;
     return position === undefined ? '' : idOfPosition(position);
   }
+  /** Identifies a stored message for good, also after a restore, so use it as the idempotency key. undefined for a live message. */
+  get uid(): string | undefined {
+    const { position } = this;
+    if (position === undefined) return undefined;
+    const origin = this.headerValues('belfry-origin').at(0) ?? `${this.#others().number(wire.Message.timeUnixUs)}-${position.offset}`;
+    return `${this.topic}/${origin}`;
+  }
 
+  /** As `performance.now()`: when it reached this process, less the time that it had waited in a group. @internal */
+  get arrived(): number {
+    return this.delivery.arrived;
+  }
   /** Of all headers with this name. @internal */
   headerValues(name: string): string[] {
     const headers = this.#others().messages(wire.Message.headers);
@@ -80,10 +91,10 @@ export class Message {
   }
   /** Keeps only its own bytes from now on. @internal */
   leaveFrame(): void {
-    const { position, payloadBegin } = this;
+    const { position, payloadBegin, arrived } = this;
     const buffer = Buffer.allocUnsafeSlow(this.end - payloadBegin);
     this.delivery.buffer.copy(buffer, 0, payloadBegin, this.end);
-    this.delivery = { buffer, positionOf: () => position };
+    this.delivery = { buffer, positionOf: () => position, arrived };
     this.payloadBegin = 0;
     this.payloadEnd -= payloadBegin;
     this.end -= payloadBegin;

@@ -6,7 +6,8 @@
 //                            ^-- a session was lost: what asked for 'stored' is sent again under its old sequences, by
 //                                which the log recognizes it; of all else nobody can say whether it was published
 //
-// Messages of one frame have the same ack and the same time limit, so a frame is sent again, or given up, as a whole.
+// Messages of one frame have the same ack and the same time limit, so a frame is sent again, or given up, as a whole. Requests have
+// frames of their own, which are encoded when they are sent: each says how much time it has left, and one that has ended is left out.
 import { randomBytes } from 'node:crypto';
 import type { Frame } from './call.js';
 import { describe } from './arguments.js';
@@ -50,8 +51,18 @@ export interface Published {
 
 type Resolve = (outcome: Published | PromiseLike<never>) => void;
 
+interface Request {
+  topic: string;
+  payload: string | Uint8Array;
+  tail: Uint8Array;
+  bytes: number;
+  timeLeft: () => number;
+}
+
 interface Batch {
-  frame: Frame;
+  /** Of requests: undefined until they are sent. */
+  frame: Frame | undefined;
+  requests: Request[] | undefined;
   first: number;
   ack: Ack;
   deadline: number;
@@ -82,6 +93,7 @@ export class Publishes {
   readonly #onFailure: (error: BelfryError) => void;
   readonly #producer = randomBytes(16);
   readonly #writer = new PublishWriter(this.#producer);
+  #requestWriter: PublishWriter | undefined;
   // Of the frame that gathers.
   #ack: Ack = 'accepted';
   #timeout = 0;
@@ -123,10 +135,8 @@ export class Publishes {
   }
 
   add(topic: string, payload: string | Uint8Array, options: PublishOptions | undefined): Promise<Published> {
-    if (payload.length > this.payloadMax || (payload.length * 3 > this.payloadMax && Buffer.byteLength(payload) > this.payloadMax)) {
-      return this.refuse('PAYLOAD_TOO_LARGE', `the payload is over the broker's limit of ${this.payloadMax} bytes`);
-    }
-    if (this.bytes > this.#bytesMax) return this.#refuseAsFull();
+    const refusal = this.#refusalOf(payload);
+    if (refusal !== undefined) return refusal;
     const ack = options?.ack ?? 'accepted';
     const timeout = options?.timeout ?? 10_000;
     if (this.#resolves.length > 0 && (ack !== this.#ack || timeout !== this.#timeout)) this.#cut();
@@ -141,6 +151,42 @@ export class Publishes {
     return promise;
   }
 
+  /** `timeLeft`: in ms; 0 or less when the request has ended. `payload` must not change any more. */
+  addRequest(topic: string, payload: string | Uint8Array, options: PublishOptions, timeLeft: () => number): Promise<Published> {
+    const refusal = this.#refusalOf(payload);
+    if (refusal !== undefined) return refusal;
+    const tail = tailOf(options, 'accepted');
+    const bytes = Buffer.byteLength(topic) + Buffer.byteLength(payload) + tail.length + OVERHEAD;
+    const batch = this.#batchForRequest();
+    ++this.#sequence;
+    batch.requests!.push({ topic, payload, tail, bytes, timeLeft });
+    batch.deadline = Math.max(batch.deadline, performance.now() + timeLeft());
+    this.#soonest = Math.min(this.#soonest, batch.deadline);
+    batch.bytes += bytes;
+    this.#bytes += bytes;
+    const promise = new Promise<Published>(resolve => batch.resolves.push(resolve));
+    batch.promises.push(promise);
+    this.#wake();
+    return promise;
+  }
+  #batchForRequest(): Batch {
+    this.#cut();
+    const first = this.#sequence + 1;
+    const last = this.#waiting.at(-1);
+    if (last !== undefined && last.frame === undefined && last.bytes < FRAME_BYTES && last.first + last.resolves.length === first) return last;
+    const batch: Batch = {
+      frame: undefined, requests: [], first, ack: 'accepted', deadline: 0, bytes: 0, resolves: [], promises: [], settled: 0, state: 'waiting', again: false,
+    };
+    this.#waiting.push(batch);
+    return batch;
+  }
+
+  #refusalOf(payload: string | Uint8Array): Promise<never> | undefined {
+    if (payload.length > this.payloadMax || (payload.length * 3 > this.payloadMax && Buffer.byteLength(payload) > this.payloadMax)) {
+      return this.refuse('PAYLOAD_TOO_LARGE', `the payload is over the broker's limit of ${this.payloadMax} bytes`);
+    }
+    return this.bytes > this.#bytesMax ? this.#refuseAsFull() : undefined;
+  }
   // One error for all that are refused in the same turn: there may be very many.
   #refuseAsFull(): Promise<never> {
     if (this.#full === undefined) {
@@ -175,6 +221,7 @@ export class Publishes {
     this.#gatherEnd = Infinity;
     this.#waiting.push({
       frame: this.#writer.take(first),
+      requests: undefined,
       first,
       ack: this.#ack,
       deadline,
@@ -193,12 +240,33 @@ export class Publishes {
 
   /** The next frame to write. `busy`: others are being written, so what gathers can wait. */
   nextFrame(busy: boolean): { frame: Frame; written: () => void } | undefined {
-    if (this.#waiting.length === 0 && this.#resolves.length > 0 && !busy) this.#cut();
-    if (this.#waiting.length === 0 || this.#inFlight.length >= BATCHES_UNSETTLED) return undefined;
-    const batch = this.#waiting.shift()!;
-    batch.state = 'in flight';
-    this.#inFlight.push(batch);
-    return { frame: batch.frame, written: () => this.#onWritten(batch) };
+    for (;;) {
+      if (this.#waiting.length === 0 && this.#resolves.length > 0 && !busy) this.#cut();
+      if (this.#waiting.length === 0 || this.#inFlight.length >= BATCHES_UNSETTLED) return undefined;
+      const batch = this.#waiting.shift()!;
+      if (batch.requests !== undefined && !this.#encodeRequests(batch, batch.requests)) continue;
+      batch.state = 'in flight';
+      this.#inFlight.push(batch);
+      return { frame: batch.frame!, written: () => this.#onWritten(batch) };
+    }
+  }
+  // False: they have ended, and were given up. The sequences of a frame are contiguous, so open and ended requests are split first.
+  #encodeRequests(batch: Batch, requests: Request[]): boolean {
+    const timesLeft = requests.map(request => Math.ceil(request.timeLeft()));
+    const areOpen = timesLeft[0] > 0;
+    const firstOther = timesLeft.findIndex(left => left > 0 !== areOpen);
+    if (firstOther !== -1) this.#waiting.unshift(splitOff(batch, firstOther));
+    if (!areOpen) {
+      for (const promise of batch.promises) this.#unreported.add(promise);
+      this.#giveUp(batch, new PublishError(false, new BelfryError('TIMEOUT', 'the request ended before it was sent')));
+      this.#bytes -= batch.bytes;
+      this.#finishFlushes();
+      return false;
+    }
+    const writer = (this.#requestWriter ??= new PublishWriter(this.#producer));
+    requests.forEach(({ topic, payload, tail }, at) => writer.add(topic, payload, withTimeout(tail, timesLeft[at])));
+    batch.frame = writer.take(batch.first);
+    return true;
   }
   #onWritten(batch: Batch): void {
     if (batch.ack === 'none' && batch.state === 'in flight') this.#settleThrough(batch, batch.resolves.length, OUTCOMES[0]);
@@ -366,6 +434,19 @@ export class Publishes {
     // A program that asks for more than the usual outcome looks at it.
     if ((batch.ack === 'none' || batch.ack === 'accepted') && !this.#unreported.has(batch.promises[index])) this.#onFailure(error);
   }
+}
+
+// Leaves the first `count` requests in the batch, and returns the others as a batch of their own.
+function splitOff(batch: Batch, count: number): Batch {
+  const requests = batch.requests!.splice(count);
+  const bytes = requests.reduce((sum, request) => sum + request.bytes, 0);
+  batch.bytes -= bytes;
+  return { ...batch, requests, bytes, first: batch.first + count, resolves: batch.resolves.splice(count), promises: batch.promises.splice(count), settled: 0 };
+}
+
+function withTimeout(tail: Uint8Array, milliseconds: number): Uint8Array {
+  if (!Number.isSafeInteger(milliseconds)) return tail;
+  return Buffer.concat([encode([[wire.Publish.headers, [[wire.Header.key, 'belfry-timeout'], [wire.Header.value, String(milliseconds)]]]]), tail]);
 }
 
 function positionFrom(position: Fields, behind: number): Position {

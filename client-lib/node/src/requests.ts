@@ -20,7 +20,7 @@ export interface RequestOptions {
   /** Asks the holders of this member or lease (their `onRequest`) instead of the topic's subscribers. */
   key?: string | number;
   headers?: PublishOptions['headers'];
-  /** Gives up waiting. The request may still be handled. */
+  /** Gives up waiting. A request that has been sent may still be handled. */
   signal?: AbortSignal;
 }
 export interface RequestAllOptions extends RequestOptions {
@@ -75,9 +75,11 @@ export class Requests {
     const address = key === undefined ? topic : addressOf(topic, key);
     const encoded = encodePayload(payload);
     this.#mailbox.open();
-    // The caller may reuse its buffer while the request waits for the mailbox.
-    const bytes = this.#mailbox.isOpen ? encoded : Buffer.from(encoded);
+    // The caller may reuse its buffer while the request waits to be sent.
+    const bytes = typeof encoded === 'string' ? encoded : Buffer.from(encoded);
     const id = randomUUID();
+    const deadline = performance.now() + timeout;
+    const timeLeft = (): number => (this.#open.has(id) ? deadline - performance.now() : 0);
     return new Promise((resolve, reject) => {
       const request: Request = {
         to: key === undefined ? topic : `key ${key} of ${topic}`,
@@ -86,8 +88,8 @@ export class Requests {
         replies: [],
         failures: [],
         send: () => void this.#send(request, address, bytes, {
-          key, timeout, counts: true, headers: { ...headers, 'belfry-reply-to': this.#mailbox.name, 'belfry-request-id': id },
-        }),
+          key, counts: true, headers: { ...headers, 'belfry-reply-to': this.#mailbox.name, 'belfry-request-id': id, 'belfry-timeout': undefined },
+        }, timeLeft),
         finish: error => {
           this.#open.delete(id);
           endWait();
@@ -107,9 +109,9 @@ export class Requests {
     this.#mailbox.close();
   }
 
-  async #send(request: Request, address: string, payload: string | Uint8Array, options: PublishOptions): Promise<void> {
+  async #send(request: Request, address: string, payload: string | Uint8Array, options: PublishOptions, timeLeft: () => number): Promise<void> {
     try {
-      request.subscribers = (await this.#link.connection.publishes.add(address, payload, options)).subscribers ?? Infinity;
+      request.subscribers = (await this.#link.connection.publishes.addRequest(address, payload, options, timeLeft)).subscribers ?? Infinity;
       finishIfAnswered(request);
     } catch (error) {
       // If the outcome is unknown, replies may still come. The request has a timer of its own.

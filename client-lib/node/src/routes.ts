@@ -53,6 +53,9 @@ export class Routes {
   #unsent = new Set<Route>();
   #removals: number[] = [];
   readonly #unanswered = new Set<number>();
+  // Routes of servers that have closed, by id, until the broker has removed them. The requests that still come are declined.
+  readonly #draining = new Map<number, { route: Route; listener: Listener }>();
+  #onDrained: (() => void)[] = [];
   #session = 0;
 
   /** `wake`: there is something to send. */
@@ -86,8 +89,22 @@ export class Routes {
     if (route === undefined) return;
     subscription.route = undefined;
     route.members.splice(route.members.indexOf(subscription), 1);
+    const { server } = subscription;
+    const isLast = route.members.length === 0;
+    if (isLast && server !== undefined && route.state === 'confirmed') this.#draining.set(route.id, { route, listener: { take: server.decline } });
     this.#changed(route);
-    if (route.members.length === 0) this.#withdraw(route);
+    if (isLast) this.#withdraw(route);
+  }
+  /** Resolves when no more requests come for servers that have closed. */
+  drained(): Promise<void> {
+    return this.#draining.size === 0 ? Promise.resolve() : new Promise(resolve => this.#onDrained.push(resolve));
+  }
+  #endDraining(id: number): void {
+    const draining = this.#draining.get(id);
+    if (draining === undefined) return;
+    this.#draining.delete(id);
+    this.#changed(draining.route);
+    if (this.#draining.size === 0) for (const resolve of this.#onDrained.splice(0)) resolve();
   }
 
   /** The handler of a subscription with a start is so slow that its lane is given up. It is taken up later, from there. */
@@ -181,6 +198,7 @@ export class Routes {
       ++this.#session;
       this.#removals = [];
       this.#byLane.clear();
+      for (const id of this.#draining.keys()) this.#endDraining(id);
     }
     this.#unanswered.clear();
     for (const route of [...this.#byId.values()]) {
@@ -210,6 +228,7 @@ export class Routes {
       const verdict = result.number(SubscribeResult.verdict);
       if (verdict === REMOVED) {
         this.#unanswered.delete(id);
+        this.#endDraining(id);
         continue;
       }
       const route = this.#byId.get(id);
@@ -335,7 +354,7 @@ export class Routes {
   // ---- who wants what
 
   #listeners(name: string, lane: number): Pick<Target, 'logged' | 'live'> {
-    const logged: Subscription[] = [];
+    const logged: Listener[] = [];
     const more: Subscription[] = [];
     const look = (route: Route | undefined): void => {
       if (route?.state !== 'confirmed') return;
@@ -347,6 +366,7 @@ export class Routes {
     };
     look(this.#live.get(`0 ${OVERFLOWS[lane]} ${name}`));
     for (const route of this.#patterns) look(route);
+    for (const { route, listener } of this.#draining.values()) if (route.lane === lane && route.filter.matches(name)) logged.push(listener);
     return { logged, live: more.length === 0 ? logged : [...logged, ...more] };
   }
   #changed({ filter, replay }: Route): void {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Calls the handlers of requests, and publishes their replies.
+// Calls the handlers of requests, and publishes their replies. A request that has waited for its whole timeout is not started. One that
+// a closing server will not answer fails at once.
 import { checkFunctions, checkNames, checkSignal, checkWhole, describe } from './arguments.js';
 import { isMailbox } from './client-topics.js';
 import type { Connection } from './connection.js';
@@ -8,7 +9,9 @@ import { InvalidOption, toError, type BelfryError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
 import type { Message } from './message.js';
 import { encodePayload } from './payload.js';
-import type { Handler } from './subscription.js';
+import type { Handler, Subscription } from './subscription.js';
+import { within } from './wait-limit.js';
+import type { WorkHandler } from './worker.js';
 
 /** Returns the payload of the reply, or a promise of it; undefined is an empty reply. The text of an error goes to the requester. */
 export type RequestHandler = (request: Message) => unknown;
@@ -22,10 +25,23 @@ export interface ServeOptions {
   signal?: AbortSignal;
 }
 
+// What the headers of a request say.
+interface Envelope {
+  request: Message;
+  mailbox: string;
+  id: string;
+  /** As `performance.now()`. By then the requester has given up. */
+  startBy: number;
+}
+
 const OPTIONS = new Set(['concurrency', 'onEnd', 'signal']);
 const ERROR_LENGTH_MAX = 1024;
+// In ms: enough for a round trip, and little delay for a client that closes while its node is silent.
+const LAST_REPLIES_WAIT = 250;
+const NOT_STARTED = 'the server closed before it started the request';
+const NOT_FINISHED = 'the server closed before it finished the request';
 
-export function checkServe(handler: RequestHandler, options: ServeOptions): void {
+export function checkServe(handler: unknown, options: ServeOptions): void {
   if (typeof handler !== 'function') throw new InvalidOption(`serve: the handler must be a function, not ${describe(handler)}`);
   checkNames('serve', options, OPTIONS);
   if (options.concurrency !== undefined) checkWhole('concurrency', options.concurrency, 1);
@@ -35,57 +51,89 @@ export function checkServe(handler: RequestHandler, options: ServeOptions): void
 
 export class Serving {
   readonly #connection: Connection;
-  readonly #atWork = new Set<Promise<void>>();
+  // Of subscriptions: the work of each handler, and how to fail its request.
+  readonly #atWork = new Map<Promise<void>, () => void>();
+  #lastReply: Promise<unknown> | undefined;
 
   constructor(connection: Connection) {
     this.#connection = connection;
   }
 
-  /** The handler for a subscription to `filter`. Messages that are not requests are ignored. */
-  handlerFor(filter: CheckedFilter, handler: RequestHandler, concurrency = 1000): Handler {
+  /** Serves the subscription to `filter` that `subscribe` makes. Messages that are not requests are ignored. Requests wait for `after`. */
+  serve(filter: CheckedFilter, handler: RequestHandler, subscribe: (take: Handler) => Subscription,
+    { concurrency = 1000, after }: { concurrency?: number; after?: Promise<unknown> }): Subscription {
     const subscriber = `${filter.kind} ${filter.text}`;
+    const decline = (request: Message): void => this.#decline(request, subscriber, NOT_STARTED);
     let running = 0;
     let resume: (() => void) | undefined;
-    return request => {
-      const { 'belfry-reply-to': mailbox = '', 'belfry-request-id': id = '' } = request.headers;
-      // Otherwise a requester could publish to any topic with the rights of this client.
-      if (!isMailbox(mailbox)) return undefined;
-      const work = this.#answer(handler, request, subscriber, mailbox, id).then(() => {
+    const subscription = subscribe(request => {
+      const envelope = envelopeOf(request);
+      if (envelope === undefined || hasTimedOut(envelope)) return undefined;
+      const work = this.#answer(envelope, subscriber, () => handler(request), after).then(() => {
         this.#atWork.delete(work);
         --running;
         resume?.();
       });
-      this.#atWork.add(work);
+      this.#atWork.set(work, () => this.#decline(request, subscriber, NOT_FINISHED));
       return ++running < concurrency ? undefined : new Promise<void>(resolve => (resume = resolve));
-    };
+    });
+    subscription.server = { since: performance.now(), decline };
+    return subscription;
   }
 
-  /** The handler for a worker of `group`, which counts as a subscriber of its own. */
-  workHandlerFor(group: string, handler: RequestHandler): (request: Message) => Promise<void> | undefined {
-    return request => {
-      const { 'belfry-reply-to': mailbox = '', 'belfry-request-id': id = '' } = request.headers;
-      return isMailbox(mailbox) ? this.#answer(handler, request, `group ${group}`, mailbox, id) : undefined;
+  /** For a worker of `group`, which counts as a subscriber of its own: its handler, and how it fails a request when it stops. */
+  inGroup(group: string, handler: WorkHandler): { answer: WorkHandler; decline: (request: Message) => void } {
+    const subscriber = `group ${group}`;
+    const started = new WeakSet<Message>();
+    return {
+      answer: (request, attempt) => {
+        const envelope = envelopeOf(request);
+        if (envelope === undefined || hasTimedOut(envelope)) return undefined;
+        started.add(request);
+        return this.#answer(envelope, subscriber, () => handler(request, attempt));
+      },
+      decline: request => this.#decline(request, subscriber, started.has(request) ? NOT_FINISHED : NOT_STARTED),
     };
   }
 
   /** Resolves when the requests that handlers are working on have their replies. */
   async rest(): Promise<void> {
-    await Promise.all(this.#atWork);
+    await Promise.all(this.#atWork.keys());
   }
 
-  async #answer(handler: RequestHandler, request: Message, subscriber: string, mailbox: string, id: string): Promise<void> {
+  /** After the subscriptions have ended: fails the requests that still have no reply, and those that are on their way here. */
+  async close(): Promise<void> {
+    for (const fail of this.#atWork.values()) fail();
+    if (this.#connection.state !== 'connected') return;
+    await within(LAST_REPLIES_WAIT, this.#connection.routes.drained().then(() => this.#lastReply).catch(() => {}));
+  }
+
+  async #answer(envelope: Envelope, subscriber: string, handle: () => unknown, after?: Promise<unknown>): Promise<void> {
     const { publishes } = this.#connection;
     let payload: string | Uint8Array = '';
-    let headers;
+    let failure;
     try {
-      const result = await handler(request);
+      if (after !== undefined) {
+        await after;
+        if (hasTimedOut(envelope)) return;
+      }
+      const result = await handle();
       const reply = result === undefined ? '' : encodePayload(result);
       if (Buffer.byteLength(reply) > publishes.payloadMax) throw new Error(`the reply is over the broker's limit of ${publishes.payloadMax} bytes`);
       payload = reply;
     } catch (error) {
-      headers = { 'belfry-error': toError(error).message.slice(0, ERROR_LENGTH_MAX) };
+      failure = toError(error).message.slice(0, ERROR_LENGTH_MAX);
     }
-    if (this.#isFirst(request, subscriber)) void publishes.add(mailbox, payload, { ack: 'none', key: id, headers });
+    this.#reply(envelope, subscriber, payload, failure);
+  }
+  #decline(request: Message, subscriber: string, why: string): void {
+    const envelope = envelopeOf(request);
+    if (envelope !== undefined && !hasTimedOut(envelope) && this.#connection.state !== 'closed') this.#reply(envelope, subscriber, '', why);
+  }
+  #reply({ request, mailbox, id }: Envelope, subscriber: string, payload: string | Uint8Array, failure: string | undefined): void {
+    if (!this.#isFirst(request, subscriber)) return;
+    const headers = failure === undefined ? undefined : { 'belfry-error': failure };
+    this.#lastReply = this.#connection.publishes.add(mailbox, payload, { ack: 'none', key: id, headers });
   }
 
   // The broker counts all handlers of a connection that have the same filter as one subscriber. A second reply from them would end
@@ -97,4 +145,16 @@ export class Serving {
     replied.set(request, [...subscribers, subscriber]);
     return true;
   }
+}
+
+// undefined: it is not a request.
+function envelopeOf(request: Message): Envelope | undefined {
+  const { 'belfry-reply-to': mailbox = '', 'belfry-request-id': id = '', 'belfry-timeout': timeout = '' } = request.headers;
+  // Otherwise a requester could publish to any topic with the rights of this client.
+  if (!isMailbox(mailbox)) return undefined;
+  return { request, mailbox, id, startBy: /^\d+$/.test(timeout) ? request.arrived + Number(timeout) : Infinity };
+}
+
+function hasTimedOut({ startBy }: Envelope): boolean {
+  return performance.now() >= startBy;
 }

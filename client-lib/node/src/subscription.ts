@@ -54,6 +54,14 @@ export interface SubscriptionOwner {
   changeKeys(subscription: Subscription): void;
 }
 
+/** Of a subscription that serves requests. @internal */
+export interface Server {
+  /** As `performance.now()`: when it subscribed. */
+  since: number;
+  /** Fails a request that the handler will not get. */
+  decline: (request: Message) => void;
+}
+
 /**
  * A subscription: an async iterator over its messages, unless it has a handler. Leaving a `for await` loop ends it, and so do
  * `close()` and `await using`.
@@ -75,6 +83,8 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
   onClosed: ((why: Error, asked: boolean) => void) | undefined;
   /** The broker's subscription that this one shares. @internal */
   route: Route | undefined;
+  /** @internal */
+  server: Server | undefined;
 
   readonly #owner: SubscriptionOwner;
   readonly #handler: Handler | undefined;
@@ -328,6 +338,7 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
     const waiting = this.#state === 'waiting';
     this.#state = 'ended';
     if (this.#abort !== undefined) this.#options.signal!.removeEventListener('abort', this.#abort);
+    if (error === undefined && this.server !== undefined) this.#declineWaiting(this.server);
     this.#owner.leave(this);
     const why = (): Error => {
       const { signal } = this.#options;
@@ -347,6 +358,12 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
     this.keys?.end(error ?? new SubscribeError('CLIENT_CLOSED', `the subscription to ${this.filter.text} was closed`));
     if (error === undefined) this.#waiting?.clear();
     this.#wake(undefined);
+  }
+  #declineWaiting({ decline }: Server): void {
+    // Servers that share a route give one reply, so those that stay answer what they have received, too.
+    const others = this.route?.members.filter(member => member !== this) ?? [];
+    const sharedSince = others.reduce((since, { server }) => Math.min(since, server?.since ?? Infinity), Infinity);
+    for (let item; (item = this.#waiting?.shift()) !== undefined;) if (item.kind === 'message' && item.arrived < sharedSince) decline(item);
   }
   #tellEnd(): void {
     const error = this.#error!;

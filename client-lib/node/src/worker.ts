@@ -3,9 +3,11 @@
 // A worker of a group (groups.proto).
 //
 //     mailbox -> queue -> handlers -> results -> next request
+//                  '-- past the deadline, asked for by the group, or the worker stops --> returned
 //
 // One request is under way at a time, so results gather while the network is busy. A request goes out at least once a second; that
 // is how a node that takes the group over learns of the worker.
+import { Task, type Attempt, type TaskOwner } from './attempt.js';
 import { OwnTopic, type Link } from './client-topics.js';
 import { BelfryError, codeName, PublishError, SubscribeError, toError } from './errors.js';
 import { gapFrom } from './gap.js';
@@ -15,14 +17,7 @@ import * as wire from './wire.js';
 import type { Membership } from './work-options.js';
 
 /** The message is done when the handler returns, or its promise resolves. If it throws or rejects, the message comes again. */
-export type WorkHandler = (message: Message) => unknown;
-
-interface Task {
-  id: number;
-  message: Message;
-  /** After that another worker has the message. */
-  beginBy: number;
-}
+export type WorkHandler = (message: Message, attempt: Attempt) => unknown;
 
 // In ms.
 const HEARTBEAT_EVERY = 1000;
@@ -32,6 +27,8 @@ const RESULTS_WAIT = 5;
 const PREFETCH_TIME = 50;
 const PREFETCH_MAX = 1000;
 const FAILURE_LENGTH_MAX = 400;
+// Added to performance.now(), because GroupRequest.clock_ms must not be 0.
+const CLOCK_ORIGIN = 1;
 
 /** A worker of a group; see `Client.work`. */
 export class Worker implements AsyncDisposable {
@@ -40,15 +37,17 @@ export class Worker implements AsyncDisposable {
   readonly #link: Link;
   readonly #membership: Membership;
   readonly #handler: WorkHandler;
+  // Of a worker that serves requests: fails one.
+  readonly #decline: ((request: Message) => void) | undefined;
+  readonly #taskOwner: TaskOwner;
   readonly #mailbox: OwnTopic;
   readonly #onEnded: () => void;
   readonly #abort = (): void => void this.stop();
-  #state: 'opening' | 'joining' | 'working' | 'stopping' | 'ended' = 'opening';
+  #state: 'opening' | 'joining' | 'working' | 'stopping' | 'leaving' | 'ended' = 'opening';
   #settle!: (error?: Error) => void;
   #queue: Task[] = [];
-  readonly #loops = new Set<Promise<void>>();
   #loopCount = 0;
-  #running = 0;
+  readonly #running = new Set<Task>();
   #results: Field[] = [];
   #request: Promise<void> | undefined;
   #requestDue = false;
@@ -60,10 +59,12 @@ export class Worker implements AsyncDisposable {
   #stopped: Promise<void> | undefined;
 
   /** @internal */
-  constructor(link: Link, membership: Membership, handler: WorkHandler, onEnded: () => void) {
+  constructor(link: Link, membership: Membership, handler: WorkHandler, onEnded: () => void, decline?: (request: Message) => void) {
     this.#link = link;
     this.#membership = membership;
     this.#handler = handler;
+    this.#decline = decline;
+    this.#taskOwner = { group: membership.group, onExtended: () => this.#send() };
     this.#onEnded = onEnded;
     this.ready = new Promise((resolve, reject) => (this.#settle = error => (error === undefined ? resolve(this) : reject(error))));
     this.#mailbox = new OwnTopic(link, '$m', {
@@ -78,7 +79,10 @@ export class Worker implements AsyncDisposable {
     membership.signal?.addEventListener('abort', this.#abort);
   }
 
-  /** Waits for the handlers that are at work, reports their results, and gives the other messages back. A handler must not await it. */
+  /**
+   * Waits for the handlers that are at work, each until its deadline at most, reports their results, and gives the other messages back.
+   * A handler must not await it.
+   */
   stop(): Promise<void> {
     return (this.#stopped ??= this.#stop());
   }
@@ -88,21 +92,33 @@ export class Worker implements AsyncDisposable {
   async #stop(): Promise<void> {
     const hasAsked = this.#state === 'joining' || this.#state === 'working';
     if (hasAsked) this.#state = 'stopping';
-    else this.end();
-    // A handler that calls this is among the loops only after it has returned its promise.
-    await Promise.resolve();
-    await Promise.all(this.#loops);
+    else this.#end();
+    this.#giveBack();
+    // The group is to send no more while the handlers finish.
+    if (this.#running.size > 0) this.#send();
+    // This also visits the tasks that are started meanwhile.
+    for (const task of this.#running) await task.over();
+    this.#reportLate(performance.now());
+    if (this.#state === 'stopping') this.#state = 'leaving';
     clearTimeout(this.#heartbeat);
     while (this.#request !== undefined) await this.#request;
-    if (this.#state === 'stopping') await this.#publish(wire.GroupRequestKind.leave);
-    this.end();
+    if (this.#state === 'leaving') await this.#publish(wire.GroupRequestKind.leave);
+    this.#end();
   }
 
-  /** At once, without telling the broker. @internal */
-  end(why?: Error): void {
+  /** The client closes, and waits no longer for the handlers. @internal */
+  abandon(): void {
+    for (const task of this.#running) this.#declines(task);
+    // The group must not deliver a request again that has failed.
+    if (this.#decline !== undefined && this.#state !== 'ended' && this.#results.length > 0) void this.#publish(wire.GroupRequestKind.work);
+    this.#end();
+  }
+
+  // At once, without telling the broker.
+  #end(why?: Error): void {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
-    this.#queue = [];
+    this.#giveBack();
     clearTimeout(this.#heartbeat);
     clearTimeout(this.#resultsTimer);
     this.#mailbox.close();
@@ -115,7 +131,7 @@ export class Worker implements AsyncDisposable {
   #refuse({ code, message }: BelfryError): void {
     const error = new SubscribeError(code, message, { told: true });
     const hadJoined = this.#state === 'working';
-    this.end(error);
+    this.#end(error);
     if (hadJoined) this.#call(this.#membership.onEnd, error, error);
   }
 
@@ -136,8 +152,9 @@ export class Worker implements AsyncDisposable {
   }
 
   #onReply(reply: Fields): void {
-    if (this.#state !== 'joining' && this.#state !== 'working') return;
+    if (this.#state !== 'joining' && this.#state !== 'working' && this.#state !== 'stopping') return;
     if (reply.has(wire.GroupReply.errorCode)) {
+      if (this.#state === 'stopping') return;
       const code = codeName(reply.number(wire.GroupReply.errorCode));
       const error = new BelfryError(code, reply.text(wire.GroupReply.errorText), { told: true, retryable: code === 'GROUP_UNAVAILABLE' });
       return error.retryable ? this.#notice(error) : this.#refuse(error);
@@ -157,28 +174,64 @@ export class Worker implements AsyncDisposable {
       const what = `group ${this.#membership.group} has lost ${gap.count ?? 'some'} messages (${gap.cause}); pass onGap to work()`;
       this.#call(this.#membership.onGap, gap, new Error(what));
     }
-    const beginBy = performance.now() + reply.number(wire.GroupReply.deadlineMs);
-    for (const delivery of reply.messages(wire.GroupReply.deliveries)) {
-      this.#queue.push({ id: delivery.number(wire.GroupDelivery.id), message: messageOf(delivery), beginBy });
-    }
+    this.#enqueue(reply);
     this.#startHandlers();
+    const givesBack = this.#state === 'stopping' || reply.number(wire.GroupReply.giveBack) !== 0;
+    if (!givesBack || this.#queue.length === 0) return;
+    this.#giveBack();
+    this.#send();
   }
 
+  #enqueue(reply: Fields): void {
+    const now = performance.now();
+    const clock = reply.number(wire.GroupReply.clockMs);
+    const groupDeadline = reply.number(wire.GroupReply.deadlineMs);
+    // The reply may have been held up on its way.
+    const deadline = (clock === 0 ? now : Math.min(now, clock - CLOCK_ORIGIN)) + groupDeadline;
+    for (const delivery of reply.messages(wire.GroupReply.deliveries)) {
+      this.#queue.push(new Task(this.#taskOwner, delivery.number(wire.GroupDelivery.id), messageOf(delivery, now), deadline, groupDeadline));
+    }
+  }
+
+  // Empties the queue.
+  #giveBack(): void {
+    for (const task of this.#queue.splice(0)) {
+      if (this.#state === 'working' || !this.#declines(task)) this.#return(task);
+    }
+  }
+  #return({ id }: Task): void {
+    this.#results.push([wire.GroupRequest.returned, id]);
+  }
+  // A live request that is given back is lost if the group has no other worker, and its requester would wait in vain.
+  #declines({ id, message, deadline }: Task): boolean {
+    if (this.#decline === undefined || message.position !== undefined || performance.now() >= deadline) return false;
+    this.#decline(message);
+    this.#results.push([wire.GroupRequest.done, id]);
+    return true;
+  }
+
+  // A server that stops still answers the requests that were on their way, if it has room for them.
+  get #mayStart(): boolean {
+    return this.#state === 'working' || (this.#state === 'stopping' && this.#decline !== undefined);
+  }
   #startHandlers(): void {
-    while (this.#state === 'working' && this.#queue.length > 0 && this.#loopCount < this.#membership.concurrency) {
+    while (this.#mayStart && this.#queue.length > 0 && this.#loopCount < this.#membership.concurrency) {
       ++this.#loopCount;
-      const loop: Promise<void> = this.#runHandlers().then(() => void this.#loops.delete(loop));
-      this.#loops.add(loop);
+      void this.#runHandlers();
     }
   }
 
   async #runHandlers(): Promise<void> {
-    for (let task; this.#state === 'working' && (task = this.#queue.shift()) !== undefined;) {
+    for (let task; this.#mayStart && (task = this.#queue.shift()) !== undefined;) {
       const began = performance.now();
-      if (began >= task.beginBy) continue;
-      ++this.#running;
+      if (began >= task.deadline) {
+        this.#return(task);
+        this.#sendSoon();
+        continue;
+      }
+      this.#running.add(task);
       try {
-        const result = this.#handler(task.message);
+        const result = this.#handler(task.message, task);
         if (result !== undefined) await Promise.resolve(result);
         this.#results.push([wire.GroupRequest.done, task.id]);
       } catch (thrown) {
@@ -188,19 +241,34 @@ export class Worker implements AsyncDisposable {
         this.#link.connection.notices.report(
           new BelfryError('HANDLER_THREW', `the handler of group ${this.#membership.group} threw: ${reason}`, { cause, told: true }));
       }
-      this.#onResult(performance.now() - began);
+      this.#onResult(task, began);
     }
     --this.#loopCount;
   }
 
-  #onResult(took: number): void {
-    --this.#running;
+  #onResult(task: Task, began: number): void {
+    const now = performance.now();
+    const took = now - began;
+    if (now >= task.deadline) this.#reportLate(now);
+    this.#running.delete(task);
+    task.finish(now);
     ++this.#handled;
     // The estimate rises faster than it falls.
     this.#handlerTime += (took - this.#handlerTime) / (took > this.#handlerTime ? 2 : 8);
+    this.#sendSoon();
+  }
+  #sendSoon(): void {
     // The next messages are to be here before the queue is empty.
     if (this.#results.length >= this.#queue.length) this.#send();
     else this.#resultsTimer ??= setTimeout(() => this.#send(), RESULTS_WAIT);
+  }
+
+  #reportLate(now: number): void {
+    for (const task of this.#running) {
+      if (now < task.deadline || task.reported) continue;
+      task.reported = true;
+      this.#link.connection.notices.report(task.lateness);
+    }
   }
 
   #window(): number {
@@ -212,6 +280,11 @@ export class Worker implements AsyncDisposable {
   #beat(): void {
     if (this.#state === 'ended') return;
     this.#heartbeat = setTimeout(() => this.#beat(), this.#state === 'joining' ? JOIN_EVERY : HEARTBEAT_EVERY);
+    const now = performance.now();
+    // No handler may come for them.
+    for (const task of this.#queue) if (now >= task.deadline) this.#return(task);
+    this.#queue = this.#queue.filter(task => now < task.deadline);
+    this.#reportLate(now);
     this.#send();
   }
 
@@ -230,14 +303,17 @@ export class Worker implements AsyncDisposable {
     const { GroupRequest } = wire;
     const results = this.#results;
     this.#results = [];
+    const now = performance.now();
     const request = encode([
       [GroupRequest.kind, kind],
       [GroupRequest.mailbox, this.#mailbox.name],
       [GroupRequest.worker, this.#link.connection.name],
-      [GroupRequest.window, this.#state === 'stopping' ? 0 : this.#window()],
-      [GroupRequest.held, this.#queue.length + this.#running],
+      [GroupRequest.window, this.#state === 'stopping' || this.#state === 'leaving' ? 0 : this.#window()],
+      [GroupRequest.held, this.#queue.length + this.#running.size],
+      [GroupRequest.clockMs, Math.floor(now) + CLOCK_ORIGIN],
       ...this.#membership.fields(),
       ...results,
+      ...this.#extensions(now),
     ]);
     try {
       const { publishes } = this.#link.connection;
@@ -251,9 +327,16 @@ export class Worker implements AsyncDisposable {
       return false;
     }
   }
+
+  // Each request has them, because any request can be lost.
+  #extensions(now: number): Field[] {
+    const { GroupExtension } = wire;
+    return [...this.#running].filter(task => task.extended && now < task.deadline)
+      .map(({ id, deadline }) => [wire.GroupRequest.extend, [[GroupExtension.id, id], [GroupExtension.ms, Math.ceil(deadline - now)]]]);
+  }
 }
 
-function messageOf(delivery: Fields): Message {
+function messageOf(delivery: Fields, now: number): Message {
   const { GroupDelivery } = wire;
   const buffer = delivery.bytes(GroupDelivery.message);
   const fields = new Fields(buffer);
@@ -263,6 +346,7 @@ function messageOf(delivery: Fields): Message {
   const end = last.byteOffset - buffer.byteOffset + last.length;
   const positionOf = (): Message['position'] =>
     (delivery.has(GroupDelivery.epoch) ? { epoch: delivery.id(GroupDelivery.epoch), offset: delivery.number(GroupDelivery.offset) } : undefined);
-  const message = new Message(topic.toString(), { buffer, positionOf }, 0, last === topic ? end : end - last.length, end, buffer.length);
+  const arrived = now - delivery.number(GroupDelivery.waitedMs);
+  const message = new Message(topic.toString(), { buffer, positionOf, arrived }, 0, last === topic ? end : end - last.length, end, buffer.length);
   return Object.defineProperty(message, 'tries', { value: delivery.number(GroupDelivery.tries) });
 }

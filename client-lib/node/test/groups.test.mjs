@@ -36,6 +36,21 @@ test('each message goes to one worker, whole', async () => {
   assert.deepEqual([empty.topic, empty.key, empty.headers, empty.tries, empty.position], [`${topic}.a`, 'k', { a: 'b' }, 1, first.position]);
 });
 
+test('a stored message has the same uid for workers and readers, and a live one has none', async () => {
+  const { position } = await client.publish(topic, 'a', { ack: 'stored' });
+  const job = await new Promise(resolve => client.work(group, topic, resolve));
+  const [, microseconds] = RegExp(`^${topic}/(\\d+)-${position.offset}$`).exec(job.uid);
+  assert.equal(Math.floor(microseconds / 1000), job.time.getTime());
+  await client.publish(topic, 'b', { ack: 'stored', headers: { 'belfry-origin': '17-4' } });
+  const uids = [];
+  for await (const message of client.fetch(topic)) uids.push(message.uid);
+  assert.deepEqual(uids, [job.uid, `${topic}/17-4`]);
+  const live = await client.subscribe('town.square');
+  await client.publish('town.square', 'c');
+  assert.equal((await live.next()).value.uid, undefined);
+  await live.close();
+});
+
 test('a handler that rejects gets the message again, before later ones of its key', async () => {
   const got = [];
   await client.work(group, topic, async message => {
