@@ -170,11 +170,12 @@ export class Worker implements AsyncDisposable {
         this.#startHandlers();
       });
     }
+    // First, because onGap may stop the worker.
+    this.#enqueue(reply);
     for (const gap of reply.messages(wire.GroupReply.gaps).map(gapFrom)) {
       const what = `group ${this.#membership.group} has lost ${gap.count ?? 'some'} messages (${gap.cause}); pass onGap to work()`;
       this.#call(this.#membership.onGap, gap, new Error(what));
     }
-    this.#enqueue(reply);
     this.#startHandlers();
     const givesBack = this.#state === 'stopping' || reply.number(wire.GroupReply.giveBack) !== 0;
     if (!givesBack || this.#queue.length === 0) return;
@@ -292,7 +293,7 @@ export class Worker implements AsyncDisposable {
     clearTimeout(this.#resultsTimer);
     this.#resultsTimer = undefined;
     this.#requestDue = this.#request !== undefined;
-    if (this.#requestDue || this.#state === 'ended') return;
+    if (this.#requestDue || this.#state === 'leaving' || this.#state === 'ended') return;
     this.#request = this.#publish(this.#state === 'joining' ? wire.GroupRequestKind.join : wire.GroupRequestKind.work).then(published => {
       this.#request = undefined;
       if (published && this.#requestDue) this.#send();
