@@ -22,7 +22,7 @@ export interface KeyOwner {
   holder(): string;
   /** The broker has confirmed the subscriptions to the holder and to the log. */
   isReady(): boolean;
-  /** A write has found the value in this log. */
+  /** The topic's leader has answered a write, which has found the value in this log. */
   onOutcome(epoch: string): void;
   forget(key: HeldKey): void;
 }
@@ -30,6 +30,7 @@ export interface KeyOwner {
 // In ms, after a write that has failed for now.
 const WRITE_AGAIN = 250;
 const REMOVED = 'the broker removed it or granted it to another client';
+const OUT_OF_TOUCH = "the client has not reached the topic's leader for almost leaveAfter";
 
 export class HeldKey implements ClaimOwner {
   readonly topic: string;
@@ -137,7 +138,7 @@ export class HeldKey implements ClaimOwner {
   /** Gives up a lease before the broker gives it to another client. `away`: for so many ms the broker may have missed this client. */
   onAway(away: number): void {
     const [first] = this.#claims;
-    if (first?.state === 'held' && away >= first.leaveAfter * 0.75) first.lose('the client has been disconnected for almost leaveAfter');
+    if (first?.state === 'held' && away >= first.leaveAfter * 0.75) first.lose(OUT_OF_TOUCH);
   }
 
   // ---- writing
@@ -243,12 +244,10 @@ export class HeldKey implements ClaimOwner {
     const known = this.#requests.get(claim);
     if (onRequest === undefined || known !== undefined) return known?.confirmed ?? true;
     const filter = hiddenFilter(addressOf(this.topic, this.key));
-    const handler = this.#owner.serving.handlerFor(filter, async request => {
-      // The application gets its member or lease before the first request.
-      await claim.result;
-      return onRequest(request.withTopic(this.topic));
-    });
-    const requests = { subscription: this.#owner.link.subscribe(filter, handler, SILENT), confirmed: false };
+    // The application gets its member or lease before the first request.
+    const subscription = this.#owner.serving.serve(filter, request => onRequest(request.withTopic(this.topic)),
+      take => this.#owner.link.subscribe(filter, take, SILENT), { after: claim.result });
+    const requests = { subscription, confirmed: false };
     this.#requests.set(claim, requests);
     watch(requests.subscription, () => {
       requests.confirmed = true;
