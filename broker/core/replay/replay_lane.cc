@@ -28,7 +28,7 @@ constexpr uint64_t kPassedMax = 1000;
 
 ReplayLane::ReplayLane(ReplayLanes& lanes, Owner& owner, uint32_t id, OverflowPolicy policy,
                        uint32_t subscription_id, FilterView filter, ReplayStart start)
-    : Lane(id, policy),
+    : KeyedLane(id, policy),
       lanes_(lanes),
       owner_(owner),
       key_(lanes.Add(*this)),
@@ -46,6 +46,7 @@ ReplayLane::~ReplayLane() { lanes_.Remove(key_); }
 
 void ReplayLane::Select(const KeySelection& keys) {
   if (keys.more.empty() && keys.fewer.empty()) return;
+  Unpark();
   // The client needs this position: if it resumes later, the new keys begin here.
   for (const auto& [topic, cursor] : cursors_) {
     if (cursor.attached) PushPassed(cursor);
@@ -58,8 +59,9 @@ void ReplayLane::Select(const KeySelection& keys) {
 void ReplayLane::Deliver(const Delivery& delivery, Instant now) {
   if (delivery.has_position()) {
     for (RefLoan<const Record>& record : delivery.records) OnHint(record.Take());
-    return;
+    return set_idle(OnlySkips());
   }
+  set_idle(false);
   Lane& live = owner_.LiveLaneFor(*this);
   if (live.FirstMatch(delivery.number)) live.Deliver(delivery, now);
 }
@@ -68,6 +70,31 @@ void ReplayLane::OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_
   if (lanes_.catalog().OnlyReplay({FilterKind::kLiteral, topic})) return OnHintsMissed();
   Lane& live = owner_.LiveLaneFor(*this);
   if (live.FirstMatch(fanout_number)) live.OnLoss(topic, count, fanout_number);
+}
+
+// ---- parking
+
+bool ReplayLane::OnlySkips() const {
+  if (!keys_ || keys_->size() > kKeysMax || filter_.kind != FilterKind::kLiteral) return false;
+  const bool expects_answer = asking_ || reading_ || !heard_.empty() || locating_ != 0;
+  if (!resolved_ || refused_ != ErrorCode::kNone || expects_answer || catching_up_) return false;
+  if (!queue_.empty() || passed_ == 0 || cursors_.size() != 1) return false;
+  const Cursor& cursor = cursors_.begin()->second;
+  return cursor.attached && cursor.next == cursor.head_seen && !cursor.waiting && !cursor.damaged &&
+         cursor.values_complete_at == 0 && owner_.read_ahead() == ReadAhead::kFully;
+}
+
+KeyedLane::Wait ReplayLane::WaitsFor() const {
+  const Cursor& cursor = cursors_.begin()->second;
+  return {.keys = &*keys_,
+          .next = {cursor.topic->epoch(), cursor.next},
+          .until = cursor.next + (kPassedMax - passed_) - 1};
+}
+
+void ReplayLane::OnUnparked(Offset next) {
+  Cursor& cursor = cursors_.begin()->second;
+  passed_ += next - cursor.next;
+  cursor.next = cursor.head_seen = next;
 }
 
 // ---- hints
@@ -341,6 +368,7 @@ uint32_t ReplayLane::topics_with_values() const {
 std::optional<uint64_t> ReplayLane::Behind(std::string_view topic) const {
   const auto found = cursors_.find(topic);
   if (found == cursors_.end()) return std::nullopt;
+  if (parked()) return 0;
   // Of a log on another node, hints are newer than the handle.
   const Offset head = std::max(found->second.topic->head(), found->second.head_seen);
   // What is gone does not wait.

@@ -55,7 +55,7 @@
 #include "broker/core/replay/replay_beginning.h"
 #include "broker/core/replay/replay_catalog.h"
 #include "broker/core/replay/replay_start.h"
-#include "broker/core/routing/lane.h"
+#include "broker/core/routing/key_parking.h"
 #include "common/error_code.h"
 #include "common/ring_queue.h"
 #include "common/topic/filter.h"
@@ -65,7 +65,7 @@ namespace belfry::core {
 
 class ReplayLanes;
 
-class ReplayLane final : public Lane {
+class ReplayLane final : public KeyedLane {
  public:
   // Its session.
   class Owner {
@@ -102,6 +102,8 @@ class ReplayLane final : public Lane {
   void OnJoined(const Subscription& subscription) override { owner_.OnJoined(*this, subscription); }
   void Deliver(const Delivery& delivery, Instant now) override;
   void OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_number) override;
+  Wait WaitsFor() const override;
+  void OnUnparked(Offset next) override;
 
   const Owner& owner() const { return owner_; }
   uint32_t subscription_id() const { return subscription_id_; }
@@ -233,6 +235,8 @@ class ReplayLane final : public Lane {
     TopicMap<Offset> empty{};
   };
 
+  // Only a message with one of its keys would give it something to do.
+  bool OnlySkips() const;
   Cursor* Find(std::string_view topic);
   // Null: the subscription is refused.
   Cursor* TakeUp(const Ref<const ReplayTopic>& topic);

@@ -341,6 +341,7 @@ void ReplayLane::OnHintsMissed() {
 
 void ReplayLane::ListAgain() {
   if (!joined_ || refused_ != ErrorCode::kNone) return;
+  Unpark();
   ask_again_ = asking_;
   if (asking_) return;
   if (!begun_) return AskOthers();
@@ -390,6 +391,7 @@ void ReplayLane::CheckLogsInMemory(const Topics& listed) {
     lanes_.catalog().List(
         {FilterKind::kLiteral, name}, ReplayCatalog::Want::kLogs,
         lanes_.AtHome(key_, [log](ReplayLane& lane, const Listing& now) {
+          lane.Unpark();
           Cursor* const cursor = lane.Find(log->name());
           if (now.error != ErrorCode::kNone || !now.topics.empty() || cursor == nullptr) return;
           if (cursor->topic.get() != log.get() || !cursor->attached || cursor->reset_told) return;

@@ -8,6 +8,12 @@
 
 namespace belfry::core {
 
+Fanout::Fanout()
+    : parking_([this](Subscription& subscription) {
+        subscription.place_ = Subscription::Place::kFilterList;
+        Add(subscription, subscription.since_);
+      }) {}
+
 void Fanout::Link(Subscription& subscription, Subscription** place) {
   subscription.next_ = *place;
   subscription.previous_next_ = place;
@@ -60,6 +66,9 @@ void Fanout::Add(Subscription& subscription, uint64_t since) {
 
 void Fanout::Remove(Subscription& subscription) {
   if (subscription.place_ == Subscription::Place::kTwins) return Unlink(subscription);
+  if (subscription.place_ == Subscription::Place::kParked) {
+    parking_.Unpark(static_cast<KeyedLane&>(subscription.lane_));
+  }
   SubscriptionList* const list = index_.Find(subscription.filter());
   BELFRY_CHECK(list != nullptr);
   if (subscription.twins_ != nullptr) return Promote(*subscription.twins_, subscription, *list);
@@ -94,18 +103,32 @@ void Fanout::Deliver(std::span<const RoutedParcel> run, Instant now) {
     for (const RoutedParcel& routed : run) loans_.emplace_back(routed.parcel.record());
   }
   const Delivery delivery{loans_, group ? &*group : nullptr, number};
+  if (!parking_.empty()) parking_.Before(first.parcel.topic(), delivery);
   index_.Match(first.parcel.topic(), [&](SubscriptionList& list) {
     for (Subscription* s = list.first; s != nullptr; s = s->next_) {
       if (s->since_ > first.interest_version) continue;
       Lane& lane = s->lane_;
-      if (lane.FirstMatch(number)) lane.Deliver(delivery, now);
+      if (!lane.FirstMatch(number)) continue;
+      lane.Deliver(delivery, now);
+      if (lane.idle()) idle_.push_back(s);
     }
   });
   loans_.clear();
+  if (!idle_.empty()) ParkIdle();
+}
+
+void Fanout::ParkIdle() {
+  for (Subscription* const subscription : idle_) {
+    if (!parking_.Park(*subscription)) continue;
+    Remove(*subscription);
+    subscription->place_ = Subscription::Place::kParked;
+  }
+  idle_.clear();
 }
 
 void Fanout::Lose(std::string_view topic, uint64_t count, uint64_t interest_version) {
   const uint64_t number = ++fanout_number_;
+  parking_.UnparkAll(topic);
   index_.Match(topic, [&](SubscriptionList& list) {
     for (Subscription* s = list.first; s != nullptr; s = s->next_) {
       if (s->since_ > interest_version) continue;

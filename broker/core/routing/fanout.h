@@ -23,6 +23,7 @@
 
 #include "broker/core/message/record.h"
 #include "broker/core/message/routed_parcel.h"
+#include "broker/core/routing/key_parking.h"
 #include "broker/core/routing/subscription.h"
 #include "common/clock.h"
 #include "common/ref_counted.h"
@@ -37,6 +38,10 @@ struct SubscriptionList {
 
 class Fanout {
  public:
+  Fanout();
+  Fanout(const Fanout&) = delete;
+  Fanout& operator=(const Fanout&) = delete;
+
   // `since`: the version of the interest table that first knew the subscription.
   void Add(Subscription& subscription, uint64_t since);
   void Remove(Subscription& subscription);
@@ -61,6 +66,7 @@ class Fanout {
   Subscription* FindOfLane(SubscriptionList& list, const Lane& lane);
   ByLane* LongList(const SubscriptionList& list);
   void Promote(Subscription& twin, Subscription& elder, SubscriptionList& list);
+  void ParkIdle();
 
   FilterIndex<SubscriptionList> index_;
   // Of the long lists only.
@@ -69,6 +75,9 @@ class Fanout {
   uint64_t fanout_number_ = 0;
   // Kept for its capacity.
   std::vector<RefLoan<const Record>> loans_;
+  KeyParking parking_;
+  // Those that the delivery under way has left idle.
+  std::vector<Subscription*> idle_;
 };
 
 }  // namespace belfry::core

@@ -59,9 +59,12 @@ class Lane {
   // Its session is gone: nothing comes any more.
   void Close() { last_fanout_ = kClosed; }
   bool closed() const { return last_fanout_ == kClosed; }
+  // Of a KeyedLane: it has skipped the whole of its last delivery, and may be parked.
+  bool idle() const { return idle_; }
 
  protected:
   Lane(uint32_t id, OverflowPolicy policy) : id_(id), policy_(policy) {}
+  void set_idle(bool idle) { idle_ = idle; }
 
  private:
   // Fan-outs count up from 1, and never get there.
@@ -71,6 +74,7 @@ class Lane {
   uint64_t youngest_since_ = 0;
   const uint32_t id_;
   const OverflowPolicy policy_;
+  bool idle_ = false;
 };
 
 }  // namespace belfry::core

@@ -53,7 +53,7 @@ class Subscription {
   const uint32_t id_;
   const FilterKind kind_ : 4;
   // Of its links.
-  enum class Place : uint8_t { kFilterList, kTwins, kPending };
+  enum class Place : uint8_t { kFilterList, kTwins, kPending, kParked };
   Place place_ : 4 = Place::kFilterList;
   // And on, behind the object: three bytes that alignment would waste.
   static constexpr size_t kTextRoom = 3;

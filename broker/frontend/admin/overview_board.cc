@@ -12,6 +12,10 @@ namespace belfry::frontend::admin {
 namespace {
 
 constexpr Duration kPeriod = std::chrono::seconds(1);
+// Beyond so many topics a gathering takes milliseconds.
+constexpr uint64_t kManyTopics = 2000;
+// Lists that have been due for longer were not made for somebody who keeps looking.
+constexpr Duration kOverdueMax = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -73,7 +77,9 @@ void OverviewBoard::Refresh() {
     if (stopped_ || gathering_ || now < due_) return;
     gathering_ = true;
     began_ = now;
-    patient_until_ = waiting_clock_.Now() + patience_;
+    const bool is_long = lists_ != nullptr && now < due_ + kOverdueMax &&
+                         lists_->topics_total() + lists_->replay_topics_total() > kManyTopics;
+    patient_until_ = is_long ? Instant::min() : waiting_clock_.Now() + patience_;
   }
   gather_(sources_, [this](v1::Overview lists) { OnGathered(std::move(lists)); });
 }
