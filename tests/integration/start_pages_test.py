@@ -19,18 +19,21 @@ class StartPages(unittest.TestCase):
         stage = self.enterContext(Stage())
         self.folder = stage.folder
         server = f"127.0.0.1:{stage.hold_port()}"
+        self.web = f"127.0.0.1:{stage.hold_port()}"
         programs = self.folder / "build/release/bin"
         programs.mkdir(parents=True)
         (self.folder / "conf").symlink_to(ROOT / "conf")
         (programs / "belfry").symlink_to(BIN / "belfry")
         (programs / "belfryd").write_text(
             f'#!/bin/sh\nexec {shlex.quote(str(BIN / "belfryd"))} "$@" --set listen.grpc={server} '
-            "--set listen.peer=127.0.0.1:0 --set listen.http=127.0.0.1:0\n")
+            "--set listen.peer=127.0.0.1:0 --set listen.http=127.0.0.1:0 "
+            f"--set listen.web={self.web} --set listen.redis=127.0.0.1:0\n")
         (programs / "belfryd").chmod(0o755)
-        self.environment = {**os.environ, "PATH": f"{programs}:{os.environ['PATH']}", "BELFRY_SERVER": server}
+        self.environment = {**os.environ, "PATH": f"{programs}:{os.environ['PATH']}", "BELFRY_SERVER": server,
+                            "TMPDIR": str(self.folder)}
 
     def follow(self, page):
-        script = "".join(blocks(page, "sh"))
+        script = "".join(blocks(page, "sh")).replace("127.0.0.1:7454", self.web)
         promised = re.findall(r"# prints: (.*)", script)
         self.assertTrue(promised, f"{page} promises no output")
         log = self.folder / "output"
@@ -58,6 +61,9 @@ class StartPages(unittest.TestCase):
 
     def test_publish_and_subscribe(self):
         self.follow("docs/use/publish-subscribe.md")
+
+    def test_chat_history(self):
+        self.follow("docs/use/chat-history.md")
 
     def test_delivery_guarantees(self):
         self.follow("docs/use/delivery-guarantees.md")

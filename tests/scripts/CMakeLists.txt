@@ -36,6 +36,7 @@ endfunction()
 # ---- Behaviour
 
 belfry_python_tests(
+  addresses chat_history ensure_topics environment
   admin_service bad_days belfry_admin_command belfry_backup belfry_command belfry_pages belfry_replay_command
   belfry_sub_losses belfry_top bench_docs check_config clocks cluster cluster_logs cluster_nodes copies_in_sight
   dev_install error_codes examples founding groups listener_contract log_reader manual mercure mercure_presence
