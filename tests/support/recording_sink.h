@@ -85,6 +85,7 @@ class RecordingSink final : public core::SessionSink {
     if (record_budget_ > 0 && --record_budget_ == 0) writable_ = false;
   }
   void SendAttached(uint32_t lane, const core::TopicAttached& attached) override {
+    if (attached.caught_up) return events_.push_back(LanePrefix(lane) + "caught up");
     if (attached.passed) {
       const std::string event = attached.values_sent ? "values sent " : "passed ";
       events_.push_back(LanePrefix(lane) + event + attached.topic + "@" +

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Subscriptions to keys while other keys are busy, the last messages of a key, and "caught up".
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "broker/core/node_news.h"
+#include "tests/unit/broker/core/replay_case.h"
+
+namespace belfry::core {
+namespace {
+
+class ReplayKeysTest : public ReplayCase {
+ protected:
+  using At = ReplayStart::At;
+  static constexpr FilterView kTopic = {FilterKind::kLiteral, "log.a"};
+
+  // Lanes 4 and 5 select "a" and "b", and have skipped the message at offset 0.
+  void SubscribeAndSkip() {
+    Subscribe(kTopic, Start(At::kNow), 1, {.more = {"a"}});
+    Subscribe(kTopic, Start(At::kNow), 2, {.more = {"b"}});
+    Send("other", 1);
+    Seen();
+  }
+  // Each in a turn of its own.
+  void Send(const std::string& key, int count) {
+    for (int i = 0; i < count; ++i) {
+      PublishKey("log.a", key, key);
+      node_.Settle();
+    }
+  }
+};
+
+TEST_F(ReplayKeysTest, AKeyArrivesAfterOthersWithoutAReadOfTheLog) {
+  SubscribeAndSkip();
+  Send("other", 5);
+  const uint64_t reads = node_.log().stats().reads;
+  Send("b", 1);
+  Send("other", 5);
+  Send("a", 2);
+  EXPECT_THAT(Seen(), testing::ElementsAre("lane 5: log.a=b@6", "lane 4: log.a=a@12",
+                                           "lane 4: log.a=a@13"));
+  EXPECT_EQ(node_.log().stats().reads, reads);
+}
+
+TEST_F(ReplayKeysTest, EachReaderHearsItsPositionAfterAThousandOtherKeys) {
+  SubscribeAndSkip();
+  Send("other", 499);
+  Send("b", 1);
+  Send("other", 498);
+  EXPECT_THAT(Seen(), testing::ElementsAre("lane 5: log.a=b@500"));
+  Send("other", 1);
+  EXPECT_THAT(Seen(), testing::ElementsAre("lane 4: passed log.a@1000"));
+  Send("other", 501);
+  EXPECT_THAT(Seen(), testing::ElementsAre("lane 5: passed log.a@1501"));
+}
+
+TEST_F(ReplayKeysTest, AKeyThatIsAddedBeginsWhereTheTopicIs) {
+  SubscribeAndSkip();
+  Send("c", 5);
+  Subscribe(kTopic, Start(At::kNow), 1, {.more = {"c"}});
+  Send("c", 1);
+  EXPECT_THAT(Seen(), testing::ElementsAre("subscribed 1 lane 4", "lane 4: passed log.a@6",
+                                           "lane 4: log.a=c@6"));
+}
+
+TEST_F(ReplayKeysTest, AKeyWhoseHintWasLostComesFromTheLog) {
+  SubscribeAndSkip();
+  Send("other", 5);
+  PublishKey("log.a", "a", "a");
+  node_.LoseHints();
+  Send("other", 1);
+  EXPECT_THAT(Seen(), testing::ElementsAre("lane 4: log.a=a@6"));
+  Send("other", 5);
+  PublishKey("log.a", "b", "b");
+  node_.LoseHints();
+  TellLogsBack(node_.node().node, "");
+  EXPECT_THAT(Seen(), testing::ElementsAre("lane 5: log.a=b@13"));
+}
+
+TEST_F(ReplayKeysTest, ReadersThatSkipMayLeave) {
+  SubscribeAndSkip();
+  Send("other", 5);
+  session_->Unsubscribe(1);
+  Seen();
+  Send("a", 1);
+  Send("b", 1);
+  EXPECT_THAT(Seen(), testing::ElementsAre("lane 5: log.a=b@7"));
+  Send("other", 5);
+  Connect();
+  Send("b", 1);
+  EXPECT_THAT(Seen(), testing::IsEmpty());
+}
+
+TEST_F(ReplayKeysTest, TheLastOfAKeyAreCountedAmongItsOwn) {
+  Send("a", 3);
+  Send("other", 700);
+  Subscribe(kTopic, Start(At::kLastMatching, 2), 1, {.more = {"a"}});
+  EXPECT_THAT(Seen(), testing::ElementsAre("subscribed 1 lane 4", "lane 4: attached log.a@1 new",
+                                           "lane 4: log.a=a@1", "lane 4: log.a=a@2"));
+}
+
+TEST_F(ReplayKeysTest, CaughtUpComesOnceBetweenHistoryAndNews) {
+  Send("a", 2);
+  ReplayStart start = Start(At::kEarliest);
+  start.wants_caught_up = true;
+  Subscribe(kTopic, start);
+  node_.Settle();
+  Send("a", 1);
+  EXPECT_THAT(Seen(), testing::ElementsAre("subscribed 1 lane 4", "lane 4: attached log.a@0 new",
+                                           "lane 4: log.a=a@0", "lane 4: log.a=a@1",
+                                           "lane 4: caught up", "lane 4: log.a=a@2"));
+}
+
+}  // namespace
+}  // namespace belfry::core
