@@ -53,8 +53,9 @@ export class Routes {
   #unsent = new Set<Route>();
   #removals: number[] = [];
   readonly #unanswered = new Set<number>();
-  // Routes of servers that have closed, by id, until the broker has removed them. The requests that still come are declined.
-  readonly #draining = new Map<number, { route: Route; listener: Listener }>();
+  // Routes of servers that have closed, by id. The requests that still come are declined. REMOVED overtakes the messages in the
+  // broker's queue, so each is removed twice: the second answer comes a round trip later.
+  readonly #draining = new Map<number, { route: Route; listener: Listener; removed: boolean }>();
   #onDrained: (() => void)[] = [];
   #session = 0;
 
@@ -91,7 +92,7 @@ export class Routes {
     route.members.splice(route.members.indexOf(subscription), 1);
     const { server } = subscription;
     const isLast = route.members.length === 0;
-    if (isLast && server !== undefined && route.state === 'confirmed') this.#draining.set(route.id, { route, listener: { take: server.decline } });
+    if (isLast && server !== undefined && route.state === 'confirmed') this.#draining.set(route.id, { route, listener: { take: server.decline }, removed: false });
     this.#changed(route);
     if (isLast) this.#withdraw(route);
   }
@@ -99,11 +100,20 @@ export class Routes {
   drained(): Promise<void> {
     return this.#draining.size === 0 ? Promise.resolve() : new Promise(resolve => this.#onDrained.push(resolve));
   }
-  #endDraining(id: number): void {
+  #onRemoved(id: number): void {
+    this.#unanswered.delete(id);
     const draining = this.#draining.get(id);
     if (draining === undefined) return;
-    this.#draining.delete(id);
+    if (draining.removed) return this.#endDraining(id);
+    draining.removed = true;
     this.#changed(draining.route);
+    this.#removals.push(id);
+    this.#wake();
+  }
+  #endDraining(id: number): void {
+    const { route } = this.#draining.get(id)!;
+    this.#draining.delete(id);
+    this.#changed(route);
     if (this.#draining.size === 0) for (const resolve of this.#onDrained.splice(0)) resolve();
   }
 
@@ -227,8 +237,7 @@ export class Routes {
       const id = result.number(SubscribeResult.id);
       const verdict = result.number(SubscribeResult.verdict);
       if (verdict === REMOVED) {
-        this.#unanswered.delete(id);
-        this.#endDraining(id);
+        this.#onRemoved(id);
         continue;
       }
       const route = this.#byId.get(id);
@@ -366,7 +375,11 @@ export class Routes {
     };
     look(this.#live.get(`0 ${OVERFLOWS[lane]} ${name}`));
     for (const route of this.#patterns) look(route);
-    for (const { route, listener } of this.#draining.values()) if (route.lane === lane && route.filter.matches(name)) logged.push(listener);
+    // After the removal, a request may have come for another route alone.
+    const isWanted = logged.length + more.length > 0;
+    for (const { route, listener, removed } of this.#draining.values()) {
+      if (!(removed && isWanted) && route.lane === lane && route.filter.matches(name)) logged.push(listener);
+    }
     return { logged, live: more.length === 0 ? logged : [...logged, ...more] };
   }
   #changed({ filter, replay }: Route): void {

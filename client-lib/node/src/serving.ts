@@ -36,8 +36,8 @@ interface Envelope {
 
 const OPTIONS = new Set(['concurrency', 'onEnd', 'signal']);
 const ERROR_LENGTH_MAX = 1024;
-// In ms: enough for a round trip, and little delay for a client that closes while its node is silent.
-const LAST_REPLIES_WAIT = 250;
+// In ms: enough for two round trips, and little delay for a client that closes while its node is silent.
+const LAST_REPLIES_WAIT = 500;
 const NOT_STARTED = 'the server closed before it started the request';
 const NOT_FINISHED = 'the server closed before it finished the request';
 

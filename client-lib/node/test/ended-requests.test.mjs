@@ -2,6 +2,7 @@
 // A request that has ended is neither sent nor started, and a server that closes leaves no requester waiting.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
+import { MockNode } from './mock-node.mjs';
 import { belfry, eventually, Stage } from './stage.mjs';
 
 // Only a test that fails waits that long.
@@ -118,6 +119,14 @@ for (const [what, close] of Object.entries({ subscription: serving => serving.cl
     await closed;
   });
 }
+
+test('a request that the end of its subscription has overtaken fails at once', async () => {
+  const node = await MockNode.start(stage);
+  node.onRemoved = () => node.deliver(topic, 'overtaken', { 'belfry-reply-to': '$m1.', 'belfry-request-id': 'r' });
+  await (await (await stage.connect(node)).serve(topic, handle)).close();
+  await eventually('it has a reply', () => node.publishes.some(publish => publish.topic === '$m1.'));
+  assert.deepEqual(started, []);
+});
 
 test('a server that closes leaves a request to another with the same filter', async () => {
   const closing = await server.serve(topic, handle, { concurrency: 1 });

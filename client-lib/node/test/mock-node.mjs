@@ -8,6 +8,7 @@ import { HOST } from './stage.mjs';
 
 const { ClientFrame, ServerFrame, Welcome, Heartbeat, SubscribeResult, PublishOutcome, TopicAttached } = wire;
 const EPOCH = 7n;
+const REMOVED = 5;
 
 export class MockNode {
   #server;
@@ -26,6 +27,8 @@ export class MockNode {
   answersPings = true;
   /** Returns further fields of the SubscribeResult for a start. */
   onStart = () => [];
+  /** Called behind the answer to an unsubscribe. */
+  onRemoved = () => {};
   /** What it has seen so far. `pings`: the topics of each. */
   accepted = 0;
   pings = [];
@@ -58,8 +61,9 @@ export class MockNode {
     this.#send(ServerFrame.heartbeat, [[Heartbeat.partitioned, Number(this.partitioned)], ...endpoints, ...fields]);
   }
   /** A live message. */
-  deliver(topic, payload) {
-    this.#send(ServerFrame.deliver, [[2, [[wire.Message.topic, topic], [wire.Message.payload, payload]]]]);
+  deliver(topic, payload, headers = {}) {
+    const fields = Object.entries(headers).map(([key, value]) => [wire.Message.headers, [[wire.Header.key, key], [wire.Header.value, value]]]);
+    this.#send(ServerFrame.deliver, [[2, [[wire.Message.topic, topic], [wire.Message.payload, payload], ...fields]]]);
   }
   /** The snapshot of a topic that has one value. */
   snapshot(topic, key, value) {
@@ -98,6 +102,10 @@ export class MockNode {
     if (frame.has(ClientFrame.ping)) this.#onPing(frame.message(ClientFrame.ping));
     if (frame.has(ClientFrame.publish)) this.#onPublishes(frame.message(ClientFrame.publish));
     for (const each of frame.message(ClientFrame.subscribe).messages(wire.SubscribeBatch.subscriptions)) this.#onSubscribe(each);
+    for (const id of frame.message(ClientFrame.unsubscribe).numbers(wire.UnsubscribeBatch.ids)) {
+      this.#send(ServerFrame.subscribed, [[wire.SubscribeResults.results, [[SubscribeResult.id, id], [SubscribeResult.verdict, REMOVED]]]]);
+      this.onRemoved();
+    }
   }
   #onHello() {
     this.#send(ServerFrame.welcome, [
