@@ -40,7 +40,8 @@ StatusOr<BrokerUrl> ParseBrokerUrl(std::string_view text) {
   constexpr std::string_view kScheme = "belfry://";
   BrokerUrl url;
   std::string servers(text);
-  if (text.starts_with(kScheme)) {
+  const bool is_url = text.starts_with(kScheme);
+  if (is_url) {
     text.remove_prefix(kScheme.size());
     if (const size_t at = text.rfind('@'); at != std::string_view::npos) {
       const size_t colon = std::min(text.find(':'), at);
@@ -55,6 +56,10 @@ StatusOr<BrokerUrl> ParseBrokerUrl(std::string_view text) {
     return InvalidArgument("a URL must begin with belfry://, as belfry://user:secret@host:7450");
   }
   auto parsed = ParseServers(servers);
+  if (!parsed.ok() && is_url) {
+    // What stands in the host's place may be a password.
+    return InvalidArgument("the URL has no valid host; use belfry://user:secret@host:7450");
+  }
   if (!parsed.ok()) return parsed.status();
   url.servers = *std::move(parsed);
   return url;

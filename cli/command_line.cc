@@ -54,7 +54,11 @@ std::string OptionInstead(const CommandTree& tree, const std::string& unknown) {
 
 // `left` begins with it.
 Exit FromUnknown(const CommandTree& tree, const std::vector<std::string>& left) {
-  const std::string& unknown = left.front();
+  std::string unknown = left.front();
+  // A URL may have a password.
+  if (const size_t url = unknown.find("://"); url != std::string::npos) {
+    unknown.replace(url + 3, std::string::npos, "...");
+  }
   const bool is_option = unknown.starts_with('-');
   const bool is_command = tree.GivenIsGroup() && !is_option;
   const std::string given = is_command && !tree.Given().empty() ? tree.Given() + " " : "";

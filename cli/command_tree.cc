@@ -244,13 +244,15 @@ Status CheckSub(SubCommand& sub) {
     // Only logs are read by key.
     if (!sub.from) sub.from = Start::Now();
   }
-  if (!sub.from || sub.from->kind() != Start::Kind::kOffset) return Status();
+  if (!sub.from) return Status();
+  const bool is_offset = sub.from->kind() == Start::Kind::kOffset;
+  if (!is_offset && sub.from->kind() != Start::Kind::kLastMatching) return Status();
   for (const Filter& filter : sub.filters) {
     if (filter.kind == FilterKind::kLiteral) continue;
     return InvalidArgument(
-        fmt::format("--from offset:N applies to a single topic, but '{}' is a pattern; specify one "
+        fmt::format("--from {}:N applies to a single topic, but '{}' is a pattern; specify one "
                     "topic, or use last:N, time: or age:",
-                    TerminalText(filter.text)));
+                    is_offset ? "offset" : "last-matching", TerminalText(filter.text)));
   }
   return Status();
 }
@@ -281,7 +283,8 @@ void AddSub(CLI::App& app, Parsed& parsed) {
       ->option_text("TEXT ... REQUIRED");
   CLI::Option* from =
       options.Add("--from", "START", sub.from, ParseStart,
-                  "replay from: now, earliest, state, last:N, offset:N, time:RFC3339 or age:DUR");
+                  "replay from: now, earliest, state, last:N, last-matching:N, offset:N, "
+                  "time:RFC3339 or age:DUR");
   options.AddFlag("--skip-damaged", sub.skip_damaged, kSkipDamaged)->needs(from);
   options.AddFlag("--caught-up", sub.caught_up, "say when the stored messages have been printed")
       ->needs(from);
@@ -326,7 +329,7 @@ void AddFetch(CLI::App& app, Parsed& parsed) {
   CLI::Option* const to = options.Add("--to", "END", fetch.to_offset, ParseEnd,
               "stop before this offset, written as offset:N");
   options
-      .Add("--before", "ID", fetch.before, ParseValueId,
+      .Add("--before", "ID", fetch.before, ParseBeforeId,
            "print the last 50 messages, or --count, before the one with this id")
       ->excludes(from, to, skip);
   options.AddNumber("--count", fetch.count, {uint64_t{1}, kFetchCountMax}, "exit after N messages");

@@ -11,6 +11,7 @@
 #include "cli/text.h"
 #include "common/base64.h"
 #include "common/error_code.h"
+#include "common/message_id.h"
 #include "common/topic/topic.h"
 
 namespace belfry::cli {
@@ -187,6 +188,7 @@ std::string MessageJson(const MessageFields& message) {
     json.Text("key_base64", Base64(message.key));
   }
   AddPosition(json, message.position);
+  if (message.position) json.Text("id", MessageId(*message.position));
   if (!message.uid.empty()) json.Text("uid", message.uid);
   if (!message.publisher.empty()) json.Text("publisher", message.publisher);
   if (message.tries) json.Number("tries", *message.tries);

@@ -92,9 +92,11 @@ std::string FetchRun::Problem(const FetchResult& result) const {
                        next_ ? fmt::format(", starting at offset {}", *next_) : "",
                        command_.skip_damaged
                            ? "upgrade the node that stores the topic to skip the corrupt part"
-                           : "use --skip-damaged to read past it");
+                       : command_.before ? "read past it with --from and --skip-damaged"
+                                         : "use --skip-damaged to read past it");
   }
-  if (result.messages > 0 && next_ && command_.from.kind() != Start::Kind::kState) {
+  if (result.messages > 0 && next_ && !command_.before &&
+      command_.from.kind() != Start::Kind::kState) {
     return fmt::format("reading {} was interrupted: {}; resume with --from offset:{}", topic,
                        TerminalText(result.error.text), *next_);
   }

@@ -251,6 +251,13 @@ StatusOr<Position> ParseValueId(std::string_view text) {
       TerminalText(text)));
 }
 
+StatusOr<Position> ParseBeforeId(std::string_view text) {
+  if (const auto position = ParseMessageId<Position>(text)) return *position;
+  return InvalidArgument(
+      fmt::format("--before '{}' is not a message id; use an id printed by belfry fetch --json",
+                  TerminalText(text)));
+}
+
 StatusOr<uint64_t> ParseReplicas(std::string_view text) {
   const auto count = NumberIn(text);
   if (count && (*count == 1 || *count == 3 || *count == 5)) return *count;

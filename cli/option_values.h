@@ -80,6 +80,7 @@ StatusOr<uint32_t> ParseKeys(std::string_view text);
 StatusOr<int64_t> ParseAddend(std::string_view text);
 // The id of a value, which belfry get --json has.
 StatusOr<Position> ParseValueId(std::string_view text);
+StatusOr<Position> ParseBeforeId(std::string_view text);
 
 // 16 hexadecimal digits.
 StatusOr<std::string> ParseSessionId(const std::string& text);

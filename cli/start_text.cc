@@ -26,7 +26,7 @@ Start::Time TimeOf(int64_t unix_micros) {
 Status Wrong(std::string_view text) {
   return InvalidArgument(
       fmt::format("--from '{}' is not a start position; use now, earliest, state, last:N, "
-                  "offset:N, time:2026-11-25T20:00:00Z or age:15m",
+                  "last-matching:N, offset:N, time:2026-11-25T20:00:00Z or age:15m",
                   TerminalText(text)));
 }
 

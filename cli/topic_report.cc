@@ -119,7 +119,7 @@ std::string TopicText(const v1::TopicStatus& topic, int64_t now_unix_ms, const S
   }
   text += fmt::format("replay       {}, {}\n", KeepsText(topic.settings()), SourceText(topic));
   if (topic.has_log()) text += fmt::format("log          {}\n", LogText(topic.log()));
-  if (topic.settings().keys() != 0) {
+  if (topic.settings().keys() != 0 && (topic.has_log() || topic.problem().empty())) {
     text += fmt::format("entries      {} (at most {} keys)\n", topic.log().values(),
                         topic.settings().keys());
   }
@@ -129,7 +129,7 @@ std::string TopicText(const v1::TopicStatus& topic, int64_t now_unix_ms, const S
   if (!topic.owner().empty()) {
     text += fmt::format("{}node {}{}\n", IsReplicated(topic) ? "leader       " : "owner        ",
                         TerminalText(topic.owner()),
-                        topic.has_log() ? ""
+                        topic.has_log() || !topic.problem().empty() ? ""
                         : IsReplicated(topic)
                             ? ", which has no log for this topic or is not responding"
                             : ", which has no log for this topic yet or is not responding");

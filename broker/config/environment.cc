@@ -37,6 +37,13 @@ std::string VariableOf(std::string_view key, const Variable& like) {
                      absl::AsciiStrToUpper(absl::StrReplaceAll(name, {{".", "__"}})));
 }
 
+// As BELFRYD_NODE_ID.
+bool LacksUnderscores(const std::string& name) {
+  return std::ranges::any_of(Keys(), [&name](const Key& key) {
+    return absl::StrReplaceAll(VariableOf(key.name, {}), {{"__", "_"}}) == name;
+  });
+}
+
 }  // namespace
 
 std::vector<Variable> SettingsIn(std::span<const std::string> environment) {
@@ -44,7 +51,8 @@ std::vector<Variable> SettingsIn(std::span<const std::string> environment) {
   for (const std::string& entry : environment) {
     const size_t equals = entry.find('=');
     if (!entry.starts_with(kVariablePrefix) || equals == std::string::npos) continue;
-    if (entry.find("__", kVariablePrefix.size()) > equals) continue;
+    const bool has_dots = entry.find("__", kVariablePrefix.size()) < equals;
+    if (!has_dots && !LacksUnderscores(entry.substr(0, equals))) continue;
     variables.push_back(
         {.name = entry.substr(0, equals), .value = entry.substr(equals + 1), .key_name = {}});
     FindSetting(variables.back());

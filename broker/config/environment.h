@@ -6,7 +6,8 @@
 //     BELFRYD_NODE__ID=a                node.id
 //     BELFRYD_TOPICS__0__MATCH=chat.>   match, of a [[topics]] after those of the file
 //
-// Variables without two underscores in a row, as BELFRYD_PORT of Kubernetes, are not settings.
+// Variables without two underscores in a row, as BELFRYD_PORT of Kubernetes, are not settings. They
+// are reported only if nothing else is wrong with their name.
 //
 // Threads: pure functions.
 #pragma once

@@ -69,6 +69,15 @@ Status ValidateReplicas(const Config& config) {
 }
 
 // Those that can be told without a name server.
+Status ValidateAdvertised(std::string_view key, const std::string& text) {
+  const StatusOr<Address> address = ParseAddress(text);
+  if (!text.ends_with(":0") && !(address.ok() && IsAnyInterface(*address))) return {};
+  return InvalidArgument(
+      fmt::format("{} = {} cannot be connected to; name the host and port that others use to reach "
+                  "this node",
+                  key, Quoted(text)));
+}
+
 Status ValidateSeeds(const Config& config) {
   if (config.cluster.seeds.empty()) return {};
   if (config.listen.peer.empty()) {
@@ -330,6 +339,10 @@ Status Validate(const Config& config) {
   if (Status status = ValidatePeerTlsFiles(config.security.peer_tls); !status.ok()) return status;
   if (Status status = ValidateNodes(config); !status.ok()) return status;
   if (Status status = ValidateSeeds(config); !status.ok()) return status;
+  for (const Status& status : {ValidateAdvertised("advertise.grpc", config.advertise.grpc),
+                               ValidateAdvertised("advertise.peer", config.advertise.peer)}) {
+    if (!status.ok()) return status;
+  }
   if (Status status = ValidateReplicas(config); !status.ok()) return status;
   if (Status status = ValidateUpstream(config); !status.ok()) return status;
   if (config.listen.metrics.empty() && !config.security.metrics_token_file.empty()) {

@@ -126,7 +126,8 @@ void History::BeginAtLastMatching() {
             .count = count,
             .keys = selected_,
             .skip_damaged = request_.start.skip_damaged,
-            .asker = self_},
+            .asker = self_,
+            .on_progress = AtHome([](History& history) { history.reader_.OnRecords({}); })},
            AtHome([](History& history, ErrorCode error, Offset offset) {
              error == ErrorCode::kNone ? history.BeginAt(offset) : history.End(error);
            }));

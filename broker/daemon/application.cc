@@ -425,7 +425,8 @@ Status Application::StartCluster() {
       cluster_->RecoverTopics(request, std::move(done));
     };
   }
-  services_.peer_address = cluster_->address().ToString();
+  services_.peer_address =
+      config_.advertise.peer.empty() ? cluster_->address().ToString() : config_.advertise.peer;
   if (redis_ != nullptr) {
     redis_->AskClusterBy(
         [this](std::function<void()> done) { return cluster_->AskCounts(std::move(done)); },

@@ -8,7 +8,18 @@
 #include <cstring>
 #include <filesystem>
 
+#include "broker/daemon/start_check.h"
+
 namespace belfry::daemon {
+namespace {
+
+// A developer's machine often runs a Redis server.
+std::string UsualOrFree(uint16_t port) {
+  const std::string usual = fmt::format("127.0.0.1:{}", port);
+  return BindError(*reactor::HostPort::Parse(usual)) == 0 ? usual : "127.0.0.1:0";
+}
+
+}  // namespace
 
 DevMode::~DevMode() {
   std::error_code ignored;
@@ -27,8 +38,10 @@ StatusOr<std::vector<std::string>> DevMode::Begin() {
   return std::vector<std::string>{
       "node.data_dir=" + directory_,
       "listen.peer=",
-      "listen.web=127.0.0.1:7454",
-      "listen.redis=127.0.0.1:6379",
+      "node.runtime_dir=" + directory_,
+      "listen.http=" + UsualOrFree(7452),
+      "listen.web=" + UsualOrFree(7454),
+      "listen.redis=" + UsualOrFree(6379),
       "web.origins=http://localhost:*,http://127.0.0.1:*,http://[::1]:*",
       "store.ballast=0"};
 }

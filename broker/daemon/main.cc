@@ -65,15 +65,18 @@ int main(int argc, char** argv) {
   }
   const auto config =
       config::Load(command_line.config_path, command_line.sets, command_line.surroundings);
+  // A broker that starts writes them to its log.
+  if (!config.ok() || command_line.print_config || command_line.check_config) {
+    for (const auto& warning : config::UnknownVariables(command_line.surroundings.environment)) {
+      std::fprintf(stderr, "belfryd: warning: %s\n", warning.c_str());
+    }
+  }
   if (!config.ok()) return Fail(config.status());
   if (command_line.print_config) {
     std::fputs(config::Print(*config).c_str(), stdout);
     return 0;
   }
   if (command_line.check_config) {
-    for (const auto& warning : config::UnknownVariables(command_line.surroundings.environment)) {
-      std::fprintf(stderr, "belfryd: warning: %s\n", warning.c_str());
-    }
     for (const auto doubts : {&config::DoubtsAbout, &auth::Authenticator::DoubtsAbout}) {
       for (const std::string& doubt : doubts(*config)) {
         std::fprintf(stderr, "belfryd: warning: %s\n", doubt.c_str());

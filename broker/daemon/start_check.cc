@@ -17,7 +17,6 @@
 #include "broker/auth/secret_file.h"
 #include "broker/auth/tls_files.h"
 #include "broker/daemon/redis_upstream.h"
-#include "net/reactor/host_port.h"
 
 namespace belfry::daemon {
 namespace {
@@ -84,16 +83,8 @@ Status CheckAddress(std::string_view key, const std::string& text) {
   if (text.empty()) return {};
   const StatusOr<reactor::HostPort> address = reactor::HostPort::Parse(text);
   if (!address.ok()) return address.status();
-  const int fd = socket(address->v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int on = 1;
-  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-  sockaddr_storage storage;
-  const socklen_t length = address->ToSockaddr(storage);
-  const bool good =
-      bind(fd, reinterpret_cast<sockaddr*>(&storage), length) == 0 || errno == EADDRINUSE;
-  const int error = errno;
-  if (fd >= 0) close(fd);
-  if (good) return {};
+  const int error = BindError(*address);
+  if (error == 0 || error == EADDRINUSE) return {};
   return Unavailable(fmt::format("{}: cannot listen on {}: {}", key, text, std::strerror(error)));
 }
 
@@ -109,6 +100,17 @@ Status CheckAddresses(const config::Config& config) {
 }
 
 }  // namespace
+
+int BindError(const reactor::HostPort& address) {
+  const int fd = socket(address.v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int on = 1;
+  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+  sockaddr_storage storage;
+  const socklen_t length = address.ToSockaddr(storage);
+  const int error = bind(fd, reinterpret_cast<sockaddr*>(&storage), length) == 0 ? 0 : errno;
+  if (fd >= 0) close(fd);
+  return error;
+}
 
 Status CheckStart(const config::Config& config) {
   for (const auto check :

@@ -9,9 +9,13 @@
 
 #include "broker/config/config.h"
 #include "common/status.h"
+#include "net/reactor/host_port.h"
 
 namespace belfry::daemon {
 
 Status CheckStart(const config::Config& config);
+
+// The errno that listening there would meet. 0: none.
+int BindError(const reactor::HostPort& address);
 
 }  // namespace belfry::daemon

@@ -251,6 +251,11 @@ void Dispatcher::OnDeadLetterStored(uint64_t id) {
   if (const auto task = Find(id)) Finish(*task);
 }
 
+bool Dispatcher::has_only_requests() const {
+  return std::all_of(by_id_.begin(), by_id_.end(),
+                     [](const auto& task) { return task.second->expires_at != Instant::max(); });
+}
+
 bool Dispatcher::is_replaceable() const {
   return !in_use() && suspects_.tasks.empty() && dead_letters_.tasks.empty() &&
          std::none_of(delayed_.tasks.begin(), delayed_.tasks.end(),

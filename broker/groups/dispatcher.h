@@ -101,6 +101,7 @@ class Dispatcher {
   // Messages that are not done; and those of them that workers have.
   size_t messages() const { return by_id_.size(); }
   size_t open() const;
+  bool has_only_requests() const;
   size_t bytes() const { return bytes_; }
   // Workers that take messages. Finished pulls are not among them.
   size_t workers() const;

@@ -392,7 +392,8 @@ void Group::FollowReader() {
   if (const auto checkpoint = reader_->TakeCheckpoint(); !checkpoint.empty()) {
     StoreCommits(checkpoint, *store_.Change().mutable_checkpoint());
   }
-  if (dispatcher_->workers() == 0 && dispatcher_->messages() == 0 &&
+  // While live messages wait, those after them must not go missing. Requesters hear of it.
+  if (dispatcher_->workers() == 0 && dispatcher_->has_only_requests() &&
       context_.rules.IsLive(group.filter())) {
     reader_.reset();
   }

@@ -46,8 +46,9 @@ Error ClientCore::CheckSubscribe(const TopicFilter& filter, SubscribeOptions* op
     options->parallel = 1;
     return Invalid("parallel: must be 1 to 1024");
   }
-  if (options->start && options->start->kind() == Start::Kind::kOffset &&
-      filter.kind != TopicFilter::Kind::kLiteral) {
+  if (options->start && filter.kind != TopicFilter::Kind::kLiteral &&
+      (options->start->kind() == Start::Kind::kOffset ||
+       options->start->kind() == Start::Kind::kLastMatching)) {
     return MakeError(ErrorCode::kBadStart);
   }
   if (options->name.empty()) return Error();

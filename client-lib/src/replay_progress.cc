@@ -116,6 +116,7 @@ void ReplayProgress::OnResult(std::vector<StorePosition> as_of, bool nothing_lef
                               uint32_t topics_with_values) {
   ++results_;
   topics_due_ = topics_with_values;
+  loading_.clear();
   accepted_ = news_ = true;
   took_all_ = took_all_ || nothing_left_out;
   if (!as_of.empty()) others_after_ = std::move(as_of);
@@ -170,6 +171,7 @@ void ReplayProgress::OnAttached(const TopicAttached& attached) {
   if (!start_.with_values() || attached.verdict == Verdict::kResumed) return;
   progress.values_end = attached.head;
   progress.values_due = attached.head > 0;
+  if (progress.values_due && topics_due_ != 0) loading_.insert(attached.topic);
 }
 
 std::vector<TopicAttached> ReplayProgress::GoneSinceEarlierSnapshots() const {
@@ -218,7 +220,8 @@ bool ReplayProgress::OnValuesSent(const TopicAttached& sent) {
   if (known != nullptr) known->values_end = 0;
   const bool first = known != nullptr && std::exchange(known->complete_since, results_) != results_;
   if (first && topics_due_ > 0) --topics_due_;
-  return topics_due_ == 0;
+  loading_.erase(sent.topic);
+  return topics_due_ == 0 && loading_.empty();
 }
 
 void ReplayProgress::MessageHandled(std::string_view topic, const Position& position) {

@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -126,6 +127,8 @@ class ReplayProgress {
   uint32_t snapshots_ = 0;
   // Those whose values are to come since the last result.
   uint32_t topics_due_ = 0;
+  // Topics whose values are on their way. The count alone would take a new topic for a late one.
+  std::set<std::string> loading_;
   Topics topics_;
   // Most messages are of the same topic as the one before. Nodes stay where they are.
   std::string_view last_topic_;

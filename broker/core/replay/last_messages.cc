@@ -13,6 +13,7 @@ namespace {
 // In messages. The offsets of one window's matches are kept.
 constexpr Offset kFirstWindow = 64;
 constexpr Offset kWindowMax = 1 << 16;
+constexpr size_t kReadsPerProgress = 64;
 
 class BackwardSearch : public std::enable_shared_from_this<BackwardSearch> {
  public:
@@ -20,7 +21,8 @@ class BackwardSearch : public std::enable_shared_from_this<BackwardSearch> {
       : wanted_(std::move(wanted)),
         done_(std::move(done)),
         size_(std::clamp(wanted_.count, kFirstWindow, kWindowMax)),
-        begin_(wanted_.before) {}
+        begin_(wanted_.before),
+        oldest_(wanted_.before) {}
 
   void ReadWindow() {
     end_ = begin_;
@@ -40,6 +42,7 @@ class BackwardSearch : public std::enable_shared_from_this<BackwardSearch> {
 
   void Take(Offset from, const ReadAnswer& answer) {
     if (answer.error != ErrorCode::kNone) return done_(answer.error, 0);
+    if (++reads_ % kReadsPerProgress == 0 && wanted_.on_progress) wanted_.on_progress();
     Offset next = answer.damaged_to > from ? answer.damaged_to : end_;
     if (answer.chunk) {
       next = answer.chunk->base();
@@ -56,7 +59,8 @@ class BackwardSearch : public std::enable_shared_from_this<BackwardSearch> {
       return done_(ErrorCode::kNone, matches_[matches_.size() - wanted_.count]);
     }
     wanted_.count -= matches_.size();
-    if (begin_ <= answer.floor) return done_(ErrorCode::kNone, answer.floor);
+    if (!matches_.empty()) oldest_ = matches_.front();
+    if (begin_ <= answer.floor) return done_(ErrorCode::kNone, oldest_);
     ReadWindow();
   }
 
@@ -67,6 +71,9 @@ class BackwardSearch : public std::enable_shared_from_this<BackwardSearch> {
   Offset begin_;
   Offset end_ = 0;
   std::vector<Offset> matches_;
+  // Of the windows before.
+  Offset oldest_;
+  size_t reads_ = 0;
 };
 
 }  // namespace

@@ -26,9 +26,11 @@ struct LastMessages {
   bool skip_damaged = false;
   // The search ends, without an answer, when this is gone.
   std::weak_ptr<const void> asker{};
+  // Called now and then during a long search, on any thread.
+  std::function<void()> on_progress{};
 };
 
-// The offset of the oldest of them; the floor, if the log has fewer. `count` is not 0.
+// The offset of the oldest of them; `before`, if the log has none. `count` is not 0.
 void FindLast(LastMessages wanted, std::function<void(ErrorCode, Offset)> done);
 
 }  // namespace belfry::core

@@ -309,7 +309,10 @@ void ReplayLane::Activate(Cursor& cursor) {
        start_.at == ReplayStart::At::kTime) &&
       cursor.next != floor;
   left_out_ = left_out_ || (elsewhere && cursor.next > floor);
-  if (filter_.kind == FilterKind::kLiteral || cursor.verdict != Verdict::kNew || elsewhere) {
+  // It waits for the values of each topic that it knows.
+  const bool is_awaited = cursor.reads_values() && !resolved_;
+  if (filter_.kind == FilterKind::kLiteral || cursor.verdict != Verdict::kNew || elsewhere ||
+      is_awaited) {
     QueueAttached(cursor);
   }
   AwaitLog(cursor);

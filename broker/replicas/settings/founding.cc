@@ -164,7 +164,7 @@ Status Founding::FoundWith(std::set<std::string> homes) {
   if (seeds_.size() > 1) homes.insert(founders_.there.begin(), founders_.there.end());
   for (const std::string& node_id : homes) {
     const auto member = mesh_->membership().members().find(node_id);
-    const bool has_logs = node_id == node_.node_id ? settings_.had_logs() && homes.size() > 1
+    const bool has_logs = node_id == node_.node_id ? settings_.founds_alone() && homes.size() > 1
                                                    : member->second.service.has_logs();
     if (has_logs) return FailedPrecondition(founders_.missing);
   }

@@ -183,7 +183,7 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_partial_settings(true);
   const std::vector<std::string> own = homes();
   service.mutable_homes()->Assign(own.begin(), own.end());
-  service.set_has_logs(own.empty() && had_logs_);
+  service.set_has_logs(own.empty() && founds_alone());
 }
 
 std::vector<std::string> SettingsExchange::changed_nodes() const {
@@ -642,6 +642,7 @@ void SettingsExchange::Establish(SharedSettings& settings) const {
 }
 
 void SettingsExchange::Found(const std::vector<std::string>& homes, std::function<void()> done) {
+  if (Status owned = CheckOwners(homes); !owned.ok()) return SetProblem(MessageOf(owned));
   Edit(
       [this, homes, copies = FirstCopiesOf(homes.size())](SharedSettings& settings) {
         // Another node may have done it meanwhile.

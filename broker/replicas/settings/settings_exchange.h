@@ -61,7 +61,8 @@ class SettingsExchange {
   const Options& options() const { return options_; }
   MovableLogs& logs() const { return logs_; }
   // This node had logs on its disk when it started.
-  bool had_logs() const { return had_logs_; }
+  // Its logs are not a part of a former cluster's, so no other node may share in them.
+  bool founds_alone() const { return had_logs_ && !(had_replicas_ && lost()); }
   // This node was in a cluster, has lost the file with its settings, and has not got them back.
   // Thread-safe.
   bool lost() const;
