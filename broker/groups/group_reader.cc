@@ -109,7 +109,7 @@ void GroupReader::SendSubscribeResults(std::span<const core::SubscribeResult> re
 }
 
 void GroupReader::SendAttached(uint32_t /*lane*/, const core::TopicAttached& attached) {
-  if (attached.checkpoint == nullptr || attached.checkpoint->forgotten.empty()) return;
+  if (attached.checkpoint == nullptr) return;
   for (const std::string& topic : attached.checkpoint->forgotten) progress_.ForgetIfDone(topic);
   checkpoint_ = attached.checkpoint->as_of;
   owner_.OnReaderNews();

@@ -39,7 +39,7 @@ class GroupReader final : private InternalSink {
   ErrorCode trouble() const;
   // Once it is reading: what "now" is counted from.
   const std::vector<core::StorePosition>& as_of() const { return as_of_; }
-  // The last checkpoint that has dropped topics, once. Empty: there is no new one.
+  // The last checkpoint, once. Empty: there is no new one.
   std::vector<core::StorePosition> TakeCheckpoint() { return std::exchange(checkpoint_, {}); }
   // The dispatcher may want messages again.
   void ReadOn();

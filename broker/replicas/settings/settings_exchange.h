@@ -60,7 +60,6 @@ class SettingsExchange {
   static StatusOr<std::unique_ptr<SettingsExchange>> Open(Options options, MovableLogs& logs);
   const Options& options() const { return options_; }
   MovableLogs& logs() const { return logs_; }
-  // This node had logs on its disk when it started.
   // Its logs are not a part of a former cluster's, so no other node may share in them.
   bool founds_alone() const { return had_logs_ && !(had_replicas_ && lost()); }
   // This node was in a cluster, has lost the file with its settings, and has not got them back.
