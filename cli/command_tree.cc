@@ -589,7 +589,7 @@ void AddTopics(CLI::App& app, Parsed& parsed) {
                              "delete a topic's stored messages and settings", kTopicDeleteHelp);
   auto& erased = erase.Fill<TopicDeleteCommand>();
   erase.AddTopic(erased.topic, "topic to delete, or a wildcard filter",
-                 [&erased](std::string_view text, bool literal) {
+                 [&erased](const std::string& text, bool literal) {
                    erased.wildcard = !literal && LooksLikeFilter(text);
                    return erased.wildcard ? ParseWildcard(text) : ParseTopic(text, literal, "");
                  });
