@@ -1,0 +1,134 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A node whose peers stand still answers no reads from what it last knew, and tells its clients that it is cut off.
+A client whose node stands still keeps its members."""
+import concurrent.futures
+import itertools
+import json
+import os
+import queue
+import signal
+import subprocess
+import unittest
+
+import grpc
+
+from admin_service_test import broker_pb2
+from processes import PATIENCE, eventually
+from shards_case import ShardsCase, is_ok, write
+
+CONDITION_FAILED = 37
+
+
+def others_than(name):
+    return "abc".replace(name, "")
+
+
+class CutOffNode(ShardsCase):
+    def freeze(self, names):
+        self.send_signal(names, signal.SIGSTOP)
+        for name in names:
+            pid = self.nodes[name].process.pid
+            # Returns when all of its threads have stopped.
+            os.waitid(os.P_PID, pid, os.WSTOPPED)
+
+    def test_a_leader_without_followers_answers_no_read(self):
+        self.begin_cluster()
+        self.store("a", write("log.1"))
+        leader = self.leader("log.1")
+        stub = self.stub(leader)
+
+        def fetch(**more):
+            request = broker_pb2.FetchRequest(topic="log.1", **{"from": broker_pb2.Start(state=True)}, **more)
+            try:
+                return list(stub.Fetch(request, timeout=PATIENCE))
+            except grpc.RpcError as error:
+                return error.code()
+        self.assertEqual(fetch(count_values=True)[0].values, 1)
+
+        self.freeze(others_than(leader))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            reads = [pool.submit(fetch, **more)
+                     for more in ({"keys": [b"k"]}, {"keys": [b"absent"]}, {}, {"count_values": True})]
+            (outcome,) = self.publish(leader, write("log.1", belfry_if="absent"))
+        self.assertEqual([read.result() for read in reads], [grpc.StatusCode.UNAVAILABLE] * len(reads))
+        self.assertFalse(is_ok(outcome))
+        self.assert_none_refused([outcome])
+
+        self.send_signal(others_than(leader), signal.SIGCONT)
+        eventually("it reads again", lambda: self.ask(leader, "get", "log.1", "k").stdout == b"v\n")
+        eventually("the condition fails again", lambda: self.publish(
+            leader, write("log.1", belfry_if="absent"))[0].error.code == CONDITION_FAILED)
+
+    def test_a_leader_that_stood_still_answers_with_the_new_value(self):
+        self.begin_cluster()
+        self.store("a", write("log.1", value="old"))
+        leader = self.leader("log.1")
+        stub = self.stub(leader)
+        request = broker_pb2.FetchRequest(topic="log.1", **{"from": broker_pb2.Start(state=True)})
+        list(stub.Fetch(request, timeout=PATIENCE))
+        self.freeze(leader)
+        self.store(others_than(leader)[0], write("log.1", value="new"))
+        # The request is the first thing that the node finds when it continues.
+        read = stub.Fetch(request, timeout=PATIENCE)
+        self.send_signal(leader, signal.SIGCONT)
+        try:
+            self.assertEqual([each.payload for batch in read for each in batch.messages], [b"new"])
+        except grpc.RpcError as error:
+            self.assertEqual(error.code(), grpc.StatusCode.UNAVAILABLE)
+
+    def test_heartbeats_say_whether_the_node_reaches_the_leaders(self):
+        self.begin_cluster()
+        self.store("a", write("log.1"))
+
+        def open_session(client_id):
+            outgoing = queue.Queue()
+            self.addCleanup(outgoing.put, None)
+            hello = broker_pb2.Hello(min_version=1, max_version=1, client_id=client_id, incarnation=1)
+            outgoing.put(broker_pb2.ClientFrame(hello=hello))
+            incoming = self.stub("a").Session(iter(outgoing.get, None), timeout=PATIENCE)
+            return outgoing, incoming, next(incoming).welcome
+        outgoing, incoming, _ = open_session("early")
+        nonces = itertools.count(1)
+
+        def ping(*topics):
+            nonce = next(nonces)
+            outgoing.put(broker_pb2.ClientFrame(ping=broker_pb2.Ping(nonce=nonce, topics=topics)))
+            heartbeat = next(frame.heartbeat for frame in incoming if frame.heartbeat.nonce == nonce)
+            return heartbeat.partitioned, list(heartbeat.unreachable)
+        eventually("it reaches all leaders", lambda: ping("live", "log.1") == (False, []))
+        self.assertEqual(ping("", "no..topic", "log.>", "x" * 5000)[1], [3])
+        self.assertEqual(ping(*["live"] * 1002)[1], [1000, 1001])
+
+        self.freeze("bc")
+        eventually("it is cut off", lambda: ping("live", "log.1") == (True, [1]))
+        self.assertTrue(open_session("late")[2].partitioned)
+        self.send_signal("bc", signal.SIGCONT)
+        eventually("it reaches all leaders again", lambda: ping("live", "log.1") == (False, []))
+
+    def test_a_member_stays_when_its_node_stands_still(self):
+        self.sets.append("session.heartbeat=1s")
+        self.begin_cluster()
+        self.store("a", write("log.1", "first"), write("log.1", "first", ""))
+        frozen, other = others_than(self.leader("log.1"))
+        watcher = self.stage.run("belfry", "members", "log.1", "--watch", "--json", "--server",
+                                 self.nodes[other].server, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+
+        def next_change():
+            event = json.loads(watcher.stdout.readline())
+            return event["type"], event["member"]
+        members = {}
+        for member in "ann", "bob":
+            members[member] = self.stage.run("belfry", "join", "log.1", member, "--leave-after", "2s", "--server",
+                                             self.nodes[frozen].server, stderr=subprocess.DEVNULL)
+            self.assertEqual(next_change(), ("joined", member))
+        # Bob dies with the node. By the time that he is removed, Ann would be too, if she had not moved.
+        self.freeze(frozen)
+        members["bob"].kill()
+        self.assertEqual(next_change(), ("left", "bob"))
+        self.store(other, write("log.1", "last"))
+        self.assertEqual(next_change(), ("joined", "last"))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
