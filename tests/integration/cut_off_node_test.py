@@ -121,6 +121,8 @@ class CutOffNode(ShardsCase):
         for member in "ann", "bob":
             members[member] = self.stage.run("belfry", "join", "log.1", member, "--leave-after", "2s", "--server",
                                              self.nodes[frozen].server, stderr=subprocess.DEVNULL)
+            # Without nodes it would wait in vain to leave.
+            self.addCleanup(members[member].kill)
             self.assertEqual(next_change(), ("joined", member))
         # Bob dies with the node. By the time that he is removed, Ann would be too, if she had not moved.
         self.freeze(frozen)

@@ -126,7 +126,8 @@ class IncompleteLists(ShardsCase):
         self.assertIn("the list may lack consumer groups", groups)
         self.assertNotIn("no consumer groups", groups)
         self.assertNotRegex(topics, "# no ")
-        eventually("a topic is not shown as empty", lambda: self.show("a", TOPICS[0]).get("problem"))
+        eventually("a topic has a problem", lambda: self.show("a", TOPICS[0]).get("problem"))
+        self.assertNotRegex(self.ask("a", "topic", "show", TOPICS[0]).stdout.decode(), r"entries +0")
 
         self.begin("bc")
         self.assertEqual(self.snapshot_size(events), len(TOPICS))
@@ -143,7 +144,11 @@ class IncompleteLists(ShardsCase):
         self.begin("c")
         self.assertEqual(self.snapshot_size(events), 20)
 
-    def test_top_says_that_it_shows_one_node_of_three(self):
+
+class Top(ShardsCase):
+    def test_it_says_that_it_shows_one_node_of_three(self):
+        self.config.write_text('[log]\nlevel = "info"\n')
+        self.begin("abc")
         terminal = Terminal(self.stage, self.environment)
         self.addCleanup(terminal.end)
         terminal.run(BIN / "belfry", "top", "--server", self.nodes["a"].server)

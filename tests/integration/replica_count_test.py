@@ -75,7 +75,9 @@ class Forming(ShardsCase):
 
 
 class LostSettings(ShardsCase):
-    BULK = [f"bulk.{number}" for number in range(20)]
+    def setUp(self):
+        super().setUp()
+        self.bulk = [f"bulk.{number}" for number in range(20)]
 
     def settings_file(self, name):
         return self.data_dir(name) / "shared-settings"
@@ -86,17 +88,17 @@ class LostSettings(ShardsCase):
         self.await_serving("abc")
         self.insist("b", "topic", "set", "before.>", "--replay", "disk", "--keys", "10")
         self.insist("b", "topic", "set", "bulk.>", "--replay", "disk", "--keys", "10", "--replicas", "1")
-        self.store("b", *map(write, ["before.1", *self.BULK]))
+        self.store("b", *map(write, ["before.1", *self.bulk]))
         self.await_replicas()
         self.kill("abc")
 
     def check_nothing_has_changed(self):
         self.await_serving("abc")
         self.insist("b", "topic", "set", "after.>", "--replay", "disk")
-        self.store("a", write("after.1"), write("before.1", "later"), *(write(each, "later") for each in self.BULK))
+        self.store("a", write("after.1"), write("before.1", "later"), *(write(each, "later") for each in self.bulk))
         for name in "abc":
-            self.assertEqual([self.replicas(name, topic) for topic in ("before.1", "after.1", "bulk.1")], [3, 3, 1])
-        for topic in "before.1", *self.BULK:
+            self.assertEqual([self.replicas(name, topic) for topic in ("before.1", "after.1", "bulk.0")], [3, 3, 1])
+        for topic in "before.1", *self.bulk:
             self.assertEqual(self.ask("a", "get", topic).stdout, b"k v\nlater v\n", topic)
         eventually("the file is back", self.settings_file("a").exists)
         eventually("a has no complaint", lambda: "shared-settings" not in self.nodes["a"].readiness()[1])
@@ -105,7 +107,7 @@ class LostSettings(ShardsCase):
         self.begin("a")
         self.await_serving("a")
         self.assertIn("shared-settings is missing", self.nodes["a"].readiness()[1])
-        outcomes = self.publish("a", *(write(topic, "alone") for topic in ["before.1", "before.2", *self.BULK]))
+        outcomes = self.publish("a", *(write(topic, "alone") for topic in ["before.1", "before.2", *self.bulk]))
         self.assertEqual({(each.error.code, each.error.retryable) for each in outcomes}, {(OWNER_AWAY, True)})
         self.ok("pub", "live", "continues", "--server", self.nodes["a"].server)
         # A restart does not make it forget that it lacks the file.
@@ -142,6 +144,13 @@ class LostSettings(ShardsCase):
 
     def test_all_of_cluster_nodes_lose_it(self):
         self.config.write_text(NODES)
+        self.check_all_nodes_lose_it()
+
+    def test_all_seeds_lose_it(self):
+        self.check_all_nodes_lose_it()
+
+    def test_all_seeds_lose_it_and_only_one_has_single_replica_logs(self):
+        self.bulk = self.bulk[:1]
         self.check_all_nodes_lose_it()
 
     def test_a_node_that_is_its_only_seed(self):
