@@ -32,6 +32,23 @@ class CutOffNode(ShardsCase):
             # Returns when all of its threads have stopped.
             os.waitid(os.P_PID, pid, os.WSTOPPED)
 
+    def open_session(self, name, client_id):
+        """A function that pings, and the Welcome. A ping returns whether the node is partitioned, and the indexes of
+        the topics that it cannot reach."""
+        outgoing = queue.Queue()
+        self.addCleanup(outgoing.put, None)
+        hello = broker_pb2.Hello(min_version=1, max_version=1, client_id=client_id, incarnation=1)
+        outgoing.put(broker_pb2.ClientFrame(hello=hello))
+        incoming = self.stub(name).Session(iter(outgoing.get, None), timeout=PATIENCE)
+        nonces = itertools.count(1)
+
+        def ping(*topics):
+            nonce = next(nonces)
+            outgoing.put(broker_pb2.ClientFrame(ping=broker_pb2.Ping(nonce=nonce, topics=topics)))
+            heartbeat = next(frame.heartbeat for frame in incoming if frame.heartbeat.nonce == nonce)
+            return heartbeat.partitioned, list(heartbeat.unreachable)
+        return ping, next(incoming).welcome
+
     def test_a_leader_without_followers_answers_no_read(self):
         self.begin_cluster()
         self.store("a", write("log.1"))
@@ -80,31 +97,27 @@ class CutOffNode(ShardsCase):
     def test_heartbeats_say_whether_the_node_reaches_the_leaders(self):
         self.begin_cluster()
         self.store("a", write("log.1"))
-
-        def open_session(client_id):
-            outgoing = queue.Queue()
-            self.addCleanup(outgoing.put, None)
-            hello = broker_pb2.Hello(min_version=1, max_version=1, client_id=client_id, incarnation=1)
-            outgoing.put(broker_pb2.ClientFrame(hello=hello))
-            incoming = self.stub("a").Session(iter(outgoing.get, None), timeout=PATIENCE)
-            return outgoing, incoming, next(incoming).welcome
-        outgoing, incoming, _ = open_session("early")
-        nonces = itertools.count(1)
-
-        def ping(*topics):
-            nonce = next(nonces)
-            outgoing.put(broker_pb2.ClientFrame(ping=broker_pb2.Ping(nonce=nonce, topics=topics)))
-            heartbeat = next(frame.heartbeat for frame in incoming if frame.heartbeat.nonce == nonce)
-            return heartbeat.partitioned, list(heartbeat.unreachable)
+        ping, _ = self.open_session("a", "early")
         eventually("it reaches all leaders", lambda: ping("live", "log.1") == (False, []))
         self.assertEqual(ping("", "no..topic", "log.>", "x" * 5000)[1], [3])
         self.assertEqual(ping(*["live"] * 1002)[1], [1000, 1001])
 
         self.freeze("bc")
         eventually("it is cut off", lambda: ping("live", "log.1") == (True, [1]))
-        self.assertTrue(open_session("late")[2].partitioned)
+        self.assertTrue(self.open_session("a", "late")[1].partitioned)
         self.send_signal("bc", signal.SIGCONT)
         eventually("it reaches all leaders again", lambda: ping("live", "log.1") == (False, []))
+
+    def test_a_missing_owner_makes_only_its_own_topics_unreachable(self):
+        self.begin_cluster()
+        self.insist("a", "topic", "set", "bulk.>", "--replay", "disk", "--replicas", "1")
+        topics = [f"bulk.{number}" for number in range(8)]
+        owners = [self.leader(topic) for topic in topics]
+        other = others_than(owners[0])[0]
+        ping, _ = self.open_session(other, "early")
+        self.kill(owners[0])
+        unreachable = [index for index, owner in enumerate(owners) if owner == owners[0]]
+        eventually("it names those topics", lambda: ping(*topics, "log.1") == (True, unreachable))
 
     def test_a_member_stays_when_its_node_stands_still(self):
         self.sets.append("session.heartbeat=1s")

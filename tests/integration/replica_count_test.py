@@ -226,6 +226,10 @@ class OwnTopics(ShardsCase):
         shutil.rmtree(self.data_dir("a"))
         self.ok("restore", backup, str(self.data_dir("a")))
         self.check_they_grow_with_the_node()
+        # As an older version has left them: the command repairs that, although the default does not change.
+        self.insist("a", "topic", "set", "belfry.group.>", "--replicas", "1")
+        self.insist("b", "cluster", "replicas", "3")
+        self.assertEqual(self.replicas("c", OWN_TOPICS[0]), 3)
 
 
 if __name__ == "__main__":
