@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Settings from BELFRYD_ variables, and `belfryd --dev`."""
+import contextlib
 import os
 import re
 import signal
@@ -166,10 +167,19 @@ class DevMode(DaemonCase):
             with error:
                 return error.code
 
-    def test_its_listeners_are_on_loopback(self):
+    def test_its_listeners_are_on_loopback_and_avoid_ports_that_are_taken(self):
+        usual = {"http": 7452, "web": 7454, "redis": 6379}
         listen = self.settings("--dev")["listen"]
-        self.assertEqual([listen[name] for name in ("grpc", "web", "redis", "peer")],
-                         ["127.0.0.1:7450", "127.0.0.1:7454", "127.0.0.1:6379", ""])
+        self.assertEqual((listen["grpc"], listen["peer"]), ("127.0.0.1:7450", ""))
+        for name, port in usual.items():
+            self.assertIn(listen[name], (f"127.0.0.1:{port}", "127.0.0.1:0"))
+            # If another program has the port, that serves as well.
+            with contextlib.suppress(OSError):
+                self.enterContext(socket.create_server(("127.0.0.1", port)))
+        broker, self.ports = self.stage.start("belfryd", "belfryd", "--dev", "--set", "listen.grpc=127.0.0.1:0")
+        self.assertEqual(self.printed()["Redis"], f"redis://127.0.0.1:{self.ports['redis']}")
+        self.assertEqual(self.status_for("http://localhost:3000"), 200)
+        self.assertEqual(self.stage.end(broker), 0)
         self.assert_nothing_is_left()
 
     def test_it_serves_at_the_addresses_that_it_prints_and_leaves_nothing_behind(self):

@@ -85,7 +85,7 @@ set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
 set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
 
 # The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
-belfry_node_tests(client-lib/node/test node_client_
+belfry_node_tests(client-lib/node/test node_client_ chat-page
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
   presence leases held-faults requests refused-holds groups partitions contact deadlines ended-requests)
