@@ -9,6 +9,7 @@ import subprocess
 import threading
 import unittest
 import urllib.parse
+import uuid
 
 from admin_service_test import broker_pb2, broker_pb2_grpc, connect
 from cluster_test import ClusterCase
@@ -48,7 +49,8 @@ class PortMapping(socketserver.ThreadingTCPServer):
 class Advertise(ClusterCase):
     def endpoints(self, node):
         """As a client learns them."""
-        hello = broker_pb2.ClientFrame(hello=broker_pb2.Hello(min_version=1, max_version=1, incarnation=7))
+        hello = broker_pb2.ClientFrame(
+            hello=broker_pb2.Hello(min_version=1, max_version=1, client_id=uuid.uuid4().hex, incarnation=7))
         with connect(node.ports["grpc"]) as connection:
             frames = broker_pb2_grpc.BrokerStub(connection).Session(iter([hello]), timeout=PATIENCE)
             return set(next(frames).welcome.endpoints)
@@ -81,10 +83,11 @@ class Advertise(ClusterCase):
         self.stage.end(a.process)
         eventually("it subscribes at b", lambda: b"village" in for_clients.carried)
 
-    def test_a_single_node_advertises_a_name(self):
+    def test_a_single_node_shows_its_address_and_sends_no_client_there(self):
         for peer in ("", "127.0.0.1:0"):
-            node = self.start("a", sets=(f"listen.peer={peer}", "advertise.grpc=belfry.example:17450"))
-            self.assertEqual(self.endpoints(node), {"belfry.example:17450"})
+            node = self.start("a", sets=(f"listen.peer={peer}", "advertise.grpc=127.0.0.1:17450"))
+            self.assertEqual([each["client_address"] for each in self.of(node, "cluster")], ["localhost:17450"])
+            self.assertEqual(self.endpoints(node), set())
             self.stage.end(node.process)
 
     def test_addresses_that_nobody_can_dial_are_refused(self):

@@ -350,7 +350,8 @@ class ThreeNodes(HistoryCase):
     def test_each_node_serves_each_kind_of_topic(self):
         ports = {name: {"grpc": 0, "peer": self.stage.hold_port(), "http": 0} for name in "abc"}
         seeds = [f"127.0.0.1:{each['peer']}" for each in ports.values()]
-        nodes = [self.start_node(name, *seeds, ports=ports[name], sets=["cluster.nodes=a,b,c"]) for name in ports]
+        nodes = [self.start_node(name, *seeds, ports=ports[name], sets=["cluster.nodes=a,b,c", "io.threads=1"])
+                 for name in ports]
         for node in nodes:
             self.await_ready(node.server)
         self.use(nodes[0])

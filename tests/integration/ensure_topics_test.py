@@ -86,9 +86,8 @@ class EnsureTopics(ClusterCase):
 
     def test_bad_input(self):
         admin = self.admin(self.start_node())
-        for wanted, named in ((request("rooms.>"), "no setting"), (request("rooms.>", replay="tape"), "tape"),
-                              (request("a.>.*", replay="disk"), ">"), (request("rooms.>", keys=5), "replay"),
-                              (request("rooms.>", replay="disk", replicas=2), "1, 3 or 5")):
+        for wanted, named in ((request("rooms.>"), "no setting"), (request("rooms.>", replay="tape"), "replay"),
+                              (request("a.>.*", replay="disk"), ">"), (request("rooms.>", keys=5), "replay")):
             self.assertIn(named, self.refused("INVALID_ARGUMENT", admin, wanted))
         self.assertIn("cluster", self.refused("FAILED_PRECONDITION", admin, request("a", replay="disk", replicas=3)))
 

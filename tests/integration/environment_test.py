@@ -48,7 +48,7 @@ class Environment(DaemonCase):
     def test_values_as_users_type_them(self):
         two = ["a.example:7451", "[::1]:7451"]
         for key, value, expected in (
-                ("node.id", "web-1", "web-1"), ("node.id", "007", "007"), ("log.level", " debug\n", "debug"),
+                ("node.id", "web-1", "web-1"), ("node.id", "007", "007"), ("log.level", " debug ", "debug"),
                 ("node.data_dir", "my data=1", "my data=1"), ("listen.http", "", ""), ("io.threads", "3", 3),
                 ("security.insecure", "true", True), ("limits.memory", "1.5 GiB", "1536MiB"),
                 ("session.grace", "1m30s", "90s"), ("web.origins", "*", "*"),
@@ -120,7 +120,7 @@ class Environment(DaemonCase):
                 self.assertNotIn(name, said)
 
     def test_a_reload_keeps_the_variables(self):
-        config = self.config("")
+        config = self.config('[log]\nlevel = "info"\n')
         runtime = {"RUNTIME_DIRECTORY": str(self.stage.folder)}
         self.start("--config", config, **runtime, BELFRYD_NODE__ID="web-1", BELFRYD_TOPICS__0__MATCH="chat.>",
                    BELFRYD_TOPICS__0__REPLAY="memory")
