@@ -47,7 +47,8 @@ class RestoredTopics(CommandCase):
                                "restored 2 messages in 1 topic; the messages have new offsets and timestamps\n")
         new, last = self.messages("log.a")
         self.assertEqual((new["payload"], new["key"], last["payload"]), ("one", "k", "two"))
-        self.assertEqual(new["headers"], {"a": ["1", "2"], "belfry-restored": f"0@{old['time']}"})
+        self.assertEqual(new["headers"], {"a": ["1", "2"], "belfry-restored": f"0@{old['time']}",
+                                          "belfry-origin": old["uid"].removeprefix("log.a/")})
         self.assertEqual([path.name for path in self.stage.folder.glob("backup*")], ["backup"])
 
     def test_only_deleted_topics_come_back(self):

@@ -11,6 +11,7 @@ import sys
 import unittest
 
 from command_case import CommandCase
+from group_events_test import EventCase, attempts
 from processes import PATIENCE, eventually
 
 STORES = pathlib.Path(__file__).resolve().parent / "stores"
@@ -107,6 +108,37 @@ class StoreFormats(CommandCase):
             with self.subTest(store=str(store.relative_to(STORES))):
                 self.setUp()  # a folder of its own
                 self.check(store)
+
+
+class Settings(EventCase):
+    def start_with(self, store):
+        self.assertEqual(self.stage.end(self.broker), 0)
+        shutil.copytree(STORES / store, self.stage.folder, dirs_exist_ok=True)
+        self.start(self.stage.folder / "belfry.toml")
+
+    def test_partial_settings_and_a_group_with_pages_go_on(self):
+        expected = json.loads((STORES / "settings-4/expected.json").read_text())
+        self.start_with("settings-4")
+        for topic, wanted in expected["topics"].items():
+            self.assertEqual(known(self.json_of("topic", "show", topic), wanted), wanted, topic)
+        self.assertEqual(self.ok("get", "shop.flags", "search").strip(), "on")
+        # Of three messages, one has failed, one was acknowledged and one was in flight.
+        left = [(str(number), 1 if number % 3 else 2) for number in range(expected["messages"]) if number % 3 != 1]
+        messages = self.next(len(left))
+        self.assertCountEqual(attempts(messages), left)
+        self.assertIn(expected["first_uid"], [each["uid"] for each in messages])
+        self.answer(messages)
+        self.assertEqual(self.show()["lag"], 0)
+
+    def test_a_setting_of_an_earlier_format_still_fixes_all_fields(self):
+        self.start_with("format-3/stopped")
+        config = self.stage.folder / "belfry.toml"
+        self.ok("topic", "set", "notes.>", "--retain-messages", "1000")
+        config.write_text(config.read_text() + '[[topics]]\nmatch = "notes.>"\nreplay = "memory"\nkeys = 7\n')
+        self.assertEqual(self.stage.end(self.broker), 0)
+        self.start(config)
+        wanted = {"replay": "disk", "keys": 0, "retain_age_ms": 7 * 86_400_000, "retain_messages": 1000}
+        self.assertEqual(known(self.json_of("topic", "show", "notes.long"), wanted), wanted)
 
 
 if __name__ == "__main__":

@@ -38,11 +38,11 @@ endfunction()
 belfry_python_tests(
   admin_service bad_days belfry_admin_command belfry_backup belfry_command belfry_pages belfry_replay_command
   belfry_sub_losses belfry_top bench_docs check_config clocks cluster cluster_logs cluster_nodes copies_in_sight
-  dev_install error_codes examples founding groups listener_contract log_reader manual mercure mercure_presence
-  metrics_listener moving_topics other_languages presence_command proxies recover redis_difference redis_door
-  redis_faults redis_tools redis_upstream reference_docs released_names replicated_topics restored_topics run_tour
-  socketio_tour start_pages state_page store_formats systemd_sandbox tls_page users users_page values
-  values_in_cluster web_bodies web_listener web_resume web_resume_cluster)
+  dev_install error_codes examples founding group_events groups listener_contract log_reader manual mercure
+  mercure_presence metrics_listener moving_topics other_languages presence_command proxies recover redis_difference
+  redis_door redis_faults redis_tools redis_upstream reference_docs released_names replicated_topics restored_state
+  restored_topics run_tour socketio_tour start_pages state_page store_formats systemd_sandbox tls_page topic_settings
+  users users_page values values_in_cluster web_bodies web_listener web_resume web_resume_cluster)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
 set_tests_properties(belfry_sub_losses PROPERTIES TIMEOUT 900)
 set_tests_properties(cluster_nodes PROPERTIES TIMEOUT 900)

@@ -1,0 +1,253 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A restore brings back the moment of the backup: the positions of groups, the identity of messages, the expiry of
+values and the replicas of a cluster."""
+import base64
+import random
+import shutil
+import unittest
+import urllib.request
+
+from cluster_test import ClusterCase
+from group_events_test import EventCase, attempts
+from keepers_case import KeepersCase
+from logins import table
+from processes import PATIENCE, eventually
+
+
+def identities(messages):
+    return [(each["payload"], each["uid"]) for each in messages if "payload" in each]
+
+
+class OneNode(EventCase):
+    def setUp(self):
+        super().setUp()
+        self.backup = self.stage.folder / "backup"
+
+    def save(self):
+        shutil.rmtree(self.backup, ignore_errors=True)
+        # The broker stores positions a moment after the acknowledgements, and before it shows the group.
+        self.belfry("group", "set", "billing", "--deadline", f"{random.randrange(1000, 80_000)}s")
+        self.ok("backup", self.backup)
+
+    def restore(self):
+        self.assertEqual(self.stage.end(self.broker), 0)
+        shutil.rmtree(self.stage.folder / "belfry-data")
+        self.ok("restore", self.backup, self.stage.folder / "belfry-data")
+        self.start()
+
+    def restore_topic(self, topic):
+        self.ok("topic", "delete", topic, "--yes")
+        self.ok("restore", self.backup, "--topic", topic)
+
+    def stored(self, topic="orders.eu"):
+        return identities(self.json_lines(self.ok("fetch", topic, "--json")))
+
+    def test_a_group_continues_and_messages_keep_their_uid(self):
+        self.create("--backoff", "10m")
+        self.publish("done", "failed", "open", "also done")
+        done, failed, in_flight, also_done = self.next(4)
+        self.answer([done, also_done])
+        self.answer([failed], "&error=later")
+        self.publish("waiting")
+        self.save()
+        self.publish("lost")
+        waiting, lost = self.next(2)
+        self.answer([in_flight, waiting, lost])
+
+        self.restore()
+        self.publish("new")
+        again = self.next(3)
+        self.assertEqual(identities(again[:2]), identities([in_flight, waiting]))
+        self.assertEqual(attempts(again[2:] + self.pull()), [("new", 1)])
+        self.assertNotEqual(again[2]["uid"], lost["uid"], "they have the same offset")
+        self.assertEqual((self.show()["lag"], self.show()["retrying"]), (4, 1))
+
+    def test_a_group_continues_through_restores_in_a_row(self):
+        self.create()
+        self.publish("done")
+        self.answer(self.next())
+        for _ in range(3):
+            self.save()
+            self.restore()
+        self.publish("new")
+        self.assertEqual(attempts(self.next() + self.pull()), [("new", 1)])
+
+    def test_a_group_from_now_neither_goes_back_nor_skips(self):
+        self.publish("old")
+        self.ok("sub", "orders.>", "--group", "billing", "--from", "now", "--timeout", "1s")
+        self.publish("waiting")
+        self.publish("elsewhere", topic="orders.us")
+        self.save()
+        self.restore()
+        self.assertEqual(sorted(attempts(self.next(2) + self.pull())), [("elsewhere", 1), ("waiting", 1)])
+
+    def test_dead_letters_are_retried_once_also_across_a_restore(self):
+        self.create("--max-attempts", "1")
+        self.publish("retried")
+        self.answer(self.next(), "&error=no")
+        self.letters(1)
+        self.ok("group", "retry", "billing")
+        self.answer(self.next())
+        self.publish("dead")
+        dead = self.next()
+        self.answer(dead, "&error=no")
+        self.letters(2)
+        self.save()
+        self.restore()
+        self.ok("group", "retry", "billing")
+        self.assertEqual(identities(self.next() + self.pull()), identities(dead))
+
+    def test_a_restored_topic_keeps_the_uids_each_time(self):
+        self.publish("a", "b")
+        before = self.stored()
+        self.assertEqual(len({uid for _, uid in before}), 2)
+        for _ in range(2):
+            self.save()
+            self.restore_topic("orders.eu")
+            self.assertEqual(self.stored(), before)
+        self.create()
+        self.assertEqual(identities(self.next(2)), before)
+
+    def test_http_readers_see_the_same_uid(self):
+        self.publish("a")
+        ((_, uid),) = self.stored()
+        for target in ("/fetch?topic=orders.eu", "/subscribe?topic=orders.eu&from=earliest&format=json"):
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['web']}{target}", timeout=PATIENCE) as answer:
+                self.assertIn(f'"uid":"{uid}"', next(line.decode() for line in answer if b'"payload"' in line), target)
+
+    def test_values_expire_when_they_were_due(self):
+        self.ok("topic", "set", "logins.>", "--replay", "disk", "--keys", "10")
+        self.ok("put", "logins.a", "lasting", "valid")
+        self.ok("put", "logins.a", "token", "replaced")
+        self.ok("put", "logins.a", "token", "valid", "--ttl", "2s")
+        self.ok("put", "logins.a", "later", "valid", "--ttl", "1h")
+        self.save()
+
+        def values():
+            lines = self.json_lines(self.ok("fetch", "logins.a", "--from", "state", "--json"))
+            return {each["key"]: each for each in lines if each["type"] == "message"}
+        eventually("the token expires", lambda: "token" not in values())
+        self.restore_topic("logins.a")
+        self.assertEqual(sorted(values()), ["lasting", "later"])
+        self.assertLessEqual(int(values()["later"]["headers"]["belfry-ttl"].removesuffix("ms")), 3_598_000)
+        self.restore()
+        self.assertEqual(sorted(values()), ["lasting", "later"])
+
+
+class Recovered(KeepersCase):
+    def test_a_group_continues_and_messages_keep_their_uid(self):
+        a = self.nodes["a"]
+        self.ok("pub", "log.a", "--lines", "--ack", "stored", "--server", a.server, stdin=b"done\nwaiting\n")
+        before = identities(self.of(a, "fetch", "log.a"))
+        self.assertEqual(identities(self.of(a, "sub", "log.>", "--group", "billing", "--count", "1")), before[:1])
+        eventually("it is acknowledged", lambda: self.of(a, "group", "show", "billing")[0]["lag"] == 1)
+        self.of(a, "group", "set", "billing", "--max-attempts", "7")
+        self.of(a, "wait", "--replicas", "--timeout", "50s")
+        self.kill("b", "c")
+        eventually("it recovers", lambda: b'"groups":16' in self.belfry(
+            "cluster", "recover", "--yes", "--json", "--server", a.server).stdout)
+        eventually("it takes a message", lambda: self.belfry(
+            "pub", "log.a", "new", "--ack", "stored", "--server", a.server).returncode == 0)
+        after = identities(self.of(a, "fetch", "log.a"))
+        self.assertEqual(after[:2], before)
+        self.assertEqual(identities(self.of(a, "sub", "log.>", "--group", "billing", "--count", "2")), after[1:3])
+
+
+REPLICATED = [f"log.{number}" for number in range(6)] + ["audit.logins"]
+ALONE = [f"alone.{number}" for number in range(6)]
+
+
+class RestoredCluster(ClusterCase):
+    """With cluster.nodes, as in deploy/cluster.toml."""
+
+    def setUp(self):
+        super().setUp()
+        self.backup = self.stage.folder / "backup"
+        self.config = self.stage.folder / "belfry.toml"
+        self.config.write_text(table("topics", match="log.>", replay="disk", replicas=3)
+                               + table("topics", match="alone.>", replay="disk", replicas=1))
+        self.ports = {name: {key: self.stage.hold_port() for key in ("grpc", "peer", "http")} for name in "abc"}
+        self.nodes = {}
+        self.start_all("abc")
+
+    def start_all(self, names):
+        seeds = [f"127.0.0.1:{ports['peer']}" for ports in self.ports.values()]
+        for name in names:
+            self.nodes[name] = self.start(name, *seeds, ports=self.ports[name], config=self.config, sets=(
+                "cluster.nodes=a,b,c", f"node.data_dir={self.stage.folder}/{name}", "store.ballast=0B"))
+        for name in names:
+            self.await_ready(self.nodes[name].server)
+        self.of(self.nodes[names[0]], "wait", "--replicas", "--timeout", "50s")
+
+    def lose_all_disks(self):
+        for name, node in self.nodes.items():
+            node.process.kill()
+            node.process.wait()
+            shutil.rmtree(self.stage.folder / name)
+
+    def read(self, name, topic, *words):
+        done = self.belfry("fetch", topic, *words, "--json", "--server", self.nodes[name].server)
+        return self.json_lines(done.stdout.decode())
+
+    def test_it_ends_as_it_was(self):
+        a = self.nodes["a"]
+        self.of(a, "topic", "set", "audit.>", "--replay", "disk", "--replicas", "3", "--keys", "10")
+        self.of(a, "topic", "set", "log.>", "--retain-age", "7d")
+        for topic in REPLICATED + ALONE:
+            self.of(a, "pub", topic, "done", "--key", "k", "--ack", "stored")
+        self.of(a, "sub", "log.0", "--group", "indexer", "--count", "1")
+        self.of(a, "pub", "log.0", "waiting", "--ack", "stored")
+        eventually("it is acknowledged", lambda: self.of(a, "group", "show", "indexer")[0]["done"] == 1)
+        self.of(a, "group", "set", "indexer", "--max-attempts", "7")
+        before = {topic: identities(self.read("a", topic)) for topic in REPLICATED + ALONE}
+        self.of(a, "backup", str(self.backup))
+        self.lose_all_disks()
+
+        self.ok("restore", self.backup, self.stage.folder / "b")
+        self.start_all("abc")
+        a = self.nodes["a"]
+        for topic, messages in before.items():
+            self.assertEqual(identities(self.read("a", topic)), messages, topic)
+        for topic in (*REPLICATED, *ALONE, "belfry.group.indexer", "belfry.dead.indexer"):
+            self.assertEqual(self.of(a, "topic", "show", topic)[0]["replicas"], 1 if topic in ALONE else 3, topic)
+        self.assertEqual(self.of(a, "topic", "show", "log.1")[0]["retain_age_ms"], 7 * 86_400_000)
+
+        # belfry wait --replicas has said that the others need the restored node no more.
+        self.nodes["b"].process.kill()
+        for topic in REPLICATED:
+            eventually(f"c has {topic}", lambda: identities(self.read("c", topic)) == before[topic])
+        self.assertEqual(self.ok("get", "audit.logins", "k", "--server", a.server).strip(), "done")
+        self.assertEqual(identities(self.of(a, "sub", "log.0", "--group", "indexer", "--count", "1")),
+                         before["log.0"][1:])
+
+    def test_a_damaged_block_costs_its_messages(self):
+        a = self.nodes["a"]
+        # Random, so that they stand in the files as they are.
+        payloads = [base64.b64encode(random.Random(number).randbytes(30_000)).decode() for number in range(20)]
+        for payload in payloads:
+            self.of(a, "pub", "log.0", payload, "--ack", "stored")
+        self.of(a, "pub", "log.1", "whole", "--ack", "stored")
+        self.of(a, "backup", str(self.backup))
+        self.lose_all_disks()
+        table_file = max(self.backup.rglob("*.sst"), key=lambda path: path.stat().st_size)
+        data = bytearray(table_file.read_bytes())
+        data[len(data) // 2] ^= 0xff
+        table_file.write_bytes(data)
+
+        done = self.belfry("restore", self.backup, self.stage.folder / "a")
+        self.assertEqual(done.returncode, 0, done)
+        self.assertRegex(done.stderr.decode(), r"corrupt.*\d+ messages? of topic log.0")
+        self.start_all("abc")
+        self.nodes["a"].process.kill()
+        eventually("the other topic is whole", lambda: identities(self.read("b", "log.1")))
+        lines = eventually("it can be read", lambda: self.read("b", "log.0", "--skip-damaged"))
+        found = [each["payload"] for each in lines if "payload" in each]
+        (gap,) = [each for each in lines if each["type"] == "gap"]
+        self.assertEqual((gap["cause"], gap["count"] + len(found)), ("damaged", len(payloads)))
+        self.assertTrue(found == [each for each in payloads if each in found] and payloads[-1] in found)
+        self.assertLess(gap["count"], 5)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
