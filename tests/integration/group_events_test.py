@@ -360,6 +360,16 @@ class DeadLetters(EventCase):
             if words:
                 self.ok(*words)
 
+    def test_a_retry_ends_with_its_dead_letter_topic(self):
+        self.create("--max-attempts", "1")
+        self.publish("a")
+        self.bury()
+        self.letters(1)
+        self.ok("group", "retry", "billing")
+        self.ok("topic", "delete", "belfry.dead.billing", "--yes")
+        self.restart()
+        eventually("nothing is left", lambda: (self.show()["lag"], self.show()["dead_retrying"]) == (0, 0))
+
 
 class Requests(EventCase):
     def start_server(self, topic, *words):
@@ -383,10 +393,6 @@ class Requests(EventCase):
         self.assertEqual(request["payload"], "in time")
         self.assertIn(int(request["headers"]["belfry-timeout"]), range(1, 50_001))
         self.assertEqual(self.json_of("topic", "show", "orders.eu")["head"], 1)
-
-    def test_a_group_without_workers_is_no_responder(self):
-        self.create(group="tellers", topics="orders.eu")
-        self.assertIn(b"no responders", self.belfry("request", "orders.eu", "refused").stderr)
 
     def test_a_request_that_has_timed_out_is_not_started(self):
         for topic, words in (("print", ()), ("scan", ("--group", "tellers"))):

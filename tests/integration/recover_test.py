@@ -7,7 +7,7 @@ import unittest
 
 from keepers_case import KeepersCase
 from pages import bad_days
-from processes import eventually
+from processes import PATIENCE, eventually
 
 TOPICS = [f"log.{number}" for number in range(6)]
 
@@ -82,9 +82,20 @@ class Recover(KeepersCase):
             self.assertEqual(self.payloads("c", topic), ["first", "second"])
 
     def test_a_lost_node_with_its_old_disk_gets_new_copies(self):
+        a = self.nodes["a"]
+        (before,) = self.of(a, "fetch", TOPICS[0])
+        self.of(a, "sub", TOPICS[0], "--group", "billing", "--count", "1")
+        eventually("it is acknowledged", lambda: self.of(a, "group", "show", "billing")[0]["lag"] == 0)
+        # This returns when the position is stored, too.
+        self.of(a, "group", "set", "billing", "--max-attempts", "7")
+        self.of(a, "wait", "--replicas", "--timeout", f"{PATIENCE - 5}s")
         self.kill("b", "c")
         self.assert_recovered("a")
         self.publish("a", "second")
+        after = self.of(a, "fetch", TOPICS[0])[0]
+        self.assertEqual((after["uid"], after["epoch"] == before["epoch"]), (before["uid"], False))
+        taken = self.of(a, "sub", TOPICS[0], "--group", "billing", "--count", "1")
+        self.assertEqual([each["payload"] for each in taken if "payload" in each], ["second"], "the group continues")
         self.start_keepers("b")
         self.assertIn("recovered a shard without this node", self.nodes["b"].text())
         for topic in TOPICS:

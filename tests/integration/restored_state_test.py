@@ -3,6 +3,7 @@
 """A restore brings back the moment of the backup: the positions of groups, the identity of messages, the expiry of
 values and the replicas of a cluster."""
 import base64
+import itertools
 import random
 import shutil
 import unittest
@@ -10,7 +11,6 @@ import urllib.request
 
 from cluster_test import ClusterCase
 from group_events_test import EventCase, attempts
-from keepers_case import KeepersCase
 from logins import table
 from processes import PATIENCE, eventually
 
@@ -23,11 +23,12 @@ class OneNode(EventCase):
     def setUp(self):
         super().setUp()
         self.backup = self.stage.folder / "backup"
+        self.hours = itertools.count(1)
 
     def save(self):
         shutil.rmtree(self.backup, ignore_errors=True)
-        # The broker stores positions a moment after the acknowledgements, and before it shows the group.
-        self.belfry("group", "set", "billing", "--deadline", f"{random.randrange(1000, 80_000)}s")
+        # Positions are stored a moment after the acknowledgements, and at the latest with a change of the group.
+        self.belfry("group", "set", "billing", "--deadline", f"{next(self.hours)}h")
         self.ok("backup", self.backup)
 
     def restore(self):
@@ -109,6 +110,17 @@ class OneNode(EventCase):
         self.create()
         self.assertEqual(identities(self.next(2)), before)
 
+    def test_a_restored_topic_keeps_the_largest_headers(self):
+        self.create("--max-attempts", "1")
+        basket = "x" * (32 * 1024 - 20)
+        self.ok("pub", "orders.eu", "order", "--ack", "stored", "--header", f"basket={basket}")
+        self.answer(self.next(), "&error=no")
+        self.letters(1)
+        self.save()
+        for topic in ("orders.eu", "belfry.dead.billing"):
+            self.restore_topic(topic)
+            self.assertEqual(self.json_of("fetch", topic)["headers"]["basket"], basket)
+
     def test_http_readers_see_the_same_uid(self):
         self.publish("a")
         ((_, uid),) = self.stored()
@@ -135,27 +147,11 @@ class OneNode(EventCase):
         self.assertEqual(sorted(values()), ["lasting", "later"])
 
 
-class Recovered(KeepersCase):
-    def test_a_group_continues_and_messages_keep_their_uid(self):
-        a = self.nodes["a"]
-        self.ok("pub", "log.a", "--lines", "--ack", "stored", "--server", a.server, stdin=b"done\nwaiting\n")
-        before = identities(self.of(a, "fetch", "log.a"))
-        self.assertEqual(identities(self.of(a, "sub", "log.>", "--group", "billing", "--count", "1")), before[:1])
-        eventually("it is acknowledged", lambda: self.of(a, "group", "show", "billing")[0]["lag"] == 1)
-        self.of(a, "group", "set", "billing", "--max-attempts", "7")
-        self.of(a, "wait", "--replicas", "--timeout", "50s")
-        self.kill("b", "c")
-        eventually("it recovers", lambda: b'"groups":16' in self.belfry(
-            "cluster", "recover", "--yes", "--json", "--server", a.server).stdout)
-        eventually("it takes a message", lambda: self.belfry(
-            "pub", "log.a", "new", "--ack", "stored", "--server", a.server).returncode == 0)
-        after = identities(self.of(a, "fetch", "log.a"))
-        self.assertEqual(after[:2], before)
-        self.assertEqual(identities(self.of(a, "sub", "log.>", "--group", "billing", "--count", "2")), after[1:3])
-
-
 REPLICATED = [f"log.{number}" for number in range(6)] + ["audit.logins"]
 ALONE = [f"alone.{number}" for number in range(6)]
+EARLY = [f"alone.early.{number}" for number in range(3)]
+# Random, so that each fills blocks of its own.
+LARGE = [base64.b64encode(random.Random(number).randbytes(30_000)).decode() for number in range(20)]
 
 
 class RestoredCluster(ClusterCase):
@@ -169,16 +165,20 @@ class RestoredCluster(ClusterCase):
                                + table("topics", match="alone.>", replay="disk", replicas=1))
         self.ports = {name: {key: self.stage.hold_port() for key in ("grpc", "peer", "http")} for name in "abc"}
         self.nodes = {}
-        self.start_all("abc")
+        self.start_nodes("abc")
+        self.await_replicas()
 
-    def start_all(self, names):
+    def start_nodes(self, names):
         seeds = [f"127.0.0.1:{ports['peer']}" for ports in self.ports.values()]
         for name in names:
             self.nodes[name] = self.start(name, *seeds, ports=self.ports[name], config=self.config, sets=(
-                "cluster.nodes=a,b,c", f"node.data_dir={self.stage.folder}/{name}", "store.ballast=0B"))
-        for name in names:
-            self.await_ready(self.nodes[name].server)
-        self.of(self.nodes[names[0]], "wait", "--replicas", "--timeout", "50s")
+                "cluster.nodes=a,b,c", f"node.data_dir={self.stage.folder}/{name}", "store.ballast=0B",
+                "cluster.join_timeout=2s"))
+
+    def await_replicas(self):
+        for node in self.nodes.values():
+            self.await_ready(node.server)
+        self.of(self.nodes["a"], "wait", "--replicas", "--timeout", f"{PATIENCE - 5}s")
 
     def lose_all_disks(self):
         for name, node in self.nodes.items():
@@ -190,11 +190,28 @@ class RestoredCluster(ClusterCase):
         done = self.belfry("fetch", topic, *words, "--json", "--server", self.nodes[name].server)
         return self.json_lines(done.stdout.decode())
 
-    def test_it_ends_as_it_was(self):
+    def damage_a_block(self):
+        largest = max(self.backup.rglob("*.sst"), key=lambda path: path.stat().st_size)
+        data = bytearray(largest.read_bytes())
+        data[len(data) // 2] ^= 0xff
+        largest.write_bytes(data)
+
+    def assert_lacks_one_block(self, name):
+        lines = eventually("it can be read", lambda: self.read(name, "log.large", "--skip-damaged"))
+        found = [LARGE.index(each["payload"]) for each in lines if "payload" in each]
+        (gap,) = [each for each in lines if each["type"] == "gap"]
+        self.assertEqual((gap["cause"], gap["count"] + len(found)), ("damaged", len(LARGE)))
+        self.assertEqual(found, sorted(set(found)))
+        self.assertLess(gap["count"], 5)
+
+    def test_it_ends_as_it_was_but_for_a_damaged_block(self):
+        """One test, because a cluster takes seconds to form."""
         a = self.nodes["a"]
         self.of(a, "topic", "set", "audit.>", "--replay", "disk", "--replicas", "3", "--keys", "10")
         self.of(a, "topic", "set", "log.>", "--retain-age", "7d")
-        for topic in REPLICATED + ALONE:
+        for payload in LARGE:
+            self.of(a, "pub", "log.large", payload, "--ack", "stored")
+        for topic in REPLICATED + ALONE + EARLY:
             self.of(a, "pub", topic, "done", "--key", "k", "--ack", "stored")
         self.of(a, "sub", "log.0", "--group", "indexer", "--count", "1")
         self.of(a, "pub", "log.0", "waiting", "--ack", "stored")
@@ -204,9 +221,19 @@ class RestoredCluster(ClusterCase):
         self.of(a, "backup", str(self.backup))
         self.lose_all_disks()
 
-        self.ok("restore", self.backup, self.stage.folder / "b")
-        self.start_all("abc")
-        a = self.nodes["a"]
+        self.damage_a_block()
+        done = self.belfry("restore", self.backup, self.stage.folder / "b")
+        self.assertEqual(done.returncode, 0, done)
+        self.assertRegex(done.stderr.decode(), r"corrupt.*\d+ messages? of topic log.large")
+        # The empty nodes come first, and have a publisher.
+        self.start_nodes("ac")
+        eventually("they serve", lambda: self.belfry("pub", "town", "hello", "--server", a.server).returncode == 0)
+        for topic in EARLY:
+            self.belfry("pub", topic, "early", "--ack", "stored", "--timeout", "500ms", "--server", a.server)
+        self.start_nodes("b")
+        self.await_replicas()
+        with self.subTest("a publish before the restored node is there hides nothing"):
+            self.assertEqual([self.read("a", topic)[0]["payload"] for topic in EARLY], ["done"] * len(EARLY))
         for topic, messages in before.items():
             self.assertEqual(identities(self.read("a", topic)), messages, topic)
         for topic in (*REPLICATED, *ALONE, "belfry.group.indexer", "belfry.dead.indexer"):
@@ -220,33 +247,7 @@ class RestoredCluster(ClusterCase):
         self.assertEqual(self.ok("get", "audit.logins", "k", "--server", a.server).strip(), "done")
         self.assertEqual(identities(self.of(a, "sub", "log.0", "--group", "indexer", "--count", "1")),
                          before["log.0"][1:])
-
-    def test_a_damaged_block_costs_its_messages(self):
-        a = self.nodes["a"]
-        # Random, so that they stand in the files as they are.
-        payloads = [base64.b64encode(random.Random(number).randbytes(30_000)).decode() for number in range(20)]
-        for payload in payloads:
-            self.of(a, "pub", "log.0", payload, "--ack", "stored")
-        self.of(a, "pub", "log.1", "whole", "--ack", "stored")
-        self.of(a, "backup", str(self.backup))
-        self.lose_all_disks()
-        table_file = max(self.backup.rglob("*.sst"), key=lambda path: path.stat().st_size)
-        data = bytearray(table_file.read_bytes())
-        data[len(data) // 2] ^= 0xff
-        table_file.write_bytes(data)
-
-        done = self.belfry("restore", self.backup, self.stage.folder / "a")
-        self.assertEqual(done.returncode, 0, done)
-        self.assertRegex(done.stderr.decode(), r"corrupt.*\d+ messages? of topic log.0")
-        self.start_all("abc")
-        self.nodes["a"].process.kill()
-        eventually("the other topic is whole", lambda: identities(self.read("b", "log.1")))
-        lines = eventually("it can be read", lambda: self.read("b", "log.0", "--skip-damaged"))
-        found = [each["payload"] for each in lines if "payload" in each]
-        (gap,) = [each for each in lines if each["type"] == "gap"]
-        self.assertEqual((gap["cause"], gap["count"] + len(found)), ("damaged", len(payloads)))
-        self.assertTrue(found == [each for each in payloads if each in found] and payloads[-1] in found)
-        self.assertLess(gap["count"], 5)
+        self.assert_lacks_one_block("c")
 
 
 if __name__ == "__main__":

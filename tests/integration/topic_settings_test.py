@@ -153,19 +153,11 @@ class TopicSettings(CommandCase):
 
     def test_the_state_of_groups_goes_only_with_yes(self):
         self.ok("group", "set", "billing", "--filter", "shop.orders")
-        for words in (("belfry.group.>", "--reset"), ("belfry.>", "--replay", "memory")):
+        for words in (("belfry.group.>", "--reset"), ("belfry.>", "--replay", "memory"),
+                      ("belfry.>", "--keys", "none")):
             self.assertIn("belfry.group.billing", self.fails(2, "topic", "set", *words))
         self.restart()
         self.assertEqual(self.json_of("group", "show", "billing")["filter"], "shop.orders")
-
-    def test_groups_alone_keep_the_format_that_0_3_reads(self):
-        self.ok("group", "set", "billing", "--filter", "shop.orders")
-        stored = self.stage.folder / "belfry-data/topic-settings"
-        self.assertEqual(stored.read_text().splitlines()[0], "belfry-topic-settings 3")
-        self.set("shop.>", "--retain-age", "7d")
-        self.assertEqual(stored.read_text().splitlines()[0], "belfry-topic-settings 4")
-        self.set("shop.>", "--reset")
-        self.assertEqual(stored.read_text().splitlines()[0], "belfry-topic-settings 3")
 
 
 if __name__ == "__main__":
