@@ -247,7 +247,7 @@ Status RestoredTopics::Publish(Topic& topic) {
   return {};
 }
 
-int RestoredTopics::Report() const {
+int RestoredTopics::Report(bool is_complete) const {
   uint64_t messages = 0;
   uint64_t topics = 0;
   std::string text;
@@ -267,7 +267,7 @@ int RestoredTopics::Report() const {
     }
     text += '\n';
   }
-  if (!global_.json && messages == 0)
+  if (!global_.json && messages == 0 && is_complete)
     text += "nothing to restore: all messages are already present";
   if (!global_.json && messages != 0) {
     text += fmt::format("restored {} in {}; the messages have new offsets and timestamps",
@@ -300,7 +300,7 @@ int RestoredTopics::Run() {
   if (kept != 0)
     Remark(
         fmt::format("# skipped {} whose messages are still on the broker", Plural(kept, "topic")));
-  const int status = Report();
+  const int status = Report(done.ok());
   return done.ok() ? status : Fail(MessageOf(done));
 }
 

@@ -63,7 +63,7 @@ class RestoredTopics {
   Status Publish(Topic& topic);
   // Until at most `left` publishes have no outcome. False: one has failed, now or before.
   bool Settle(Topic& topic, size_t left);
-  int Report() const;
+  int Report(bool is_complete) const;
 
   const GlobalOptions& global_;
   const RestoreCommand& command_;

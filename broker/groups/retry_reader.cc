@@ -52,7 +52,7 @@ RetryReader::RetryReader(core::Broker& broker, GroupReader::Owner& owner, const 
 
 void RetryReader::ReadOn() {
   if (begin_at_ == Instant::max()) return history_->ReadOn();
-  if (Behind() == 0 || broker_.now() < begin_at_ || !writable()) return;
+  if (Behind() == 0 || broker_.now() < begin_at_) return;
   begin_at_ = Instant::max();
   history_.emplace(
       broker_, static_cast<core::History::Reader&>(*this),

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "common/topic/group_topics.h"
+
 namespace belfry::store {
 namespace {
 
@@ -44,7 +46,10 @@ void Losses::AddShrinking(const core::ReplayTopic& log, const TopicSettings& bef
     messages = kept;
     at_most_ = true;
   }
-  const bool ends_values = (may_shrink & field::kKeys) == 0 && before.keys != 0 && next.keys == 0;
+  // Whoever removes the keys of a topic does not mean the positions of consumer groups.
+  const SettingFields allows =
+      log.name().starts_with(kGroupStatePrefix) ? field::kAll : field::kKeys;
+  const bool ends_values = (may_shrink & allows) != allows && before.keys != 0 && next.keys == 0;
   Count(log, messages, ends_values ? log.values() : 0);
 }
 

@@ -428,7 +428,7 @@ void ArrivingLogs::GoOnWithout(uint32_t place, uint32_t from, const std::string&
         "messages cannot be fetched: {}",
         source, cluster_.NameOf(place), why);
   }
-  if (one.served == Served::kNot) {
+  if (one.served == Served::kNot && std::exchange(one.warned_of, why) != why) {
     lines_.Warn(
         "topics with new settings are paused until their existing messages have been transferred",
         {{"at", source}, {"for", cluster_.NameOf(place)}, {"why", why}});

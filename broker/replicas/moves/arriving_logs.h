@@ -94,6 +94,7 @@ class ArrivingLogs {
     std::atomic<Instant> held_until{};
     // Of the thread: since when nobody answers.
     std::optional<Instant> silent_since{};
+    std::string warned_of{};
   };
 
   enum class Thread : uint8_t { kNotStarted, kIdle, kRunning, kEnding };
