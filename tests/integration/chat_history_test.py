@@ -350,8 +350,10 @@ class ThreeNodes(HistoryCase):
     def test_each_node_serves_each_kind_of_topic(self):
         ports = {name: {"grpc": 0, "peer": self.stage.hold_port(), "http": 0} for name in "abc"}
         seeds = [f"127.0.0.1:{each['peer']}" for each in ports.values()]
-        nodes = [self.start_node(name, *seeds, ports=ports[name], sets=["cluster.nodes=a,b,c", "io.threads=1"])
-                 for name in ports]
+
+        def start(name):
+            return self.start_node(name, *seeds, ports=ports[name], sets=["cluster.nodes=a,b,c", "io.threads=1"])
+        nodes = [start(name) for name in ports]
         for node in nodes:
             self.await_ready(node.server)
         self.use(nodes[0])
@@ -367,6 +369,15 @@ class ThreeNodes(HistoryCase):
                 self.each_catches_up(["newer"] if number else ["399"], topic, "last-matching:1", ["crowd"])
             self.each_catches_up(["newer"] * 3, "*.rooms", "last:1", live="copied.rooms")
             self.each_catches_up([], f"copied.empty{number}", "earliest")
+
+        # A wildcard has not caught up while the owner of one of its topics is away.
+        owner = "abc".index(self.json_of("topic", "show", "disk.rooms")["owner"])
+        self.use(nodes[owner - 1])
+        self.stage.end(nodes[owner].process)
+        stream = self.http.follow(["disk.*", "live.*"], "earliest")
+        start("abc"[owner])
+        stored = [each for each in iter(stream.__next__, CAUGHT_UP) if isinstance(each, str)]
+        self.assertEqual(stored, numbers(400) + ["new", "newer"] * 3)
 
 
 if __name__ == "__main__":

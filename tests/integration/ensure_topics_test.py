@@ -65,6 +65,7 @@ class EnsureTopics(ClusterCase):
         more = admin.EnsureTopics(request("rooms.>", retain_messages=200, keys=10), timeout=PATIENCE)
         self.assertEqual((more.replay, more.retain_age_ms, more.retain_messages, more.keys),
                          ("disk", 3_600_000, 200, 10))
+        self.assertEqual(admin.EnsureTopics(wanted, timeout=PATIENCE).retain_messages, 100)
 
     def test_it_never_deletes(self):
         node = self.start_node()
@@ -134,6 +135,8 @@ class EnsureTopics(ClusterCase):
         for node in nodes:
             self.refused("ABORTED", self.admin(node), request("rooms.>", replay="memory"))
             self.assertEqual(self.payloads(node, "rooms.1"), [str(number) for number in range(len(calls))])
+        self.stage.end(nodes.pop().process)
+        self.assertEqual(self.admin(nodes[0]).EnsureTopics(wanted, timeout=PATIENCE).keys, 10)
 
     def test_the_example_of_the_manual(self):
         node = self.start_node()
