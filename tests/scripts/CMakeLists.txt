@@ -52,6 +52,7 @@ belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_sm
 foreach(test metrics shows stopped_reader systemd_unit)
   belfry_script_test(${test} tests/integration/${test}_test.sh)
 endforeach()
+belfry_script_test(portable_packages /usr/bin/python3 tests/package/portable_packages_test.py)
 belfry_script_test(tour tools/run_tour.py --once)
 if(BELFRY_HARDENED)
   belfry_script_test(hardening tools/check_hardening.py
@@ -87,6 +88,7 @@ belfry_node_tests(client-lib/node/test node_client_
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
   presence leases held-faults requests refused-holds groups)
+belfry_node_tests(client-lib/node/test node_client_ testing)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_ rooms questions recovery traffic presence)
 
 # ---- ./dev check
@@ -99,7 +101,8 @@ belfry_script_test(layers TIER lint /usr/bin/python3 tools/check_layers.py)
 belfry_script_test(layers_checker TIER lint /usr/bin/python3 tools/check_layers_test.py)
 belfry_script_test(house_rules TIER lint /usr/bin/python3 tools/tidy.py --strict)
 belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
-  --config client-lib/node/eslint.config.js --max-warnings 0 bench/node bench/socketio examples tests/integration/node)
+  --config client-lib/node/eslint.config.js --max-warnings 0 bench/node bench/socketio deploy/npm examples
+  tests/integration/node)
 belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
 belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)
 

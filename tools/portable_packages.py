@@ -1,0 +1,220 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Packs built programs with the shared libraries that they load, so that they need nothing but the C library.
+
+  tools/portable_packages.py [--bin build/release/bin] [--into build]
+
+It writes two files with the same bin/, lib/ and licenses/, and prints their paths:
+
+  belfry-VERSION-linux-CPU.tar.gz    an archive to unpack anywhere
+  belfry-server-VERSION.tgz          the npm package, with the launchers of deploy/npm
+
+It runs on the Debian system that built the programs: the libraries and their licenses come from its packages.
+"""
+import argparse
+import gzip
+import json
+import os
+import pathlib
+import platform
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from collections import defaultdict
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+PROGRAMS = ("belfryd", "belfry")
+# belfryd opens it at this path, from the folder above its own.
+RAFT = pathlib.Path("lib/belfry/libbelfry-raft.so")
+LIBRARIES = RAFT.parent
+# glibc's parts work only with the loader of the same build, so they are the system's.
+C_LIBRARY = re.compile(r"ld-linux.*|lib(c|m|mvec|dl|rt|pthread|resolv|util|anl)\.so\.\d+")
+# Debian packages with code that is compiled into the programs, where ldd does not see it.
+COMPILED_IN = ("libcli11-dev", "nlohmann-json3-dev", "grpc-proto")
+COMMON_LICENSES = pathlib.Path("/usr/share/common-licenses")
+NODE_CPUS = {"x86_64": "x64", "aarch64": "arm64"}
+# Of every packed file, as in `npm pack`: the same programs give the same bytes.
+FILE_TIME = 499162500
+
+# The files of the tree that each Debian package has a part in.
+Origins = dict[str, set[str]]
+
+
+class Failure(Exception):
+    pass
+
+
+def output_of(*words: str | pathlib.Path, **environment: str) -> str:
+    try:
+        done = subprocess.run(words, capture_output=True, text=True, check=False,
+                              env={**os.environ, "LC_ALL": "C", **environment})
+    except FileNotFoundError:
+        raise Failure(f"{words[0]} is not installed; ./dev package installs what it needs") from None
+    if done.returncode != 0:
+        raise Failure(f"{' '.join(map(str, words))}: {done.stderr.strip() or done.stdout.strip()}")
+    return done.stdout
+
+
+def libraries_of(file: pathlib.Path) -> dict[str, pathlib.Path]:
+    """All that the loader loads for it, except the C library, by soname."""
+    found = {}
+    for name, path in re.findall(r"^\s*(\S+) => (.*?)(?: \(0x\w+\))?$", output_of("ldd", file), re.MULTILINE):
+        if path == "not found":
+            raise Failure(f"{file} needs {name}, which is not on this machine")
+        if not C_LIBRARY.fullmatch(pathlib.Path(name).name):
+            found[name] = pathlib.Path(path).resolve()
+    return found
+
+
+def packages_of(files: list[pathlib.Path]) -> dict[pathlib.Path, str]:
+    """The Debian package that has each file."""
+    # /lib is a link to /usr/lib, and dpkg knows a file by only one of its two paths.
+    spellings = {spelling: file for file in files for spelling in (str(file), str(file).removeprefix("/usr"))}
+    listed = subprocess.run(["dpkg-query", "--search", *spellings], capture_output=True, text=True, check=False).stdout
+    found = {spellings[path]: package for package, path in re.findall(r"^([^\s:,]+)\S*: (/.*)$", listed, re.MULTILINE)}
+    for file in files:
+        if file not in found:
+            raise Failure(f"{file} is in no Debian package, so its license is unknown")
+    return found
+
+
+def go_sources() -> list[pathlib.Path]:
+    """A file of each Go package in the Raft library, Go's runtime included."""
+    first_file = '{{if and .GoFiles (ne .Name "main")}}{{.Dir}}/{{index .GoFiles 0}}{{end}}'
+    listed = output_of("go", "list", "-deps", "-f", first_file, ROOT / "broker/replicas/raft/raft_core/raft_core.go",
+                       GO111MODULE="off", GOPATH="/usr/share/gocode")
+    return [pathlib.Path(line).resolve() for line in listed.splitlines()]
+
+
+def copy_programs(built: pathlib.Path, tree: pathlib.Path) -> Origins:
+    """With their libraries."""
+    own = {pathlib.Path("bin", name): built / name for name in PROGRAMS} | {RAFT: built.parent / RAFT}
+    libraries: dict[str, pathlib.Path] = {}
+    for file in own.values():
+        if not file.is_file():
+            raise Failure(f"{file} is missing; build it with ./dev build release")
+        libraries |= libraries_of(file)
+    own |= {LIBRARIES / name: libraries.pop(name) for name in list(libraries) if name.startswith("libbelfry")}
+    for place, file in own.items():
+        (tree / place).parent.mkdir(parents=True, exist_ok=True)
+        output_of("strip", "--strip-unneeded", "-o", tree / place, file)
+        output_of("patchelf", "--remove-rpath", tree / place)
+    # RPATH and not RUNPATH: it also holds for the libraries' own needs, so Debian's files stay as they are, and it
+    # comes before LD_LIBRARY_PATH, where another libstdc++ or OpenSSL may lie.
+    for name in PROGRAMS:
+        output_of("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/../{LIBRARIES}", tree / "bin" / name)
+    origins: Origins = defaultdict(set)
+    packages = packages_of(list(libraries.values()))
+    for name, file in libraries.items():
+        # No links: npm does not unpack them.
+        shutil.copyfile(file, tree / LIBRARIES / name)
+        origins[packages[file]].add(str(LIBRARIES / name))
+    for package in packages_of(go_sources()).values():
+        origins[package].add(str(RAFT))
+    for package in COMPILED_IN:
+        origins[package].add("bin")
+    return origins
+
+
+def check_complete(tree: pathlib.Path) -> None:
+    for program in PROGRAMS:
+        for name, file in libraries_of(tree / "bin" / program).items():
+            if not file.is_relative_to(tree):
+                raise Failure(f"the packed {program} would load {name} from {file}")
+
+
+def copy_licenses(origins: Origins, tree: pathlib.Path) -> None:
+    folder = tree / "licenses"
+    (folder / "common").mkdir(parents=True)
+    shutil.copyfile(ROOT / "LICENSE", tree / "LICENSE")
+    rows = []
+    for package, files in sorted(origins.items()):
+        notice = pathlib.Path("/usr/share/doc", package, "copyright")
+        if not notice.is_file():
+            raise Failure(f"{notice} is missing; reinstall the package {package}")
+        shutil.copyfile(notice, folder / f"{package}.txt")
+        sources = output_of("dpkg-query", "--show", "--showformat=${source:Package}=${source:Version}\n", package)
+        rows.append(f"| [{package}]({package}.txt) | `{sources.split()[0]}` | {', '.join(sorted(files))} |\n")
+    for text in COMMON_LICENSES.iterdir():
+        shutil.copyfile(text, folder / "common" / text.name)
+    (folder / "README.md").write_text(f"""# Third-party software
+
+Belfry is licensed under the [Apache License 2.0](../LICENSE). This package also contains code from the Debian packages
+below, each under its own license. The texts that they cite from `{COMMON_LICENSES}` are in `common/`.
+
+The libraries in `{LIBRARIES}`, except those named `libbelfry*`, are Debian's files, unmodified. They are linked
+dynamically, so you can replace each one with your own build. Some are under the GNU LGPL: if you distribute this
+package, you must also offer their source code. `apt-get source SOURCE` downloads it.
+
+| Package and license | Source | Used in |
+|---|---|---|
+{"".join(rows)}""")
+
+
+def glibc_needed(tree: pathlib.Path) -> str:
+    """The oldest version that has every symbol."""
+    listed = output_of("readelf", "--version-info", *(tree / "bin").iterdir(), *(tree / LIBRARIES).iterdir())
+    return "%d.%d" % max((int(major), int(minor)) for major, minor in re.findall(r"Name: GLIBC_(\d+)\.(\d+)", listed))
+
+
+def version_of(belfryd: pathlib.Path) -> str:
+    return output_of(belfryd, "--version").split()[1]
+
+
+def pack(target: pathlib.Path, top: str, tree: pathlib.Path, more: dict[str, pathlib.Path]) -> None:
+    """The files of the tree and `more`, in a folder `top`."""
+    files = {str(file.relative_to(tree)): file for file in tree.rglob("*") if file.is_file()} | more
+    unfinished = target.with_name(target.name + ".new")
+    with (unfinished.open("wb") as raw, gzip.GzipFile("", "wb", 6, raw, mtime=0) as zipped,
+          tarfile.TarFile(fileobj=zipped, mode="w") as archive):
+        for name, file in sorted(files.items()):
+            entry = tarfile.TarInfo(f"{top}/{name}")
+            entry.size, entry.mtime = file.stat().st_size, FILE_TIME
+            entry.mode = 0o755 if name.startswith(("bin/", "commands/")) else 0o644
+            with file.open("rb") as content:
+                archive.addfile(entry, content)
+    unfinished.replace(target)
+
+
+def make(built: pathlib.Path, into: pathlib.Path) -> list[pathlib.Path]:
+    into.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="belfry-package-") as folder:
+        tree = pathlib.Path(folder).resolve() / "tree"
+        copy_licenses(copy_programs(built, tree), tree)
+        check_complete(tree)
+        version, cpu, glibc = version_of(tree / "bin/belfryd"), platform.machine(), glibc_needed(tree)
+
+        top = f"belfry-{version}-linux-{cpu}"
+        archive = into / f"{top}.tar.gz"
+        pack(archive, top, tree, {"belfry.toml": ROOT / "conf/belfry.toml"})
+
+        source = ROOT / "deploy/npm"
+        manifest = json.loads((source / "package.json").read_text())
+        # Not npm's "os" and "cpu": they would fail `npm install` of a whole application on a colleague's Mac.
+        manifest |= {"version": version, "builtFor": {"cpu": NODE_CPUS.get(cpu, cpu), "glibc": glibc}}
+        (tree / "package.json").write_text(json.dumps(manifest, indent=2) + "\n")
+        scripts = [file for file in source.rglob("*") if file.suffix in (".cjs", ".mjs", ".cts", ".md")]
+        package = into / f"belfry-server-{version}.tgz"
+        pack(package, "package", tree, {str(file.relative_to(source)): file for file in scripts})
+    return [archive, package]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="portable_packages", description="Makes the archive and the npm package.")
+    parser.add_argument("--bin", type=pathlib.Path, default=ROOT / "build/release/bin",
+                        help=f"the folder with belfryd and belfry; {RAFT} is in the folder above it")
+    parser.add_argument("--into", type=pathlib.Path, default=ROOT / "build", help="where the packages go")
+    options = parser.parse_args()
+    try:
+        print(*make(options.bin.resolve(), options.into), sep="\n")
+    except (Failure, OSError) as failure:
+        print(f"portable_packages: {failure}", file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
