@@ -26,7 +26,7 @@ RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       /package/belfry_*.deb ca-certificates wget && \
     rm -rf /package /var/lib/apt/lists/* && \
-    sed -i 's/^#grpc = .*/grpc = "0.0.0.0:7450"/' /etc/belfry/belfry.toml
+    sed -i '/^\[listen]/,/^\[/ s/^#grpc = .*/grpc = "0.0.0.0:7450"/' /etc/belfry/belfry.toml
 
 # `belfryd --reload` finds the broker through this directory. The broker also counts store failures here.
 ENV RUNTIME_DIRECTORY=/run/belfry
