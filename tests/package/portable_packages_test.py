@@ -71,12 +71,18 @@ class Archive(unittest.TestCase):
         for library in (self.tree / "lib/belfry").iterdir():
             (self.stage.folder / library.name).write_text("not a library")
         environment = {"LD_LIBRARY_PATH": str(self.stage.folder)}
-        broker = self.stage.run(self.stage.folder / "belfryd", *ALONE, "--set", "node.id=a", "--set", "cluster.nodes=a",
-                                "--ports-file", "ports", env=environment, stderr=subprocess.DEVNULL)
-        ports = self.stage.folder / "ports"
+        peers = [f"127.0.0.1:{self.stage.hold_port()}" for _ in range(3)]
+        for number, peer in enumerate(peers):
+            sets = (f"listen.peer={peer}", f"cluster.seeds={','.join(peers)}", f"node.id=n{number}",
+                    f"node.data_dir=data{number}", "node.runtime_dir=.", "session.drain_window=0s")
+            broker = self.stage.run(self.stage.folder / "belfryd", *ALONE, *(f"--set={each}" for each in sets),
+                                    "--ports-file", f"ports{number}", env=environment, stderr=subprocess.DEVNULL)
+        ports = self.stage.folder / "ports2"
         eventually("the broker listens", lambda: ports.exists() or broker.poll() is not None)
         server = ["--server", f"127.0.0.1:{json.loads(ports.read_text())['grpc']}"]
-        run(self.stage.folder / "belfry", "wait", *server, env=environment)
+        run(self.stage.folder / "belfry", "wait", "--timeout", f"{PATIENCE}s", *server, env=environment)
+        run(self.tree / "bin/belfry", "topic", "set", "log", "--replay", "disk", *server)
+        run(self.tree / "bin/belfry", "pub", "log", "replicated", "--ack", "stored", *server)
         command = self.stage.run(self.stage.folder / "belfry", "sub", "a", *server, env=environment,
                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         run(self.tree / "bin/belfry", "wait", "--subscribers", "a=1", *server)
@@ -102,7 +108,7 @@ class Archive(unittest.TestCase):
         inside = [*unshare, "sh", "-c", 'mount --rbind /proc "$0/proc" && TMPDIR=/tmp exec unshare --root "$0" "$@"',
                   self.root]
         self.stage.run(*inside, "/any place/bin/belfryd", *ALONE, "--set", "security.tls.cert=/cert", "--set",
-                       "security.tls.key=/key", "--ports-file", "/ports")
+                       "security.tls.key=/key", "--set", "log.level=warn", "--ports-file", "/ports")
         eventually("the broker listens", (self.root / "ports").exists)
         belfry = [*inside, "/any place/bin/belfry"]
         server = ["--server", f"127.0.0.1:{json.loads((self.root / 'ports').read_text())['grpc']}", "--tls-ca", "/cert"]
