@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The nodes that a client knows: those that the application has named, and those that the cluster has told of."""
+import random
+import re
+from collections.abc import Iterable
+
+from ._errors import InvalidOption
+
+_DEFAULT_PORT = 7450
+# More than a cluster has nodes. Their addresses may change with each restart.
+_FORMER_MAX = 16
+
+
+def check_address(address: object) -> str:
+    """HOST:PORT of what people write: the port can be left out, and an IPv6 address has brackets or no port."""
+    text = address.strip() if isinstance(address, str) else ""
+    found = re.fullmatch(r"(\[[0-9a-fA-F:.%]+\]|[^\s:/@]+)(?::([0-9]{1,5}))?", text)
+    if found and 0 < (port := int(found[2] or _DEFAULT_PORT)) < 65536:
+        return f"{found[1]}:{port}"
+    if re.fullmatch(r"[0-9a-fA-F:]+", text) and text.count(":") > 1:
+        return f"[{text}]:{_DEFAULT_PORT}"
+    raise InvalidOption(f"servers: {address!r} is not an address; use HOST:PORT, such as 127.0.0.1:{_DEFAULT_PORT}")
+
+
+def split_address(address: str) -> tuple[str, int]:
+    host, _, port = address.rpartition(":")
+    return host.strip("[]"), int(port)
+
+
+def unique(addresses: Iterable[str]) -> list[str]:
+    return [address for address in dict.fromkeys(addresses) if address]
+
+
+def _shuffled(addresses: list[str]) -> list[str]:
+    return random.sample(addresses, len(addresses))
+
+
+class Endpoints:
+    def __init__(self, named: list[str]) -> None:
+        self._all = self._named = _shuffled(named)
+        self._told: list[str] = []
+        # A node tells only of the nodes that it reaches. If it is cut off, these are the ones to move to.
+        self._former: list[str] = []
+        self._preferred: list[str] = []
+        self._turn = -1
+
+    def __len__(self) -> int:
+        return len(self._all) + len(self._former)
+
+    def next(self) -> str:
+        if self._preferred:
+            return self._preferred.pop(0)
+        self._turn += 1
+        return self._all[self._turn % len(self._all)]
+
+    def other_than(self, *addresses: str) -> list[str]:
+        """The named addresses come last, because they may be other names of the same node."""
+        return [each for each in unique(_shuffled(self._told) + self._former + self._named) if each not in addresses]
+
+    def prefer(self, addresses: list[str]) -> None:
+        """These are tried next, once."""
+        self._preferred = unique(addresses)
+
+    def learn(self, told: list[str]) -> None:
+        """What a node says of its cluster. A node that says nothing takes nothing back."""
+        if told:
+            self._all = unique(self._named + told)
+            self._former = [each for each in self._told + self._former if each not in self._all][:_FORMER_MAX]
+            self._told = told

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What `connect` accepts, and how it is checked."""
+import base64
+import functools
+import inspect
+import os
+import re
+import secrets
+import socket
+import ssl
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Literal, ParamSpec, TypeVar
+
+from ._arguments import NOT_PLAIN, Duration, check_callbacks, check_integer, limit_of, why_no_topic
+from ._endpoints import check_address, unique
+from ._errors import BelfryError, InvalidOption
+from ._position_store import PositionStore
+from ._tls import Tls, context_of
+
+State = Literal["connecting", "connected", "reconnecting", "closed"]
+NAME_BYTES_MAX = 128
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class Options:
+    def __init__(self, servers: str | Sequence[str] = "127.0.0.1:7450", *,
+                 name: str | None = None,
+                 tls: bool | Tls | ssl.SSLContext = False,
+                 user: str | None = None,
+                 password: str | None = None,
+                 token: str | Callable[[], str | Awaitable[str]] | None = None,
+                 timeout: Duration | None = 10,
+                 publish_bytes: int = 64 << 20,
+                 positions: str | PositionStore | None = None,
+                 on_state: Callable[[State, BelfryError | None], object] | None = None,
+                 on_notice: Callable[[BelfryError], object] | None = None) -> None:
+        if not isinstance(servers, Sequence) or not servers:
+            raise InvalidOption(f"servers: must be HOST:PORT, or a list of addresses, not {servers!r}")
+        self.servers = unique(map(check_address, servers.split(",") if isinstance(servers, str) else servers))
+        if name is not None and (not isinstance(name, str) or NOT_PLAIN.search(name)
+                                 or not 0 < len(name.encode()) <= NAME_BYTES_MAX):
+            raise InvalidOption(f"name: must be 1 to {NAME_BYTES_MAX} bytes without control characters, not {name!r}")
+        self._name = name
+        self._pid = os.getpid()
+        context_of(tls)
+        self.tls = tls
+        self.login = _login_of(user, password, token)
+        """The metadata "authorization", or a function that returns a token."""
+        self.timeout = limit_of("timeout", timeout)
+        self.publish_bytes = check_integer("publish_bytes", publish_bytes, 1)
+        if isinstance(positions, str) and (wrong := why_no_topic(positions)):
+            raise InvalidOption(f"positions: the topic {wrong}")
+        if positions is not None and not isinstance(positions, (str, PositionStore)):
+            raise InvalidOption("positions: must be a topic, a FilePositions, or an object with load and save")
+        self.positions = positions
+        check_callbacks(on_state=on_state, on_notice=on_notice)
+        self.on_state = on_state
+        self.on_notice = on_notice
+
+    def client_name(self) -> str:
+        """A forked process must not take over the session of its parent, or of its siblings."""
+        if self._name is None:
+            return f"{socket.gethostname()[:100]}-{os.getpid()}-{secrets.token_hex(3)}"
+        suffix = "" if os.getpid() == self._pid else f"-{os.getpid()}"
+        return self._name.encode()[:NAME_BYTES_MAX - len(suffix)].decode(errors="ignore") + suffix
+
+
+def _login_of(user: object, password: object, token: object) -> str | Callable[[], object] | None:
+    if user is None and password is None:
+        return token if token is None or callable(token) else f"Bearer {check_token(token)}"
+    if token is not None:
+        raise InvalidOption("user: provide a token, or a user and password, not both")
+    if not isinstance(user, str) or not isinstance(password, str) or ":" in user:
+        raise InvalidOption('user: user and password must both be strings, and the user cannot contain ":"')
+    return "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
+
+
+def check_token(token: object) -> str:
+    if not isinstance(token, str) or not re.fullmatch(r"[!-~]+", token.strip()):
+        raise InvalidOption("token: must be a non-empty string of ASCII characters without spaces or line breaks")
+    return token.strip()
+
+
+def taking(make: Callable[P, Options]) -> Callable[[Callable[[Options], T]], Callable[P, T]]:
+    """Gives a function of Options the parameters of Options."""
+    def decorate(function: Callable[[Options], T]) -> Callable[P, T]:
+        @functools.wraps(function)
+        def call(*arguments: P.args, **options: P.kwargs) -> T:
+            return function(make(*arguments, **options))
+        setattr(call, "__signature__", inspect.signature(make).replace(return_annotation=inspect.Signature.empty))
+        return call
+    return decorate

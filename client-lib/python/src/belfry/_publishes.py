@@ -1,0 +1,380 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Publishes that have no result yet, as the frames that carry them.
+
+    add -> gathering -> waiting -> in flight -> settled
+                           ^-- a session was lost: what asked for "stored" is sent again under its old sequences, by
+                               which the log recognizes it; of all else nobody can say whether it was published
+
+The messages of one frame have the same ack and the same timeout, so a frame is sent again, or given up, as a whole.
+A request has a frame of its own, which is encoded when it is sent, because it says how much time it has left.
+"""
+import asyncio
+import math
+import os
+import time
+from collections import deque
+from collections.abc import Callable
+from typing import Literal, NamedTuple
+
+from . import _wire as wire
+from ._arguments import Headers, bytes_of, check_headers, check_topic
+from ._errors import BelfryError, InvalidOption, PublishError, error_from, recast
+from ._positions import Position, position_from
+from ._protobuf import Fields, encode, varint
+from ._tasks import Timers, fail, settle
+
+Ack = Literal["none", "accepted", "stored", "replicated"]
+# In the order of belfry.v1.AckLevel.
+ACKS: tuple[Ack, ...] = ("none", "accepted", "stored", "replicated")
+NONE, ACCEPTED, STORED, REPLICATED = range(4)
+TIMEOUT = 10.0
+
+# With one more message, a frame stays within what any broker reads.
+_FRAME_BYTES = 32 << 10
+# A log remembers 256 batches of a producer.
+_IN_FLIGHT_MAX = 200
+# In seconds: how long messages may gather for one frame while none can be sent. They share a deadline.
+_GATHERING = 0.05
+# The memory of a publish beside its bytes.
+_OVERHEAD = 200
+_KEY_AND_HEADERS_MAX = 32 << 10
+_TOPICS_REMEMBERED = 4096
+
+
+class Published(NamedTuple):
+    """The result of a publish."""
+    ack: Ack
+    """What is known to be true, which can be more than was asked for."""
+    position: Position | None = None
+    """With the ack "stored" or "replicated"."""
+    subscribers: int | None = None
+    """With `counts`: the subscriptions that matched."""
+    nodes: int | None = None
+    """With `counts`: the nodes that have such a subscription."""
+    sum: int | None = None
+    """The new value of a counter, or the fencing token of a lease."""
+
+    @property
+    def id(self) -> str:
+        """As `Message.id`."""
+        return self.position.id if self.position else ""
+
+
+_RESULTS = [Published(ack) for ack in ACKS]
+
+
+def tail_of(ack: int, key: object = None, headers: Headers | None = None, counts: bool = False) -> bytes:
+    """The fields of a belfry.v1.Publish after its payload."""
+    pairs = [(bytes_of("header name", name), bytes_of(f"header {name}", value))
+             for name, value in check_headers(headers).items() if value is not None]
+    encoded_key = None if key is None else bytes_of("key", key)
+    if sum(len(name) + len(value) for name, value in pairs) + len(encoded_key or b"") > _KEY_AND_HEADERS_MAX:
+        raise PublishError("BAD_HEADER", "the key and the headers are over 32 KiB together")
+    if counts and ack == NONE:
+        raise InvalidOption("counts: they come with the broker's answer, so ack cannot be 'none'")
+    # The position of a stored message comes with a result of its own.
+    return encode({wire.Publish.headers: [{wire.Header.key: name, wire.Header.value: value} for name, value in pairs],
+                   wire.Publish.key: encoded_key, wire.Publish.ack: ack,
+                   wire.Publish.want_outcome: bool(counts or ack >= STORED) or None})
+
+
+_TAILS = [tail_of(ack) for ack in range(len(ACKS))]
+
+
+class _Batch:
+    __slots__ = ("kind", "deadline", "parts", "size", "results", "first", "body", "settled", "again", "stamp")
+
+    def __init__(self, kind: tuple[int, float, bool]) -> None:
+        self.kind = kind
+        """The ack, the timeout, and whether failures are reported as notices."""
+        self.deadline = time.monotonic() + kind[1]
+        self.parts: list[bytes] = []
+        self.size = 0
+        self.results: list[asyncio.Future[Published] | None] = []
+        """None once the broker has answered. A future is also done if its caller was cancelled."""
+        self.first = 0
+        self.body = b""
+        self.settled = 0
+        """All messages before this index have their results."""
+        self.again = False
+        """An earlier session may have taken it in."""
+        self.stamp: Callable[[], bytes | None] | None = None
+        """Of a request: returns its message as of now, or None if the request has ended."""
+
+
+class Publishes:
+    def __init__(self, bytes_max: int, wake: Callable[[], None], on_failure: Callable[[BelfryError], None],
+                 problem: Callable[[], BelfryError | None]) -> None:
+        """`wake`: there is something to send. `problem`: why there is no connection."""
+        self.payload_max = 64 << 20
+        self.in_flight: deque[_Batch] = deque()
+        self._bytes_max = bytes_max
+        self._wake = wake
+        self._on_failure = on_failure
+        self._problem = problem
+        self._loop = asyncio.get_running_loop()
+        self._timers = Timers()
+        self._watched = math.inf
+        self._producer = encode({wire.PublishBatch.producer_id: os.urandom(16)})
+        self._heads: dict[str, bytes] = {}
+        self._gathering: _Batch | None = None
+        self._gather_end = 0.0
+        self._waiting: deque[_Batch] = deque()
+        self._sequence = 0
+        self._bytes = 0
+        self._flushes: dict[asyncio.Future[None], int] = {}
+        self._closed: BelfryError | None = None
+
+    def add(self, topic: str, payload: bytes, ack: int = ACCEPTED, tail: bytes | None = None,
+            timeout: float = TIMEOUT, reported: bool = False, hidden: bool = False) -> "asyncio.Future[Published]":
+        """Raises what is wrong at once. `reported`: a later failure is a notice. `hidden`: a topic of the library."""
+        try:
+            head = self._heads[topic]
+        except (KeyError, TypeError):
+            head = self._head_of(topic, hidden)
+        if len(payload) > self.payload_max or self._bytes > self._bytes_max or self._closed is not None:
+            raise self._refusal(len(payload))
+        batch = self._gathering
+        kind = ack, timeout, reported
+        if batch is None or batch.kind != kind or batch.size >= _FRAME_BYTES or time.monotonic() > self._gather_end:
+            batch = self._begin(kind)
+        # PublishBatch.messages, and Publish.payload within it.
+        message = b"".join((head, varint(len(payload)), payload, tail or _TAILS[ack]))
+        batch.parts += b"\x1a", varint(len(message)), message
+        batch.size += len(message) + 4
+        self._bytes += len(message) + 4 + _OVERHEAD
+        result: asyncio.Future[Published] = self._loop.create_future()
+        batch.results.append(result)
+        return result
+
+    def add_request(self, topic: str, payload: bytes, tail: bytes, timeout: float,
+                    time_left: Callable[[], float]) -> "asyncio.Future[Published]":
+        """`time_left`: 0 or less once the request has ended. It is then not sent any more."""
+        def stamp() -> bytes | None:
+            left = time_left()
+            if left <= 0:
+                return None
+            header = {wire.Header.key: "belfry-timeout", wire.Header.value: str(math.ceil(left * 1000))}
+            message = (encode({wire.Publish.topic: topic, wire.Message.payload: payload})
+                       + encode({wire.Publish.headers: header}) + tail)
+            return b"\x1a" + varint(len(message)) + message
+        self._cut()
+        result = self.add(topic, payload, ACCEPTED, tail, timeout, hidden=True)
+        assert self._gathering is not None
+        self._gathering.stamp = stamp
+        self._cut()
+        return result
+
+    def _head_of(self, topic: str, hidden: bool) -> bytes:
+        if not hidden:
+            check_topic(topic, PublishError)
+        head = encode({wire.Publish.topic: topic}) + b"\x12"
+        if len(self._heads) >= _TOPICS_REMEMBERED:
+            self._heads.clear()
+        if not hidden:
+            self._heads[topic] = head
+        return head
+
+    def _refusal(self, size: int) -> PublishError:
+        if self._closed is not None:
+            return recast(PublishError, self._closed)
+        if size > self.payload_max:
+            return PublishError("PAYLOAD_TOO_LARGE", f"the payload of {size} bytes is over the broker's limit of "
+                                f"{self.payload_max} bytes", advise=True)
+        problem = self._problem()
+        return PublishError("IN_FLIGHT_FULL", f"{self._bytes // 1024} KiB of publishes are waiting for their results"
+                            + (f": {problem}" if problem else ""), retryable=True, advise=not problem, cause=problem)
+
+    def _begin(self, kind: tuple[int, float, bool]) -> _Batch:
+        self._cut()
+        batch = self._gathering = _Batch(kind)
+        self._gather_end = time.monotonic() + _GATHERING
+        self._watch(batch.deadline)
+        self._wake()
+        return batch
+
+    def _cut(self) -> None:
+        """What has gathered becomes a frame."""
+        batch, self._gathering = self._gathering, None
+        if batch is not None:
+            batch.first = self._sequence + 1
+            self._sequence += len(batch.results)
+            batch.body, batch.parts = b"".join(batch.parts), []
+            self._waiting.append(batch)
+
+    def next_frame(self) -> bytes | None:
+        """A ClientFrame, which the caller writes at once."""
+        if len(self.in_flight) >= _IN_FLIGHT_MAX:
+            return None
+        while True:
+            if not self._waiting:
+                self._cut()
+            if not self._waiting:
+                return None
+            batch = self._waiting.popleft()
+            messages = batch.body if batch.stamp is None else batch.stamp()
+            if messages is not None:
+                break
+            self._forget(batch)
+            self._give_up(batch, BelfryError("TIMEOUT", "the request ended before it was sent"), sent=False)
+            self._finish_flushes()
+        if batch.kind[0] == NONE:
+            self._settle(batch, len(batch.results))
+            self._forget(batch)
+            self._finish_flushes()
+        else:
+            self.in_flight.append(batch)
+        # PublishBatch.first_sequence, and ClientFrame.publish.
+        head = self._producer + b"\x10" + varint(batch.first)
+        return b"".join((b"\x22", varint(len(head) + len(messages)), head, messages))
+
+    # ---- results
+
+    def on_results(self, results: Fields) -> None:
+        """Of a belfry.v1.PublishResults."""
+        for outcome in results.messages(wire.PublishResults.outcomes):
+            self._on_outcome(outcome)
+        through = results.number(wire.PublishResults.ok_through)
+        for batch in self.in_flight:
+            if batch.first > through:
+                break
+            self._settle(batch, through - batch.first + 1)
+        self._sweep()
+
+    def _on_outcome(self, outcome: Fields) -> None:
+        field = wire.PublishOutcome
+        first = outcome.number(field.sequence)
+        end = first + max(1, outcome.number(field.count))
+        position = position_from(outcome.message(field.position)) if outcome.has(field.position) else None
+        error = error_from(outcome.message(field.error)) if outcome.flag(field.outcome) else None
+        ack = ACKS[min(outcome.number(field.achieved), REPLICATED)]
+        subscribers, nodes = outcome.number(field.subscribers), outcome.number(field.nodes)
+        total = outcome.signed(field.sum) if outcome.has(field.sum) else None
+        for batch in self.in_flight:
+            if batch.first >= end:
+                break
+            for sequence in range(max(first, batch.first), min(end, batch.first + len(batch.results))):
+                result, batch.results[sequence - batch.first] = batch.results[sequence - batch.first], None
+                if result is None:
+                    continue
+                place = position and Position(position.epoch, position.offset + sequence - first)
+                if error is None:
+                    settle(result, Published(ack, place, subscribers, nodes, total))
+                    continue
+                # This attempt was not published. Of an earlier attempt only the log knows, which decides conditions.
+                unknown = outcome.number(field.outcome) == 2 or batch.again and error.code != "CONDITION_FAILED"
+                self._fail(batch, result, _failure(error, unknown, place))
+
+    def _settle(self, batch: _Batch, end: int) -> None:
+        published = _RESULTS[batch.kind[0]]
+        for result in batch.results[batch.settled:end]:
+            if result is not None and not result.done():
+                result.set_result(published)
+        batch.settled = max(batch.settled, end)
+
+    def _fail(self, batch: _Batch, result: "asyncio.Future[Published] | None", error: PublishError) -> None:
+        if result is not None and not result.done():
+            fail(result, error)
+            if batch.kind[2]:
+                self._on_failure(error)
+
+    def _give_up(self, batch: _Batch, why: BelfryError, sent: bool) -> None:
+        error = _failure(why, sent or batch.again)
+        for result in batch.results[batch.settled:]:
+            self._fail(batch, result, error)
+        batch.settled = len(batch.results)
+
+    def _sweep(self) -> None:
+        """Forgets the first batches in flight if all their messages have results."""
+        was_full = len(self.in_flight) >= _IN_FLIGHT_MAX
+        while self.in_flight:
+            batch = self.in_flight[0]
+            results = batch.results
+            while batch.settled < len(results) and results[batch.settled] is None:
+                batch.settled += 1
+            if batch.settled < len(results):
+                break
+            self._forget(self.in_flight.popleft())
+        self._finish_flushes()
+        if was_full:
+            self._wake()
+
+    def _forget(self, batch: _Batch) -> None:
+        self._bytes -= batch.size + _OVERHEAD * len(batch.results)
+
+    # ---- sessions
+
+    def on_resumed(self, through: int) -> None:
+        """The broker has taken in all up to this sequence. It ignores what it gets twice."""
+        while self.in_flight and (last := self.in_flight[-1]).first + len(last.results) - 1 > through:
+            self._waiting.appendleft(self.in_flight.pop())
+
+    def on_new_session(self) -> None:
+        """It knows nothing of what was in flight."""
+        lost = BelfryError("CONNECTION_LOST", "the connection was lost before the publish result arrived",
+                           retryable=True)
+        while self.in_flight:
+            batch = self.in_flight.pop()
+            if batch.kind[0] >= STORED and batch.settled < len(batch.results):
+                batch.again = True
+                self._waiting.appendleft(batch)
+            else:
+                self._forget(batch)
+                self._give_up(batch, lost, sent=True)
+        self._finish_flushes()
+
+    def close(self, error: BelfryError) -> None:
+        self._closed = error
+        self._timers.clear_all()
+        self._expire(math.inf, error)
+
+    # ---- waiting
+
+    async def flush(self) -> None:
+        flushed = self._loop.create_future()
+        self._flushes[flushed] = self._sequence + (len(self._gathering.results) if self._gathering else 0)
+        self._finish_flushes()
+        try:
+            await flushed
+        finally:
+            del self._flushes[flushed]
+
+    def _finish_flushes(self) -> None:
+        for flushed, through in self._flushes.items():
+            unsettled = self.in_flight or self._waiting
+            if through < (unsettled[0].first if unsettled else self._sequence + 1):
+                settle(flushed, None)
+
+    def _watch(self, deadline: float) -> None:
+        if deadline < self._watched:
+            self._watched = deadline
+            self._timers.set("deadline", max(0.01, deadline - time.monotonic()), self._on_deadline)
+
+    def _on_deadline(self) -> None:
+        problem = self._problem()
+        self._watched = math.inf
+        self._expire(time.monotonic(), BelfryError(
+            "TIMEOUT", f"no publish result arrived in time{f': {problem}' if problem else ''}", retryable=True,
+            advise=not problem, cause=problem))
+        self._watch(min((batch.deadline for batch in (*self.in_flight, *self._waiting)
+                         if batch.settled < len(batch.results)), default=math.inf))
+
+    def _expire(self, now: float, why: BelfryError) -> None:
+        self._cut()
+        unsent = [batch for batch in self._waiting if batch.deadline <= now]
+        self._waiting = deque(batch for batch in self._waiting if batch.deadline > now)
+        for batch in [batch for batch in self.in_flight if batch.deadline <= now]:
+            self._give_up(batch, why, sent=True)
+        for batch in unsent:
+            self._forget(batch)
+            self._give_up(batch, why, sent=False)
+        self._sweep()
+
+
+def _failure(why: BelfryError, unknown: bool, current: Position | None = None) -> PublishError:
+    error = recast(PublishError, why)
+    if unknown:
+        error.published = "unknown"
+    if current is not None:
+        error.current_id = current.id
+    return error
