@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,9 @@ using cli::JsonObject;
 
 constexpr std::array kOverflows = {"drop_oldest", "drop_newest", "conflate", "disconnect"};
 constexpr std::array kAcks = {"none", "accepted", "stored", "replicated"};
+// In the order of MemberEvent.
+constexpr std::array kMemberEvents = {"joined", "updated", "left", "gone"};
+constexpr std::chrono::milliseconds kPatience = std::chrono::minutes(1);
 
 template <class Enum, size_t kCount>
 Enum ByName(const std::array<const char*, kCount>& names, std::string_view name, Enum otherwise) {
@@ -55,6 +59,9 @@ class Object {
   std::string Text(const char* name) const { return Value(name).string_value(); }
   uint64_t Number(const char* name) const {
     return static_cast<uint64_t>(Value(name).number_value());
+  }
+  std::chrono::milliseconds Time(const char* name) const {
+    return std::chrono::milliseconds(static_cast<int64_t>(Number(name)));
   }
   std::vector<std::string> Texts(const char* name) const {
     std::vector<std::string> texts;
@@ -108,6 +115,31 @@ JsonObject& AddError(JsonObject& report, const Error& error) {
   return report.Text("code", ErrorCodeName(static_cast<ErrorCode>(error.code)));
 }
 
+void PrintRefusal(const std::string& of, const Error& error) {
+  JsonObject report = Report("refused", of);
+  Print(AddError(report, error));
+}
+
+// Of a mirror, or of members.
+void PrintChange(std::string_view what, const std::string& of, const Message& message,
+                 bool removed) {
+  JsonObject report = Report(what, of);
+  report.Text("topic", message.topic()).Text("key", message.key());
+  if (!removed) report.Text("payload", message.payload());
+  Print(report);
+}
+
+void PrintReplies(const std::string& of, const Replies& replies) {
+  std::vector<std::string> payloads;
+  payloads.reserve(replies.messages.size());
+  for (const Message& reply : replies.messages) {
+    payloads.push_back(cli::JsonString(reply.payload()));
+  }
+  JsonObject report = Report("replies", of);
+  report.Raw("payloads", fmt::format("[{}]", fmt::join(payloads, ",")));
+  Print(AddError(report, replies.error));
+}
+
 void PrintMessage(const std::string& of, const Message& message) {
   JsonObject report = Report("message", of);
   report.Text("topic", message.topic()).Text("payload", message.payload());
@@ -144,6 +176,7 @@ void PrintOutcome(const std::string& of, const PublishOutcome& outcome) {
   using Kind = PublishOutcome::Kind;
   if (outcome.kind != Kind::kOk) {
     JsonObject report = Report(outcome.kind == Kind::kFailed ? "failed" : "unknown", of);
+    if (outcome.position) report.Text("current", PositionText(*outcome.position));
     return Print(AddError(report, outcome.error));
   }
   JsonObject report = Report("published", of);
@@ -188,10 +221,24 @@ class Driver {
  public:
   void Do(const Object& call) {
     const std::string what = call.Text("app");
+    const std::string of = call.Text("of");
     if (what == "connect") Connect(call);
     if (what == "subscribe") Subscribe(call);
-    if (what == "unsubscribe") Unsubscribe(call.Text("of"));
+    if (what == "unsubscribe") Unsubscribe(of);
     if (what == "publish") Publish(call);
+    if (what == "put" || what == "remove") Put(call);
+    if (what == "add") Add(call);
+    if (what == "mirror") Follow(call);
+    if (what == "presence") FollowMembers(call);
+    if (what == "loaded") AwaitMirror(of);
+    if (what == "join" || what == "acquire") HoldKey(call);
+    if (what == "joined" && holds_[of].WaitUntilHeld(kPatience)) Print(Report("joined", of));
+    if (what == "update") holds_[of].Update(call.Text("payload"));
+    if (what == "leave") holds_[of].Release();
+    if (what == "request") Request(call);
+    if (what == "serve") Serve(call);
+    if (what == "work") Work(call);
+    if (what == "stop") Stop(of);
     if (what == "release") release_.set_value();
     if (what == "close") client_->Close();
   }
@@ -230,10 +277,7 @@ class Driver {
     options.overflow = ByName(kOverflows, call.Text("overflow"), OverflowPolicy::kDropOldest);
     options.queue_messages_max = call.Number("queue");
     options.on_confirmed = [of] { Print(Report("confirmed", of)); };
-    options.on_refused = [of](const Error& error) {
-      JsonObject report = Report("refused", of);
-      Print(AddError(report, error));
-    };
+    options.on_refused = [of](const Error& error) { PrintRefusal(of, error); };
     options.on_gap = [of](const Gap& gap) { PrintGap(of, gap); };
     if (call.Has("start")) options.start = StartOf(call.Member("start"));
     options.on_verdict = [of](Verdict verdict) {
@@ -268,11 +312,125 @@ class Driver {
     options.ack = ByName(kAcks, call.Text("ack"), AckLevel::kAccepted);
     options.key = call.Text("key");
     options.want_counts = call.Has("counts");
-    if (call.Has("timeout")) options.timeout = std::chrono::milliseconds(call.Number("timeout"));
+    if (call.Has("timeout")) options.timeout = call.Time("timeout");
     for (const auto& header : call.Member("headers").Pairs()) options.headers.push_back(header);
     client_->Publish(
         call.Text("topic"), call.Text("payload"), options,
         [of = call.Text("of")](const PublishOutcome& outcome) { PrintOutcome(of, outcome); });
+  }
+
+  // Without a payload it is a removal.
+  void Put(const Object& call) {
+    PutOptions options;
+    options.if_absent = call.Has("if_absent");
+    if (call.Has("if_id")) options.if_value = ParsePosition(call.Text("if_id"));
+    options.ttl = call.Time("ttl");
+    client_->Put(
+        call.Text("topic"), call.Text("key"), call.Text("payload"), options,
+        [of = call.Text("of")](const PublishOutcome& outcome) { PrintOutcome(of, outcome); });
+  }
+
+  void Add(const Object& call) {
+    const auto done = [of = call.Text("of")](const AddOutcome& outcome) {
+      if (outcome.ok()) {
+        Print(Report("added", of).Text("sum", std::to_string(outcome.sum.value_or(0))));
+      } else {
+        PrintOutcome(of, outcome);
+      }
+    };
+    client_->Add(call.Text("topic"), call.Text("key"), static_cast<int64_t>(call.Number("number")),
+                 PutOptions(), done);
+  }
+
+  void Follow(const Object& call) {
+    const std::string of = call.Text("of");
+    const auto on_change = [of](const Message& message, bool removed) {
+      PrintChange(removed ? "removed" : "changed", of, message, removed);
+    };
+    mirrors_[of] = client_->Mirror(Wildcard(call.Text("wildcard")), on_change);
+  }
+
+  void FollowMembers(const Object& call) {
+    const std::string of = call.Text("of");
+    const auto on_event = [of](MemberEvent event, const Message& message) {
+      const bool removed = event == MemberEvent::kLeft || event == MemberEvent::kGone;
+      PrintChange(kMemberEvents.at(static_cast<size_t>(event)), of, message, removed);
+    };
+    mirrors_[of] = client_->Presence(Wildcard(call.Text("wildcard")), on_event);
+  }
+
+  void AwaitMirror(const std::string& of) {
+    if (!mirrors_[of].WaitUntilComplete(kPatience)) return;
+    Print(Report("loaded", of).Number("size", mirrors_[of].size()));
+  }
+
+  void HoldKey(const Object& call) {
+    const std::string of = call.Text("of");
+    HoldOptions options;
+    if (call.Has("leave_after")) options.leave_after = call.Time("leave_after");
+    if (call.Has("serves")) options.on_request = Answering(call);
+    options.on_refused = [of](const Error& error) { PrintRefusal(of, error); };
+    if (call.Text("app") == "join") {
+      holds_[of] =
+          client_->Join(call.Text("topic"), call.Text("key"), call.Text("payload"), options);
+      return;
+    }
+    const auto on_held = [of](uint64_t number) {
+      Print(Report("held", of).Number("number", number));
+    };
+    const auto on_lost = [of](const Error& why) {
+      if (why.code == Error::kLeaseLost) Print(Report("lost", of));
+    };
+    holds_[of] = client_->Acquire(call.Text("topic"), call.Text("key"), on_held, on_lost, options);
+  }
+
+  void Request(const Object& call) {
+    RequestOptions options;
+    if (call.Has("all")) options.replies = 0;
+    if (call.Has("key")) options.key = call.Text("key");
+    if (call.Has("timeout")) options.timeout = call.Time("timeout");
+    client_->Request(call.Text("topic"), call.Text("payload"), options,
+                     [of = call.Text("of")](const Replies& replies) { PrintReplies(of, replies); });
+  }
+
+  void Serve(const Object& call) {
+    const std::string of = call.Text("of");
+    SubscribeOptions options;
+    options.on_confirmed = [of] { Print(Report("confirmed", of)); };
+    subscriptions_[of] = client_->Serve(Literal(call.Text("topic")), Answering(call), options);
+  }
+
+  void Work(const Object& call) {
+    const std::string of = call.Text("of");
+    WorkOptions options;
+    if (call.Has("tries")) options.settings.tries = static_cast<uint32_t>(call.Number("tries"));
+    if (call.Has("deadline")) options.settings.deadline = call.Time("deadline");
+    options.on_confirmed = [of] { Print(Report("confirmed", of)); };
+    options.on_refused = [of](const Error& error) { PrintRefusal(of, error); };
+    options.on_gap = [of](const Gap& gap) { PrintGap(of, gap); };
+    const auto handler = [of, answer = Answering(call)](const Message& message) {
+      JsonObject report = Report("job", of);
+      report.Text("topic", message.topic()).Text("payload", message.payload());
+      if (const auto position = message.position())
+        report.Text("position", PositionText(*position));
+      Print(report.Number("tries", message.tries()));
+      static_cast<void>(answer(message));
+    };
+    workers_[of] = client_->Work(call.Text("group"), call.Text("filter"), handler, options);
+  }
+
+  void Stop(const std::string& of) {
+    workers_[of].Stop();
+    Print(Report("stopped", of));
+  }
+
+  // What the handlers of requests and of workers do.
+  RequestHandler Answering(const Object& call) const {
+    return [released = released_, slow = call.Has("slow")](const Message& message) -> std::string {
+      if (slow) released.wait();
+      if (message.payload() == "fail") throw std::runtime_error("as asked");
+      return "re: " + std::string(message.payload());
+    };
   }
 
   // Slow handlers wait for it.
@@ -280,6 +438,9 @@ class Driver {
   const std::shared_future<void> released_ = release_.get_future().share();
   std::unique_ptr<Client> client_;
   std::map<std::string, Subscription> subscriptions_;
+  std::map<std::string, Mirror> mirrors_;
+  std::map<std::string, Hold> holds_;
+  std::map<std::string, Worker> workers_;
 };
 
 }  // namespace

@@ -4,31 +4,53 @@ import http2 from "node:http2";
 import { once } from "node:events";
 import { join } from "node:path";
 import protoLoader from "@grpc/proto-loader";
+import protobuf from "protobufjs";
 import { HOST, root } from "./support.mjs";
 
 const proto = protoLoader.loadSync("belfry/v1/broker.proto", {
   includeDirs: [join(root, "proto")], keepCase: true, longs: Number, enums: String,
 });
 const { requestDeserialize, responseSerialize } = proto["belfry.v1.Broker"].Session;
+const types = Object.assign(new protobuf.Root(), { resolvePath: (_, file) => join(root, "proto", file) })
+  .loadSync("belfry/v1/groups.proto", { keepCase: true }).loadSync("belfry/v1/broker.proto", { keepCase: true });
+const encode = (type, body) => types.lookupType(`belfry.v1.${type}`).encode(types.lookupType(`belfry.v1.${type}`).fromObject(wired(body))).finish();
 
 // An enum's first value is what a field has that was not sent.
 const DEFAULTS = new Set(Object.values(proto).flatMap(({ type }) => (type?.value?.[0].number === 0 ? [type.value[0].name] : [])));
 // Fields of bytes: the first are ids, in hexadecimal digits, the others texts.
 const IDS = new Set(["producer_id", "resume_token"]);
-const TEXTS = new Set(["payload", "key", "value"]);
+const TEXTS = new Set(["payload", "key", "value", "error_text"]);
 
 function readable(value, name) {
+  if (value.topic === "$g") return { topic: "$g", request: groupRequestOf(value.payload) };
   if (Buffer.isBuffer(value)) return value.toString(IDS.has(name) ? "hex" : "utf8");
+  if (name === "headers") return Object.fromEntries(value.map((header) => [header.key, String(header.value ?? "")]));
   if (Array.isArray(value)) return value.map((each) => readable(each, name));
   if (typeof value !== "object") return DEFAULTS.has(value) ? "" : value;
   return Object.fromEntries(Object.entries(value).map(([inner, each]) => [inner, readable(each, inner)]));
 }
 
+function groupRequestOf(bytes) {
+  const type = types.lookupType("belfry.v1.GroupRequest");
+  return readable(type.toObject(type.decode(bytes), { longs: Number, enums: String }));
+}
+
+// The Deliver that carries a GroupReply.
+export function groupReply({ mailbox, deliveries = [], gaps = [], ...reply }) {
+  const payload = encode("GroupReply", {
+    ...reply,
+    deliveries: deliveries.map(({ message, ...delivery }) => ({ ...delivery, message: encode("Message", message) })),
+    gaps: gaps.map((gap) => encode("Gap", gap)),
+  });
+  return { messages: [{ topic: mailbox, payload }] };
+}
+
 function wired(value, name) {
   if (typeof value === "string" && IDS.has(name)) return Buffer.from(value, "hex");
   if (typeof value === "string" && TEXTS.has(name)) return Buffer.from(value);
+  if (name === "headers") return Object.entries(value).map(([key, text]) => ({ key, value: Buffer.from(text) }));
   if (Array.isArray(value)) return value.map((each) => wired(each, name));
-  if (typeof value !== "object") return value;
+  if (typeof value !== "object" || Buffer.isBuffer(value)) return value;
   return Object.fromEntries(Object.entries(value).map(([inner, each]) => [inner, wired(each, inner)]));
 }
 

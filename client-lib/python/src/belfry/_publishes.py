@@ -39,6 +39,8 @@ _GATHERING = 0.05
 _OVERHEAD = 200
 _KEY_AND_HEADERS_MAX = 32 << 10
 _TOPICS_REMEMBERED = 4096
+# A log looks for an earlier attempt first, and judges the value only if there was none.
+_OF_THE_VALUE = ("CONDITION_FAILED", "TOO_MANY_KEYS", "NOT_A_NUMBER")
 
 
 class Published(NamedTuple):
@@ -261,8 +263,8 @@ class Publishes:
                 if error is None:
                     settle(result, Published(ack, place, subscribers, nodes, total))
                     continue
-                # This attempt was not published. Of an earlier attempt only the log knows, which decides conditions.
-                unknown = outcome.number(field.outcome) == 2 or batch.again and error.code != "CONDITION_FAILED"
+                # This attempt was not published, but an earlier attempt may have been.
+                unknown = outcome.number(field.outcome) == 2 or batch.again and error.code not in _OF_THE_VALUE
                 self._fail(batch, result, _failure(error, unknown, place))
 
     def _settle(self, batch: _Batch, end: int) -> None:
