@@ -15,6 +15,7 @@ import bench_idle
 import bench_groups
 import bench_node
 import bench_presence
+import bench_python
 import bench_redis
 import bench_report
 import bench_replay
@@ -40,7 +41,7 @@ CONNECT_PATIENCE_SECONDS = 0.05  # for each subscriber
 IDLE_FACTOR = 5
 OTHERS = {"replay": bench_replay, "cluster": bench_cluster, "redis": bench_redis, "node": bench_node,
           "socketio": bench_socketio, "state": bench_state, "presence": bench_presence, "web": bench_web,
-          "groups": bench_groups, "docs": bench_docs}
+          "groups": bench_groups, "python": bench_python, "docs": bench_docs}
 
 
 def parse_options(arguments):
@@ -52,6 +53,7 @@ other benchmarks, each with its own --help:
   cluster      three nodes of each system; replication
   redis        the Redis listener, compared with redis-server
   node         the Node.js client, compared with ioredis and nats.js
+  python       the Python client and its layer for Django Channels, compared with redis.asyncio and channels_redis
   socketio     the Socket.IO adapter, compared with the Redis adapter
   state        the key-value store, compared with Redis
   presence     presence, compared with Redis; request-reply, compared with NATS

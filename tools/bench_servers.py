@@ -45,6 +45,7 @@ class Server:
         self.address = f"127.0.0.1:{port}"
         self.pid = program.process.pid
         self.settings = settings
+        self.grpc = None
         self.http = None
         self.web = None
 
@@ -146,6 +147,7 @@ class Servers:
                                     "listen.http=127.0.0.1:0", "--ports-file", ports_file, *words])
         ports = wait_for_ports(program, ports_file)
         server = Server(name, program, ports["redis"] or ports["grpc"], settings)
+        server.grpc = f"127.0.0.1:{ports['grpc']}"
         server.http = f"127.0.0.1:{ports['http']}"
         server.peer = f"127.0.0.1:{ports['peer']}"
         server.web = f"127.0.0.1:{ports.get('web')}"

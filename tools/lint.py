@@ -32,6 +32,8 @@ FIRST_RELEASE = "66f4e1b"
 CHECKED = "99f1b71"
 # A change of these concerns every file.
 SETTINGS = (".clang-tidy", ".clang-format")
+# The client library for Python and its users. mypy takes their settings from the library.
+PYTHON_CLIENT = ("client-lib/python", "bench/python", "examples/fastapi-answers")
 CLANG_TIDY = "clang-tidy-16"
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "belfry/lint"
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
@@ -171,9 +173,12 @@ def main() -> int:
     if python:
         said.append(complaints("/usr/bin/python3", "-m", "flake8", *map(str, python)))
     typed = [file for file in python if "tests" not in file.relative_to(ROOT).parts]
-    if typed:
-        said.append(complaints("/usr/bin/python3", "-m", "mypy", "--strict", "--allow-untyped-calls",
-                               "--follow-imports=silent", *map(str, typed)))
+    of_client = [file for file in typed if any(file.is_relative_to(ROOT / each) for each in PYTHON_CLIENT)]
+    for checked, settings in (([file for file in typed if file not in of_client], "--allow-untyped-calls"),
+                              (of_client, "--config-file=client-lib/python/pyproject.toml")):
+        if checked:
+            said.append(complaints("/usr/bin/python3", "-m", "mypy", "--strict", settings, "--follow-imports=silent",
+                                   *map(str, checked)))
     text = "".join(said)
     print(text or f"{len(cpp)} C++ and {len(python)} Python files checked, all clean")
     return 1 if text else 0

@@ -116,6 +116,24 @@ func init() { encoding.RegisterCodec(codec{}) }
 """
 
 
+# The shorter samples of the page have to compile.
+GO_SNIPPETS = """package main
+
+import (
+    "context"
+    "fmt"
+    "log"
+
+    "google.golang.org/grpc/metadata"
+
+    belfry "example.com/app/belfry/v1"
+)
+
+func snippets(broker belfry.BrokerClient, request *belfry.PublishRequest, token string) {
+%s}
+"""
+
+
 class Generators(unittest.TestCase):
     def setUp(self):
         self.stage = Stage()
@@ -127,10 +145,11 @@ class Generators(unittest.TestCase):
 
     def test_the_go_program_of_the_manual(self):
         page = (ROOT / "docs/connect/grpc.md").read_text()
-        program = re.search(r"```go\n(.*?)```", page, re.DOTALL)[1]
+        program, *snippets = re.findall(r"```go\n(.*?)```", page, re.DOTALL)
         app = self.stage.folder / "src/example.com/app"
         app.mkdir(parents=True)
         (app / "main.go").write_text(program)
+        (app / "snippets.go").write_text(GO_SNIPPETS % "".join(snippets))
         (app / "codec.go").write_text(GO_CODEC)
         environment = {**os.environ, "GO111MODULE": "off", "GOPATH": f"/usr/share/gocode:{self.stage.folder}",
                        "GOCACHE": str(BIN.parent / "go-cache")}

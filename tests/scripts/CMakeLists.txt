@@ -33,6 +33,15 @@ function(belfry_node_tests directory prefix)
   endforeach()
 endfunction()
 
+# belfry_python_client_tests([TIER t] NAME...): client-lib/python/tests/test_NAME.py
+function(belfry_python_client_tests)
+  cmake_parse_arguments(ARG "" "TIER" "" ${ARGN})
+  foreach(name IN LISTS ARG_UNPARSED_ARGUMENTS)
+    belfry_script_test(python_client_${name} TIER "${ARG_TIER}"
+      /usr/bin/python3 -m pytest client-lib/python/tests/test_${name}.py)
+  endforeach()
+endfunction()
+
 # ---- Behaviour
 
 belfry_python_tests(
@@ -89,6 +98,9 @@ belfry_node_tests(client-lib/node/test node_client_
   presence leases held-faults requests refused-holds groups)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_ rooms questions recovery traffic presence)
 
+belfry_python_client_tests(arguments blocking channel_layer faults keys package publish_subscribe replay security
+  workers)
+
 # ---- ./dev check
 
 belfry_script_test(lint TIER lint /usr/bin/python3 tools/lint.py "${CMAKE_BINARY_DIR}")
@@ -106,9 +118,11 @@ belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socke
 # ---- ./dev test --long
 
 belfry_python_tests(TIER benchmarks
-  bench bench_cluster bench_groups bench_node bench_presence bench_replay bench_socketio bench_state bench_web)
+  bench bench_cluster bench_groups bench_node bench_presence bench_python bench_replay bench_socketio bench_state
+  bench_web)
 belfry_python_tests(TIER applications redis_applications redis_workers)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
+belfry_python_client_tests(TIER applications frameworks)
 belfry_python_tests(TIER upgrades rolling_upgrade)
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)

@@ -15,9 +15,10 @@ import weakref
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
-from ._client import Client, open_client
+from ._client import Client
 from ._errors import InvalidOption, closed_error
 from ._job import Job
+from ._lazy_client import LazyClient
 from ._options import Options, State
 from ._tasks import is_done_within
 from ._threads import Threads
@@ -42,14 +43,13 @@ class LoopThread:
     """The thread, and its client. It belongs to one process."""
 
     def __init__(self, options: Options) -> None:
-        self.client: Client | None = None
         self._pid = os.getpid()
         self._threads = Threads()
         self._in_handler = threading.local()
-        self._options = copy.copy(options)
-        self._options.on_state = options.on_state and self._in_order(self.threaded(options.on_state))
-        self._options.on_notice = options.on_notice and self._in_order(self.threaded(options.on_notice))
-        self._opening: asyncio.Task[Client] | None = None
+        options = copy.copy(options)
+        options.on_state = options.on_state and self._in_order(self.threaded(options.on_state))
+        options.on_notice = options.on_notice and self._in_order(self.threaded(options.on_notice))
+        self.lazy = LazyClient(options)
         self._lock = threading.Lock()
         self._accepts = True
         self._loop = asyncio.new_event_loop()
@@ -73,7 +73,7 @@ class LoopThread:
     def submit(self, work: Callable[[Client], Awaitable[T]]) -> "concurrent.futures.Future[T]":
         """Connects first, if need be."""
         async def run() -> T:
-            return await work(self.client or await self._connect())
+            return await work(await self.lazy.get())
         self.check_process()
         with self._lock:
             if not self._accepts:
@@ -118,23 +118,9 @@ class LoopThread:
         if not self.in_handler:
             self._thread.join()
 
-    async def _connect(self) -> Client:
-        async def attempt() -> Client:
-            try:
-                self.client = await open_client(self._options)
-                return self.client
-            finally:
-                self._opening = None
-        if self._closing is not None:
-            raise closed_error()
-        opening = self._opening = self._opening or asyncio.create_task(attempt())
-        opening.add_done_callback(lambda task: task.cancelled() or task.exception())  # Its callers may be gone.
-        return await asyncio.shield(opening)
-
     async def _close(self, timeout: float, hand_over: bool) -> None:
         try:
-            if self.client is not None:
-                await self.client.close(timeout=timeout, hand_over=hand_over)
+            await self.lazy.close(timeout, hand_over)
         finally:
             with self._lock:
                 self._accepts = False
@@ -174,7 +160,7 @@ class Background:
 
     @property
     def state(self) -> State:
-        client = self._thread and self._thread.client
+        client = self._thread and self._thread.lazy.client
         return "closed" if self._closed else client.state if client else "connecting"
 
     def thread(self) -> LoopThread:

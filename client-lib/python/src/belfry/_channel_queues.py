@@ -58,6 +58,9 @@ class ChannelQueues:
         self.put([channel], payload, taken)
         await taken
 
+    def has_receivers(self, channel: str) -> bool:
+        return channel in self._receivers
+
     def pop(self, channel: str) -> bytes | None:
         with self._lock:
             return self._pop(channel)

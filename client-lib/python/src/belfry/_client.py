@@ -332,16 +332,21 @@ class Client(Resource):
             await self._stop_workers(deadline, caller)
             self._end_all(hand_over)
             await is_done_within(deadline - time.monotonic(), connection.tasks.spawn(self._finish_work()))
-            self._held.close()
             await self._serving.close()
             connection.flush()
+            self._cancel_all()
             await connection.close()
         finally:
-            self._abort(hand_over)
+            if connection.state != "closed":  # This call was cancelled.
+                self._end_all(hand_over)
+                self._cancel_all()
+            connection.abort()
+            connection.notices.close()
             try:
                 await is_done_within(_CANCEL_PATIENCE, rest := asyncio.ensure_future(self._rest()))
             finally:
                 rest.cancel()
+                connection.handlers.cancel()
                 connection.threads.close()
                 settle(self._closing, None)
 
@@ -373,15 +378,12 @@ class Client(Resource):
             await self._saver.save_all()
         await self._held.release()
 
-    def _abort(self, hand_over: bool) -> None:
-        self._end_all(hand_over)
+    def _cancel_all(self) -> None:
         self._held.close()
         if self._saver is not None:
             self._saver.close()
         self._connection.tasks.cancel()
         self._connection.handlers.cancel()
-        self._connection.abort()
-        self._connection.notices.close()
 
     async def _rest(self) -> None:
         await self._connection.tasks.rest()

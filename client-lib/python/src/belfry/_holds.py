@@ -79,10 +79,15 @@ class Lease(_Hold):
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None,
                         traceback: TracebackType | None) -> None:
         task, self._interrupted = self._interrupted, None
+        claim = self._claim
         if task is None:
-            return await self._end()
+            claim.owner.check_contact(time.monotonic())  # The block may have kept the event loop from noticing.
+            await self._end()
+            if kind is None and claim.ended.result().code == "LEASE_LOST":
+                raise claim.ended.result()
+            return
         cancelled_by_others = False
         if sys.version_info >= (3, 11):
             cancelled_by_others = task.uncancel() > 0
         if kind is None or kind is asyncio.CancelledError and not cancelled_by_others:
-            raise self._claim.ended.result()
+            raise claim.ended.result()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Problems that belong to no single call, on their way to the application; and calls of its callbacks."""
+import asyncio
 import inspect
 import logging
 from collections.abc import Awaitable, Callable
@@ -57,7 +58,7 @@ class Notices:
                 report(_threw(who, error))
         try:
             result = callback(*arguments)
-        except Exception as error:
+        except (Exception, asyncio.CancelledError) as error:
             return report(_threw(who, error))
         if inspect.isawaitable(result):
             self._tasks.spawn_after(result, finish(result))

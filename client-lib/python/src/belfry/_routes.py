@@ -149,13 +149,15 @@ class Routes:
             ids, self._removals = self._removals[:10_000], self._removals[10_000:]
             self._unanswered.update(ids)
             return encode({wire.ClientFrame.unsubscribe: {wire.UnsubscribeBatch.ids: ids}})
-        if not self._unsent:
-            return None
+        while self._unsent:
+            if batch := self._take_subscriptions(frame_max):
+                return encode({wire.ClientFrame.subscribe: {wire.SubscribeBatch.subscriptions: batch}})
+        return None
+
+    def _take_subscriptions(self, frame_max: int) -> list[bytes]:
         batch: list[bytes] = []
         size = 0
         for route in list(itertools.islice(self._unsent, 4096)):
-            if route not in self._unsent:
-                continue
             keys, progress = route.first.keys, route.first.progress
             subscribe = {wire.Subscribe.id: route.id, wire.Subscribe.overflow: route.policy, wire.Subscribe.filter: {
                 wire.Filter.kind: route.filter.kind, wire.Filter.text: route.filter.text}}
@@ -183,9 +185,7 @@ class Routes:
             route.state = "sent"
             if keys is not None:
                 keys.on_all_sent()
-        if not batch:
-            return self.next_frame(frame_max)
-        return encode({wire.ClientFrame.subscribe: {wire.SubscribeBatch.subscriptions: batch}})
+        return batch
 
     def on_session(self, resumed: bool) -> None:
         """The broker continues where the last connection ended, or knows nothing of this client."""

@@ -201,7 +201,7 @@ class Subscriber:
                          else self._on_gap or self._warn)
         try:
             result = None if callback is None else callback(item)
-        except Exception as error:
+        except (Exception, asyncio.CancelledError) as error:
             self._threw(error)
             return None
         return result if result is not None and isawaitable(result) else None

@@ -17,7 +17,7 @@ import re
 import secrets
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any
 
 import msgpack
@@ -26,13 +26,16 @@ from ._arguments import check_integer, seconds_of
 from ._background import Background
 from ._channel_queues import ChannelQueues
 from ._client import Client
-from ._errors import RequestError
+from ._errors import BelfryError, RequestError
+from ._events import Gap
 from ._filter import Topic
 from ._job import Job
 from ._message import Message
 from ._notices import log
 from ._options import Options
+from ._publishes import TIMEOUT
 from ._subscription import Subscription
+from ._tasks import is_done_within
 from ._worker import Worker
 
 __all__ = ["BelfryChannelLayer"]
@@ -40,7 +43,7 @@ __all__ = ["BelfryChannelLayer"]
 _GROUP_NAME = re.compile(r"[A-Za-z0-9_.-]{1,99}")
 _CHANNEL_NAME = re.compile(r"(?=.{1,99}$)[A-Za-z0-9_.-]+(![A-Za-z0-9_.-]*)?")
 # In seconds.
-_SWEEP_EVERY = 5
+_SWEEP_EVERY, _DAY = 5, 86_400
 
 
 def _check_name(what: str, pattern: "re.Pattern[str]", name: object) -> None:
@@ -71,6 +74,9 @@ class _Process:
         self._prefix, self._group_expiry = prefix, group_expiry
         # By group: when the membership of each channel expires.
         self._groups: dict[str, dict[str, float]] = {}
+        self._sweeper: asyncio.TimerHandle | None = None
+        # Named channels: until when each is consumed without a receiver.
+        self._named: dict[str, float] = {}
         self._opened: dict[str, asyncio.Task[Subscription | Worker]] = {}
 
     async def listen(self, client: Client) -> None:
@@ -78,16 +84,16 @@ class _Process:
         await self._open(topic, lambda: client.subscribe(Topic(topic), self._on_message, on_gap=_warn))
         await self._open(f"{topic}.groups", lambda: client.serve(
             Topic(f"{topic}.groups"), lambda request: self.change(client, *request.json())))
-        if not self.listens:
-            self.listens = True
-            self._sweep()
+        self.listens = True
 
     async def work(self, client: Client, channel: str) -> None:
         """Takes one message of a named channel at a time, so that an idle process gets the next."""
         async def take(job: Job) -> None:
             await self.queues.hand_over(channel, job.payload)
         topic = f"{self._prefix}.channel.{channel}"
-        await self._open(topic, lambda: client.work(topic, topic, take, prefetch=0, deadline=self.queues.expiry))
+        self._named[channel] = time.monotonic() + self.queues.expiry
+        await self._open(topic, lambda: client.work(topic, topic, take, prefetch=0, deadline=self.queues.expiry,
+                                                    expire_after=_DAY))
 
     async def change(self, client: Client, group: str, channel: str, is_member: bool) -> None:
         topic = f"{self._prefix}.group.{group}"
@@ -103,12 +109,15 @@ class _Process:
                 self._discard(topic, channel)
         self.queues.drop_before(float("inf"))
 
-    async def _open(self, topic: str, begin: Any) -> None:
+    async def _open(self, topic: str, begin: Callable[[], Awaitable[Subscription | Worker]]) -> None:
         """Once for all callers."""
+        if self._sweeper is None:
+            self._sweep_later()
         task = self._opened.get(topic)
         if task is None or task.done() and (task.cancelled() or task.exception() or task.result().closed):
             task = self._opened[topic] = asyncio.ensure_future(begin())
-        await asyncio.wait([task])
+        if not await is_done_within(TIMEOUT, task):
+            raise BelfryError("TIMEOUT", f"the broker has not confirmed {topic}", retryable=True, advise=True)
         if not task.cancelled():
             task.result()
 
@@ -117,11 +126,16 @@ class _Process:
         if members.pop(channel, None) is None or members:
             return
         del self._groups[topic]
+        self._close(topic)
+
+    def _close(self, topic: str) -> None:
         task = self._opened.pop(topic)
         if not task.cancel() and not task.cancelled() and task.exception() is None:
-            subscription = task.result()
-            assert isinstance(subscription, Subscription)
-            subscription._subscriber.end()
+            opened = task.result()
+            if isinstance(opened, Subscription):
+                opened._subscriber.end()
+            else:
+                opened._begin_stop()
 
     def _on_message(self, message: Message) -> None:
         self.queues.put([message.key], message.payload)
@@ -137,10 +151,19 @@ class _Process:
         for topic, channel in [(topic, channel) for topic, members in self._groups.items()
                                for channel, ends in members.items() if ends <= now]:
             self._discard(topic, channel)
-        asyncio.get_running_loop().call_later(_SWEEP_EVERY, self._sweep)
+        for channel, ends in list(self._named.items()):
+            if self.queues.has_receivers(channel):
+                self._named[channel] = now + self.queues.expiry
+            elif ends <= now:
+                del self._named[channel]
+                self._close(f"{self._prefix}.channel.{channel}")
+        self._sweep_later()
+
+    def _sweep_later(self) -> None:
+        self._sweeper = asyncio.get_running_loop().call_later(_SWEEP_EVERY, self._sweep)
 
 
-def _warn(gap: Any) -> None:
+def _warn(gap: Gap) -> None:
     log.warning("the channel layer has lost %s messages (%s)", gap.count or "some", gap.cause)
 
 

@@ -6,6 +6,7 @@
 
 Packets travel on one topic, as MessagePack. Nothing that is received is unpickled."""
 import asyncio
+import contextlib
 import time
 from collections.abc import AsyncIterator, Iterator, Sequence
 from typing import Any
@@ -15,10 +16,10 @@ import socketio
 
 from . import blocking
 from ._arguments import check_topic
-from ._client import Client, open_client
-from ._errors import BelfryError, closed_error
+from ._errors import BelfryError
 from ._events import Gap
 from ._filter import Topic
+from ._lazy_client import LazyClient
 from ._message import Message
 from ._notices import log
 from ._options import Options
@@ -60,39 +61,28 @@ class AsyncBelfryManager(_AsyncBase):  # type: ignore[misc]
                  write_only: bool = False, logger: Any = None, **options: Any) -> None:
         check_topic(channel)
         super().__init__(channel=channel, write_only=write_only, logger=logger)
-        self._options = Options(servers, **options)
-        self._client: Client | None = None
-        self._connecting = asyncio.Lock()
+        self._client = LazyClient(Options(servers, **options))
         self._listening = asyncio.Event()
-        self._closed = False
 
     async def close(self) -> None:
         """Stops listening, and ends the connection."""
-        self._closed = True
         if listener := getattr(self, "thread", None):
             listener.cancel()
             await asyncio.wait([listener])
-        if self._client is not None:
-            await self._client.close()
-
-    async def _connect(self) -> Client:
-        async with self._connecting:
-            if self._closed:
-                raise closed_error()
-            self._client = self._client or await open_client(self._options)
-            return self._client
+        await self._client.close()
 
     async def _publish(self, data: dict[str, Any]) -> None:
-        client = self._client or await self._connect()
+        client = await self._client.get()
         # A server's own clients get its packets through the broker, too, and the first of them may already be waiting.
         if hasattr(self, "thread") and not self._listening.is_set():
-            await self._listening.wait()
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(self._listening.wait(), _RETRY_AFTER)
         await client.publish(self.channel, _pack(data))
 
     async def _listen(self) -> AsyncIterator[dict[str, Any]]:
         while True:
             try:
-                async with (await self._connect()).subscribe(Topic(self.channel), on_gap=_warn) as messages:
+                async with (await self._client.get()).subscribe(Topic(self.channel), on_gap=_warn) as messages:
                     self._listening.set()
                     async for message in messages:
                         for packet in _unpack(message):

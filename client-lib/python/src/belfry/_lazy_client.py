@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A client that connects when it is first needed. Callers share an attempt; after a failure, the next tries again."""
+import asyncio
+
+from ._client import Client, open_client
+from ._errors import closed_error
+from ._options import Options
+
+
+class LazyClient:
+    def __init__(self, options: Options) -> None:
+        self.client: Client | None = None
+        self._options = options
+        self._opening: asyncio.Task[None] | None = None
+        self._closed = False
+
+    async def get(self) -> Client:
+        if self.client is None and not self._closed:
+            opening = self._opening = self._opening or asyncio.create_task(self._open())
+            opening.add_done_callback(lambda task: task.cancelled() or task.exception())  # Its callers may be gone.
+            await asyncio.wait([opening])
+            if not opening.cancelled():
+                opening.result()
+        if self.client is None:
+            raise closed_error()
+        return self.client
+
+    async def close(self, timeout: float = 5, hand_over: bool = False) -> None:
+        self._closed = True
+        if self._opening is not None:
+            self._opening.cancel()
+            await asyncio.wait([self._opening])
+        if self.client is not None:
+            await self.client.close(timeout=timeout, hand_over=hand_over)
+
+    async def _open(self) -> None:
+        try:
+            self.client = await open_client(self._options)
+        finally:
+            self._opening = None

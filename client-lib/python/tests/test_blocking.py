@@ -1,0 +1,183 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The blocking client: threads, fork, and the end of a process."""
+import concurrent.futures
+import signal
+import threading
+
+import pytest
+
+import belfry
+import belfry.blocking
+from stage import PATIENCE, block_until, command, fails_with
+
+
+@pytest.fixture
+def client(stage, broker):
+    with belfry.blocking.connect(broker.address, on_notice=stage.notices.append) as client:
+        yield client
+
+
+def test_it_has_all_methods_of_the_asyncio_client():
+    def public(kind):
+        return {name for name in dir(kind) if name[0] != "_"}
+    for name in ("Client", "Subscription", "Mirror", "Member", "Lease", "Worker"):
+        assert public(getattr(belfry, name)) <= public(getattr(belfry.blocking, name))
+
+
+def test_subscriptions_and_history(client):
+    with client.subscribe("log.a", start="earliest", keys=[""]) as messages:
+        with fails_with("TIMEOUT"):
+            messages.next(timeout=0.01)
+        messages.add_keys(["k"])
+        results = [client.publish_nowait("log.a", number, key="k", ack="stored") for number in range(3)]
+        assert [result.result().position.offset for result in results] == [0, 1, 2]
+        assert [message.json() for message, _ in zip(messages, range(2))] == [0, 1]
+        assert messages.positions.topics["log.a"].offset == 2
+    assert list(messages) == list(messages.items()) == []
+    assert [message.json() for message in client.fetch("log.a", start=belfry.Last(2))] == [1, 2]
+    assert next(client.fetch("log.a")).json() == 0
+
+
+def test_handlers_can_block_and_use_the_client(stage, client):
+    events = []
+    with client.presence("state.room", lambda event: events.append((event.type, client.count("state.other")))) as room:
+        with client.join("state.room", "ann", on_request=lambda _: client.add("state.a", "n", 5)):
+            assert client.request("state.room", key="ann").json() == 5
+            block_until("she has joined", lambda: events)
+            assert len(room) == 1 and ("state.room", "ann") in room
+        block_until("she has left", lambda: len(events) == 2)
+    assert events == [("joined", 0), ("left", 0)]
+    with client.subscribe("t", lambda _: exit(1)):
+        client.publish("t", "")
+        block_until("it is told", lambda: stage.codes() == ["HANDLER_THREW"])
+
+    async def coroutine(_):
+        pass
+    with fails_with("INVALID_OPTION"):
+        client.subscribe("t", coroutine)
+
+
+def test_many_threads_share_a_client(client):
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        assert sorted(pool.map(lambda _: client.add("state.a", "n", 1), range(400))) == list(range(1, 401))
+
+
+def test_closing_ends_the_calls_of_other_threads(client):
+    messages = client.subscribe("t")
+    client.acquire("state.jobs", "j")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        loop, waiting = pool.submit(list, messages), pool.submit(client.acquire, "state.jobs", "j")
+        client.close()
+        assert (loop.result(), waiting.exception().code, client.state) == ([], "CLIENT_CLOSED", "closed")
+    with fails_with("CLIENT_CLOSED"):
+        client.publish("t", "")
+
+
+def test_a_lease_that_is_lost_raises_at_the_end_of_its_block(client):
+    with fails_with("LEASE_LOST"), client.acquire("state.jobs", "j") as lease:
+        assert lease.held and client.try_acquire("state.jobs", "j") is None
+        client.remove("state.jobs", "j")
+        assert lease.wait_ended(PATIENCE).code == "LEASE_LOST" and not lease.held
+
+
+def test_a_handler_past_its_deadline_keeps_its_slot(stage, client):
+    attempts, go_on = [], threading.Event()
+
+    def handler(job):
+        attempts.append(job)
+        go_on.wait()
+        job.extend_deadline()
+        assert not job.expired
+        worker.stop()
+    worker = client.work("g", "log.jobs", handler, deadline=1, backoff=0.01, tries=0)
+    client.publish("log.jobs", "x", ack="stored")
+    block_until("the deadline has passed", lambda: "TIMEOUT" in stage.codes())
+    assert [job.expired for job in attempts] == [True]
+    go_on.set()
+    block_until("it has stopped itself", lambda: worker.closed)
+    assert len(attempts) == 2 and attempts[0].expired
+
+
+def test_a_lazy_client_connects_when_it_can(broker):
+    broker.kill()
+    states = []
+    with belfry.blocking.connect_lazily(broker.address, timeout=1,
+                                        on_state=lambda state, _: states.append(state)) as client:
+        with pytest.raises(belfry.ConnectError):
+            client.publish("t", "x")
+        broker.start()
+        assert client.publish("t", "x").ack == "accepted"
+    assert states[-2:] == ["connected", "closed"]
+
+
+def test_forked_children_get_their_own_connections(stage, broker):
+    assert stage.output_of("-X", "dev", "-W", "ignore::DeprecationWarning", "-c", f"""
+import os, sys, threading, belfry.blocking
+client = belfry.blocking.connect({broker.address!r}, name="web", on_state=lambda state, why: why and print(why))
+messages, lease = client.subscribe("t"), client.acquire("state.jobs", "j")
+client.get("state.jobs", "j")
+def busy():
+    while forking:
+        client.publish("noise", "")
+forking = True
+noise = threading.Thread(target=busy)
+noise.start()
+for number in range(10):
+    if os.fork() == 0:
+        with lease:
+            assert not lease.held and client.name == f"web-{{os.getpid()}}"
+        try:
+            messages.next()
+        except RuntimeError:
+            client.publish("t", number)
+        sys.exit()
+    assert os.wait()[1] == 0
+forking = False
+noise.join()
+print(*[messages.next().text() for _ in range(10)], lease.held, client.try_acquire("state.jobs", "j"))
+""") == "0 1 2 3 4 5 6 7 8 9 True None\n"
+
+
+def test_a_child_does_not_keep_the_connection_of_its_dead_parent_open(stage):
+    broker = stage.broker(session__heartbeat="60s")
+    program = stage.run("-c", f"""
+import os, sys, belfry.blocking
+belfry.blocking.connect({broker.address!r}).join("state.room", "ann", leave_after=1)
+if os.fork() == 0:
+    print("forked")
+sys.stdin.read()
+""", stdin=-1)
+    assert program.stdout.readline() == "forked\n"
+    program.kill()
+    block_until("the member is gone", lambda: "ann" not in command(broker, "members", "state.room"))
+
+
+def test_ctrl_c_ends_a_script_which_sends_and_releases_what_it_has(stage, broker, client):
+    program = stage.run("-c", f"""
+import signal, threading, belfry.blocking
+signal.signal(signal.SIGINT, signal.default_int_handler)
+client = belfry.blocking.connect({broker.address!r})
+client.acquire("state.jobs", "j", leave_after=3600)
+messages = client.subscribe("t")
+try:
+    print("waiting")
+    messages.next()
+except KeyboardInterrupt:
+    client.publish_nowait("log.a", "last words", ack="stored")
+""")
+    assert program.stdout.readline() == "waiting\n"
+    program.send_signal(signal.SIGINT)
+    assert program.wait(PATIENCE) == 0
+    assert client.try_acquire("state.jobs", "j") and next(client.fetch("log.a")).text() == "last words"
+
+
+def test_a_handler_that_never_returns_does_not_keep_the_process(stage, broker):
+    assert stage.output_of("-c", f"""
+import threading, belfry.blocking
+client, began = belfry.blocking.connect({broker.address!r}), threading.Event()
+client.subscribe("t", lambda _: began.set() or threading.Event().wait())
+client.publish("t", "")
+began.wait()
+client.close(timeout=0.01)
+print([thread.name for thread in threading.enumerate()])
+""") == "['MainThread', 'belfry-handler']\n"

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Replay topics: history, start positions, keys, and positions that outlast a process."""
+import asyncio
+from datetime import datetime, timedelta
+
+import pytest
+
+import belfry
+from stage import command, eventually, fails_with, texts
+
+
+async def fill(client, topic, count, size=0):
+    return await asyncio.gather(*(client.publish(topic, str(number).ljust(size), key=number % 2, ack="stored")
+                                  for number in range(count)))
+
+
+async def fetched(client, topic, **options):
+    return [int(message.payload) async for message in client.fetch(topic, **options)]
+
+
+async def test_starts(stage, broker):
+    client = await stage.connect(broker)
+    results = await fill(client, "log.a", 5)
+    for start, first in [("earliest", 0), (belfry.Last(2), 3), (belfry.Offset(1), 1), (belfry.After(results[1].id), 2),
+                         (timedelta(hours=1), 0), (datetime(2020, 1, 1), 0)]:
+        assert await fetched(client, "log.a", start=start) == list(range(first, 5))
+        async with client.subscribe("log.a", start=start) as messages:
+            message = await anext(messages)
+            assert message.position == results[first].position
+            assert message.uid == f"log.a/{round(message.time.timestamp() * 1e6)}-{first}"
+    assert await fetched(client, "log.a", to=4, keys=["1"]) == [1, 3]
+    assert await fetched(client, "log.a", limit=2) == [0, 1]
+    for nothing in ({"limit": 0}, {"to": 0}, {"keys": []}, {"start": datetime.now() + timedelta(days=1)}):
+        assert await fetched(client, "log.a", **nothing) == []
+    assert await fetched(client, "log.empty") == []
+
+
+async def test_a_fetch_after_a_message_of_a_replaced_log(stage, broker):
+    client = await stage.connect(broker)
+    old = await fill(client, "log.a", 5)
+    command(broker, "topic", "delete", "log.a", "--yes")
+    await fill(client, "log.a", 3)
+    for last in (old[0], old[4]):
+        gaps = []
+        assert await fetched(client, "log.a", start=belfry.After(last.id), on_gap=gaps.append) == [0, 1, 2]
+        assert [gap.cause for gap in gaps] == ["topic-reset"]
+
+
+async def test_a_long_fetch_continues_after_its_connection_is_cut(stage, broker):
+    await fill(await stage.connect(broker), "log.a", 200, 100_000)
+    proxy = await stage.proxy(broker)
+    numbers = []
+    async for message in (await stage.connect(proxy)).fetch("log.a"):
+        numbers.append(int(message.payload))
+        if len(numbers) == 10:
+            proxy.cut()
+    assert numbers == list(range(200))
+
+
+async def test_more_open_fetches_than_a_connection_takes(stage, broker):
+    client = await stage.connect(broker)
+    await fill(client, "log.a", 2)
+    assert await asyncio.gather(*(fetched(client, "log.a") for _ in range(250))) == [[0, 1]] * 250
+
+
+async def test_a_slow_loop_loses_nothing_of_a_log(stage, broker):
+    client = await stage.connect(broker)
+    await fill(client, "log.a", 300)
+    messages = await client.subscribe("log.>", start="earliest", queue_messages=20)
+    assert await texts(messages, 300) == [str(number) for number in range(300)]
+
+
+async def test_keys_change_while_the_subscription_runs(stage, broker):
+    client = await stage.connect(broker)
+    messages = await client.subscribe("log.a", keys=["a"])
+    await messages.add_keys(["b"] + [f"many {number}" for number in range(10_000)])
+    messages.remove_keys(["a"])
+    for key in ("a", "b", "c", "many 9999"):
+        await client.publish("log.a", key, key=key, ack="stored")
+    assert await texts(messages, 2) == ["b", "many 9999"]
+
+
+class BlockingStore(dict):
+    load, save = dict.get, dict.__setitem__
+
+
+@pytest.mark.parametrize("kind", ["files", "topic", "own"])
+async def test_a_named_subscription_continues_at_the_message_that_was_not_finished(stage, broker, kind):
+    store = {"files": belfry.FilePositions(stage.directory / "p"), "topic": "state.p", "own": BlockingStore()}[kind]
+    client = await stage.connect(broker, positions=store)
+    await fill(client, "log.a", 5)
+    messages = await client.subscribe("log.>", name="a/b.c", start="earliest")
+    assert await texts(messages, 3) == ["0", "1", "2"]
+    with fails_with("INVALID_OPTION"):
+        await client.subscribe("log.>", name="a/b.c", start="earliest")
+    await client.close()
+    client = await stage.connect(broker, positions=store)
+    async with client.subscribe("log.>", name="a/b.c", start="earliest") as messages:
+        assert await texts(messages, 2) == ["2", "3"]
+    assert await texts(await client.subscribe("log.>", name="a/b.c", start="earliest"), 1) == ["3"]
+
+
+async def test_a_store_that_fails(stage, broker, advance_clock):
+    directory = stage.directory / "p"
+    client = await stage.connect(broker, positions=belfry.FilePositions(directory))
+    await client.subscribe("log.a", print, name="n", start="now")
+    directory.write_text("a file in its place")
+    advance_clock(1)
+    await eventually("it is told", lambda: stage.codes() == ["POSITION_STORE"])
+    directory.unlink()
+    advance_clock(1)
+    await eventually("it is saved after all", (directory / "n.json").exists)
+    (directory / "other.json").write_text("{}")
+    with fails_with("POSITION_STORE") as caught:
+        await client.subscribe("log.a", name="other", start="now")
+    assert "other.json is corrupt" in str(caught.value)

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Request-reply and consumer groups."""
+import asyncio
+from datetime import timedelta
+
+import pytest
+
+import belfry
+from stage import eventually, fails_with
+
+
+async def forever(_=None):
+    await asyncio.Event().wait()
+
+
+async def test_replies_of_one_and_of_all(stage, broker):
+    client, one, two = [await stage.connect(broker) for _ in range(3)]
+    with fails_with("NOBODY_THERE", belfry.RequestError):
+        await client.request("ask")
+
+    async def echo(request):
+        return request.headers["h"]
+    await one.serve("ask", lambda _: "one")
+    await one.serve("ask", lambda _: "the same subscriber")
+    await two.serve("ask", echo)
+    assert sorted(reply.text() for reply in await client.request_all("ask", headers={"h": "two"})) == ["one", "two"]
+    with fails_with("REQUEST_FAILED", belfry.RequestError) as caught:
+        await client.request_all("ask")
+    assert (str(caught.value), [reply.text() for reply in caught.value.replies]) == ("'h'", ["one"])
+
+
+async def test_more_requests_than_frames_may_be_in_flight(stage, broker):
+    client = await stage.connect(broker)
+    await client.serve_in_group("echo", "ask", lambda job: job.payload)
+    replies = await asyncio.gather(*(client.request("ask", number, timeout=60) for number in range(1000)))
+    assert [reply.json() for reply in replies] == list(range(1000))
+
+
+async def test_a_request_that_has_timed_out_in_the_queue_is_not_started(stage, broker):
+    client = await stage.connect(broker)
+    started, go_on = [], asyncio.Event()
+
+    async def handler(request):
+        started.append(request.text())
+        await go_on.wait()
+    await client.serve("ask", handler, concurrency=1)
+    arrivals = await client.subscribe("ask")
+    first = asyncio.create_task(client.request("ask", "first", timeout=60))
+    await anext(arrivals)
+    with fails_with("TIMEOUT"):
+        await client.request("ask", "late", timeout=0.05)
+    with fails_with("TIMEOUT"):  # The server counts from the arrival.
+        await client.request("ask", "later", timeout=0.5)
+    go_on.set()
+    await first
+    await client.request("ask", "last")
+    assert "late" not in started and started[-1] == "last"
+
+
+@pytest.mark.parametrize("in_group", [False, True])
+async def test_a_closing_server_fails_what_it_will_not_answer(stage, broker, in_group):
+    client, server = await stage.connect(broker), await stage.connect(broker)
+    started = []
+    options = {"handler": lambda request: started.append(request) or forever(), "concurrency": 1}
+    await (server.serve_in_group("g", "ask", **options) if in_group else server.serve("ask", **options))
+    request = asyncio.create_task(client.request("ask", timeout=3600))
+    await eventually("it has started", lambda: started)
+    await server.close(timeout=0)
+    with fails_with("REQUEST_FAILED") as caught:
+        await request
+    assert "closed before it finished" in str(caught.value)
+
+
+async def test_workers_share_the_messages_and_retry_failures(stage, broker):
+    client = await stage.connect(broker)
+    handled = []
+
+    async def handler(job):
+        if job.text() == "bad":
+            raise ValueError("cannot")
+        handled.append((job.json(), job.tries))
+    options = {"tries": 2, "backoff": timedelta(milliseconds=10), "dead_letter": "log.dead", "concurrency": 4}
+    for _ in range(2):
+        await (await stage.connect(broker)).work("g", "log.jobs", handler, **options)
+    dead = await client.subscribe("log.dead", start="earliest")
+    await asyncio.gather(*(client.publish("log.jobs", each, ack="stored") for each in ["bad", *range(500)]))
+    letter = await anext(dead)
+    assert letter.text() == "bad" and "cannot" in letter.headers.values()
+    await eventually("all are handled", lambda: len(handled) == 500)
+    assert sorted(handled) == [(number, 1) for number in range(500)]
+    assert stage.codes() == ["HANDLER_THREW"] * 2
+
+
+async def test_a_handler_that_never_returns_is_cancelled_at_its_deadline(stage, broker):
+    client = await stage.connect(broker)
+    events = []
+
+    async def handler(job):
+        try:
+            if job.tries == 1:
+                await forever()
+        finally:
+            events.append((job.tries, job.expired))
+    async with client.work("g", "log.jobs", handler, deadline=1, backoff=0.01):
+        await client.publish("log.jobs", "x", ack="stored")
+        await eventually("it is redelivered", lambda: len(events) == 2)
+    assert (events, stage.codes()) == ([(1, True), (2, False)], ["TIMEOUT"])
+
+
+async def test_an_extended_deadline_outlasts_that_of_the_group(stage, broker):
+    client = await stage.connect(broker)
+    attempts, go_on = [], asyncio.Event()
+
+    async def handler(job):
+        attempts.append((job.text(), job.tries))
+        if job.text() == "long":
+            job.extend_deadline(timedelta(hours=1))
+            await go_on.wait()
+            attempts.append(("finished", job.tries))
+        elif job.tries < 3:
+            await forever()
+    async with client.work("g", "log.jobs", handler, deadline=1, backoff=0.01, concurrency=3):
+        for name in ("long", "clock"):
+            await client.publish("log.jobs", name, ack="stored")
+        await eventually("two deadlines have passed", lambda: ("clock", 3) in attempts)
+        go_on.set()
+    assert [each for each in attempts if each[0] != "clock"] == [("long", 1), ("finished", 1)]
+
+
+@pytest.mark.parametrize("how", ["stop", "close", "stop within", "close within"])
+async def test_a_worker_that_ends_finishes_its_message_and_returns_the_others(stage, broker, how):
+    client, successor = await stage.connect(broker), await stage.connect(broker)
+    handled, began, go_on = [], asyncio.Event(), asyncio.Event()
+
+    def end():
+        return worker.stop() if "stop" in how else client.close(timeout=3600)
+
+    async def handler(job):
+        began.set()
+        await (end() if "within" in how else go_on.wait())
+        handled.append((job.json(), job.tries))
+    for number in range(3):
+        await client.publish("log.jobs", number, ack="stored")
+    worker = await client.work("g", "log.jobs", handler, prefetch=5, backoff=0.01)
+    await began.wait()
+    if "within" not in how:
+        await asyncio.gather(end(), asyncio.to_thread(asyncio.get_running_loop().call_soon_threadsafe, go_on.set))
+    await eventually("it has ended", lambda: worker.closed and handled)
+    await successor.work("g", "log.jobs", lambda job: handled.append((job.json(), job.tries)))
+    # A handler that has closed its client cannot acknowledge its message.
+    await eventually("the others are handled", lambda: len(handled) == 3 + (how == "close within"))
+    assert sorted({number for number, _ in handled}) == [0, 1, 2]
+    assert how == "close within" or handled == [(0, 1), (1, 1), (2, 1)]
