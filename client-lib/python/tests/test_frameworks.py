@@ -42,13 +42,12 @@ async def test_django_channels(stage, broker, site):
         await asyncio.gather(ann.close(), bob.close())
 
 
-@pytest.mark.filterwarnings("ignore::ResourceWarning")  # Of the Socket.IO client.
 async def test_socketio(stage, broker, site):
     ports = [stage.serve(*UVICORN, "--factory", "socketio_site:asgi", **site)[1] for _ in range(2)]
     ports.append(stage.serve(*GUNICORN, "--threads", "8", "socketio_site:wsgi()", **site)[1])
-    clients, heard, http = [], [[], [], []], aiohttp.ClientSession()
+    clients, heard = [], [[], [], []]
     for port, said in zip(ports, heard):
-        clients.append(client := socketio.AsyncClient(reconnection=False, handle_sigint=False, http_session=http))
+        clients.append(client := socketio.AsyncClient(reconnection=False, handle_sigint=False))
         client.on("said", lambda *arguments, said=said: said.append(arguments))
         client.on("question", lambda *_: "answer")
         await client.connect(f"http://{HOST}:{port}", transports=["polling"], wait_timeout=60)
@@ -84,8 +83,8 @@ async def test_socketio(stage, broker, site):
         os.killpg(program.pid, signal.SIGKILL)
     await asyncio.gather(*(client.disconnect() for client in clients))
     await eventually("the clients have ended", lambda: len(asyncio.all_tasks()) == 1)
-    await http.close()
-    await asyncio.sleep(0)  # Its sockets close in the next turn.
+    await asyncio.gather(*(client.eio.http.close() for client in clients if client.eio.http))
+    await asyncio.sleep(0)  # Their sockets close in the next turn.
 
 
 async def test_workers_of_gunicorn_and_celery_get_their_own_connections(stage, broker, site):

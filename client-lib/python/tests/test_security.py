@@ -115,8 +115,10 @@ async def test_tls(stage):
     ca, stranger, own = certificate("ca")["cert"], certificate("stranger")["cert"], certificate("web", "DNS:web")
     right, elsewhere, plain = node("right", f"IP:{HOST}"), node("elsewhere", "IP:127.0.0.3"), stage.broker("plain")
     strict = node("strict", f"IP:{HOST}", security__tls__client_ca=ca)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(ca)
     for broker, tls in [(right, belfry.Tls(ca)), (right, belfry.Tls(ca.read_text())), (strict, belfry.Tls(ca, **own)),
-                        (right, ssl.create_default_context(cafile=ca))]:
+                        (right, context)]:
         client = await stage.connect(broker, tls=tls)
         await client.put("state.a", "k", bytes(1 << 19))
         assert len((await client.get("state.a", "k")).payload) == 1 << 19

@@ -7,7 +7,7 @@ import struct
 import weakref
 from collections import deque
 from collections.abc import Sequence
-from typing import Protocol
+from typing import Any, Protocol
 
 import hpack
 
@@ -234,7 +234,6 @@ class Http2Connection(asyncio.BufferedProtocol):
                    + _frame(_WINDOW_UPDATE, 0, 0, _NUMBER.pack(2 * _WINDOW - _DEFAULT_WINDOW)))
 
     def connection_lost(self, error: Exception | None) -> None:
-        self._transport = None
         if self.reached:
             lost = f"{self.address}: {describe(error)}" if error else f"{self.address} closed the connection"
             self.abort(BelfryError("CONNECTION_LOST", lost, retryable=True, cause=error))
@@ -313,7 +312,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         if not flags & _END_HEADERS:
             return
         # Also for a call that has ended, because each block changes the decoder's table.
-        headers = dict(self._decoder.decode(self._header_block))
+        headers: dict[Any, Any] = dict(self._decoder.decode(self._header_block))
         if call is not None:
             call.on_headers(headers)
             if self._header_flags & _END_STREAM:

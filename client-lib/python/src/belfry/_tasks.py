@@ -51,7 +51,8 @@ class Tasks:
         """`work` awaits what a handler has returned, unless it is cancelled before its first step."""
         task = self.spawn(work)
         if isinstance(started, Coroutine):
-            task.add_done_callback(lambda _: started.close())  # type: ignore[attr-defined]
+            close = started.close
+            task.add_done_callback(lambda _: close())
         return task
 
     def disown(self, task: "asyncio.Task[Any] | None") -> None:

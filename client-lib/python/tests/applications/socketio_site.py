@@ -12,7 +12,8 @@ def asgi():
 
     @server.event
     async def connect(sid, _):
-        server.enter_room(sid, "room")
+        if entering := server.enter_room(sid, "room"):  # Awaitable in newer versions.
+            await entering
         await server.emit("said", "welcome", to=sid)
 
     @server.event
