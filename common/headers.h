@@ -12,6 +12,8 @@ namespace belfry {
 
 inline constexpr std::string_view kHoldHeader = "belfry-hold";
 inline constexpr std::string_view kLeaseHeader = "belfry-lease";
+// Of the message that frees a lease: the holders whose turn it is, separated by spaces.
+inline constexpr std::string_view kNextHeader = "belfry-next";
 // Why a value was removed: "expired", "left" or "gone".
 inline constexpr std::string_view kRemovedHeader = "belfry-removed";
 
@@ -21,7 +23,8 @@ inline constexpr std::string_view kErrorHeader = "belfry-error";
 // How many milliseconds the requester waits.
 inline constexpr std::string_view kTimeoutHeader = "belfry-timeout";
 
-// Of a message that was published again, by a restore or as a dead letter: the part of its unique id after the topic.
+// Of a message that was published again, by a restore or as a dead letter: the part of its unique
+// id after the topic.
 inline constexpr std::string_view kOriginHeader = "belfry-origin";
 
 }  // namespace belfry

@@ -30,6 +30,16 @@ constexpr uint64_t kIdleCheckTicks = 5;
 
 bool ChangesGroup(v1::GroupRequest::Kind kind) { return kind > v1::GroupRequest::KIND_SHOW; }
 
+void StoreCommits(const std::vector<core::StorePosition>& positions,
+                  google::protobuf::RepeatedPtrField<v1::StoredGroup::Commit>& commits) {
+  commits.Clear();
+  for (const core::StorePosition& position : positions) {
+    v1::StoredGroup::Commit& commit = *commits.Add();
+    commit.set_store(position.store);
+    commit.set_sequence(position.sequence);
+  }
+}
+
 }  // namespace
 
 void SendError(core::Broker& broker, const std::string& mailbox, ErrorCode code,
@@ -175,7 +185,10 @@ void Group::HandleOperator(const v1::GroupRequest& request) {
   if (request.kind() == Request::KIND_RETRY && !is_repeated) {
     const auto retry = [this, request](const core::ReplayCatalog::Listing& letters) {
       context_.log.Info("consumer group retries its dead letters", {{"group", name_}});
+      const core::Epoch epoch = store_.group().retry_epoch();
       if (!letters.topics.empty()) RetryReader::Extend(store_, *letters.topics.front());
+      // The reader's offset is one of another log.
+      if (store_.group().retry_epoch() != epoch) retries_.reset();
       next_save_ = {};
       AwaitSave(request);
     };
@@ -217,14 +230,14 @@ void Group::AfterListing(const v1::GroupRequest& request, FilterView filter,
     SendError(group.broker(), mailbox, ErrorCode::kGroupUnavailable, why);
   };
   using Want = core::ReplayCatalog::Want;
-  broker().node().replay->List(
-      filter, filter.kind == FilterKind::kLiteral ? Want::kLogs : Want::kPositions,
-      [&reactor = context_.home.reactor(), weak = weak_from_this(),
-       on_listed](core::ReplayCatalog::Listing listing) {
-        reactor.Post([weak, on_listed, listing = std::move(listing)] {
-          if (const auto self = weak.lock()) on_listed(*self, listing);
-        });
-      });
+  broker().node().replay->List(filter,
+                               filter.kind == FilterKind::kLiteral ? Want::kLogs : Want::kPositions,
+                               [&reactor = context_.home.reactor(), weak = weak_from_this(),
+                                on_listed](core::ReplayCatalog::Listing listing) {
+                                 reactor.Post([weak, on_listed, listing = std::move(listing)] {
+                                   if (const auto self = weak.lock()) on_listed(*self, listing);
+                                 });
+                               });
 }
 
 void Group::ChangeSettings(const v1::GroupSettings& given) {
@@ -250,11 +263,7 @@ void Group::BeginAt(v1::GroupStart start, const std::vector<core::StorePosition>
 
 void Group::SetAsOf(const std::vector<core::StorePosition>& positions) {
   v1::StoredGroup& group = store_.Change();
-  for (const core::StorePosition& position : positions) {
-    v1::StoredGroup::Commit& commit = *group.add_as_of();
-    commit.set_store(position.store);
-    commit.set_sequence(position.sequence);
-  }
+  StoreCommits(positions, *group.mutable_as_of());
   group.set_as_of_unix_us(broker().WallUnixMicros());
   start_version_ = store_.version();
   next_save_ = {};
@@ -286,7 +295,8 @@ void Group::Confirm() {
     const bool is_stuck = !store_.error().empty() || (!has_begun() && !problem.empty());
     const bool changes = ChangesGroup(waiting.kind);
     // A change that is stored has been made, whether or not the topics can be read.
-    const bool is_settled = (has_begun() && (is_join || is_saved)) || (changes && is_saved && is_stuck);
+    const bool is_settled =
+        (has_begun() && (is_join || is_saved)) || (changes && is_saved && is_stuck);
     if (!is_settled && (changes ? store_.error().empty() || store_.writing() : !is_stuck)) {
       return false;
     }
@@ -358,7 +368,8 @@ void Group::Dispatch(Instant now) {
   if (reader_) reader_->ReadOn();
   if (retries_) retries_->ReadOn();
   if (idle_) return;
-  const bool is_behind = (reader_ && reader_->Behind(1) != 0) || (retries_ && retries_->Behind() != 0);
+  const bool is_behind =
+      (reader_ && reader_->Behind(1) != 0) || (retries_ && retries_->Behind() != 0);
   const bool is_reading = is_behind && dispatcher_->wants_messages();
   if (now < waking_until_ && (is_reading || log_check_->busy())) return;
   waking_until_ = {};
@@ -373,10 +384,14 @@ void Group::FollowReader() {
                     store_.progress(), *dispatcher_);
   }
   if (!retries_ && RetryReader::IsNeeded(store_)) {
-    retries_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
+    retries_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_,
+                     *dispatcher_);
   }
   if (!reader_ || reader_->state() != GroupReader::State::kReading) return;
   if (group.as_of().empty() && !reader_->as_of().empty()) SetAsOf(reader_->as_of());
+  if (const auto checkpoint = reader_->TakeCheckpoint(); !checkpoint.empty()) {
+    StoreCommits(checkpoint, *store_.Change().mutable_checkpoint());
+  }
   if (dispatcher_->workers() == 0 && dispatcher_->messages() == 0 &&
       context_.rules.IsLive(group.filter())) {
     reader_.reset();

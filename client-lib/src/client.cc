@@ -11,6 +11,7 @@
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/connection_options.h"
+#include "client-lib/src/ensure_topics.h"
 #include "client-lib/src/group_worker.h"
 #include "client-lib/src/held_values.h"
 #include "client-lib/src/history_call.h"
@@ -54,6 +55,14 @@ Hold Claim(const std::shared_ptr<client::ClientCore>& core, client::Claim::Wante
   const auto claim = std::make_shared<client::Claim>(core, std::move(wanted));
   core->held_values().Add(claim, std::string(data));
   return Hold(claim);
+}
+
+Worker BeginWorker(client::ClientCore& core, client::Membership membership, MessageHandler handler,
+                   MessageHandler decline) {
+  const auto worker = std::make_shared<client::GroupWorker>(core, std::move(membership),
+                                                            std::move(handler), std::move(decline));
+  worker->Begin();
+  return Worker(worker);
 }
 
 }  // namespace
@@ -112,10 +121,30 @@ Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler,
 
 Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
                                      MessageHandler handler, SubscribeOptions options) {
+  return SubscribeToKeys(topic, std::move(keys), std::move(handler), std::move(options), nullptr);
+}
+
+Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
+                               std::function<void()> on_caught_up) {
+  if (core_->forked()) return Subscription();
+  if (!options.start) options.start = Start::Now();
+  return core_->Subscribe(std::move(filter), std::move(handler), std::move(options), {},
+                          {.on_caught_up = std::move(on_caught_up)});
+}
+
+Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
+                                     MessageHandler handler, SubscribeOptions options,
+                                     std::function<void()> on_caught_up) {
   if (core_->forked()) return Subscription();
   if (!options.start) options.start = Start::Now();
   return core_->Subscribe(Literal(std::string(topic)), std::move(handler), std::move(options),
-                          std::move(keys));
+                          std::move(keys), {.on_caught_up = std::move(on_caught_up)});
+}
+
+Error Client::EnsureTopics(std::string_view filter, const TopicOptions& options,
+                           std::chrono::milliseconds patience) {
+  if (core_->forked()) return ForkedError();
+  return client::EnsureTopics(*history_, *core_, filter, options, patience);
 }
 
 std::future<PublishOutcome> Client::Publish(std::string_view topic, std::string_view payload,
@@ -258,29 +287,29 @@ void Client::Request(std::string_view topic, std::string_view payload,
 Worker Client::Work(std::string_view group, std::string_view filter, MessageHandler handler,
                     WorkOptions options) {
   if (core_->forked()) return Worker();
-  const auto worker = std::make_shared<client::GroupWorker>(
-      *core_, client::Membership{std::string(group), std::string(filter), std::move(options)},
-      std::move(handler));
-  worker->Begin();
-  return Worker(worker);
+  return BeginWorker(*core_, {std::string(group), std::string(filter), std::move(options)},
+                     std::move(handler), nullptr);
 }
 
 Worker Client::ServeInGroup(std::string_view group, std::string_view filter, RequestHandler handler,
                             WorkOptions options) {
+  if (core_->forked()) return Worker();
   // A group counts as a subscriber of its own.
-  const std::string subscriber = "group " + std::string(group);
-  return Work(group, filter, client::Serving(*core_, subscriber, std::move(handler)),
-              std::move(options));
+  client::Server server =
+      core_->serving().MakeServer("group " + std::string(group), std::move(handler));
+  return BeginWorker(*core_, {std::string(group), std::string(filter), std::move(options)},
+                     std::move(server.answer), std::move(server.decline));
 }
 
 Subscription Client::Serve(TopicFilter filter, RequestHandler handler, SubscribeOptions options) {
+  if (core_->forked()) return Subscription();
   const std::string name = std::to_string(static_cast<int>(filter.kind)) + filter.text;
-  return Subscribe(std::move(filter), client::Serving(*core_, name, std::move(handler)),
-                   std::move(options));
+  return core_->Serve(std::move(filter), core_->serving().MakeServer(name, std::move(handler)),
+                      std::move(options));
 }
 
 void Client::Reply(const Message& request, std::string_view payload) {
-  if (!core_->forked()) client::Reply(*core_, request, payload);
+  if (!core_->forked()) core_->serving().Reply(request, payload);
 }
 
 FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,
@@ -302,6 +331,14 @@ FetchResult Client::FetchKeys(std::string_view topic, const std::vector<std::str
     return !wanted.contains(message.key()) || visit(message);
   };
   return history_->Fetch(topic, keys, options, {selected, on_gap}, core_->connected_endpoint());
+}
+
+FetchResult Client::FetchBefore(std::string_view topic, const Position& before, uint32_t count,
+                                const FetchVisitor& visit, const std::vector<std::string>& keys,
+                                std::chrono::milliseconds patience) {
+  if (core_->forked()) return FetchInChild();
+  return history_->Fetch(topic, keys, {.start = Start::LastMatching(count), .patience = patience},
+                         {visit, nullptr}, core_->connected_endpoint(), before);
 }
 
 State Client::state() const { return core_->forked() ? State::kClosed : core_->state(); }

@@ -95,7 +95,6 @@ bool ClientCore::OnWelcome(std::string_view body) {
     resumed = machine_.OnWelcome(welcome, clock_->Now(), &work.effects);
     if (resumed) {
       user_ = welcome.has_user() ? std::optional(welcome.user()) : std::nullopt;
-      offline_since_.reset();
       for (Alarms::Task& task : std::exchange(after_welcome_, {})) {
         alarms_.Set(clock_->Now(), std::move(task));
       }
@@ -139,6 +138,10 @@ bool ClientCore::OnGap(std::string_view body) {
 bool ClientCore::OnAttached(std::string_view body) {
   v1::TopicAttached wire;
   if (!ParseBody(body, &wire)) return false;
+  if (wire.caught_up() || wire.has_checkpoint()) {
+    fanout_.OnLaneNews(wire);
+    return true;
+  }
   TopicAttached attached;
   attached.topic = wire.topic();
   attached.verdict = VerdictFromWire(wire.verdict());
@@ -222,7 +225,6 @@ void ClientCore::OnTransportClosed(Error reason) {
     MutexLock lock(mutex_);
     for (const uint32_t id : ended) machine_.subscriptions().Remove(id);
     transport_ = nullptr;
-    if (!offline_since_) offline_since_ = std::min(clock_->Now(), machine_.given_up_from());
     machine_.OnClosed(std::move(reason), clock_->Now(), &work.effects);
     Collect(&work);
     changed_.notify_all();

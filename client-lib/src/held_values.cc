@@ -12,7 +12,9 @@ namespace belfry::client {
 namespace {
 
 constexpr Duration kWriteAgain = std::chrono::milliseconds(250);
-constexpr Duration kWatchConnectionEvery = std::chrono::milliseconds(100);
+// How often to check the contact with the topics' leaders, with leases and with members only.
+constexpr Duration kWatchLeasesEvery = std::chrono::milliseconds(100);
+constexpr Duration kWatchMembersEvery = std::chrono::milliseconds(500);
 // By then the client's own write has come back in its subscription, unless the log was lost.
 constexpr Duration kCheckEpochAfter = std::chrono::seconds(1);
 constexpr size_t kDataBytesMax = 16 << 10;
@@ -64,7 +66,7 @@ void HeldValues::Add(ClaimPointer claim, std::string data) {
       key.stage = Key::Stage::kToWrite;
       ++key.version;
     }
-    WatchConnection();
+    WatchContact();
     Reconcile(name);
   });
 }
@@ -141,6 +143,7 @@ void HeldValues::OnFailed(const Error& error) {
   // Without the holder's subscription the broker removes the values by itself.
   for (auto& [name, topic] : std::exchange(topics_, {})) {
     for (auto& [key_name, key] : topic.keys) EndClaims(key, error);
+    core_.ForgetTopic(name);
   }
   leases_ = 0;
   for (const auto& done : std::exchange(drained_, {})) done();
@@ -149,6 +152,7 @@ void HeldValues::OnFailed(const Error& error) {
 // ---- the log of a topic
 
 void HeldValues::Follow(const std::string& topic) {
+  core_.WatchTopic(topic);
   SubscribeOptions options;
   options.start = Start::Now();
   options.on_confirmed = Queued([this, topic] {
@@ -188,6 +192,7 @@ void HeldValues::OnMessage(const Message& message) {
   message.ForEachHeader([&](std::string_view name, std::string_view value) {
     if (name == kHoldHeader && value.substr(value.find(' ') + 1) == own_topic())
       seen.is_mine = true;
+    if (name == kNextHeader) seen.wait = WaitBehind(value);
   });
   key->second.seen = seen;
   Reconcile({topic->first, key->first});
@@ -239,7 +244,17 @@ void HeldValues::Lose(Key& key, std::string_view why) {
   key.claimants.front().claim->OnLost(MakeError(ErrorCode::kLeaseLost, why));
 }
 
-void HeldValues::TakeSeen(Key& key) {
+Duration HeldValues::WaitBehind(std::string_view next) const {
+  constexpr Duration kTurn = std::chrono::milliseconds(100);
+  const std::string_view before = next.substr(0, next.find(own_topic()));
+  const Duration turns = kTurn * std::count(before.begin(), before.end(), ' ');
+  if (before.size() != next.size()) return turns;
+  // Those that are not named spread out, in case the named ones have left.
+  const auto spread = std::chrono::milliseconds(std::hash<std::string>()(own_topic()) % 400);
+  return turns + kTurn + spread;
+}
+
+void HeldValues::TakeSeen(const Name& name, Key& key) {
   const std::optional<Key::Seen> seen = std::exchange(key.seen, std::nullopt);
   // Messages of other logs are left to CheckEpoch.
   if (!seen || seen->position.epoch != key.as_of.epoch) return;
@@ -247,15 +262,23 @@ void HeldValues::TakeSeen(Key& key) {
   if (key.stage == Key::Stage::kHeld && !seen->is_mine) {
     Lose(key, "the broker removed the lease or granted it to another client");
     Doubt(key);
-  } else if (key.stage == Key::Stage::kTaken && (!seen->has_value || seen->is_mine)) {
-    Doubt(key);
   }
+  key.freed_at.reset();
+  if (key.stage != Key::Stage::kTaken || (seen->has_value && !seen->is_mine)) return;
+  if (seen->wait == Duration(0)) return Doubt(key);
+  key.freed_at = seen->position;
+  core_.SetAlarm(seen->wait, Queued([this, name, freed_at = key.freed_at] {
+                   Key* const later = Find(name);
+                   if (later == nullptr || later->stage != Key::Stage::kTaken) return;
+                   if (later->freed_at == freed_at) Doubt(*later);
+                   Reconcile(name);
+                 }));
 }
 
 void HeldValues::Reconcile(const Name& name) {
   Key* const key = Find(name);
   if (key == nullptr || key->write != 0) return;
-  TakeSeen(*key);
+  TakeSeen(name, *key);
   if (key->stage == Key::Stage::kToRelease && !key->written) {
     if (key->claimants.empty()) return Forget(name);
     key->stage = Key::Stage::kToWrite;
@@ -304,6 +327,10 @@ void HeldValues::Write(const Name& name, Key& key) {
     Key* const now = Find(name);
     if (now == nullptr || now->write != write) return;
     if (!outcome.ok() && IsPassing(outcome) && outcome.error.code != Error::kClientClosed) {
+      const bool is_of_broker = outcome.error && outcome.error.code < Error::kClientClosed;
+      if (is_of_broker && std::exchange(noticed_, outcome.error.code) != outcome.error.code) {
+        core_.TellNotice(outcome.error);
+      }
       core_.SetAlarm(kWriteAgain, Queued([this, name, write] {
                        Key* const later = Find(name);
                        if (later != nullptr && later->write == write) later->write = 0;
@@ -312,6 +339,7 @@ void HeldValues::Write(const Name& name, Key& key) {
       return;
     }
     now->write = 0;
+    noticed_ = 0;
     // After a refusal another release would be refused, too.
     if (releases) now->written = false;
     if (!releases) OnWritten(name, *now, version, outcome);
@@ -326,6 +354,7 @@ void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
   const bool is_taken =
       key.kind == Claim::Kind::kLease && outcome.error.code == Error::kConditionFailed;
   if (!outcome.ok() && !is_taken) return EndClaims(key, outcome.error);
+  core_.ConfirmTopic(name.topic);
   key.as_of = outcome.position.value_or(Position());
   if (is_taken) key.written = false;
   const auto number = static_cast<uint64_t>(outcome.sum.value_or(0));
@@ -344,7 +373,10 @@ void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
 void HeldValues::Forget(const Name& name) {
   const auto topic = topics_.find(name.topic);
   if (topic->second.keys.extract(name.key).mapped().kind == Claim::Kind::kLease) --leases_;
-  if (topic->second.keys.empty()) topics_.erase(topic);
+  if (topic->second.keys.empty()) {
+    core_.ForgetTopic(name.topic);
+    topics_.erase(topic);
+  }
   if (!topics_.empty()) return;
   for (const auto& done : std::exchange(drained_, {})) done();
 }
@@ -360,9 +392,9 @@ bool HeldValues::Serve(const Name& name, Claimant& claimant) {
       claim->OnEnded(error);
       Remove(claim);
     });
-    claimant.requests = std::make_shared<Subscription>(core_.SubscribeToClientTopic(
-        ClientTopic{ClientTopic::Kind::kKey, name.topic}.Name(name.key),
-        claimant.claim->ServingHandler(core_), std::move(options)));
+    claimant.requests = std::make_shared<Subscription>(
+        core_.ServeClientTopic(ClientTopic{ClientTopic::Kind::kKey, name.topic}.Name(name.key),
+                               claimant.claim->MakeServer(core_), std::move(options)));
   }
   return claimant.requests->confirmed();
 }
@@ -373,29 +405,28 @@ void HeldValues::StopServing(Claimant& claimant) {
   core_.CallInOrder([requests = std::move(claimant.requests)] { requests->Unsubscribe(); });
 }
 
-// ---- leases without a connection
+// ---- contact with the topics' leaders
 
-void HeldValues::WatchConnection() {
-  if (leases_ == 0 || std::exchange(watches_connection_, true)) return;
-  core_.SetAlarm(kWatchConnectionEvery, Queued([this] {
-                   watches_connection_ = false;
-                   WatchConnection();
-                   if (const Duration offline = core_.offline_for(); offline != Duration(0)) {
-                     GiveUpLeases(offline);
-                   }
+void HeldValues::WatchContact() {
+  if (topics_.empty() || std::exchange(watches_contact_, true)) return;
+  core_.SetAlarm(leases_ != 0 ? kWatchLeasesEvery : kWatchMembersEvery, Queued([this] {
+                   watches_contact_ = false;
+                   WatchContact();
+                   for (const auto& [topic, lasts] : core_.CheckContact())
+                     GiveUpLeases(topic, lasts);
                  }));
 }
 
-void HeldValues::GiveUpLeases(Duration offline) {
-  for (auto& [topic_name, topic] : topics_) {
-    for (auto& [key_name, key] : topic.keys) {
-      if (key.claimants.empty()) continue;
-      const Claim& claim = *key.claimants.front().claim;
-      if (!claim.lease_number() || offline < claim.wanted().options.leave_after * 3 / 4) continue;
-      Lose(key, "the client has been disconnected for almost leave_after");
-      Doubt(key);
-      Reconcile({topic_name, key_name});
-    }
+void HeldValues::GiveUpLeases(const std::string& topic, Duration danger) {
+  const auto found = topics_.find(topic);
+  if (found == topics_.end() || leases_ == 0) return;
+  for (auto& [name, key] : found->second.keys) {
+    if (key.claimants.empty()) continue;
+    const Claim& claim = *key.claimants.front().claim;
+    if (!claim.lease_number() || danger < claim.wanted().options.leave_after * 3 / 4) continue;
+    Lose(key, "the client has not reached the topic's leader for almost leave_after");
+    Doubt(key);
+    Reconcile({topic, name});
   }
 }
 

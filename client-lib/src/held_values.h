@@ -56,6 +56,8 @@ class HeldValues final : public LibraryPart {
       Position position;
       bool has_value = false;
       bool is_mine = false;
+      // Of a lease that is free: how long other waiters go first.
+      Duration wait{0};
     };
 
     Claim::Kind kind = Claim::Kind::kMember;
@@ -72,6 +74,8 @@ class HeldValues final : public LibraryPart {
     Position as_of{};
     std::optional<Seen> seen{};
     uint64_t lease_number = 0;
+    // Where the lease was freed, while the client waits for its turn.
+    std::optional<Position> freed_at{};
   };
   struct Topic {
     Subscription log{};
@@ -95,7 +99,9 @@ class HeldValues final : public LibraryPart {
   void ReconcileAll(const std::string& topic, const std::function<void(Key&)>& change = {});
   // Takes the next step for the key, if one is due.
   void Reconcile(const Name& name);
-  void TakeSeen(Key& key);
+  void TakeSeen(const Name& name, Key& key);
+  // `next`: the header belfry-next.
+  Duration WaitBehind(std::string_view next) const;
   // False: wait, the broker has not confirmed that requests for the key reach the claimant.
   bool Serve(const Name& name, Claimant& claimant);
   void StopServing(Claimant& claimant);
@@ -109,15 +115,17 @@ class HeldValues final : public LibraryPart {
   void Lose(Key& key, std::string_view why);
   void EndClaims(Key& key, const Error& why);
   void Forget(const Name& name);
-  void WatchConnection();
-  // Before the broker gives them to others. `offline`: so long the client has had no connection.
-  void GiveUpLeases(Duration offline);
+  void WatchContact();
+  // Before the broker gives them to others. `danger`: so long it may have missed this client.
+  void GiveUpLeases(const std::string& topic, Duration danger);
 
   std::map<std::string, Topic, std::less<>> topics_;
   uint64_t writes_ = 0;
   std::atomic<size_t> leases_ = 0;
-  bool watches_connection_ = false;
+  bool watches_contact_ = false;
   bool draining_ = false;
+  // The last refusal of a write that may pass.
+  uint32_t noticed_ = 0;
   std::vector<std::function<void()>> drained_;
 };
 

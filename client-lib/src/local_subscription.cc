@@ -51,8 +51,11 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
       on_room_(std::move(calls.on_room)),
       on_keys_(std::move(calls.on_keys)),
       on_threw_(std::move(calls.on_threw)),
+      decline_(std::move(calls.decline)),
       replay_(options.start.has_value()),
+      is_mirror_(calls.on_values != nullptr),
       on_values_(std::move(calls.on_values)),
+      on_caught_up_(std::move(calls.on_caught_up)),
       handler_(std::move(handler)),
       options_(std::move(options)),
       strands_(replay_ ? ReplayQueuePolicy(overflow_) : overflow_,
@@ -61,7 +64,8 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
       on_end_(std::move(calls.on_end)),
       progress_(replay_ ? *options_.start : Start::Now()),
       selective_(keys || (replay_ && options_.start->with_values())),
-      keys_(keys ? std::optional<KeySet>({keys->begin(), keys->end()}) : std::nullopt) {}
+      keys_(keys ? std::optional<KeySet>({keys->begin(), keys->end()}) : std::nullopt),
+      awaits_caught_up_(on_caught_up_ != nullptr) {}
 
 void LocalSubscription::PushMessages(const std::shared_ptr<const DeliverBatch>& batch,
                                      const std::vector<TopicRun>& runs) {
@@ -180,6 +184,8 @@ void LocalSubscription::OnReplayResult(ReplayResult result) {
     MutexLock lock(mutex_);
     if (stage_ != Stage::kWaiting && stage_ != Stage::kConfirmed) return;
     begins_anew = progress_.begins_anew();
+    if (BeginsSnapshot()) progress_.OnSnapshotBegun();
+    takes_up_ = false;
     progress_.OnResult(std::move(result.as_of), result.nothing_left_out, result.topics_with_values);
     if (stage_ == Stage::kWaiting) BecomeConfirmed(&posts);
     if (!quiet_ || result.verdict != Verdict::kResumed) PushVerdict(result.verdict, &posts);
@@ -205,8 +211,32 @@ void LocalSubscription::OnValuesSent(TopicAttached sent) {
   PostDrains(posts);
 }
 
+void LocalSubscription::OnLaneNews(const v1::TopicAttached& news) {
+  // A handler that stands still must not gather them; a later one makes up for those left out.
+  constexpr size_t kCheckpointsWaitingMax = 64;
+  StrandSet::Posts posts;
+  {
+    MutexLock lock(mutex_);
+    if (stage_ != Stage::kConfirmed || flow_ != Flow::kFlowing) return;
+    if (news.caught_up() && std::exchange(awaits_caught_up_, false)) {
+      strands_.PushControl(QueuedEvent::Kind::kCaughtUp, &posts);
+    }
+    if (news.has_checkpoint()) {
+      const uint32_t number = progress_.OnCheckpoint(news.checkpoint());
+      if (checkpoints_.size() < kCheckpointsWaitingMax) {
+        checkpoints_.emplace_back(number, progress_.others_after());
+        strands_.PushControl(QueuedEvent::Kind::kCheckpoint, &posts);
+      }
+    }
+  }
+  PostDrains(posts);
+}
+
 void LocalSubscription::PushComplete(StrandSet::Posts* posts) {
   if (std::exchange(told_complete_, true)) return;
+  for (const TopicAttached& gone : progress_.GoneSinceEarlierSnapshots()) {
+    if (strands_.PushAttached(gone, posts)) progress_.OnAttached(gone);
+  }
   strands_.PushControl(QueuedEvent::Kind::kComplete, posts);
 }
 
@@ -235,7 +265,7 @@ bool LocalSubscription::Pause() {
   MutexLock lock(mutex_);
   if (flow_ != Flow::kGivingUp) return false;
   flow_ = strands_.HalfFree() ? Flow::kFlowing : Flow::kPaused;
-  quiet_ = true;
+  quiet_ = takes_up_ = true;
   live_lost_ = live_too();
   return flow_ == Flow::kFlowing;
 }
@@ -245,10 +275,15 @@ void LocalSubscription::OnPassed(std::string_view topic, const Position& next) {
   if (stage_ == Stage::kConfirmed && flow_ == Flow::kFlowing) progress_.OnPassed(topic, next);
 }
 
+bool LocalSubscription::BeginsSnapshot() const { return is_mirror_ && !told_complete_ && !takes_up_; }
+
 v1::Subscribe LocalSubscription::NextSubscribe() const {
   MutexLock lock(mutex_);
   v1::Subscribe subscribe;
-  *subscribe.mutable_start() = progress_.NextStart();
+  *subscribe.mutable_start() =
+      BeginsSnapshot() ? ReplayProgress(Start::State()).NextStart() : progress_.NextStart();
+  subscribe.mutable_start()->set_checkpoints(true);
+  subscribe.mutable_start()->set_caught_up(awaits_caught_up_);
   if (!keys_) return subscribe;
   for (const std::string& key : *keys_) subscribe.add_keys(key);
   // Without keys the broker would send all messages.
@@ -311,10 +346,10 @@ void LocalSubscription::Refuse(Error error) {
 }
 
 void LocalSubscription::Silence() {
+  BecomeEnded();
   EndCall on_end;
   {
     MutexLock lock(mutex_);
-    BecomeEnded();
     on_end = std::exchange(on_end_, nullptr);
   }
   DropHandlersIfEnded();
@@ -366,16 +401,24 @@ std::optional<Positions> LocalSubscription::TakeHandledNews() {
 }
 
 void LocalSubscription::End() {
-  {
-    MutexLock lock(mutex_);
-    BecomeEnded();
-  }
+  BeginEnd();
+  AwaitEnd(Instant::max());
+}
+
+void LocalSubscription::BeginEnd() {
+  BecomeEnded();
   LeaveTable();
+}
+
+bool LocalSubscription::AwaitEnd(Instant until) {
   if (!runner_->Inside()) {
     MutexLock lock(mutex_);
-    while (strands_.running() > 0) changed_.wait(lock);
+    while (strands_.running() > 0) {
+      if (changed_.wait_until(lock, until) == std::cv_status::timeout) return false;
+    }
   }
   DropHandlersIfEnded();
+  return true;
 }
 
 void LocalSubscription::BecomeRefused(Error error, StrandSet::Posts* posts) {
@@ -395,10 +438,22 @@ void LocalSubscription::LeaveTable() {
 }
 
 void LocalSubscription::BecomeEnded() {
-  silent_.store(true, std::memory_order_relaxed);
-  stage_ = Stage::kEnded;
-  strands_.Clear();
-  changed_.notify_all();
+  std::vector<QueuedEvent> left;
+  {
+    MutexLock lock(mutex_);
+    silent_.store(true, std::memory_order_relaxed);
+    stage_ = Stage::kEnded;
+    strands_.Clear(decline_ ? &left : nullptr);
+    changed_.notify_all();
+  }
+  for (const QueuedEvent& event : left) Decline(event);
+}
+
+void LocalSubscription::Decline(const QueuedEvent& event, uint32_t first) {
+  if (!decline_ || event.kind != QueuedEvent::Kind::kMessage) return;
+  for (uint32_t i = first; i < event.count; ++i) {
+    decline_(Message({event.record, event.record.get() + i}));
+  }
 }
 
 void LocalSubscription::PostDrains(const StrandSet::Posts& posts) {
@@ -423,6 +478,7 @@ void LocalSubscription::Drain(size_t strand) {
     }
     ++handled;
   }
+  for (size_t i = handled; i < events.size(); ++i) Decline(events[i]);
   if (!replay_) events.clear();
   StrandSet::Posts posts;
   bool room = false;
@@ -456,13 +512,16 @@ void LocalSubscription::NoteHandled(const QueuedEvent& event) {
     progress_.ValuesHandled(*event.attached);
   } else if (event.kind == QueuedEvent::Kind::kComplete) {
     complete_ = true;
+  } else if (event.kind == QueuedEvent::Kind::kCheckpoint) {
+    progress_.CheckpointHandled(checkpoints_.front().first, std::move(checkpoints_.front().second));
+    checkpoints_.erase(checkpoints_.begin());
   }
 }
 
 void LocalSubscription::HandleMessages(QueuedEvent& event) {
   if (!handler_) return;
-  // Replay messages are looked at once more when they are done.
-  Message message(replay_ ? event.record : std::move(event.record));
+  // Replay messages are looked at once more when they are done, and requests if they are not.
+  Message message(replay_ || decline_ ? event.record : std::move(event.record));
   uint32_t handled = 0;
   while (true) {
     CallGuarded([&] { handler_(message); }, on_threw_);
@@ -470,6 +529,7 @@ void LocalSubscription::HandleMessages(QueuedEvent& event) {
     const Record* const next = message.record_.get() + 1;
     message.record_ = std::shared_ptr<const Record>(std::move(message.record_), next);
   }
+  Decline(event, handled);
   event.count = handled;
 }
 
@@ -499,7 +559,11 @@ void LocalSubscription::Handle(QueuedEvent& event) {
     case QueuedEvent::Kind::kRefused:
       if (options_.on_refused) options_.on_refused(error());
       return;
+    case QueuedEvent::Kind::kCaughtUp:
+      if (on_caught_up_) on_caught_up_();
+      return;
     case QueuedEvent::Kind::kMessage:
+    case QueuedEvent::Kind::kCheckpoint:
     case QueuedEvent::Kind::kComplete:
     case QueuedEvent::Kind::kBarrier:
     case QueuedEvent::Kind::kReplaced:
@@ -511,11 +575,13 @@ void LocalSubscription::DropHandlersIfEnded() {
   MessageHandler handler;
   SubscribeOptions options;
   ValuesCall on_values;
+  std::function<void()> on_caught_up;
   MutexLock lock(mutex_);
   if (stage_ != Stage::kEnded || strands_.running() > 0) return;
   handler = std::exchange(handler_, nullptr);
   options = std::exchange(options_, SubscribeOptions());
   on_values = std::exchange(on_values_, nullptr);
+  on_caught_up = std::exchange(on_caught_up_, nullptr);
 }
 
 }  // namespace belfry::client

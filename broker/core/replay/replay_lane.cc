@@ -28,7 +28,7 @@ constexpr uint64_t kPassedMax = 1000;
 
 ReplayLane::ReplayLane(ReplayLanes& lanes, Owner& owner, uint32_t id, OverflowPolicy policy,
                        uint32_t subscription_id, FilterView filter, ReplayStart start)
-    : Lane(id, policy),
+    : KeyedLane(id, policy),
       lanes_(lanes),
       owner_(owner),
       key_(lanes.Add(*this)),
@@ -39,12 +39,14 @@ ReplayLane::ReplayLane(ReplayLanes& lanes, Owner& owner, uint32_t id, OverflowPo
     resume_at_.insert_or_assign(topic.topic, topic);
   }
   start_.topics = {};
+  reviewed_ = std::move(start_.checkpoint);
 }
 
 ReplayLane::~ReplayLane() { lanes_.Remove(key_); }
 
 void ReplayLane::Select(const KeySelection& keys) {
   if (keys.more.empty() && keys.fewer.empty()) return;
+  Unpark();
   // The client needs this position: if it resumes later, the new keys begin here.
   for (const auto& [topic, cursor] : cursors_) {
     if (cursor.attached) PushPassed(cursor);
@@ -57,8 +59,9 @@ void ReplayLane::Select(const KeySelection& keys) {
 void ReplayLane::Deliver(const Delivery& delivery, Instant now) {
   if (delivery.has_position()) {
     for (RefLoan<const Record>& record : delivery.records) OnHint(record.Take());
-    return;
+    return set_idle(OnlySkips());
   }
+  set_idle(false);
   Lane& live = owner_.LiveLaneFor(*this);
   if (live.FirstMatch(delivery.number)) live.Deliver(delivery, now);
 }
@@ -67,6 +70,31 @@ void ReplayLane::OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_
   if (lanes_.catalog().OnlyReplay({FilterKind::kLiteral, topic})) return OnHintsMissed();
   Lane& live = owner_.LiveLaneFor(*this);
   if (live.FirstMatch(fanout_number)) live.OnLoss(topic, count, fanout_number);
+}
+
+// ---- parking
+
+bool ReplayLane::OnlySkips() const {
+  if (!keys_ || keys_->size() > kKeysMax || filter_.kind != FilterKind::kLiteral) return false;
+  const bool expects_answer = asking_ || reading_ || !heard_.empty() || locating_ != 0;
+  if (!resolved_ || refused_ != ErrorCode::kNone || expects_answer || catching_up_) return false;
+  if (!queue_.empty() || passed_ == 0 || cursors_.size() != 1) return false;
+  const Cursor& cursor = cursors_.begin()->second;
+  return cursor.attached && cursor.next == cursor.head_seen && !cursor.waiting && !cursor.damaged &&
+         cursor.values_complete_at == 0 && owner_.read_ahead() == ReadAhead::kFully;
+}
+
+KeyedLane::Wait ReplayLane::WaitsFor() const {
+  const Cursor& cursor = cursors_.begin()->second;
+  return {.keys = &*keys_,
+          .next = {cursor.topic->epoch(), cursor.next},
+          .until = cursor.next + (kPassedMax - passed_) - 1};
+}
+
+void ReplayLane::OnUnparked(Offset next) {
+  Cursor& cursor = cursors_.begin()->second;
+  passed_ += next - cursor.next;
+  cursor.next = cursor.head_seen = next;
 }
 
 // ---- hints
@@ -311,7 +339,9 @@ void ReplayLane::ReturnToLog() {
       given = give_up({topic.epoch(), (*chunk)->base()}, topic.name());
     } else if (const auto* gap = std::get_if<Gap>(&item)) {
       // One behind messages that are read again is found again.
-      given = returned.contains(Find(gap->topics.front().topic));
+      given = !gap->topics.empty() && returned.contains(Find(gap->topics.front().topic));
+    } else if (std::get<TopicAttached>(item).caught_up) {
+      given = start_.wants_caught_up = !returned.empty();
     } else {
       // The position may be behind messages that were given up.
       const auto& attached = std::get<TopicAttached>(item);
@@ -327,6 +357,7 @@ void ReplayLane::ReturnToLog() {
   }
   DropAside();
   for (Cursor* const cursor : returned) AwaitLog(*cursor);
+  if (resolved_ && !incomplete_) BeginCatchingUp();
 }
 
 uint32_t ReplayLane::topics_with_values() const {
@@ -337,6 +368,7 @@ uint32_t ReplayLane::topics_with_values() const {
 std::optional<uint64_t> ReplayLane::Behind(std::string_view topic) const {
   const auto found = cursors_.find(topic);
   if (found == cursors_.end()) return std::nullopt;
+  if (parked()) return 0;
   // Of a log on another node, hints are newer than the handle.
   const Offset head = std::max(found->second.topic->head(), found->second.head_seen);
   // What is gone does not wait.
@@ -354,6 +386,7 @@ void ReplayLane::AwaitLog(Cursor& cursor) {
 }
 
 void ReplayLane::Pump() {
+  if (catching_up_) TellCaughtUp();
   const bool may_read = resolved_ && !reading_ && queued_bytes_ < kReadBelowBytes &&
                         owner_.attended() && refused_ == ErrorCode::kNone && !resting_;
   const ReadAhead ahead = owner_.read_ahead();
@@ -377,7 +410,8 @@ void ReplayLane::Pump() {
         {.topic = topic,
          .from = from,
          .to = cursor->reads_values() ? cursor->values_end : std::numeric_limits<Offset>::max(),
-         .bytes_max = ahead == ReadAhead::kLittle ? kLittleBytes : lanes_.ReadBytes(owner_.gives_way()),
+         .bytes_max =
+             ahead == ReadAhead::kLittle ? kLittleBytes : lanes_.ReadBytes(owner_.gives_way()),
          .skip_damaged = start_.skip_damaged,
          .values = cursor->reads_values()},
         lanes_.AtHome(key_, [topic, from](ReplayLane& lane, const ReadAnswer& answer) {

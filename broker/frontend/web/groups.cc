@@ -15,8 +15,6 @@
 #include "broker/groups/gap_encoding.h"
 #include "broker/groups/group_call.h"
 #include "common/duration.h"
-#include "common/headers.h"
-#include "common/message_id.h"
 #include "common/quantity.h"
 #include "common/topic/group_topics.h"
 
@@ -32,14 +30,6 @@ nlohmann::json JsonOfPull(const v1::GroupReply& reply) {
     wire::MessageView view;
     if (!wire::MessageView::Parse(delivery.message(), &view)) continue;
     nlohmann::json message = JsonOf(view, {delivery.epoch(), delivery.offset()});
-    if (delivery.epoch() != 0) {
-      std::string_view origin;
-      view.headers.ForEach([&origin](const wire::HeaderView& header) {
-        if (header.key == kOriginHeader) origin = header.value;
-      });
-      message["uid"] =
-          MessageUid(view.topic, MessageOrigin(view.time_unix_us, delivery.offset(), origin));
-    }
     message["receipt"] = std::to_string(delivery.id());
     message["tries"] = delivery.tries();
     json["messages"].push_back(std::move(message));
@@ -135,8 +125,8 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
   if (!valid.ok()) return valid;
   const std::string_view error = query.Find("error").value_or("");
   const auto extend = query.Find("extend");
-  const std::optional<Duration> more = extend ? ParseDuration(*extend) : std::nullopt;
-  if (extend && (!more || *more < std::chrono::milliseconds(1) || *more > std::chrono::hours(24))) {
+  const Duration more = ParseDuration(extend.value_or("")).value_or(Duration(0));
+  if (extend && (more < std::chrono::milliseconds(1) || more > std::chrono::hours(24))) {
     return InvalidArgument("extend must be a duration with a unit, from 1ms to 1d");
   }
   if (extend && !error.empty()) return InvalidArgument("specify either error or extend");
@@ -148,10 +138,10 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
       if (++count > kPullLimitMax) return InvalidArgument(kWrongCount);
       const auto id = config::ParseInteger({text.data(), text.size()});
       if (!id) return InvalidArgument("invalid receipt; send the receipt field of each message");
-      if (more) {
+      if (extend) {
         v1::GroupRequest::Extension& extension = *request.add_extend();
         extension.set_id(*id);
-        extension.set_ms(ToMilliseconds(*more));
+        extension.set_ms(ToMilliseconds(more));
         continue;
       }
       if (error.empty()) {
