@@ -18,7 +18,8 @@ const libraries = {
 };
 // Transcripts that a library does not follow yet.
 const LACKS = {
-  cpp: ["lease_partitioned.txt", "request_time_left.txt", "serve_closing.txt", "worker_returns.txt"],
+  // Unsubscribe waits for the handler, and requests that are still on their way get no reply.
+  cpp: ["serve_closing.txt"],
 };
 
 // What a welcome says unless the transcript says otherwise.
@@ -146,6 +147,7 @@ class Play {
     };
     const frame = await this.frames.take(due, this.over.signal);
     if (body.headers?.["belfry-timeout"] === undefined) delete frame.body.headers?.["belfry-timeout"];
+    if (body.start?.checkpoints === undefined) delete frame.body.start?.checkpoints;
     delete frame.body.nonce;
     delete frame.body.producer_id;
     this.compare(frame, { what, body });

@@ -50,7 +50,10 @@ class Route:
         self.lost: Gap | None = None
         """Lost before the route was confirmed in a new session."""
         self.late: Callable[[list[Message]], None] | None = None
-        """Of a server that has closed: declines requests until the broker has removed the route."""
+        """Of a server that has closed: declines the requests that still come."""
+        self.removed = False
+        """REMOVED overtakes the messages in the broker's queue, so a closed server's route is removed twice. The second
+        answer comes a round trip later."""
 
 
 class Routes:
@@ -221,8 +224,7 @@ class Routes:
             number, verdict = result.number(wire.SubscribeResult.id), result.number(wire.SubscribeResult.verdict)
             route = self._by_id.get(number)
             if verdict == _REMOVED:
-                self._unanswered.discard(number)
-                self._end_draining(number)
+                self._on_removed(number)
             elif route is not None and verdict != _REFUSED:
                 self._confirm(route, result)
             elif route is not None:
@@ -237,6 +239,17 @@ class Routes:
                 if route.first.keys is not None:
                     route.first.keys.release()
         return for_now
+
+    def _on_removed(self, number: int) -> None:
+        self._unanswered.discard(number)
+        route = self._draining.get(number)
+        if route is not None and route.removed:
+            self._end_draining(number)
+        elif route is not None:
+            route.removed = True
+            self._changed(route)
+            self._removals.append(number)
+            self._wake()
 
     def _confirm(self, route: Route, result: Fields) -> None:
         field = wire.SubscribeResult
@@ -326,10 +339,11 @@ class Routes:
     # ---- bookkeeping
 
     def _find_takers(self, topic: str, lane: int) -> _Takers:
-        takers: _Takers = []
-        for route in (*self._by_topic.get(topic, ()), *self._by_topic.get(None, ())):
-            if route.state == "confirmed" and route.policy == lane and route.filter.matches(topic):
-                takers += [(route.late, False)] if route.late else [(each.take, route.replay) for each in route.members]
+        routes = [route for route in (*self._by_topic.get(topic, ()), *self._by_topic.get(None, ()))
+                  if route.state == "confirmed" and route.policy == lane and route.filter.matches(topic)]
+        takers: _Takers = [(member.take, route.replay) for route in routes for member in route.members]
+        # After the removal, a request may have come for another route alone.
+        takers += [(route.late, False) for route in routes if route.late and not (route.removed and takers)]
         if len(self._takers[lane]) >= _TOPICS_REMEMBERED:
             self._takers[lane].clear()
         self._takers[lane][topic] = takers
@@ -361,11 +375,11 @@ class Routes:
         self._wake()
 
     def _end_draining(self, number: int) -> None:
-        if route := self._draining.pop(number, None):
-            self._changed(route)
-            self._unlist(route)
-            if not self._draining:
-                self.drained.set()
+        route = self._draining.pop(number)
+        self._changed(route)
+        self._unlist(route)
+        if not self._draining:
+            self.drained.set()
 
     def _unlist(self, route: Route) -> None:
         del self._by_topic[route.topic][route]

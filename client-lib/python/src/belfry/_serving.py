@@ -27,8 +27,8 @@ CONCURRENCY = 1000
 NOT_STARTED = "the server closed before it started the request"
 NOT_FINISHED = "the server closed before it finished the request"
 _ERROR_LENGTH_MAX = 1024
-# In seconds: enough for a round trip, and little delay for a client that closes while its node is silent.
-_LAST_REPLIES_WAIT = 0.25
+# In seconds: enough for two round trips, and little delay for a client that closes while its node is silent.
+_LAST_REPLIES_WAIT = 0.5
 
 
 class Envelope:
