@@ -8,7 +8,7 @@ import pytest
 
 import belfry
 import belfry.blocking
-from stage import PATIENCE, block_until, command, fails_with
+from stage import PATIENCE, block_until, command, fails_with, freeze, thaw
 
 
 @pytest.fixture
@@ -60,6 +60,13 @@ def test_handlers_can_block_and_use_the_client(stage, client):
 def test_many_threads_share_a_client(client):
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
         assert sorted(pool.map(lambda _: client.add("state.a", "n", 1), range(400))) == list(range(1, 401))
+
+
+def test_a_call_that_would_wait_for_its_own_thread_raises(broker, client, caplog):
+    freeze(broker)
+    client.publish_nowait("t", "x").add_done_callback(lambda _: client.flush())
+    thaw(broker)
+    block_until("the future logs it", lambda: "would never return" in caplog.text)
 
 
 def test_closing_ends_the_calls_of_other_threads(client):

@@ -81,6 +81,8 @@ class LoopThread:
             return asyncio.run_coroutine_threadsafe(run(), self._loop)
 
     def run(self, work: Callable[[Client], Awaitable[T]]) -> T:
+        if threading.current_thread() is self._thread:  # As in a callback of a future from publish_nowait.
+            raise RuntimeError("a blocking call in the client's own thread would never return")
         result = self.submit(work)
         try:
             return result.result()

@@ -45,10 +45,12 @@ _UNSET: Any = object()
 _CANCEL_PATIENCE = 1
 
 
-def _working(make: Callable[P, Membership], serves: bool) -> "Callable[Concatenate[Client, P], Opening[Worker]]":
+def _working(make: Callable[P, Membership], serves: bool,
+             doc: str) -> "Callable[Concatenate[Client, P], Opening[Worker]]":
     """A method with the parameters of Membership."""
     def work(self: "Client", /, *arguments: P.args, **options: P.kwargs) -> Opening[Worker]:
         return Opening(self._work(make(*arguments, **options), serves))
+    work.__doc__ = doc
     return work
 
 
@@ -297,12 +299,12 @@ class Client(Resource):
 
     # ---- consumer groups
 
-    work = _working(Membership, serves=False)
-    """Joins a consumer group, and creates it if there is none. A message is acknowledged when the handler returns, and
-    redelivered if the handler raises an exception. A handler that is still running at its deadline is cancelled."""
+    work = _working(Membership, serves=False, doc="""
+        Joins a consumer group, and creates it if there is none. A message is acknowledged when the handler returns, and
+        redelivered if the handler raises an exception. A handler that runs past its deadline is cancelled.""")
 
-    serve_in_group = _working(Membership, serves=True)
-    """As `serve`, but each request goes to only one worker of the group. `concurrency` is 100 by default."""
+    serve_in_group = _working(Membership, serves=True, doc="""
+        As `serve`, but each request goes to only one worker of the group. `concurrency` is 100 by default.""")
 
     async def _work(self, membership: Membership, serves: bool) -> Worker:
         self._check_open()
