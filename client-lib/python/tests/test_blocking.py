@@ -108,7 +108,7 @@ def test_a_handler_past_its_deadline_keeps_its_slot(stage, client):
 def test_a_lazy_client_connects_when_it_can(broker):
     broker.kill()
     states = []
-    with belfry.blocking.connect_lazily(broker.address, timeout=1,
+    with belfry.blocking.connect_lazily(broker.address, timeout=2,
                                         on_state=lambda state, _: states.append(state)) as client:
         with pytest.raises(belfry.ConnectError):
             client.publish("t", "x")

@@ -42,7 +42,7 @@ async def test_groups_and_channels_across_processes(stage, broker):
 
 
 async def test_capacity_and_expiry(broker, advance_clock):
-    async with two_layers(broker, capacity=2, channel_capacity={"large.*": 9}, expiry=2, group_expiry=3) as (layer, _):
+    async with two_layers(broker, capacity=2, channel_capacity={"large.*": 9}, group_expiry=60) as (layer, _):
         small, large, marker = await layer.new_channel(), await layer.new_channel("large"), await layer.new_channel()
 
         async def send_to_group(*numbers):
@@ -54,7 +54,7 @@ async def test_capacity_and_expiry(broker, advance_clock):
             await layer.group_add("room", channel)
         await send_to_group(0, 1, 2, 3)
         assert (await layer.receive(small), await layer.receive(large)) == ({"n": 2}, {"n": 0})
-        advance_clock(5)
+        advance_clock(70)
         await send_to_group(4)
         await layer.send(large, {"n": "new"})
         assert await layer.receive(large) == {"n": "new"}

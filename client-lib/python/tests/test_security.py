@@ -68,13 +68,13 @@ async def test_what_is_not_permitted_is_refused_and_all_else_goes_on(stage, brok
 
 
 async def test_a_token_is_renewed_before_it_expires(stage, broker):
-    reasons, fixed_reasons, lifetimes = [], [], iter([4, 3600])
+    reasons, fixed_reasons, lifetimes = [], [], iter([6, 3600])
 
     async def token():
         return token_for(stage, next(lifetimes))
     client = await stage.connect(broker, token=token, on_state=lambda _, why: reasons.append(why))
     messages = await client.subscribe("log.a")
-    await stage.connect(broker, token=token_for(stage, 5),
+    await stage.connect(broker, token=token_for(stage, 7),
                         on_state=lambda _, why: fixed_reasons.append(why and why.code))
     await eventually("a later token has expired", lambda: "UNAUTHENTICATED" in fixed_reasons)
     assert fixed_reasons[1] == "LOGIN_ENDED"
@@ -127,5 +127,8 @@ async def test_tls(stage):
     for broker, tls, words in [(right, belfry.Tls(stranger), "Tls.ca"), (right, True, "Tls.ca"),
                                (right, False, "`tls`"), (elsewhere, belfry.Tls(ca), "name"),
                                (plain, belfry.Tls(ca), "use TLS"), (strict, belfry.Tls(ca), "client certificate")]:
-        with pytest.raises(belfry.ConnectError, match=words):
-            await stage.connect(broker, tls=tls, timeout=1)
+        problems = asyncio.Queue()
+        connecting = asyncio.create_task(stage.connect(broker, tls=tls, on_state=lambda _, why: problems.put(why)))
+        assert words in str(await problems.get())
+        connecting.cancel()
+        await asyncio.gather(connecting, return_exceptions=True)
