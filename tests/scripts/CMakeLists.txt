@@ -33,16 +33,26 @@ function(belfry_node_tests directory prefix)
   endforeach()
 endfunction()
 
+# belfry_python_client_tests([TIER t] NAME...): client-lib/python/tests/test_NAME.py
+function(belfry_python_client_tests)
+  cmake_parse_arguments(ARG "" "TIER" "" ${ARGN})
+  foreach(name IN LISTS ARG_UNPARSED_ARGUMENTS)
+    belfry_script_test(python_client_${name} TIER "${ARG_TIER}"
+      /usr/bin/python3 -m pytest client-lib/python/tests/test_${name}.py)
+  endforeach()
+endfunction()
+
 # ---- Behaviour
 
 belfry_python_tests(
   admin_service bad_days belfry_admin_command belfry_backup belfry_command belfry_pages belfry_replay_command
   belfry_sub_losses belfry_top bench_docs check_config clocks cluster cluster_logs cluster_nodes copies_in_sight
-  dev_install error_codes examples founding groups listener_contract log_reader manual mercure mercure_presence
-  metrics_listener moving_topics other_languages presence_command proxies recover redis_difference redis_door
-  redis_faults redis_tools redis_upstream reference_docs released_names replicated_topics restored_topics run_tour
-  socketio_tour start_pages state_page store_formats systemd_sandbox tls_page users users_page values
-  values_in_cluster web_bodies web_listener web_resume web_resume_cluster)
+  cut_off_node dev_install error_codes examples expiry_in_moves founding group_events groups incomplete_lists
+  listener_contract log_reader manual mercure mercure_presence metrics_listener moving_topics other_languages
+  presence_command proxies recover redis_difference redis_door redis_faults redis_tools redis_upstream reference_docs
+  released_names replica_count replicated_topics restored_state restored_topics run_tour socketio_tour start_pages
+  state_page store_formats systemd_sandbox tls_page topic_settings users users_page values values_in_cluster web_bodies
+  web_listener web_resume web_resume_cluster)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
 set_tests_properties(belfry_sub_losses PROPERTIES TIMEOUT 900)
 set_tests_properties(cluster_nodes PROPERTIES TIMEOUT 900)
@@ -87,9 +97,12 @@ set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react
 belfry_node_tests(client-lib/node/test node_client_
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
-  presence leases held-faults requests refused-holds groups)
-belfry_node_tests(client-lib/node/test node_client_ testing)
-belfry_node_tests(client-lib/socketio/test socketio_adapter_ rooms questions recovery traffic presence)
+  presence leases held-faults requests refused-holds groups partitions contact deadlines ended-requests testing)
+belfry_node_tests(client-lib/socketio/test socketio_adapter_
+  rooms questions recovery traffic presence parity outages limits)
+
+belfry_python_client_tests(arguments blocking channel_layer faults keys package publish_subscribe replay security
+  workers)
 
 # ---- ./dev check
 
@@ -109,9 +122,11 @@ belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socke
 # ---- ./dev test --long
 
 belfry_python_tests(TIER benchmarks
-  bench bench_cluster bench_groups bench_node bench_presence bench_replay bench_socketio bench_state bench_web)
+  bench bench_cluster bench_groups bench_node bench_presence bench_python bench_replay bench_socketio bench_state
+  bench_web)
 belfry_python_tests(TIER applications redis_applications redis_workers)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
+belfry_python_client_tests(TIER applications frameworks)
 belfry_python_tests(TIER upgrades rolling_upgrade)
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)

@@ -309,7 +309,10 @@ void ReplayLane::Activate(Cursor& cursor) {
        start_.at == ReplayStart::At::kTime) &&
       cursor.next != floor;
   left_out_ = left_out_ || (elsewhere && cursor.next > floor);
-  if (filter_.kind == FilterKind::kLiteral || cursor.verdict != Verdict::kNew || elsewhere) {
+  // It waits for the values of each topic that it knows.
+  const bool is_awaited = cursor.reads_values() && !resolved_;
+  if (filter_.kind == FilterKind::kLiteral || cursor.verdict != Verdict::kNew || elsewhere ||
+      is_awaited) {
     QueueAttached(cursor);
   }
   AwaitLog(cursor);
@@ -341,6 +344,7 @@ void ReplayLane::OnHintsMissed() {
 
 void ReplayLane::ListAgain() {
   if (!joined_ || refused_ != ErrorCode::kNone) return;
+  Unpark();
   ask_again_ = asking_;
   if (asking_) return;
   if (!begun_) return AskOthers();
@@ -390,6 +394,7 @@ void ReplayLane::CheckLogsInMemory(const Topics& listed) {
     lanes_.catalog().List(
         {FilterKind::kLiteral, name}, ReplayCatalog::Want::kLogs,
         lanes_.AtHome(key_, [log](ReplayLane& lane, const Listing& now) {
+          lane.Unpark();
           Cursor* const cursor = lane.Find(log->name());
           if (now.error != ErrorCode::kNone || !now.topics.empty() || cursor == nullptr) return;
           if (cursor->topic.get() != log.get() || !cursor->attached || cursor->reset_told) return;
