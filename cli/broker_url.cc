@@ -47,13 +47,14 @@ StatusOr<BrokerUrl> ParseBrokerUrl(std::string_view text) {
       const size_t colon = std::min(text.find(':'), at);
       url.user = PercentDecoded(text.substr(0, colon));
       if (colon != at) url.password = PercentDecoded(text.substr(colon + 1, at - colon - 1));
-      if (url.user.empty()) return InvalidArgument("the URL has no user before its password");
+      if (url.user.empty())
+        return InvalidArgument("the URL has no user; use belfry://user:secret@host:7450");
       text.remove_prefix(at + 1);
     }
     if (text.ends_with('/')) text.remove_suffix(1);
     servers = WithDefaultPorts(text);
   } else if (text.find('@') != std::string_view::npos) {
-    return InvalidArgument("a URL must begin with belfry://, as belfry://user:secret@host:7450");
+    return InvalidArgument("a URL must begin with belfry://; use belfry://user:secret@host:7450");
   }
   auto parsed = ParseServers(servers);
   if (!parsed.ok() && is_url) {

@@ -108,10 +108,10 @@ class TopicTable {
       ReaderLock lock(mutex_);
       for (auto at = ordered_.lower_bound(prefix);
            at != ordered_.end() && at->first.starts_with(prefix); ++at) {
-        found.push_back(topics_.at(at->second));
+        if (Matches(filter, at->first)) found.push_back(topics_.at(at->second));
       }
     }
-    return Among(std::move(found), filter);
+    return found;
   }
 
   std::vector<Entry> All() const {

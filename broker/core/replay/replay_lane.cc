@@ -31,7 +31,7 @@ ReplayLane::ReplayLane(ReplayLanes& lanes, Owner& owner, uint32_t id, OverflowPo
     : KeyedLane(id, policy),
       lanes_(lanes),
       owner_(owner),
-      key_(lanes.Add(*this)),
+      key_(lanes.Add(*this, filter)),
       subscription_id_(subscription_id),
       filter_(filter),
       start_(std::move(start)) {
@@ -42,7 +42,7 @@ ReplayLane::ReplayLane(ReplayLanes& lanes, Owner& owner, uint32_t id, OverflowPo
   reviewed_ = std::move(start_.checkpoint);
 }
 
-ReplayLane::~ReplayLane() { lanes_.Remove(key_); }
+ReplayLane::~ReplayLane() { lanes_.Remove(key_, filter_); }
 
 void ReplayLane::Select(const KeySelection& keys) {
   if (keys.more.empty() && keys.fewer.empty()) return;

@@ -251,6 +251,8 @@ class ReplayLane final : public KeyedLane {
   void BeginReview(const Listing& listing);
   // Reports what may have been in logs that were forgotten before the lane could read them.
   void TellForgotten(const std::vector<Forgotten>& forgotten);
+  // The log goes on behind a forgotten one, which the lane has read or reported already.
+  bool FollowsReviewed(const ReplayTopic& log) const;
   void FinishReviewIfDone();
   // True: the cursor is not needed any more.
   bool ReviewCursor(Cursor& cursor, const Review& review);

@@ -71,6 +71,13 @@ void ReplayLane::TellForgotten(const std::vector<Forgotten>& forgotten) {
   PushItem(Gap::OfUnknownCount(GapCause::kRetention));
 }
 
+bool ReplayLane::FollowsReviewed(const ReplayTopic& log) const {
+  // Other lanes count from their last checkpoint anyway.
+  if (start_.checkpoints != Checkpoints::kOfGoneLogs) return false;
+  if (log.begin() == 0 || log.floor() != log.begin()) return false;
+  return log.removed().last.commit <= LowestOf(reviewed_, log.log().StoreOf(log)).value_or(0);
+}
+
 // ---- checkpoints
 
 void ReplayLane::PlanCheckpoint(bool was_useful) {

@@ -289,6 +289,9 @@ void ReplayLane::OnLocated(const Ref<const ReplayTopic>& topic, const Landmark& 
 }
 
 void ReplayLane::Place(Cursor& cursor, ReplayBeginning beginning) {
+  if (cursor.verdict == Verdict::kNew && FollowsReviewed(*cursor.topic)) {
+    beginning = {.next = std::max(beginning.next, cursor.topic->begin())};
+  }
   cursor.next = cursor.without_values = beginning.next;
   cursor.values_end = beginning.values_end;
   begins_with_gap_ = begins_with_gap_ || beginning.TellsLoss(cursor.topic->floor());

@@ -13,14 +13,22 @@ constexpr size_t kReadBudget = 64 << 20;
 constexpr size_t kReadBytesMin = 16 << 10;
 constexpr size_t kReadBytesMax = 256 << 10;
 
+constexpr uint64_t kPatterns = 0;
+
+uint64_t HashOf(FilterView filter) {
+  return filter.kind == FilterKind::kLiteral ? TopicHash(filter.text) | 1 : kPatterns;
+}
+
 }  // namespace
 
-uint64_t ReplayLanes::Add(ReplayLane& lane) {
+uint64_t ReplayLanes::Add(ReplayLane& lane, FilterView filter) {
+  by_topic_.emplace(HashOf(filter), next_key_);
   lanes_.emplace(next_key_, &lane);
   return next_key_++;
 }
 
-void ReplayLanes::Remove(uint64_t key) {
+void ReplayLanes::Remove(uint64_t key, FilterView filter) {
+  by_topic_.erase({HashOf(filter), key});
   lanes_.erase(key);
   if (const auto planned = checkpoint_of_.extract(key)) checkpoints_.erase({planned.mapped(), key});
 }
@@ -65,14 +73,18 @@ void ReplayLanes::OnLogsAway(std::string_view node_id) {
 
 ReplayLanes::Readers ReplayLanes::ReadersOf(std::string_view topic) const {
   Readers readers;
-  for (const auto& [key, lane] : lanes_) {
-    const std::optional<uint64_t> behind = lane->Behind(topic);
-    if (!behind) continue;
-    ++readers.count;
-    if (*behind <= readers.behind) continue;
-    readers.behind = *behind;
-    readers.slowest = lane->owner().id();
-    readers.client_id = lane->owner().client_id();
+  for (const uint64_t hash : {kPatterns, HashOf({FilterKind::kLiteral, topic})}) {
+    for (auto at = by_topic_.lower_bound({hash, 0}); at != by_topic_.end() && at->first == hash;
+         ++at) {
+      const ReplayLane& lane = *Find(at->second);
+      const std::optional<uint64_t> behind = lane.Behind(topic);
+      if (!behind) continue;
+      ++readers.count;
+      if (*behind <= readers.behind) continue;
+      readers.behind = *behind;
+      readers.slowest = lane.owner().id();
+      readers.client_id = lane.owner().client_id();
+    }
   }
   return readers;
 }

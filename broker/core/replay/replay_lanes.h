@@ -35,8 +35,8 @@ class ReplayLanes {
   ReplayLanes& operator=(const ReplayLanes&) = delete;
 
   // Returns its key.
-  uint64_t Add(ReplayLane& lane);
-  void Remove(uint64_t key);
+  uint64_t Add(ReplayLane& lane, FilterView filter);
+  void Remove(uint64_t key, FilterView filter);
   // Replaces the lane's earlier plan.
   void PlanCheckpoint(uint64_t key, Instant at);
   // About once a second.
@@ -74,7 +74,7 @@ class ReplayLanes {
     SessionId slowest = 0;
     std::string client_id{};
   };
-  // Looks at all.
+  // Looks at the lanes of this topic, and at all that have a pattern.
   Readers ReadersOf(std::string_view topic) const;
 
  private:
@@ -82,6 +82,8 @@ class ReplayLanes {
 
   const BrokerContext& context_;
   absl::flat_hash_map<uint64_t, ReplayLane*> lanes_;
+  // Their keys, by the hash of a literal filter.
+  std::set<std::pair<uint64_t, uint64_t>> by_topic_;
   // The same checkpoints, by lane and by time.
   absl::flat_hash_map<uint64_t, Instant> checkpoint_of_;
   std::set<std::pair<Instant, uint64_t>> checkpoints_;

@@ -98,7 +98,7 @@ void ToProto(uint32_t lane, const core::TopicAttached& attached, v1::TopicAttach
     return;
   }
   out->set_topic(attached.topic);
-  ToProto(attached.next, out->mutable_next());
+  if (attached.next.epoch != 0) ToProto(attached.next, out->mutable_next());
   out->set_floor(attached.floor);
   out->set_head(attached.head);
   out->set_passed(attached.passed);

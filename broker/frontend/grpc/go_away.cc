@@ -10,8 +10,9 @@ namespace belfry::frontend::grpc {
 void AddReachable(const std::string& endpoint, const rpc::PeerInfo& client,
                   google::protobuf::RepeatedPtrField<std::string>* out) {
   const auto address = reactor::HostPort::Parse(endpoint);
-  if (address.ok() && (client.loopback || !reactor::IsLoopback(*address)))
-    out->Add()->assign(endpoint);
+  // A name is one that the operator has advertised.
+  const bool reaches = address.ok() ? client.loopback || !reactor::IsLoopback(*address) : !endpoint.empty();
+  if (reaches) out->Add()->assign(endpoint);
 }
 
 v1::ServerFrame GoAwayFrame(const ServiceContext& context, const rpc::PeerInfo& client,

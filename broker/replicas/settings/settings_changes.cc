@@ -18,6 +18,11 @@
 namespace belfry::replicas {
 namespace {
 
+// An operator decides what comes next; an application that declares its topics tries again.
+Status NotNow(const v1::SetTopicRequest& request, const std::string& why) {
+  return request.protect_messages() ? Unavailable(why) : FailedPrecondition(why);
+}
+
 // So long a change that was made waits for the others to have it.
 constexpr Duration kSpreadPatience = std::chrono::seconds(5);
 // The same with logs that have to move, here or for an earlier change.
@@ -384,7 +389,8 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
   const std::vector<std::string> missing = nodes_.missing(moves);
   const bool needs_all = moves || ChangesReplay(*rules, change.what);
   if (!missing.empty() && change.kind == Kind::kTopic && needs_all) {
-    return FailedPrecondition(
+    return NotNow(
+        change.topic,
         fmt::format("no link to {}: clients there would continue with the old setting, and "
                     "messages could be lost; bring the node back, or remove it if it is gone for "
                     "good (belfry cluster remove). Retention can still be changed",
@@ -591,8 +597,9 @@ bool SettingsChanges::Overtake(const SettingChange& change) {
     if (change.topic.reset() || SaysCopies(then)) overtaken.push_back(earlier);
   }
   for (const Pointer& earlier : overtaken) {
-    Finish(earlier, FailedPrecondition("nothing was changed, because a later command changed the "
-                                       "same topics; see belfry topic show"));
+    Finish(earlier, NotNow(earlier->topic,
+                           "nothing was changed, because a later command changed the "
+                           "same topics; see belfry topic show"));
   }
   return !overtaken.empty();
 }
