@@ -33,6 +33,15 @@ function(belfry_node_tests directory prefix)
   endforeach()
 endfunction()
 
+# belfry_python_client_tests([TIER t] NAME...): client-lib/python/tests/test_NAME.py
+function(belfry_python_client_tests)
+  cmake_parse_arguments(ARG "" "TIER" "" ${ARGN})
+  foreach(name IN LISTS ARG_UNPARSED_ARGUMENTS)
+    belfry_script_test(python_client_${name} TIER "${ARG_TIER}"
+      /usr/bin/python3 -m pytest client-lib/python/tests/test_${name}.py)
+  endforeach()
+endfunction()
+
 # ---- Behaviour
 
 belfry_python_tests(
@@ -54,6 +63,7 @@ belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_sm
 foreach(test metrics shows stopped_reader systemd_unit)
   belfry_script_test(${test} tests/integration/${test}_test.sh)
 endforeach()
+belfry_script_test(portable_packages /usr/bin/python3 tests/package/portable_packages_test.py)
 belfry_script_test(tour tools/run_tour.py --once)
 if(BELFRY_HARDENED)
   belfry_script_test(hardening tools/check_hardening.py
@@ -88,9 +98,12 @@ set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react
 belfry_node_tests(client-lib/node/test node_client_ chat-page
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
-  presence leases held-faults requests refused-holds groups partitions contact deadlines ended-requests)
+  presence leases held-faults requests refused-holds groups partitions contact deadlines ended-requests testing)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_
   rooms questions recovery traffic presence parity outages limits)
+
+belfry_python_client_tests(arguments blocking channel_layer faults keys package publish_subscribe replay security
+  workers)
 
 # ---- ./dev check
 
@@ -102,16 +115,19 @@ belfry_script_test(layers TIER lint /usr/bin/python3 tools/check_layers.py)
 belfry_script_test(layers_checker TIER lint /usr/bin/python3 tools/check_layers_test.py)
 belfry_script_test(house_rules TIER lint /usr/bin/python3 tools/tidy.py --strict)
 belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
-  --config client-lib/node/eslint.config.js --max-warnings 0 bench/node bench/socketio examples tests/integration/node)
+  --config client-lib/node/eslint.config.js --max-warnings 0 bench/node bench/socketio deploy/npm examples
+  tests/integration/node)
 belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
 belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)
 
 # ---- ./dev test --long
 
 belfry_python_tests(TIER benchmarks
-  bench bench_cluster bench_groups bench_node bench_presence bench_replay bench_socketio bench_state bench_web)
+  bench bench_cluster bench_groups bench_node bench_presence bench_python bench_replay bench_socketio bench_state
+  bench_web)
 belfry_python_tests(TIER applications redis_applications redis_workers)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
+belfry_python_client_tests(TIER applications frameworks)
 belfry_python_tests(TIER upgrades rolling_upgrade)
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)
