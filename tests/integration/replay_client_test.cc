@@ -319,5 +319,17 @@ TEST_F(ReplayClient, ReadsShareAConnectionUntilItBreaks) {
   EXPECT_TRUE(WaitFor([&] { return metric("belfry_rpc_connections") == 1; }));
 }
 
+TEST_F(ReplayClient, DeclaredTopicsAreStoredAndNeverEmptied) {
+  const auto client = NewClient();
+  const TopicOptions rooms = {.replay = TopicOptions::Replay::kDisk, .keys = 10};
+  for (int start = 0; start < 2; ++start) ASSERT_TRUE(client->EnsureTopics("rooms.>", rooms).ok());
+  PublishOptions stored;
+  stored.ack = AckLevel::kStored;
+  ASSERT_TRUE(client->Publish("rooms.1", "hello", stored).get().ok());
+  EXPECT_EQ(client->EnsureTopics("rooms.>", {.replay = TopicOptions::Replay::kMemory}).code,
+            Error::kConditionFailed);
+  EXPECT_EQ(client->Fetch("rooms.1", {}, [](const Message&) { return true; }).messages, 1u);
+}
+
 }  // namespace
 }  // namespace belfry::test

@@ -225,6 +225,30 @@ TEST(Guide, OverflowAndParallel) {
   EXPECT_EQ(client->stats().broker_subscriptions, 1u);
 }
 
+TEST(Guide, ChatHistory) {
+  const auto client = Unconnected();
+  const belfry::Position oldest{1, 7};
+  // clang-format off
+  belfry::SubscribeOptions recent;
+  recent.start = belfry::Start::LastMatching(50);
+  belfry::Subscription kitchen = client->SubscribeToKeys(
+      "chat.rooms", {"kitchen"},
+      [](const belfry::Message& message) { std::cout << message.payload() << "\n"; }, recent,
+      [] { std::cout << "the history is complete\n"; });
+
+  // `oldest` is the position() of the oldest message on the screen.
+  const belfry::FetchResult page = client->FetchBefore(
+      "chat.rooms", oldest, 50,
+      [](const belfry::Message& message) {
+        std::cout << message.payload() << "\n";
+        return true;
+      },
+      {"kitchen"});
+  if (page.ok() && page.messages < 50) std::cout << "there are no older messages\n";
+  // clang-format on
+  EXPECT_EQ(page.error.code, belfry::Error::kConnectionLost);
+}
+
 TEST(Guide, History) {
   const auto client = Unconnected();
   // clang-format off
@@ -310,7 +334,11 @@ TEST(Guide, ShowsOnlyCodeThatIsCompiledHere) {
   int blocks = 0;
   std::string block;
   bool inside = false;
-  for (const std::string& line : LinesOf(belfry::test::SourcePath("docs/connect/cpp.md"))) {
+  std::vector<std::string> lines = LinesOf(belfry::test::SourcePath("docs/connect/cpp.md"));
+  for (std::string& line : LinesOf(belfry::test::SourcePath("docs/use/chat-history.md"))) {
+    lines.push_back(std::move(line));
+  }
+  for (const std::string& line : lines) {
     if (line == "```cpp") {
       inside = true;
       block = "\n";
@@ -322,7 +350,7 @@ TEST(Guide, ShowsOnlyCodeThatIsCompiledHere) {
       block += line + "\n";
     }
   }
-  EXPECT_EQ(blocks, 18);
+  EXPECT_EQ(blocks, 19);
 }
 
 }  // namespace

@@ -61,6 +61,10 @@ inline std::string Describe(const QueuedEvent& event) {
       return "barrier";
     case QueuedEvent::Kind::kReplaced:
       return "replaced";
+    case QueuedEvent::Kind::kCaughtUp:
+      return "caught up";
+    case QueuedEvent::Kind::kCheckpoint:
+      return "checkpoint";
     case QueuedEvent::Kind::kGap:
       break;
   }

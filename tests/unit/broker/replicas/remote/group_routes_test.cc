@@ -94,9 +94,9 @@ TEST_F(GroupRoutesTest, WithoutALeaderNobodyWaitsForLong) {
   routes_.Tick(Now());
   EXPECT_THAT(answers_, IsEmpty());
   Leads("a", 1);
-  EXPECT_TRUE(routes_.all_up());
+  EXPECT_EQ(routes_.ServerOf(ShardMap::GroupOf("t", 3)), "a");
   Leads("a", 0);
-  EXPECT_FALSE(routes_.all_up());
+  EXPECT_EQ(routes_.ServerOf(ShardMap::GroupOf("t", 3)), "");
   EXPECT_EQ(routes_.Problems({3}).size(), 1u);
   node_.clock.Advance(seconds(3));
   routes_.Tick(Now());
