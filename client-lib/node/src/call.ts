@@ -20,6 +20,8 @@ export interface CallEvents {
   onFrame(buffer: Buffer, start: number, end: number): void;
   /** Once, and the last. None: the call has ended as it should. */
   onEnd(error: BelfryError | undefined): void;
+  /** For statuses that mean something else in this method. */
+  errorOf?(status: number, message: string): BelfryError | undefined;
 }
 
 export interface CallTarget {
@@ -40,6 +42,8 @@ class SharedConnection {
   calls = 0;
   /** The connection may be dead. Its calls go on, and it takes no new ones. */
   retired = false;
+  // By the wall clock, which also runs while the machine is suspended.
+  #idleSince = Date.now();
   readonly #idle = setTimeout(() => this.calls === 0 && this.session.destroy(), IDLE).unref();
 
   constructor(target: CallTarget) {
@@ -47,8 +51,13 @@ class SharedConnection {
     // The calls report it.
     this.session.on('error', () => {});
   }
+  /** Its timer is overdue, because the process has stood still. */
+  get expired(): boolean {
+    return this.calls === 0 && Date.now() - this.#idleSince > IDLE;
+  }
   release(): void {
     if (--this.calls > 0) return;
+    this.#idleSince = Date.now();
     // close() would wait for the broker, which may never answer.
     if (this.retired) this.session.destroy();
     else this.#idle.refresh();
@@ -61,13 +70,17 @@ export class SharedConnections {
   readonly #callsMax: number;
 
   /** Calls beyond `callsMax` get connections of their own. Without it, they wait if the node has no room for more. */
-  constructor(closed: AbortSignal, callsMax = Infinity) {
+  constructor(callsMax = Infinity) {
     this.#callsMax = callsMax;
-    closed.addEventListener('abort', () => this.#connections.forEach(({ session }) => session.destroy()));
+  }
+
+  close(): void {
+    for (const { session } of this.#connections.values()) session.destroy();
   }
 
   acquire(target: CallTarget): SharedConnection | undefined {
     let connection = this.#connections.get(target.address);
+    if (connection?.expired) connection.session.destroy();
     if (connection === undefined || connection.retired || connection.session.closed || connection.session.destroyed) {
       this.#connections.set(target.address, (connection = new SharedConnection(target)));
     }
@@ -103,6 +116,7 @@ export class Call {
   /** The connection was there before this call, and may have broken unnoticed. */
   readonly reused: boolean;
 
+  /** `method`: SERVICE/METHOD. */
   constructor(method: string, target: CallTarget, events: CallEvents, connections?: SharedConnections) {
     this.#events = events;
     this.#address = target.address;
@@ -120,7 +134,7 @@ export class Call {
     this.gone = new Promise(resolve => (this.#shared ? resolve() : this.#session.once('close', resolve)));
     this.#stream = this.#session.request({
       [http2.constants.HTTP2_HEADER_METHOD]: 'POST',
-      [http2.constants.HTTP2_HEADER_PATH]: `/belfry.v1.Broker/${method}`,
+      [http2.constants.HTTP2_HEADER_PATH]: `/belfry.v1.${method}`,
       'content-type': 'application/grpc',
       te: 'trailers',
       ...(target.authorization !== undefined && { authorization: target.authorization }),
@@ -178,7 +192,9 @@ export class Call {
     if (error === undefined && this.#status === undefined) {
       error = new BelfryError('CONNECTION_LOST', `${this.#address} closed the connection`, { retryable: true });
     }
-    if (this.#status !== undefined && this.#status !== 0) error = errorOfStatus(this.#status, this.#message);
+    if (this.#status !== undefined && this.#status !== 0) {
+      error = this.#events.errorOf?.(this.#status, this.#message) ?? errorOfStatus(this.#status, this.#message);
+    }
     this.#events.onEnd(error);
   }
 

@@ -3,21 +3,23 @@
 // One call of join, acquire or tryAcquire: its arguments, and its promises. Its HeldKey decides, and reports here.
 //
 //     waiting -> held -> ended          waiting -> ended
-import { checkAboveZero, checkFunctions, checkNames, checkSignal } from './arguments.js';
+import { checkFunctions, checkNames, checkSignal } from './arguments.js';
 import { addressOf, checkTopic } from './client-topics.js';
-import { BelfryError, InvalidOption, toError } from './errors.js';
+import { BelfryError, InvalidOption, isShortage, toError } from './errors.js';
 import { Lease, Member, type AcquireOptions, type JoinOptions } from './holds.js';
 import { encodePayload } from './payload.js';
 import type { RequestHandler } from './serving.js';
 import { millisecondsOf } from './start.js';
 import { checkKey } from './values.js';
-import { limitWait } from './wait-limit.js';
+import { limitWait, timeoutOf } from './wait-limit.js';
 
 /** What a claim needs of its key. */
 export interface ClaimOwner {
   /** Returns the version of the key that has the claim's new data. */
   update(claim: Claim): number;
   remove(claim: Claim): Promise<void>;
+  /** What keeps the broker from taking the claim for now. */
+  obstacle(claim: Claim): BelfryError | undefined;
   notice(error: Error): void;
 }
 
@@ -68,8 +70,7 @@ export class Claim {
     if (this.leaveAfter < 1000 || this.leaveAfter > 3_600_000) throw new InvalidOption(`leaveAfter: must be 1 s to 1 h, not ${this.leaveAfter} ms`);
     this.onRequest = options.onRequest;
     if (this.onRequest !== undefined) addressOf(topic, this.key);
-    this.#timeout = options.timeout ?? (call === 'tryAcquire' ? 10_000 : Infinity);
-    checkAboveZero('timeout', this.#timeout);
+    this.#timeout = timeoutOf(options.timeout ?? (call === 'tryAcquire' ? 10_000 : Infinity));
     this.#options = options;
     this.result = new Promise((resolve, reject) => {
       this.#resolve = resolve;
@@ -103,9 +104,12 @@ export class Claim {
 
   begin(owner: ClaimOwner): void {
     this.#owner = owner;
-    const late = (): void => this.fail(new BelfryError('TIMEOUT', `${this.name} was not ${this.kind === 'lease' ? 'acquired' : 'stored'} within ${this.#timeout} ms`,
-      { retryable: true, told: true }));
-    this.#endWait = limitWait(this.#timeout, this.#options.signal, late, reason => this.cancel(reason));
+    this.#endWait = limitWait(this.#timeout, this.#options.signal, () => this.#timeOut(), reason => this.cancel(reason));
+  }
+  #timeOut(): void {
+    const cause = this.#owner.obstacle(this);
+    const why = `${this.name} was not ${this.kind === 'lease' ? 'acquired' : 'stored'} within ${this.#timeout} ms${cause ? `: ${cause.message}` : ''}`;
+    this.fail(new BelfryError(isShortage(cause) ? cause!.code : 'TIMEOUT', why, { retryable: true, told: true, cause }));
   }
   /** `number`: of a lease. */
   onHeld(number: number): void {

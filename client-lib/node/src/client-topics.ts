@@ -61,6 +61,7 @@ export class OwnTopic {
   readonly #link: Link;
   readonly #prefix: string;
   readonly #events: OwnTopicEvents;
+  #id: string | undefined;
   #state: 'unused' | 'opening' | 'open' = 'unused';
   #subscription: Subscription | undefined;
 
@@ -74,23 +75,31 @@ export class OwnTopic {
     return this.#state === 'open';
   }
 
+  /** Why the broker refuses the subscription for now. */
+  get refusal(): BelfryError | undefined {
+    return this.#subscription?.route?.refusal;
+  }
+
   /** Throws if the broker has no such topics. */
   open(): void {
     if (this.#state !== 'unused') return;
     const { user } = this.#link.connection;
     if (user === undefined) throw new BelfryError('UNSUPPORTED', 'the broker is too old for requests, members and leases');
     this.#state = 'opening';
-    this.name = `${this.#prefix}${randomBytes(12).toString('hex')}.${user}`;
+    this.name = `${this.#prefix}${(this.#id ??= randomBytes(12).toString('hex'))}.${user}`;
     this.#subscription = watch(this.#link.subscribe(hiddenFilter(this.name), this.#events.onMessage, SILENT), () => {
       this.#state = 'open';
       this.#events.onOpen();
     }, why => {
       this.#state = 'unused';
+      this.#id = undefined;
       this.#events.onFailed(why);
     });
   }
 
+  /** If it is opened again, it has the same name. */
   close(): void {
+    this.#state = 'unused';
     this.#subscription?.end(undefined);
   }
 }

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-import { setMaxListeners } from 'node:events';
 import { isAnyArrayBuffer } from 'node:util/types';
-import { checkAboveZero, checkFunctions, checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
-import { SharedConnections } from './call.js';
+import { checkFunctions, checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
 import { Claim, type ClaimCall } from './claim.js';
 import type { Link } from './client-topics.js';
-import type { Connection, Observer } from './connection.js';
-import { BelfryError, InvalidOption, toError } from './errors.js';
-import { CheckedFilter, whyNoTopic, type Filter } from './filter.js';
-import { Gets } from './gets.js';
+import type { Connection } from './connection.js';
+import { ensureTopics, type TopicOptions } from './ensure-topics.js';
+import { BelfryError, InvalidOption, PublishError, toError, withKeysAdvice } from './errors.js';
+import { CheckedFilter, checkOneTopic, nameOf, whyNoTopic, type Filter, type Topic } from './filter.js';
+import { Gets, type HistoryOptions } from './gets.js';
 import { HeldValues } from './held-values.js';
-import { fetchHistory, SHARED_FETCHES_MAX, type FetchOptions } from './history.js';
+import { fetchHistory, type FetchContext, type FetchOptions } from './history.js';
 import type { AcquireOptions, JoinOptions, Lease, Member } from './holds.js';
 import { OVERFLOWS } from './item-queue.js';
-import type { Message } from './message.js';
+import type { Message, Untyped } from './message.js';
 import { Mirror, type ChangeHandler, type MirrorOptions } from './mirror.js';
 import type { CheckedOptions, State } from './options.js';
 import { encodePayload, type Payload } from './payload.js';
@@ -23,25 +22,27 @@ import { memberEvents, type PresenceHandler } from './presence.js';
 import { ACKS, type Published, type PublishOptions } from './publishes.js';
 import { Requests, type RequestAllOptions, type RequestOptions } from './requests.js';
 import { checkServe, Serving, type RequestHandler, type ServeOptions } from './serving.js';
-import { checkStart, type Start } from './start.js';
+import { checkStart, millisecondsOf, type Start } from './start.js';
 import { Subscription, type Handler, type SubscribeOptions, type SubscriptionOwner } from './subscription.js';
 import { changeOf, checkKey, type AddOptions, type PutOptions, type RemoveOptions, type Stored } from './values.js';
-import { within } from './wait-limit.js';
+import { timeoutOf, within } from './wait-limit.js';
 import { checkMembership, type Membership, type WorkOptions } from './work-options.js';
 import { Worker, type WorkHandler } from './worker.js';
 
 const PUBLISH_OPTIONS = new Set(['ack', 'headers', 'key', 'timeout', 'counts']);
 const SUBSCRIBE_OPTIONS = new Set(['start', 'keys', 'skipDamaged', 'name', 'overflow', 'queueMessages', 'queueBytes', 'onGap', 'onStarted',
-  'onAttached', 'onComplete', 'onEnd', 'signal']);
+  'onAttached', 'onComplete', 'onCaughtUp', 'onEnd', 'signal']);
 
 const MIRROR_OPTIONS = new Set(['onEnd', 'signal']);
 
-/** What an application publishes and subscribes with. One for each process is enough. */
+/**
+ * What an application publishes and subscribes with. One for each process is enough. The type parameter `T` of a method is
+ * that of the payloads as JSON; nothing checks it at run time.
+ */
 export class Client implements AsyncDisposable {
   readonly #connection: Connection;
-  readonly #options: CheckedOptions;
   readonly #release: () => Promise<void>;
-  readonly #observer: Observer;
+  readonly #stopObserving: () => void;
   readonly #subscriptions = new Set<Subscription>();
   readonly #owner: SubscriptionOwner = {
     notice: error => this.#connection.notices.report(error),
@@ -55,9 +56,8 @@ export class Client implements AsyncDisposable {
   readonly #saver: PositionSaver | undefined;
   readonly #ending = new AbortController();
   readonly #gets: Gets;
-  readonly #fetches: SharedConnections;
+  readonly #calls: FetchContext;
   readonly #serving: Serving;
-  readonly #requests: Requests;
   readonly #held: HeldValues;
   readonly #link: Link;
   readonly #workers = new Set<Worker>();
@@ -68,17 +68,13 @@ export class Client implements AsyncDisposable {
   /** @internal */
   constructor(connection: Connection, options: CheckedOptions, release: () => Promise<void>) {
     this.#connection = connection;
-    this.#options = options;
     this.#release = release;
-    this.#observer = options;
-    connection.observers.add(options);
-    setMaxListeners(0, this.#ending.signal);
-    this.#gets = new Gets(connection, options, this.#ending.signal);
-    this.#fetches = new SharedConnections(this.#ending.signal, SHARED_FETCHES_MAX);
+    this.#stopObserving = connection.observers.add(options);
+    this.#calls = { connection, connect: options, closed: this.#ending.signal, shared: connection.calls };
+    this.#gets = new Gets(this.#calls);
     const link: Link = { connection, subscribe: (filter, handler, events, start) => this.#route(filter, handler, events, start) };
     this.#link = link;
     this.#serving = new Serving(connection);
-    this.#requests = new Requests(link);
     this.#held = new HeldValues(link, this.#serving);
     const store = typeof options.positions === 'string' ? this.#positionsIn(options.positions) : options.positions;
     this.#saver = store && new PositionSaver(store, connection.named, error => connection.notices.report(error));
@@ -97,14 +93,21 @@ export class Client implements AsyncDisposable {
     return this.#closed === undefined ? this.#connection.state : 'closed';
   }
 
+  /** The largest payload that the broker takes, in bytes (limits.payload_bytes), as the node said when the client last connected. */
+  get payloadBytesMax(): number {
+    return this.#connection.publishes.payloadMax;
+  }
+
   /**
    * The promise resolves with what became of the message, and rejects with a PublishError if it was not published. A rejection
    * that nobody awaits does not end the process; a notice says how many publishes failed. While there is no connection, messages
    * wait for it, up to their timeout.
    */
-  publish(topic: string, payload: Payload, options: PublishOptions & { ack: 'stored' | 'replicated' }): Promise<Published & { position: Position }>;
-  publish(topic: string, payload: Payload, options?: PublishOptions): Promise<Published>;
-  publish(topic: string, payload: Payload, options?: PublishOptions): Promise<Published> {
+  publish<T extends Payload = Payload>(topic: Topic, payload: T, options: PublishOptions & { ack: 'stored' | 'replicated' }):
+    Promise<Published & { position: Position }>;
+  publish<T extends Payload = Payload>(topic: Topic, payload: T, options?: PublishOptions): Promise<Published>;
+  publish(named: Topic, payload: Payload, options?: PublishOptions): Promise<Published> {
+    const topic = nameOf(named);
     const { publishes } = this.#connection;
     if (this.#closed !== undefined) return publishes.refuse('CLIENT_CLOSED', 'the client was closed');
     if (topic !== this.#lastTopic || topic === '') {
@@ -125,8 +128,8 @@ export class Client implements AsyncDisposable {
    * Resolves when the broker has confirmed the subscription: nothing that is published from then on is missed, or a gap says so.
    * Without a handler, it is an async iterator.
    */
-  subscribe(filter: Filter, options?: SubscribeOptions): Promise<Subscription>;
-  subscribe(filter: Filter, handler: Handler, options?: SubscribeOptions): Promise<Subscription>;
+  subscribe<T = Untyped>(filter: Filter, options?: SubscribeOptions): Promise<Subscription<T>>;
+  subscribe<T = Untyped>(filter: Filter, handler: Handler<T>, options?: SubscribeOptions): Promise<Subscription<T>>;
   subscribe(filter: Filter, handlerOrOptions?: Handler | SubscribeOptions, more?: SubscribeOptions): Promise<Subscription> {
     try {
       const handler = typeof handlerOrOptions === 'function' ? handlerOrOptions : undefined;
@@ -138,7 +141,9 @@ export class Client implements AsyncDisposable {
         throw new InvalidOption(`subscribe: the handler must be a function, not ${describe(handlerOrOptions)}`);
       }
       if (options.name !== undefined) return this.#continue(options.name, checked, handler, options);
-      return this.#subscribe(checked, handler, options, options.start ?? (isGiven(options.keys) ? 'now' : undefined)).ready;
+      const start = options.start ?? (isGiven(options.keys) ? 'now' : undefined);
+      if (start === undefined && options.onCaughtUp !== undefined) throw new InvalidOption('onCaughtUp: needs a `start`');
+      return this.#subscribe(checked, handler, options, start).ready;
     } catch (error) {
       return Promise.reject(toError(error));
     }
@@ -169,30 +174,45 @@ export class Client implements AsyncDisposable {
   }
 
   /** What a topic with replay has kept, up to its end as of now. */
-  fetch(topic: string, options: FetchOptions = {}): AsyncGenerator<Message, void> {
+  fetch<T = Untyped>(topic: Topic, options: FetchOptions = {}): AsyncGenerator<Message<T>, void> {
     if (this.#closed !== undefined) throw new BelfryError('CLIENT_CLOSED', 'the client was closed');
-    return fetchHistory({ connection: this.#connection, connect: this.#options, closed: this.#ending.signal, shared: this.#fetches }, topic, options);
+    return fetchHistory({ ...this.#calls, shared: this.#connection.fetches }, topic, options);
+  }
+  /**
+   * A page of a topic with replay: its last `count` messages, or the last ones before a message; oldest first. A page with fewer than
+   * `count` is the first that the topic still has.
+   */
+  history<T = Untyped>(topic: Topic, options?: HistoryOptions): Promise<Message<T>[]> {
+    return this.#whileOpen(() => this.#gets.page(checkOneTopic('history', topic), options ?? {}));
+  }
+
+  /**
+   * Gives a topic, or the topics of a wildcard, these settings unless they have them. Needs the permission administer. Every server may
+   * call it at each start: it never deletes data, and rejects with the code CONDITION_FAILED if the change would.
+   */
+  ensureTopics(topics: Topic, options: TopicOptions): Promise<void> {
+    return this.#whileOpen(() => ensureTopics(this.#calls, topics, options ?? {}));
   }
 
   /**
    * Sets the value of a key, in a topic with the setting `keys`. Resolves when it is stored. Once only, also if the connection breaks
    * meanwhile.
    */
-  put(topic: string, key: string | number, payload: Payload, options: PutOptions = {}): Promise<Stored> {
+  put<T extends Payload = Payload>(topic: Topic, key: string | number, payload: T, options: PutOptions = {}): Promise<Stored> {
     return this.#change(topic, payload, () => {
       if (isEmpty(payload)) throw new InvalidOption('put: an empty value would remove the key; use remove()');
       return changeOf('put', key, options);
     }, stored => stored);
   }
   /** Removes the value of a key, if it has one. */
-  remove(topic: string, key: string | number, options: RemoveOptions = {}): Promise<Stored> {
+  remove(topic: Topic, key: string | number, options: RemoveOptions = {}): Promise<Stored> {
     return this.#change(topic, '', () => changeOf('remove', key, options), stored => stored);
   }
   /** Adds to the value of a key, a whole number, and resolves to the sum, which is exact up to 2^53. A key without a value counts as 0. */
-  add(topic: string, key: string | number, number: number, options: AddOptions = {}): Promise<number> {
+  add(topic: Topic, key: string | number, number: number, options: AddOptions = {}): Promise<number> {
     return this.#change(topic, '', () => changeOf('add', key, options, number), ({ sum }) => sum!);
   }
-  #change<T>(topic: string, payload: Payload, optionsOf: () => PublishOptions, resultOf: (stored: Stored) => T): Promise<T> {
+  #change<T>(topic: Topic, payload: Payload, optionsOf: () => PublishOptions, resultOf: (stored: Stored) => T): Promise<T> {
     let options;
     try {
       options = optionsOf();
@@ -200,29 +220,31 @@ export class Client implements AsyncDisposable {
       return this.#connection.publishes.reject(error as BelfryError);
     }
     const changed = this.publish(topic, payload, { ...options, ack: 'stored' })
-      .then(published => resultOf({ ...published, id: idOfPosition(published.position) }));
+      .then(published => resultOf({ ...published, id: idOfPosition(published.position) }), (error: BelfryError) => {
+        throw error.code === 'NO_REPLAY' ? new PublishError((error as PublishError).published, withKeysAdvice(error, nameOf(topic))) : error;
+      });
     // As of publish().
     changed.catch(() => {});
     return changed;
   }
 
   /** The message that is the value of a key now; undefined if there is none. */
-  get(topic: string, key: string | number = ''): Promise<Message | undefined> {
+  get<T = Untyped>(topic: Topic, key: string | number = ''): Promise<Message<T> | undefined> {
     const value = this.#get(topic, key);
     // A program that does not await it does not end by it.
     value.catch(() => {});
     return value;
   }
-  async #get(topic: string, key: string | number): Promise<Message | undefined> {
+  async #get(topic: Topic, key: string | number): Promise<Message | undefined> {
     if (this.#closed !== undefined) throw new BelfryError('CLIENT_CLOSED', 'the client was closed');
-    return this.#gets.get(topic, checkKey(key));
+    return this.#gets.get(checkOneTopic('get', topic), checkKey(key));
   }
 
   /**
    * A map that follows the values of a topic, or of all that match a filter. Resolves when it has all values there are. `onChange` is
    * called for each value, those at the beginning included.
    */
-  mirror(filter: Filter, onChange?: ChangeHandler, options: MirrorOptions = {}): Promise<Mirror> {
+  mirror<T = Untyped>(filter: Filter, onChange?: ChangeHandler<T>, options: MirrorOptions = {}): Promise<Mirror<T>> {
     try {
       checkNames('mirror', options, MIRROR_OPTIONS);
       checkFunctions({ onChange, ...options }, ['onChange', 'onEnd']);
@@ -239,39 +261,39 @@ export class Client implements AsyncDisposable {
    * Makes `member` a member of a topic with the setting `keys`, until it leaves or this process is gone. Resolves when that is stored.
    * Join once for each connection of a user.
    */
-  join(topic: string, member: string | number, data?: Payload, options?: JoinOptions): Promise<Member> {
+  join<T extends Payload = Payload>(topic: Topic, member: string | number, data?: T, options?: JoinOptions): Promise<Member> {
     return this.#claim('join', topic, member, data, options ?? {}) as Promise<Member>;
   }
   /** Waits until no other client has the key, and takes it. The topic needs the setting `keys`. */
-  acquire(topic: string, key: string | number, options?: AcquireOptions): Promise<Lease> {
+  acquire(topic: Topic, key: string | number, options?: AcquireOptions): Promise<Lease> {
     return this.#claim('acquire', topic, key, options?.data ?? this.#connection.name, options ?? {}) as Promise<Lease>;
   }
   /** As `acquire`, but resolves to undefined if the key is taken. */
-  tryAcquire(topic: string, key: string | number, options?: AcquireOptions): Promise<Lease | undefined> {
+  tryAcquire(topic: Topic, key: string | number, options?: AcquireOptions): Promise<Lease | undefined> {
     return this.#claim('tryAcquire', topic, key, options?.data ?? this.#connection.name, options ?? {}) as Promise<Lease | undefined>;
   }
-  #claim(call: ClaimCall, topic: string, key: unknown, data: unknown, options: JoinOptions): Promise<unknown> {
-    return this.#whileOpen(() => this.#held.add(new Claim(call, topic, key, data, options)));
+  #claim(call: ClaimCall, topic: Topic, key: unknown, data: unknown, options: JoinOptions): Promise<unknown> {
+    return this.#whileOpen(() => this.#held.add(new Claim(call, nameOf(topic), key, data, options)));
   }
 
   /** A mirror of the members of one topic, or of all that match a filter. `handler` gets 'joined' for each of them, and then each event. */
-  presence(filter: Filter, handler?: PresenceHandler, options?: MirrorOptions): Promise<Mirror> {
+  presence<T = Untyped>(filter: Filter, handler?: PresenceHandler<T>, options?: MirrorOptions): Promise<Mirror<T>> {
     return this.#whileOpen(() => {
       checkFunctions({ handler }, ['handler']);
       return this.mirror(filter, handler && memberEvents(handler), options);
     });
   }
   /** The members of a topic now: a message for each, whose `key` is the member. */
-  members(topic: string): Promise<Message[]> {
-    return this.#whileOpen(() => this.#gets.all(topic));
+  members<T = Untyped>(topic: Topic): Promise<Message<T>[]> {
+    return this.#whileOpen(() => this.#gets.all(checkOneTopic('members', topic)));
   }
   /** How many members, or other values, a topic has now. None of them is read. */
-  count(topic: string): Promise<number> {
-    return this.#whileOpen(() => this.#gets.count(topic));
+  count(topic: Topic): Promise<number> {
+    return this.#whileOpen(() => this.#gets.count(checkOneTopic('count', topic)));
   }
 
   /** Answers the requests that match a filter with what `handler` returns. Resolves when the broker has confirmed the subscription. */
-  serve(filter: Filter, handler: RequestHandler, options: ServeOptions = {}): Promise<Subscription> {
+  serve<T = Untyped>(filter: Filter, handler: RequestHandler<T>, options: ServeOptions = {}): Promise<Subscription> {
     return this.#whileOpen(() => {
       const checked = new CheckedFilter(filter);
       checkServe(handler, options);
@@ -281,26 +303,29 @@ export class Client implements AsyncDisposable {
     });
   }
   /** Resolves to the first reply. Rejects with a RequestError whose code is NOBODY_THERE, REQUEST_FAILED or TIMEOUT. */
-  request(topic: string, payload: Payload = '', options?: RequestOptions): Promise<Message> {
-    return handled(this.#whileOpen(() => this.#requests.ask('request', topic, payload, options ?? {})).then(([reply]) => reply));
+  request<Reply = Untyped>(topic: Topic, payload: Payload = '', options?: RequestOptions): Promise<Message<Reply>> {
+    return handled(this.#ask('request', topic, payload, options ?? {}).then(([reply]) => reply));
   }
   /** Resolves when each subscriber has replied. Otherwise the RequestError has the `replies` that did come. */
-  requestAll(topic: string, payload: Payload = '', options?: RequestAllOptions): Promise<Message[]> {
-    return handled(this.#whileOpen(() => this.#requests.ask('requestAll', topic, payload, options ?? {})));
+  requestAll<Reply = Untyped>(topic: Topic, payload: Payload = '', options?: RequestAllOptions): Promise<Message<Reply>[]> {
+    return handled(this.#ask('requestAll', topic, payload, options ?? {}));
+  }
+  #ask(call: 'request' | 'requestAll', topic: Topic, payload: Payload, options: RequestAllOptions): Promise<Message[]> {
+    return this.#whileOpen(() => (this.#connection.requests ??= new Requests(this.#link)).ask(call, nameOf(topic), payload, options, this.#ending.signal));
   }
 
   /**
    * Joins a group of workers, and creates it if there is none. Each message of the topics that match goes to one worker of the group. If
    * its topic has replay, it comes again until a handler has returned, so a handler may get it twice. Resolves when the worker has joined.
    */
-  work(group: string, filter: string, handler: WorkHandler, options?: WorkOptions): Promise<Worker> {
+  work<T = Untyped>(group: string, filter: string, handler: WorkHandler<T>, options?: WorkOptions): Promise<Worker> {
     return this.#whileOpen(() => {
       if (typeof handler !== 'function') throw new InvalidOption(`work: the handler must be a function, not ${describe(handler)}`);
       return this.#addWorker(checkMembership(group, filter, options ?? {}), handler);
     });
   }
   /** As `serve`, but each request goes to only one worker of the group. `concurrency` is 100 by default. */
-  serveInGroup(group: string, filter: string, handler: WorkHandler, options?: WorkOptions): Promise<Worker> {
+  serveInGroup<T = Untyped>(group: string, filter: string, handler: WorkHandler<T>, options?: WorkOptions): Promise<Worker> {
     return this.#whileOpen(() => {
       checkServe(handler, {});
       // A request that is lost ends with a timeout at its sender.
@@ -332,10 +357,16 @@ export class Client implements AsyncDisposable {
 
   /**
    * Ends the subscriptions and workers, and leaves nothing behind. Waits for handlers that are at work, for outcomes of what was published,
-   * and until positions are saved, but at most `timeout` ms (5,000) in all. Then releases its leases. Its members leave at once; with
+   * and until positions are saved, but at most `timeout` (5 s) in all. Then releases its leases. Its members leave at once; with
    * `handOver` they stay for their `leaveAfter`, so that they can join through another server without leaving first.
    */
-  close({ timeout = 5000, handOver = false }: { timeout?: number; handOver?: boolean } = {}): Promise<void> {
+  close({ timeout: given = 5000, handOver = false }: { timeout?: number | string; handOver?: boolean } = {}): Promise<void> {
+    let timeout;
+    try {
+      timeout = typeof given === 'string' ? millisecondsOf('timeout', given) : given;
+    } catch (error) {
+      return Promise.reject(toError(error));
+    }
     return (this.#closing ??= this.#workers.size === 0 ? (this.#closed = this.#close(timeout, handOver)) : this.#stopWorkersFirst(timeout, handOver));
   }
   // Their handlers can use the client until they have finished.
@@ -348,7 +379,6 @@ export class Client implements AsyncDisposable {
   async #close(timeout: number, handOver: boolean): Promise<void> {
     const why = new BelfryError('CLIENT_CLOSED', 'the client was closed');
     this.#ending.abort(why);
-    this.#requests.close(why);
     const subscriptions = [...this.#subscriptions];
     for (const subscription of subscriptions) subscription.end(undefined);
     const finish = async (): Promise<void> => {
@@ -359,7 +389,7 @@ export class Client implements AsyncDisposable {
     this.#held.close();
     await this.#serving.close();
     const released = this.#release();
-    this.#connection.observers.delete(this.#observer);
+    this.#stopObserving();
     await released;
   }
   [Symbol.asyncDispose](): Promise<void> {
@@ -371,7 +401,7 @@ function checkPublish(options: PublishOptions): void {
   checkNames('publish', options, PUBLISH_OPTIONS);
   const { ack, timeout } = options;
   if (ack !== undefined && !ACKS.includes(ack)) throw new InvalidOption(`ack: ${describe(ack)} is not one of ${ACKS.join(', ')}`);
-  if (timeout !== undefined) checkAboveZero('timeout', timeout);
+  if (timeout !== undefined) timeoutOf(timeout);
 }
 
 function checkSubscribe(options: SubscribeOptions): void {
@@ -382,7 +412,7 @@ function checkSubscribe(options: SubscribeOptions): void {
   }
   if (queueMessages !== undefined) checkWhole('queueMessages', queueMessages, 1);
   if (queueBytes !== undefined) checkWhole('queueBytes', queueBytes, 1);
-  checkFunctions(options, ['onGap', 'onStarted', 'onAttached', 'onComplete', 'onEnd']);
+  checkFunctions(options, ['onGap', 'onStarted', 'onAttached', 'onComplete', 'onCaughtUp', 'onEnd']);
   checkSignal(signal);
 }
 

@@ -9,6 +9,7 @@ import { Connection } from './connection.js';
 import { BelfryError, ConnectError } from './errors.js';
 import { checkOptions, type CheckedOptions, type ConnectOptions } from './options.js';
 import { VERSION } from './version.js';
+import { onAbort } from './wait-limit.js';
 
 interface Shared {
   connection: Connection;
@@ -23,8 +24,9 @@ const FINAL = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED', 'VERSION_MISMATCH
 const FINAL_THERE = new Set(['PROTOCOL_ERROR', 'CONNECTION_LOST']);
 
 /**
- * Connects to a cluster. `servers`: HOST:PORT of any of its nodes; several as a list. Resolves when one has welcomed this
- * client, and rejects with a ConnectError if none does in time. From then on the client keeps up the connection by itself.
+ * Connects to a cluster. `servers`: HOST:PORT of any of its nodes, several as a list, or a belfry:// URL; by default BELFRY_URL. Resolves
+ * when a node has welcomed this client, and rejects with a ConnectError if none does in time. From then on the client keeps up the
+ * connection by itself.
  */
 export async function connect(servers?: string | string[] | ConnectOptions): Promise<Client> {
   const options = checkOptions(servers);
@@ -71,11 +73,11 @@ function welcomed(connection: Connection, { servers, timeout, signal }: CheckedO
   const isFinal = ({ code, retryable }: BelfryError): boolean =>
     FINAL.has(code) || (FINAL_THERE.has(code) && !retryable && connection.failures >= servers.length);
   return new Promise((resolve, reject) => {
-    const observer = { onState: check };
+    const stopObserving = connection.observers.add({ onState: check });
     const end = (): void => {
-      connection.observers.delete(observer);
+      stopObserving();
       clearTimeout(timer);
-      signal?.removeEventListener('abort', abort);
+      stopListening();
     };
     const give = (why: string): void => {
       end();
@@ -91,8 +93,7 @@ function welcomed(connection: Connection, { servers, timeout, signal }: CheckedO
       reject(signal!.reason as Error);
     };
     const timer = setTimeout(() => give(` within ${timeout / 1000} s`), Math.min(timeout, 2 ** 31 - 1));
-    signal?.addEventListener('abort', abort);
-    connection.observers.add(observer);
+    const stopListening = onAbort(signal, abort);
     check();
     function check(): void {
       if (connection.state === 'connected') {

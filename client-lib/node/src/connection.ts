@@ -7,17 +7,21 @@
 // A new attempt begins only when the last call has ended, so frames of two sessions never mix. After a break it returns to the
 // same node first, because only that one can resume the session. A node that is silent, or cut off from its cluster, is tried last.
 import { Backoff } from './backoff.js';
-import { Call, type Frame } from './call.js';
+import { Call, SharedConnections, type Frame } from './call.js';
 import { Contact } from './contact.js';
 import { Endpoints } from './endpoints.js';
 import { BelfryError, errorFrom, toError } from './errors.js';
+import { LoginRenewal } from './login-renewal.js';
 import type { Message } from './message.js';
-import { authorizationOf, targetOf, type CheckedOptions, type State } from './options.js';
-import { encode, Fields, ROOM, type Field } from './protobuf.js';
+import { targetOf, type CheckedOptions, type State } from './options.js';
+import { encode, Fields, withRoom, type Field } from './protobuf.js';
 import { Notices } from './notices.js';
+import { Observers } from './observers.js';
 import { Pings } from './pings.js';
 import { Publishes } from './publishes.js';
+import type { Requests } from './requests.js';
 import { Routes } from './routes.js';
+import { Timers } from './timers.js';
 import { VERSION } from './version.js';
 import * as wire from './wire.js';
 
@@ -38,17 +42,11 @@ const GOODBYE_GRACE = 500;
 // Sessions that end sooner have longer waits between them.
 const SETTLED_SESSION = 2000;
 const BACKOFF = [50, 5000] as const;
-// Of a timer: 24 days.
-const LONGEST = 2 ** 31 - 1;
-
-/** Those who use the connection. */
-export interface Observer {
-  onNotice?: ((notice: Error) => void) | undefined;
-  onState?: ((state: State, why: BelfryError | undefined) => void) | undefined;
-}
+// A fetch stays open for as long as the application takes, and a broker allows 100 calls on a connection.
+const SHARED_FETCHES_MAX = 50;
 
 export class Connection {
-  readonly observers = new Set<Observer>();
+  readonly observers = new Observers();
   readonly notices = new Notices(this.observers);
   /** Ends the subscription that continues under this name, and saves its position. */
   readonly named = new Map<string, () => Promise<void>>();
@@ -57,13 +55,19 @@ export class Connection {
   readonly publishes: Publishes;
   readonly routes: Routes;
   readonly contact = new Contact();
+  /** Beside the session: for short calls, and for fetches. */
+  readonly calls = new SharedConnections();
+  readonly fetches = new SharedConnections(SHARED_FETCHES_MAX);
+  /** Of all its clients, since the first has asked. */
+  requests: Requests | undefined;
   readonly #pings = new Pings();
   readonly #options: CheckedOptions;
   readonly #endpoints: Endpoints;
   readonly #attempts = new Backoff(...BACKOFF);
   readonly #sessions = new Backoff(BACKOFF[0], SETTLED_SESSION);
   readonly #refusals = new Backoff(...BACKOFF);
-  readonly #timers = new Map<string, NodeJS.Timeout>();
+  readonly #timers = new Timers();
+  readonly #login: LoginRenewal;
   #phase: 'waiting' | 'opening' | 'live' | 'ending' | 'closed' = 'waiting';
   #closing = false;
   #connects = 0;
@@ -93,8 +97,10 @@ export class Connection {
   #liveSince = 0;
   #heard = 0;
   #heartbeat = 5000;
-  #pinged = 0;
-  #loginEnds = Infinity;
+  // When the broker was last sent a ping. The wall clock also runs while the machine is suspended.
+  #pinged = { steady: 0, wall: 0 };
+  // The nonce of a ping whose answer the publishes wait for.
+  #probe: number | undefined;
   // The deadline that the timer is set to.
   #watched = Infinity;
 
@@ -103,6 +109,10 @@ export class Connection {
     this.#endpoints = new Endpoints(options.servers);
     this.publishes = new Publishes(options.publishBytes, () => this.#wake(), error => this.notices.publishFailed(error));
     this.routes = new Routes(() => this.#wake());
+    this.#login = new LoginRenewal(options, this.#timers, {
+      onToken: token => this.#phase === 'live' && this.#write([[ClientFrame.auth, [[wire.Auth.token, token]]]]),
+      onFailed: why => this.notices.report(why),
+    });
     void this.#open();
   }
 
@@ -126,6 +136,7 @@ export class Connection {
   /** A client begins to hold or await keys in this topic. */
   watchTopic(topic: string): void {
     this.contact.add(topic);
+    this.#probeAfterStandstill();
     if (this.contact.partitioned) this.#ping([topic]);
   }
   /** Moves to another node if this one does not keep the client in touch with the leaders of those topics. */
@@ -143,10 +154,12 @@ export class Connection {
   async close(): Promise<void> {
     if (this.#closing) return;
     this.#closing = true;
-    for (const name of this.#timers.keys()) this.#clearTimer(name);
+    this.#clearTimers();
     this.publishes.close(new BelfryError('CLIENT_CLOSED', 'the client was closed'));
     this.notices.close();
     this.routes.close(undefined);
+    this.calls.close();
+    this.fetches.close();
     this.#emitState(undefined);
     const call = this.#call;
     if (this.#phase === 'live') {
@@ -177,15 +190,15 @@ export class Connection {
     }
     const round = Math.min(Math.floor(this.#silentAttempts / 2), 10);
     const patience = this.#endpoints.size === 1 ? CONNECT_TIMEOUT : Math.min(CONNECT_TIMEOUT, ANSWER_PATIENCE * 2 ** round);
-    this.#setTimer('answer', patience, () => {
+    this.#timers.set('answer', patience, () => {
       ++this.#silentAttempts;
       this.#endNow(new BelfryError('CONNECTION_LOST', `${this.#endpoint} is not responding`, { retryable: true }));
     });
-    this.#setTimer('welcome', CONNECT_TIMEOUT, () => this.#endNow(new BelfryError('CONNECTION_LOST', `${this.#endpoint} did not complete the handshake`, { retryable: true })));
+    this.#timers.set('welcome', CONNECT_TIMEOUT, () => this.#endNow(new BelfryError('CONNECTION_LOST', `${this.#endpoint} did not complete the handshake`, { retryable: true })));
     let call: Call | undefined;
     try {
-      call = new Call('Session', target, {
-        onReached: () => this.#clearTimer('answer'),
+      call = new Call('Broker/Session', target, {
+        onReached: () => this.#timers.clear('answer'),
         onFrame: (buffer, start, end) => {
           if (call === this.#call) this.#onFrame(buffer, start, end);
         },
@@ -206,13 +219,14 @@ export class Connection {
   }
 
   #onEnd(error: BelfryError | undefined): void {
-    for (const name of this.#timers.keys()) this.#clearTimer(name);
+    this.#clearTimers();
     this.#call = undefined;
     this.#writing = 0;
     const lived = this.#phase === 'live' || this.#liveSince > 0 ? performance.now() - this.#liveSince : -1;
     const wasLive = this.#liveSince > 0;
     this.contact.onEnd(performance.now());
     this.#pings.clear();
+    this.#probe = undefined;
     this.#liveSince = 0;
     if (this.#closing) {
       this.#phase = 'closed';
@@ -242,7 +256,7 @@ export class Connection {
     }
     this.#moving = false;
     this.#emitState(why);
-    this.#setTimer('retry', wait, () => void this.#open(), /*keepsProcess=*/ true);
+    this.#timers.set('retry', wait, () => void this.#open(), /*keepsProcess=*/ true);
     this.#watchDeadlines();
   }
 
@@ -269,7 +283,7 @@ export class Connection {
     this.#phase = 'ending';
     this.#write([[ClientFrame.goodbye, [[wire.Goodbye.reason, reason]]]]);
     this.#call!.finish();
-    this.#setTimer('goodbye', GOODBYE_GRACE, () => this.#call?.end());
+    this.#timers.set('goodbye', GOODBYE_GRACE, () => this.#call?.end());
   }
 
   // ---- frames
@@ -311,7 +325,7 @@ export class Connection {
       const refusal = this.routes.onResults(body);
       if (refusal === undefined) return;
       this.notices.report(new BelfryError(refusal.code, `the broker is temporarily refusing subscriptions; retrying: ${refusal.message}`, { told: true }));
-      this.#setTimer('subscribe', this.#refusals.next(), () => this.routes.tryAgain());
+      this.#timers.set('subscribe', this.#refusals.next(), () => this.routes.tryAgain());
     } else if (kind === ServerFrame.attached) {
       this.routes.onAttached(body);
     } else if (kind === ServerFrame.gap) {
@@ -329,12 +343,13 @@ export class Connection {
 
   #onWelcome(welcome: Fields): void {
     if (this.#phase !== 'opening') throw new Error('a second welcome');
-    this.#clearTimer('answer');
-    this.#clearTimer('welcome');
+    this.#timers.clear('answer');
+    this.#timers.clear('welcome');
     this.#phase = 'live';
     this.problem = undefined;
     this.#failures = this.#silentAttempts = 0;
     this.#liveSince = this.#heard = performance.now();
+    this.#pinged = { steady: this.#heard, wall: Date.now() };
     this.#unacknowledged = 0;
     const limits = welcome.message(Welcome.limits);
     this.publishes.payloadMax = limits.number(wire.Limits.payloadBytes) || 64 << 20;
@@ -352,9 +367,9 @@ export class Connection {
     this.user = welcome.has(Welcome.user) ? welcome.text(Welcome.user) : undefined;
     this.#nodeAddress = welcome.text(Welcome.endpoint);
     this.#endpoints.learn(welcome.texts(Welcome.endpoints));
-    this.#noteLoginEnd(welcome.number(Welcome.loginEndsMs));
+    this.#login.endsIn(welcome.number(Welcome.loginEndsMs));
     this.#heartbeat = Math.max(10, welcome.number(Welcome.heartbeatMs) || 5000);
-    this.#setTimer('heartbeat', this.#heartbeat, () => this.#beat(performance.now()));
+    this.#timers.set('heartbeat', this.#heartbeat, () => this.#beat());
     this.contact.onWelcome(this.#heard, this.#heartbeat, welcome.number(Welcome.partitioned) !== 0);
     if (this.contact.partitioned) this.#ping(this.contact.topics());
     this.#emitState(undefined);
@@ -363,26 +378,51 @@ export class Connection {
   }
 
   #onHeartbeat(heartbeat: Fields): void {
+    this.#probeAfterStandstill();
     this.#endpoints.learn(heartbeat.texts(Heartbeat.endpoints));
     const ends = heartbeat.number(Heartbeat.loginEndsMs);
-    if (ends > 0) this.#noteLoginEnd(ends);
+    if (ends > 0) this.#login.endsIn(ends);
     const { contact } = this;
     const wasPartitioned = contact.partitioned;
     contact.onHeartbeat(this.#heard, heartbeat.number(Heartbeat.partitioned) !== 0);
     for (const topic of this.#pings.reached(heartbeat)) contact.confirm(topic, this.#heard);
     if (contact.partitioned && !wasPartitioned) this.#ping(contact.topics());
+    if (this.#probe !== undefined && heartbeat.number(Heartbeat.nonce) >= this.#probe) {
+      this.#timers.clear('probe');
+      this.#probe = undefined;
+      this.#flush();
+    }
   }
 
-  #beat(due: number): void {
+  #beat(): void {
     const now = performance.now();
-    // This process stood still, or was suspended: what the broker has sent meanwhile has not been read yet.
-    if (now - this.#pinged > 2 * this.#heartbeat) this.#heard = Math.max(this.#heard, now - (SILENT_INTERVALS - 1) * this.#heartbeat);
+    this.#probeAfterStandstill();
     if (now - this.#heard >= SILENT_INTERVALS * this.#heartbeat) return this.#abandonNode(this.#unresponsive(SILENT_INTERVALS * this.#heartbeat));
-    this.#pinged = now;
     this.#ping(this.contact.partitioned ? this.contact.topics() : []);
-    this.#setTimer('heartbeat', this.#heartbeat, () => this.#beat(due + this.#heartbeat));
+    this.#timers.set('heartbeat', this.#heartbeat, () => this.#beat());
+  }
+  // If this process has stood still, the broker may have ended the session, and the news has not been read yet. A publish that is
+  // written now would have an unknown outcome, so publishes wait until a ping is answered, or for the next connection.
+  #probeAfterStandstill(): void {
+    const now = performance.now();
+    const silence = Math.max(now - this.#pinged.steady, Date.now() - this.#pinged.wall);
+    if (silence <= (SILENT_INTERVALS - 1) * this.#heartbeat || this.#phase !== 'live') return;
+    this.#heard = Math.max(this.#heard, now - (SILENT_INTERVALS - 1) * this.#heartbeat);
+    this.#timers.set('heartbeat', this.#heartbeat, () => this.#beat());
+    this.#ping([]);
+    this.#probe = this.#pings.nonce;
+    this.#watchProbe(now);
+  }
+  // The end of the connection may never arrive, for instance through a NAT that has forgotten it.
+  #watchProbe(since: number): void {
+    this.#timers.set('probe', ANSWER_PATIENCE, () => {
+      // The answer may be behind other frames.
+      if (this.#heard > since) this.#watchProbe(performance.now());
+      else this.#endNow(this.#unresponsive(ANSWER_PATIENCE));
+    });
   }
   #ping(topics: string[]): void {
+    this.#pinged = { steady: performance.now(), wall: Date.now() };
     this.#unacknowledged = 0;
     for (const ping of this.#pings.next(this.#received, topics)) this.#write([[ClientFrame.ping, ping]]);
   }
@@ -390,12 +430,12 @@ export class Connection {
   #onGoAway(goAway: Fields): void {
     if (this.#moving || this.#phase !== 'live') return;
     const reason = goAway.has(GoAway.reason) ? errorFrom(goAway.message(GoAway.reason)) : new BelfryError('SHUTTING_DOWN', 'the node is shutting down');
-    this.#setTimer('move', goAway.number(GoAway.afterMs), () => {
+    this.#timers.set('move', goAway.number(GoAway.afterMs), () => {
       this.#moving = true;
       this.#endReason = reason;
       this.#endpoints.prefer(goAway.texts(GoAway.targets));
       // Nothing new is published here any more. What is in flight may still get its outcomes.
-      this.#setTimer('leave', MOVE_GRACE, () => this.#leave());
+      this.#timers.set('leave', MOVE_GRACE, () => this.#leave());
       this.#leaveIfIdle();
     });
   }
@@ -403,29 +443,8 @@ export class Connection {
     if (this.#moving && this.#phase === 'live' && !this.publishes.inFlight) this.#leave();
   }
   #leave(): void {
-    this.#clearTimer('leave');
+    this.#timers.clear('leave');
     if (this.#phase === 'live') this.#goodbye('asked to leave');
-  }
-
-  #noteLoginEnd(milliseconds: number): void {
-    this.#loginEnds = milliseconds === 0 ? Infinity : performance.now() + milliseconds;
-    this.#planRenewal();
-  }
-  #planRenewal(): void {
-    this.#clearTimer('login');
-    const left = this.#loginEnds - performance.now();
-    if (left === Infinity || left <= 0 || typeof this.#options.token !== 'function') return;
-    this.#setTimer('login', Math.max(left * 0.75, 1000), () => void this.#renewLogin());
-  }
-  async #renewLogin(): Promise<void> {
-    try {
-      const authorization = await authorizationOf(this.#options);
-      if (this.#phase === 'live') this.#write([[ClientFrame.auth, [[wire.Auth.token, authorization!.slice('Bearer '.length)]]]]);
-    } catch (error) {
-      this.notices.report(new BelfryError('UNAUTHENTICATED', `cannot renew the login, retrying: ${toError(error).message}`, { cause: error }));
-    }
-    // The answer says when the new one ends. If it is the same token again, it is asked for more and more often.
-    this.#planRenewal();
   }
 
   // ---- writing
@@ -446,7 +465,8 @@ export class Connection {
     if (this.#phase !== 'live') return;
     for (let frame; (frame = this.routes.nextFrame(this.#frameMax)) !== undefined; ) this.#send(withRoom(frame));
     this.#leaveIfIdle();
-    while (!this.#moving) {
+    this.#probeAfterStandstill();
+    while (!this.#moving && this.#probe === undefined) {
       const next = this.publishes.nextFrame(this.#writing > 0);
       if (next === undefined) break;
       this.#send(next.frame, next.written);
@@ -474,25 +494,15 @@ export class Connection {
     if (next >= this.#watched || this.#closing) return;
     this.#watched = next;
     // Somebody may wait for it, and nothing else may keep the process.
-    this.#setTimer('deadline', Math.max(10, next - performance.now()), () => {
+    this.#timers.set('deadline', Math.max(10, next - performance.now()), () => {
       this.#watched = Infinity;
       this.publishes.expire(performance.now(), this.problem);
       this.#watchDeadlines();
     }, /*keepsProcess=*/ true);
   }
-  #setTimer(name: string, milliseconds: number, then: () => void, keepsProcess = false): void {
-    this.#clearTimer(name);
-    const timer = setTimeout(() => {
-      this.#timers.delete(name);
-      then();
-    }, Math.min(milliseconds, LONGEST));
-    if (!keepsProcess) timer.unref();
-    this.#timers.set(name, timer);
-  }
-  #clearTimer(name: string): void {
-    if (name === 'deadline') this.#watched = Infinity;
-    clearTimeout(this.#timers.get(name));
-    this.#timers.delete(name);
+  #clearTimers(): void {
+    this.#timers.clearAll();
+    this.#watched = Infinity;
   }
   #emitState(why: BelfryError | undefined): void {
     for (const { onState } of [...this.observers]) {
@@ -503,10 +513,4 @@ export class Connection {
       }
     }
   }
-}
-
-function withRoom(frame: Buffer): Frame {
-  const buffer = Buffer.allocUnsafe(ROOM + frame.length);
-  buffer.set(frame, ROOM);
-  return { buffer, start: ROOM, end: buffer.length };
 }

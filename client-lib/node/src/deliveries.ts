@@ -60,15 +60,19 @@ export interface Target {
   name: string;
   logged: Listener[];
   live: Listener[];
+  /** The listeners have changed. */
+  stale: boolean;
 }
 
-const NONE: Target = { bytes: new Uint8Array(0), name: '', logged: [], live: [] };
+const NONE: Target = { bytes: new Uint8Array(0), name: '', logged: [], live: [], stale: false };
 
 /** Topics seen lately, by their bytes: a message costs neither a string nor a Map. */
 export class TopicCache {
   readonly #slots: (Target | undefined)[];
   readonly #mask: number;
   readonly #find: (name: string) => Pick<Target, 'logged' | 'live'>;
+  // The slots in use.
+  readonly #used: number[] = [];
   #last = NONE;
 
   /** `size`: a power of two. */
@@ -79,34 +83,46 @@ export class TopicCache {
   }
 
   clear(): void {
-    if (this.#last === NONE) return;
-    this.#slots.fill(undefined);
+    for (const slot of this.#used.splice(0)) this.#slots[slot] = undefined;
     this.#last = NONE;
   }
   /** For a literal filter: only one topic has changed. */
   forget(name: string): void {
-    if (this.#last === NONE) return;
+    if (this.#used.length === 0) return;
     const bytes = Buffer.from(name);
-    this.find(bytes, 0, bytes.length);
-    Object.assign(this.#last, this.#find(name));
+    const slot = this.#slotOf(hashOf(bytes, 0, bytes.length));
+    for (const target of this.#slots.slice(slot, slot + 4)) {
+      if (target?.name === name) Object.assign(target, { logged: [], live: [], stale: true });
+    }
+    this.#last = NONE;
   }
 
   find(buffer: Buffer, begin: number, end: number): Target {
     if (same(this.#last.bytes, buffer, begin, end)) return this.#last;
-    let hash = end - begin;
-    for (let i = begin; i < end; i++) hash = Math.imul(hash ^ buffer[i], 0x01000193);
-    const slot = (hash ^ (hash >>> 15)) & this.#mask;
+    const hash = hashOf(buffer, begin, end);
+    const slot = this.#slotOf(hash);
     for (let i = slot; i < slot + 4; i++) {
       const target = this.#slots[i];
-      if (target === undefined) return (this.#last = this.#slots[i] = this.#make(buffer, begin, end));
-      if (same(target.bytes, buffer, begin, end)) return (this.#last = target);
+      if (target === undefined) this.#used.push(i);
+      else if (!same(target.bytes, buffer, begin, end)) continue;
+      else if (!target.stale) return (this.#last = target);
+      return (this.#last = this.#slots[i] = this.#make(buffer, begin, end));
     }
     return (this.#last = this.#slots[slot + (hash >>> 30)] = this.#make(buffer, begin, end));
   }
+  #slotOf(hash: number): number {
+    return (hash ^ (hash >>> 15)) & this.#mask;
+  }
   #make(buffer: Buffer, begin: number, end: number): Target {
     const name = buffer.toString('utf8', begin, end);
-    return { bytes: Uint8Array.prototype.slice.call(buffer, begin, end), name, ...this.#find(name) };
+    return { bytes: Uint8Array.prototype.slice.call(buffer, begin, end), name, ...this.#find(name), stale: false };
   }
+}
+
+function hashOf(buffer: Buffer, begin: number, end: number): number {
+  let hash = end - begin;
+  for (let i = begin; i < end; i++) hash = Math.imul(hash ^ buffer[i], 0x01000193);
+  return hash;
 }
 
 function same(bytes: Uint8Array, buffer: Buffer, begin: number, end: number): boolean {

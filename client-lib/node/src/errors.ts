@@ -42,7 +42,7 @@ const CODES: Record<number, [name: string, cure: string]> = {
   33: ['LOGIN_ENDED', 'log in again; the client does so automatically if `token` is a function'],
   34: ['PERMISSION_DENIED', 'ask for the permission; belfry can shows which rule decides'],
   35: ['RATE_LIMITED', 'publish more slowly; belfry whoami shows the limits'],
-  36: ['NO_KEYS', 'enable the key-value store for the topic (belfry topic set TOPIC --keys N)'],
+  36: ['NO_KEYS', 'give the topic the settings `replay` and `keys` (ensureTopics, or belfry topic set TOPIC --replay disk --keys N)'],
   37: ['CONDITION_FAILED', 'read the current value, then retry'],
   38: ['TOO_MANY_KEYS', 'remove some keys, or raise the `keys` setting of the topic'],
   39: ['NOT_A_NUMBER', 'put an integer first'],
@@ -64,11 +64,17 @@ const CODES: Record<number, [name: string, cure: string]> = {
 };
 const NUMBERS = new Map(Object.entries(CODES).map(([number, [name]]) => [name, Number(number)]));
 
+function cureOf(code: string): string {
+  return CODES[NUMBERS.get(code) ?? 0]?.[1] ?? '';
+}
+
 export interface ErrorDetails {
   retryable?: boolean;
   cause?: unknown;
   /** The text comes from the broker, which has said what to do. */
   told?: boolean;
+  /** In place of the code's usual one. */
+  cure?: string;
 }
 
 /**
@@ -95,8 +101,7 @@ export class BelfryError extends Error {
   /** The same may work later. */
   readonly retryable: boolean;
 
-  constructor(code: string, why: string, { retryable = false, cause, told = false }: ErrorDetails = {}) {
-    const cure = CODES[NUMBERS.get(code) ?? 0]?.[1] ?? '';
+  constructor(code: string, why: string, { retryable = false, cause, told = false, cure = cureOf(code) }: ErrorDetails = {}) {
     super(told || cure === '' || why.includes(cure) ? why : `${why}; ${cure}`, cause === undefined ? undefined : { cause });
     this.code = code;
     this.cure = cure;
@@ -163,6 +168,21 @@ function told(code: string, text: string, retryable: boolean): BelfryError {
   // The broker's advice is for all kinds of clients; older ones name options of the command line.
   if (code === 'NO_REPLAY') return new BelfryError(code, text.split(';')[0].replace('--ack', 'ack'), { retryable });
   return new BelfryError(code, text || code, { retryable, told: text !== '' });
+}
+
+/** For a call that needs a key-value store. The broker says NO_REPLAY first, but replay alone would not be enough. */
+export function withKeysAdvice(error: BelfryError, topic: string): BelfryError {
+  return error.code === 'NO_REPLAY' ? new BelfryError(error.code, `${topic} has no key-value store`, { cure: cureOf('NO_KEYS') }) : error;
+}
+
+/** Older brokers refuse a start that they do not know. */
+export function tooOldFor(feature: string): BelfryError {
+  return new BelfryError('UNSUPPORTED', `the broker is too old for ${feature}`);
+}
+
+/** The broker lacks memory or disk space. A call that waits for that to pass says so instead of TIMEOUT. */
+export function isShortage(error: BelfryError | undefined): boolean {
+  return error?.code === 'NODE_MEMORY' || error?.code === 'STORE_FULL';
 }
 
 // Statuses of gRPC that come without a code of Belfry.

@@ -2,7 +2,7 @@
 //
 // Which topics a subscription wants, by the same rules as the broker's.
 import { describe } from './arguments.js';
-import { BelfryError, SubscribeError } from './errors.js';
+import { BelfryError, InvalidOption, SubscribeError } from './errors.js';
 import { glob } from './glob.js';
 
 /**
@@ -11,6 +11,9 @@ import { glob } from './glob.js';
  * mean themselves.
  */
 export type Filter = string | { glob: string } | { topic: string };
+
+/** One topic. `{ topic }` is for names that come from users: in a filter, too, '*' and '>' then mean themselves. */
+export type Topic = string | { topic: string };
 
 export const TOPIC_BYTES_MAX = 4096;
 // eslint-disable-next-line no-control-regex
@@ -27,6 +30,21 @@ export function whyNoTopic(topic: unknown): string | undefined {
   if (HALF_A_CHARACTER.test(topic)) return 'contains a lone surrogate';
   const bytes = Buffer.byteLength(topic);
   return bytes > TOPIC_BYTES_MAX ? `is ${bytes} bytes long; the limit is ${TOPIC_BYTES_MAX}` : undefined;
+}
+
+/** Not checked yet. */
+export function nameOf(topic: Topic): string {
+  return typeof topic === 'object' && topic !== null && 'topic' in topic ? topic.topic : topic;
+}
+
+/** For a call that reads one topic. A text that is a valid wildcard is more likely a mistake than a name. */
+export function checkOneTopic(call: string, topic: Topic): string {
+  const name = nameOf(topic);
+  const wrong = whyNoTopic(name);
+  if (wrong !== undefined) throw new BelfryError('BAD_TOPIC', `the topic ${wrong}`);
+  if (name !== topic || !WILD.test(name)) return name;
+  if (name.split('.').some((segment, at, segments) => WILD.test(segment) && !isWild(segments, segment, at))) return name;
+  throw new InvalidOption(`${call}: reads one topic, and ${name} is a wildcard; for a topic with this name use { topic }`);
 }
 
 export class CheckedFilter {

@@ -1,21 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads values: single ones, all of a topic, or their number. Single ones that are asked for in one turn of the event loop go into
-// one request for each topic.
+// Short reads, which are repeated while the topic is unavailable: single values, all of a topic, their number, and pages of history.
+// Single values that are asked for in one turn of the event loop go into one request for each topic.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { checkNames, checkSignal, checkWhole, isGiven } from './arguments.js';
 import { Backoff } from './backoff.js';
-import { SharedConnections } from './call.js';
-import type { Connection } from './connection.js';
 import { BelfryError, toError } from './errors.js';
 import { fetchHistory, type FetchContext } from './history.js';
 import type { Message } from './message.js';
-import type { CheckedOptions } from './options.js';
+import { checkId } from './positions.js';
+import { checkKeys } from './selected-keys.js';
+
+export interface HistoryOptions {
+  /** The `id` of a message, usually the first of the last page. Without it, the page has the latest messages. */
+  before?: string;
+  /** How many messages a page has: 50. */
+  count?: number;
+  /** Only messages with these keys; '' stands for messages without a key. */
+  keys?: Iterable<string>;
+  skipDamaged?: boolean;
+  signal?: AbortSignal;
+}
 
 interface Waiting {
   resolve: (value: Message | undefined) => void;
   reject: (why: Error) => void;
 }
 
+const HISTORY_OPTIONS = new Set(['before', 'count', 'keys', 'skipDamaged', 'signal']);
+// Of any log: behind its end.
+const LATEST = { epoch: '0', offset: Number.MAX_SAFE_INTEGER };
 // A request stays within what any broker reads.
 const KEYS_MAX = 1000;
 // In ms: while the nodes that have the topic cannot be reached. As long as a publish waits.
@@ -26,8 +40,8 @@ export class Gets {
   // By topic and key.
   readonly #asked = new Map<string, Map<string, Waiting[]>>();
 
-  constructor(connection: Connection, options: CheckedOptions, closed: AbortSignal) {
-    this.#context = { connection, connect: options, closed, shared: new SharedConnections(closed) };
+  constructor(context: FetchContext) {
+    this.#context = context;
   }
 
   get(topic: string, key: string): Promise<Message | undefined> {
@@ -63,6 +77,20 @@ export class Gets {
     });
   }
 
+  page(topic: string, options: HistoryOptions): Promise<Message[]> {
+    checkNames('history', options, HISTORY_OPTIONS);
+    const { skipDamaged, signal } = options;
+    const before = isGiven(options.before) ? checkId('before', options.before) : LATEST;
+    const count = checkWhole('count', options.count ?? 50, 1);
+    const keys = isGiven(options.keys) ? checkKeys(options.keys) : undefined;
+    checkSignal(signal);
+    return this.#patiently(async () => {
+      const page = [];
+      for await (const message of fetchHistory(this.#context, { topic }, { start: { lastMatching: count }, keys, skipDamaged, signal }, { before })) page.push(message);
+      return page;
+    });
+  }
+
   async #read(topic: string, asked: Map<string, Waiting[]>): Promise<void> {
     try {
       await this.#patiently(async () => {
@@ -80,7 +108,7 @@ export class Gets {
   }
 
   #values(topic: string, keys?: Iterable<string>, onCount?: (values: number) => void): AsyncGenerator<Message, void> {
-    return fetchHistory(this.#context, topic, { start: 'state', keys }, onCount);
+    return fetchHistory(this.#context, { topic }, { start: 'state', keys }, { onCount });
   }
 
   async #patiently<T>(read: () => Promise<T>): Promise<T> {

@@ -3,11 +3,11 @@
 // Keeps one value in the broker as a client's claims want it. At most one write is under way.
 //
 //     to write -- stored --> held -- a later message without this holder, or a doubt --> to write
-//         '-- CONDITION_FAILED --> taken -- a later removal, or a doubt --> to write                    (leases)
+//         '-- CONDITION_FAILED --> taken -- its turn after a later removal, or a doubt --> to write     (leases)
 //     the last claim ends, or the one that has the lease --> to release -- stored --> to write for the next claim, or forgotten
 import type { Claim, ClaimOwner } from './claim.js';
 import { addressOf, hiddenFilter, SILENT, watch, type Link } from './client-topics.js';
-import { BelfryError, type PublishError } from './errors.js';
+import { BelfryError, isShortage, type PublishError } from './errors.js';
 import type { Message } from './message.js';
 import { positionOfId, type Position } from './positions.js';
 import type { Published } from './publishes.js';
@@ -22,6 +22,10 @@ export interface KeyOwner {
   holder(): string;
   /** The broker has confirmed the subscriptions to the holder and to the log. */
   isReady(): boolean;
+  /** Why the broker refuses one of them for now. */
+  refusal(): BelfryError | undefined;
+  /** The broker refuses a write until it has memory or disk space again. */
+  onShortage(why: BelfryError): void;
   /** The topic's leader has answered a write, which has found the value in this log. */
   onOutcome(epoch: string): void;
   forget(key: HeldKey): void;
@@ -29,6 +33,9 @@ export interface KeyOwner {
 
 // In ms, after a write that has failed for now.
 const WRITE_AGAIN = 250;
+// In ms: how long each waiter for a lease leaves to the one before it, and over how long those that the broker has not named spread out.
+const TURN = 100;
+const SPREAD = 400;
 const REMOVED = 'the broker removed it or granted it to another client';
 const OUT_OF_TOUCH = "the client has not reached the topic's leader for almost leaveAfter";
 
@@ -50,7 +57,11 @@ export class HeldKey implements ClaimOwner {
   #written = false;
   // Of the last outcome; older messages are no news.
   #asOf: Position | undefined;
-  #seen: { position: Position; hasValue: boolean; isMine: boolean } | undefined;
+  #seen: { position: Position; hasValue: boolean; isMine: boolean; next: string | undefined } | undefined;
+  // While the lease is free, and other waiters go first.
+  #turn: NodeJS.Timeout | undefined;
+  // Of the last write, if it may pass.
+  #failure: BelfryError | undefined;
   #leaseNumber = 0;
   #onReleased: (() => void)[] = [];
 
@@ -93,6 +104,9 @@ export class HeldKey implements ClaimOwner {
     if (!releases || this.#writer === 'stopped' || this.#pause !== undefined) return Promise.resolve();
     return new Promise(resolve => this.#onReleased.push(resolve));
   }
+  obstacle(claim: Claim): BelfryError | undefined {
+    return this.#owner.link.connection.problem ?? this.#owner.refusal() ?? this.#requests.get(claim)?.subscription.route?.refusal ?? this.#failure;
+  }
   notice(error: Error): void {
     this.#owner.link.connection.notices.report(error);
   }
@@ -110,6 +124,7 @@ export class HeldKey implements ClaimOwner {
   /** Nothing is written any more: the broker removes the value when the holder has been away for `leaveAfter`. */
   abandon(): void {
     this.#writer = 'stopped';
+    clearTimeout(this.#turn);
     this.#owner.forget(this);
     this.#tellReleased();
   }
@@ -119,7 +134,7 @@ export class HeldKey implements ClaimOwner {
   onMessage(message: Message, position: Position): void {
     const holder = ` ${this.#owner.holder()}`;
     const isMine = message.headerValues('belfry-hold').some(hold => hold.endsWith(holder));
-    this.#seen = { position, hasValue: message.payload.length > 0, isMine };
+    this.#seen = { position, hasValue: message.payload.length > 0, isMine, next: message.headerValues('belfry-next').at(0) };
     this.reconcile();
   }
   /** What is known of the key may be outdated; a write finds out. */
@@ -169,11 +184,14 @@ export class HeldKey implements ClaimOwner {
     this.#seen = undefined;
     // The topic deals with messages of other logs.
     if (seen === undefined || seen.position.epoch !== this.#asOf?.epoch || seen.position.offset <= this.#asOf.offset) return;
+    clearTimeout(this.#turn);
     if (this.#stage === 'held' && !seen.isMine) {
       this.#stage = 'to write';
       this.#loseLease();
     } else if (this.#stage === 'taken' && (!seen.hasValue || seen.isMine)) {
-      this.#stage = 'to write';
+      const wait = seen.next === undefined || seen.isMine ? 0 : waitBehind(seen.next, this.#owner.holder());
+      if (wait === 0) this.#stage = 'to write';
+      else this.#turn = setTimeout(() => this.#stage === 'taken' && this.doubt(), wait).unref();
     }
   }
   #loseLease(): void {
@@ -188,6 +206,7 @@ export class HeldKey implements ClaimOwner {
     const version = this.#version;
     this.#writer = 'writing';
     this.#written = true;
+    clearTimeout(this.#turn);
     if (this.#pause !== undefined) await this.#pause;
     if (!this.isWriting) return;
     const headers = {
@@ -197,7 +216,9 @@ export class HeldKey implements ClaimOwner {
     };
     const outcome = await this.#owner.link.connection.publishes.add(this.topic, claim?.data ?? '', { ack: 'stored', key: this.key, headers })
       .catch((error: PublishError) => error);
-    if (outcome instanceof BelfryError && (outcome.retryable || outcome.published === 'unknown')) {
+    this.#failure = outcome instanceof BelfryError && (outcome.retryable || outcome.published === 'unknown') ? outcome : undefined;
+    if (this.#failure !== undefined) {
+      if (isShortage(this.#failure)) this.#owner.onShortage(this.#failure);
       this.#tellReleased();
       await new Promise(resolve => setTimeout(resolve, WRITE_AGAIN).unref());
     } else if (claim === undefined) {
@@ -259,4 +280,11 @@ export class HeldKey implements ClaimOwner {
     this.#requests.get(claim)?.subscription.end(undefined);
     this.#requests.delete(claim);
   }
+}
+
+// In ms. `next`: the header belfry-next, which names the first waiters. The others ask later, in case those have left.
+function waitBehind(next: string, holder: string): number {
+  const place = `${next} `.indexOf(`${holder} `);
+  if (place === -1) return next.split(' ').length * TURN + Math.random() * SPREAD;
+  return (next.slice(0, place).split(' ').length - 1) * TURN;
 }

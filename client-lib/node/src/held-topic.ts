@@ -25,6 +25,8 @@ export class HeldTopic implements KeyOwner {
   // Of the log in which the subscription has a position.
   #epoch: string | undefined;
   #epochCheck: NodeJS.Timeout | undefined;
+  // The code of the last notice, until a write has an outcome.
+  #noticed: string | undefined;
 
   constructor(name: string, link: Link, serving: Serving, holder: OwnTopic, onEmpty: () => void) {
     this.#name = name;
@@ -48,7 +50,17 @@ export class HeldTopic implements KeyOwner {
   isReady(): boolean {
     return this.#confirmed && this.#holder.isOpen;
   }
+  refusal(): BelfryError | undefined {
+    return this.#holder.refusal ?? this.#log?.route?.refusal;
+  }
+  onShortage(why: BelfryError): void {
+    if (this.#noticed === why.code) return;
+    this.#noticed = why.code;
+    const notice = `the broker is temporarily refusing members and leases of ${this.#name}; retrying: ${why.message}`;
+    this.link.connection.notices.report(new BelfryError(why.code, notice, { told: true }));
+  }
   onOutcome(epoch: string): void {
+    this.#noticed = undefined;
     this.link.connection.contact.confirm(this.#name, performance.now());
     if (epoch !== this.#epoch) this.#checkEpochLater();
   }

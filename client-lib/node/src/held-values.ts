@@ -20,6 +20,7 @@ export class HeldValues {
   readonly #topics = new Map<string, HeldTopic>();
   // From the first claim until nothing is held.
   #connectionWatch: NodeJS.Timeout | undefined;
+  #draining = false;
   #onEmpty: (() => void) | undefined;
 
   constructor(link: Link, serving: Serving) {
@@ -48,6 +49,7 @@ export class HeldValues {
    * their next holders find all of it stored.
    */
   async drain(why: BelfryError, handOver: boolean, work: Promise<void>): Promise<void> {
+    this.#draining = true;
     // The listeners of a lease's signal find the client closed.
     await Promise.resolve();
     for (const key of this.#keys()) key.drain(why, handOver, work);
@@ -76,6 +78,8 @@ export class HeldValues {
     if (this.#topics.size > 0) return;
     clearInterval(this.#connectionWatch);
     this.#connectionWatch = undefined;
+    // The application may drop the client without closing it.
+    if (!this.#draining) this.#holder.close();
     this.#onEmpty?.();
   }
   #checkConnection(): void {

@@ -5,14 +5,16 @@ import { checkNames, checkSignal, checkWhole, isGiven } from './arguments.js';
 import { Call, type CallTarget, type SharedConnections } from './call.js';
 import type { Connection } from './connection.js';
 import { readMessages, TopicCache } from './deliveries.js';
-import { BelfryError, InvalidOption, toError } from './errors.js';
-import { CheckedFilter, whyNoTopic } from './filter.js';
+import { BelfryError, InvalidOption, toError, tooOldFor, withKeysAdvice } from './errors.js';
+import { checkOneTopic, type Topic } from './filter.js';
 import { gapFrom, type Gap } from './gap.js';
 import type { Message } from './message.js';
 import { targetOf, type CheckedOptions } from './options.js';
-import { encode, Fields, ROOM, type Field } from './protobuf.js';
+import type { Position } from './positions.js';
+import { encode, Fields, idOf, withRoom, type Field } from './protobuf.js';
 import { checkKeys } from './selected-keys.js';
 import { checkStart, type Start } from './start.js';
+import { onAbort } from './wait-limit.js';
 import * as wire from './wire.js';
 
 export interface FetchOptions {
@@ -20,9 +22,9 @@ export interface FetchOptions {
   start?: Exclude<Start, { positions: unknown }>;
   /** Only messages with these keys; '' stands for messages without a key. */
   keys?: Iterable<string>;
-  /** Up to, but without, this offset; otherwise to the end as of now. Not with the start 'state'. */
+  /** Up to, but without, this offset; without it, or with 0, to the end as of now. Not with the start 'state'. */
   to?: number;
-  /** So many messages at most. */
+  /** So many messages at most; 0 means no limit. */
   limit?: number;
   skipDamaged?: boolean;
   /** Messages that the log no longer has stood here. */
@@ -36,9 +38,6 @@ const OPTIONS = new Set(['start', 'keys', 'to', 'limit', 'skipDamaged', 'onGap',
 // So long a node may take for the next messages.
 const PATIENCE = 10_000;
 
-/** A fetch stays open for as long as the application takes, and a broker allows 100 calls on a connection. */
-export const SHARED_FETCHES_MAX = 50;
-
 /** What all fetches of a client, or all its reads of values, have in common. */
 export interface FetchContext {
   connection: Connection;
@@ -46,12 +45,17 @@ export interface FetchContext {
   closed: AbortSignal;
   shared: SharedConnections;
 }
-/** Asks for the number of values instead of messages. Older brokers send the messages anyway. */
-type OnCount = (values: number) => void;
+/** What only the library asks for. */
+export interface FetchExtras {
+  /** Asks for the number of values instead of messages. Older brokers send the messages anyway. */
+  onCount?: (values: number) => void;
+  /** With the start `lastMatching`. */
+  before?: Position;
+}
 
 // Keep this generator small. V8 optimizes the generator that runs for each message, and takes 0.2 s for one as large as fetchBatches().
-export async function* fetchHistory(context: FetchContext, topic: string, options: FetchOptions, onCount?: OnCount): AsyncGenerator<Message, void> {
-  for await (const messages of fetchBatches(context, topic, options, onCount)) {
+export async function* fetchHistory(context: FetchContext, topic: Topic, options: FetchOptions, extras: FetchExtras = {}): AsyncGenerator<Message, void> {
+  for await (const messages of fetchBatches(context, topic, options, extras)) {
     for (let at = 0; at < messages.length; at++) {
       context.closed.throwIfAborted();
       yield messages[at];
@@ -59,11 +63,9 @@ export async function* fetchHistory(context: FetchContext, topic: string, option
   }
 }
 
-async function* fetchBatches(context: FetchContext, topic: string, options: FetchOptions, onCount?: OnCount): AsyncGenerator<Message[], void> {
+async function* fetchBatches(context: FetchContext, named: Topic, options: FetchOptions, { onCount, before }: FetchExtras): AsyncGenerator<Message[], void> {
   const { connection, connect, closed, shared } = context;
-  const wrong = whyNoTopic(topic);
-  if (wrong !== undefined) throw new BelfryError('BAD_TOPIC', `the topic ${wrong}`);
-  if (!new CheckedFilter(topic).literal) throw new InvalidOption(`fetch: reads one topic, and ${topic} is a wildcard`);
+  const topic = checkOneTopic('fetch', named);
   checkNames('fetch', options, OPTIONS);
   const { start = 'earliest', skipDamaged = false, signal } = options;
   const to = checkWhole('to', options.to ?? 0);
@@ -82,12 +84,13 @@ async function* fetchBatches(context: FetchContext, topic: string, options: Fetc
       [FetchRequest.topic, topic], [FetchRequest.from, skipDamaged ? [...from, [wire.Start.skipDamaged, 1]] : from],
       [FetchRequest.toOffset, to], [FetchRequest.maxMessages, left], ...[...keys ?? []].map((key): Field => [FetchRequest.keys, key]),
       [FetchRequest.countValues, onCount === undefined ? 0 : 1],
+      ...(before === undefined ? [] : [[FetchRequest.before, [[wire.Position.epoch, idOf(before.epoch)], [wire.Position.offset, before.offset]]] as Field]),
     ]);
   };
   const replaced = (): AsyncGenerator<Message[], void> => {
     options.onGap?.({ kind: 'gap', cause: 'topic-reset', count: undefined,
       topics: [{ topic, count: 0, epoch: next!.epoch, from: next!.offset, to: 0 }] });
-    return fetchBatches(context, topic, { ...options, limit: left, start: 'earliest' });
+    return fetchBatches(context, { topic }, { ...options, limit: left, start: 'earliest' }, {});
   };
 
   const addresses = connection.addresses;
@@ -99,9 +102,7 @@ async function* fetchBatches(context: FetchContext, topic: string, options: Fetc
     closed.throwIfAborted();
     const reader = new Reader(target, request(), shared);
     const abort = (): void => reader.end(new BelfryError('CLIENT_CLOSED', 'the fetch was aborted', { cause: signal?.reason }));
-    signal?.addEventListener('abort', abort);
-    const close = (): void => reader.end(closed.reason as BelfryError);
-    closed.addEventListener('abort', close);
+    const listeners = [onAbort(signal, abort), onAbort(closed, () => reader.end(closed.reason as BelfryError))];
     let any = false;
     const begin = next?.offset;
     try {
@@ -132,18 +133,19 @@ async function* fetchBatches(context: FetchContext, topic: string, options: Fetc
         yield* replaced();
         return;
       }
+      if (error instanceof BelfryError && error.code === 'BAD_START' && checked.kind === 'lastMatching') throw tooOldFor('history() and `lastMatching`');
+      if (error instanceof BelfryError && error.code === 'NO_REPLAY' && checked.kind === 'state') throw withKeysAdvice(error, topic);
       // Another node may go on; of what this one says, no other would say otherwise.
       if (!(error instanceof BelfryError) || !['CONNECTION_LOST', 'TIMEOUT', 'SHUTTING_DOWN'].includes(error.code)) throw error;
-      // A state cannot be continued: what follows in the log is not the rest of it.
-      if (checked.kind === 'state' && any) throw error;
+      // A state cannot be continued: what follows in the log is not the rest of it. A page is read again as a whole.
+      if ((checked.kind === 'state' || before !== undefined) && any) throw error;
       lost = error;
       if (next?.offset !== begin) failures = 0;
       // The node may be well, and only the old connection dead.
       else if (reader.reused && !reconnected) reconnected = true;
       else ++failures;
     } finally {
-      signal?.removeEventListener('abort', abort);
-      closed.removeEventListener('abort', close);
+      for (const stopListening of listeners) stopListening();
       reader.end();
     }
   }
@@ -163,7 +165,7 @@ class Reader {
   #wake: (() => void) | undefined;
 
   constructor(target: CallTarget, request: Buffer, shared: SharedConnections) {
-    this.#call = new Call('Fetch', target, {
+    this.#call = new Call('Broker/Fetch', target, {
       onFrame: (buffer, start, end) => {
         try {
           this.#batches.push(read(buffer, start, end));
@@ -179,7 +181,7 @@ class Reader {
         this.#wake?.();
       },
     }, shared);
-    this.#call.write({ buffer: Buffer.concat([Buffer.alloc(ROOM), request]), start: ROOM, end: ROOM + request.length });
+    this.#call.write(withRoom(request));
     this.#call.finish();
   }
 

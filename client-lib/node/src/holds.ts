@@ -11,8 +11,8 @@ export interface HoldOptions {
   leaveAfter?: number | string;
   /** Answers requests that have this `key`, for as long as it is held. */
   onRequest?: RequestHandler;
-  /** How long the call may wait, in ms. No limit by default, except 10,000 for `tryAcquire`. */
-  timeout?: number;
+  /** How long the call may wait, in ms or as '2s'. No limit by default, except 10,000 for `tryAcquire`. */
+  timeout?: number | string;
 }
 export interface JoinOptions extends HoldOptions {
   /** The member was lost, and the broker refuses to take it again. */

@@ -8,9 +8,19 @@
 //     drop-newest   [m1] [gap A] [m2] [m3] [gap local: m4]
 //     conflate      [m1] [gap A] [ - ] [m3] [m4]         if m4 has the topic and key of m2
 import { mergeGaps, type Attached, type Complete, type Gap, type Started } from './gap.js';
-import type { Message } from './message.js';
+import type { Message, Untyped } from './message.js';
+import type { StorePosition } from './positions.js';
 
-export type Item = Message | Gap | Started | Attached | Complete;
+export type Item<T = Untyped> = Message<T> | Gap | Started | Attached | Complete;
+
+/** Takes effect when all before it has been handled. A checkpoint includes all with lower numbers. @internal */
+export type Mark = { kind: 'caught-up' } | Checkpoint;
+/** @internal */
+export interface Checkpoint {
+  kind: 'checkpoint';
+  number: number;
+  asOf: StorePosition[];
+}
 
 /**
  * What happens when a handler is too slow, in this process and in the broker. drop-oldest (the default) and drop-newest lose
@@ -29,11 +39,12 @@ function gapOf({ topic }: Message): Gap {
   return { kind: 'gap', cause: 'local-overflow', count: 1, topics: [{ topic, count: 1, epoch: '0', from: 0, to: 0 }] };
 }
 
+/** @internal */
 export class ItemQueue {
   readonly #policy: Overflow;
   readonly #messagesMax: number;
   readonly #bytesMax: number;
-  #items: (Item | undefined)[] = [];
+  #items: (Item | Mark | undefined)[] = [];
   #first = 0;
   #messages = 0;
   #bytes = 0;
@@ -43,6 +54,8 @@ export class ItemQueue {
   #shut = false;
   // The last item, which grows by what is lost next.
   #lostLast: Gap | undefined;
+  // Of the items behind the last message, those that later ones are merged into.
+  readonly #open = new Set<Item | Mark>();
   // conflate: where the message of each topic and key is.
   #places: Map<string, number> | undefined;
   // Of items that were taken out of #items.
@@ -77,7 +90,7 @@ export class ItemQueue {
         this.#shut = true;
         const lost = gapOf(message);
         if (this.#lostLast !== undefined) mergeGaps(this.#lostLast, lost);
-        else this.#items.push((this.#lostLast = lost));
+        else this.#pushOpen((this.#lostLast = lost));
         return true;
       }
       while (this.full && this.#messages > 0) this.#dropOldest();
@@ -95,6 +108,7 @@ export class ItemQueue {
     return true;
   }
   #add(message: Message): void {
+    if (this.#open.size > 0) this.#open.clear();
     this.#lostLast = undefined;
     this.#items.push(message);
     ++this.#messages;
@@ -111,21 +125,22 @@ export class ItemQueue {
     this.#frame = undefined;
   }
   /** Between two messages there is at most one gap of each cause, so a handler that stands still gathers no heap of them. */
-  pushOther(item: Exclude<Item, Message>): void {
-    for (let at = this.#items.length - 1; at >= this.#first; at--) {
-      const before = this.#items[at];
-      if (before === undefined || before.kind === 'message') break;
+  pushOther(item: Exclude<Item, Message> | Mark): void {
+    for (const before of this.#open) {
       if (item.kind === 'gap' && before.kind === 'gap' && before.cause === item.cause) return mergeGaps(before, item);
-      if (item.kind === 'started' && before.kind === 'started') {
-        Object.assign(before, item);
-        return;
-      }
+      if (item.kind === 'started' && before.kind === 'started') return void Object.assign(before, item);
     }
+    if (item.kind === 'checkpoint' && this.#items.at(-1)?.kind === 'checkpoint') this.#items.pop();
     this.#lostLast = undefined;
+    if (item.kind === 'gap' || item.kind === 'started') this.#pushOpen(item);
+    else this.#items.push(item);
+  }
+  #pushOpen(item: Gap | Started): void {
+    this.#open.add(item);
     this.#items.push(item);
   }
 
-  shift(): Item | undefined {
+  shift(): Item | Mark | undefined {
     if (this.#lostFirst !== undefined) {
       const lost = this.#lostFirst;
       this.#lostFirst = undefined;
@@ -142,16 +157,19 @@ export class ItemQueue {
     this.#first = this.#messages = this.#bytes = 0;
     this.#lostFirst = this.#lostLast = undefined;
     this.#shut = false;
+    this.#open.clear();
     this.#places = undefined;
   }
 
-  #takeAt(at: number): Item | undefined {
+  #takeAt(at: number): Item | Mark | undefined {
     const item = this.#items[at];
     this.#items[at] = undefined;
     if (item !== undefined && item.kind === 'message') {
       --this.#messages;
       this.#bytes -= item.bytes + OVERHEAD;
       if (this.#policy === 'conflate') this.#places?.delete(keyOf(item));
+    } else if (item !== undefined) {
+      this.#open.delete(item);
     }
     if (item === this.#lostLast) this.#lostLast = undefined;
     if (at === this.#first) ++this.#first;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { isUtf8 } from 'node:buffer';
 import { inspect } from 'node:util';
 import { Fields } from './protobuf.js';
 import { shareInstanceof } from './errors.js';
@@ -6,35 +7,76 @@ import { idOfPosition, type Position } from './positions.js';
 import type { Delivery } from './deliveries.js';
 import * as wire from './wire.js';
 
+/** What `json()` returns if the application names no payload type. */
+export type Untyped = any; // eslint-disable-line @typescript-eslint/no-explicit-any
+
+/** A message as plain data. Fields that are empty are left out. */
+export interface MessageJson {
+  topic: string;
+  id?: string;
+  key?: string;
+  headers?: Record<string, string>;
+  publisher?: string;
+  time: string;
+  /** One of these two: the payload as a text if it is valid UTF-8, or else in base64. */
+  payload?: string;
+  base64?: string;
+}
+
+type Source = Pick<Delivery, 'buffer' | 'positionOf' | 'arrived'>;
+
 /**
  * A message as it was received: a view of its bytes. Nothing is decoded that nobody asks for. To keep a small message for
  * long, keep a copy of what you need of it: the message itself holds the frame that it came in, of up to 256 KiB.
  */
-export class Message {
+export class Message<T = Untyped> {
   /** Tells messages from gaps and the other items of a stream. */
   declare readonly kind: 'message';
   /** For a worker of a group: which try this is. Otherwise 1. */
   declare readonly tries: number;
+  readonly topic: string;
+  // Truly private: the frame has the messages of others, which no logger or serializer must find.
+  #delivery: Source;
+  readonly #index: number;
+  #payloadBegin: number;
+  #payloadEnd: number;
+  #end: number;
 
   /** @internal */
-  constructor(
-    readonly topic: string,
-    private delivery: Pick<Delivery, 'buffer' | 'positionOf' | 'arrived'>,
-    private readonly index: number,
-    private payloadBegin: number,
-    private payloadEnd: number,
-    private end: number,
-  ) {}
+  constructor(topic: string, delivery: Source, index: number, payloadBegin: number, payloadEnd: number, end: number) {
+    this.topic = topic;
+    this.#delivery = delivery;
+    this.#index = index;
+    this.#payloadBegin = payloadBegin;
+    this.#payloadEnd = payloadEnd;
+    this.#end = end;
+  }
 
   /** A view, not a copy. */
   get payload(): Buffer {
-    return this.delivery.buffer.subarray(this.payloadBegin, this.payloadEnd);
+    return this.#delivery.buffer.subarray(this.#payloadBegin, this.#payloadEnd);
   }
   text(): string {
-    return this.delivery.buffer.toString('utf8', this.payloadBegin, this.payloadEnd);
+    return this.#delivery.buffer.toString('utf8', this.#payloadBegin, this.#payloadEnd);
   }
-  json<T = any>(): T { // eslint-disable-line @typescript-eslint/no-explicit-any
-    return JSON.parse(this.text()) as T;
+  /** The type is the application's word; nothing checks it. */
+  json(): T;
+  json<Other>(): Other;
+  json(): unknown {
+    return JSON.parse(this.text());
+  }
+  /** For JSON.stringify(). */
+  toJSON(): MessageJson {
+    const { topic, id, key, headers, publisher, payload } = this;
+    return {
+      topic,
+      ...(id !== '' && { id }),
+      ...(key !== '' && { key }),
+      ...(Object.keys(headers).length > 0 && { headers }),
+      ...(publisher !== '' && { publisher }),
+      time: this.time.toISOString(),
+      ...(isUtf8(payload) ? { payload: this.text() } : { base64: payload.toString('base64') }),
+    };
   }
 
   /** When the broker took the message in. */
@@ -53,7 +95,7 @@ export class Message {
   }
   /** Where the message stands in its log; undefined if the topic has no replay. */
   get position(): Position | undefined {
-    return this.delivery.positionOf(this.index);
+    return this.#delivery.positionOf(this.#index);
   }
   /** The position as a short text, for `start: { after: id }`; empty if the topic has no replay. */
   get id(): string {
@@ -70,7 +112,7 @@ export class Message {
 
   /** As `performance.now()`: when it reached this process, less the time that it had waited in a group. @internal */
   get arrived(): number {
-    return this.delivery.arrived;
+    return this.#delivery.arrived;
   }
   /** Of all headers with this name. @internal */
   headerValues(name: string): string[] {
@@ -79,29 +121,30 @@ export class Message {
   }
   /** @internal */
   withTopic(topic: string): Message {
-    return new Message(topic, this.delivery, this.index, this.payloadBegin, this.payloadEnd, this.end);
+    return new Message(topic, this.#delivery, this.#index, this.#payloadBegin, this.#payloadEnd, this.#end);
   }
   /** @internal */
   get bytes(): number {
-    return this.end - this.payloadBegin + this.topic.length;
+    return this.#end - this.#payloadBegin + this.topic.length;
   }
   /** The memory that the message keeps, together with its neighbours. @internal */
   get memory(): ArrayBufferLike {
-    return this.delivery.buffer.buffer;
+    return this.#delivery.buffer.buffer;
   }
   /** Keeps only its own bytes from now on. @internal */
   leaveFrame(): void {
-    const { position, payloadBegin, arrived } = this;
-    const buffer = Buffer.allocUnsafeSlow(this.end - payloadBegin);
-    this.delivery.buffer.copy(buffer, 0, payloadBegin, this.end);
-    this.delivery = { buffer, positionOf: () => position, arrived };
-    this.payloadBegin = 0;
-    this.payloadEnd -= payloadBegin;
-    this.end -= payloadBegin;
+    const { position, arrived } = this;
+    const payloadBegin = this.#payloadBegin;
+    const buffer = Buffer.allocUnsafeSlow(this.#end - payloadBegin);
+    this.#delivery.buffer.copy(buffer, 0, payloadBegin, this.#end);
+    this.#delivery = { buffer, positionOf: () => position, arrived };
+    this.#payloadBegin = 0;
+    this.#payloadEnd -= payloadBegin;
+    this.#end -= payloadBegin;
   }
   // The fields behind the payload.
   #others(): Fields {
-    return new Fields(this.delivery.buffer, this.payloadEnd, this.end);
+    return new Fields(this.#delivery.buffer, this.#payloadEnd, this.#end);
   }
   [inspect.custom](): string {
     const text = this.text();

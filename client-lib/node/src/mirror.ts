@@ -8,23 +8,23 @@
 //
 // Until the first snapshot of all topics is complete, a new session begins it again.
 import { BelfryError, toError } from './errors.js';
-import type { Message } from './message.js';
+import type { Message, Untyped } from './message.js';
 import type { SubscribeOptions, Subscription } from './subscription.js';
 
 /** A value that is new, or has changed or gone. */
-export interface Change {
+export interface Change<T = Untyped> {
   topic: string;
   key: string;
   /** The new value; undefined: the key was removed. */
-  message: Message | undefined;
+  message: Message<T> | undefined;
   /** The value before; undefined: the key had none. */
-  previous: Message | undefined;
+  previous: Message<T> | undefined;
   /** The empty message that has removed the key, unless the mirror has missed it. @internal */
   removal?: Message;
 }
 
 /** If it returns a promise, the next change does not wait for it. */
-export type ChangeHandler = (change: Change) => unknown;
+export type ChangeHandler<T = Untyped> = (change: Change<T>) => unknown;
 
 export interface MirrorOptions {
   /** The broker has ended the subscription, so the mirror does not change any more. */
@@ -34,7 +34,7 @@ export interface MirrorOptions {
 }
 
 /** The values of one topic, or of all that match a filter, as they are now. After `close()` they stay as they were then. */
-export class Mirror implements Iterable<Message>, AsyncDisposable {
+export class Mirror<T = Untyped> implements Iterable<Message<T>>, AsyncDisposable {
   readonly #onChange: ChangeHandler | undefined;
   readonly #notice: (error: Error) => void;
   readonly #topics = new Map<string, Map<string, Message>>();
@@ -105,18 +105,18 @@ export class Mirror implements Iterable<Message>, AsyncDisposable {
     return this.#subscription.closed;
   }
   /** The message that is the value; undefined if there is none. Without a key: the value of messages without one. */
-  get(topic: string, key: string | number = ''): Message | undefined {
+  get(topic: string, key: string | number = ''): Message<T> | undefined {
     return this.#topics.get(topic)?.get(String(key));
   }
   has(topic: string, key: string | number = ''): boolean {
     return this.get(topic, key) !== undefined;
   }
   /** Of this topic, or of all. */
-  *values(topic?: string): IterableIterator<Message> {
+  *values(topic?: string): IterableIterator<Message<T>> {
     const topics = topic === undefined ? this.#topics.values() : [this.#topics.get(topic) ?? new Map<string, Message>()];
     for (const messages of topics) yield* messages.values();
   }
-  [Symbol.iterator](): IterableIterator<Message> {
+  [Symbol.iterator](): IterableIterator<Message<T>> {
     return this.values();
   }
 

@@ -2,12 +2,13 @@
 //
 // Problems that belong to no single call, on their way to the application.
 import { BelfryError, toError } from './errors.js';
+import type { Observer } from './observers.js';
 
 // In ms: how often there is a process warning of one kind, or a notice of failed publishes.
 const WARNINGS_EVERY = 10_000;
 
 export class Notices {
-  readonly #listeners: ReadonlySet<{ onNotice?: ((notice: Error) => void) | undefined }>;
+  readonly #listeners: Iterable<Observer>;
   // How many followed the first warning of each kind.
   readonly #warnings = new Map<string, number>();
   // Since the last notice.
@@ -15,7 +16,7 @@ export class Notices {
   #lastFailure: BelfryError | undefined;
   #failureTimer: NodeJS.Timeout | undefined;
 
-  constructor(listeners: ReadonlySet<{ onNotice?: ((notice: Error) => void) | undefined }>) {
+  constructor(listeners: Iterable<Observer>) {
     this.#listeners = listeners;
   }
 

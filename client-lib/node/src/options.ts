@@ -4,12 +4,13 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { createSecureContext, type ConnectionOptions } from 'node:tls';
-import { checkAboveZero, checkFunctions, checkNames, checkSignal, describe } from './arguments.js';
+import { checkAboveZero, checkFunctions, checkNames, checkSignal, describe, isGiven } from './arguments.js';
 import type { CallTarget } from './call.js';
-import { checkAddress } from './endpoints.js';
 import { InvalidOption, toError, type BelfryError } from './errors.js';
 import { whyNoTopic } from './filter.js';
 import type { PositionStore } from './positions.js';
+import { checkServers } from './servers.js';
+import { timeoutOf } from './wait-limit.js';
 
 export type State = 'connecting' | 'connected' | 'reconnecting' | 'closed';
 
@@ -21,7 +22,10 @@ export interface TlsFiles {
 }
 
 export interface ConnectOptions {
-  /** HOST:PORT of any nodes; the others are learned from them. '127.0.0.1:7450' if left out. */
+  /**
+   * HOST:PORT of any nodes, or a URL such as 'belfry://user:secret@a,b'; the other nodes are learned from them. If left out, BELFRY_URL
+   * from the environment, or '127.0.0.1:7450'.
+   */
   servers?: string | string[];
   /** A name for this process, for logs and operators. Give each process its own: a newer one takes the name over. */
   name?: string;
@@ -33,8 +37,8 @@ export interface ConnectOptions {
   token?: string | (() => string | Promise<string>);
   /** Where named subscriptions keep how far they have come: a topic with the setting `keys`, or see filePositions. */
   positions?: string | PositionStore;
-  /** How long connect() waits for a first connection, in ms: 10,000. */
-  timeout?: number;
+  /** How long connect() waits for a first connection, in ms or as '10s': 10,000. */
+  timeout?: number | string;
   /** Bytes of publishes without an outcome: 64 MiB. */
   publishBytes?: number;
   /** Problems that belong to no single call: a handler that threw, lost messages that nobody listens for. Without it they
@@ -63,11 +67,12 @@ const KNOWN = new Set(['servers', 'name', 'tls', 'user', 'password', 'token', 'p
 export function checkOptions(given: string | string[] | ConnectOptions | undefined): CheckedOptions {
   const options: ConnectOptions = typeof given === 'string' || Array.isArray(given) ? { servers: given } : (given ?? {});
   checkNames('connect', options, KNOWN);
-  const { servers = '127.0.0.1:7450', timeout = 10_000, publishBytes = 64 << 20, user, password, token, tls, name } = options;
-  if (typeof servers !== 'string' && !Array.isArray(servers)) throw new InvalidOption(`servers: must be HOST:PORT, or a list, not ${describe(servers)}`);
-  const addresses = (typeof servers === 'string' ? servers.split(',') : servers).map(checkAddress);
-  if (addresses.length === 0) throw new InvalidOption('servers: specify at least one address');
-  checkAboveZero('timeout', timeout);
+  const { publishBytes = 64 << 20, token, tls, name } = options;
+  const url = checkServers(options.servers);
+  // Options win over the URL's login.
+  const user = options.user === undefined && token === undefined ? url.user : options.user;
+  const password = options.password === undefined && user === url.user ? url.password : options.password;
+  const timeout = timeoutOf(options.timeout ?? 10_000);
   checkAboveZero('publishBytes', publishBytes);
   checkFunctions(options, ['onNotice', 'onState']);
   checkSignal(options.signal);
@@ -75,7 +80,7 @@ export function checkOptions(given: string | string[] | ConnectOptions | undefin
   const wrong = typeof options.positions === 'string' ? whyNoTopic(options.positions) : undefined;
   if (wrong !== undefined) throw new InvalidOption(`positions: the topic ${wrong}`);
   for (const [option, value] of Object.entries({ user, password })) {
-    if (value !== undefined && typeof value !== 'string') throw new InvalidOption(`${option}: must be a string, not ${describe(value)}`);
+    if (value !== undefined && typeof value !== 'string') throw new InvalidOption(`${option}: must be a string, not ${isGiven(value) ? typeof value : 'null'}`);
   }
   if (typeof token === 'string') checkToken(token);
   else if (token !== undefined && typeof token !== 'function') throw new InvalidOption(`token: must be a string or a function, not ${describe(token)}`);
@@ -83,7 +88,7 @@ export function checkOptions(given: string | string[] | ConnectOptions | undefin
   if ((user === undefined) !== (password === undefined)) throw new InvalidOption('user: user and password must be set together');
   if (user?.includes(':')) throw new InvalidOption('user: cannot contain ":"');
   if (tls !== undefined && typeof tls !== 'boolean') checkTls(tls);
-  return { ...options, servers: addresses, timeout, publishBytes, name: name ?? nameOfProcess(), named: name !== undefined };
+  return { ...options, servers: url.addresses, user, password, timeout, publishBytes, name: name ?? nameOfProcess(), named: name !== undefined };
 }
 
 // As the broker accepts it.

@@ -13,6 +13,11 @@ export class Pings {
   // By nonce.
   readonly #asked = new Map<number, string[]>();
 
+  /** Of the last ping. */
+  get nonce(): number {
+    return this.#nonce;
+  }
+
   /** One belfry.v1.Ping, or as many as the topics need. */
   next(framesThrough: number, topics: string[]): Field[][] {
     const groups: string[][] = [[]];

@@ -11,7 +11,7 @@ export class PositionSaver {
   readonly #store: PositionStore;
   readonly #inProcess: Map<string, () => Promise<void>>;
   readonly #notice: (error: Error) => void;
-  readonly #named = new Map<string, Subscription>();
+  readonly #named = new Map<string, { subscription: Subscription; end: () => Promise<void> }>();
   #timer: NodeJS.Timeout | undefined;
   #saving = Promise.resolve();
   #told = false;
@@ -35,26 +35,37 @@ export class PositionSaver {
     }
   }
   add(name: string, subscription: Subscription): void {
-    this.#named.set(name, subscription);
-    this.#inProcess.set(name, async () => {
+    const end = async (): Promise<void> => {
       subscription.end(undefined);
       await subscription.rest();
       await this.#saveAll();
-      this.#named.delete(name);
-    });
+      this.#forget(name, end);
+    };
+    this.#named.set(name, { subscription, end });
+    this.#inProcess.set(name, end);
     this.#timer ??= setInterval(() => void this.#saveAll(), INTERVAL).unref();
   }
   async finish(): Promise<void> {
     clearInterval(this.#timer);
     await this.#saveAll();
+    for (const [name, { subscription, end }] of this.#named) if (!subscription.busy) this.#forget(name, end);
+  }
+
+  // Unless another subscription has the name by now.
+  #forget(name: string, end: () => Promise<void>): void {
+    if (this.#inProcess.get(name) === end) this.#inProcess.delete(name);
+    if (this.#named.get(name)?.end === end) this.#named.delete(name);
+    if (this.#named.size > 0) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
   }
 
   // One after the other.
   #saveAll(): Promise<void> {
     return (this.#saving = this.#saving.then(async () => {
-      for (const [name, subscription] of [...this.#named]) {
+      for (const [name, { subscription, end }] of [...this.#named]) {
         if (subscription.replay!.takeNews()) await this.#save(name, subscription);
-        else if (subscription.closed && !subscription.busy) this.#named.delete(name);
+        else if (subscription.closed && !subscription.busy) this.#forget(name, end);
       }
     }));
   }

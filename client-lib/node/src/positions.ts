@@ -23,13 +23,26 @@ export function positionOfId(id: string): Position {
   return { epoch, offset: Number(offset) };
 }
 
+/** Of an id that the application passes as `name`. */
+export function checkId(name: string, id: unknown): Position {
+  const [, epoch, offset] = /^([0-9a-f]{1,16})-(\d+)$/i.exec(String(id).trim()) ?? [];
+  if (epoch !== undefined && Number.isSafeInteger(Number(offset))) return { epoch, offset: Number(offset) };
+  throw new InvalidOption(`${name}: ${describe(id)} is not the id of a message`);
+}
+
+/** The commit that a store of the cluster had reached. */
+export interface StorePosition {
+  store: string;
+  sequence: number;
+}
+
 /** How far a subscription has come; plain data, for JSON. */
 export interface Positions {
   /** By topic: the next message that is wanted. */
   topics: Record<string, Position>;
   /** Topics that are not listed: from their beginning, or from the first message behind `after`. */
   othersFromEarliest?: boolean;
-  after?: { store: string; sequence: number }[];
+  after?: StorePosition[];
   /** The subscription began with values: so do topics that are not listed, and those whose log no longer has the next message. */
   state?: boolean;
 }
@@ -40,7 +53,7 @@ export function checkPositions(given: unknown): Positions {
   if (typeof topics !== 'object' || topics === null) throw new InvalidOption(`positions: ${describe(given)} has no topics`);
   const checked: Positions = {
     topics: Object.fromEntries(Object.entries(topics).map(([topic, next]) => [topic, {
-      epoch: checkId(`positions: epoch of ${topic}`, next?.epoch),
+      epoch: checkHexadecimal(`positions: epoch of ${topic}`, next?.epoch),
       offset: checkWhole(`positions: offset of ${topic}`, next?.offset),
     }])),
     othersFromEarliest: Boolean(othersFromEarliest),
@@ -48,10 +61,10 @@ export function checkPositions(given: unknown): Positions {
   if (state) checked.state = true;
   if (after === undefined || after === null) return checked;
   if (!Array.isArray(after)) throw new InvalidOption(`positions: after must be a list, not ${describe(after)}`);
-  checked.after = after.map(each => ({ store: checkId('positions: store', each?.store), sequence: checkWhole('positions: sequence', each?.sequence) }));
+  checked.after = after.map(each => ({ store: checkHexadecimal('positions: store', each?.store), sequence: checkWhole('positions: sequence', each?.sequence) }));
   return checked;
 }
-function checkId(name: string, id: unknown): string {
+function checkHexadecimal(name: string, id: unknown): string {
   if (typeof id === 'string' && /^[0-9a-f]{1,16}$/i.test(id)) return id;
   throw new InvalidOption(`${name}: must have 1 to 16 hexadecimal digits, not ${describe(id)}`);
 }

@@ -118,6 +118,13 @@ export function encode(message: Field[]): Buffer {
   }
 }
 
+/** A frame, as a call writes it. */
+export function withRoom(message: Buffer): { buffer: Buffer; start: number; end: number } {
+  const buffer = Buffer.allocUnsafe(ROOM + message.length);
+  buffer.set(message, ROOM);
+  return { buffer, start: ROOM, end: buffer.length };
+}
+
 // From the end to the beginning, so that each length is known when its turn comes. Negative: `into` is too small.
 function putBefore(into: Buffer, at: number, message: Field[]): number {
   for (let i = message.length - 1; i >= 0; i--) {

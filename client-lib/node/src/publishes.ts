@@ -11,10 +11,11 @@
 import { randomBytes } from 'node:crypto';
 import type { Frame } from './call.js';
 import { describe } from './arguments.js';
-import { BelfryError, errorFrom, InvalidOption, PublishError } from './errors.js';
+import { BelfryError, errorFrom, InvalidOption, isShortage, PublishError } from './errors.js';
 import { idOfPosition, type Position } from './positions.js';
 import { encode, type Field, type Fields } from './protobuf.js';
 import { PublishWriter } from './publish-writer.js';
+import { timeoutOf } from './wait-limit.js';
 import * as wire from './wire.js';
 
 /**
@@ -31,8 +32,8 @@ export interface PublishOptions {
   headers?: Record<string, string | Uint8Array | number | boolean | undefined>;
   /** For subscriptions that keep the latest message of each topic and key. */
   key?: string | Uint8Array | number;
-  /** How long to wait for the outcome, in ms: 10,000. */
-  timeout?: number;
+  /** How long to wait for the outcome, in ms or as '2s': 10,000. */
+  timeout?: number | string;
   /** Ask for the numbers of subscribers and nodes. */
   counts?: boolean;
 }
@@ -138,7 +139,7 @@ export class Publishes {
     const refusal = this.#refusalOf(payload);
     if (refusal !== undefined) return refusal;
     const ack = options?.ack ?? 'accepted';
-    const timeout = options?.timeout ?? 10_000;
+    const timeout = options?.timeout === undefined ? 10_000 : timeoutOf(options.timeout);
     if (this.#resolves.length > 0 && (ack !== this.#ack || timeout !== this.#timeout)) this.#cut();
     this.#ack = ack;
     this.#timeout = timeout;
@@ -376,7 +377,7 @@ export class Publishes {
     const late = (batch: Batch): boolean => {
       if (batch.deadline > now) return false;
       const unknown = batch.state !== 'waiting' || batch.again;
-      const error = new BelfryError('TIMEOUT', why === undefined ? 'no publish result arrived in time' : `no publish result arrived in time: ${why.message}`, {
+      const error = new BelfryError(isShortage(why) ? why!.code : 'TIMEOUT', `no publish result arrived in time${why ? `: ${why.message}` : ''}`, {
         retryable: true,
         cause: why,
       });

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // How far a subscription with a start has come in each topic: what was received, from where the broker is asked after a
-// break, and what was handled, from where another process may go on.
+// break, and what was handled, from where another process may go on. A topic that the broker has dropped leaves the first at once, and
+// the second when the handler reaches that checkpoint.
+import { isDeepStrictEqual } from 'node:util';
+import { tooOldFor, withKeysAdvice, type BelfryError } from './errors.js';
 import type { Attached, Complete, Gap } from './gap.js';
-import type { Position, Positions } from './positions.js';
+import type { Checkpoint } from './item-queue.js';
+import type { Position, Positions, StorePosition } from './positions.js';
 import { type Field } from './protobuf.js';
 import { resumeFields, type CheckedStart } from './start.js';
 import * as wire from './wire.js';
@@ -21,6 +25,7 @@ function progressAt(received: Position, handled: Position): Progress {
   return { received: { ...received }, handled: { ...handled }, values: { received: false, handled: false } };
 }
 
+/** @internal */
 export class ReplayProgress {
   readonly #start: CheckedStart;
   readonly #skipDamaged: boolean;
@@ -30,12 +35,19 @@ export class ReplayProgress {
   readonly #state: boolean;
   readonly #topics = new Map<string, Progress>();
   readonly #othersFromEarliest: boolean;
-  #after: { store: string; sequence: number }[];
+  #after: { received: StorePosition[]; handled: StorePosition[] };
+  // Topics that wait for the handler to reach a checkpoint, with its number; in that order.
+  readonly #forgotten = new Map<string, number>();
+  #checkpoints = 0;
+  // The broker has moved `after`, so the start is behind.
+  #checkpointed = false;
   #accepted = false;
   #tookAll = false;
   #news = false;
   /** While this is set, a new session begins with all values again. A resume may leave out the topics of a silent shard. */
   needsSnapshot = false;
+  /** The application waits for the end of the stored messages. */
+  awaitsCaughtUp = false;
 
   constructor(start: CheckedStart, skipDamaged: boolean, selective: boolean) {
     this.#start = start;
@@ -43,7 +55,8 @@ export class ReplayProgress {
     this.#state = start.kind === 'state' || start.positions.state === true;
     this.#selective = selective;
     this.#othersFromEarliest = start.kind === 'resume' ? (start.positions.othersFromEarliest ?? false) : start.kind !== 'now';
-    this.#after = start.positions.after ?? [];
+    const after = start.positions.after ?? [];
+    this.#after = { received: after, handled: after };
     for (const [topic, next] of Object.entries(start.positions.topics)) {
       this.#topics.set(topic, progressAt(next, next));
     }
@@ -54,15 +67,26 @@ export class ReplayProgress {
     const { kind } = this.#start;
     if (this.needsSnapshot) {
       this.#topics.clear();
-      this.#after = [];
-      this.#accepted = false;
+      this.#forgotten.clear();
+      this.#after = { received: [], handled: [] };
+      this.#accepted = this.#checkpointed = false;
     }
     // An offset without a log yet is still that offset. 'now' and 'earliest' are what they were when they were accepted, and
     // so are the last ones if they were all there were.
-    const resumes = kind === 'resume' || this.#topics.size > 0 ||
-      (this.#accepted && (kind === 'now' || kind === 'earliest' || kind === 'state')) || (this.#tookAll && kind === 'last');
+    const resumes = kind === 'resume' || this.#topics.size > 0 || (this.#checkpointed && kind !== 'offset') ||
+      (this.#accepted && (kind === 'now' || kind === 'earliest' || kind === 'state')) || (this.#tookAll && this.#countsBack);
     const fields = resumes ? resumeFields(this.#positions('received')) : this.#start.fields();
-    return this.#skipDamaged ? [...fields, [wire.Start.skipDamaged, 1]] : fields;
+    if (this.#skipDamaged) fields.push([wire.Start.skipDamaged, 1]);
+    if (this.awaitsCaughtUp) fields.push([wire.Start.caughtUp, 1]);
+    return [...fields, [wire.Start.checkpoints, 1]];
+  }
+  get #countsBack(): boolean {
+    return this.#start.kind === 'last' || this.#start.kind === 'lastMatching';
+  }
+  /** What the application is told if the broker refuses the start. */
+  explain(refusal: BelfryError, topic: string): BelfryError {
+    if (refusal.code === 'BAD_START' && this.#start.kind === 'lastMatching') return tooOldFor('`lastMatching`');
+    return this.#state ? withKeysAdvice(refusal, topic) : refusal;
   }
   handled(): Positions {
     return this.#positions('handled');
@@ -79,16 +103,26 @@ export class ReplayProgress {
   }
   /** The start was accepted before, and will be asked for again as if it had not been: what came in between may be lost. */
   get beginsAgain(): boolean {
-    return this.#accepted && !this.#tookAll && this.#topics.size === 0 && this.#start.kind === 'last';
+    return this.#accepted && !this.#tookAll && this.#topics.size === 0 && !this.#checkpointed && this.#countsBack;
   }
 
-  onResult(asOf: { store: string; sequence: number }[], nothingLeftOut: boolean): void {
+  onResult(asOf: StorePosition[], nothingLeftOut: boolean): void {
     this.#accepted = this.#news = true;
     this.#tookAll ||= nothingLeftOut;
-    if (asOf.length > 0) this.#after = asOf;
+    if (asOf.length > 0) this.#after.received = asOf;
+    if (!this.#checkpointed) this.#after.handled = this.#after.received;
+  }
+  /** Without `asOf`: the logs of these topics are gone. */
+  onCheckpoint(forgotten: string[], asOf?: StorePosition[]): Checkpoint {
+    const number = ++this.#checkpoints;
+    for (const topic of forgotten) if (this.#topics.has(topic) && !this.#forgotten.has(topic)) this.#forgotten.set(topic, number);
+    this.#checkpointed ||= asOf !== undefined;
+    this.#after.received = asOf ?? this.#after.received;
+    return { kind: 'checkpoint', number, asOf: this.#after.received };
   }
   onAttached({ topic, next, verdict, head }: Attached): void {
     this.#news = true;
+    this.#forgotten.delete(topic);
     const begins = this.#state && verdict !== 'resumed' && head > 0;
     let known = this.#topics.get(topic);
     if (known === undefined) {
@@ -100,11 +134,7 @@ export class ReplayProgress {
   }
   onComplete({ topic, next }: Complete): void {
     const known = this.#topics.get(topic);
-    if (known === undefined) return;
-    if (next === undefined) {
-      this.#topics.delete(topic);
-      return;
-    }
+    if (known === undefined || next === undefined) return;
     known.received = { ...next };
     known.values.received = false;
   }
@@ -128,6 +158,7 @@ export class ReplayProgress {
       this.#topics.set(topic, progressAt(next, position));
       return true;
     }
+    if (this.#forgotten.size > 0 && this.#forgotten.delete(topic)) known.received = position;
     const wanted = known.received;
     if (wanted.epoch === position.epoch) {
       if (position.offset < wanted.offset) return false;
@@ -162,7 +193,7 @@ export class ReplayProgress {
   }
   attachedHandled({ topic, next, verdict, head }: Attached): void {
     const known = this.#topics.get(topic);
-    if (known === undefined) return;
+    if (known === undefined || next.epoch === '0') return;
     known.values.handled = this.#state && verdict !== 'resumed' && head > 0;
     if (known.handled.epoch === next.epoch) return;
     this.#news = true;
@@ -175,6 +206,16 @@ export class ReplayProgress {
     known.handled = { ...next };
     known.values.handled = false;
   }
+  checkpointHandled({ number, asOf }: Checkpoint): void {
+    this.#news ||= !isDeepStrictEqual(asOf, this.#after.handled);
+    if (this.#checkpointed) this.#after.handled = asOf;
+    for (const [topic, checkpoint] of this.#forgotten) {
+      if (checkpoint > number) break;
+      this.#forgotten.delete(topic);
+      this.#topics.delete(topic);
+      this.#news = true;
+    }
+  }
 
   #raise(which: 'received' | 'handled', topic: string, to: Position): void {
     const known = this.#topics.get(topic)?.[which];
@@ -183,11 +224,11 @@ export class ReplayProgress {
     known.offset = to.offset;
   }
   #positions(which: 'received' | 'handled'): Positions {
-    const known = [...this.#topics].filter(([, { values }]) => !values[which]);
+    const known = [...this.#topics].filter(([topic, { values }]) => !values[which] && (which === 'handled' || !this.#forgotten.has(topic)));
     return {
       topics: Object.fromEntries(known.map(([topic, progress]) => [topic, { ...progress[which] }])),
       othersFromEarliest: this.#othersFromEarliest,
-      after: this.#after,
+      after: this.#after[which],
       ...(this.#state && { state: true }),
     };
   }

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A client's open requests.
+// The open requests of a connection. Its clients share one mailbox, because the application may drop them without closing them.
 //
 //     ask -> publish, with the mailbox and an id -> subscribers -> replies, with the id as their key -> mailbox
 //               '-- the outcome says how many subscribers there are
 import { randomUUID } from 'node:crypto';
-import { checkAboveZero, checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
+import { checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
 import { addressOf, checkTopic, OwnTopic, type Link } from './client-topics.js';
-import { BelfryError, InvalidOption, PublishError, RequestError, toError } from './errors.js';
+import { InvalidOption, isShortage, PublishError, RequestError, toError } from './errors.js';
 import type { Message } from './message.js';
 import { encodePayload } from './payload.js';
 import type { PublishOptions } from './publishes.js';
 import { checkKey } from './values.js';
-import { limitWait } from './wait-limit.js';
+import { limitWait, onAbort, timeoutOf } from './wait-limit.js';
 
 export interface RequestOptions {
-  /** How long to wait for replies, in ms: 5,000. */
-  timeout?: number;
+  /** How long to wait for replies, in ms or as '2s': 5,000. */
+  timeout?: number | string;
   /** Asks the holders of this member or lease (their `onRequest`) instead of the topic's subscribers. */
   key?: string | number;
   headers?: PublishOptions['headers'];
@@ -61,12 +61,13 @@ export class Requests {
     });
   }
 
-  ask(call: keyof typeof OPTIONS, topic: string, payload: unknown, options: RequestAllOptions): Promise<Message[]> {
+  /** `closed`: of the client that asks. */
+  ask(call: keyof typeof OPTIONS, topic: string, payload: unknown, options: RequestAllOptions, closed: AbortSignal): Promise<Message[]> {
     checkTopic(topic);
     checkNames(call, options, OPTIONS[call]);
-    const { timeout = 5000, signal } = options;
+    const { signal } = options;
+    const timeout = timeoutOf(options.timeout ?? 5000);
     const headers = options.headers ?? {};
-    checkAboveZero('timeout', timeout);
     checkSignal(signal);
     if (describe(headers) !== 'Object') throw new InvalidOption(`headers: must be an object, not ${describe(headers)}`);
     const wanted = call === 'request' ? 1 : isGiven(options.replies) ? checkWhole('replies', options.replies, 1) : Infinity;
@@ -93,20 +94,17 @@ export class Requests {
         finish: error => {
           this.#open.delete(id);
           endWait();
+          stopListening();
           if (error === undefined) resolve(request.replies);
           else reject(error);
         },
       };
       const endWait = limitWait(timeout, signal, () => request.finish(failureOf(request) ?? this.#timeoutOf(request, timeout)),
         reason => request.finish(reason));
+      const stopListening = onAbort(closed, () => request.finish(closed.reason as Error));
       this.#open.set(id, request);
       if (this.#mailbox.isOpen) request.send();
     });
-  }
-
-  close(why: BelfryError): void {
-    this.#open.forEach(request => request.finish(why));
-    this.#mailbox.close();
   }
 
   async #send(request: Request, address: string, payload: string | Uint8Array, options: PublishOptions, timeLeft: () => number): Promise<void> {
@@ -130,10 +128,10 @@ export class Requests {
   }
 
   #timeoutOf({ to, replies, subscribers }: Request, timeout: number): RequestError {
-    const { problem } = this.#link.connection;
+    const problem = this.#link.connection.problem ?? this.#mailbox.refusal;
     const who = replies.length === 0 ? 'nobody has' : `only ${replies.length}${subscribers === Infinity ? '' : ` of ${subscribers}`} subscribers have`;
     const why = `${who} replied to ${to} within ${timeout} ms${problem === undefined ? '' : `: ${problem.message}`}`;
-    return new RequestError('TIMEOUT', why, replies, { retryable: true, told: true, cause: problem });
+    return new RequestError(isShortage(problem) ? problem!.code : 'TIMEOUT', why, replies, { retryable: true, told: true, cause: problem });
   }
 }
 

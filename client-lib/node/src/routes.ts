@@ -9,10 +9,12 @@
 //
 //     unsent -> sent -> confirmed, or refused           refused for now -> unsent, some time later
 import { laneOf, readMessages, TopicCache, type Listener, type Target } from './deliveries.js';
-import { errorFrom, SubscribeError, type BelfryError } from './errors.js';
+import { errorFrom, SubscribeError, tooOldFor, type BelfryError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
+import { FilterIndex } from './filter-index.js';
 import { gapFrom, mergeGaps, verdictOf, type Gap } from './gap.js';
 import { OVERFLOWS, type Overflow } from './item-queue.js';
+import type { StorePosition } from './positions.js';
 import { encode, type Field, type Fields } from './protobuf.js';
 import type { Subscription } from './subscription.js';
 import * as wire from './wire.js';
@@ -35,6 +37,8 @@ export interface Route {
   members: Subscription[];
   /** Lost before the route was confirmed in a new session. */
   lost: Gap | undefined;
+  /** Why the broker has refused it for now. */
+  refusal: BelfryError | undefined;
   /** Of the lane of a route with a start, all of whose messages are for its one member. */
   topics: TopicCache | undefined;
 }
@@ -43,8 +47,7 @@ export class Routes {
   readonly #wake: () => void;
   readonly #byId = new Map<number, Route>();
   readonly #live = new Map<string, Route>();
-  // All that are no literal filters, or have a start: each new topic is compared with them.
-  readonly #patterns = new Set<Route>();
+  readonly #byFilter = new FilterIndex<Route>();
   readonly #byLane = new Map<number, Route>();
   // One for each live lane.
   readonly #topics = OVERFLOWS.map((_, lane) => new TopicCache(16_384, name => this.#listeners(name, lane)));
@@ -58,6 +61,9 @@ export class Routes {
   readonly #draining = new Map<number, { route: Route; listener: Listener; removed: boolean }>();
   #onDrained: (() => void)[] = [];
   #session = 0;
+  // Older brokers ignore Start.caught_up. The id of a Subscribe that finds out, on this connection; 0: none was sent.
+  #probeId = 0;
+  #brokerIsOld = false;
 
   /** `wake`: there is something to send. */
   constructor(wake: () => void) {
@@ -70,11 +76,11 @@ export class Routes {
     const key = keyOf(filter, overflow);
     let route = replay ? undefined : this.#live.get(key);
     if (route === undefined) {
-      route = { id: ++this.#lastId, filter, overflow, replay, lane: -1, state: 'unsent', members: [], lost: undefined, topics: undefined };
+      route = { id: ++this.#lastId, filter, overflow, replay, lane: -1, state: 'unsent', members: [], lost: undefined, refusal: undefined, topics: undefined };
       this.#byId.set(route.id, route);
       if (replay) ++this.#replays;
       else this.#live.set(key, route);
-      if (replay || !filter.literal) this.#patterns.add(route);
+      this.#byFilter.add(route);
       this.#send(route);
     }
     route.members.push(subscription);
@@ -177,8 +183,9 @@ export class Routes {
         subscribe.push([Subscribe.start, [[wire.Start.now, 1]]]);
       } else if (route.replay) {
         const start = route.members[0].replay!.nextStart();
+        if (route.members[0].replay!.awaitsCaughtUp && this.#probeId === 0) batch.push(this.#probe());
         subscribe.push([Subscribe.start, start]);
-        size += start.length === 1 && start[0][0] === wire.Start.resume ? encode(start).length : 32;
+        size += start[0][0] === wire.Start.resume ? encode(start).length : 32;
       }
       if (bytes > 0 && bytes + size > FRAME_BYTES) break;
       this.#unsent.delete(route);
@@ -200,6 +207,12 @@ export class Routes {
     return batch.length === 0 ? undefined : encode([[wire.ClientFrame.subscribe, batch]]);
   }
 
+  // It is refused in any case, for lack of a filter. A broker that does not know its start says BAD_START first.
+  #probe(): Field {
+    this.#probeId = ++this.#lastId;
+    return [wire.SubscribeBatch.subscriptions, [[Subscribe.id, this.#probeId], [Subscribe.start, [[wire.Start.lastMatching, 1]]]]];
+  }
+
   /** The broker goes on where the last connection ended, or knows nothing of this client. */
   onSession(resumed: boolean): void {
     if (resumed) {
@@ -211,6 +224,8 @@ export class Routes {
       for (const id of this.#draining.keys()) this.#endDraining(id);
     }
     this.#unanswered.clear();
+    this.#probeId = 0;
+    this.#brokerIsOld &&= resumed;
     for (const route of [...this.#byId.values()]) {
       const keys = route.members[0]?.keys;
       // The answers to changes of its keys may be lost, or still to come. The subscription is made again, with another lane.
@@ -240,8 +255,14 @@ export class Routes {
         this.#onRemoved(id);
         continue;
       }
+      if (id === this.#probeId) this.#brokerIsOld = errorFrom(result.message(SubscribeResult.error)).code === 'BAD_START';
       const route = this.#byId.get(id);
       if (route === undefined) continue;
+      const { replay } = route.members[0];
+      if (verdict !== REFUSED && this.#brokerIsOld && replay?.awaitsCaughtUp) {
+        this.#refuse(route, subscribeError(tooOldFor('`onCaughtUp`')));
+        continue;
+      }
       if (verdict !== REFUSED) {
         this.#confirm(route, result);
         continue;
@@ -251,8 +272,8 @@ export class Routes {
       this.#unsent.delete(route);
       route.members[0]?.keys?.restart();
       route.state = 'refused';
-      if (later) forNow = error;
-      else this.#refuse(route, new SubscribeError(error.code, error.message, { ...error, told: true }));
+      if (later) forNow = route.refusal = error;
+      else this.#refuse(route, subscribeError(replay?.explain(error, route.filter.text) ?? error));
     }
     return forNow;
   }
@@ -263,6 +284,7 @@ export class Routes {
     if (keys !== undefined && route.state === 'confirmed') return;
     this.#unsent.delete(route);
     route.state = 'confirmed';
+    route.refusal = undefined;
     if (keys?.changed) this.changeKeys(route.members[0]);
     route.lane = result.number(SubscribeResult.lane);
     if (route.replay) this.#byLane.set(route.lane, route);
@@ -274,9 +296,7 @@ export class Routes {
       if (!concerned) member.since = this.#session;
       if (route.replay) {
         member.liveToo ||= result.number(SubscribeResult.liveToo) !== 0;
-        const asOf = result.messages(SubscribeResult.asOf).map(each => ({
-          store: each.id(wire.StorePosition.store), sequence: each.number(wire.StorePosition.sequence),
-        }));
+        const asOf = result.messages(SubscribeResult.asOf).map(storePositionFrom);
         member.start(verdictOf(result.number(SubscribeResult.verdict)), asOf, result.number(SubscribeResult.nothingLeftOut) !== 0,
           result.number(SubscribeResult.topicsWithValues));
       } else {
@@ -298,7 +318,7 @@ export class Routes {
     if (route === undefined || member === undefined) return;
     if (route.topics === undefined) {
       const listeners: Listener[] = [{ take: message => member.takeReplay(message) }];
-      route.topics = new TopicCache(256, () => ({ live: listeners, logged: listeners }));
+      route.topics = new TopicCache(route.filter.literal ? 1 : 256, () => ({ live: listeners, logged: listeners }));
     }
     readMessages(buffer, at, end, 2, route.topics, false);
     if (member.paused) this.#giveUp(route);
@@ -306,6 +326,11 @@ export class Routes {
 
   onAttached(attached: Fields): void {
     const [member] = this.#byLane.get(attached.number(TopicAttached.lane))?.members ?? [];
+    if (attached.number(TopicAttached.caughtUp) !== 0) return member?.catchUp();
+    if (attached.has(TopicAttached.checkpoint)) {
+      const checkpoint = attached.message(TopicAttached.checkpoint);
+      return member?.checkpoint(checkpoint.texts(wire.Checkpoint.forgotten), checkpoint.messages(wire.Checkpoint.asOf).map(storePositionFrom));
+    }
     const topic = attached.text(TopicAttached.topic);
     const next = {
       epoch: attached.message(TopicAttached.next).id(wire.Position.epoch),
@@ -330,7 +355,8 @@ export class Routes {
       this.#byLane.get(lane)?.members[0]?.lose(gap);
       return;
     }
-    for (const route of [...this.#byId.values()]) {
+    const routes = gap.topics.length === 0 ? [...this.#byId.values()] : new Set(gap.topics.flatMap(({ topic }) => this.#byFilter.matching(topic)));
+    for (const route of routes) {
       // Until they are confirmed, routes have no lane; but each policy has its own.
       if (OVERFLOWS.indexOf(route.overflow) !== lane) continue;
       const topics = gap.topics.filter(({ topic, epoch }) => !(route.replay && epoch !== '0') && route.filter.matches(topic));
@@ -365,16 +391,10 @@ export class Routes {
   #listeners(name: string, lane: number): Pick<Target, 'logged' | 'live'> {
     const logged: Listener[] = [];
     const more: Subscription[] = [];
-    const look = (route: Route | undefined): void => {
-      if (route?.state !== 'confirmed') return;
-      if (route.replay) {
-        if (OVERFLOWS.indexOf(route.overflow) === lane && route.filter.matches(name)) more.push(...route.members);
-      } else if (route.lane === lane && route.filter.matches(name)) {
-        logged.push(...route.members);
-      }
-    };
-    look(this.#live.get(`0 ${OVERFLOWS[lane]} ${name}`));
-    for (const route of this.#patterns) look(route);
+    for (const route of this.#byFilter.matching(name).sort((a, b) => Number(b.filter.literal) - Number(a.filter.literal) || a.id - b.id)) {
+      if (route.state !== 'confirmed' || (route.replay ? OVERFLOWS.indexOf(route.overflow) : route.lane) !== lane) continue;
+      for (const member of route.members) (route.replay ? more : logged).push(member);
+    }
     // After the removal, a request may have come for another route alone.
     const isWanted = logged.length + more.length > 0;
     for (const { route, listener, removed } of this.#draining.values()) {
@@ -382,9 +402,9 @@ export class Routes {
     }
     return { logged, live: more.length === 0 ? logged : [...logged, ...more] };
   }
-  #changed({ filter, replay }: Route): void {
+  #changed({ filter }: Route): void {
     for (const topics of this.#topics) {
-      if (filter.literal && !replay) topics.forget(filter.text);
+      if (filter.literal) topics.forget(filter.text);
       else topics.clear();
     }
   }
@@ -399,7 +419,7 @@ export class Routes {
   }
   #withdraw(route: Route): void {
     this.#byId.delete(route.id);
-    this.#patterns.delete(route);
+    this.#byFilter.delete(route);
     this.#unsent.delete(route);
     if (this.#byLane.get(route.lane) === route) this.#byLane.delete(route.lane);
     if (route.replay) --this.#replays;
@@ -409,6 +429,14 @@ export class Routes {
       this.#wake();
     }
   }
+}
+
+function subscribeError(why: BelfryError): SubscribeError {
+  return new SubscribeError(why.code, why.message, { ...why, told: true });
+}
+
+function storePositionFrom(position: Fields): StorePosition {
+  return { store: position.id(wire.StorePosition.store), sequence: position.number(wire.StorePosition.sequence) };
 }
 
 function keyOf({ kind, text }: CheckedFilter, overflow: Overflow): string {

@@ -7,14 +7,14 @@ import { isMailbox } from './client-topics.js';
 import type { Connection } from './connection.js';
 import { InvalidOption, toError, type BelfryError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
-import type { Message } from './message.js';
+import type { Message, Untyped } from './message.js';
 import { encodePayload } from './payload.js';
 import type { Handler, Subscription } from './subscription.js';
 import { within } from './wait-limit.js';
 import type { WorkHandler } from './worker.js';
 
 /** Returns the payload of the reply, or a promise of it; undefined is an empty reply. The text of an error goes to the requester. */
-export type RequestHandler = (request: Message) => unknown;
+export type RequestHandler<T = Untyped> = (request: Message<T>) => unknown;
 
 export interface ServeOptions {
   /** How many requests the handler may work on at a time: 1,000. Further ones wait in the subscription's queue. */

@@ -3,7 +3,7 @@
 // Where a subscription begins in topics with replay, as the application writes it and as the broker reads it.
 import { checkWhole, describe } from './arguments.js';
 import { InvalidOption } from './errors.js';
-import { checkPositions, type Positions } from './positions.js';
+import { checkId, checkPositions, type Positions } from './positions.js';
 import { idOf, type Field } from './protobuf.js';
 import * as wire from './wire.js';
 
@@ -14,6 +14,8 @@ export type Start =
   /** The value of each key, and then what is new. An empty message removes its key. Needs topics with the setting `keys`. */
   | 'state'
   | { last: number }
+  /** The last so many that have one of the `keys`, whereas `last` counts the messages of all keys. For a single topic. */
+  | { lastMatching: number }
   | { offset: number }
   | { time: Date | number | string }
   | { age: number | string }
@@ -24,7 +26,7 @@ export type Start =
 
 /** A Start that has been checked. `fields`: as the broker reads it, at this moment. */
 export interface CheckedStart {
-  kind: 'now' | 'earliest' | 'state' | 'last' | 'offset' | 'time' | 'resume';
+  kind: 'now' | 'earliest' | 'state' | 'last' | 'lastMatching' | 'offset' | 'time' | 'resume';
   positions: Positions;
   fields(): Field[];
 }
@@ -36,7 +38,7 @@ export function millisecondsOf(name: string, age: number | string): number {
   if (typeof age === 'number' && age >= 0) return age;
   const [, number, unit] = /^\s*(\d+(?:\.\d+)?)\s*([a-z]*)\s*$/i.exec(String(age)) ?? [];
   const scale = UNITS[(unit || 'ms').toLowerCase()];
-  if (number === undefined || scale === undefined) {
+  if (number === undefined || typeof scale !== 'number') {
     throw new InvalidOption(`${name}: ${describe(age)} is not a duration; use milliseconds, or a string such as '90s', '15m' or '2h'`);
   }
   return Number(number) * scale;
@@ -51,6 +53,11 @@ export function checkStart(start: Start, topic: string, literal: boolean): Check
     if ('last' in start) {
       const last = checkWhole('start: last', start.last);
       return { kind: 'last', positions: none, fields: () => [[wire.Start.lastN, last]] };
+    }
+    if ('lastMatching' in start) {
+      if (!literal) throw new InvalidOption('start: `lastMatching` needs a single topic');
+      const last = checkWhole('start: lastMatching', start.lastMatching);
+      return { kind: 'lastMatching', positions: none, fields: () => [[wire.Start.lastMatching, last]] };
     }
     if ('offset' in start) {
       if (!literal) throw new InvalidOption('start: an offset needs a single topic');
@@ -73,12 +80,9 @@ export function checkStart(start: Start, topic: string, literal: boolean): Check
       return { kind: 'time', positions: none, fields };
     }
     if ('after' in start) {
-      const [, epoch, offset] = /^([0-9a-f]{1,16})-(\d+)$/i.exec(String(start.after).trim()) ?? [];
-      if (epoch === undefined || !Number.isSafeInteger(Number(offset))) {
-        throw new InvalidOption(`start: ${describe(start.after)} is not the id of a message`);
-      }
+      const { epoch, offset } = checkId('start', start.after);
       if (!literal) throw new InvalidOption('start: `after` needs a single topic; use `positions`');
-      const positions = { topics: { [topic]: { epoch, offset: Number(offset) + 1 } }, othersFromEarliest: true };
+      const positions = { topics: { [topic]: { epoch, offset: offset + 1 } }, othersFromEarliest: true };
       return { kind: 'resume', positions, fields: () => resumeFields(positions) };
     }
     if ('positions' in start) {
@@ -87,7 +91,7 @@ export function checkStart(start: Start, topic: string, literal: boolean): Check
     }
   }
   throw new InvalidOption(
-    `start: ${typeof start === 'object' ? JSON.stringify(start) : describe(start)} is unknown; use 'now', 'earliest', 'state', { last }, { offset }, { time }, { age }, { after } or { positions }`,
+    `start: ${typeof start === 'object' ? JSON.stringify(start) : describe(start)} is unknown; use 'now', 'earliest', 'state', { last }, { lastMatching }, { offset }, { time }, { age }, { after } or { positions }`,
   );
 }
 

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-import { setMaxListeners } from 'node:events';
 import { isGiven } from './arguments.js';
 import { BelfryError, SubscribeError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
 import type { Attached, Complete, Gap, Verdict } from './gap.js';
-import { ItemQueue, type Item, type Overflow } from './item-queue.js';
-import type { Message } from './message.js';
-import type { Position, Positions } from './positions.js';
+import { ItemQueue, type Item, type Mark, type Overflow } from './item-queue.js';
+import type { Message, Untyped } from './message.js';
+import type { Position, Positions, StorePosition } from './positions.js';
 import { ReplayProgress } from './replay-progress.js';
 import type { Route } from './routes.js';
 import { SelectedKeys } from './selected-keys.js';
 import type { CheckedStart, Start } from './start.js';
+import { onAbort } from './wait-limit.js';
 
 /** One at a time and in order: if it returns a promise, the next message waits for it. */
-export type Handler = (message: Message) => unknown;
+export type Handler<T = Untyped> = (message: Message<T>) => unknown;
 
 export interface SubscribeOptions {
   /** With a start, topics with replay are read from there on, and continue exactly after a break. */
@@ -36,6 +36,8 @@ export interface SubscribeOptions {
   onAttached?: (topic: Attached) => void;
   /** With the start 'state': all values that this topic had have come. */
   onComplete?: (topic: Complete) => void;
+  /** With a start: called once, when the handler or the loop has had all messages that were stored when the subscription began. */
+  onCaughtUp?: () => void;
   /** The subscription has ended, and this program has not ended it. */
   onEnd?: (error: BelfryError) => void;
   /** Ends the subscription. */
@@ -66,7 +68,7 @@ export interface Server {
  * A subscription: an async iterator over its messages, unless it has a handler. Leaving a `for await` loop ends it, and so do
  * `close()` and `await using`.
  */
-export class Subscription implements AsyncIterableIterator<Message>, AsyncDisposable {
+export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<T>>, AsyncDisposable {
   /** @internal */
   readonly replay: ReplayProgress | undefined;
   /** @internal */
@@ -108,7 +110,7 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
   // Live messages have passed while there was no lane.
   #liveLost = false;
   #warned = false;
-  #abort: (() => void) | undefined;
+  readonly #stopListening: (() => void) | undefined;
 
   /** @internal */
   constructor(
@@ -124,16 +126,12 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
     this.#options = options;
     this.keys = isGiven(options.keys) ? new SelectedKeys(options.keys) : undefined;
     this.replay = start && new ReplayProgress(start, options.skipDamaged ?? false, this.keys !== undefined);
+    if (options.onCaughtUp !== undefined) this.replay!.awaitsCaughtUp = true;
     this.ready = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    if (options.signal !== undefined) {
-      // It is natural that many subscriptions have the same one.
-      setMaxListeners(0, options.signal);
-      this.#abort = () => this.end(undefined);
-      options.signal.addEventListener('abort', this.#abort);
-    }
+    this.#stopListening = options.signal && onAbort(options.signal, () => this.end(undefined));
   }
 
   get #queue(): ItemQueue {
@@ -199,20 +197,20 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
   [Symbol.asyncIterator](): this {
     return this;
   }
-  next(): Promise<IteratorResult<Message, undefined>> {
+  next(): Promise<IteratorResult<Message<T>, undefined>> {
     const item = this.#nextItem();
     if (item?.kind === 'message') return Promise.resolve({ value: item, done: false });
     return this.#nextMessage(item);
   }
   // The message at which a loop is left counts as not handled: the loop may have thrown.
-  return(): Promise<IteratorResult<Message, undefined>> {
+  return(): Promise<IteratorResult<Message<T>, undefined>> {
     this.#current = undefined;
     this.end(undefined);
     return Promise.resolve({ value: undefined, done: true });
   }
 
   /** Messages, and between them what else happens: gaps, and with a start its verdicts and topics. Look at `kind`. */
-  async *items(): AsyncGenerator<Item, void> {
+  async *items(): AsyncGenerator<Item<T>, void> {
     try {
       for (;;) {
         const item = this.#nextItem() ?? (await this.#await());
@@ -241,7 +239,15 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
   #nextItem(): Item | undefined {
     if (this.#handler !== undefined) throw new BelfryError('INVALID_OPTION', 'this subscription has a handler; omit the handler to iterate');
     if (this.#current !== undefined) this.#handled(this.#current);
-    return (this.#current = this.#queue.shift());
+    return (this.#current = this.#shift());
+  }
+  // Only when all before it has been handled.
+  #shift(): Item | undefined {
+    for (;;) {
+      const item = this.#queue.shift();
+      if (item === undefined || (item.kind !== 'checkpoint' && item.kind !== 'caught-up')) return item;
+      this.#reach(item);
+    }
   }
   #await(): Promise<Item | undefined> {
     if (this.#state === 'ended') return Promise.resolve(undefined);
@@ -300,8 +306,10 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
   /** @internal */
   attach(attached: Attached): void {
     if (this.#state !== 'confirmed' || this.#paused) return;
-    this.replay!.onAttached(attached);
+    const isGone = attached.next.epoch === '0';
+    if (!isGone) this.replay!.onAttached(attached);
     if (!this.#quiet || attached.verdict !== 'resumed') this.#offer(attached);
+    if (isGone) this.checkpoint([attached.topic]);
   }
   /** All values of the topic have come. @internal */
   complete(topic: string, next: Position | undefined): void {
@@ -309,6 +317,17 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
     const item: Complete = { kind: 'complete', topic, next };
     this.replay!.onComplete(item);
     this.#offer(item);
+    if (next === undefined) this.checkpoint([topic]);
+  }
+  /** The position need not name these topics any more. @internal */
+  checkpoint(forgotten: string[], asOf?: StorePosition[]): void {
+    if (this.#state === 'confirmed' && !this.#paused) this.#mark(this.replay!.onCheckpoint(forgotten, asOf));
+  }
+  /** @internal */
+  catchUp(): void {
+    if (this.#state !== 'confirmed' || this.#paused || !this.replay!.awaitsCaughtUp) return;
+    this.replay!.awaitsCaughtUp = false;
+    this.#mark({ kind: 'caught-up' });
   }
   /** @internal */
   confirm(): void {
@@ -317,7 +336,7 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
     this.#resolve(this);
   }
   /** @internal */
-  start(verdict: Verdict, asOf: { store: string; sequence: number }[], nothingLeftOut: boolean, topicsWithValues: number): void {
+  start(verdict: Verdict, asOf: StorePosition[], nothingLeftOut: boolean, topicsWithValues: number): void {
     const replay = this.replay!;
     const missed = replay.beginsAgain;
     replay.onResult(asOf, nothingLeftOut);
@@ -337,7 +356,7 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
     if (this.#state === 'ended') return;
     const waiting = this.#state === 'waiting';
     this.#state = 'ended';
-    if (this.#abort !== undefined) this.#options.signal!.removeEventListener('abort', this.#abort);
+    this.#stopListening?.();
     if (error === undefined && this.server !== undefined) this.#declineWaiting(this.server);
     this.#owner.leave(this);
     const why = (): Error => {
@@ -383,6 +402,14 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
       this.#queue.pushOther(item);
     }
   }
+  #mark(mark: Mark): void {
+    if (this.#handler === undefined ? this.#waiter !== undefined : !this.#busy) this.#reach(mark);
+    else this.#queue.pushOther(mark);
+  }
+  #reach(mark: Mark): void {
+    if (mark.kind === 'checkpoint') this.replay!.checkpointHandled(mark);
+    else this.#guard(() => this.#options.onCaughtUp!());
+  }
   #wake(item: Item | undefined): void {
     const waiter = this.#waiter;
     this.#waiter = undefined;
@@ -413,7 +440,7 @@ export class Subscription implements AsyncIterableIterator<Message>, AsyncDispos
     this.#busy = false;
     // Until the handler returns a promise again.
     while (!this.#busy) {
-      const item = this.#queue.shift();
+      const item = this.#shift();
       if (item === undefined) {
         if (this.#error !== undefined) this.#tellEnd();
         for (const resolve of this.#atRest.splice(0)) resolve();

@@ -9,8 +9,8 @@ import { millisecondsOf } from './start.js';
 
 export interface ChangeOptions {
   headers?: PublishOptions['headers'];
-  /** How long to wait for the outcome, in ms: 10,000. */
-  timeout?: number;
+  /** How long to wait for the outcome, in ms or as '2s': 10,000. */
+  timeout?: number | string;
 }
 export interface RemoveOptions extends ChangeOptions {
   /** Only if the message with this `id` is still the value. Otherwise the promise rejects with the code CONDITION_FAILED. */

@@ -1,10 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The options `timeout` and `signal` of a call that waits.
-import { setMaxListeners } from 'node:events';
+import { checkAboveZero } from './arguments.js';
+import { millisecondsOf } from './start.js';
 
 // Of a timer: 24 days.
 const LONGEST = 2 ** 31 - 1;
+
+/** In ms. */
+export function timeoutOf(given: number | string): number {
+  const timeout = typeof given === 'string' ? millisecondsOf('timeout', given) : given;
+  checkAboveZero('timeout', timeout);
+  return timeout;
+}
+
+// Many calls may have the same signal, and addEventListener() looks through all listeners that it has.
+const listenersOf = new WeakMap<AbortSignal, Set<() => void>>();
+
+/** Returns a function that removes the listener. */
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
+  if (signal === undefined) return () => {};
+  const listeners = listenersOf.get(signal) ?? new Set();
+  listenersOf.set(signal, listeners);
+  if (listeners.size === 0) signal.addEventListener('abort', callListeners);
+  listeners.add(listener);
+  return () => {
+    if (listeners.delete(listener) && listeners.size === 0) signal.removeEventListener('abort', callListeners);
+  };
+}
+function callListeners(this: AbortSignal): void {
+  for (const listener of listenersOf.get(this) ?? []) listener();
+}
 
 /** Waits for `work`, but at most `timeout` ms. */
 export async function within(timeout: number, work: Promise<unknown>): Promise<void> {
@@ -14,14 +40,11 @@ export async function within(timeout: number, work: Promise<unknown>): Promise<v
 }
 
 /** Returns a function to call when the wait is over, whatever has ended it. */
-export function limitWait(timeout: number, signal: AbortSignal | undefined, onTimeout: () => void, onAbort: (reason: Error) => void): () => void {
-  const timer = timeout > LONGEST ? undefined : setTimeout(onTimeout, timeout);
-  const abort = (): void => onAbort(signal!.reason as Error);
-  // Many calls may have the same signal.
-  if (signal !== undefined) setMaxListeners(0, signal);
-  signal?.addEventListener('abort', abort);
+export function limitWait(timeout: number, signal: AbortSignal | undefined, onTimeout: () => void, onAborted: (reason: Error) => void): () => void {
+  const timer = timeout > LONGEST ? undefined : setTimeout(onTimeout, Math.max(0, timeout));
+  const stopListening = onAbort(signal, () => onAborted(signal!.reason as Error));
   return () => {
     clearTimeout(timer);
-    signal?.removeEventListener('abort', abort);
+    stopListening();
   };
 }

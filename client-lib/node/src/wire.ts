@@ -30,7 +30,8 @@ export const UnsubscribeBatch = { ids: 1 } as const;
 export const Subscribe = { id: 1, filter: 2, overflow: 3, start: 4, keys: 5, withoutKeys: 6 } as const;
 export const Filter = { kind: 1, text: 2 } as const;
 export const Start = {
-  now: 1, earliest: 2, lastN: 3, offset: 4, timeUnixUs: 5, resume: 6, ageUs: 7, skipDamaged: 8, state: 9,
+  now: 1, earliest: 2, lastN: 3, offset: 4, timeUnixUs: 5, resume: 6, ageUs: 7, skipDamaged: 8, state: 9, lastMatching: 10, caughtUp: 11,
+  checkpoints: 12,
 } as const;
 export const Resume = { topics: 1, othersFromEarliest: 2, othersAfter: 3, state: 4 } as const;
 export const TopicPosition = { topic: 1, next: 2 } as const;
@@ -40,7 +41,10 @@ export const SubscribeResults = { results: 1 } as const;
 export const SubscribeResult = {
   id: 1, verdict: 2, lane: 3, error: 4, asOf: 5, liveToo: 6, nothingLeftOut: 7, topicsWithValues: 8,
 } as const;
-export const TopicAttached = { lane: 1, topic: 2, next: 3, floor: 4, verdict: 5, head: 6, passed: 7, valuesSent: 8 } as const;
+export const TopicAttached = {
+  lane: 1, topic: 2, next: 3, floor: 4, verdict: 5, head: 6, passed: 7, valuesSent: 8, caughtUp: 9, checkpoint: 10,
+} as const;
+export const Checkpoint = { asOf: 1, forgotten: 2 } as const;
 export const Gap = { lane: 1, cause: 2, topics: 3, count: 4, countKnown: 5 } as const;
 export const TopicGap = { topic: 1, count: 2, epoch: 3, fromOffset: 4, toOffset: 5 } as const;
 
@@ -54,9 +58,14 @@ export const PublishOutcome = {
 } as const;
 
 export const MessageBatch = { gap: 3, values: 4 } as const;
-export const FetchRequest = { topic: 1, from: 2, toOffset: 3, maxMessages: 4, keys: 6, countValues: 7 } as const;
+export const FetchRequest = { topic: 1, from: 2, toOffset: 3, maxMessages: 4, keys: 6, countValues: 7, before: 8 } as const;
+
+// Of gRPC.
+export const Status = { invalidArgument: 3, failedPrecondition: 9, aborted: 10, unimplemented: 12 } as const;
 
 // Of groups.proto and admin.proto.
+export const SetTopicRequest = { topic: 1, settings: 2, wildcard: 3 } as const;
+export const TopicSettings = { replay: 1, durability: 2, retainAge: 3, retainBytes: 4, retainMessages: 5, replicas: 6, keys: 7 } as const;
 export const GroupRequest = {
   kind: 1, group: 2, mailbox: 3, filter: 4, settings: 5, start: 6, worker: 7, parallel: 8, window: 9, held: 10, done: 11, failed: 12,
   clockMs: 13, returned: 14, extend: 15,

@@ -9,15 +9,16 @@
 // is how a node that takes the group over learns of the worker.
 import { Task, type Attempt, type TaskOwner } from './attempt.js';
 import { OwnTopic, type Link } from './client-topics.js';
-import { BelfryError, codeName, PublishError, SubscribeError, toError } from './errors.js';
+import { BelfryError, codeName, isShortage, PublishError, SubscribeError, toError } from './errors.js';
 import { gapFrom } from './gap.js';
-import { Message } from './message.js';
+import { Message, type Untyped } from './message.js';
 import { encode, Fields, type Field } from './protobuf.js';
+import { onAbort } from './wait-limit.js';
 import * as wire from './wire.js';
 import type { Membership } from './work-options.js';
 
 /** The message is done when the handler returns, or its promise resolves. If it throws or rejects, the message comes again. */
-export type WorkHandler = (message: Message, attempt: Attempt) => unknown;
+export type WorkHandler<T = Untyped> = (message: Message<T>, attempt: Attempt) => unknown;
 
 // In ms.
 const HEARTBEAT_EVERY = 1000;
@@ -42,7 +43,7 @@ export class Worker implements AsyncDisposable {
   readonly #taskOwner: TaskOwner;
   readonly #mailbox: OwnTopic;
   readonly #onEnded: () => void;
-  readonly #abort = (): void => void this.stop();
+  readonly #stopListening: () => void;
   #state: 'opening' | 'joining' | 'working' | 'stopping' | 'leaving' | 'ended' = 'opening';
   #settle!: (error?: Error) => void;
   #queue: Task[] = [];
@@ -76,7 +77,7 @@ export class Worker implements AsyncDisposable {
       onFailed: why => this.#refuse(why),
     });
     this.#mailbox.open();
-    membership.signal?.addEventListener('abort', this.#abort);
+    this.#stopListening = onAbort(membership.signal, () => void this.stop());
   }
 
   /**
@@ -123,7 +124,7 @@ export class Worker implements AsyncDisposable {
     clearTimeout(this.#resultsTimer);
     this.#mailbox.close();
     const { signal } = this.#membership;
-    signal?.removeEventListener('abort', this.#abort);
+    this.#stopListening();
     this.#settle(why ?? (signal?.aborted ? toError(signal.reason) : new BelfryError('CLIENT_CLOSED', 'the worker was stopped before it had joined')));
     this.#onEnded();
   }
@@ -324,7 +325,7 @@ export class Worker implements AsyncDisposable {
       // They go with the next heartbeat.
       this.#results.push(...results);
       if (error instanceof PublishError && error.code === 'BAD_TOPIC') this.#refuse(new BelfryError('UNSUPPORTED', 'the broker is too old for consumer groups'));
-      if (error instanceof PublishError && error.code === 'RATE_LIMITED') this.#notice(error);
+      if (error instanceof PublishError && (error.code === 'RATE_LIMITED' || isShortage(error))) this.#notice(error);
       return false;
     }
   }

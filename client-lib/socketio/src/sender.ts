@@ -3,7 +3,6 @@
 // A server, or all emitters of a client, as other servers know it. Receivers recognise a message by the id of its sender and by its
 // number, so both outlive the namespaces and emitters that use them.
 import { randomBytes } from 'node:crypto';
-import { inspect } from 'node:util';
 import { BelfryError, type Client, type Published, type PublishOptions } from 'belfry';
 import { ID_LENGTH } from './frames.js';
 import type { Recorder } from './recorder.js';
@@ -26,8 +25,6 @@ export class Sender {
   /** The namespaces for which a note, or an order to repair, is about to be sent. */
   readonly noting = new Set<string>();
   readonly repairing = new Set<string>();
-  // The size of the largest frame that the client has taken.
-  #fits = 0;
 
   /** With a recorder, browsers can recover the packets that they have missed. */
   constructor(readonly client: Client, readonly topics: Topics, readonly recorder?: Recorder) {}
@@ -35,14 +32,10 @@ export class Sender {
   /** Throws if the frame is over the broker's limit. Other failures are rejections that need no handler: the client reports them. */
   publish(topic: string, frame: string | Buffer, options?: PublishOptions): Promise<Published> {
     const published = this.client.publish(topic, frame, options);
-    const bytes = Buffer.byteLength(frame);
-    if (bytes <= this.#fits) return published;
-    // Socket.IO's emit() is synchronous. The client knows the limit, but shows it only by returning a promise that is rejected already.
-    const state = inspect(published, { depth: 1, colors: false, customInspect: false });
-    if (!/^[^{]*\{\s*<rejected>/.test(state)) {
-      this.#fits = bytes;
-    } else if (state.includes(TOO_LARGE)) {
-      throw new BelfryError(TOO_LARGE, `the packet has ${bytes} bytes, which is over the broker's limit (limits.payload_bytes)`);
+    // Socket.IO's emit() is synchronous, so the rejection is not enough. Older versions of the client do not show the limit.
+    const limit = this.client.payloadBytesMax ?? Infinity;
+    if (3 * frame.length > limit && Buffer.byteLength(frame) > limit) {
+      throw new BelfryError(TOO_LARGE, `the packet has ${Buffer.byteLength(frame)} bytes, which is over the broker's limit (limits.payload_bytes)`);
     }
     return published;
   }
