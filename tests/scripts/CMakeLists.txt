@@ -86,7 +86,8 @@ set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react
 belfry_node_tests(client-lib/node/test node_client_
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
-  presence leases held-faults requests refused-holds groups partitions)
+  presence leases held-faults requests refused-holds groups partitions history checkpoints growth waiting
+  conveniences contact deadlines ended-requests)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_
   rooms questions recovery traffic presence parity outages limits)
 

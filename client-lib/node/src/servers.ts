@@ -13,7 +13,7 @@ export interface Servers {
 }
 
 const SCHEME = 'belfry://';
-const EXAMPLE = 'belfry://user:secret@host:7450';
+const EXAMPLE = 'belfry://USER:PASSWORD@HOST:PORT';
 
 /** Without `given`: BELFRY_URL, or this machine. */
 export function checkServers(given: unknown): Servers {
@@ -32,7 +32,7 @@ export function checkServers(given: unknown): Servers {
 function parse(name: string, given: string): Servers {
   const text = given.trim();
   const isUrl = text.startsWith(SCHEME);
-  if (!isUrl && /[@/]/.test(text)) throw new InvalidOption(`${name}: not an address; use HOST:PORT, or a URL such as ${EXAMPLE}`);
+  if (!isUrl && /[@/]/.test(text)) throw new InvalidOption(`${name}: not an address; use HOST:PORT, or a URL of the form ${EXAMPLE}`);
   if (!isUrl && name === 'servers') return { addresses: text.split(',').map(checkAddress) };
   const rest = isUrl ? text.slice(SCHEME.length) : text;
   const at = rest.lastIndexOf('@');

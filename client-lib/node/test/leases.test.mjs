@@ -37,6 +37,17 @@ test('workers in two clients take turns, each with a greater number', async () =
   assert.equal(await one.count(topic), 0);
 });
 
+test('a client that has released everything still holds its next lease beyond leaveAfter', async () => {
+  await (await one.acquire(topic, 'job', { leaveAfter: '1s' })).release();
+  const lease = await one.acquire(topic, 'job', { leaveAfter: '1s' });
+  const gone = await stage.connect(broker);
+  await gone.join(topic, 'clock', {}, { leaveAfter: '2s' });
+  await gone.close({ handOver: true });
+  await eventually('the broker has removed what nobody holds', async () => (await other.get(topic, 'clock')) === undefined);
+  assert.equal(await other.tryAcquire(topic, 'job'), undefined);
+  await lease.release();
+});
+
 test('tryAcquire does not wait', async () => {
   const lease = await one.tryAcquire(topic, 'job');
   assert.deepEqual([await one.tryAcquire(topic, 'job'), await other.tryAcquire(topic, 'job')], [undefined, undefined]);

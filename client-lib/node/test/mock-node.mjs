@@ -8,7 +8,13 @@ import { HOST } from './stage.mjs';
 
 const { ClientFrame, ServerFrame, Welcome, Heartbeat, SubscribeResult, PublishOutcome, TopicAttached } = wire;
 const EPOCH = 7n;
+const REFUSED = 4;
 const REMOVED = 5;
+
+function messageOf(topic, payload, headers) {
+  const fields = Object.entries(headers).map(([key, value]) => [wire.Message.headers, [[wire.Header.key, key], [wire.Header.value, value]]]);
+  return [[wire.Message.topic, topic], [wire.Message.payload, payload], ...fields];
+}
 
 export class MockNode {
   #server;
@@ -27,6 +33,11 @@ export class MockNode {
   answersPings = true;
   /** Returns further fields of the SubscribeResult for a start. */
   onStart = () => [];
+  /** They return a belfry.v1.Error to refuse a subscription, or a publish. */
+  refusalOfSubscribe = () => undefined;
+  refusalOfPublish = () => undefined;
+  /** How any call but Session ends. */
+  statusOf = () => [12, 'no such method'];
   /** Called behind the answer to an unsubscribe. */
   onRemoved = () => {};
   /** What it has seen so far. `pings`: the topics of each. */
@@ -37,7 +48,7 @@ export class MockNode {
 
   static async start(stage, settings) {
     const node = Object.assign(new MockNode(), settings);
-    node.#server = http2.createServer().on('stream', stream => node.#serve(stream)).listen(0, HOST);
+    node.#server = http2.createServer().on('stream', (stream, headers) => node.#serve(stream, headers[':path'])).listen(0, HOST);
     node.#server.on('connection', socket => {
       ++node.accepted;
       node.#connections.add(socket);
@@ -62,8 +73,7 @@ export class MockNode {
   }
   /** A live message. */
   deliver(topic, payload, headers = {}) {
-    const fields = Object.entries(headers).map(([key, value]) => [wire.Message.headers, [[wire.Header.key, key], [wire.Header.value, value]]]);
-    this.#send(ServerFrame.deliver, [[2, [[wire.Message.topic, topic], [wire.Message.payload, payload], ...fields]]]);
+    this.#send(ServerFrame.deliver, [[2, messageOf(topic, payload, headers)]]);
   }
   /** The snapshot of a topic that has one value. */
   snapshot(topic, key, value) {
@@ -73,12 +83,27 @@ export class MockNode {
     ]);
     this.#attach(topic, 1, [[TopicAttached.passed, 1], [TopicAttached.valuesSent, 1]]);
   }
+  /** A message of the log of the last subscription with a start. */
+  append(topic, key, payload, headers = {}) {
+    const run = [[wire.Run.epoch, EPOCH], [wire.Run.baseOffset, ++this.#offset], [wire.Run.count, 1]];
+    this.#attach(topic, this.#offset, []);
+    this.#send(ServerFrame.deliver, [[1, this.#lane], [2, [...messageOf(topic, payload, headers), [wire.Message.key, key]]], [3, run]]);
+  }
+  checkpoint(sequence, ...forgotten) {
+    const asOf = [[wire.StorePosition.store, 1n], [wire.StorePosition.sequence, sequence]];
+    const checkpoint = [[wire.Checkpoint.asOf, asOf], ...forgotten.map(topic => [wire.Checkpoint.forgotten, topic])];
+    this.#send(ServerFrame.attached, [[TopicAttached.lane, this.#lane], [TopicAttached.checkpoint, checkpoint]]);
+  }
   #attach(topic, offset, fields) {
     const next = [[wire.Position.epoch, EPOCH], [wire.Position.offset, offset]];
     this.#send(ServerFrame.attached, [[TopicAttached.lane, this.#lane], [TopicAttached.topic, topic], [TopicAttached.next, next], ...fields]);
   }
 
-  #serve(stream) {
+  #serve(stream, path) {
+    if (!path.endsWith('/Session')) {
+      const [status, message] = this.statusOf(path);
+      return stream.on('error', () => {}).respond({ ':status': 200, 'grpc-status': status, 'grpc-message': message }, { endStream: true });
+    }
     this.#stream = stream.on('error', () => {}).on('end', () => stream.end());
     stream.respond({ ':status': 200, 'content-type': 'application/grpc' });
     let unread = Buffer.alloc(0);
@@ -123,6 +148,11 @@ export class MockNode {
   #onSubscribe(subscribe) {
     const filter = subscribe.message(wire.Subscribe.filter);
     this.filters.push(filter.text(wire.Filter.text));
+    const refusal = this.refusalOfSubscribe(subscribe);
+    if (refusal !== undefined) {
+      const result = [[SubscribeResult.id, subscribe.number(wire.Subscribe.id)], [SubscribeResult.verdict, REFUSED], [SubscribeResult.error, refusal]];
+      return this.#send(ServerFrame.subscribed, [[wire.SubscribeResults.results, result]]);
+    }
     const replay = subscribe.has(wire.Subscribe.start) ? [[SubscribeResult.lane, ++this.#lane], ...this.onStart(subscribe.message(wire.Subscribe.start))] : [];
     this.#send(ServerFrame.subscribed, [[wire.SubscribeResults.results, [[SubscribeResult.id, subscribe.number(wire.Subscribe.id)], ...replay]]]);
     const isLiteral = filter.number(wire.Filter.kind) === 0;
@@ -132,7 +162,9 @@ export class MockNode {
     const outcomes = batch.messages(3).map((publish, index) => {
       this.publishes.push({ topic: publish.text(wire.Publish.topic), payload: publish.bytes(wire.Message.payload) });
       const position = [[wire.Position.epoch, EPOCH], [wire.Position.offset, this.#offset++]];
-      return [wire.PublishResults.outcomes, [[PublishOutcome.sequence, batch.number(2) + index], [PublishOutcome.position, position], [PublishOutcome.sum, 2]]];
+      const refusal = this.refusalOfPublish(publish);
+      const outcome = refusal === undefined ? [[PublishOutcome.sum, 2]] : [[PublishOutcome.outcome, 1], [PublishOutcome.error, refusal]];
+      return [wire.PublishResults.outcomes, [[PublishOutcome.sequence, batch.number(2) + index], [PublishOutcome.position, position], ...outcome]];
     });
     this.#send(ServerFrame.published, outcomes);
   }

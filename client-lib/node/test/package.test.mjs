@@ -76,6 +76,15 @@ test('its types fit both kinds of modules, without the types of anything else', 
       const reply: Message = await client.request('price.tea', '', { key: 'ann' });
       const replies: Message[] = await client.requestAll('price.tea', reply.payload, { replies: 2 })
         .catch(error => (error instanceof RequestError ? error.replies : []));
+      interface Chat { text: string }
+      await client.subscribe<Chat>('rooms.*', message => void message.json().text.length, { start: { lastMatching: 5 }, onCaughtUp() {} });
+      // @ts-expect-error
+      for await (const message of await client.subscribe<Chat>('rooms.*')) void message.json().txet;
+      // @ts-expect-error
+      const [{ text }]: { text: number }[] = (await client.history<Chat>({ topic: 'rooms.*' })).map(message => message.json());
+      // @ts-expect-error
+      await client.publish<Chat>('rooms.7', { text }, { timeout: '2s' });
+      await client.ensureTopics('rooms.>', { replay: 'disk', retainAge: '30d' });
       await client.close({ handOver: replies.length > 0 });
     }
   `;

@@ -175,3 +175,16 @@ test('wrong arguments', async () => {
   await assert.rejects(one.serve(topic), InvalidOption);
   await assert.rejects(one.serve(topic, never, { concurrency: 0 }), InvalidOption);
 });
+
+test('a client that closes ends only its own requests on a shared connection', async () => {
+  const [first, second] = [await stage.connect(broker, { shared: true }), await stage.connect(broker, { shared: true })];
+  let reply;
+  const replied = new Promise(resolve => (reply = resolve));
+  await (await stage.connect(broker)).serve('shared.mailbox', () => replied);
+  const ended = assert.rejects(first.request('shared.mailbox'), { code: 'CLIENT_CLOSED' });
+  const open = second.request('shared.mailbox');
+  await first.close();
+  await ended;
+  reply('still here');
+  assert.equal((await open).text(), 'still here');
+});

@@ -121,11 +121,13 @@ test('what is wrong is refused at once, and changes nothing', async () => {
 
 test('topics without values say so', async () => {
   for (const [name, code] of [['log.a', 'NO_KEYS'], ['town.square', 'NO_REPLAY']]) {
-    await assert.rejects(client.get(name, 'a'), { code });
-    await assert.rejects(client.put(name, 'a', '1'), { code });
-    await assert.rejects(client.remove(name, 'a'), { code });
-    await assert.rejects(client.add(name, 'a', 1), { code });
-    await assert.rejects(client.mirror(name), { code });
+    const advice = { code, message: /keys/, cure: /--replay disk --keys/ };
+    await assert.rejects(client.get(name, 'a'), advice);
+    await assert.rejects(client.put(name, 'a', '1'), { ...advice, published: false });
+    await assert.rejects(client.remove(name, 'a'), advice);
+    await assert.rejects(client.add(name, 'a', 1), advice);
+    await assert.rejects(client.mirror(name), advice);
+    await assert.rejects(client.count(name), advice);
   }
 });
 
