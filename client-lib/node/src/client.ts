@@ -130,7 +130,7 @@ export class Client implements AsyncDisposable {
    */
   subscribe<T = Untyped>(filter: Filter, options?: SubscribeOptions): Promise<Subscription<T>>;
   subscribe<T = Untyped>(filter: Filter, handler: Handler<T>, options?: SubscribeOptions): Promise<Subscription<T>>;
-  subscribe(filter: Filter, handlerOrOptions?: Handler | SubscribeOptions, more?: SubscribeOptions): Promise<Subscription> {
+  subscribe<T>(filter: Filter, handlerOrOptions?: Handler<T> | SubscribeOptions, more?: SubscribeOptions): Promise<Subscription<T>> {
     try {
       const handler = typeof handlerOrOptions === 'function' ? handlerOrOptions : undefined;
       const options = (handler === undefined ? (handlerOrOptions as SubscribeOptions) : more) ?? {};
@@ -140,10 +140,10 @@ export class Client implements AsyncDisposable {
       if (handler === undefined && more !== undefined) {
         throw new InvalidOption(`subscribe: the handler must be a function, not ${describe(handlerOrOptions)}`);
       }
-      if (options.name !== undefined) return this.#continue(options.name, checked, handler, options);
+      if (options.name !== undefined) return this.#continue(options.name, checked, handler, options) as Promise<Subscription<T>>;
       const start = options.start ?? (isGiven(options.keys) ? 'now' : undefined);
       if (start === undefined && options.onCaughtUp !== undefined) throw new InvalidOption('onCaughtUp: needs a `start`');
-      return this.#subscribe(checked, handler, options, start).ready;
+      return this.#subscribe(checked, handler, options, start).ready as Promise<Subscription<T>>;
     } catch (error) {
       return Promise.reject(toError(error));
     }
@@ -176,14 +176,14 @@ export class Client implements AsyncDisposable {
   /** What a topic with replay has kept, up to its end as of now. */
   fetch<T = Untyped>(topic: Topic, options: FetchOptions = {}): AsyncGenerator<Message<T>, void> {
     if (this.#closed !== undefined) throw new BelfryError('CLIENT_CLOSED', 'the client was closed');
-    return fetchHistory({ ...this.#calls, shared: this.#connection.fetches }, topic, options);
+    return fetchHistory({ ...this.#calls, shared: this.#connection.fetches }, topic, options) as AsyncGenerator<Message<T>, void>;
   }
   /**
    * A page of a topic with replay: its last `count` messages, or the last ones before a message; oldest first. A page with fewer than
    * `count` is the first that the topic still has.
    */
   history<T = Untyped>(topic: Topic, options?: HistoryOptions): Promise<Message<T>[]> {
-    return this.#whileOpen(() => this.#gets.page(checkOneTopic('history', topic), options ?? {}));
+    return this.#whileOpen(() => this.#gets.page(checkOneTopic('history', topic), options ?? {}) as Promise<Message<T>[]>);
   }
 
   /**
@@ -250,7 +250,7 @@ export class Client implements AsyncDisposable {
       checkFunctions({ onChange, ...options }, ['onChange', 'onEnd']);
       checkSignal(options.signal);
       const checked = new CheckedFilter(filter);
-      return new Mirror(onChange, error => this.#owner.notice(error))
+      return new Mirror<T>(onChange, error => this.#owner.notice(error))
         .follow((handler, events) => this.#subscribe(checked, handler, { ...options, ...events }, 'state'));
     } catch (error) {
       return Promise.reject(toError(error));
@@ -280,12 +280,12 @@ export class Client implements AsyncDisposable {
   presence<T = Untyped>(filter: Filter, handler?: PresenceHandler<T>, options?: MirrorOptions): Promise<Mirror<T>> {
     return this.#whileOpen(() => {
       checkFunctions({ handler }, ['handler']);
-      return this.mirror(filter, handler && memberEvents(handler), options);
+      return this.mirror<T>(filter, handler && memberEvents(handler), options);
     });
   }
   /** The members of a topic now: a message for each, whose `key` is the member. */
   members<T = Untyped>(topic: Topic): Promise<Message<T>[]> {
-    return this.#whileOpen(() => this.#gets.all(checkOneTopic('members', topic)));
+    return this.#whileOpen(() => this.#gets.all(checkOneTopic('members', topic)) as Promise<Message<T>[]>);
   }
   /** How many members, or other values, a topic has now. None of them is read. */
   count(topic: Topic): Promise<number> {
@@ -308,7 +308,7 @@ export class Client implements AsyncDisposable {
   }
   /** Resolves when each subscriber has replied. Otherwise the RequestError has the `replies` that did come. */
   requestAll<Reply = Untyped>(topic: Topic, payload: Payload = '', options?: RequestAllOptions): Promise<Message<Reply>[]> {
-    return handled(this.#ask('requestAll', topic, payload, options ?? {}));
+    return handled(this.#ask('requestAll', topic, payload, options ?? {}) as Promise<Message<Reply>[]>);
   }
   #ask(call: 'request' | 'requestAll', topic: Topic, payload: Payload, options: RequestAllOptions): Promise<Message[]> {
     return this.#whileOpen(() => (this.#connection.requests ??= new Requests(this.#link)).ask(call, nameOf(topic), payload, options, this.#ending.signal));

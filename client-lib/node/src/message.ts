@@ -63,7 +63,7 @@ export class Message<T = Untyped> {
   json(): T;
   json<Other>(): Other;
   json(): unknown {
-    return JSON.parse(this.text());
+    return JSON.parse(this.text()) as T;
   }
   /** For JSON.stringify(). */
   toJSON(): MessageJson {

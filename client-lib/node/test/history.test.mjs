@@ -102,8 +102,22 @@ test('ensureTopics can be repeated, and deletes nothing', async () => {
   await client.ensureTopics({ topic: 'halls.*' }, { replay: 'memory' });
   await client.publish('halls.*', 'x', { ack: 'stored' });
   await assert.rejects(client.publish('halls.1', 'x', { ack: 'stored' }), { code: 'NO_REPLAY' });
-  for (const wrong of [{}, { replay: 'none' }, { keys: 2 ** 32 }, { retainAge: 'long' }, { replay: 'disk', replicas: 2 }, { retain: 5 }]) {
+  await assert.rejects(client.ensureTopics('rooms.>', { replicas: 3 }), { code: 'UNSUPPORTED', message: /needs a cluster/ });
+  for (const wrong of [{}, { replay: 'none' }, { keys: 2 ** 32 }, { retainAge: 'long' }, { retain: 5 }]) {
     await assert.rejects(client.ensureTopics('rooms.>', wrong), InvalidOption);
+  }
+});
+
+test('in a cluster, all servers can call ensureTopics at once', async t => {
+  const cluster = new Stage();
+  t.after(() => cluster.end());
+  const servers = await Promise.all((await cluster.cluster()).map(node => cluster.connect(node)));
+  for (const name of ['rooms', 'halls', 'yards']) {
+    await Promise.all(servers.map(async server => {
+      await server.ensureTopics(`${name}.>`, { replay: 'disk', keys: 100 });
+      await server.add(`${name}.1`, 'servers', 1);
+    }));
+    assert.equal((await servers[0].get(`${name}.1`, 'servers')).text(), '3');
   }
 });
 
