@@ -3,7 +3,7 @@
 from ._arguments import Duration, Headers, Key, Payload
 from ._client import Client, connect
 from ._errors import BelfryError, ConnectError, InvalidOption, PublishError, RequestError, SubscribeError
-from ._events import Attached, Complete, Gap, GapCause, Item, Started, TopicGap, Verdict
+from ._events import Attached, CaughtUp, Complete, Gap, GapCause, Item, Started, TopicGap, Verdict
 from ._filter import Filter, Glob, Topic
 from ._holds import Lease, Member
 from ._job import Job
@@ -14,7 +14,7 @@ from ._position_store import FilePositions, PositionStore
 from ._positions import Position, Positions
 from ._publishes import Ack, Published
 from ._queue import Overflow
-from ._start import After, Last, Offset, Start
+from ._start import After, Last, LastMatching, Offset, Start
 from ._subscription import Subscription
 from ._tls import Tls
 from ._version import VERSION
@@ -22,9 +22,9 @@ from ._worker import Worker
 
 __version__ = VERSION
 __all__ = [
-    "Ack", "After", "Attached", "BelfryError", "Change", "Client", "Complete", "ConnectError", "Duration",
+    "Ack", "After", "Attached", "BelfryError", "CaughtUp", "Change", "Client", "Complete", "ConnectError", "Duration",
     "FilePositions", "Filter", "Gap", "GapCause", "Glob", "Headers", "InvalidOption", "Item", "Job", "Key", "Last",
-    "Lease", "Member", "MemberEvent", "Message", "Mirror", "Offset", "Overflow", "Payload", "Position", "PositionStore",
-    "Positions", "PublishError", "Published", "RequestError", "Start", "Started", "State", "SubscribeError",
-    "Subscription", "Tls", "Topic", "TopicGap", "Verdict", "Worker", "connect",
+    "LastMatching", "Lease", "Member", "MemberEvent", "Message", "Mirror", "Offset", "Overflow", "Payload", "Position",
+    "PositionStore", "Positions", "PublishError", "Published", "RequestError", "Start", "Started", "State",
+    "SubscribeError", "Subscription", "Tls", "Topic", "TopicGap", "Verdict", "Worker", "connect",
 ]

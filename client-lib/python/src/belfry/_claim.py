@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Literal
 
 from ._arguments import Duration, Key, Payload, check_callbacks, check_key, check_topic, encode_payload, milliseconds_of
 from ._client_topics import address_of
-from ._errors import BelfryError, InvalidOption
+from ._errors import BelfryError, InvalidOption, timed_out
 from ._serving import RequestHandler
 from ._tasks import fail, settle
 
@@ -61,8 +61,8 @@ class Claim:
 
     async def wait(self, timeout: float) -> bool:
         verb = "acquired" if self.kind == "lease" else "stored"
-        late = BelfryError("TIMEOUT", f"{self.name} was not {verb} within {timeout:g} s", retryable=True)
-        timer = asyncio.get_running_loop().call_later(min(timeout, 1e9), fail, self.result, late)
+        timer = asyncio.get_running_loop().call_later(min(timeout, 1e9), lambda: fail(self.result, timed_out(
+            f"{self.name} was not {verb} within {timeout:g} s", self.owner.obstacle(self))))
         try:
             return await self.result
         except BaseException:

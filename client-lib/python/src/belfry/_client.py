@@ -11,9 +11,9 @@ from ._arguments import (Duration, Headers, Key, Payload, check_callbacks, check
                          check_integer, check_key, check_keys, encode_payload, limit_of, milliseconds_of, seconds_of)
 from ._claim import Claim
 from ._connection import Connection
-from ._errors import BelfryError, InvalidOption, PublishError, closed_error, recast
+from ._errors import BelfryError, InvalidOption, PublishError, closed_error, recast, with_keys_advice
 from ._events import Attached, Complete, Gap, Started
-from ._filter import Filter, check_filter
+from ._filter import Filter, Topic, check_filter
 from ._held_keys import HeldKeys
 from ._history import Fetch
 from ._holds import Lease, Member
@@ -30,9 +30,10 @@ from ._queue import OVERFLOWS, Overflow
 from ._requests import Requests
 from ._serving import CONCURRENCY, RequestHandler, Server, Serving
 from ._start import CheckedStart, Start
-from ._subscriber import QUEUE_BYTES, QUEUE_MESSAGES, Handler, Subscriber
+from ._subscriber import QUEUE_BYTES, QUEUE_MESSAGES, Handler, Subscriber, ignore
 from ._subscription import Subscription
-from ._tasks import is_done_within, settle
+from ._tasks import check_loop, is_done_within, settle
+from ._topic_settings import Declaration, Durability, Replay, check_settings
 from ._values import Values
 from ._worker import Worker
 
@@ -83,6 +84,23 @@ class Client(Resource):
     def name(self) -> str:
         return self._connection.name
 
+    @property
+    def payload_bytes_max(self) -> int:
+        """The largest payload that the broker accepts, as the node said when the client last connected."""
+        return self._publishes.payload_max
+
+    async def ensure_topics(self, topics: str | Topic, *, replay: Replay | None = None,
+                            durability: Durability | None = None, retain_age: Duration | None = None,
+                            retain_bytes: int | None = None, retain_messages: int | None = None,
+                            replicas: int | None = None, keys: int | None = None,
+                            timeout: Duration | None = 30) -> None:
+        """Gives a topic, or the topics of a wildcard, these settings unless they have them. Every server may call it at
+        each start: it never deletes data, and fails with the code CONDITION_FAILED if the change would."""
+        self._check_open()
+        settings = check_settings(replay, durability, retain_age, retain_bytes, retain_messages, replicas, keys)
+        await Declaration(self._connection, self._pool, check_filter(topics), settings).make(
+            limit_of("timeout", timeout))
+
     # ---- publish
 
     async def publish(self, topic: str, payload: Payload, *, ack: Ack = "accepted", key: Key | bytes | None = None,
@@ -104,7 +122,7 @@ class Client(Resource):
 
     def _publish(self, topic: str, payload: Payload, ack: Ack, key: object, headers: Headers | None, timeout: Duration,
                  counts: bool, reported: bool) -> "asyncio.Future[Published]":
-        if self._closed or asyncio.get_running_loop() is not self._loop:
+        if self._closed or asyncio._get_running_loop() is not self._loop:
             self._check_open(PublishError)
         level = ACCEPTED if ack == "accepted" else check_choice("ack", ack, ACKS)
         plain = key is None and headers is None and not counts
@@ -114,6 +132,8 @@ class Client(Resource):
 
     async def flush(self) -> None:
         """Returns when every publish so far has a result."""
+        if not self._closed:
+            check_loop(self._loop)
         await self._publishes.flush()
 
     # ---- subscribe
@@ -124,12 +144,14 @@ class Client(Resource):
                         overflow: Overflow = "drop-oldest", queue_messages: int = QUEUE_MESSAGES,
                         queue_bytes: int = QUEUE_BYTES, on_gap: Callable[[Gap], object] | None = None,
                         on_event: Callable[[Started | Attached | Complete], object] | None = None,
+                        caught_up: bool = False, on_caught_up: Callable[[], object] | None = None,
                         on_end: OnEnd | None = None) -> Subscription:
         """Returns when the broker has confirmed the subscription: from then on, each message arrives or a gap reports
-        its loss. Without a handler, iterate over the subscription."""
+        its loss. Without a handler, iterate over the subscription. `on_caught_up` is called once, after the messages
+        that were stored when it began; with `caught_up`, `items()` has a CaughtUp there."""
         self._check_open()
         wanted = check_filter(filter)
-        check_callbacks(handler=handler, on_gap=on_gap, on_event=on_event, on_end=on_end)
+        check_callbacks(handler=handler, on_gap=on_gap, on_event=on_event, on_caught_up=on_caught_up, on_end=on_end)
         check_choice("overflow", overflow, OVERFLOWS)
         check_integer("queue_messages", queue_messages, 1)
         check_integer("queue_bytes", queue_bytes, 1)
@@ -138,14 +160,18 @@ class Client(Resource):
         selected = None if keys is None else check_keys(keys)
         if start is None and keys is not None:
             start = "now"
-        if start is None and (name is not None or skip_damaged):
-            raise InvalidOption(f"{'skip_damaged' if name is None else 'name'}: needs a `start`")
+        needing_start = {"name": name is not None, "skip_damaged": skip_damaged, "caught_up": caught_up,
+                         "on_caught_up": on_caught_up is not None}
+        for option, given in needing_start.items():
+            if given and start is None:
+                raise InvalidOption(f"{option}: needs a `start`")
         if name is not None and start is not None:
             CheckedStart(start, wanted)
             start = await self._saved_start(name, start)
         subscriber = Subscriber(self._connection, wanted, handler, start=start, keys=selected,
                                 skip_damaged=skip_damaged, overflow=overflow, queue_messages=queue_messages,
-                                queue_bytes=queue_bytes, on_gap=on_gap, on_event=on_event, on_end=on_end)
+                                queue_bytes=queue_bytes, on_gap=on_gap, on_event=on_event, on_end=on_end,
+                                on_caught_up=on_caught_up or (ignore if caught_up else None))
         if name is not None and self._saver is not None:
             self._saver.add(name, subscriber)
         await self._own(subscriber).wait_until_confirmed()
@@ -174,6 +200,15 @@ class Client(Resource):
         check_callbacks(on_gap=on_gap)
         return Fetch(self._connection, self._pool, topic, start, keys, to, limit, skip_damaged).messages(on_gap)
 
+    async def history(self, topic: str, *, count: int = 50, before: str | None = None,
+                      keys: Iterable[str] | None = None, skip_damaged: bool = False) -> list[Message]:
+        """A page of a replay topic, oldest first: its last `count` messages, or the last ones before the message with
+        the id `before`. A page with fewer messages is the first that the topic still has."""
+        self._check_open()
+        return await self._values.page(topic, check_integer("count", count, 1),
+                                       None if before is None else position_of_id("before", before),
+                                       None if keys is None else check_keys(keys), skip_damaged)
+
     # ---- key-value
 
     async def put(self, topic: str, key: Key, value: Payload, *, if_absent: bool = False, if_id: str = _UNSET,
@@ -199,8 +234,12 @@ class Client(Resource):
     async def _change(self, topic: str, key: Key, payload: bytes, change: Headers, ttl: Duration | None,
                       headers: Headers | None, timeout: Duration) -> Published:
         expiry = {} if ttl is None else {"belfry-ttl": f"{milliseconds_of('ttl', ttl)}ms"}
-        return await self.publish(topic, payload, ack=ACKS[STORED], key=check_key(key), timeout=timeout,
-                                  headers={**check_headers(headers), **change, **expiry})
+        try:
+            return await self.publish(topic, payload, ack=ACKS[STORED], key=check_key(key), timeout=timeout,
+                                      headers={**check_headers(headers), **change, **expiry})
+        except PublishError as error:
+            with_keys_advice(error, topic)
+            raise
 
     async def get(self, topic: str, key: Key = "") -> Message | None:
         """The message that is the key's value, if it has one."""
@@ -323,6 +362,8 @@ class Client(Resource):
         releases leases, within `timeout` in all; then it cancels what still runs. Members leave at once; with
         `hand_over` they stay for their `leave_after`, so that they can join through another server."""
         deadline = time.monotonic() + seconds_of("timeout", timeout, zero=True)
+        if self._closing is None or not self._closing.done():
+            check_loop(self._loop)  # A forked process would end the session of its parent.
         connection, caller = self._connection, asyncio.current_task()
         if self._closing is not None:
             if caller not in connection.handlers:
@@ -394,9 +435,7 @@ class Client(Resource):
     def _check_open(self, kind: type[BelfryError] = BelfryError) -> None:
         if self._closed:
             raise recast(kind, closed_error())
-        if asyncio.get_running_loop() is not self._loop:
-            raise RuntimeError("this client belongs to another event loop; connect in each event loop, or use "
-                               "belfry.blocking")
+        check_loop(self._loop)
 
 
 def _condition(if_absent: bool, if_id: str) -> str:
@@ -420,6 +459,7 @@ async def open_client(options: Options) -> Client:
 
 @taking(Options)
 def connect(options: Options) -> Opening[Client]:
-    """Connects to a cluster, given the HOST:PORT of any of its nodes. Await the result, or use it with `async with`.
-    Raises a ConnectError if no node accepts the client in time. From then on, the client reconnects by itself."""
+    """Connects to a cluster, given the HOST:PORT of any of its nodes or a belfry:// URL; by default BELFRY_URL. Await
+    the result, or use it with `async with`. Raises a ConnectError if no node accepts the client in time. From then on,
+    the client reconnects by itself."""
     return Opening(open_client(options))

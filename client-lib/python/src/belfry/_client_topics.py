@@ -40,6 +40,10 @@ class OwnTopic:
         self._on_open, self._on_message, self._on_failed = on_open, on_message, on_failed
         self._subscriber: Subscriber | None = None
 
+    @property
+    def refusal(self) -> BelfryError | None:
+        return None if self._subscriber is None else self._subscriber.refusal
+
     def open(self) -> None:
         if self._subscriber is not None:
             return

@@ -14,7 +14,7 @@ from typing import Literal
 from . import _wire as wire
 from ._contact import CONFIRMED_INTERVALS, Contact
 from ._endpoints import Endpoints, unique
-from ._errors import BelfryError, ConnectError, closed_error, error_from
+from ._errors import BelfryError, ConnectError, closed_error, error_from, error_of_status
 from ._http2 import Call, Http2Connection, dial
 from ._login import Login
 from ._notices import Notices, log
@@ -63,12 +63,12 @@ class Connection:
         """Why there is no connection."""
         self.user: str | None = None
         """None: the broker is too old to say it."""
-        self._loop = asyncio.get_running_loop()
+        self.loop = asyncio.get_running_loop()
         self._timers = Timers()
         self._endpoints = Endpoints(options.servers)
         self._attempts, self._refusals = Backoff(*_BACKOFF), Backoff(*_BACKOFF)
         self._sessions = Backoff(_BACKOFF[0], _SETTLED_SESSION)
-        self._welcomed: asyncio.Future[None] = self._loop.create_future()
+        self._welcomed: asyncio.Future[None] = self.loop.create_future()
         self._phase: Literal["waiting", "opening", "live", "ending"] = "waiting"
         self._closed = self._ever_live = self._flush_due = self._moving = False
         self._failures = self._silent_attempts = 0
@@ -158,7 +158,7 @@ class Connection:
                 self._timers.set("answer", patience, lambda: None if self._is_reached() else self._on_no_welcome())
             self._http = await dial(self._endpoint, tls, self.options.servers)
             self._opening = None
-            self._call = self._http.call("Session", self.login.authorization, self)
+            self._call = self._http.call("Broker/Session", self.login.authorization, self)
         except BelfryError as error:
             self._opening = None
             return self.on_end(error)
@@ -175,6 +175,8 @@ class Connection:
         self._silent_attempts += not self._is_reached()
         what = "did not complete the handshake" if self._is_reached() else "is not responding"
         self._end_now(BelfryError("CONNECTION_LOST", f"{self._endpoint} {what}", retryable=True, advise=True))
+
+    error_of = staticmethod(error_of_status)
 
     def on_end(self, error: BelfryError | None) -> None:
         now = time.monotonic()
@@ -402,7 +404,7 @@ class Connection:
         """Flushes once for all that happens in this turn of the event loop."""
         if not self._flush_due:
             self._flush_due = True
-            self._loop.call_soon(self._flush_turn)
+            self.loop.call_soon(self._flush_turn)
 
     def _flush_turn(self) -> None:
         self._flush_due = False

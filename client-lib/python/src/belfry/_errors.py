@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The exceptions of this package."""
 import re
-import urllib.parse
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from . import _wire as wire
@@ -75,6 +74,30 @@ def closed_error(what: str = "the client") -> BelfryError:
     return BelfryError("CLIENT_CLOSED", f"{what} was closed")
 
 
+def too_old_for(feature: str) -> BelfryError:
+    return BelfryError("UNSUPPORTED", f"the broker is too old for {feature}", advise=True)
+
+
+def with_keys_advice(error: E, topic: str) -> E:
+    """For a call that needs a key-value store. The broker says NO_REPLAY first, but replay alone would not do."""
+    if error.code == "NO_REPLAY":
+        error.cure = _CURES["NO_KEYS"]
+        error.args = (f"{topic} has no key-value store; {error.cure}",)
+    return error
+
+
+def is_shortage(error: BelfryError) -> bool:
+    """The broker lacks memory or disk space."""
+    return error.code in ("NODE_MEMORY", "STORE_FULL")
+
+
+def timed_out(what: str, obstacle: BelfryError | None) -> BelfryError:
+    """A call that has waited in vain for memory or disk space has that code instead of TIMEOUT."""
+    if obstacle is None:
+        return BelfryError("TIMEOUT", what, retryable=True)
+    return BelfryError(obstacle.code if is_shortage(obstacle) else "TIMEOUT", f"{what}: {obstacle}", retryable=True)
+
+
 def describe(error: BaseException) -> str:
     """Many exceptions have no text."""
     return str(error) or type(error).__name__
@@ -92,7 +115,6 @@ def error_from(error: Fields) -> BelfryError:
 
 def error_of_status(status: int, message: str) -> BelfryError:
     """Of the status of a gRPC call, whose message begins with the name of a code if there is one."""
-    message = urllib.parse.unquote(message)
     named = re.fullmatch(r"([A-Z_]+): (.*)", message, re.DOTALL)
     if named and named[1] in _CURES:
         return _told(named[1], named[2], status in _RETRYABLE_STATUSES)

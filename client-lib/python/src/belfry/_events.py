@@ -49,7 +49,8 @@ class Started:
 
 @dataclass(frozen=True)
 class Attached:
-    """The first message of this topic follows. Its log has the offsets from `floor` to `head`, exclusive."""
+    """The first message of this topic follows. Its log has the offsets from `floor` to `head`, exclusive. If the
+    log is gone and there is no other, the verdict is "reset" and the epoch of `next` is "0"."""
     topic: str
     verdict: Verdict
     next: Position
@@ -65,8 +66,22 @@ class Complete:
     """None if the log was deleted, and its entries with it."""
 
 
-Event = Gap | Started | Attached | Complete
-Item = Message | Event
+@dataclass(frozen=True)
+class CaughtUp:
+    """All messages that were stored when the subscription began have come."""
+
+
+@dataclass
+class Checkpoint:
+    """From here on, positions have `as_of` instead of these topics, which are empty or deleted. The application never
+    sees it."""
+    as_of: dict[str, int]
+    forgotten: set[str]
+
+
+Item = Message | Gap | Started | Attached | Complete | CaughtUp
+Event = Gap | Started | Attached | Complete | CaughtUp | Checkpoint
+Queued = Message | Event
 
 
 def verdict_of(number: int) -> Verdict:

@@ -2,17 +2,18 @@
 """Keeps one ephemeral key in the broker as a client's claims want it. At most one write is under way.
 
     to write -- stored --> held -- a later message without this holder, or a doubt --> to write
-        '-- CONDITION_FAILED --> taken -- a later removal, or a doubt --> to write                          (leases)
+        '-- CONDITION_FAILED --> taken -- its turn after a later removal, or a doubt --> to write           (leases)
     the last claim ends, or the claim that has the lease --> to release -- stored --> to write, or forgotten
 """
 import asyncio
+import random
 from inspect import isawaitable
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._claim import Claim
 from ._client_topics import address_of
 from ._connection import Connection
-from ._errors import BelfryError, PublishError
+from ._errors import BelfryError, PublishError, is_shortage
 from ._filter import LITERAL, CheckedFilter
 from ._message import Message, with_topic
 from ._positions import NO_EPOCH, Position, position_of_id
@@ -25,6 +26,9 @@ if TYPE_CHECKING:
 
 # In seconds, after a write that has failed for now.
 _WRITE_AGAIN = 0.25
+# In seconds: how long each waiter for a lease leaves to the one before it, and over how long those spread out that the
+# broker has not named.
+_TURN, _SPREAD = 0.1, 0.4
 
 
 class HeldKey:
@@ -49,6 +53,10 @@ class HeldKey:
         self._seen: Message | None = None
         self._lease_number = 0
         self._releasing: list[Claim] = []
+        # Names the timer that runs while the lease is free and other waiters go first.
+        self._turn = object()
+        # Of the last write, if it may pass.
+        self._failure: BelfryError | None = None
 
     # ---- claims
 
@@ -86,6 +94,12 @@ class HeldKey:
         # In the next turn, so that the holder of a lease stops before the release is sent.
         asyncio.get_running_loop().call_soon(self.reconcile)
 
+    def obstacle(self, claim: Claim) -> BelfryError | None:
+        """What keeps the broker from taking the claim for now."""
+        server = self._servers.get(claim)
+        return (self.connection.problem or self._topic.refusal
+                or (None if server is None else server.subscriber.refusal) or self._failure)
+
     def refuse(self, why: BelfryError) -> None:
         for claim in self.claims[:]:
             claim.refuse(why)
@@ -106,6 +120,7 @@ class HeldKey:
     def abandon(self) -> None:
         """Nothing is written any more. The broker removes the key when the holder has been away for `leave_after`."""
         self._abandoned = True
+        self._topic.timers.clear(self._turn)
         self._topic.forget(self)
         self._tell_released()
 
@@ -158,14 +173,22 @@ class HeldKey:
         if (seen is None or seen.position is None or self.as_of is None or seen.position.epoch != self.as_of.epoch
                 or seen.position.offset <= self.as_of.offset):
             return False
+        self._topic.timers.clear(self._turn)
         is_mine = any(name == "belfry-hold" and value.endswith(f" {self._topic.holder.name}")
                       for name, value in seen.header_items())
         if self._stage == "held" and not is_mine:
             self._stage = "to write"
             return self._lose_lease()
         if self._stage == "taken" and (is_mine or not seen.payload):
-            self._stage = "to write"
+            if wait := 0 if is_mine else wait_behind(seen.headers.get("belfry-next", ""), self._topic.holder.name):
+                self._topic.timers.set(self._turn, wait, self._take_turn)
+            else:
+                self._stage = "to write"
         return False
+
+    def _take_turn(self) -> None:
+        if self._stage == "taken":
+            self.doubt()
 
     def _lose_lease(self) -> bool:
         if self.kind != "lease" or not self.claims:
@@ -180,6 +203,7 @@ class HeldKey:
         """Without a claim: the release, which goes by the holder alone."""
         version = self._version
         self.writing = self._written = True
+        self._topic.timers.clear(self._turn)
         headers = {"belfry-hold": f"{claim.leave_after_ms if claim else 10_000}ms {self._topic.holder.name}",
                    "belfry-lease": "new" if claim and self.kind == "lease" else None}
         try:
@@ -194,7 +218,12 @@ class HeldKey:
         error = result.exception()
         if self._abandoned:
             return
+        self._failure = None
         if isinstance(error, PublishError) and (error.retryable or error.published == "unknown"):
+            self._failure = error
+            if is_shortage(error):
+                self.connection.notices.report(BelfryError(
+                    error.code, f"cannot write the {self.kind} {self.key} of {self._topic.name}, retrying: {error}"))
             self._tell_released()
             return self._topic.timers.set(self, _WRITE_AGAIN, self._continue)
         if releases:
@@ -262,3 +291,12 @@ class HeldKey:
     def _stop_serving(self, claim: Claim) -> None:
         if server := self._servers.pop(claim, None):
             server.subscriber.end()
+
+
+def wait_behind(waiters: str, holder: str) -> float:
+    """In seconds. `waiters`: the header belfry-next, which names the first waiters. The others ask later, in case those
+    have left."""
+    if not waiters:
+        return 0
+    before, named, _ = f"{waiters} ".partition(f"{holder} ")
+    return before.count(" ") * _TURN + (0 if named else random.uniform(0, _SPREAD))

@@ -40,6 +40,11 @@ class HeldTopic:
         """The broker has confirmed the subscriptions to the log and to the holder."""
         return self._log is not None and self._log.confirmed and self.holder.is_open
 
+    @property
+    def refusal(self) -> BelfryError | None:
+        """Why the broker does not take one of them for now."""
+        return self.holder.refusal or (None if self._log is None else self._log.refusal)
+
     def add(self, claim: Claim) -> None:
         key = self.keys.get(claim.key) or HeldKey(self, claim)
         if key.kind != claim.kind:

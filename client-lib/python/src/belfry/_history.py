@@ -10,21 +10,15 @@ from typing import NamedTuple
 from . import _wire as wire
 from ._arguments import check_integer, check_keys, check_topic
 from ._connection import Connection
-from ._errors import BelfryError, InvalidOption
+from ._errors import BelfryError, InvalidOption, too_old_for, with_keys_advice
 from ._events import Gap, TopicGap, gap_from
 from ._filter import LITERAL, CheckedFilter
-from ._http2 import Http2Connection
 from ._message import Message, read_messages
 from ._pool import Pool
-from ._positions import Position, Positions
+from ._positions import Position, Positions, record_of
 from ._protobuf import Fields, encode
+from ._reader import NODE_FAILED, Reader
 from ._start import CheckedStart, Start
-from ._tasks import settle
-
-# In seconds: how long a node may take for the next messages.
-_PATIENCE = 10
-# After these another node may continue. Of everything else, no node would say otherwise.
-_NODE_FAILED = ("CONNECTION_LOST", "TIMEOUT", "SHUTTING_DOWN")
 
 
 class Batch(NamedTuple):
@@ -33,61 +27,14 @@ class Batch(NamedTuple):
     values: int | None = None
 
 
-class _Reader:
-    """One call."""
-
-    def __init__(self, http: Http2Connection, authorization: str | None, request: bytes) -> None:
-        self._frames: deque[bytes] = deque()
-        self._ended = False
-        self._error: BelfryError | None = None
-        self._waiter: asyncio.Future[None] | None = None
-        self.call = http.call("Fetch", authorization, self)
-        self.call.send(request, last=True)
-
-    def on_message(self, data: bytes) -> None:
-        self._frames.append(data)
-        self.call.paused = True
-        self._wake()
-
-    def on_writable(self) -> None:
-        """The request is all there is to write."""
-
-    def on_end(self, error: BelfryError | None) -> None:
-        # NOT_FOUND: the topic has no message yet.
-        self._ended, self._error = True, None if error is None or error.code == "NOT_FOUND" else error
-        self._wake()
-
-    async def next(self) -> Batch | None:
-        while not self._frames:
-            if self._error is not None:
-                raise self._error
-            if self._ended:
-                return None
-            self.call.paused = False
-            self.call.grant()
-            loop = asyncio.get_running_loop()
-            self._waiter = loop.create_future()
-            timer = loop.call_later(_PATIENCE, self._on_timeout)
-            try:
-                await self._waiter
-            finally:
-                timer.cancel()
-        try:
-            messages, others = read_messages(self._frames.popleft(), 0, wire.MessageBatch.messages)
-            gap, values = others.get(wire.MessageBatch.gap), others.get(wire.MessageBatch.values)
-            return Batch(messages, gap_from(Fields(gap)) if isinstance(gap, bytes) else None,
-                         values if isinstance(values, int) else None)
-        except (ValueError, IndexError) as error:
-            raise BelfryError("PROTOCOL_ERROR", f"the broker sent messages that this client cannot read: {error}")
-
-    def _on_timeout(self) -> None:
-        # After a blocked event loop, the answer is read in the same turn as this timer.
-        if not self._frames:
-            self.call.end(BelfryError("TIMEOUT", "the broker did not respond in time", retryable=True, advise=True))
-
-    def _wake(self) -> None:
-        if self._waiter is not None:
-            settle(self._waiter, None)
+def _batch_from(data: bytes) -> Batch:
+    try:
+        messages, others = read_messages(data, 0, wire.MessageBatch.messages)
+        gap, values = others.get(wire.MessageBatch.gap), others.get(wire.MessageBatch.values)
+        return Batch(messages, gap_from(Fields(gap)) if isinstance(gap, bytes) else None,
+                     values if isinstance(values, int) else None)
+    except (ValueError, IndexError) as error:
+        raise BelfryError("PROTOCOL_ERROR", f"the broker sent messages that this client cannot read: {error}")
 
 
 class Fetch:
@@ -95,7 +42,8 @@ class Fetch:
 
     def __init__(self, connection: Connection, pool: Pool, topic: str, start: Start, keys: Iterable[str] | None = None,
                  to: int | None = None, limit: int | None = None, skip_damaged: bool = False,
-                 count_values: bool = False) -> None:
+                 count_values: bool = False, before: Position | None = None, whole: bool = False) -> None:
+        """`whole`: it fails instead of continuing. `before` needs LastMatching, which older brokers refuse."""
         check_topic(topic)
         if "*" in topic.split(".") or topic.split(".")[-1] == ">":
             raise InvalidOption(f"topic: this call reads one topic, and {topic} is a wildcard")
@@ -109,6 +57,8 @@ class Fetch:
         self._to = None if to is None else check_integer("to", to)
         self._left = None if limit is None else check_integer("limit", limit, 0, 2**32 - 1)
         self._skip_damaged, self._count_values = bool(skip_damaged), count_values
+        # A snapshot cannot be continued: what follows in the log is not the rest of it.
+        self._before, self._whole = before, whole or start == "state"
         # After a message that the application has named, or that this fetch has read. Its log may be gone since.
         self._next = self._start.positions.topics.get(topic)
         self._answered = False
@@ -133,16 +83,21 @@ class Fetch:
             try:
                 http = await self._pool.acquire(addresses[0])
                 reused = http.reached
-                reader = _Reader(http, self._connection.login.authorization, self._request())
-                while not self._is_done() and (batch := await reader.next()) is not None:
-                    yield self._take(batch)
+                reader = Reader(http, "Broker/Fetch", self._connection.login.authorization, self._request())
+                while not self._is_done() and (data := await reader.next()) is not None:
+                    yield self._take(_batch_from(data))
                 return
             except BelfryError as error:
+                if error.code == "NOT_FOUND":  # The topic has no message yet.
+                    return
+                if error.code == "BAD_START" and self._start.kind == wire.Start.last_matching:
+                    raise too_old_for("history() and LastMatching") from None
+                if self._start.kind == wire.Start.state:
+                    with_keys_advice(error, self._topic)
                 if error.code == "BAD_POSITION" and self._next is not None and not self._answered:
                     yield self._start_over(self._next)
                     continue
-                # A snapshot cannot be continued: what follows in the log is not the rest of it.
-                if error.code not in _NODE_FAILED or self._answered and self._start.kind == wire.Start.state:
+                if error.code not in NODE_FAILED or self._answered and self._whole:
                     raise
                 if http is not None:
                     http.usable = False
@@ -168,7 +123,7 @@ class Fetch:
         field = wire.FetchRequest
         return encode({field.topic: self._topic, field.from_: {**start, wire.Start.skip_damaged: self._skip_damaged},
                        field.to_offset: self._to, field.max_messages: self._left, field.keys: list(self._keys or ()),
-                       field.count_values: self._count_values})
+                       field.count_values: self._count_values, field.before: self._before and record_of(self._before)})
 
     def _take(self, batch: Batch) -> Batch:
         messages = batch.messages

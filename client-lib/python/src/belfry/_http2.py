@@ -8,6 +8,7 @@ import weakref
 from collections import deque
 from collections.abc import Sequence
 from typing import Any, Protocol
+from urllib.parse import unquote
 
 import hpack
 
@@ -65,6 +66,9 @@ class CallEvents(Protocol):
 
     def on_end(self, error: BelfryError | None) -> None:
         """Once, and last."""
+
+    def error_of(self, status: int, message: str) -> BelfryError:
+        """What a status of gRPC means for this call."""
 
 
 class Call:
@@ -153,7 +157,7 @@ class Call:
     def on_headers(self, headers: dict[str, str]) -> None:
         if "grpc-status" in headers:
             status = int(headers["grpc-status"])
-            self.end(error_of_status(status, headers.get("grpc-message", "")) if status else None,
+            self.end(self._events.error_of(status, unquote(headers.get("grpc-message", ""))) if status else None,
                      reset=not self._finishing)
         elif headers.get(":status", "200") != "200":
             self.end(error_of_status(14, f"HTTP status {headers[':status']} from {self._connection.address}"))
@@ -187,13 +191,14 @@ class Http2Connection(asyncio.BufferedProtocol):
         self._header_flags = 0
 
     def call(self, method: str, authorization: str | None, events: CallEvents) -> Call:
+        """`method`: SERVICE/METHOD."""
         if self.error is not None:
             raise self.error
         stream = self._next_stream
         self._next_stream += 2
         self.usable = self.usable and stream < 1 << 30
         headers = [(":method", "POST"), (":scheme", "https" if self._secure else "http"),
-                   (":path", f"/belfry.v1.Broker/{method}"), (":authority", self.address),
+                   (":path", f"/belfry.v1.{method}"), (":authority", self.address),
                    ("content-type", "application/grpc"), ("te", "trailers")]
         block = self._encoder.encode(headers + ([("authorization", authorization)] if authorization else []),
                                      huffman=False)

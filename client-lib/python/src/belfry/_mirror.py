@@ -131,7 +131,9 @@ class Mirror(Resource):
                 gone = self._remove(self._subscriber.filter.text)  # The topic was deleted.
         elif isinstance(event, Attached):
             self._earlier.discard(event.topic)
-            if event.head == 0:  # No entries come of a new log without messages.
+            if event.head == 0:  # No entries come of a new log without messages, or of one that is gone.
+                if self._missing.pop(event.topic, None) is not None and self._loading is not None:
+                    self._loaded.add(event.topic)
                 gone = self._remove(event.topic)
             elif event.verdict != "resumed":
                 self._missing[event.topic] = set(self._topics.get(event.topic, ()))

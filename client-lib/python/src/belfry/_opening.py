@@ -3,10 +3,12 @@
 import functools
 from collections.abc import Callable, Coroutine, Generator
 from types import TracebackType
-from typing import Any, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
 
 P = ParamSpec("P")
 R = TypeVar("R", bound="Resource")
+
+_NOT_AWAITED = "the call was not awaited; use `await` or `async with`, or belfry.blocking without an event loop"
 
 
 class Resource:
@@ -50,6 +52,21 @@ class Opening(Coroutine[Any, Any, R]):
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None,
                         traceback: TracebackType | None) -> None:
         await self._resource.__aexit__(kind, error, traceback)
+
+    if not TYPE_CHECKING:  # A type checker reports these mistakes by itself, as long as it does not see these methods.
+        def __getattr__(self, name):
+            raise AttributeError(f"cannot use {name!r} yet: {_NOT_AWAITED}")
+
+        def __aiter__(self):
+            self.close()
+            raise TypeError(f"cannot iterate yet: {_NOT_AWAITED}")
+
+        def __enter__(self):
+            self.close()
+            raise TypeError("use `async with` instead of `with`; without an event loop, use belfry.blocking")
+
+        def __exit__(self, *_):
+            """`with` looks for it before it calls __enter__."""
 
 
 def opening(function: Callable[P, Coroutine[Any, Any, R]]) -> Callable[P, Opening[R]]:

@@ -12,9 +12,9 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import Literal, ParamSpec, TypeVar
 
 from ._arguments import NOT_PLAIN, Duration, check_callbacks, check_integer, limit_of, why_no_topic
-from ._endpoints import check_address, unique
 from ._errors import BelfryError, InvalidOption
 from ._position_store import PositionStore
+from ._servers import check_servers
 from ._tls import Tls, context_of
 
 State = Literal["connecting", "connected", "reconnecting", "closed"]
@@ -25,7 +25,7 @@ T = TypeVar("T")
 
 
 class Options:
-    def __init__(self, servers: str | Sequence[str] = "127.0.0.1:7450", *,
+    def __init__(self, servers: str | Sequence[str] | None = None, *,
                  name: str | None = None,
                  tls: bool | Tls | ssl.SSLContext = False,
                  user: str | None = None,
@@ -36,9 +36,11 @@ class Options:
                  positions: str | PositionStore | None = None,
                  on_state: Callable[[State, BelfryError | None], object] | None = None,
                  on_notice: Callable[[BelfryError], object] | None = None) -> None:
-        if not isinstance(servers, Sequence) or not servers:
-            raise InvalidOption(f"servers: must be HOST:PORT, or a list of addresses, not {servers!r}")
-        self.servers = unique(map(check_address, servers.split(",") if isinstance(servers, str) else servers))
+        named = check_servers(servers)
+        self.servers = named.addresses
+        if token is None:
+            user = named.user if user is None else user
+            password = named.password if password is None else password
         if name is not None and (not isinstance(name, str) or NOT_PLAIN.search(name)
                                  or not 0 < len(name.encode()) <= NAME_BYTES_MAX):
             raise InvalidOption(f"name: must be 1 to {NAME_BYTES_MAX} bytes without control characters, not {name!r}")

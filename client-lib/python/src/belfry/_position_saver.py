@@ -2,6 +2,7 @@
 """Saves how far named subscriptions have come: once a second while there is news, and when they end."""
 import asyncio
 import json
+from collections.abc import Iterable
 
 from ._connection import Connection
 from ._errors import BelfryError, InvalidOption, describe
@@ -42,7 +43,7 @@ class PositionSaver:
     async def load(self, name: str) -> Positions | None:
         self._check_free(name)
         if name in self._named:
-            await self.save_all()
+            await self._save_some([name])
         try:
             positions = await self._connection.threads.call(self._store.load, name)
             if positions is not None and not isinstance(positions, Positions):
@@ -58,9 +59,13 @@ class PositionSaver:
         self._plan()
 
     async def save_all(self) -> None:
+        await self._save_some(self._named)
+
+    async def _save_some(self, names: Iterable[str]) -> None:
         async with self._saving:
-            for name, subscriber in list(self._named.items()):
-                if await self._save(name, subscriber) and self._named.get(name) is subscriber:
+            for name in list(names):
+                subscriber = self._named.get(name)
+                if subscriber and await self._save(name, subscriber) and self._named.get(name) is subscriber:
                     del self._named[name]
         self._plan()
 

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from . import _wire as wire
 from ._arguments import check_integer
 from ._errors import InvalidOption
-from ._protobuf import Fields
+from ._protobuf import Fields, Id, Record
 
 NO_EPOCH = "0"
 
@@ -65,6 +65,16 @@ def position_of_id(name: str, text: object) -> Position:
     if not found:
         raise InvalidOption(f"{name}: {text!r} is not the id of a message")
     return Position(_check_id(found[1]), int(found[2]))
+
+
+def record_of(position: Position) -> Record:
+    """A belfry.v1.Position."""
+    return {wire.Position.epoch: Id(position.epoch), wire.Position.offset: position.offset}
+
+
+def sequences_from(stores: list[Fields]) -> dict[str, int]:
+    """Of some belfry.v1.StorePosition."""
+    return {each.id(wire.StorePosition.store): each.number(wire.StorePosition.sequence) for each in stores}
 
 
 def position_from(position: Fields) -> Position:

@@ -11,7 +11,7 @@ from collections import Counter, OrderedDict, deque
 from collections.abc import Hashable
 from typing import Literal
 
-from ._events import GAP_TOPICS_MAX, Event, Gap, Item, Started, TopicGap, merge_gaps
+from ._events import GAP_TOPICS_MAX, Checkpoint, Event, Gap, Queued, Started, TopicGap, merge_gaps
 from ._message import Message
 
 Overflow = Literal["drop-oldest", "drop-newest", "conflate", "disconnect"]
@@ -30,28 +30,29 @@ class _Latest:
     """As much of a deque as the queue needs, in which a message can be found by its topic and key."""
 
     def __init__(self) -> None:
-        self._items: OrderedDict[Hashable, Item] = OrderedDict()
+        self._items: OrderedDict[Hashable, Queued] = OrderedDict()
 
     def __len__(self) -> int:
         return len(self._items)
 
-    def append(self, item: Item) -> None:
+    def append(self, item: Queued) -> None:
         self._items[(item.topic, item.key) if isinstance(item, Message) else object()] = item
 
-    def pop(self) -> Item:
+    def pop(self) -> Queued:
         return self._items.popitem()[1]
 
-    def popleft(self) -> Item:
+    def popleft(self) -> Queued:
         return self._items.popitem(last=False)[1]
 
-    def remove_like(self, message: Message) -> Item | None:
+    def remove_like(self, message: Message) -> Queued | None:
         return self._items.pop((message.topic, message.key), None)
 
 
-def _add_event(items: deque[Item] | _Latest, event: Event) -> None:
-    """Between two messages there is at most one gap of each cause, so a stuck handler gathers no heap of them."""
-    last: list[Item] = []
-    while items and isinstance(event, (Gap, Started)):
+def _add_event(items: deque[Queued] | _Latest, event: Event) -> None:
+    """Between two messages, or events of topics, there is at most one gap of each cause, and checkpoints in a row are
+    one. So a stuck handler gathers no heap of them."""
+    last: list[Queued] = []
+    while items and isinstance(event, (Gap, Started, Checkpoint)):
         before = items.pop()
         if isinstance(before, Gap) and isinstance(event, Gap) and before.cause == event.cause:
             last.append(merge_gaps(before, event))
@@ -60,7 +61,11 @@ def _add_event(items: deque[Item] | _Latest, event: Event) -> None:
             last.append(event)
             break
         last.append(before)
-        if isinstance(before, Message):
+        if isinstance(before, Checkpoint) and isinstance(event, Checkpoint):
+            before.as_of = event.as_of
+            before.forgotten |= event.forgotten
+            break
+        if isinstance(event, Checkpoint) or not isinstance(before, (Gap, Started, Checkpoint)):
             last.insert(0, event)
             break
     else:
@@ -81,9 +86,9 @@ class ItemQueue:
         self._policy = policy
         self._messages_max = messages_max
         self._bytes_max = bytes_max
-        self._items: deque[Item] | _Latest = _Latest() if policy == "conflate" else deque()
+        self._items: deque[Queued] | _Latest = _Latest() if policy == "conflate" else deque()
         # drop-oldest: the gap, and the events that stood among the dropped messages.
-        self._front: deque[Item] | None = None
+        self._front: deque[Queued] | None = None
         # drop-newest: it was full, and has not been half free since.
         self._shut = False
 
@@ -132,7 +137,7 @@ class ItemQueue:
     def push_event(self, event: Event) -> None:
         _add_event(self._items, event)
 
-    def pop(self) -> Item | None:
+    def pop(self) -> Queued | None:
         if self._front:
             return self._front.popleft()
         if not self._items:

@@ -12,7 +12,7 @@ import time
 from ._arguments import Duration, Headers, Payload, check_headers, check_key, check_topic, encode_payload, seconds_of
 from ._client_topics import MAILBOX, OwnTopic, address_of
 from ._connection import Connection
-from ._errors import BelfryError, PublishError, RequestError
+from ._errors import BelfryError, PublishError, RequestError, timed_out
 from ._message import Message
 from ._publishes import ACCEPTED, Published, tail_of
 from ._tasks import fail, settle
@@ -115,8 +115,8 @@ class Requests:
             request.check()
 
     def _on_timeout(self, request: _Request) -> None:
-        problem = self._connection.problem
         known = "" if request.subscribers == math.inf else f" of {request.subscribers}"
         who = f"only {len(request.replies)}{known} subscribers have" if request.replies else "nobody has"
-        request.give_up("TIMEOUT", f"{who} replied to {request.to} within {request.timeout:g} s"
-                        + (f": {problem}" if problem else ""))
+        error = timed_out(f"{who} replied to {request.to} within {request.timeout:g} s",
+                          self._connection.problem or self._mailbox.refusal)
+        request.give_up(error.code, str(error))

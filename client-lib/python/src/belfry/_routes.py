@@ -9,16 +9,18 @@ here again. Each route with a start has a lane from 4 on. Live topics that it al
 """
 import asyncio
 import itertools
+from collections import OrderedDict
 from collections.abc import Callable
 from dataclasses import replace
 from operator import attrgetter
 from typing import Literal
 
 from . import _wire as wire
-from ._errors import BelfryError, error_from
-from ._events import Attached, Complete, Gap, Started, gap_from, merge_gaps, verdict_of
+from ._errors import BelfryError, error_from, too_old_for
+from ._events import Attached, Checkpoint, Complete, Gap, Started, TopicGap, gap_from, merge_gaps, verdict_of
+from ._filter_index import FilterIndex
 from ._message import Message, read_messages
-from ._positions import NO_EPOCH, position_from
+from ._positions import NO_EPOCH, position_from, sequences_from
 from ._protobuf import Fields, encode
 from ._queue import OVERFLOWS
 from ._subscriber import Subscriber
@@ -39,7 +41,8 @@ class Route:
         self.id = number
         self.first = first
         """With a start, its only member."""
-        self.members: list[Subscriber] = []
+        # An OrderedDict, because a dict takes ever longer to find its first key while keys are removed in order.
+        self.members: OrderedDict[Subscriber, None] = OrderedDict()
         self.filter = first.filter
         self.policy = OVERFLOWS.index(first.overflow)
         self.replay = first.progress is not None
@@ -47,6 +50,8 @@ class Route:
         self.topic = self.filter.text if self.filter.literal else None
         self.lane = -1
         self.state: Literal["unsent", "sent", "confirmed", "refused"] = "unsent"
+        self.refusal: BelfryError | None = None
+        """Why the broker has refused it for now, until it confirms it."""
         self.lost: Gap | None = None
         """Lost before the route was confirmed in a new session."""
         self.late: Callable[[list[Message]], None] | None = None
@@ -67,24 +72,27 @@ class Routes:
         self._by_id: dict[int, Route] = {}
         self._by_lane: dict[int, Route] = {}
         self._live: dict[tuple[int, str, int], Route] = {}
-        # Sets of routes, in order. Those with patterns are under None.
-        self._by_topic: dict[str | None, dict[Route, None]] = {}
+        self._by_filter: FilterIndex[Route] = FilterIndex()
         self._takers: list[dict[str, _Takers]] = [{} for _ in OVERFLOWS]
-        self._unsent: dict[Route, None] = {}
+        self._unsent: OrderedDict[Route, None] = OrderedDict()
+        self._refused: dict[Route, None] = {}
         self._removals: list[int] = []
         self._unanswered: set[int] = set()
         self._draining: dict[int, Route] = {}
         self._session = 0
+        # Older brokers ignore Start.caught_up. The id of a Subscribe that finds out, on this connection.
+        self._probe: int | None = None
+        self._broker_is_old = False
 
     def add(self, subscriber: Subscriber) -> None:
         route = Route(next(self._ids), subscriber)
         if not route.replay:
             route = self._live.setdefault(route.key, route)
         subscriber.route = route
-        route.members.append(subscriber)
+        route.members[subscriber] = None
         if len(route.members) == 1:
             self._by_id[route.id] = route
-            self._by_topic.setdefault(route.topic, {})[route] = None
+            self._by_filter.add(route.filter, route)
             self._send(route)
         elif route.state == "confirmed":
             subscriber.since = self._session
@@ -94,13 +102,14 @@ class Routes:
     def remove(self, subscriber: Subscriber) -> None:
         route, subscriber.route = subscriber.route, None
         assert route is not None
-        route.members.remove(subscriber)
+        del route.members[subscriber]
         self._changed(route)
         if route.members:
-            route.first = route.members[0]
+            route.first = next(iter(route.members))
             return
         del self._by_id[route.id]
         self._unsent.pop(route, None)
+        self._refused.pop(route, None)
         if not route.replay:
             del self._live[route.key]
         elif self._by_lane.get(route.lane) is route:
@@ -113,7 +122,7 @@ class Routes:
             self._draining[route.id] = route
             self.drained.clear()
         else:
-            self._unlist(route)
+            self._by_filter.remove(route.filter, route)
 
     def take_up(self, subscriber: Subscriber) -> None:
         """A subscription that has given up its lane has room again."""
@@ -129,7 +138,8 @@ class Routes:
 
     def try_again(self) -> None:
         """Those that the broker could not take for now."""
-        for route in self._by_id.values():
+        refused, self._refused = self._refused, {}
+        for route in refused:
             if route.state == "refused" and not route.first.paused:
                 self._send(route)
 
@@ -160,7 +170,8 @@ class Routes:
     def _take_subscriptions(self, frame_max: int) -> list[bytes]:
         batch: list[bytes] = []
         size = 0
-        for route in list(itertools.islice(self._unsent, 4096)):
+        while self._unsent and len(batch) < 4096:
+            route = next(iter(self._unsent))
             keys, progress = route.first.keys, route.first.progress
             subscribe = {wire.Subscribe.id: route.id, wire.Subscribe.overflow: route.policy, wire.Subscribe.filter: {
                 wire.Filter.kind: route.filter.kind, wire.Filter.text: route.filter.text}}
@@ -184,11 +195,18 @@ class Routes:
                 _refuse(route, BelfryError("RESUME_TOO_LARGE", f"{route.filter.text} has positions in too many topics, "
                                            "or too many keys, for one frame", advise=True))
                 break
+            if progress is not None and progress.awaits_caught_up and self._probe is None:
+                batch.append(self._make_probe())
             batch.append(encoded)
             route.state = "sent"
             if keys is not None:
                 keys.on_all_sent()
         return batch
+
+    def _make_probe(self) -> bytes:
+        """It is refused in any case, for lack of a filter. A broker that does not know its start says BAD_START."""
+        self._probe = next(self._ids)
+        return encode({wire.Subscribe.id: self._probe, wire.Subscribe.start: {wire.Start.last_matching: 1}})
 
     def on_session(self, resumed: bool) -> None:
         """The broker continues where the last connection ended, or knows nothing of this client."""
@@ -201,6 +219,7 @@ class Routes:
             for number in list(self._draining):
                 self._end_draining(number)
         self._unanswered.clear()
+        self._probe, self._broker_is_old = None, self._broker_is_old and resumed
         for route in list(self._by_id.values()):
             keys = route.first.keys
             # The answers to changes of its keys may be lost, or still to come. It is made again, with another lane.
@@ -225,17 +244,24 @@ class Routes:
             route = self._by_id.get(number)
             if verdict == _REMOVED:
                 self._on_removed(number)
+            elif number == self._probe:
+                self._broker_is_old = error_from(result.message(wire.SubscribeResult.error)).code == "BAD_START"
             elif route is not None and verdict != _REFUSED:
-                self._confirm(route, result)
+                if self._broker_is_old and route.first.progress is not None and route.first.progress.awaits_caught_up:
+                    _refuse(route, too_old_for("`caught_up` and `on_caught_up`"))
+                else:
+                    self._confirm(route, result)
             elif route is not None:
                 error = error_from(result.message(wire.SubscribeResult.error))
                 later = error.retryable and route.state != "confirmed"
                 self._unsent.pop(route, None)
                 route.state = "refused"
                 if not later:
-                    _refuse(route, error)
+                    progress = route.first.progress
+                    _refuse(route, error if progress is None else progress.explain(error, route.filter.text))
                     continue
-                for_now = error
+                for_now = route.refusal = error
+                self._refused[route] = None
                 if route.first.keys is not None:
                     route.first.keys.release()
         return for_now
@@ -259,7 +285,7 @@ class Routes:
             if route.state == "confirmed":
                 return
         self._unsent.pop(route, None)
-        route.state, route.lane = "confirmed", result.number(field.lane)
+        route.state, route.lane, route.refusal = "confirmed", result.number(field.lane), None
         self._changed(route)
         if keys is not None and keys.changed:
             self.change_keys(route.first)
@@ -271,10 +297,8 @@ class Routes:
             if route.replay:
                 self._by_lane[route.lane] = route
                 member.live_too |= result.flag(field.live_too)
-                as_of = {each.id(wire.StorePosition.store): each.number(wire.StorePosition.sequence)
-                         for each in result.messages(field.as_of)}
                 member.start(Started(verdict_of(result.number(field.verdict)), result.number(field.topics_with_values)),
-                             as_of, result.flag(field.nothing_left_out))
+                             sequences_from(result.messages(field.as_of)), result.flag(field.nothing_left_out))
             else:
                 member.confirm()
             if concerned and lost is not None and not _misses_nothing(member, lost):
@@ -307,7 +331,13 @@ class Routes:
         if route is None or route.first.progress is None:
             return
         topic, position = attached.text(field.topic), position_from(attached.message(field.next))
-        if attached.flag(field.values_sent):
+        if attached.flag(field.caught_up):
+            route.first.catch_up()
+        elif attached.has(field.checkpoint):
+            checkpoint = attached.message(field.checkpoint)
+            route.first.checkpoint(Checkpoint(sequences_from(checkpoint.messages(wire.Checkpoint.as_of)),
+                                              set(checkpoint.texts(wire.Checkpoint.forgotten))))
+        elif attached.flag(field.values_sent):
             route.first.attach(Complete(topic, None if position.epoch == NO_EPOCH else position))
         elif attached.flag(field.passed):
             route.first.progress.on_passed(topic, position)
@@ -319,15 +349,10 @@ class Routes:
         gap, lane = gap_from(lost), lost.number(wire.Gap.lane)
         if lane in self._by_lane:
             return self._by_lane[lane].first.lose(gap)
+        if lane >= _REPLAY_LANES:
+            return
         # Routes have no lane until they are confirmed, but each policy has its own.
-        for route in [each for each in self._by_id.values() if each.policy == lane]:
-            part = gap
-            if gap.topics:
-                topics = tuple(each for each in gap.topics
-                               if route.filter.matches(each.topic) and not (route.replay and each.epoch != NO_EPOCH))
-                if not topics:
-                    continue
-                part = replace(gap, topics=topics, count=gap.count and sum(each.count for each in topics))
+        for route, part in self._parts_of(gap, lane):
             if route.state != "confirmed":
                 route.lost = part if route.lost is None else merge_gaps(route.lost, part)
                 continue
@@ -338,9 +363,21 @@ class Routes:
 
     # ---- bookkeeping
 
+    def _parts_of(self, gap: Gap, lane: int) -> list[tuple[Route, Gap]]:
+        """Who has lost what."""
+        if not gap.topics:
+            return [(route, gap) for route in self._by_id.values() if route.policy == lane]
+        parts: dict[Route, list[TopicGap]] = {}
+        for lost in gap.topics:
+            for route in self._by_filter.matching(lost.topic):
+                if route.policy == lane and not (route.replay and lost.epoch != NO_EPOCH):
+                    parts.setdefault(route, []).append(lost)
+        return [(route, replace(gap, topics=tuple(topics), count=gap.count and sum(each.count for each in topics)))
+                for route, topics in parts.items()]
+
     def _find_takers(self, topic: str, lane: int) -> _Takers:
-        routes = [route for route in (*self._by_topic.get(topic, ()), *self._by_topic.get(None, ()))
-                  if route.state == "confirmed" and route.policy == lane and route.filter.matches(topic)]
+        routes = [route for route in self._by_filter.matching(topic)
+                  if route.state == "confirmed" and route.policy == lane]
         takers: _Takers = [(member.take, route.replay) for route in routes for member in route.members]
         # After the removal, a request may have come for another route alone.
         takers += [(route.late, False) for route in routes if route.late and not (route.removed and takers)]
@@ -377,14 +414,9 @@ class Routes:
     def _end_draining(self, number: int) -> None:
         route = self._draining.pop(number)
         self._changed(route)
-        self._unlist(route)
+        self._by_filter.remove(route.filter, route)
         if not self._draining:
             self.drained.set()
-
-    def _unlist(self, route: Route) -> None:
-        del self._by_topic[route.topic][route]
-        if not self._by_topic[route.topic]:
-            del self._by_topic[route.topic]
 
 
 def _refuse(route: Route, error: BelfryError | None) -> None:

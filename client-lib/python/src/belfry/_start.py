@@ -9,13 +9,19 @@ from . import _wire as wire
 from ._arguments import check_integer, seconds_of
 from ._errors import InvalidOption
 from ._filter import CheckedFilter
-from ._positions import Position, Positions, position_of_id
+from ._positions import Position, Positions, position_of_id, record_of
 from ._protobuf import Id, Record
 
 
 @dataclass(frozen=True)
 class Last:
-    """Starts with the last `count` messages of each topic."""
+    """Starts with the last `count` messages of each topic, whatever their keys."""
+    count: int
+
+
+@dataclass(frozen=True)
+class LastMatching:
+    """Starts with the last `count` messages of a single topic that have one of the `keys`."""
     count: int
 
 
@@ -31,7 +37,7 @@ class After:
     id: str
 
 
-Start = Literal["now", "earliest", "state"] | Last | Offset | After | datetime | timedelta | Positions
+Start = Literal["now", "earliest", "state"] | Last | LastMatching | Offset | After | datetime | timedelta | Positions
 """A datetime or a timedelta starts with the first message at that time, or that long ago."""
 
 _NAMED = {"now": wire.Start.now, "earliest": wire.Start.earliest, "state": wire.Start.state}
@@ -41,7 +47,7 @@ class CheckedStart:
     def __init__(self, start: Start, wanted: CheckedFilter) -> None:
         self.positions = Positions()
         self._since: float | None = None
-        if isinstance(start, (Offset, After)) and not wanted.literal:
+        if isinstance(start, (LastMatching, Offset, After)) and not wanted.literal:
             raise InvalidOption(f"start: {start!r} needs a single topic, and {wanted.text} is a pattern")
         if isinstance(start, After):
             epoch, offset = position_of_id("start", start.id)
@@ -53,6 +59,8 @@ class CheckedStart:
             self.kind, self._value = _NAMED[start], 1
         elif isinstance(start, Last):
             self.kind, self._value = wire.Start.last_n, check_integer("start: Last", start.count)
+        elif isinstance(start, LastMatching):
+            self.kind, self._value = wire.Start.last_matching, check_integer("start: LastMatching", start.count)
         elif isinstance(start, Offset):
             self.kind, self._value = wire.Start.offset, check_integer("start: Offset", start.offset)
         elif isinstance(start, datetime):
@@ -65,8 +73,8 @@ class CheckedStart:
             self.positions = Positions.from_json(start.to_json())
             self.kind, self._value = wire.Start.resume, resume_of(self.positions)
         else:
-            raise InvalidOption(f"start: {start!r} is unknown; use 'now', 'earliest', 'state', Last, Offset, After, "
-                                "a datetime, a timedelta or Positions")
+            raise InvalidOption(f"start: {start!r} is unknown; use 'now', 'earliest', 'state', Last, LastMatching, "
+                                "Offset, After, a datetime, a timedelta or Positions")
 
     def record(self) -> Record:
         """A belfry.v1.Start, as of now."""
@@ -77,10 +85,8 @@ class CheckedStart:
 def resume_of(positions: Positions) -> Record:
     """A belfry.v1.Resume."""
     return {
-        wire.Resume.topics: [
-            {wire.TopicPosition.topic: topic,
-             wire.TopicPosition.next: {wire.Position.epoch: Id(epoch), wire.Position.offset: offset}}
-            for topic, (epoch, offset) in positions.topics.items()],
+        wire.Resume.topics: [{wire.TopicPosition.topic: topic, wire.TopicPosition.next: record_of(position)}
+                             for topic, position in positions.topics.items()],
         wire.Resume.others_from_earliest: positions.others_from_earliest,
         wire.Resume.others_after: [{wire.StorePosition.store: Id(store), wire.StorePosition.sequence: sequence}
                                    for store, sequence in positions.after.items()],

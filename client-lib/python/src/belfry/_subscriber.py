@@ -7,7 +7,7 @@ from inspect import isawaitable
 from typing import TYPE_CHECKING, Any
 
 from ._errors import BelfryError, SubscribeError, closed_error, recast
-from ._events import Attached, Complete, Event, Gap, Item, Started
+from ._events import Attached, CaughtUp, Checkpoint, Complete, Event, Gap, Queued, Started
 from ._filter import CheckedFilter
 from ._message import Message
 from ._positions import Position
@@ -36,14 +36,15 @@ class Subscriber:
                  overflow: Overflow = "drop-oldest", queue_messages: int = QUEUE_MESSAGES,
                  queue_bytes: int = QUEUE_BYTES, on_gap: Callable[[Gap], object] | None = None,
                  on_event: Callable[[Started | Attached | Complete], object] | None = None,
-                 on_end: Callable[[BelfryError], object] | None = None) -> None:
+                 on_end: Callable[[BelfryError], object] | None = None,
+                 on_caught_up: Callable[[], object] | None = None) -> None:
         self.connection = connection
         self.filter = wanted
         self.overflow = overflow
         self.handler = handler
         self.keys = None if keys is None else SelectedKeys(keys)
-        self.progress = None if start is None else ReplayProgress(CheckedStart(start, wanted), bool(skip_damaged),
-                                                                  keys is not None)
+        self.progress = None if start is None else ReplayProgress(
+            CheckedStart(start, wanted), bool(skip_damaged), keys is not None, on_caught_up is not None)
         # Live messages must not push out those of a log.
         self.queue = ItemQueue(overflow if start is None or overflow == "disconnect" else "drop-newest",
                                queue_messages, queue_bytes)
@@ -67,13 +68,18 @@ class Subscriber:
         """The session in which the broker first had it; 0: not yet."""
         self.live_too = self.had_live = False
         """With a start: live topics may match beside the replay topics; and some have."""
-        self._on_gap, self._on_event, self._on_end = on_gap, on_event, on_end
+        self._on_gap, self._on_event, self._on_caught_up, self._on_end = on_gap, on_event, on_caught_up, on_end
         # The same session continues where it was, and nobody needs to hear of that.
         self._quiet = False
         # Live messages have passed while there was no lane.
         self._live_lost = False
         self._warned = False
         connection.routes.add(self)
+
+    @property
+    def refusal(self) -> BelfryError | None:
+        """Why the broker does not take it for now."""
+        return None if self.route is None else self.route.refusal
 
     async def wait_until_confirmed(self) -> None:
         try:
@@ -157,6 +163,17 @@ class Subscriber:
         if isinstance(event, Complete) or not self._quiet or event.verdict != "resumed":
             self._offer(event)
 
+    def checkpoint(self, checkpoint: Checkpoint) -> None:
+        assert self.progress is not None
+        self.progress.on_checkpoint(checkpoint)
+        self._offer(checkpoint)
+
+    def catch_up(self) -> None:
+        assert self.progress is not None
+        if self.progress.awaits_caught_up:
+            self.progress.awaits_caught_up = False
+            self._offer(CaughtUp())
+
     def start(self, event: Started, as_of: dict[str, int], nothing_left_out: bool) -> None:
         assert self.progress is not None
         missed = self.progress.begins_again
@@ -195,12 +212,10 @@ class Subscriber:
 
     # ---- handing over
 
-    def begin(self, item: Item) -> Awaitable[Any] | None:
+    def begin(self, item: Queued) -> Awaitable[Any] | None:
         """Calls the application. Returns what is to be awaited, if anything."""
-        callback: Any = (self.handler if isinstance(item, Message) else self._on_event if not isinstance(item, Gap)
-                         else self._on_gap or self._warn)
         try:
-            result = None if callback is None else callback(item)
+            result = self.handler(item) if isinstance(item, Message) and self.handler is not None else self._tell(item)
         except (Exception, asyncio.CancelledError) as error:
             self._threw(error)
             return None
@@ -212,12 +227,21 @@ class Subscriber:
         except Exception as error:
             self._threw(error)
 
-    def on_handled(self, item: Item) -> None:
+    def on_handled(self, item: Queued) -> None:
         if self.progress is not None:
             self.progress.on_handled(item)
             if self.paused and self.queue.half_free and self.confirmed:
                 self.paused = False
                 self.connection.routes.take_up(self)
+
+    def _tell(self, event: Queued) -> object:
+        if isinstance(event, Gap):
+            return (self._on_gap or self._warn)(event)
+        if isinstance(event, CaughtUp) and self._on_caught_up is not None:
+            return self._on_caught_up()
+        if isinstance(event, (Started, Attached, Complete)) and self._on_event is not None:
+            return self._on_event(event)
+        return None
 
     def _offer(self, event: Event) -> None:
         if not self.confirmed:
@@ -228,7 +252,7 @@ class Subscriber:
             self.queue.push_event(event)
             self._wake()
 
-    def _handle_now(self, item: Item, until: float) -> bool:
+    def _handle_now(self, item: Queued, until: float) -> bool:
         """Returns whether the handler can take the next item at once."""
         started = self.begin(item)
         if started is not None:
@@ -245,7 +269,7 @@ class Subscriber:
         self.runner = runner
         runner.add_done_callback(self._on_runner_done)
 
-    async def _drain(self, first: Item | None = None, started: Awaitable[Any] | None = None) -> None:
+    async def _drain(self, first: Queued | None = None, started: Awaitable[Any] | None = None) -> None:
         until = time.monotonic() + TIME_SLICE
         item = first or self.queue.pop()
         while item is not None:

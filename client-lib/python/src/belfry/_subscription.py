@@ -6,13 +6,13 @@ from collections.abc import AsyncIterator, Iterable
 
 from ._arguments import check_keys
 from ._errors import InvalidOption, closed_error
-from ._events import Item
+from ._events import Checkpoint, Item, Queued
 from ._message import Message
 from ._opening import Resource
 from ._positions import Positions
 from ._selected_keys import SelectedKeys
 from ._subscriber import Subscriber
-from ._tasks import TIME_SLICE
+from ._tasks import TIME_SLICE, check_loop
 
 
 class Subscription(Resource):
@@ -23,7 +23,7 @@ class Subscription(Resource):
         self._subscriber = subscriber
         self._queue = subscriber.queue
         # With a start: the item that the loop is at. It counts as handled when the loop asks for the next.
-        self._current: Item | None = None
+        self._current: Queued | None = None
         self._turn_ends = 0.0
 
     @property
@@ -74,7 +74,7 @@ class Subscription(Resource):
                 await self._subscriber.finish(started)
 
     async def items(self) -> AsyncIterator[Item]:
-        """Messages, and between them each Gap; with a start also Started, Attached and Complete."""
+        """Messages, and between them each Gap; with a start also Started, Attached, Complete and CaughtUp."""
         while True:
             try:
                 item = await self._next_of_items()
@@ -83,10 +83,12 @@ class Subscription(Resource):
             yield item
 
     async def _next_of_items(self) -> Item:
-        item = self._current = await self._next_item()
-        return item
+        while True:
+            item = self._current = await self._next_item()
+            if not isinstance(item, Checkpoint):
+                return item
 
-    async def _next_item(self) -> Item:
+    async def _next_item(self) -> Queued:
         subscriber = self._subscriber
         if subscriber.handler is not None:
             raise InvalidOption("this subscription has a handler; omit the handler to iterate")
@@ -101,7 +103,8 @@ class Subscription(Resource):
                 raise subscriber.error or StopAsyncIteration
             if subscriber.waiter is not None:
                 raise InvalidOption("another loop is already waiting for the next message of this subscription")
-            subscriber.waiter = asyncio.get_running_loop().create_future()
+            check_loop(subscriber.connection.loop)
+            subscriber.waiter = subscriber.connection.loop.create_future()
             try:
                 await subscriber.waiter
             finally:

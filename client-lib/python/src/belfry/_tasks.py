@@ -24,6 +24,13 @@ def fail(future: "asyncio.Future[Any]", error: BaseException) -> None:
         future.exception()
 
 
+def check_loop(loop: asyncio.AbstractEventLoop) -> None:
+    """In a forked process, the parent's loop does not count as running."""
+    if asyncio._get_running_loop() is not loop:
+        raise RuntimeError("this client belongs to the event loop of another thread or process, or to one that has "
+                           "ended; connect in each event loop, or use belfry.blocking")
+
+
 async def is_done_within(seconds: float, future: "asyncio.Future[Any]") -> bool:
     """Neither the timeout nor a cancellation of the caller cancels the future."""
     if not future.done():

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads key-value entries: single entries, all of a topic, or their number. Single entries that are asked for in one
-turn of the event loop share one call for each topic."""
+"""Short reads, which are repeated while the topic is unavailable: single entries, all of a topic, their number, and
+pages of history. Single entries that are asked for in one turn of the event loop share one call for each topic."""
 import asyncio
 import contextlib
 import time
+from collections.abc import Callable
 
 from ._arguments import check_topic
 from ._connection import Connection
@@ -11,6 +12,8 @@ from ._errors import BelfryError, closed_error
 from ._history import Fetch
 from ._message import Message
 from ._pool import Pool
+from ._positions import Position
+from ._start import LastMatching
 from ._tasks import Backoff, fail, settle
 
 # A request stays within what any broker reads.
@@ -61,6 +64,12 @@ class Values:
         entries, count = await self._read(topic, count=True)
         return len(entries) if count is None else count  # An older broker sends the entries instead.
 
+    async def page(self, topic: str, count: int, before: Position | None, keys: list[str] | None,
+                   skip_damaged: bool) -> list[Message]:
+        messages, _ = await self._patiently(lambda: Fetch(self._connection, self._pool, topic, LastMatching(count),
+                                                          keys, skip_damaged=skip_damaged, before=before, whole=True))
+        return messages
+
     async def _answer(self, topic: str, asked: _Asked) -> None:
         self._stop_gathering(topic, asked)
         error = closed_error()
@@ -80,18 +89,23 @@ class Values:
 
     async def _read(self, topic: str, keys: list[str] | None = None,
                     count: bool = False) -> tuple[dict[str, Message], int | None]:
+        messages, counted = await self._patiently(
+            lambda: Fetch(self._connection, self._pool, topic, "state", keys=keys, count_values=count))
+        return {message.key: message for message in messages}, counted
+
+    async def _patiently(self, begin: Callable[[], Fetch]) -> tuple[list[Message], int | None]:
         deadline = time.monotonic() + _PATIENCE
         backoff = Backoff(0.02, 1)
         while True:
-            entries: dict[str, Message] = {}
+            messages: list[Message] = []
             counted = None
-            fetch = Fetch(self._connection, self._pool, topic, "state", keys=keys, count_values=count)
+            fetch = begin()
             try:
                 async with self._reads, contextlib.aclosing(fetch.batches()) as batches:
                     async for batch in batches:
-                        entries.update((message.key, message) for message in batch.messages)
+                        messages += batch.messages
                         counted = counted if batch.values is None else batch.values
-                return entries, counted
+                return messages, counted
             except BelfryError as error:
                 if not error.retryable or time.monotonic() > deadline:
                     raise

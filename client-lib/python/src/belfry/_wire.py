@@ -77,7 +77,8 @@ class Filter:
 
 class Start:
     now, earliest, last_n, offset, time_unix_us = 1, 2, 3, 4, 5
-    resume, age_us, skip_damaged, state = 6, 7, 8, 9
+    resume, age_us, skip_damaged, state, last_matching = 6, 7, 8, 9, 10
+    caught_up, checkpoints = 11, 12
 
 
 class Resume:
@@ -107,7 +108,11 @@ class SubscribeResult:
 
 class TopicAttached:
     lane, topic, next, floor, verdict = 1, 2, 3, 4, 5
-    head, passed, values_sent = 6, 7, 8
+    head, passed, values_sent, caught_up, checkpoint = 6, 7, 8, 9, 10
+
+
+class Checkpoint:
+    as_of, forgotten = 1, 2
 
 
 class Gap:
@@ -158,7 +163,16 @@ class PublishOutcome:
 
 class FetchRequest:
     topic, from_, to_offset, max_messages, keys = 1, 2, 3, 4, 6
-    count_values = 7
+    count_values, before = 7, 8
+
+
+class SetTopicRequest:
+    topic, settings, wildcard = 1, 2, 3
+
+
+class TopicSettings:
+    replay, durability, retain_age_ms, retain_bytes, retain_messages = 1, 2, 3, 4, 5
+    replicas, keys = 6, 7
 
 
 class GroupRequest:

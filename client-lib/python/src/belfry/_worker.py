@@ -17,7 +17,7 @@ from typing import Any, Literal
 from . import _wire as wire
 from ._client_topics import MAILBOX, OwnTopic
 from ._connection import Connection
-from ._errors import BelfryError, PublishError, SubscribeError, closed_error, code_name, describe, recast
+from ._errors import BelfryError, PublishError, SubscribeError, closed_error, code_name, describe, is_shortage, recast
 from ._events import gap_from
 from ._job import Job
 from ._membership import PREFETCH_MAX, Membership
@@ -310,7 +310,7 @@ class Worker(Resource):
             self._results += results  # They go with the next heartbeat.
             if error.code == "BAD_TOPIC":
                 return self._refuse(BelfryError("UNSUPPORTED", "the broker is too old for consumer groups"))
-            if error.code == "RATE_LIMITED":
+            if error.code == "RATE_LIMITED" or is_shortage(error):
                 self._notice(error)
         if self._send_due and (error is None or self._state == "stopping"):
             self._send()

@@ -261,10 +261,16 @@ class Client:
     def name(self) -> str:
         return self._background.thread().run(lambda client: _now(lambda: client.name))
 
+    @property
+    def payload_bytes_max(self) -> int:
+        return self._background.thread().run(lambda client: _now(lambda: client.payload_bytes_max))
+
+    ensure_topics = _blocking(belfry.Client.ensure_topics)
     publish = _blocking(belfry.Client.publish)
     publish_nowait = _queueing(belfry.Client.publish_nowait)
     flush = _blocking(belfry.Client.flush)
     subscribe = _opening(belfry.Client.subscribe, Subscription)
+    history = _blocking(belfry.Client.history)
     put = _blocking(belfry.Client.put)
     remove = _blocking(belfry.Client.remove)
     add = _blocking(belfry.Client.add)

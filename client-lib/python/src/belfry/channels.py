@@ -170,7 +170,7 @@ def _warn(gap: Gap) -> None:
 class BelfryChannelLayer:
     extensions = ["groups", "flush"]
 
-    def __init__(self, hosts: str | Sequence[str | tuple[str, int]] = "127.0.0.1:7450", prefix: str = "asgi",
+    def __init__(self, hosts: str | Sequence[str | tuple[str, int]] | None = None, prefix: str = "asgi",
                  expiry: float = 60, group_expiry: float = 86_400, capacity: int = 100,
                  channel_capacity: "Mapping[str | re.Pattern[str], int] | None" = None, **options: Any) -> None:
         """`hosts` are nodes of one cluster. `options` are those of `belfry.connect`."""
@@ -179,7 +179,7 @@ class BelfryChannelLayer:
         self.expiry, self.group_expiry = seconds_of("expiry", expiry), seconds_of("group_expiry", group_expiry)
         self.capacity = check_integer("capacity", capacity, 1)
         self.channel_capacity = channel_capacity or {}
-        servers = hosts if isinstance(hosts, str) else [
+        servers = hosts if hosts is None or isinstance(hosts, str) else [
             ":".join(map(str, host)) if isinstance(host, (tuple, list)) else host for host in hosts]
         self._options = Options(servers, **options)
         self._lock = threading.Lock()

@@ -57,7 +57,7 @@ class AsyncBelfryManager(_AsyncBase):  # type: ignore[misc]
     """`channel` is the topic. `options` are those of `belfry.connect`."""
     name = "belfry"
 
-    def __init__(self, servers: str | Sequence[str] = "127.0.0.1:7450", channel: str = "socketio",
+    def __init__(self, servers: str | Sequence[str] | None = None, channel: str = "socketio",
                  write_only: bool = False, logger: Any = None, **options: Any) -> None:
         check_topic(channel)
         super().__init__(channel=channel, write_only=write_only, logger=logger)
@@ -97,7 +97,7 @@ class BelfryManager(_Base):  # type: ignore[misc]
     """For servers with threads, and with `write_only` for emitting from Django views and Celery tasks."""
     name = "belfry"
 
-    def __init__(self, servers: str | Sequence[str] = "127.0.0.1:7450", channel: str = "socketio",
+    def __init__(self, servers: str | Sequence[str] | None = None, channel: str = "socketio",
                  write_only: bool = False, logger: Any = None, **options: Any) -> None:
         check_topic(channel)
         super().__init__(channel=channel, write_only=write_only, logger=logger)
