@@ -13,7 +13,7 @@ from ._claim import Claim
 from ._connection import Connection
 from ._errors import BelfryError, InvalidOption, PublishError, closed_error, recast, with_keys_advice
 from ._events import Attached, Complete, Gap, Started
-from ._filter import Filter, Topic, check_filter
+from ._filter import Filter, Topic, check_filter, check_one_topic, name_of
 from ._held_keys import HeldKeys
 from ._history import Fetch
 from ._holds import Lease, Member
@@ -103,8 +103,9 @@ class Client(Resource):
 
     # ---- publish
 
-    async def publish(self, topic: str, payload: Payload, *, ack: Ack = "accepted", key: Key | bytes | None = None,
-                      headers: Headers | None = None, timeout: Duration = TIMEOUT, counts: bool = False) -> Published:
+    async def publish(self, topic: str | Topic, payload: Payload, *, ack: Ack = "accepted",
+                      key: Key | bytes | None = None, headers: Headers | None = None, timeout: Duration = TIMEOUT,
+                      counts: bool = False) -> Published:
         """Returns the publish result, or raises a PublishError. While there is no connection, the message waits for
         it until the timeout. Cancelling the call does not recall the message."""
         result = self._publish(topic, payload, ack, key, headers, timeout, counts, False)
@@ -113,20 +114,21 @@ class Client(Resource):
             self._connection.flush()
         return await result
 
-    def publish_nowait(self, topic: str, payload: Payload, *, ack: Ack = "accepted", key: Key | bytes | None = None,
-                       headers: Headers | None = None, timeout: Duration = TIMEOUT,
+    def publish_nowait(self, topic: str | Topic, payload: Payload, *, ack: Ack = "accepted",
+                       key: Key | bytes | None = None, headers: Headers | None = None, timeout: Duration = TIMEOUT,
                        counts: bool = False) -> "asyncio.Future[Published]":
         """Queues the message, and returns a future of its result. You need not await it: failures are notices, too.
         Raises at once if an argument is wrong or `publish_bytes` are waiting."""
         return self._publish(topic, payload, ack, key, headers, timeout, counts, True)
 
-    def _publish(self, topic: str, payload: Payload, ack: Ack, key: object, headers: Headers | None, timeout: Duration,
-                 counts: bool, reported: bool) -> "asyncio.Future[Published]":
+    def _publish(self, topic: str | Topic, payload: Payload, ack: Ack, key: object, headers: Headers | None,
+                 timeout: Duration, counts: bool, reported: bool) -> "asyncio.Future[Published]":
         if self._closed or asyncio._get_running_loop() is not self._loop:
             self._check_open(PublishError)
         level = ACCEPTED if ack == "accepted" else check_choice("ack", ack, ACKS)
         plain = key is None and headers is None and not counts
-        return self._publishes.add(topic, payload if type(payload) is bytes else encode_payload(payload), level,
+        return self._publishes.add(topic.name if isinstance(topic, Topic) else topic,
+                                   payload if type(payload) is bytes else encode_payload(payload), level,
                                    None if plain else tail_of(level, key, headers, counts),
                                    TIMEOUT if timeout is TIMEOUT else seconds_of("timeout", timeout), reported)
 
@@ -192,26 +194,27 @@ class Client(Resource):
         subscriber.on_closed.append(lambda _: self._subscribers.pop(subscriber))
         return subscriber
 
-    def fetch(self, topic: str, *, start: Start = "earliest", keys: Iterable[str] | None = None, to: int | None = None,
-              limit: int | None = None, skip_damaged: bool = False,
+    def fetch(self, topic: str | Topic, *, start: Start = "earliest", keys: Iterable[str] | None = None,
+              to: int | None = None, limit: int | None = None, skip_damaged: bool = False,
               on_gap: Callable[[Gap], object] | None = None) -> AsyncGenerator[Message, None]:
         """The history of a replay topic, up to its end as of now, or up to the offset `to`, exclusive."""
         self._check_open()
         check_callbacks(on_gap=on_gap)
-        return Fetch(self._connection, self._pool, topic, start, keys, to, limit, skip_damaged).messages(on_gap)
+        fetch = Fetch(self._connection, self._pool, check_one_topic(topic), start, keys, to, limit, skip_damaged)
+        return fetch.messages(on_gap)
 
-    async def history(self, topic: str, *, count: int = 50, before: str | None = None,
+    async def history(self, topic: str | Topic, *, count: int = 50, before: str | None = None,
                       keys: Iterable[str] | None = None, skip_damaged: bool = False) -> list[Message]:
         """A page of a replay topic, oldest first: its last `count` messages, or the last ones before the message with
         the id `before`. A page with fewer messages is the first that the topic still has."""
         self._check_open()
-        return await self._values.page(topic, check_integer("count", count, 1),
+        return await self._values.page(check_one_topic(topic), check_integer("count", count, 1),
                                        None if before is None else position_of_id("before", before),
                                        None if keys is None else check_keys(keys), skip_damaged)
 
     # ---- key-value
 
-    async def put(self, topic: str, key: Key, value: Payload, *, if_absent: bool = False, if_id: str = _UNSET,
+    async def put(self, topic: str | Topic, key: Key, value: Payload, *, if_absent: bool = False, if_id: str = _UNSET,
                   ttl: Duration | None = None, headers: Headers | None = None,
                   timeout: Duration = TIMEOUT) -> Published:
         """Sets the value of a key. Returns when it is stored: once, even if the connection breaks meanwhile."""
@@ -221,30 +224,30 @@ class Client(Resource):
         change = {"belfry-if": _condition(if_absent, if_id)}
         return await self._change(topic, key, payload, change, ttl, headers, timeout)
 
-    async def remove(self, topic: str, key: Key, *, if_id: str = _UNSET, headers: Headers | None = None,
+    async def remove(self, topic: str | Topic, key: Key, *, if_id: str = _UNSET, headers: Headers | None = None,
                      timeout: Duration = TIMEOUT) -> Published:
         return await self._change(topic, key, b"", {"belfry-if": _condition(False, if_id)}, None, headers, timeout)
 
-    async def add(self, topic: str, key: Key, number: int, *, ttl: Duration | None = None,
+    async def add(self, topic: str | Topic, key: Key, number: int, *, ttl: Duration | None = None,
                   headers: Headers | None = None, timeout: Duration = TIMEOUT) -> int:
         """Adds to a counter, and returns its new value. A key without a value counts as 0."""
         change = {"belfry-add": check_integer("number", number, -2**63)}
         return (await self._change(topic, key, b"", change, ttl, headers, timeout)).sum or 0
 
-    async def _change(self, topic: str, key: Key, payload: bytes, change: Headers, ttl: Duration | None,
+    async def _change(self, topic: str | Topic, key: Key, payload: bytes, change: Headers, ttl: Duration | None,
                       headers: Headers | None, timeout: Duration) -> Published:
         expiry = {} if ttl is None else {"belfry-ttl": f"{milliseconds_of('ttl', ttl)}ms"}
         try:
             return await self.publish(topic, payload, ack=ACKS[STORED], key=check_key(key), timeout=timeout,
                                       headers={**check_headers(headers), **change, **expiry})
         except PublishError as error:
-            with_keys_advice(error, topic)
+            with_keys_advice(error, name_of(topic))
             raise
 
-    async def get(self, topic: str, key: Key = "") -> Message | None:
+    async def get(self, topic: str | Topic, key: Key = "") -> Message | None:
         """The message that is the key's value, if it has one."""
         self._check_open()
-        return await self._values.get(topic, check_key(key))
+        return await self._values.get(check_one_topic(topic), check_key(key))
 
     @opening
     async def mirror(self, filter: Filter, on_change: Callable[[Change], object] | None = None, *,
@@ -261,26 +264,27 @@ class Client(Resource):
     # ---- presence and leases
 
     @opening
-    async def join(self, topic: str, member: Key, data: Payload = None, *, leave_after: Duration = 10,
+    async def join(self, topic: str | Topic, member: Key, data: Payload = None, *, leave_after: Duration = 10,
                    on_request: RequestHandler | None = None, on_end: OnEnd | None = None,
                    timeout: Duration | None = None) -> Member:
         """Makes `member` a member of a key-value topic, until it leaves or this client is gone."""
-        claim = Claim("member", topic, member, data, leave_after, on_request, on_end)
+        claim = Claim("member", name_of(topic), member, data, leave_after, on_request, on_end)
         await self._claim(claim, timeout)
         return Member(claim)
 
     @opening
-    async def acquire(self, topic: str, key: Key, data: Payload = None, *, leave_after: Duration = 10,
+    async def acquire(self, topic: str | Topic, key: Key, data: Payload = None, *, leave_after: Duration = 10,
                       on_request: RequestHandler | None = None, timeout: Duration | None = None) -> Lease:
         """Waits until no other client has the key, and takes it. Others read `data`, by default the client's name."""
-        claim = Claim("lease", topic, key, self.name if data is None else data, leave_after, on_request)
+        claim = Claim("lease", name_of(topic), key, self.name if data is None else data, leave_after, on_request)
         await self._claim(claim, timeout)
         return Lease(claim)
 
-    async def try_acquire(self, topic: str, key: Key, data: Payload = None, *, leave_after: Duration = 10,
+    async def try_acquire(self, topic: str | Topic, key: Key, data: Payload = None, *, leave_after: Duration = 10,
                           on_request: RequestHandler | None = None, timeout: Duration | None = 10) -> Lease | None:
         """As `acquire`, but returns None if the key is taken."""
-        claim = Claim("lease", topic, key, self.name if data is None else data, leave_after, on_request, waits=False)
+        claim = Claim("lease", name_of(topic), key, self.name if data is None else data, leave_after, on_request,
+                      waits=False)
         return Lease(claim) if await self._claim(claim, timeout) else None
 
     async def _claim(self, claim: Claim, timeout: Duration | None) -> bool:
@@ -296,15 +300,15 @@ class Client(Resource):
         check_callbacks(handler=handler)
         return await self.mirror(filter, handler and member_events(handler), on_end=on_end)
 
-    async def members(self, topic: str) -> list[Message]:
+    async def members(self, topic: str | Topic) -> list[Message]:
         """A message for each member, whose `key` is the member."""
         self._check_open()
-        return await self._values.all(topic)
+        return await self._values.all(check_one_topic(topic))
 
-    async def count(self, topic: str) -> int:
+    async def count(self, topic: str | Topic) -> int:
         """How many members, or other entries, a topic has. None of them is read."""
         self._check_open()
-        return await self._values.count(topic)
+        return await self._values.count(check_one_topic(topic))
 
     # ---- request-reply
 
@@ -320,21 +324,21 @@ class Client(Resource):
         await self._own(subscriber).wait_until_confirmed()
         return Subscription(subscriber)
 
-    async def request(self, topic: str, payload: Payload = None, *, key: Key = _UNSET, headers: Headers | None = None,
-                      timeout: Duration = 5) -> Message:
+    async def request(self, topic: str | Topic, payload: Payload = None, *, key: Key = _UNSET,
+                      headers: Headers | None = None, timeout: Duration = 5) -> Message:
         """Returns the first reply. With a `key`, it asks the holders of that member or lease. A RequestError has the
         code NOBODY_THERE, REQUEST_FAILED or TIMEOUT."""
         return (await self.request_all(topic, payload, key=key, headers=headers, timeout=timeout, replies=1))[0]
 
-    async def request_all(self, topic: str, payload: Payload = None, *, key: Key = _UNSET,
+    async def request_all(self, topic: str | Topic, payload: Payload = None, *, key: Key = _UNSET,
                           headers: Headers | None = None, timeout: Duration = 5,
                           replies: int | None = None) -> list[Message]:
         """Returns when each subscriber has replied, or when there are this many `replies`."""
         self._check_open()
         wanted = math.inf if replies is None else check_integer("replies", replies, 1)
         # A key that is None by mistake must not turn the request into a broadcast.
-        return await self._requests.ask(topic, payload, None if key is _UNSET else check_key(key), headers, timeout,
-                                        wanted)
+        return await self._requests.ask(name_of(topic), payload, None if key is _UNSET else check_key(key), headers,
+                                        timeout, wanted)
 
     # ---- consumer groups
 

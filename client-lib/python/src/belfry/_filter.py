@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 
 from . import _glob
-from ._arguments import why_no_topic
-from ._errors import SubscribeError
+from ._arguments import check_topic, why_no_topic
+from ._errors import InvalidOption, SubscribeError
 
 # belfry.v1.FilterKind
 LITERAL, WILDCARD, GLOB = range(3)
@@ -66,6 +66,19 @@ def check_filter(given: Filter) -> CheckedFilter:
             raise SubscribeError("BAD_FILTER", f"{text!r}: {segment!r} is neither a name nor a wildcard; for a topic "
                                  "with this name use belfry.Topic, for a pattern belfry.Glob")
     return CheckedFilter(WILDCARD, text)
+
+
+def name_of(topic: str | Topic) -> str:
+    return topic.name if isinstance(topic, Topic) else topic
+
+
+def check_one_topic(topic: str | Topic) -> str:
+    """For a call that reads one topic: a wildcard there is more likely a mistake than a name."""
+    check_topic(name_of(topic))
+    if isinstance(topic, str) and ("*" in topic.split(".") or topic.split(".")[-1] == ">"):
+        raise InvalidOption(f"topic: this call reads one topic, and {topic} is a wildcard; for a topic with this name "
+                            "use belfry.Topic")
+    return name_of(topic)
 
 
 def _is_wild(text: str) -> bool:

@@ -8,7 +8,7 @@ from inspect import isawaitable
 from typing import NamedTuple
 
 from . import _wire as wire
-from ._arguments import check_integer, check_keys, check_topic
+from ._arguments import check_integer, check_keys
 from ._connection import Connection
 from ._errors import BelfryError, InvalidOption, too_old_for, with_keys_advice
 from ._events import Gap, TopicGap, gap_from
@@ -44,9 +44,6 @@ class Fetch:
                  to: int | None = None, limit: int | None = None, skip_damaged: bool = False,
                  count_values: bool = False, before: Position | None = None, whole: bool = False) -> None:
         """`whole`: it fails instead of continuing. `before` needs LastMatching, which older brokers refuse."""
-        check_topic(topic)
-        if "*" in topic.split(".") or topic.split(".")[-1] == ">":
-            raise InvalidOption(f"topic: this call reads one topic, and {topic} is a wildcard")
         if isinstance(start, Positions):
             raise InvalidOption("start: a fetch reads one topic; use Offset or After")
         if start == "state" and to is not None:

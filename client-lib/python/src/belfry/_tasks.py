@@ -27,8 +27,8 @@ def fail(future: "asyncio.Future[Any]", error: BaseException) -> None:
 def check_loop(loop: asyncio.AbstractEventLoop) -> None:
     """In a forked process, the parent's loop does not count as running."""
     if asyncio._get_running_loop() is not loop:
-        raise RuntimeError("this client belongs to the event loop of another thread or process, or to one that has "
-                           "ended; connect in each event loop, or use belfry.blocking")
+        raise RuntimeError("this client belongs to another event loop, thread or process; connect in each event loop, "
+                           "or use belfry.blocking")
 
 
 async def is_done_within(seconds: float, future: "asyncio.Future[Any]") -> bool:

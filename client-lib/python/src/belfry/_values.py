@@ -6,7 +6,6 @@ import contextlib
 import time
 from collections.abc import Callable
 
-from ._arguments import check_topic
 from ._connection import Connection
 from ._errors import BelfryError, closed_error
 from ._history import Fetch
@@ -40,7 +39,6 @@ class Values:
         self._reads = asyncio.Semaphore(_READS_MAX)
 
     async def get(self, topic: str, key: str) -> Message | None:
-        check_topic(topic)
         asked = self._gathering.get(topic)
         if asked is None or len(asked.callers) >= _KEYS_MAX or asked.size >= _KEY_BYTES_MAX:
             asked = self._gathering[topic] = _Asked()

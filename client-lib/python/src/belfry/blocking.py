@@ -16,6 +16,7 @@ import belfry
 from ._arguments import Duration, Key, Payload, check_callbacks, limit_of, seconds_of
 from ._background import Background, LoopThread
 from ._errors import BelfryError
+from ._filter import check_one_topic
 from ._history import Fetch
 from ._opening import Resource
 from ._options import Options, taking
@@ -288,13 +289,15 @@ class Client:
     work = _opening(belfry.Client.work, Worker)
     serve_in_group = _opening(belfry.Client.serve_in_group, Worker)
 
-    def fetch(self, topic: str, *, start: belfry.Start = "earliest", keys: Iterable[str] | None = None,
-              to: int | None = None, limit: int | None = None, skip_damaged: bool = False,
+    def fetch(self, topic: str | belfry.Topic, *, start: belfry.Start = "earliest",
+              keys: Iterable[str] | None = None, to: int | None = None, limit: int | None = None,
+              skip_damaged: bool = False,
               on_gap: Callable[[belfry.Gap], object] | None = None) -> Iterator[belfry.Message]:
         check_callbacks(on_gap=on_gap)
+        name = check_one_topic(topic)
         thread = self._background.thread()
         batches = thread.run(lambda client: _now(
-            Fetch(client._connection, client._pool, topic, start, keys, to, limit, skip_damaged).batches))
+            Fetch(client._connection, client._pool, name, start, keys, to, limit, skip_damaged).batches))
 
         def read() -> Iterator[belfry.Message]:
             # The event loop closes `batches` when this generator is dropped.
