@@ -100,8 +100,8 @@ belfry_node_tests(client-lib/node/test node_client_
 belfry_node_tests(client-lib/socketio/test socketio_adapter_
   rooms questions recovery traffic presence parity outages limits)
 
-belfry_python_client_tests(arguments blocking channel_layer faults keys package publish_subscribe replay security
-  workers)
+belfry_python_client_tests(arguments blocking channel_layer faults growth history keys package publish_subscribe
+  replay security waiting workers)
 
 # ---- ./dev check
 

@@ -75,8 +75,10 @@ def free_port():
 
 
 def command(broker, *words):
-    return subprocess.run([BIN / "belfry", *words, "--server", broker.address], check=True, capture_output=True,
-                          text=True, timeout=PATIENCE).stdout
+    done = subprocess.run([BIN / "belfry", *words, "--server", broker.address], capture_output=True, text=True,
+                          timeout=PATIENCE)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
 
 
 def freeze(broker):

@@ -2,12 +2,14 @@
 """Bad input gets a quick, clear error; and the package agrees with the rest of Belfry."""
 import asyncio
 import re
+import traceback
 from datetime import timedelta
 
 import pytest
 
 import belfry
 from belfry import _codes
+from belfry._options import Options
 from stage import HOST, ROOT, fails_with, free_port
 
 WRONG_CALLS = [
@@ -36,6 +38,20 @@ WRONG_CALLS = [
     ("INVALID_OPTION", "start", lambda c: c.subscribe("log.a", skip_damaged=True)),
     ("NO_REPLAY", "start", lambda c: c.subscribe("live", start="earliest")),
     ("NO_REPLAY", "replay", lambda c: anext(c.fetch("live"))),
+    ("INVALID_OPTION", "single topic", lambda c: c.subscribe("log.*", start=belfry.LastMatching(1))),
+    ("INVALID_OPTION", "start", lambda c: c.subscribe("log.a", on_caught_up=print)),
+    ("INVALID_OPTION", "id of a message", lambda c: c.history("log.a", before="")),
+    ("INVALID_OPTION", "id of a message", lambda c: c.history("log.a", before=0)),
+    ("INVALID_OPTION", "count", lambda c: c.history("log.a", count=0)),
+    ("NO_REPLAY", "replay", lambda c: c.history("live")),
+    ("INVALID_OPTION", "at least one", lambda c: c.ensure_topics("a.>")),
+    ("INVALID_OPTION", "replay", lambda c: c.ensure_topics("a.>", replay=True)),
+    ("INVALID_OPTION", "keys", lambda c: c.ensure_topics("a.>", keys=2**32)),
+    ("INVALID_OPTION", "retain_age", lambda c: c.ensure_topics("a.>", retain_age="30d")),
+    ("INVALID_OPTION", "Glob", lambda c: c.ensure_topics(belfry.Glob("a*"), replay="disk")),
+    ("NO_REPLAY", "live has no key-value store", lambda c: c.get("live", "k")),
+    ("NO_REPLAY", "live has no key-value store", lambda c: c.put("live", "k", "v")),
+    ("NO_REPLAY", "live has no key-value store", lambda c: c.mirror("live")),
     ("INVALID_OPTION", "wildcard", lambda c: c.get("state.*", "k")),
     ("INVALID_OPTION", "remove", lambda c: c.put("state.a", "k", "")),
     ("INVALID_OPTION", "if_absent", lambda c: c.put("state.a", "k", "v", if_id=None)),
@@ -69,6 +85,72 @@ async def test_wrong_calls_say_what_is_wrong_and_do_no_harm(stage, broker):
 def test_wrong_options_of_connect(options):
     with pytest.raises(ValueError, match=next(iter(options)).replace("token", "token|user")):
         belfry.connect(**options)
+
+
+def test_urls(monkeypatch):
+    def read(*servers, **options):
+        checked = Options(*servers, **options)
+        return checked.servers, checked.login
+
+    monkeypatch.setenv("BELFRY_URL", "")
+    assert read() == (["127.0.0.1:7450"], None)
+    monkeypatch.setenv("BELFRY_URL", "belfry://ann:p%25:@x@a,[::1]:7/")
+    both = ["a:7450", "[::1]:7"]
+    assert read() == read(both, user="ann", password="p%:@x")
+    assert read(password="other") == read(both, user="ann", password="other")
+    assert read(token="t") == (both, "Bearer t")
+    assert read("b") == (["b:7450"], None)
+    assert read(["belfry://ann:p@a", "b"]) == read("a,b", user="ann", password="p")
+
+
+@pytest.mark.parametrize("servers", [
+    "redis://ann:secret@a", "belfry://ann:secret", "belfry://ann:secret@", "belfry://:secret@a", "ann:secret@a",
+    "belfry://ann:secret@a/0", ["belfry://ann:secret@a", "belfry://bob:secret@b"], b"belfry://ann:secret@a",
+    [{"address": "belfry://ann:secret@a"}]])
+def test_no_error_quotes_a_password(servers):
+    with pytest.raises(belfry.InvalidOption) as caught:
+        belfry.connect(servers)
+    assert "secret" not in "".join(traceback.format_exception(caught.value))
+
+
+async def test_a_forgotten_await_is_named(stage, broker):
+    client = await stage.connect(broker)
+    opening = belfry.connect(broker.address)
+    with pytest.raises(AttributeError, match="'publish' yet: the call was not awaited"):
+        opening.publish("t", "x")
+    with pytest.raises(TypeError, match="use `async with`"), opening:
+        pass
+    with pytest.raises(TypeError, match="not awaited"):
+        async for _ in client.subscribe("t"):
+            pass
+
+
+async def test_another_thread_or_event_loop_is_refused_and_does_no_harm(stage, broker):
+    client = await stage.connect(broker)
+    messages = await client.subscribe("t")
+    for call in (lambda: client.publish_nowait("t", "x"), lambda: asyncio.run(client.flush()),
+                 lambda: asyncio.run(client.close()), lambda: asyncio.run(anext(messages))):
+        with pytest.raises(RuntimeError, match="use belfry.blocking"):
+            await asyncio.to_thread(call)
+    await client.publish("t", "still here")
+    assert (await anext(messages)).text() == "still here"
+
+
+def test_a_forked_process_cannot_use_or_close_the_client_of_its_parent(stage, broker):
+    assert stage.output_of("-W", "ignore", "-c", f"""
+import asyncio, os, belfry
+async def main():
+    async with belfry.connect("{broker.address}") as client:
+        if os.fork() == 0:
+            for call in (lambda: client.publish_nowait("t", "x"), lambda: asyncio.run(client.close())):
+                try:
+                    call()
+                except RuntimeError as error:
+                    print("thread or process" in str(error))
+            os._exit(0)
+        os.wait()
+        print((await client.publish("t", "x")).ack)
+asyncio.run(main())""").split() == ["True", "True", "accepted"]
 
 
 async def test_nobody_listens():

@@ -252,6 +252,8 @@ CALLS = {
     "members": lambda client: client.members("state.a"),
     "count": lambda client: client.count("state.a"),
     "mirror": lambda client: client.mirror("state.a"),
+    "history": lambda client: client.history("log.a"),
+    "ensure_topics": lambda client: client.ensure_topics("rooms.>", replay="memory"),
     "presence": lambda client: client.presence("state.a"),
     "join": lambda client: client.join("state.room", "ann", on_request=print, leave_after=3600),
     "acquire": lambda client: client.acquire("state.room", "j", leave_after=3600),

@@ -50,6 +50,14 @@ keys = "{stage.directory}/login.pem"
 """)
 
 
+async def test_credentials_in_a_url_and_the_permission_to_declare_topics(broker):
+    async with belfry.connect(f"belfry://chat:market%2Dday@{broker.address}") as client:
+        await client.publish("log.a", "x", ack="stored")
+        assert [message.publisher for message in await client.history("log.a")] == ["chat"]
+        with fails_with("PERMISSION_DENIED"):
+            await client.ensure_topics("log.>", replay="disk", timeout=None)
+
+
 async def test_wrong_credentials_are_refused_at_once(stage, broker):
     for login in ({}, {"user": "chat", "password": "market-dya"}, {"token": token_for(stage, -1)},
                   {"token": lambda: 1 / 0}, {"token": lambda: None}):
