@@ -11,9 +11,9 @@ from ._arguments import (Duration, Headers, Key, Payload, check_callbacks, check
                          check_integer, check_key, check_keys, encode_payload, limit_of, milliseconds_of, seconds_of)
 from ._claim import Claim
 from ._connection import Connection
-from ._errors import BelfryError, InvalidOption, PublishError, closed_error, recast
+from ._errors import BelfryError, InvalidOption, PublishError, closed_error, recast, with_keys_advice
 from ._events import Attached, Complete, Gap, Started
-from ._filter import Filter, check_filter
+from ._filter import Filter, Topic, check_filter, check_one_topic, name_of
 from ._held_keys import HeldKeys
 from ._history import Fetch
 from ._holds import Lease, Member
@@ -30,9 +30,10 @@ from ._queue import OVERFLOWS, Overflow
 from ._requests import Requests
 from ._serving import CONCURRENCY, RequestHandler, Server, Serving
 from ._start import CheckedStart, Start
-from ._subscriber import QUEUE_BYTES, QUEUE_MESSAGES, Handler, Subscriber
+from ._subscriber import QUEUE_BYTES, QUEUE_MESSAGES, Handler, Subscriber, ignore
 from ._subscription import Subscription
-from ._tasks import is_done_within, settle
+from ._tasks import check_loop, is_done_within, settle
+from ._topic_settings import Declaration, Durability, Replay, check_settings
 from ._values import Values
 from ._worker import Worker
 
@@ -83,10 +84,28 @@ class Client(Resource):
     def name(self) -> str:
         return self._connection.name
 
+    @property
+    def payload_bytes_max(self) -> int:
+        """The largest payload that the broker accepts, as the node said when the client last connected."""
+        return self._publishes.payload_max
+
+    async def ensure_topics(self, topics: str | Topic, *, replay: Replay | None = None,
+                            durability: Durability | None = None, retain_age: Duration | None = None,
+                            retain_bytes: int | None = None, retain_messages: int | None = None,
+                            replicas: int | None = None, keys: int | None = None,
+                            timeout: Duration | None = 30) -> None:
+        """Gives a topic, or the topics of a wildcard, these settings unless they have them. Every server may call it at
+        each start: it never deletes data, and fails with the code CONDITION_FAILED if the change would."""
+        self._check_open()
+        settings = check_settings(replay, durability, retain_age, retain_bytes, retain_messages, replicas, keys)
+        await Declaration(self._connection, self._pool, check_filter(topics), settings).make(
+            limit_of("timeout", timeout))
+
     # ---- publish
 
-    async def publish(self, topic: str, payload: Payload, *, ack: Ack = "accepted", key: Key | bytes | None = None,
-                      headers: Headers | None = None, timeout: Duration = TIMEOUT, counts: bool = False) -> Published:
+    async def publish(self, topic: str | Topic, payload: Payload, *, ack: Ack = "accepted",
+                      key: Key | bytes | None = None, headers: Headers | None = None, timeout: Duration = TIMEOUT,
+                      counts: bool = False) -> Published:
         """Returns the publish result, or raises a PublishError. While there is no connection, the message waits for
         it until the timeout. Cancelling the call does not recall the message."""
         result = self._publish(topic, payload, ack, key, headers, timeout, counts, False)
@@ -95,25 +114,28 @@ class Client(Resource):
             self._connection.flush()
         return await result
 
-    def publish_nowait(self, topic: str, payload: Payload, *, ack: Ack = "accepted", key: Key | bytes | None = None,
-                       headers: Headers | None = None, timeout: Duration = TIMEOUT,
+    def publish_nowait(self, topic: str | Topic, payload: Payload, *, ack: Ack = "accepted",
+                       key: Key | bytes | None = None, headers: Headers | None = None, timeout: Duration = TIMEOUT,
                        counts: bool = False) -> "asyncio.Future[Published]":
         """Queues the message, and returns a future of its result. You need not await it: failures are notices, too.
         Raises at once if an argument is wrong or `publish_bytes` are waiting."""
         return self._publish(topic, payload, ack, key, headers, timeout, counts, True)
 
-    def _publish(self, topic: str, payload: Payload, ack: Ack, key: object, headers: Headers | None, timeout: Duration,
-                 counts: bool, reported: bool) -> "asyncio.Future[Published]":
-        if self._closed or asyncio.get_running_loop() is not self._loop:
+    def _publish(self, topic: str | Topic, payload: Payload, ack: Ack, key: object, headers: Headers | None,
+                 timeout: Duration, counts: bool, reported: bool) -> "asyncio.Future[Published]":
+        if self._closed or asyncio._get_running_loop() is not self._loop:
             self._check_open(PublishError)
         level = ACCEPTED if ack == "accepted" else check_choice("ack", ack, ACKS)
         plain = key is None and headers is None and not counts
-        return self._publishes.add(topic, payload if type(payload) is bytes else encode_payload(payload), level,
+        return self._publishes.add(topic.name if isinstance(topic, Topic) else topic,
+                                   payload if type(payload) is bytes else encode_payload(payload), level,
                                    None if plain else tail_of(level, key, headers, counts),
                                    TIMEOUT if timeout is TIMEOUT else seconds_of("timeout", timeout), reported)
 
     async def flush(self) -> None:
         """Returns when every publish so far has a result."""
+        if not self._closed:
+            check_loop(self._loop)
         await self._publishes.flush()
 
     # ---- subscribe
@@ -124,12 +146,14 @@ class Client(Resource):
                         overflow: Overflow = "drop-oldest", queue_messages: int = QUEUE_MESSAGES,
                         queue_bytes: int = QUEUE_BYTES, on_gap: Callable[[Gap], object] | None = None,
                         on_event: Callable[[Started | Attached | Complete], object] | None = None,
+                        caught_up: bool = False, on_caught_up: Callable[[], object] | None = None,
                         on_end: OnEnd | None = None) -> Subscription:
         """Returns when the broker has confirmed the subscription: from then on, each message arrives or a gap reports
-        its loss. Without a handler, iterate over the subscription."""
+        its loss. Without a handler, iterate over the subscription. `on_caught_up` is called once, after the messages
+        that were stored when it began; with `caught_up`, `items()` has a CaughtUp there."""
         self._check_open()
         wanted = check_filter(filter)
-        check_callbacks(handler=handler, on_gap=on_gap, on_event=on_event, on_end=on_end)
+        check_callbacks(handler=handler, on_gap=on_gap, on_event=on_event, on_caught_up=on_caught_up, on_end=on_end)
         check_choice("overflow", overflow, OVERFLOWS)
         check_integer("queue_messages", queue_messages, 1)
         check_integer("queue_bytes", queue_bytes, 1)
@@ -138,14 +162,18 @@ class Client(Resource):
         selected = None if keys is None else check_keys(keys)
         if start is None and keys is not None:
             start = "now"
-        if start is None and (name is not None or skip_damaged):
-            raise InvalidOption(f"{'skip_damaged' if name is None else 'name'}: needs a `start`")
+        needing_start = {"name": name is not None, "skip_damaged": skip_damaged, "caught_up": caught_up,
+                         "on_caught_up": on_caught_up is not None}
+        for option, given in needing_start.items():
+            if given and start is None:
+                raise InvalidOption(f"{option}: needs a `start`")
         if name is not None and start is not None:
             CheckedStart(start, wanted)
             start = await self._saved_start(name, start)
         subscriber = Subscriber(self._connection, wanted, handler, start=start, keys=selected,
                                 skip_damaged=skip_damaged, overflow=overflow, queue_messages=queue_messages,
-                                queue_bytes=queue_bytes, on_gap=on_gap, on_event=on_event, on_end=on_end)
+                                queue_bytes=queue_bytes, on_gap=on_gap, on_event=on_event, on_end=on_end,
+                                on_caught_up=on_caught_up or (ignore if caught_up else None))
         if name is not None and self._saver is not None:
             self._saver.add(name, subscriber)
         await self._own(subscriber).wait_until_confirmed()
@@ -166,17 +194,27 @@ class Client(Resource):
         subscriber.on_closed.append(lambda _: self._subscribers.pop(subscriber))
         return subscriber
 
-    def fetch(self, topic: str, *, start: Start = "earliest", keys: Iterable[str] | None = None, to: int | None = None,
-              limit: int | None = None, skip_damaged: bool = False,
+    def fetch(self, topic: str | Topic, *, start: Start = "earliest", keys: Iterable[str] | None = None,
+              to: int | None = None, limit: int | None = None, skip_damaged: bool = False,
               on_gap: Callable[[Gap], object] | None = None) -> AsyncGenerator[Message, None]:
         """The history of a replay topic, up to its end as of now, or up to the offset `to`, exclusive."""
         self._check_open()
         check_callbacks(on_gap=on_gap)
-        return Fetch(self._connection, self._pool, topic, start, keys, to, limit, skip_damaged).messages(on_gap)
+        fetch = Fetch(self._connection, self._pool, check_one_topic(topic), start, keys, to, limit, skip_damaged)
+        return fetch.messages(on_gap)
+
+    async def history(self, topic: str | Topic, *, count: int = 50, before: str | None = None,
+                      keys: Iterable[str] | None = None, skip_damaged: bool = False) -> list[Message]:
+        """A page of a replay topic, oldest first: its last `count` messages, or the last ones before the message with
+        the id `before`. A page with fewer messages is the first that the topic still has."""
+        self._check_open()
+        return await self._values.page(check_one_topic(topic), check_integer("count", count, 1),
+                                       None if before is None else position_of_id("before", before),
+                                       None if keys is None else check_keys(keys), skip_damaged)
 
     # ---- key-value
 
-    async def put(self, topic: str, key: Key, value: Payload, *, if_absent: bool = False, if_id: str = _UNSET,
+    async def put(self, topic: str | Topic, key: Key, value: Payload, *, if_absent: bool = False, if_id: str = _UNSET,
                   ttl: Duration | None = None, headers: Headers | None = None,
                   timeout: Duration = TIMEOUT) -> Published:
         """Sets the value of a key. Returns when it is stored: once, even if the connection breaks meanwhile."""
@@ -186,26 +224,30 @@ class Client(Resource):
         change = {"belfry-if": _condition(if_absent, if_id)}
         return await self._change(topic, key, payload, change, ttl, headers, timeout)
 
-    async def remove(self, topic: str, key: Key, *, if_id: str = _UNSET, headers: Headers | None = None,
+    async def remove(self, topic: str | Topic, key: Key, *, if_id: str = _UNSET, headers: Headers | None = None,
                      timeout: Duration = TIMEOUT) -> Published:
         return await self._change(topic, key, b"", {"belfry-if": _condition(False, if_id)}, None, headers, timeout)
 
-    async def add(self, topic: str, key: Key, number: int, *, ttl: Duration | None = None,
+    async def add(self, topic: str | Topic, key: Key, number: int, *, ttl: Duration | None = None,
                   headers: Headers | None = None, timeout: Duration = TIMEOUT) -> int:
         """Adds to a counter, and returns its new value. A key without a value counts as 0."""
         change = {"belfry-add": check_integer("number", number, -2**63)}
         return (await self._change(topic, key, b"", change, ttl, headers, timeout)).sum or 0
 
-    async def _change(self, topic: str, key: Key, payload: bytes, change: Headers, ttl: Duration | None,
+    async def _change(self, topic: str | Topic, key: Key, payload: bytes, change: Headers, ttl: Duration | None,
                       headers: Headers | None, timeout: Duration) -> Published:
         expiry = {} if ttl is None else {"belfry-ttl": f"{milliseconds_of('ttl', ttl)}ms"}
-        return await self.publish(topic, payload, ack=ACKS[STORED], key=check_key(key), timeout=timeout,
-                                  headers={**check_headers(headers), **change, **expiry})
+        try:
+            return await self.publish(topic, payload, ack=ACKS[STORED], key=check_key(key), timeout=timeout,
+                                      headers={**check_headers(headers), **change, **expiry})
+        except PublishError as error:
+            with_keys_advice(error, name_of(topic))
+            raise
 
-    async def get(self, topic: str, key: Key = "") -> Message | None:
+    async def get(self, topic: str | Topic, key: Key = "") -> Message | None:
         """The message that is the key's value, if it has one."""
         self._check_open()
-        return await self._values.get(topic, check_key(key))
+        return await self._values.get(check_one_topic(topic), check_key(key))
 
     @opening
     async def mirror(self, filter: Filter, on_change: Callable[[Change], object] | None = None, *,
@@ -222,26 +264,27 @@ class Client(Resource):
     # ---- presence and leases
 
     @opening
-    async def join(self, topic: str, member: Key, data: Payload = None, *, leave_after: Duration = 10,
+    async def join(self, topic: str | Topic, member: Key, data: Payload = None, *, leave_after: Duration = 10,
                    on_request: RequestHandler | None = None, on_end: OnEnd | None = None,
                    timeout: Duration | None = None) -> Member:
         """Makes `member` a member of a key-value topic, until it leaves or this client is gone."""
-        claim = Claim("member", topic, member, data, leave_after, on_request, on_end)
+        claim = Claim("member", name_of(topic), member, data, leave_after, on_request, on_end)
         await self._claim(claim, timeout)
         return Member(claim)
 
     @opening
-    async def acquire(self, topic: str, key: Key, data: Payload = None, *, leave_after: Duration = 10,
+    async def acquire(self, topic: str | Topic, key: Key, data: Payload = None, *, leave_after: Duration = 10,
                       on_request: RequestHandler | None = None, timeout: Duration | None = None) -> Lease:
         """Waits until no other client has the key, and takes it. Others read `data`, by default the client's name."""
-        claim = Claim("lease", topic, key, self.name if data is None else data, leave_after, on_request)
+        claim = Claim("lease", name_of(topic), key, self.name if data is None else data, leave_after, on_request)
         await self._claim(claim, timeout)
         return Lease(claim)
 
-    async def try_acquire(self, topic: str, key: Key, data: Payload = None, *, leave_after: Duration = 10,
+    async def try_acquire(self, topic: str | Topic, key: Key, data: Payload = None, *, leave_after: Duration = 10,
                           on_request: RequestHandler | None = None, timeout: Duration | None = 10) -> Lease | None:
         """As `acquire`, but returns None if the key is taken."""
-        claim = Claim("lease", topic, key, self.name if data is None else data, leave_after, on_request, waits=False)
+        claim = Claim("lease", name_of(topic), key, self.name if data is None else data, leave_after, on_request,
+                      waits=False)
         return Lease(claim) if await self._claim(claim, timeout) else None
 
     async def _claim(self, claim: Claim, timeout: Duration | None) -> bool:
@@ -257,15 +300,15 @@ class Client(Resource):
         check_callbacks(handler=handler)
         return await self.mirror(filter, handler and member_events(handler), on_end=on_end)
 
-    async def members(self, topic: str) -> list[Message]:
+    async def members(self, topic: str | Topic) -> list[Message]:
         """A message for each member, whose `key` is the member."""
         self._check_open()
-        return await self._values.all(topic)
+        return await self._values.all(check_one_topic(topic))
 
-    async def count(self, topic: str) -> int:
+    async def count(self, topic: str | Topic) -> int:
         """How many members, or other entries, a topic has. None of them is read."""
         self._check_open()
-        return await self._values.count(topic)
+        return await self._values.count(check_one_topic(topic))
 
     # ---- request-reply
 
@@ -281,21 +324,21 @@ class Client(Resource):
         await self._own(subscriber).wait_until_confirmed()
         return Subscription(subscriber)
 
-    async def request(self, topic: str, payload: Payload = None, *, key: Key = _UNSET, headers: Headers | None = None,
-                      timeout: Duration = 5) -> Message:
+    async def request(self, topic: str | Topic, payload: Payload = None, *, key: Key = _UNSET,
+                      headers: Headers | None = None, timeout: Duration = 5) -> Message:
         """Returns the first reply. With a `key`, it asks the holders of that member or lease. A RequestError has the
         code NOBODY_THERE, REQUEST_FAILED or TIMEOUT."""
         return (await self.request_all(topic, payload, key=key, headers=headers, timeout=timeout, replies=1))[0]
 
-    async def request_all(self, topic: str, payload: Payload = None, *, key: Key = _UNSET,
+    async def request_all(self, topic: str | Topic, payload: Payload = None, *, key: Key = _UNSET,
                           headers: Headers | None = None, timeout: Duration = 5,
                           replies: int | None = None) -> list[Message]:
         """Returns when each subscriber has replied, or when there are this many `replies`."""
         self._check_open()
         wanted = math.inf if replies is None else check_integer("replies", replies, 1)
         # A key that is None by mistake must not turn the request into a broadcast.
-        return await self._requests.ask(topic, payload, None if key is _UNSET else check_key(key), headers, timeout,
-                                        wanted)
+        return await self._requests.ask(name_of(topic), payload, None if key is _UNSET else check_key(key), headers,
+                                        timeout, wanted)
 
     # ---- consumer groups
 
@@ -323,6 +366,8 @@ class Client(Resource):
         releases leases, within `timeout` in all; then it cancels what still runs. Members leave at once; with
         `hand_over` they stay for their `leave_after`, so that they can join through another server."""
         deadline = time.monotonic() + seconds_of("timeout", timeout, zero=True)
+        if self._closing is None or not self._closing.done():
+            check_loop(self._loop)  # A forked process would end the session of its parent.
         connection, caller = self._connection, asyncio.current_task()
         if self._closing is not None:
             if caller not in connection.handlers:
@@ -394,9 +439,7 @@ class Client(Resource):
     def _check_open(self, kind: type[BelfryError] = BelfryError) -> None:
         if self._closed:
             raise recast(kind, closed_error())
-        if asyncio.get_running_loop() is not self._loop:
-            raise RuntimeError("this client belongs to another event loop; connect in each event loop, or use "
-                               "belfry.blocking")
+        check_loop(self._loop)
 
 
 def _condition(if_absent: bool, if_id: str) -> str:
@@ -420,6 +463,7 @@ async def open_client(options: Options) -> Client:
 
 @taking(Options)
 def connect(options: Options) -> Opening[Client]:
-    """Connects to a cluster, given the HOST:PORT of any of its nodes. Await the result, or use it with `async with`.
-    Raises a ConnectError if no node accepts the client in time. From then on, the client reconnects by itself."""
+    """Connects to a cluster, given the HOST:PORT of any of its nodes or a belfry:// URL; by default BELFRY_URL. Await
+    the result, or use it with `async with`. Raises a ConnectError if no node accepts the client in time. From then on,
+    the client reconnects by itself."""
     return Opening(open_client(options))
