@@ -133,9 +133,10 @@ Status Jwt::ReadClaims(std::string_view text) {
   auto mercure = ReadMercureGrants(*claims);
   if (!mercure.ok()) return mercure.status();
   claims_.mercure = *std::move(mercure);
-  const bool is_old = is_shared() && claims_.mercure.has_value() && claims_.mercure->is_old;
+  const bool is_of_hub = is_shared() && claims_.mercure.has_value();
+  const bool is_old = is_of_hub && claims_.mercure->is_old;
   claims_.user = TextOf(*claims, "sub");
-  if (claims_.user.empty() && is_old) claims_.user = kNoName;
+  if (claims_.user.empty() && is_of_hub) claims_.user = kNoName;
   if (claims_.user.empty()) return Refused("the token names no user (claim \"sub\")");
   if (!is_old || claims->contains("exp")) {
     const std::optional<int64_t> expires = DateIn(*claims, "exp");

@@ -27,8 +27,7 @@ int main(int argc, char** argv) {
   }
   const auto print = [](uint64_t number) {
     const auto now = std::chrono::steady_clock::now().time_since_epoch();
-    std::cout << number << ' ' << now.count() << '
-' << std::flush;
+    std::cout << number << ' ' << now.count() << '\n' << std::flush;
   };
   holds.push_back(client->Acquire(
       "log.leases", "doc", print, [print](const belfry::Error&) { print(0); }, hold));
