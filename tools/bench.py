@@ -13,12 +13,14 @@ import bench_cluster
 import bench_docs
 import bench_idle
 import bench_groups
+import bench_growth
 import bench_node
 import bench_presence
 import bench_redis
 import bench_report
 import bench_replay
 import bench_revision
+import bench_soak
 import bench_socketio
 import bench_state
 import bench_web
@@ -40,7 +42,7 @@ CONNECT_PATIENCE_SECONDS = 0.05  # for each subscriber
 IDLE_FACTOR = 5
 OTHERS = {"replay": bench_replay, "cluster": bench_cluster, "redis": bench_redis, "node": bench_node,
           "socketio": bench_socketio, "state": bench_state, "presence": bench_presence, "web": bench_web,
-          "groups": bench_groups, "docs": bench_docs}
+          "groups": bench_groups, "growth": bench_growth, "soak": bench_soak, "docs": bench_docs}
 
 
 def parse_options(arguments):

@@ -38,22 +38,26 @@ def number(kind, least, greatest):
     return parse
 
 
-def bench_parser(kind, about, names, after, programs, about_names="only these scenarios (all)"):
-    """With the options that all of them take. `names`: what can be measured, and what each is about."""
-    width = max(len(name) for name in names) + 1
-    parser = Parser(prog=f"./dev bench {kind}".rstrip(), allow_abbrev=False, description=about,
-                    formatter_class=argparse.RawDescriptionHelpFormatter,
-                    epilog="scenarios:\n" + "".join(f"  {name:<{width}} {names[name]}\n" for name in names) + after)
-    parser.add_argument("names", nargs="*", metavar="NAME", help=about_names)
+def add_common_options(parser, programs):
     form = parser.add_mutually_exclusive_group()
     form.add_argument("--json", action="store_true", help="print one JSON object per line, as each run ends")
     form.add_argument("--markdown", action="store_true", help="print tables in Markdown")
-    parser.add_argument("--rounds", type=number(int, 1, 1000), default=5, metavar="N", help="rounds (5)")
     parser.add_argument("--bin", type=pathlib.Path, metavar="DIR",
                         default=os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin",
                         help=f"the directory with {' and '.join(programs).replace(' and ', ', ', len(programs) - 2)} "
                              "(build/release/bin)")
     parser.add_argument("--only-check", action="store_true", help="check the arguments without measuring")
+
+
+def bench_parser(kind, about, names, after, programs, about_names="only these scenarios (all)"):
+    """For a benchmark with scenarios and rounds. `names`: what can be measured, and what each is about."""
+    width = max(len(name) for name in names) + 1
+    parser = Parser(prog=f"./dev bench {kind}".rstrip(), allow_abbrev=False, description=about,
+                    formatter_class=argparse.RawDescriptionHelpFormatter,
+                    epilog="scenarios:\n" + "".join(f"  {name:<{width}} {names[name]}\n" for name in names) + after)
+    parser.add_argument("names", nargs="*", metavar="NAME", help=about_names)
+    parser.add_argument("--rounds", type=number(int, 1, 1000), default=5, metavar="N", help="rounds (%(default)s)")
+    add_common_options(parser, programs)
     return parser
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Lines over logarithmic axes as SVG, panels side by side. Nothing lies behind them, and every colour is as far from
-white as from the dark of a dark page, so that they can be read on both."""
+"""Lines over logarithmic or linear axes as SVG, panels side by side. Nothing lies behind them, and every colour is as
+far from white as from the dark of a dark page, so that they can be read on both."""
 import html
 import math
 from collections.abc import Callable, Iterable, Sequence
@@ -14,7 +14,7 @@ COLOURS = {"belfry": "#d9480f", "redis": "#1c7ed6", "nats": "#118a7e"}
 
 
 class Line(NamedTuple):
-    """`points`: at least one, from left to right; above 0."""
+    """`points`: at least one, from left to right; above 0 on logarithmic axes."""
     name: str
     colour: str
     points: Sequence[tuple[float, float]]
@@ -32,20 +32,23 @@ class Panel(NamedTuple):
     x_ticks: Sequence[float] = ()
     # Names stand over the lines' beginnings: for lines that end close together.
     names_first: bool = False
+    # Both axes are linear and begin at 0, and points have no marks: for many samples over time.
+    linear: bool = False
 
 
 class Axis:
     """From the tick below the least value to the one above the greatest, onto pixels from `start` to `end`."""
 
-    def __init__(self, values: Iterable[float], ticks: Sequence[float], start: float, end: float) -> None:
+    def __init__(self, values: Iterable[float], ticks: Sequence[float], start: float, end: float, linear: bool) -> None:
         values = list(values)
-        self.ticks = list(ticks) or powers(min(values), max(values))
-        self.low = math.log(min(self.ticks[0], *values))
-        self.high = math.log(max(self.ticks[-1], *values))
+        self.scale: Callable[[float], float] = float if linear else math.log
+        self.ticks = list(ticks) or (steps(max(values)) if linear else powers(min(values), max(values)))
+        self.low = self.scale(min(self.ticks[0], *values))
+        self.high = self.scale(max(self.ticks[-1], *values))
         self.start, self.end = start, end
 
     def at(self, value: float) -> float:
-        share = (math.log(value) - self.low) / ((self.high - self.low) or 1)
+        share = (self.scale(value) - self.low) / ((self.high - self.low) or 1)
         return round(self.start + share * (self.end - self.start), 1)
 
 
@@ -58,6 +61,15 @@ def powers(least: float, greatest: float) -> list[float]:
     below = [tick for tick in ticks if tick <= least]
     above = [tick for tick in ticks if tick >= greatest]
     return [tick for tick in ticks if below[-1] <= tick <= above[0]]
+
+
+def steps(greatest: float) -> list[float]:
+    """At most six steps from 0, each 1, 2 or 5 times a power of ten. The last one may be left out if it is nearly
+    empty."""
+    greatest = greatest or 1
+    unit = 10.0 ** math.floor(math.log10(greatest / 6))
+    step = next(factor * unit for factor in (1, 2, 5, 10) if 6 * factor * unit >= greatest * 0.999)
+    return [step * count for count in range(math.ceil(greatest / step - 0.1) + 1)]
 
 
 def text(x: float, y: float, words: str, anchor: str = "middle", more: str = "") -> str:
@@ -97,14 +109,15 @@ def names(panel: Panel, x: Axis, y: Axis) -> list[str]:
 
 def drawn(panel: Panel, left: float) -> list[str]:
     points = [point for line in panel.lines for point in line.points]
-    x = Axis((point[0] for point in points), panel.x_ticks, left + LEFT, left + PANEL_WIDTH - RIGHT)
-    y = Axis((point[1] for point in points), (), HEIGHT - BOTTOM, TOP)
+    x = Axis((point[0] for point in points), panel.x_ticks, left + LEFT, left + PANEL_WIDTH - RIGHT, panel.linear)
+    y = Axis((point[1] for point in points), (), HEIGHT - BOTTOM, TOP, panel.linear)
     parts = grid(panel, x, y)
     for line in panel.lines:
         places = [(x.at(point[0]), y.at(point[1])) for point in line.points]
         corners = " ".join(f"{across:g},{down:g}" for across, down in places)
         parts.append(f'<polyline stroke="{line.colour}" points="{corners}"/>')
-        parts += [f'<circle fill="{line.colour}" cx="{across:g}" cy="{down:g}" r="2.5"/>' for across, down in places]
+        parts += [f'<circle fill="{line.colour}" cx="{across:g}" cy="{down:g}" r="2.5"/>' for across, down in places
+                  if not panel.linear]
     return parts + names(panel, x, y)
 
 

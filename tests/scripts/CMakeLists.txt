@@ -43,6 +43,7 @@ belfry_python_tests(
   redis_faults redis_tools redis_upstream reference_docs released_names replicated_topics restored_topics run_tour
   socketio_tour start_pages state_page store_formats systemd_sandbox tls_page users users_page values
   values_in_cluster web_bodies web_listener web_resume web_resume_cluster)
+belfry_python_tests(forgetting forgetting_readers topic_delete waiting)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
 set_tests_properties(belfry_sub_losses PROPERTIES TIMEOUT 900)
 set_tests_properties(cluster_nodes PROPERTIES TIMEOUT 900)
@@ -99,14 +100,16 @@ belfry_script_test(layers TIER lint /usr/bin/python3 tools/check_layers.py)
 belfry_script_test(layers_checker TIER lint /usr/bin/python3 tools/check_layers_test.py)
 belfry_script_test(house_rules TIER lint /usr/bin/python3 tools/tidy.py --strict)
 belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
-  --config client-lib/node/eslint.config.js --max-warnings 0 bench/node bench/socketio examples tests/integration/node)
+  --config client-lib/node/eslint.config.js --max-warnings 0 bench/growth bench/node bench/socketio examples
+  tests/integration/node)
 belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
 belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)
 
 # ---- ./dev test --long
 
 belfry_python_tests(TIER benchmarks
-  bench bench_cluster bench_groups bench_node bench_presence bench_replay bench_socketio bench_state bench_web)
+  bench bench_cluster bench_groups bench_growth bench_node bench_presence bench_replay bench_socketio bench_state
+  bench_web)
 belfry_python_tests(TIER applications redis_applications redis_workers)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
 belfry_python_tests(TIER upgrades rolling_upgrade)

@@ -1,0 +1,61 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""./dev bench growth and ./dev bench soak after the build: that they measure all they say. Never how fast anything
+is."""
+import json
+import subprocess
+import sys
+import unittest
+from xml.etree import ElementTree
+
+from bench_case import BENCH, BenchCase
+from processes import BIN, PATIENCE, ROOT, Stage
+
+sys.path.insert(0, str(ROOT / "tools"))
+import bench_growth  # noqa: E402
+import bench_soak  # noqa: E402
+
+
+def bench(*words: object) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([*BENCH, *map(str, words), "--bin", str(BIN)], stdin=subprocess.DEVNULL, capture_output=True,
+                          text=True, timeout=4 * PATIENCE, check=False)
+
+
+class Growth(BenchCase):
+    def test_each_operation_at_both_sizes(self) -> None:
+        machine, *found = self.measure("growth", "--size", "10")
+        self.assertIn("./dev bench growth --size 10", machine["command"])
+        self.assertEqual([each["scenario"] for each in found], list(bench_growth.OPERATIONS))
+        for each in found:
+            self.assertEqual(each["sizes"][1], 10 * each["sizes"][0], each)
+            self.assertTrue(all(micros > 0 for micros in each["broker"]["cpu_us"]), each)
+        self.assertEqual({len(line) for line in bench_growth.table(found)[1]}, {8})
+
+    def test_the_table(self) -> None:
+        done = bench("growth", "get", "--size", 10, "--rounds", 1, "--seconds", 0.1)
+        self.assertRegex(done.stdout, r"\nget +10 keys( +[\d.]+( [k!])?){6}\n", done.stderr)
+
+
+class Soak(unittest.TestCase):
+    def test_three_nodes_are_plotted(self) -> None:
+        with Stage() as stage:
+            plot = stage.folder / "plots/soak.svg"
+            done = bench("soak", 0.05, "--rate", 4, "--plot", plot, "--json")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual(len(ElementTree.parse(plot).findall("{*}polyline")), 3 * len(bench_soak.MEASURES))
+        _, *samples, totals = map(json.loads, done.stdout.splitlines())
+        self.assertEqual((totals["rooms"], totals["failed"]), (12, 0))
+        self.assertTrue(totals["read"] > 0 and totals["worked"] > 0, totals)
+        for name in bench_soak.MEASURES:
+            self.assertEqual([value > 0 for value in samples[-1][name]], [True] * 3, name)
+        self.assertEqual(len(bench_soak.table(samples)[1]), 3 * len(bench_soak.MEASURES))
+
+    def test_minutes_are_checked(self) -> None:
+        for words in ((), ("0",), ("long",)):
+            done = bench("soak", *words)
+            self.assertEqual((done.returncode, done.stdout), (2, ""))
+            self.assertIn("MINUTES", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
