@@ -41,11 +41,14 @@ class Axis:
 
     def __init__(self, values: Iterable[float], ticks: Sequence[float], start: float, end: float, linear: bool) -> None:
         values = list(values)
-        self.scale: Callable[[float], float] = float if linear else math.log
+        self.linear = linear
         self.ticks = list(ticks) or (steps(max(values)) if linear else powers(min(values), max(values)))
         self.low = self.scale(min(self.ticks[0], *values))
         self.high = self.scale(max(self.ticks[-1], *values))
         self.start, self.end = start, end
+
+    def scale(self, value: float) -> float:
+        return value if self.linear else math.log(value)
 
     def at(self, value: float) -> float:
         share = (self.scale(value) - self.low) / ((self.high - self.low) or 1)
