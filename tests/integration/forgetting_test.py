@@ -1,0 +1,168 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A store forgets empty topics and breaks no promise by it: docs/operate/many-topics.md."""
+import json
+import os
+import shutil
+import unittest
+
+from forgetting_case import KINDS, ForgettingCase, Reader
+from processes import ROOT, eventually
+
+SAMPLE = ROOT / "tests/integration/stores/forgotten-1"
+
+
+class Forgetting(ForgettingCase):
+    def test_offsets_tokens_and_settings_outlive_the_log_and_the_broker(self):
+        leases = {}
+        for kind in KINDS:
+            self.ok("topic", "set", f"{kind}.a", "--keys", "7")
+            leases[f"{kind}.a"] = self.client.lease_once(f"{kind}.a")
+        for happens in (lambda: None, self.restart, self.crash):
+            self.await_forgotten(">")
+            happens()
+            self.assertEqual(self.logs("disk.>"), [])
+            for topic, earlier in leases.items():
+                self.assertEqual(self.json_of("topic", "show", topic)["keys"], 7)
+                leases[topic] = self.assert_goes_on(topic, earlier)
+
+    def crash(self):
+        # Forgetting is not synced by itself.
+        self.client.publish("kept.sync")
+        self.ok("topic", "delete", "kept.sync", "--yes")
+        self.restart(kill=True)
+
+    def test_a_log_that_went_on_is_whole_after_a_restart(self):
+        self.client.publish("disk.a", "disk.a", "disk.a")
+        self.await_forgotten("disk.a")
+        self.ok("topic", "set", "disk.a", "--retain-age", "1h")
+        (position,) = self.client.publish("disk.a", payload=b"later")
+        for kill in (True, False):
+            self.restart(kill)
+            shown = self.json_of("topic", "show", "disk.a")
+            self.assertEqual((shown["epoch"], shown["floor"], shown["head"]), (f"{position.epoch:016x}", 3, 4))
+            self.assertEqual(self.ok("fetch", "disk.a"), "disk.a later\n")
+            reader = Reader("disk.a").connect(self.client)
+            self.assertEqual((reader.payloads(), reader.gaps), (["later"], []))
+
+    def test_a_backup_has_what_is_left_of_them(self):
+        self.ok("topic", "set", "disk.a", "--keys", "7")
+        reader = Reader("disk.>").connect(self.client)
+        reader.disconnect()
+        earlier = self.client.lease_once("disk.a")
+        self.await_forgotten("disk.a")
+        self.ok("backup", self.stage.folder / "backup")
+        self.stage.end(self.node.process)
+        shutil.rmtree(self.stage.folder / "a")
+        self.ok("restore", self.stage.folder / "backup", self.stage.folder / "a")
+        self.start_all()
+        self.assertEqual(self.json_of("topic", "show", "disk.a")["keys"], 7)
+        self.assertTrue(reader.connect(self.client).gaps)
+        self.assert_goes_on("disk.a", earlier)
+
+    def test_messages_values_and_subscribers_keep_a_log(self):
+        readers = [Reader(f"{kind}.read").connect(self.client) for kind in KINDS]
+        for kind in KINDS:
+            self.ok("topic", "set", f"{kind}.value", "--keys", "7")
+        self.client.publish("kept.message", *(f"{kind}.read" for kind in KINDS))
+        self.client.write(*({"topic": f"{kind}.value", "key": b"k", "payload": b"v"} for kind in KINDS))
+        for kind in KINDS:
+            self.await_expired(f"{kind}.read")
+            self.await_expired(f"{kind}.value")
+        # These become empty later, so they would be forgotten later.
+        self.client.publish(*(f"{kind}.last" for kind in KINDS))
+        self.await_forgotten("*.last")
+        self.assertEqual(self.logs(), ["disk.read", "disk.value", "kept.message", "memory.read", "memory.value"])
+        for kind, reader in zip(KINDS, readers):
+            reader.disconnect()
+            self.ok("put", f"{kind}.value", "k", "--remove")
+        self.await_forgotten("disk.>", "memory.>")
+
+
+class Limit(ForgettingCase):
+    empty_topics = 3
+
+    def test_those_that_were_empty_for_longest_are_forgotten(self):
+        self.client.publish(*(f"{kind}.old.{number}" for kind in KINDS for number in range(50)))
+        eventually("three are left in each store", lambda: len(self.logs()) == 6)
+        newer = [f"{kind}.new.{number}" for kind in KINDS for number in range(3)]
+        self.client.publish(*newer)
+        eventually("the newer ones are left", lambda: self.logs() == newer)
+        self.assertEqual(self.metric("belfry_store_topics"), 6)
+
+
+class NothingIsForgotten(ForgettingCase):
+    empty_topics = 10_000
+
+    def test_expired_messages_of_small_topics_leave_the_disk(self):
+        payload = os.urandom(2000)
+        self.client.publish(*(f"disk.{number}" for number in range(100)), payload=payload)
+        self.client.publish("kept.a", payload=payload[::-1])
+        # When a later message has expired too, retention has written what it did to these.
+        self.await_expired("disk.99")
+        self.client.publish("disk.later")
+        self.await_expired("disk.later")
+        # The write-ahead log still has them; a restart turns it into a table.
+        self.restart()
+        stored = b"".join(path.read_bytes() for path in (self.stage.folder / "a/store").rglob("*") if path.is_file())
+        self.assertTrue(payload[::-1][:32] in stored, "random bytes are stored as they are")
+        self.assertFalse(payload[:32] in stored)
+        self.assertEqual(self.json_of("topic", "show", "disk.0")["head"], 1)
+
+
+class StoredFormat(ForgettingCase):
+    empty_topics = 10_000
+
+    def start_all(self):
+        shutil.copytree(SAMPLE / "data", self.stage.folder / "keeper")
+        self.use(self.start_node("keeper"))
+
+    def test_forgotten_topics_of_format_1_go_on(self):
+        self.assertEqual(self.logs(), ["kept.again"])
+        shown = self.json_of("topic", "show", "kept.again")
+        self.assertEqual((shown["floor"], shown["head"]), (2, 3))
+        self.assertEqual(self.ok("fetch", "kept.again"), "kept.again again\n")
+        # The summary's hash and cells are part of the format.
+        for text, is_lost in (("disk.gone.a", True), ("disk.gone.>", True), ("disk.>", True), ("disk.other.>", False)):
+            self.assertEqual(bool(Reader(text, time_unix_us=1).connect(self.client).gaps), is_lost, text)
+        offsets = json.loads((SAMPLE / "expected.json").read_text())
+        self.assertEqual([each.offset for each in self.client.publish(*offsets)], list(offsets.values()))
+
+
+class Cluster(ForgettingCase):
+    def start_all(self):
+        ports = {name: {key: self.stage.hold_port() for key in ("grpc", "peer", "http")} for name in "abc"}
+        seeds = [f"127.0.0.1:{each['peer']}" for each in ports.values()]
+        self.nodes = {name: self.start_node(name, *seeds, ports=ports[name]) for name in "abc"}
+        self.use(self.nodes["b"])
+        eventually("all have their replicas", lambda: [
+            (each["copies"] or {}).get("whole") for each in self.of(self.node, "cluster")] == [16] * 3)
+
+    def test_a_new_leader_keeps_the_promises(self):
+        self.ok("topic", "set", "disk.>", "--keys", "5")
+        self.ok("topic", "set", "disk.0", "--keys", "7")
+        absent = Reader("disk.>").connect(self.client)
+        absent.disconnect()
+        present = Reader("disk.>").connect(self.client)
+        leases = {topic: self.client.lease_once(topic) for topic in (f"disk.{number}" for number in range(8))}
+        leader = self.json_of("topic", "show", "disk.0")["owner"]
+        present.read_until(lambda: len(present.messages) == 16 and not present.topics)
+        present.disconnect()
+        self.await_forgotten("disk.>")
+
+        self.nodes.pop(leader).process.kill()
+        self.use(next(iter(self.nodes.values())))
+        eventually("the others lead all shards", lambda: sum(
+            (each["copies"] or {}).get("leads", 0) for each in self.of(self.node, "cluster")
+            if each["node"] != leader) == 16)
+        self.assertEqual(self.json_of("topic", "show", "disk.0")["keys"], 7)
+        self.assertTrue(absent.connect(self.client).gaps)
+        present.connect(self.client)
+        for topic, earlier in leases.items():
+            self.assert_goes_on(topic, earlier)
+        present.read_until(lambda: len(present.messages) == 16 or present.gaps)
+        self.assertEqual(present.gaps, [])
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
