@@ -29,7 +29,7 @@ async function round() {
 
 const found = [];
 for (const size of sizes.map(Number)) {
-  await inParallel(found.at(-1)?.size ?? 0, size, atOnce, add);
+  await inParallel(found.at(-1)?.size ?? 0, size, atOnce, i => add(i, size));
   await grown?.(size);
   await broker.settle();
   // A warm-up.

@@ -3,7 +3,7 @@
 // The operations of ./dev bench growth, by the names in tools/bench_growth.py. Each gets the broker, the client that is
 // measured and another client, and returns
 //
-//   add(i)    makes the i-th of the things whose number grows
+//   add(i, n) makes the i-th of the n things
 //   once(i)   the operation; it leaves their number as it is
 //   grown(n)  optional: resolves when all n things are as the operation needs them
 //   atOnce    optional: how many calls of add() may be under way
@@ -16,6 +16,8 @@ const PATIENT = { timeout: PATIENCE_MS };
 // Longer than the broker caches the lists of its status page.
 const LOOK_EVERY_MS = 1100;
 const ADMIN_CALLS = 8;
+// More than the changes of values that a store keeps in memory.
+const BEYOND_RECENT_MIB = 40;
 
 const ignore = () => {};
 
@@ -98,9 +100,14 @@ async function expiry(_, client, other) {
   const removals = new Arrivals();
   await client.subscribe('disk.values', message => void (message.payload.length === 0 && removals.handler()), { keys: ['one more'] });
   return {
-    add: i => Promise.all([['brief', '1s'], ['long', '1h']].map(
+    // The brief ones expire after they have all left the store's recent values.
+    add: (i, n) => Promise.all([['brief', 2000 + Math.ceil(n / 4)], ['long', '1h']].map(
       ([name, ttl]) => other.put('disk.values', `${name} ${i}`, PAYLOAD, { ...PATIENT, ttl }))),
-    grown: n => until('the values expire', async () => (await other.count('disk.values')) === n),
+    async grown(n) {
+      for (let mib = 0; mib < BEYOND_RECENT_MIB; ++mib) await other.put('disk.filler', 'filler', Buffer.alloc(1 << 20), PATIENT);
+      await sleep(n / 4);
+      await until('the values expire', async () => (await other.count('disk.values')) === n);
+    },
     once: () => removals.after(() => client.put('disk.values', 'one more', PAYLOAD, { ttl: 1 })),
   };
 }
