@@ -74,13 +74,14 @@ def memory_mib(node: Server) -> float:
 
 
 def disk_mib(folder: pathlib.Path) -> float:
-    blocks = 0
+    """Without the space that is reserved behind the end of a file, which would hide the growth of the first minutes."""
+    size = 0
     for parent, _, names in os.walk(folder):
         for name in names:
             # The store removes files meanwhile.
             with contextlib.suppress(FileNotFoundError):
-                blocks += os.lstat(os.path.join(parent, name)).st_blocks
-    return blocks * 512 / MIB
+                size += os.lstat(os.path.join(parent, name)).st_size
+    return size / MIB
 
 
 def sample_of(nodes: Sequence[Server], folder: pathlib.Path, seconds: float) -> Sample:
