@@ -33,9 +33,19 @@ function(belfry_node_tests directory prefix)
   endforeach()
 endfunction()
 
+# belfry_python_client_tests([TIER t] NAME...): client-lib/python/tests/test_NAME.py
+function(belfry_python_client_tests)
+  cmake_parse_arguments(ARG "" "TIER" "" ${ARGN})
+  foreach(name IN LISTS ARG_UNPARSED_ARGUMENTS)
+    belfry_script_test(python_client_${name} TIER "${ARG_TIER}"
+      /usr/bin/python3 -m pytest client-lib/python/tests/test_${name}.py)
+  endforeach()
+endfunction()
+
 # ---- Behaviour
 
 belfry_python_tests(
+  addresses chat_history ensure_topics environment
   admin_service bad_days belfry_admin_command belfry_backup belfry_command belfry_pages belfry_replay_command
   belfry_sub_losses belfry_top bench_docs check_config clocks cluster cluster_logs cluster_nodes copies_in_sight
   cut_off_node dev_install error_codes examples expiry_in_moves founding group_events groups incomplete_lists
@@ -54,6 +64,7 @@ belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_sm
 foreach(test metrics shows stopped_reader systemd_unit)
   belfry_script_test(${test} tests/integration/${test}_test.sh)
 endforeach()
+belfry_script_test(portable_packages /usr/bin/python3 tests/package/portable_packages_test.py)
 belfry_script_test(tour tools/run_tour.py --once)
 if(BELFRY_HARDENED)
   belfry_script_test(hardening tools/check_hardening.py
@@ -85,12 +96,16 @@ set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
 set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
 
 # The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
-belfry_node_tests(client-lib/node/test node_client_
+belfry_node_tests(client-lib/node/test node_client_ chat-page
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
-  presence leases held-faults requests refused-holds groups partitions contact deadlines ended-requests)
+  checkpoints contact conveniences deadlines ended-requests groups growth held-faults history leases partitions presence
+  refused-holds requests testing waiting)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_
   rooms questions recovery traffic presence parity outages limits)
+
+belfry_python_client_tests(arguments blocking channel_layer faults keys package publish_subscribe replay security
+  workers)
 
 # ---- ./dev check
 
@@ -102,7 +117,7 @@ belfry_script_test(layers TIER lint /usr/bin/python3 tools/check_layers.py)
 belfry_script_test(layers_checker TIER lint /usr/bin/python3 tools/check_layers_test.py)
 belfry_script_test(house_rules TIER lint /usr/bin/python3 tools/tidy.py --strict)
 belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
-  --config client-lib/node/eslint.config.js --max-warnings 0 bench/growth bench/node bench/socketio examples
+  --config client-lib/node/eslint.config.js --max-warnings 0 bench/growth bench/node bench/socketio deploy/npm examples
   tests/integration/node)
 belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
 belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)
@@ -110,10 +125,11 @@ belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socke
 # ---- ./dev test --long
 
 belfry_python_tests(TIER benchmarks
-  bench bench_cluster bench_groups bench_growth bench_node bench_presence bench_replay bench_socketio bench_state
-  bench_web)
+  bench bench_cluster bench_groups bench_growth bench_node bench_presence bench_python bench_replay bench_socketio
+  bench_state bench_web)
 belfry_python_tests(TIER applications redis_applications redis_workers)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
+belfry_python_client_tests(TIER applications frameworks)
 belfry_python_tests(TIER upgrades rolling_upgrade)
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)
