@@ -355,7 +355,7 @@ Status Application::StartListeners(const reactor::Acceptor::Options& accept) {
     listeners_.push_back(std::move(redis));
   }
   if (!config_.listen.web.empty()) {
-    web_ = listeners_.emplace_back(std::make_unique<WebListener>(config_, shared_)).get();
+    web_ = listeners_.emplace_back(std::make_unique<WebListener>(config_, shared_, stores_.catalog())).get();
   }
   for (const auto& listener : listeners_) {
     if (Status status = listener->Listen(accept, auth::ClientTlsFiles(config_)); !status.ok()) {

@@ -8,6 +8,17 @@
 
 namespace belfry::daemon {
 
+WebListener::WebListener(const config::Config& config, const api::Context& shared,
+                         const store::TopicCatalog& topics)
+    : config_(config), context_{shared} {
+  context_.may_be_in_memory = [&topics](FilterView filter) {
+    const auto rules = topics.rules();
+    if (filter.kind == FilterKind::kLiteral)
+      return rules->ReplayOf(filter.text) == ReplayKind::kMemory;
+    return rules->ReplayOfAll(filter).value_or(ReplayKind::kMemory) == ReplayKind::kMemory;
+  };
+}
+
 Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) {
   stream::Server::Options options{.address = config_.listen.web, .accept = accept};
   if (!files.cert.empty()) {

@@ -13,14 +13,15 @@
 #include "broker/config/config.h"
 #include "broker/daemon/listener.h"
 #include "broker/frontend/web/web_server.h"
+#include "broker/store/topic_catalog.h"
 
 namespace belfry::daemon {
 
 class WebListener final : public Listener {
  public:
-  // Both outlive it.
-  WebListener(const config::Config& config, const api::Context& shared)
-      : config_(config), context_{shared} {}
+  // All three outlive it.
+  WebListener(const config::Config& config, const api::Context& shared,
+              const store::TopicCatalog& topics);
 
   Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) override;
   const reactor::HostPort& address() const override { return server_->local_address(); }

@@ -135,8 +135,11 @@ class OneNode(Pages, CommandCase):
                           + table("topics", match="values.>", replay="disk", keys=10)
                           + table("topics", match="short.>", replay="memory", retain_messages=2) + more)
         sets = ("listen.web=127.0.0.1:0", "listen.grpc=127.0.0.1:0", "listen.http=", "listen.peer=")
-        ports = self.stage.start("belfryd", "belfryd", "--config", config,
-                                 *(word for each in sets for word in ("--set", each)))[1]
+        self.words = ("--config", config, *(word for each in sets for word in ("--set", each)))
+        self.start_again()
+
+    def start_again(self):
+        self.process, ports = self.stage.start("belfryd", "belfryd", *self.words)
         self.port = ports["web"]
 
 
@@ -337,6 +340,28 @@ class Reconnects(OneNode):
                 page.read([f"named {topic}"])
             self.publish("missed", ["log.a"])
             self.assertEqual(self.rest(self.open(address(HUB, topics), page.last_id), topics), ["missed log.a"])
+
+
+class LostLogs(OneNode):
+    def test_a_restart_is_a_gap_in_topics_in_memory_that_the_page_had_nothing_of(self):
+        self.start()
+        self.publish("old", ["mem.used", "log.used"])
+        streams = [(path, topics) for path in BOTH for kind in ("mem", "log")
+                   for topics in ([f"{kind}.used"], [f"{kind}.unused"], [f"{kind}.used", f"{kind}.unused"])]
+        streams += [(SUBSCRIBE, ["mem.*"]), (SUBSCRIBE, ["log.*"])]
+        ids = [self.id_after(address(path, topics)) for path, topics in streams]
+        for _ in range(2):
+            self.publish("missed", ["mem.used", "mem.unused"])
+            self.stage.end(self.process)
+            self.start_again()
+            for number, (path, topics) in enumerate(streams):
+                with self.subTest(path=path, topics=topics):
+                    page = self.open(address(path, topics), ids[number])
+                    if path == HUB and topics[0].startswith("mem"):
+                        self.assert_header(page, "earliest")
+                    self.rest(page, [topic.replace("*", "used") for topic in topics])
+                    self.assertEqual(bool(page.gaps), topics[0].startswith("mem"), page.gaps)
+                    ids[number] = page.last_id
 
 
 class IdsOfPublishes(OneNode):

@@ -49,6 +49,26 @@ std::string EventOf(const core::Gap& gap) {
   return fmt::format("event: gap\ndata: {}\n\n", ToText(JsonOf(gap)));
 }
 
+// A store in memory ends with its node, and the next one has another id. True: `known` has a store
+// that has been replaced; it now has the stores of `now` instead, the new ones from their
+// beginning.
+bool FollowRestart(std::vector<core::StorePosition>& known,
+                   const std::vector<core::StorePosition>& now) {
+  const auto lacks = [](const std::vector<core::StorePosition>& stores) {
+    return [&stores](const core::StorePosition& one) {
+      return std::ranges::find(stores, one.store, &core::StorePosition::store) == stores.end();
+    };
+  };
+  if (std::ranges::none_of(known, lacks(now)) || std::ranges::none_of(now, lacks(known))) {
+    return false;
+  }
+  std::erase_if(known, lacks(now));
+  for (const core::StorePosition& one : now) {
+    if (lacks(known)(one)) known.push_back({one.store, 0});
+  }
+  return true;
+}
+
 class EventStream final : public Exchange, private api::Subscriber, private api::Members::Observer {
  public:
   EventStream(Asker& asker, StreamRequest request)
@@ -118,11 +138,28 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
       return SubscribeAfter(PublishFinder::Found{.time_unix_us = *resume.after_unix_us});
     }
     if (!resume.after_message || with_start.empty() || asker_.broker().node().replay == nullptr) {
-      return SubscribeAll();
+      return CheckStores();
     }
     finder_.emplace(caller(), with_start, *resume.after_message, [this](const auto& publish) {
       if (!ended()) SubscribeAfter(publish);
     });
+  }
+  // Of topics without a position, only the ids of their stores show that logs in memory are gone.
+  void CheckStores() {
+    for (uint32_t id = 0; id < parts_.size(); ++id) {
+      const auto& [filter, start] = request_.subscriptions[id];
+      if (!start || start->at != At::kResume || start->others_after.empty()) continue;
+      if (filter.kind == FilterKind::kLiteral && !start->topics.empty()) continue;
+      if (!asker_.MayBeInMemory(filter)) continue;
+      ++listings_due_;
+      const auto check = [this, id](const core::ReplayCatalog::Listing& listing) {
+        auto& known = request_.subscriptions[id].start->others_after;
+        if (listing.complete() && FollowRestart(known, listing.committed)) has_missed_ = true;
+        if (--listings_due_ == 0) SubscribeAll();
+      };
+      ListLogs(asker_.broker(), filter, Guarded(check), core::ReplayCatalog::Want::kPositions);
+    }
+    if (listings_due_ == 0) SubscribeAll();
   }
   void SubscribeAfter(const std::optional<PublishFinder::Found>& publish) {
     has_missed_ = !publish;
@@ -176,6 +213,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
       parts_[id] = Part::kInForce;
       live_too_ = live_too_ || !has_start || result.live_too;
       begins_with_gap_ = begins_with_gap_ || result.begins_with_gap;
+      if (result.verdict == core::Verdict::kReset && !result.begins_with_gap) OnLogGone(result);
       // "subscribed" has promised the messages since then.
       if (stage_ == Stage::kOpen && !had_place) asker_.Stream(GapOf(core::GapCause::kPeerLink));
     } else {
@@ -190,6 +228,15 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     }
     if (stage_ == Stage::kWaiting && (!patience_.active() || !Has(Part::kPending))) Accept();
     if (stage_ == Stage::kOpen && !refusals_.empty()) asker_.Stream(std::exchange(refusals_, {}));
+  }
+  // The log of the filter's one topic is gone, and no other has taken its place.
+  void OnLogGone(const core::SubscribeResult& result) {
+    const auto& [filter, start] = request_.subscriptions[result.id];
+    // With values, the lane reports it.
+    if (filter.kind != FilterKind::kLiteral || !start || start->values) return;
+    position_.OnAttached(result.lane, {.topic = filter.text});
+    has_missed_ = true;
+    if (stage_ == Stage::kOpen) asker_.Stream(GapOf(core::GapCause::kReconnect));
   }
   void Deny(const Filter& filter) {
     const bool may_subscribe = caller().guard().Shows(Right::kSubscribe, filter);
@@ -224,8 +271,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     GoOn();
     // Such a start has its position only with the TopicAttached that follows in this turn.
     const bool awaits_positions = std::ranges::any_of(request_.subscriptions, [](const auto& one) {
-      return one.start && (one.start->at == At::kLastN || one.start->at == At::kLastMatching ||
-                           one.start->at == At::kOffset);
+      return one.start && (one.start->at == At::kLastN || one.filter.kind == FilterKind::kLiteral);
     });
     if (!awaits_positions) return BeginResponse();
     asker_.reactor().Post(Guarded([this] { BeginResponse(); }));

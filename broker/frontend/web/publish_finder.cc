@@ -8,9 +8,10 @@
 namespace belfry::frontend::web {
 
 void ListLogs(core::Broker& broker, FilterView filter,
-              std::function<void(core::ReplayCatalog::Listing&)> done) {
+              std::function<void(core::ReplayCatalog::Listing&)> done,
+              core::ReplayCatalog::Want want) {
   broker.node().replay->List(
-      filter, core::ReplayCatalog::Want::kLogs,
+      filter, want,
       [&node = broker.node(), reactor = broker.self(),
        done = std::move(done)](core::ReplayCatalog::Listing listing) {
         node.control(reactor, [done, listing = std::move(listing)](

@@ -57,6 +57,7 @@ class PublishFinder final : private core::History::Reader {
 
 // Lists the logs that match. `done` is called on the broker's reactor.
 void ListLogs(core::Broker& broker, FilterView filter,
-              std::function<void(core::ReplayCatalog::Listing&)> done);
+              std::function<void(core::ReplayCatalog::Listing&)> done,
+              core::ReplayCatalog::Want want = core::ReplayCatalog::Want::kLogs);
 
 }  // namespace belfry::frontend::web

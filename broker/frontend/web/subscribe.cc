@@ -138,8 +138,9 @@ StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query
   if (last_id.empty()) return wanted;
   wanted.resume = ParseStreamId(last_id, filters);
   if (!wanted.resume && !wanted.may_be_live) {
-    return InvalidArgument(fmt::format("{}: {}", ErrorCodeName(ErrorCode::kBadPosition),
-                                       ErrorCodeText(ErrorCode::kBadPosition)));
+    return InvalidArgument(fmt::format(
+        "{}: the last event ID is not one of a stream with these topics; connect without it",
+        ErrorCodeName(ErrorCode::kBadPosition)));
   }
   if (!wanted.resume) wanted.resume = {.has_hole = true};
   return wanted;

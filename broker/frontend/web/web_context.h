@@ -6,10 +6,12 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "broker/api/context.h"
+#include "common/topic/filter.h"
 
 namespace belfry::frontend::web {
 
@@ -20,6 +22,8 @@ struct WebContext {
   std::vector<std::string> origins{};
   // Clients connect by TLS.
   bool has_tls = false;
+  // Whether topics that match may have their logs in memory.
+  std::function<bool(FilterView)> may_be_in_memory = [](FilterView) { return false; };
 };
 
 }  // namespace belfry::frontend::web
