@@ -152,7 +152,9 @@ StatusOr<Response> ChangeOnce(
       AskOne(servers, *servers.all[0], method, request, to_answer.value_or(patience), response);
   if (status.ok()) return response;
   if (!IsSilence(status)) return status;
-  return MakeStatus(StatusCode::kUnknown, fmt::format("{}; {}", MessageOf(status), advice));
+  std::string problem = MessageOf(status);
+  if (problem.ends_with(kNoDataInTime)) problem += fmt::format(" ({})", kLateCause);
+  return MakeStatus(StatusCode::kUnknown, fmt::format("{}; {}", problem, advice));
 }
 
 // The next server is asked only as long as none has sent anything: a list is of one node.

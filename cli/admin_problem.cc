@@ -50,7 +50,7 @@ std::string AdminProblem(const Status& status) {
         return fmt::format("no response ({}){}", text.substr(0, hint), text.substr(hint));
       }
       if (text.ends_with(kNoDataInTime)) {
-        return fmt::format("no response ({}); {}", text, kLateAdvice);
+        return fmt::format("no response ({}); {}", text, LateAdvice());
       }
       return fmt::format("no response ({}); start the broker or check --server", text);
     case StatusCode::kUnimplemented:

@@ -24,9 +24,11 @@ inline constexpr std::string_view kRightsAdvice = "belfry whoami shows your perm
 
 // A node that is connected, and lets a request wait.
 inline constexpr std::string_view kNoDataInTime = "timed out waiting for data";
-inline constexpr std::string_view kLateAdvice =
-    "the node may be waiting for a leader, a quorum or disk space: check belfry status, or raise "
-    "--timeout";
+inline constexpr std::string_view kLateCause =
+    "the node may be waiting for a leader, a quorum or disk space";
+inline std::string LateAdvice() {
+  return std::string(kLateCause) + ": check belfry status, or raise --timeout";
+}
 
 // What the client library says of a missing right, as the Admin service says it.
 inline std::string RightsProblem(const std::string& text) {

@@ -56,7 +56,7 @@ std::string ConnectProblem(const GlobalOptions& global, const Error& reason) {
 std::string ServeProblem(const GlobalOptions& global, const Error& reason) {
   if (IsSaidByBroker(reason.code)) return Refusal(global, "cannot serve the request", reason);
   if (reason.ok() || reason.code == Error::kTimeout) {
-    return ServersOf(global) + " did not respond in time; " + std::string(kLateAdvice);
+    return ServersOf(global) + " did not respond in time; " + LateAdvice();
   }
   return WithAdvice(TerminalText(reason.text), AdviceFor(reason));
 }

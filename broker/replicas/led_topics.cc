@@ -243,7 +243,9 @@ void LedTopics::Delete(std::string topic, std::function<void(Status)> done) {
   const auto has_all = [&] {
     return arriving_.HasAll(ShardMap::PlaceOf(topic, entry.replicas), own_.rules());
   };
-  if (entry.replicas == 1 && IsDecided(topic) && (entry.in_memory || has_all())) {
+  // A log that has begun here may stand in the way of one from a backup.
+  const bool began_here = entry.topic && entry.topic->moved().store == 0;
+  if (entry.replicas == 1 && IsDecided(topic) && (entry.in_memory || began_here || has_all())) {
     return own_.Delete(std::move(topic), std::move(done));
   }
   if (entry.error != ErrorCode::kNone) {

@@ -59,6 +59,7 @@ RequestReader::RequestReader(size_t body_bytes_max) : builder_(body_bytes_max) {
 bool RequestReader::OnHeaders() {
   builder_.SetMethod(http_method_str(static_cast<http_method>(parser_.method)));
   if (builder_.refused()) return false;
+  if (parser_.http_major != 1) return builder_.Refuse(400, "this is not HTTP/1.0 or HTTP/1.1");
   expects_ = builder_.request().expects_continue();
   return parser_.content_length == ULLONG_MAX || builder_.Expect(parser_.content_length);
 }

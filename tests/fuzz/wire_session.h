@@ -22,7 +22,8 @@ namespace belfry::test {
 class WireSession {
  public:
   explicit WireSession(core::Broker& broker, std::string principal = "")
-      : call_(Timers()), api_(broker.clock(), {&broker}) {
+      : call_(Timers()),
+        api_(std::make_shared<ApiContext>(broker.clock(), std::vector{&broker})) {
     // Nobody here sends signs of life.
     context_.heartbeat = Duration(0);
     call_.set_principal(std::move(principal));
@@ -44,6 +45,9 @@ class WireSession {
   // The broker has ended the stream.
   bool ended() const { return call_.status().has_value(); }
 
+  // Keep it for as long as the session may wait for its client.
+  std::shared_ptr<const ApiContext> api() const { return api_; }
+
   void HalfClose() { stream_->OnHalfClose(); }
   // The connection is gone; the session may wait for its client.
   void Break() {
@@ -60,8 +64,8 @@ class WireSession {
   }
 
   FakeCall call_;
-  ApiContext api_;
-  frontend::grpc::ServiceContext context_{api_.context};
+  const std::shared_ptr<ApiContext> api_;
+  frontend::grpc::ServiceContext context_{api_->context};
   std::unique_ptr<frontend::grpc::SessionStream> stream_;
 };
 

@@ -111,8 +111,8 @@ class Backup(CommandCase):
             if expected["replay"] != "disk" or not expected["epoch"]:
                 continue
             messages = self.json_lines(self.ok("fetch", topic, "--literal", "--json"))
-            self.assertEqual([{**each, "epoch": None, "uid": None} for each in messages],
-                             [{**each, "epoch": None, "uid": None} for each in expected["messages"]])
+            self.assertEqual([{**each, "epoch": None, "id": None, "uid": None} for each in messages],
+                             [{**each, "epoch": None, "id": None, "uid": None} for each in expected["messages"]])
             kept += 1
         self.assertEqual(kept, 6)
 

@@ -213,7 +213,7 @@ class MovingTopics(ClusterCase):
         self.of(nodes["b"], "topic", "set", "chat.>", "--replay", "disk")
         self.of(nodes["c"], "pub", "chat.1", "kept", "--ack", "replicated")
         live = ("topic", "set", "chat.>", "--replay", "none", "--server", nodes["a"].server)
-        self.assertIn("this deletes 1 replicated message", self.fails(2, *live))
+        self.assertIn("this deletes 1 message of topic chat.1", self.fails(2, *live))
         self.ok(*live, "--yes")
         self.assertIn("is not a replay topic", self.fails(1, "fetch", "chat.1", "--server", nodes["b"].server))
 

@@ -116,7 +116,7 @@ class OneNode(EventCase):
         self.ok("topic", "delete", "orders.eu", "--yes")
         done = self.belfry("restore", self.backup, "--topic", "orders.eu")
         self.assertEqual((done.returncode, done.stdout), (1, b""))
-        self.assertIn(b"BAD_HEADER", done.stderr)
+        self.assertIn(b"exceed 32 KiB", done.stderr)
 
     def test_http_readers_see_the_same_uid(self):
         self.publish("a")

@@ -311,6 +311,7 @@ void SessionStream::OnSubscribe(const v1::SubscribeBatch& batch) {
 }
 
 void SessionStream::OnPublish(std::string_view batch) {
+  if (caller_->token_ended()) return Close(ErrorCode::kLoginEnded);
   const ParsedPublishes* const parsed =
       ParsePublishes(batch, kPublishBatchFields, kFrameEntriesMax);
   if (parsed == nullptr) {

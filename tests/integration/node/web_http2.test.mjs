@@ -117,7 +117,7 @@ test('a node that leaves sends its clients away', async t => {
   leaving.signal('SIGTERM');
   assert.equal((await told)[0], 0);
   await closed;
-  assert.match(events.text, /SHUTTING_DOWN\nretry: \d+\n\n$/);
+  assert.match(events.text, /SHUTTING_DOWN\nretry: \d+\n$/);
   assert.equal(await leaving.end(), 0);
 });
 

@@ -267,7 +267,8 @@ TEST(CommandLine, TopicDelete) {
   EXPECT_EQ(CommandOf<TopicDeleteCommand>({"topic", "delete", "a"}).topic, "a");
   EXPECT_FALSE(CommandOf<TopicDeleteCommand>({"topic", "delete", "a"}).yes);
   EXPECT_TRUE(CommandOf<TopicDeleteCommand>({"topic", "delete", "a", "--yes"}).yes);
-  EXPECT_NE(ErrorOf({"topic", "delete", "a.>", "--yes"}).find("one at a time"), std::string::npos);
+  EXPECT_TRUE(CommandOf<TopicDeleteCommand>({"topic", "delete", "a.>"}).wildcard);
+  EXPECT_FALSE(CommandOf<TopicDeleteCommand>({"topic", "delete", "a.>", "--literal"}).wildcard);
 }
 
 TEST(CommandLine, Top) {

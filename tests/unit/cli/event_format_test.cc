@@ -34,6 +34,7 @@ TEST(EventFormat, AMessageWithAllAsJson) {
   EXPECT_EQ(MessageJson(message),
             R"({"type":"message","topic":"t","payload":"x\ny","headers":{"a":["1","3"],"b":"2"},)"
             R"("headers_base64":{"c":"/w=="},"key":"k","epoch":"ffffffffffffffff","offset":7,)"
+            R"("id":"ffffffffffffffff-7",)"
             R"("time":"2023-11-14T22:13:20.123456Z"})");
 }
 

@@ -315,7 +315,7 @@ void Hang(ClientHarness& client, Duration until) {
   client.transport().End();
 }
 
-TEST(ClientSession, ANodeThatFellSilentHasASecondToResumeTheSessionThenOthersAreTried) {
+TEST(ClientSession, AfterANodeHasFallenSilentOthersAreTriedFirst) {
   ClientOptions options;
   options.endpoints = {"localhost:1"};
   ClientHarness client(std::move(options));
@@ -328,12 +328,12 @@ TEST(ClientSession, ANodeThatFellSilentHasASecondToResumeTheSessionThenOthersAre
   ASSERT_TRUE(client.transport().cancelled());
   client.transport().End();
   client.AwaitAttempt();
-  EXPECT_EQ(client.transport().endpoint(), "localhost:1");
+  // Not the same node by its other name.
+  EXPECT_EQ(client.transport().endpoint(), "b:1");
   Hang(client, seconds(1));
   EXPECT_EQ(client.changes.back().reason.text, "the node is not responding");
   client.AwaitAttempt();
-  // Not the same node by its other name.
-  EXPECT_EQ(client.transport().endpoint(), "b:1");
+  EXPECT_EQ(client.transport().endpoint(), "127.0.0.1:1");
   // Whichever has the session may still go on with it.
   EXPECT_FALSE(client.transport().last().hello().resume_token().empty());
 }

@@ -29,9 +29,10 @@ TEST(ReachableAddress, AMappedIpv4AddressIsWrittenAsOne) {
 }
 
 TEST(ReachableAddress, WhatCannotBeDialledIsNone) {
-  for (const char* bad : {"", "7451", "10.0.0.1", "10.0.0.1:0", "host:7451", "10.0.0.1:99999"}) {
+  for (const char* bad : {"", "7451", "10.0.0.1", "10.0.0.1:0", "host", "10.0.0.1:99999"}) {
     EXPECT_EQ(ReachableAddress(bad, "10.0.0.9:50000"), "") << bad;
   }
+  EXPECT_EQ(ReachableAddress("advertised:7451", "10.0.0.9:50000"), "advertised:7451");
 }
 
 }  // namespace

@@ -268,8 +268,15 @@ TEST(Broker, WhatStandsBesideThePayloadIsBounded) {
   HandDrivenNode node({.limits = {.attributes_bytes_max = 10}});
   wire::PublishView publish = Message("t", "x");
   publish.key = "0123456789";
-  EXPECT_TRUE(node.broker().Publish(publish, Publisher::Trusted()).ok());
+  RecordingSink sink;
+  Session client(node.broker().session_host(), sink, SessionOptions{});
+  EXPECT_TRUE(client.Publish(publish, 1).ok());
   publish.key = "0123456789a";
+  EXPECT_EQ(client.Publish(publish, 2).error, ErrorCode::kBadHeader);
+  // The broker has room for the headers that it adds to a dead letter.
+  EXPECT_TRUE(node.broker().Publish(publish, Publisher::Trusted()).ok());
+  const std::string longer(16 << 10, 'k');
+  publish.key = longer;
   EXPECT_EQ(node.broker().Publish(publish, Publisher::Trusted()).error, ErrorCode::kBadHeader);
 }
 

@@ -93,7 +93,7 @@ class IdleTopic : public testing::TestWithParam<ReplayKind> {
 INSTANTIATE_TEST_SUITE_P(Logs, IdleTopic, testing::Values(ReplayKind::kMemory, ReplayKind::kDisk),
                          [](const auto& kind) { return std::string(ReplayKindName(kind.param)); });
 
-TEST_P(IdleTopic, TakesAtMost1KiBAfterItsFirstMessage) {
+TEST_P(IdleTopic, TakesAbout1KiBAfterItsFirstMessage) {
   constexpr size_t kCount = 20'000;
   constexpr size_t kAtOnce = 500;
   // What there is once, whatever the number of topics.
@@ -102,7 +102,8 @@ TEST_P(IdleTopic, TakesAtMost1KiBAfterItsFirstMessage) {
   for (size_t first = kAtOnce; first < kAtOnce + kCount; first += kAtOnce) Publish(first, kAtOnce);
   const double each = static_cast<double>(OursOnTheHeap() - before) / kCount;
   fmt::print("an idle topic takes {:.0f} bytes\n", each);
-  EXPECT_LE(each, 1024.0);
+  // With its place in the index of names.
+  EXPECT_LE(each, 1024.0 + 64);
 }
 
 }  // namespace

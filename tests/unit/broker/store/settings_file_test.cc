@@ -115,9 +115,9 @@ TEST_F(SettingsFile, KeysNeedTheirOwnFormat) {
 
 TEST_F(SettingsFile, OfANewerFormatIsRefusedByName) {
   ASSERT_TRUE(WriteSettingsFile(path(), TopicRules()).ok());
-  Put("belfry-topic-settings 4\nwhatever\n");
+  Put("belfry-topic-settings 5\nwhatever\n");
   EXPECT_EQ(Reading().code(), StatusCode::kDataLoss);
-  EXPECT_THAT(MessageOf(Reading()), HasSubstr("has format 4"));
+  EXPECT_THAT(MessageOf(Reading()), HasSubstr("has format 5"));
 }
 
 TEST_F(SettingsFile, StaysWholeWhenTheNewOneCannotBeWritten) {

@@ -136,7 +136,9 @@ TEST(TopicChange, OfAFilterBeginsWithItsOwnRule) {
   ASSERT_TRUE(covered.ok()) << covered.status();
   EXPECT_EQ(covered->For("a.b").settings.retain_bytes, 1000u) << "its topics had that";
   const auto wider = Changed(rules, {.name = ">", .is_filter = true, .retain_messages = 5});
-  EXPECT_EQ(wider.status().code(), StatusCode::kInvalidArgument) << "some of them are live";
+  ASSERT_TRUE(wider.ok()) << wider.status();
+  EXPECT_EQ(wider->For("a.b").settings.retain_messages, 5u);
+  EXPECT_EQ(wider->For("b").settings.replay, ReplayKind::kNone) << "live topics stay live";
 }
 
 TEST(TopicChange, AnotherKindLeavesBehindWhatMeansNothingThere) {

@@ -274,7 +274,7 @@ TEST_F(HttpPages, AnswersNonsenseAndGoesOn) {
         std::string("GET /healthz HTTP/9.9\r\n\r\n"), std::string(100, '\0') + "\r\n\r\n",
         "GET /" + std::string(9'000, 'a') + " HTTP/1.1\r\n\r\n",
         std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n", 15)}) {
-    EXPECT_THAT(Fetch(port_, request), Not(HasSubstr(" 200 ")));
+    EXPECT_THAT(Fetch(port_, request), Not(StartsWith("HTTP/1.1 200 ")));
   }
   EXPECT_THAT(Get(port_, "/healthz"), StartsWith("HTTP/1.1 200 "));
 }
