@@ -53,7 +53,7 @@ async def test_a_client_moves_to_another_node(stage, fault):
     await client.publish("log.a", "0", ack="replicated", timeout=60)
     results = [client.publish_nowait("log.a", number, ack="replicated", timeout=60) for number in range(1, 50)]
     if fault == "drained":
-        command(nodes[0], "node", "drain", "a")
+        await asyncio.to_thread(command, nodes[0], "node", "drain", "a")
     else:
         (freeze if fault == "frozen" else Broker.kill)(nodes[0])
     results += [client.publish_nowait("log.a", number, ack="replicated", timeout=60) for number in range(50, 100)]
