@@ -235,6 +235,11 @@ TEST_P(HeldValuesContract, HoldersAreWatchedAgainAfterARestart) {
   }
   EXPECT_THAT(Values(), ElementsAre("ann=1 a", "bob=1 b"));
   Pass(1);
+  if (GetParam().durable) {
+    // A holder that has not been seen since may be on its way from another node.
+    EXPECT_THAT(Values(), ElementsAre("ann=1 a", "bob=1 b"));
+    Pass(60);
+  }
   EXPECT_THAT(Values(), ElementsAre("bob=1 b"));
 }
 
