@@ -138,6 +138,7 @@ std::map<std::string, std::unique_ptr<google::protobuf::MessageLite>> Requests()
   v1::SetTopicRequest set;
   set.set_topic("orders.eu");
   add("Admin/SetTopic", set);
+  add("Admin/EnsureTopics", set);
   v1::DeleteTopicRequest remove;
   remove.set_topic("orders.eu");
   add("Admin/DeleteTopic", remove);
@@ -190,7 +191,8 @@ TEST_F(LoginGateTest, RightsToOtherTopicsDoNotHelp) {
   for (const char* method :
        {"Broker/Subscribe", "Broker/Fetch", "Admin/GetSettings", "Admin/KickSession",
         "Admin/GetTopic", "Admin/SetTopic", "Admin/DeleteTopic", "Admin/DrainNode",
-        "Admin/ChangeNodes", "Admin/RecoverTopics", "Admin/Backup", "Admin/CheckRight"}) {
+        "Admin/ChangeNodes", "Admin/RecoverTopics", "Admin/Backup", "Admin/CheckRight",
+        "Admin/EnsureTopics"}) {
     const std::string path = std::string("/belfry.v1.") + method;
     const auto calling = Begin(path, "chat", *requests.at(path));
     EXPECT_THAT(StatusOf(*calling), StartsWith("PERMISSION_DENIED: ")) << path;

@@ -446,6 +446,8 @@ TEST_F(SessionStreamTest, AClientThatSaysNoMoreGetsWhatIsDue) {
 
 TEST_F(SessionStreamTest, TheCertificatesNameIsThePublisher) {
   call_.set_principal("ann");
+  // A call has its principal before its stream begins.
+  stream_ = std::make_unique<SessionStream>(context_, call_);
   Open();
   Send(SubscribeFrame(1, "t"));
   Send(PublishFrame(1, "t"));
