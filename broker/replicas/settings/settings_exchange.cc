@@ -452,7 +452,16 @@ std::vector<std::string> SettingsExchange::RestoreNeededNodes(
   store::TopicRules next = *options_.topics.rules();
   merged.PutInto(next);
   // [[topics]] change together with the nodes, so only settings of run time can need others.
-  next.SetConfiguration({});
+  // One that names only the replicas takes its kind of replay from them.
+  const auto builds_on_file = [](const store::PartialSettings& set) {
+    return (set.fields & store::field::kReplicas) != 0 && (set.fields & store::field::kReplay) == 0;
+  };
+  const store::TopicRules::RunTime run_time = next.run_time();
+  if (std::ranges::none_of(run_time.filters, builds_on_file, &store::FilterPart::set) &&
+      std::ranges::none_of(run_time.topics,
+                           [&](const auto& topic) { return builds_on_file(topic.second); })) {
+    next.SetConfiguration({});
+  }
   const auto suffice = [&] {
     return EnoughKeepers(next, keepers).ok() && CheckHomes(next, homes(), keepers).ok();
   };
