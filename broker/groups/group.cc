@@ -142,7 +142,7 @@ void Group::Handle(const v1::GroupRequest& request) {
                     name_, filter, request.filter()));
   }
   if (request.kind() <= v1::GroupRequest::KIND_ACKNOWLEDGE) return HandleWorker(request);
-  // An operator who has given up was told that nothing has changed.
+  // A command that has timed out has reported that nothing changed.
   if (IsConnected(request.mailbox())) HandleOperator(request);
 }
 

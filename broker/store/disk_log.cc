@@ -283,7 +283,7 @@ bool RocksLog::DropValues(const Ref<DiskTopic>& topic, RowEraser& rows) {
 void RocksLog::DropLog(const Ref<DiskTopic>& topic, RowEraser& rows) {
   rocksdb::WriteBatch& batch = rows.batch();
   const uint64_t id = topic->id();
-  // Its id is not given again, lest another topic finds rows of this one.
+  // The topic id is never reused, so that no other topic finds this topic's rows.
   batch.Put(rocks_->state(), SliceOf(kTopicKey), EncodeNumber(kTopicKey, last_topic_id_.load()));
   DropRows(rows, id);
   DropValues(topic, rows);

@@ -4,7 +4,7 @@
 namespace belfry::store {
 namespace {
 
-// Waiters that give up say nothing, so all queues begin anew when they have so many.
+// A waiter that gives up does not tell the broker, so all queues are cleared at this limit.
 constexpr size_t kWaitersMax = 20'000;
 constexpr size_t kWaitersNamed = 3;
 

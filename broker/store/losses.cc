@@ -46,7 +46,7 @@ void Losses::AddShrinking(const core::ReplayTopic& log, const TopicSettings& bef
     messages = kept;
     at_most_ = true;
   }
-  // Whoever removes the keys of a topic does not mean the positions of consumer groups.
+  // --keys none alone must not delete the state of consumer groups.
   const SettingFields allows =
       log.name().starts_with(kGroupStatePrefix) ? field::kAll : field::kKeys;
   const bool ends_values = (may_shrink & allows) != allows && before.keys != 0 && next.keys == 0;

@@ -8,7 +8,7 @@
 // Lifecycle: Stop, before the reactors or the stores do.
 // Threads: Thread-safe. Look may wait for the gathering that is under way, but at most `patience`
 // after its beginning: later ones get the lists from before. Ask does not wait.
-// Whoever keeps looking at a node with many topics gets the lists from before at once.
+// On a node with many topics, a client that polls gets the cached lists without waiting.
 #pragma once
 
 #include <functional>

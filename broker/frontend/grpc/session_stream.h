@@ -90,7 +90,7 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   const ServiceContext& context_;
   rpc::Call& call_;
   core::Broker* broker_;
-  // Made anew when the connection has moved.
+  // Recreated when the connection moves to another reactor.
   std::optional<api::Caller> caller_;
   // From the Hello on, for the log.
   std::string client_id_;

@@ -264,7 +264,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     Accept();
   }
   void Accept() {
-    // A client that resumes is told where it is, also while all its logs are away.
+    // A resuming client receives its position even while all its logs are unavailable.
     if (!Has(Part::kInForce) && !(request_.resume && request_.may_be_live)) return;
     patience_.Cancel();
     stage_ = Stage::kAccepted;

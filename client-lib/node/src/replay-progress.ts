@@ -83,7 +83,7 @@ export class ReplayProgress {
   get #countsBack(): boolean {
     return this.#start.kind === 'last' || this.#start.kind === 'lastMatching';
   }
-  /** What the application is told if the broker refuses the start. */
+  /** The error to report if the broker rejects the start position. */
   explain(refusal: BelfryError, topic: string): BelfryError {
     if (refusal.code === 'BAD_START' && this.#start.kind === 'lastMatching') return tooOldFor('`lastMatching`');
     return this.#state ? withKeysAdvice(refusal, topic) : refusal;

@@ -87,7 +87,7 @@ class ReplayProgress:
                 wire.Start.caught_up: self.awaits_caught_up or None, wire.Start.checkpoints: True}
 
     def explain(self, refusal: BelfryError, topic: str) -> BelfryError:
-        """What the application is told if the broker refuses the start."""
+        """The error to report if the broker rejects the start position."""
         if refusal.code == "BAD_START" and self._start.kind == wire.Start.last_matching:
             return too_old_for("LastMatching")
         return with_keys_advice(refusal, topic) if self._state else refusal
