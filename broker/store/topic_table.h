@@ -10,6 +10,7 @@
 #pragma once
 
 #include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 
@@ -74,6 +75,7 @@ class TopicTable {
     Ref<Topic> topic = make();
     names_.insert(topic.get());
     ordered_.emplace(topic->handle->name(), topic->handle->id());
+    by_ending_.insert(topic.get());
     topics_.emplace(topic->handle->id(), Entry{topic, settings});
     return {std::move(topic), true};
   }
@@ -100,18 +102,25 @@ class TopicTable {
     return true;
   }
 
+  // Looks at the topics that begin as the filter does, or at those that end as it does, whichever
+  // are fewer.
   std::vector<Entry> Matching(FilterView filter) const {
     const std::string_view prefix = PrefixOf(filter);
-    if (prefix.empty() || list_topics_in_order) return Among(All(), filter);
-    std::vector<Entry> found;
-    {
-      ReaderLock lock(mutex_);
-      for (auto at = ordered_.lower_bound(prefix);
-           at != ordered_.end() && at->first.starts_with(prefix); ++at) {
-        if (Matches(filter, at->first)) found.push_back(topics_.at(at->second));
-      }
+    const std::string_view suffix = SuffixOf(filter);
+    if ((prefix.empty() && suffix.empty()) || list_topics_in_order) return Among(All(), filter);
+    std::vector<Entry> by_prefix;
+    std::vector<Entry> by_suffix;
+    ReaderLock lock(mutex_);
+    auto ending = by_ending_.lower_bound(suffix);
+    for (auto at = ordered_.lower_bound(prefix);
+         at != ordered_.end() && at->first.starts_with(prefix); ++at) {
+      if (Matches(filter, at->first)) by_prefix.push_back(topics_.at(at->second));
+      if (suffix.empty()) continue;
+      if (ending == by_ending_.end() || !NameOf(*ending).ends_with(suffix)) return by_suffix;
+      const Topic* const topic = *ending++;
+      if (Matches(filter, NameOf(topic))) by_suffix.push_back(topics_.at(topic->handle->id()));
     }
-    return found;
+    return by_prefix;
   }
 
   std::vector<Entry> All() const {
@@ -143,6 +152,23 @@ class TopicTable {
     bool operator()(std::string_view a, const Topic* b) const { return a == b->handle->name(); }
   };
 
+  // Compares names from their last byte.
+  struct ByEnding {
+    using is_transparent = void;
+    bool operator()(const auto& a, const auto& b) const {
+      const std::string_view one = NameOf(a);
+      const std::string_view other = NameOf(b);
+      return std::lexicographical_compare(one.rbegin(), one.rend(), other.rbegin(), other.rend());
+    }
+  };
+
+  static std::string_view NameOf(std::string_view name) { return name; }
+  static std::string_view NameOf(const Topic* topic) { return topic->handle->name(); }
+  // What all topics that match end with.
+  static std::string_view SuffixOf(FilterView filter) {
+    if (filter.kind != FilterKind::kWildcard || filter.text.ends_with('>')) return {};
+    return filter.text.substr(filter.text.rfind('*') + 1);
+  }
   static std::vector<Entry> Among(std::vector<Entry> entries, FilterView filter) {
     std::erase_if(entries,
                   [&](const Entry& entry) { return !Matches(filter, entry.topic->handle->name()); });
@@ -152,6 +178,7 @@ class TopicTable {
     Ref<Topic> topic = std::move(topics_.extract(which.handle->id()).mapped().topic);
     names_.erase(topic.get());
     ordered_.erase(topic->handle->name());
+    by_ending_.erase(topic.get());
     return topic;
   }
   static Ref<Topic> Retained(Topic* topic) {
@@ -164,6 +191,7 @@ class TopicTable {
   absl::flat_hash_set<Topic*, Hash, Equal> names_ BELFRY_GUARDED_BY(mutex_);
   // Ids by names, which are those of the handles.
   absl::btree_map<std::string_view, uint64_t> ordered_ BELFRY_GUARDED_BY(mutex_);
+  absl::btree_set<const Topic*, ByEnding> by_ending_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::store

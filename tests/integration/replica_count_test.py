@@ -160,7 +160,7 @@ class LostSettings(ShardsCase):
         self.stage.end(self.nodes["a"].process)
         self.seeds = [self.nodes["a"].peer]
         self.begin("a")
-        eventually("it is a cluster of one", self.settings_file("a").exists)
+        eventually("it is a cluster of one", (self.data_dir("a") / "node-id").exists)
         self.kill("a")
         self.settings_file("a").unlink()
         # A single address may stand for other nodes, too, so an operator has to say that there are none.

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Event streams in a cluster: an id holds on every node, and a stream does not wait for a node that is away."""
+import json
 import signal
 import unittest
 
@@ -11,6 +12,8 @@ from web_resume_test import BOTH, HUB, ID_BYTES_MAX, SUBSCRIBE, Pages, address, 
 
 
 class ThreeNodes(Pages, ClusterCase):
+    may_have_repeats = False
+
     def setUp(self):
         super().setUp()
         config = self.stage.folder / "belfry.toml"
@@ -24,6 +27,22 @@ class ThreeNodes(Pages, ClusterCase):
             self.await_states(node, **{each: "self" if each == name else "up" for each in "abc"})
             self.await_ready(node.server)
         self.port = self.nodes["a"].ports["web"]
+
+    def post(self, target, body, kind):
+        """A leader may change at any time, and an anonymous publish that meets the change has an unknown outcome."""
+        messages = json.loads(body)
+        outcomes = [{"error": "not sent"} for _ in messages]
+
+        def all_are_stored():
+            missing = [number for number, outcome in enumerate(outcomes) if "error" in outcome]
+            status, text = self.exchange(target, json.dumps([messages[number] for number in missing]), kind)
+            self.assertIn(status, (200, 500, 503), text)
+            self.may_have_repeats |= status == 500
+            for number, outcome in zip(missing, json.loads(text)):
+                outcomes[number] = outcome
+            return status == 200
+        eventually("all messages are stored", all_are_stored)
+        return json.dumps(outcomes)
 
     def test_streams(self):
         """One cluster for all, because it takes ten seconds to form."""
@@ -50,10 +69,11 @@ class ThreeNodes(Pages, ClusterCase):
                 pages = [self.open(target, second.last_id), self.open(target, rendered, port=b)]
                 self.publish("end", topics)
                 for page in pages:
-                    self.assertLessEqual(set(texts_of("two", topics)), set(page.read(texts_of("end", topics))))
-                    self.assertLessEqual(page.longest_id, ID_BYTES_MAX)
+                    others = page.read(texts_of("end", topics))
                     self.assertEqual(page.gaps, [])
-                if count == 8:
+                    self.assertLessEqual(set(texts_of("two", topics)), set(others))
+                    self.assertLessEqual(page.longest_id, ID_BYTES_MAX)
+                if count == 8 and not self.may_have_repeats:
                     self.assertEqual(len(pages[0].texts), 2 * count)
 
     def topic_of(self, name):

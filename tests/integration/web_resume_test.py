@@ -91,13 +91,16 @@ class Pages:
         page.close()
         return page.last_id
 
-    def post(self, target, body, kind):
+    def exchange(self, target, body, kind):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE)
         self.addCleanup(connection.close)
         connection.request("POST", target, body, {"Content-Type": kind})
         answer = connection.getresponse()
-        text = answer.read().decode()
-        self.assertEqual(answer.status, 200, text[:500])
+        return answer.status, answer.read().decode()
+
+    def post(self, target, body, kind):
+        status, text = self.exchange(target, body, kind)
+        self.assertEqual(status, 200, text[:500])
         return text
 
     def publish(self, word, topics):

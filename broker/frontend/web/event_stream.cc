@@ -140,9 +140,10 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     if (!resume.after_message || with_start.empty() || asker_.broker().node().replay == nullptr) {
       return CheckStores();
     }
-    finder_.emplace(caller(), with_start, *resume.after_message, [this](const auto& publish) {
-      if (!ended()) SubscribeAfter(publish);
-    });
+    finder_.emplace(caller(), asker_.reactor(), with_start, *resume.after_message,
+                    [this](const auto& publish) {
+                      if (!ended()) SubscribeAfter(publish);
+                    });
   }
   // Of topics without a position, only the ids of their stores show that logs in memory are gone.
   void CheckStores() {

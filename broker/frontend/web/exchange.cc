@@ -27,6 +27,9 @@ int StatusOf(ErrorCode error) {
     case ErrorCode::kStoreFull:
     case ErrorCode::kTooManyKeys:
       return 507;
+    case ErrorCode::kOwnerLost:
+    case ErrorCode::kStoreDamaged:
+      return 500;
     default:
       return IsRetryable(error) ? 503 : 400;
   }

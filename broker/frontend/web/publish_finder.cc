@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/web/publish_finder.h"
 
+#include <chrono>
 #include <utility>
 
 #include "broker/api/messages.h"
 
 namespace belfry::frontend::web {
+namespace {
+
+// Together longer than a change of leader.
+constexpr int kSearchesMax = 8;
+constexpr Duration kPause = std::chrono::milliseconds(400);
+
+}  // namespace
 
 void ListLogs(core::Broker& broker, FilterView filter,
               std::function<void(core::ReplayCatalog::Listing&)> done,
@@ -19,15 +27,29 @@ void ListLogs(core::Broker& broker, FilterView filter,
       });
 }
 
-PublishFinder::PublishFinder(api::Caller& caller, const std::vector<Filter>& filters,
-                             core::Position message, Done done)
-    : caller_(caller), message_(message), done_(std::move(done)) {
-  List(filters);
+PublishFinder::PublishFinder(api::Caller& caller, reactor::Reactor& reactor,
+                             std::vector<Filter> filters, core::Position message, Done done)
+    : caller_(caller),
+      filters_(std::move(filters)),
+      message_(message),
+      done_(std::move(done)),
+      pause_(reactor, [this] { Search(); }) {
+  Search();
+}
+
+void PublishFinder::Search() {
+  ++searches_;
+  has_listed_readable_ = false;
+  is_incomplete_ = false;
+  List(filters_);
 }
 
 void PublishFinder::List(const std::vector<Filter>& filters) {
   listings_due_ = filters.size();
-  if (filters.empty()) done_(std::nullopt);
+  if (filters.empty()) {
+    return is_incomplete_ && searches_ < kSearchesMax ? pause_.StartOnce(kPause)
+                                                      : done_(std::nullopt);
+  }
   for (const Filter& filter : filters) {
     ListLogs(caller_.broker(), filter, [self = std::weak_ptr(self_)](const auto& listing) {
       if (const auto finder = self.lock()) (*finder)->OnListed(listing);
@@ -51,6 +73,7 @@ std::vector<Filter> PublishFinder::Readable() const {
 
 void PublishFinder::OnListed(const core::ReplayCatalog::Listing& listing) {
   if (found_) return;
+  is_incomplete_ = is_incomplete_ || !listing.complete();
   for (const Ref<const core::ReplayTopic>& log : listing.topics) {
     if (log->epoch() != message_.epoch || log->head() <= message_.offset) continue;
     found_ = {.topic = log->name()};

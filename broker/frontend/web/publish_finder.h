@@ -2,7 +2,8 @@
 //
 // Finds the topic and the time of a message by its id, so that the id of a publish can continue a
 // stream with other topics. An id names its log only by the epoch, so the logs are listed: those of
-// the stream's filters, then those that the caller may read.
+// the stream's filters, then those that the caller may read. A listing is incomplete while a leader
+// changes, so the search is repeated for some seconds.
 //
 // Threads: Confined to the caller's reactor. Ownership: may be destroyed at any time, except by
 // `done`.
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "broker/api/caller.h"
+#include "net/reactor/timer.h"
 
 namespace belfry::frontend::web {
 
@@ -28,10 +30,11 @@ class PublishFinder final : private core::History::Reader {
   // None: there is no such log. Is called in a turn of its own.
   using Done = std::function<void(const std::optional<Found>&)>;
 
-  PublishFinder(api::Caller& caller, const std::vector<Filter>& filters, core::Position message,
-                Done done);
+  PublishFinder(api::Caller& caller, reactor::Reactor& reactor, std::vector<Filter> filters,
+                core::Position message, Done done);
 
  private:
+  void Search();
   void List(const std::vector<Filter>& filters);
   void OnListed(const core::ReplayCatalog::Listing& listing);
   std::vector<Filter> Readable() const;
@@ -45,10 +48,14 @@ class PublishFinder final : private core::History::Reader {
   void OnEnd(ErrorCode /*error*/) override { done_(found_); }
 
   api::Caller& caller_;
+  const std::vector<Filter> filters_;
   const core::Position message_;
   const Done done_;
   size_t listings_due_ = 0;
   bool has_listed_readable_ = false;
+  bool is_incomplete_ = false;
+  int searches_ = 0;
+  reactor::Timer pause_;
   std::optional<Found> found_;
   std::optional<core::History> history_;
   // Expires with this object.

@@ -224,7 +224,7 @@ void RaftHost::Receive(GroupId group, MemberId from, std::string message) {
   threads_.wake();
 }
 
-void RaftHost::ConfirmLeadership(GroupId group, ReadRounds::Done done) {
+void RaftHost::ConfirmLeadership(GroupId group, const ReadRounds::Done& done) {
   bool waits = Find(group) != nullptr;
   {
     MutexLock lock(mutex_);

@@ -157,7 +157,7 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   bool sure() const { return threads_.clock.Now() < sure_until_.load(); }
   // Asks a majority whether this node still leads the group. `done` in a turn, or at once after
   // End.
-  void ConfirmLeadership(GroupId group, ReadRounds::Done done);
+  void ConfirmLeadership(GroupId group, const ReadRounds::Done& done);
   // What this node has of a group, for one that has lost too many of its members.
   struct Remains {
     GroupId group = 0;
