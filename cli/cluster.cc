@@ -292,12 +292,13 @@ int AwaitNoCopies(const GlobalOptions& global, const std::string& node_id) {
 int RunCluster(const GlobalOptions& global) {
   const auto cluster = AskCluster(global);
   if (!cluster.ok()) return Fail(MessageOf(cluster.status()));
-  ListPrinter list(global, ClusterColumns());
+  const bool with_labels = HasLabels(cluster->answer);
+  ListPrinter list(global, ClusterColumns(with_labels));
   for (const v1::ClusterNode& node : cluster->answer.nodes()) {
     if (global.json) {
       list.Json(ClusterNodeJson(node));
     } else {
-      list.Row([&](Table& table) { AddTo(table, node); });
+      list.Row([&](Table& table) { AddTo(table, node, with_labels); });
     }
   }
   return list.End() ? 0 : Fail(kCannotWrite);

@@ -3,7 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
+#include <utility>
 
 #include "cli/amount_text.h"
 #include "cli/json_writer.h"
@@ -34,6 +36,9 @@ std::string Json(const v1::LinkFrom& link) {
       .Number("sent", link.sent())
       .Number("lost", link.lost())
       .Number("filters", link.filters())
+      .Number("uncompressed_bytes", link.uncompressed_bytes())
+      .Number("compressed_bytes", link.compressed_bytes())
+      .TextOrNull("entry_node", link.entry_node())
       .Line();
 }
 
@@ -57,7 +62,9 @@ JsonObject JsonOf(const v1::ClusterNode& node) {
       .TextOrNull("problem", node.problem())
       .Raw("sending", node.has_sending() ? Json(node.sending()) : "null")
       .Raw("receiving", node.has_receiving() ? Json(node.receiving()) : "null")
-      .Raw("copies", node.has_copies() ? CopiesJson(node.copies()) : "null");
+      .Raw("copies", node.has_copies() ? CopiesJson(node.copies()) : "null")
+      .TextOrNull("region", node.region())
+      .TextOrNull("zone", node.zone());
   return json;
 }
 
@@ -118,20 +125,28 @@ std::string BalanceJson(const v1::ClusterNode& node) {
       .Line();
 }
 
-std::vector<Table::Column> ClusterColumns() {
-  return {{"NODE"},           {"STATE"},        {"SINCE", true}, {"ROUND TRIP", true},
+bool HasLabels(const v1::ListNodesResponse& cluster) {
+  return std::ranges::any_of(cluster.nodes(), [](const v1::ClusterNode& node) {
+    return !node.region().empty() || !node.zone().empty();
+  });
+}
+
+std::vector<Table::Column> ClusterColumns(bool with_labels) {
+  std::vector<Table::Column> columns = {{"NODE"},           {"STATE"},        {"SINCE", true}, {"ROUND TRIP", true},
           {"SENT", true},     {"QUEUED", true}, {"LOST", true},  {"RECEIVED", true},
           {"INTEREST", true}, {"REPLICAS"},     {"CLIENTS"},     {"PEERS"},
           {"PROBLEM"}};
+  if (with_labels) columns.insert(columns.begin() + 1, {{"REGION"}, {"ZONE"}});
+  return columns;
 }
 
-void AddTo(Table& table, const v1::ClusterNode& node) {
+void AddTo(Table& table, const v1::ClusterNode& node, bool with_labels) {
   const v1::LinkFrom& to = node.sending();
   const v1::LinkTo& from = node.receiving();
   const auto number = [](bool known, uint64_t value) {
     return known ? fmt::format("{}", value) : "-";
   };
-  table.Add(
+  std::vector<std::string> row =
       {TerminalText(node.node_id()), TerminalText(node.state()),
        to.since_ms() > 0 ? AgeText(to.since_ms()) : "-", RoundTripText(to.round_trip_us()),
        number(node.has_sending(), to.sent()), number(node.has_sending(), to.queued_messages()),
@@ -140,8 +155,9 @@ void AddTo(Table& table, const v1::ClusterNode& node) {
        : node.has_receiving()     ? "known"
                                   : "-",
        node.has_copies() ? CopiesText(node.copies()) : "-", OrDash(node.client_address()),
-       OrDash(node.peer_address()), OrDash(node.problem())},
-      !IsFine(node));
+       OrDash(node.peer_address()), OrDash(node.problem())};
+  if (with_labels) row.insert(row.begin() + 1, {OrDash(node.region()), OrDash(node.zone())});
+  table.Add(std::move(row), !IsFine(node));
 }
 
 std::string ClusterNodeJson(const v1::ClusterNode& node) { return JsonOf(node).Line(); }
@@ -153,6 +169,9 @@ std::string NodeShowText(const v1::ClusterNode& node, const std::string& own,
                                                 style.Bold(TerminalText(node.node_id())));
   text += fmt::format("addresses     {} for clients, {} for peers\n", OrDash(node.client_address()),
                       OrDash(node.peer_address()));
+  if (!node.region().empty() || !node.zone().empty()) {
+    text += fmt::format("region        {}, zone {}\n", OrDash(node.region()), OrDash(node.zone()));
+  }
   if (node.has_copies()) {
     text += fmt::format("replicas      {}\n", CopiesText(node.copies()));
   }
@@ -172,6 +191,11 @@ std::string NodeShowText(const v1::ClusterNode& node, const std::string& own,
   text += fmt::format("sent          {}, {} queued ({}), {}\n", Plural(to.sent(), "message"),
                       to.queued_messages(), BytesText(to.queued_bytes()),
                       to.lost() > 0 ? style.Red(lost) : lost);
+  if (!to.entry_node().empty()) {
+    text += fmt::format("trunk         enters its region at {}; {} sent to this node as {}\n",
+                        TerminalText(to.entry_node()), BytesText(to.uncompressed_bytes()),
+                        BytesText(to.compressed_bytes()));
+  }
   const v1::LinkTo& from = node.receiving();
   text += fmt::format("link in       {} for {}, {} received{}\n", TerminalText(from.state()),
                       AgeText(from.since_ms()), Plural(from.received(), "message"),

@@ -23,8 +23,10 @@ std::vector<std::string> AbsentNodes(const v1::ListNodesResponse& cluster,
 std::string CopiesText(const v1::NodeCopies& copies);
 std::string CopiesJson(const v1::NodeCopies& copies);
 
-std::vector<Table::Column> ClusterColumns();
-void AddTo(Table& table, const v1::ClusterNode& node);
+// Some node has a region or a zone.
+bool HasLabels(const v1::ListNodesResponse& cluster);
+std::vector<Table::Column> ClusterColumns(bool with_labels = false);
+void AddTo(Table& table, const v1::ClusterNode& node, bool with_labels = false);
 std::string ClusterNodeJson(const v1::ClusterNode& node);
 
 // What is still to move from or to the node.

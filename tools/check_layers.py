@@ -79,7 +79,9 @@ LIBRARIES = {
     "prometheus-cpp": (r"prometheus/", ["broker/observability"]),
     "nlohmann-json": (r"nlohmann/", ["broker/auth", "broker/frontend/web"]),
     "http-parser": (r"http_parser\.h$", ["net/http"]),
-    "zlib": (r"zlib\.h$", ["net/http"]),
+    "zlib": (r"zlib\.h$", ["net/rpc"]),
+    "zstd": (r"zstd\.h$", ["broker/cluster/wire"]),
+    "wslay": (r"wslay/", ["net/http"]),
     "toml++": (r"toml\+\+/|toml\.hpp$", ["broker/config"]),
     "spdlog": (r"spdlog/", ["broker/observability"]),
     # The client library's adapter takes any Asio and includes none; its tests bring one.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/cluster/wire/control_frame.h"
+#include "broker/core/node/mutant.h"
 
 namespace belfry::cluster {
 
@@ -18,7 +19,9 @@ Mesh::Calling::Calling(Mesh& mesh, std::unique_ptr<PeerConnection> connection)
 
 void Mesh::Calling::UpdateReading() {
   if (over_) return;
-  connection_->SetReading(PeerStream::kRecords, mesh_.broker_.intake_open());
+  for (const PeerStream stream : {PeerStream::kRecords, PeerStream::kTrunk, PeerStream::kRelay}) {
+    connection_->SetReading(stream, mesh_.broker_.intake_open());
+  }
   connection_->SetReading(PeerStream::kLogs, mesh_.answers_logs());
 }
 
@@ -57,6 +60,10 @@ void Mesh::Calling::OnMessage(PeerStream stream, std::string_view message) {
   Status status;
   if (stream == PeerStream::kRecords) {
     status = OnRecords(message);
+  } else if (stream == PeerStream::kTrunk) {
+    status = OnTrunk(message);
+  } else if (stream == PeerStream::kRelay) {
+    status = OnRelay(message);
   } else if (stream == PeerStream::kLogs) {
     status = OnLogs(message);
   } else if (stream == PeerStream::kLooks) {
@@ -114,6 +121,8 @@ void Mesh::Calling::BeginLink(const peer::v1::Hello& hello) {
   if (peer.calling != nullptr) peer.calling->End(Unavailable("replaced by a newer connection"));
   peer_ = &peer;
   peer.calling = this;
+  connection_id_ = hello.connection_id();
+  compresses_ = mesh_.Compresses(hello.self().service());
   peer.receiving.OnIncarnation(hello.self().incarnation(), mesh_.JoinedThrough());
   // In this order, a new subscription waits for the peer, or the peer is told of it now, and it
   // counts among those that may have missed something.
@@ -153,6 +162,32 @@ Status Mesh::Calling::OnRecords(std::string_view frame) {
   return {};
 }
 
+Status Mesh::Calling::OnTrunk(std::string_view part) {
+  if (peer_ == nullptr) return InvalidArgument("records from a peer before its Hello");
+  const StatusOr<std::string> plain = trunk_.Read(part);
+  if (!plain.ok()) return plain.status();
+  peer::v1::TrunkFrames frames;
+  if (!frames.ParseFromString(*plain)) return InvalidArgument("malformed trunk frames from a peer");
+  for (peer::v1::TrunkFrame& frame : *frames.mutable_frames()) mesh_.OnTrunkFrame(node_id_, frame);
+  return {};
+}
+
+Status Mesh::Calling::OnRelay(std::string_view message) {
+  peer::v1::TrunkFrame frame;
+  const bool parsed = frame.ParseFromArray(message.data(), static_cast<int>(message.size()));
+  if (!parsed || peer_ == nullptr) return InvalidArgument("malformed relayed frame from a peer");
+  mesh_.OnRelayed(frame);
+  return {};
+}
+
+void Mesh::Calling::OnTrunkRecords(const peer::v1::TrunkFrame& frame) {
+  // After a break, the same sequences may stand for other records.
+  const bool is_stale = frame.connection_id() != connection_id_;
+  if (is_stale && !core::Mutated(core::Mutant::kStaleTrunkFrameTaken)) return;
+  const Status status = peer_->receiving.OnTrunkRecords(frame.frame(), mesh_.clock_.Now());
+  if (!status.ok()) End(status);
+}
+
 Status Mesh::Calling::OnLogs(std::string_view request) {
   if (!logs_) {
     return FailedPrecondition("the peer requested logs, but this node does not share its logs");
@@ -161,7 +196,15 @@ Status Mesh::Calling::OnLogs(std::string_view request) {
 }
 
 void Mesh::Calling::OnAnswer(peer::v1::LogsAnswer answer) {
-  const std::string bytes = answer.SerializeAsString();
+  constexpr size_t kCompressedAboveBytes = 1024;
+  std::string bytes = answer.SerializeAsString();
+  if (compresses_ && peer_ != nullptr && bytes.size() > kCompressedAboveBytes) {
+    answer.Clear();
+    answer.set_zstd(ZstdOf(bytes));
+    peer_->compressed.before += bytes.size();
+    bytes = answer.SerializeAsString();
+    peer_->compressed.after += bytes.size();
+  }
   connection_->StartMessage(PeerStream::kLogs, bytes.size()).Append(bytes);
 }
 
@@ -199,6 +242,7 @@ void Mesh::Calling::OnClosed(const Status& how) {
   Peer& peer = *std::exchange(peer_, nullptr);
   peer.calling = nullptr;
   peer.receiving.OnDown(how, now);
+  if (!how.ok()) mesh_.node_.interest.NoteBrokenLink(now);
   mesh_.membership_.OnCallOver(node_id_, now);
 }
 

@@ -16,6 +16,7 @@
 #include <string_view>
 
 #include "broker/cluster/mesh.h"
+#include "broker/cluster/wire/zstd.h"
 #include "broker/replicas/remote/log_service.h"
 
 namespace belfry::cluster {
@@ -28,6 +29,8 @@ class Mesh::Calling final : public PeerConnectionHandler, private replicas::LogS
   void EndTurn();
   void Tick(Instant now);
   void Tell(const peer::v1::ControlFrame& frame);
+  // Records of this peer that have come by a trunk.
+  void OnTrunkRecords(const peer::v1::TrunkFrame& frame);
   // What the mesh can take in now.
   void UpdateReading();
   bool over() const { return over_; }
@@ -48,6 +51,8 @@ class Mesh::Calling final : public PeerConnectionHandler, private replicas::LogS
   void BeginLink(const peer::v1::Hello& hello);
   void Answer();
   Status OnRecords(std::string_view frame);
+  Status OnTrunk(std::string_view part);
+  Status OnRelay(std::string_view message);
   Status OnLogs(std::string_view request);
   Status OnLook(std::string_view question);
 
@@ -57,6 +62,9 @@ class Mesh::Calling final : public PeerConnectionHandler, private replicas::LogS
   // With the Hello of a member.
   std::string node_id_;
   Peer* peer_ = nullptr;
+  uint64_t connection_id_ = 0;
+  bool compresses_ = false;
+  ZstdReader trunk_;
   std::optional<InterestFeed::Reader> interest_;
   // The peer's last question for counts; 0: it is answered.
   uint64_t counts_asked_ = 0;

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "broker/cluster/wire/control_frame.h"
+#include "broker/cluster/wire/zstd.h"
+#include "common/wire/wire_reader.h"
 
 namespace belfry::cluster {
 
@@ -53,9 +55,22 @@ void Mesh::Dialled::OnMessage(PeerStream stream, std::string_view message) {
   } else if (stream == PeerStream::kLooks) {
     status = mesh_.looks_.OnAnswer(dial_.node_id, message);
   } else if (stream == PeerStream::kLogs && mesh_.logs_ != nullptr) {
-    status = mesh_.logs_->OnAnswer(dial_.node_id, message);
+    status = OnLogsAnswer(message);
   }
   if (!status.ok()) End(status);
+}
+
+Status Mesh::Dialled::OnLogsAnswer(std::string_view message) {
+  wire::WireReader reader(message);
+  uint32_t field = 0;
+  wire::WireType type{};
+  std::string_view packed;
+  const bool is_packed = reader.ReadTag(&field, &type) &&
+                         field == peer::v1::LogsAnswer::kZstdFieldNumber &&
+                         reader.ReadBytes(&packed);
+  if (!is_packed) return mesh_.logs_->OnAnswer(dial_.node_id, message);
+  const StatusOr<std::string> plain = ZstdReader().Read(packed);
+  return plain.ok() ? mesh_.logs_->OnAnswer(dial_.node_id, *plain) : plain.status();
 }
 
 Status Mesh::Dialled::OnControl(const peer::v1::ControlFrame& frame) {
@@ -90,12 +105,19 @@ Status Mesh::Dialled::OnAnswer(const peer::v1::Hello& hello) {
   if (Status status = mesh_.membership_.OnAnswer(dial_, hello, now); !status.ok()) return status;
   greeted_ = true;
   if (dial_.node_id.empty()) return {};
-  SendingLink& link = mesh_.PeerOf(dial_.node_id).sending;
+  Peer& peer = mesh_.PeerOf(dial_.node_id);
+  SendingLink& link = peer.sending;
   if (Status status = link.OnAnswer(hello, *connection_, now); !status.ok()) return status;
   link_ = &link;
+  const peer::v1::Service& service = hello.self().service();
+  connection_->set_far(IsFar(mesh_.options_.region, service.region()));
+  if (mesh_.Compresses(service)) {
+    peer.trunk.emplace(*connection_, peer.compressed);
+    mesh_.ChooseTrunks(now);
+  }
   // It may have changed since the Hello.
   Tell(mesh_.ServiceNews());
-  OnService(hello.self().service());
+  OnService(service);
   return {};
 }
 
@@ -113,6 +135,13 @@ std::optional<bool> Mesh::Dialled::TellReplica(std::string_view node_id, std::st
   if (member == members.end() || member->second.service.replica_id() == 0) return true;
   if (!connection_->writable(PeerStream::kReplicas)) return false;
   connection_->StartMessage(PeerStream::kReplicas, message.size()).Append(message);
+  return true;
+}
+
+bool Mesh::Dialled::Relay(std::string_view node_id, const peer::v1::TrunkFrame& frame) {
+  if (link_ == nullptr || dial_.node_id != node_id) return false;
+  const std::string bytes = frame.SerializeAsString();
+  connection_->StartMessage(PeerStream::kRelay, bytes.size()).Append(bytes);
   return true;
 }
 
@@ -139,6 +168,11 @@ void Mesh::Dialled::OnClosed(const Status& how) {
   over_ = true;
   if (link_ != nullptr) {
     std::exchange(link_, nullptr)->OnDown(how, now);
+    if (!how.ok()) mesh_.node_.interest.NoteBrokenLink(now);
+    if (std::optional<Trunk>& trunk = mesh_.PeerOf(dial_.node_id).trunk) {
+      trunk.reset();
+      mesh_.ChooseTrunks(now);
+    }
     if (mesh_.logs_ != nullptr) mesh_.logs_->OnDown(dial_.node_id, now);
     mesh_.looks_.OnDown(dial_.node_id);
   } else if (how.code() == StatusCode::kNotFound) {

@@ -28,6 +28,9 @@ class Mesh::Dialled final : public PeerConnectionHandler {
   // None: this is no connection to that node. Otherwise as Mesh::TellReplica.
   std::optional<bool> TellReplica(std::string_view node_id, std::string_view message);
 
+  // False: this is no connection to that node.
+  bool Relay(std::string_view node_id, const peer::v1::TrunkFrame& frame);
+
   // That node answers what operators ask.
   bool LooksAt(std::string_view node_id) const;
   void Look(peer::v1::LookQuestion question, Looks::Done done);
@@ -43,6 +46,7 @@ class Mesh::Dialled final : public PeerConnectionHandler {
   Status OnControl(const peer::v1::ControlFrame& frame);
   Status OnAnswer(const peer::v1::Hello& hello);
   void OnService(const peer::v1::Service& service);
+  Status OnLogsAnswer(std::string_view message);
 
   Mesh& mesh_;
   const Membership::Dial dial_;

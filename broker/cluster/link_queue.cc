@@ -68,7 +68,7 @@ void LinkQueue::Clear() {
   records_lost_ += waiting_.size();
   sent_ = {};
   waiting_ = {};
-  sent_bytes_ = waiting_bytes_ = given_ = 0;
+  sent_bytes_ = waiting_bytes_ = given_ = ever_given_ = 0;
   lost_here_ = core::Gap{core::GapCause::kPeerLink};
   lost_here_version_ = 0;
 }
@@ -77,27 +77,27 @@ bool LinkQueue::Acknowledge(uint64_t through) {
   const uint64_t first = next_sequence_ - sent_.size();
   if (through < first) return true;
   const uint64_t count = through - first + 1;
-  if (count > given_) return false;
+  if (count > ever_given_) return false;
   for (uint64_t i = 0; i < count; ++i) {
     const Item item = sent_.pop_front();
     if (item.record) sent_bytes_ -= item.record->memory_bytes();
   }
-  given_ -= count;
+  given_ -= std::min<uint64_t>(given_, count);
+  ever_given_ -= count;
   return true;
 }
 
 void LinkQueue::Resume(uint64_t through) {
-  given_ = sent_.size();
+  given_ = ever_given_ = sent_.size();
   if (core::Mutated(core::Mutant::kHealMiscounted) && given_ != 0) ++through;
   const bool remembers = through + 1 >= next_sequence_ - sent_.size() && Acknowledge(through);
   if (!remembers) next_sequence_ = through + 1 + sent_.size();
-  given_ = 0;
+  given_ = ever_given_ = 0;
 }
 
 void LinkQueue::SendTo(PeerConnection& connection) {
   while (connection.writable(PeerStream::kRecords) && SendFrame(connection)) {
   }
-  if (waiting_.empty() && waiting_.capacity() > kKeptCapacity) waiting_.ShrinkIfSparse();
 }
 
 bool LinkQueue::SendNext() {
@@ -125,7 +125,7 @@ bool LinkQueue::SendNext() {
 
 // A gap comes first in its frame; all in a frame was matched by one version of the peer's interest;
 // and a frame is as large as a Deliver at most, unless one record is larger.
-bool LinkQueue::SendFrame(PeerConnection& connection) {
+bool LinkQueue::SendFrame(PeerWriter& to) {
   OutgoingRecords frame;
   size_t bytes = 0;
   frame_.clear();
@@ -148,9 +148,13 @@ bool LinkQueue::SendFrame(PeerConnection& connection) {
     }
     ++given_;
   }
-  if (frame_.empty() && frame.gap == nullptr) return false;
+  if (frame_.empty() && frame.gap == nullptr) {
+    if (waiting_.empty() && waiting_.capacity() > kKeptCapacity) waiting_.ShrinkIfSparse();
+    return false;
+  }
+  ever_given_ = std::max(ever_given_, given_);
   frame.records = frame_;
-  WriteRecordsFrame(connection, frame);
+  WriteRecordsFrame(to, frame);
   frame_.clear();
   return true;
 }

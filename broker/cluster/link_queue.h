@@ -44,6 +44,10 @@ class LinkQueue {
 
   // Sends as much as connection and window take.
   void SendTo(PeerConnection& connection);
+  // One frame, as far as the window takes. False: there is nothing to send.
+  bool SendFrame(PeerWriter& to);
+  // What is not acknowledged goes again, with the same sequences.
+  void Rewind() { given_ = 0; }
   // The peer has everything through this sequence. False: it was never sent.
   bool Acknowledge(uint64_t through);
   // A new connection to a peer that has everything through this sequence. What was sent to the one
@@ -77,8 +81,6 @@ class LinkQueue {
   void LoseOldest();
   // The next thing that waits gets its sequence, if the window has room.
   bool SendNext();
-  // False: there is nothing to send.
-  bool SendFrame(PeerConnection& connection);
 
   const size_t queue_bytes_;
   const size_t window_bytes_;
@@ -89,6 +91,8 @@ class LinkQueue {
   uint64_t next_sequence_ = 1;
   // So many of them, from the front, the present connection has been given.
   size_t given_ = 0;
+  // The same before any Rewind.
+  size_t ever_given_ = 0;
 
   // Before the first record that waits.
   core::Gap lost_here_{core::GapCause::kPeerLink};

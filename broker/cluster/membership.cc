@@ -479,11 +479,26 @@ bool Membership::SetService(peer::v1::Service service) {
   return true;
 }
 
+bool Membership::IsPassing(const Member& member) const {
+  const std::string& region = member.service.region();
+  // One that this node has only heard of has not said its region.
+  const bool has_label = !region.empty() || (!member.met && !service_.region().empty());
+  if (!has_label || (options_.stores_topics && options_.stores_topics(member.node_id))) {
+    return false;
+  }
+  return member.left || region.empty() || region == service_.region() ||
+         std::ranges::any_of(members_, [&](const auto& other) {
+           return other.second.connected() && other.second.service.region() == region;
+         });
+}
+
 std::vector<std::string> Membership::TakeForgotten(Instant now) {
   std::vector<std::string> away;
   for (const auto& [node_id, member] : members_) {
-    if (!member.connected() && !attempts_.find(node_id)->second.under_way &&
-        now - member.last_seen > options_.forget_after) {
+    if (member.connected() || attempts_.find(node_id)->second.under_way) continue;
+    const Duration absence = now - member.last_seen;
+    if (absence > options_.forget_after ||
+        (absence > options_.forget_passing_after && IsPassing(member))) {
       away.push_back(node_id);
     }
   }

@@ -92,6 +92,11 @@ struct MembershipOptions {
   size_t peers_max = 192;
   // A member that was not seen for so long is forgotten. It comes back as any newcomer does.
   Duration forget_after = std::chrono::hours(1);
+  // The same for a member with a region that stores no topics, as autoscaling brings and takes
+  // them: if it stopped as planned, or if its region is still there.
+  Duration forget_passing_after = std::chrono::minutes(1);
+  // Whether that node stores topics. None: no node does.
+  std::function<bool(const std::string& node_id)> stores_topics{};
   // Of the waits between dials.
   uint64_t random_seed = 1;
 };
@@ -231,6 +236,8 @@ class Membership {
   bool LooksFor(std::string_view address) const;
   // Makes room for a newcomer by the one that is away for longest. False: nobody is away.
   bool Displace();
+  // See MembershipOptions::forget_passing_after.
+  bool IsPassing(const Member& member) const;
   void Forget(const std::string& node_id);
   void SetLife(Member& member, uint64_t incarnation, Instant now);
   void OnConnected(Member& member);

@@ -33,7 +33,7 @@ Mesh::Mesh(core::Broker& broker, PeerDialer& dialer, const Clock& clock,
       node_(broker.node()),
       dialer_(dialer),
       clock_(clock),
-      options_(options),
+      options_(std::move(options)),
       started_(clock.Now()),
       membership_(std::move(membership)),
       slots_(membership_.options().peers_max),
@@ -44,6 +44,8 @@ Mesh::Mesh(core::Broker& broker, PeerDialer& dialer, const Clock& clock,
     if (has_callers_) node_.control(broker_.self(), [](core::Broker&) {});
   });
   broker_.JoinIntake(*this);
+  // The first Hello names the region.
+  if (!options_.region.empty()) SetService({});
 }
 
 Mesh::~Mesh() { broker_.LeaveIntake(*this); }
@@ -90,6 +92,7 @@ void Mesh::ForgetGone() {
     peer.sending.Abandon();
     peer.receiving.Abandon(JoinedThrough());
     node_.interest.SetAway(peer.destination, false);
+    if (logs_ != nullptr) logs_->OnForgotten(node_id);
     std::replace(slots_.begin(), slots_.end(), &peer, static_cast<Peer*>(nullptr));
     peers_.erase(found);
   }
@@ -278,6 +281,7 @@ void Mesh::EndTurn() {
   for (const auto& connection : calling_) connection->EndTurn();
   AskPeers();
   TellArrivals();
+  FillTrunks();
   for (const auto& [node_id, peer] : peers_) peer->sending.EndTurn();
   if (logs_ != nullptr) logs_->EndTurn();
   if (own_logs_) own_logs_->EndTurn();
@@ -292,7 +296,9 @@ void Mesh::Tick() {
   for (const auto& [node_id, peer] : peers_) {
     peer->sending.Tick(now);
     peer->receiving.Tick(JoinedThrough(), now);
+    if (peer->trunk) peer->trunk->Tick(now);
   }
+  ChooseTrunks(now);
   UpdateAway();
   AskPeers();
   for (const auto& connection : dialled_) connection->Tick(now);
@@ -374,6 +380,9 @@ void Mesh::SetService(peer::v1::Service service) {
   service.set_logs(ready_);
   service.set_looks(answer_look_ != nullptr);
   service.set_values(true);
+  service.set_region(options_.region);
+  service.set_zone(options_.zone);
+  service.set_trunks(options_.trunks && !options_.region.empty());
   if (!membership_.SetService(std::move(service))) return;
   if (logs_ != nullptr) {
     logs_->OnService(membership_.options().node_id, membership_.service(), clock_.Now());
@@ -414,6 +423,8 @@ std::vector<PeerStatus> Mesh::Peers() const {
     status.peer_address = member.peer_address;
     status.client_address = member.client_address;
     status.redis_address = member.redis_address;
+    status.region = member.service.region();
+    status.zone = member.service.zone();
     status.problem = member.problem;
     status.drained = member.service.drained();
     status.takes_clients = member.service.clients();
@@ -421,6 +432,7 @@ std::vector<PeerStatus> Mesh::Peers() const {
     const auto peer = peers_.find(node_id);
     if (peer == peers_.end()) continue;
     peer->second->sending.FillStatus(status);
+    status.compressed = peer->second->compressed;
     status.answers_looks = status.sending == LinkState::kUp && member.service.looks();
     status.interest = node_.interest.FiltersOf(peer->second->destination);
     peer->second->receiving.FillStatus(status, now);

@@ -43,6 +43,7 @@
 #include "broker/cluster/peer_status.h"
 #include "broker/cluster/receiving_link.h"
 #include "broker/cluster/sending_link.h"
+#include "broker/cluster/trunk.h"
 #include "broker/cluster/wire/peer_connection.h"
 #include "broker/core/broker.h"
 #include "broker/replicas/remote/log_service.h"
@@ -141,6 +142,9 @@ class Mesh final : private core::Intake {
     ClockComparison clock{};
     // Null: there is none.
     Calling* calling = nullptr;
+    CompressedBytes compressed{};
+    // While our connection to it stands, if it is in another region.
+    std::optional<Trunk> trunk{};
   };
 
   void OnIntake(bool) override { UpdateReading(); }
@@ -175,6 +179,14 @@ class Mesh final : private core::Intake {
   // Connections that are over.
   void Sweep();
 
+  // Regions (mesh_regions.cc). Whether what goes to a node with this service is compressed.
+  bool Compresses(const peer::v1::Service& service) const;
+  // At each tick, and whenever a Peer::trunk has come or gone.
+  void ChooseTrunks(Instant now);
+  void FillTrunks();
+  void OnTrunkFrame(const std::string& sender, peer::v1::TrunkFrame& frame);
+  void OnRelayed(const peer::v1::TrunkFrame& frame);
+
   core::Broker& broker_;
   core::Node& node_;
   PeerDialer& dialer_;
@@ -186,6 +198,8 @@ class Mesh final : private core::Intake {
   std::map<std::string, std::unique_ptr<Peer>, std::less<>> peers_;
   // By destination, from the first behind the reactors; null where there is none.
   std::vector<Peer*> slots_;
+  // The links that take each trunk, with the ids of their peers.
+  std::map<Trunk*, std::vector<std::pair<std::string_view, SendingLink*>>> trunk_users_;
 
   // Set on any thread.
   std::atomic<bool> interest_changed_{true};

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The bounds of the links between peers: times and sizes.
+// The bounds of the links between peers: times and sizes; and where this node is.
 //
 // Threads: Immutable. Units: bytes; Duration.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
+#include <string>
 
 #include "common/clock.h"
 
@@ -25,6 +26,10 @@ struct MeshOptions {
   size_t queue_bytes = 64 << 20;
   // So far records are sent ahead of their acknowledgement: some 10 ms of a 1 GB/s link.
   size_t window_bytes = 8 << 20;
+  // node.region, node.zone and cluster.trunks.
+  std::string region{};
+  std::string zone{};
+  bool trunks = true;
 };
 
 }  // namespace belfry::cluster

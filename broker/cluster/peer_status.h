@@ -38,6 +38,17 @@ struct CopiesStatus {
   uint32_t to_lead = 0;
 };
 
+// A node without a region is near to all.
+inline bool IsFar(std::string_view region, std::string_view other) {
+  return !region.empty() && !other.empty() && region != other;
+}
+
+// What was sent compressed.
+struct CompressedBytes {
+  uint64_t before = 0;
+  uint64_t after = 0;
+};
+
 // For operators and metrics.
 struct PeerStatus {
   std::string node_id;
@@ -45,6 +56,8 @@ struct PeerStatus {
   std::string client_address;
   // Where clients of Redis connect; empty: nowhere, or it does not say.
   std::string redis_address{};
+  std::string region{};
+  std::string zone{};
   // Why it is not connected, or what is wrong with the connection; empty if all is well.
   std::string problem;
   // It serves no clients, by an operator's word.
@@ -72,6 +85,10 @@ struct PeerStatus {
   uint64_t lost = 0;
   // Filters that it wants.
   uint64_t interest = 0;
+  // Over the connections with it, also for other nodes of its region.
+  CompressedBytes compressed{};
+  // Through which its records enter its region. Empty: they take no trunk.
+  std::string entry{};
 
   // Its connection to us.
   LinkState receiving = LinkState::kDown;

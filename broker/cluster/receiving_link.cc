@@ -72,6 +72,7 @@ void ReceivingLink::TellUnknownLoss(uint64_t known) {
 
 void ReceivingLink::Tick(uint64_t joined, Instant now) {
   just_told_ = false;
+  trunk_bytes_.reset();
   if (state_ != LinkState::kDown) return;
   // Who was waiting for it when it was found dead does not begin anew.
   if (overdue(now) || now - since_ >= options_.dead_after) awaited_ = false;
@@ -101,6 +102,23 @@ bool ReceivingLink::TellMissing(uint64_t joined) {
 
 Status ReceivingLink::OnRecords(std::string_view bytes, Instant now) {
   if (Status status = frame_.Parse(bytes); !status.ok()) return status;
+  trunk_bytes_.reset();
+  return TakeFrame(now);
+}
+
+Status ReceivingLink::OnTrunkRecords(std::string_view bytes, Instant now) {
+  if (Status status = frame_.Parse(bytes); !status.ok()) return status;
+  if (frame_.goodbye()) return InvalidArgument("a peer sent its Goodbye by a trunk");
+  if (frame_.first_sequence() > received_through_ + 1) {
+    if (!core::Mutated(core::Mutant::kTrunkHoleIgnored)) return {};
+    received_through_ = frame_.first_sequence() - 1;
+  }
+  if (acknowledged_through_ == received_through_) trunk_bytes_ = 0;
+  if (trunk_bytes_) *trunk_bytes_ += bytes.size();
+  return TakeFrame(now);
+}
+
+Status ReceivingLink::TakeFrame(Instant now) {
   if (debt_ && frame_.interest_version() >= debt_->version) OnRouting(now);
 
   uint64_t sequence = frame_.first_sequence();
@@ -148,6 +166,8 @@ Status ReceivingLink::Receive(std::string_view bytes, const core::Position& posi
 
 void ReceivingLink::EndTurn() {
   if (connection_ == nullptr || acknowledged_through_ == received_through_) return;
+  constexpr size_t kUnacknowledgedBytesMax = 64 << 10;
+  if (trunk_bytes_ && *trunk_bytes_ < kUnacknowledgedBytesMax) return;
   acknowledged_through_ = received_through_;
   WriteRecordsAck(*connection_, received_through_);
 }

@@ -53,6 +53,8 @@ class ReceivingLink {
   uint64_t received_through() const { return received_through_; }
   // After a Goodbye the state is kLeft, and the connection is to be closed.
   Status OnRecords(std::string_view frame, Instant now);
+  // The same by a trunk, which may have lost the frames before: then the sender repeats them all.
+  Status OnTrunkRecords(std::string_view frame, Instant now);
   // Something was sent that the peer has to acknowledge, up to this version.
   void OnInterestSent(uint64_t through, Instant now);
   Status OnInterestAck(uint64_t version, Instant now);
@@ -98,6 +100,8 @@ class ReceivingLink {
   // It has owed the acknowledgement of this node's interest for dead_after.
   bool overdue(Instant now) const;
   void OnRouting(Instant now);
+  // Of frame_.
+  Status TakeFrame(Instant now);
   bool TellMissing(uint64_t joined);
   void TellUnknownLoss(uint64_t known);
   Status Receive(std::string_view bytes, const core::Position& position,
@@ -119,6 +123,9 @@ class ReceivingLink {
   uint64_t link_id_ = 0;
   uint64_t received_through_ = 0;
   uint64_t acknowledged_through_ = 0;
+  // Since the last tick, while all of it came by a trunk: acknowledging each turn would send as many
+  // packets between regions as there are nodes.
+  std::optional<size_t> trunk_bytes_;
   uint64_t received_ = 0;
   IncomingRecords frame_;
 

@@ -3,12 +3,14 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <limits>
 #include <optional>
 #include <utility>
 
 #include "broker/cluster/wire/control_frame.h"
 #include "broker/cluster/wire/records_frame.h"
+#include "broker/core/node/mutant.h"
 #include "common/random_id.h"
 
 namespace belfry::cluster {
@@ -24,6 +26,8 @@ void SendingLink::FillHello(peer::v1::Hello& hello, bool open) {
   told_link_id_ = link_id_;
   told_closed_ = !open;
   hello.set_link_id(link_id_);
+  connection_id_ = link_id_ + ++connections_;
+  hello.set_connection_id(connection_id_);
   hello.set_routed_through(open ? interest_.applied() : std::numeric_limits<uint64_t>::max());
   hello.set_interest_applied(interest_.applied());
   hello.set_interest_of(incarnation_);
@@ -77,6 +81,7 @@ Status SendingLink::OnRecordsAck(std::string_view message) {
   if (!ack.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return InvalidArgument("malformed acknowledgement of records from a peer");
   }
+  was_acknowledged_ = true;
   if (queue_.Acknowledge(ack.received_through())) return {};
   return InvalidArgument(
       fmt::format("a peer acknowledged record {}, which was not sent yet", ack.received_through()));
@@ -84,6 +89,8 @@ Status SendingLink::OnRecordsAck(std::string_view message) {
 
 void SendingLink::OnDown(const Status& how, Instant now) {
   connection_ = nullptr;
+  entry_.clear();
+  is_relayed_ = false;
   owes_ack_ = false;
   interest_.Interrupt();
   if (goodbye_sent_ && how.ok()) kept_ = false;
@@ -126,15 +133,38 @@ void SendingLink::EndTurn() {
     frame.mutable_interest_ack()->set_version(interest_.applied());
     WriteControlFrame(*connection_, frame);
   }
-  queue_.SendTo(*connection_);
+  if (entry_.empty()) queue_.SendTo(*connection_);
   if (stopping_ && !goodbye_sent_ && queue_.empty()) {
     WriteGoodbye(*connection_, "the node is stopping");
     goodbye_sent_ = true;
   }
 }
 
+void SendingLink::SetEntry(const std::string& node_id, bool is_relayed, Instant now) {
+  if (entry_ == node_id) return;
+  // An empty frame opens the call over which the acknowledgements come.
+  if (entry_.empty()) WriteRecordsFrame(*connection_, {});
+  entry_ = node_id;
+  is_relayed_ = is_relayed;
+  progress_at_ = now;
+  if (!core::Mutated(core::Mutant::kTrunkNotRewound)) queue_.Rewind();
+}
+
+// Nothing tells of a frame that an entry node could not pass on.
+void SendingLink::WatchRelay(Instant now) {
+  constexpr Duration kPatience = std::chrono::seconds(1);
+  constexpr Duration kAvoidsFor = std::chrono::seconds(15);
+  const bool progresses = std::exchange(was_acknowledged_, false) || queue_.empty();
+  if (progresses) progress_at_ = now;
+  if (core::Mutated(core::Mutant::kNoFallbackFromRelay)) return;
+  if (now - progress_at_ < kPatience + 2 * connection_->round_trip()) return;
+  // Also while the peer takes nothing by its own trunk: repeats would only gather at the entry node.
+  avoids_relays_until_ = now + kAvoidsFor;
+}
+
 void SendingLink::Tick(Instant now) {
   interest_.Clean();
+  if (is_relayed_ || (!entry_.empty() && AvoidsRelays(now))) WatchRelay(now);
   if (kept_ && connection_ == nullptr && now - since_ >= options_.keep_for) GiveUp();
 }
 
@@ -149,6 +179,7 @@ void SendingLink::FillStatus(PeerStatus& status) const {
     status.round_trip = connection_->round_trip();
     status.packet_bytes = connection_->packet_bytes();
   }
+  status.entry = entry_;
   status.queued = queue_.waiting();
   status.queued_bytes = queue_.waiting_bytes();
   status.unacknowledged = queue_.unacknowledged();

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "belfry/peer/v1/peer.pb.h"
@@ -49,6 +50,16 @@ class SendingLink {
   void EndTurn();
   void Tick(Instant now);
   void ShedHalf() { queue_.ShedHalf(); }
+
+  // While the connection stands: its frames take the trunk to this node, which the mesh fills by
+  // SendFrame. `is_relayed`: that is not the peer itself.
+  void SetEntry(const std::string& node_id, bool is_relayed, Instant now);
+  // Empty: the frames take the connection.
+  const std::string& entry() const { return entry_; }
+  // An entry node has failed to pass frames on, and the link is to take the peer's own trunk.
+  bool AvoidsRelays(Instant now) const { return now < avoids_relays_until_; }
+  bool SendFrame(PeerWriter& to) { return queue_.SendFrame(to); }
+  uint64_t connection_id() const { return connection_id_; }
 
   // The peer is to tell all its counts now. Numbers rise.
   void AskCounts(uint64_t question);
@@ -85,6 +96,7 @@ class SendingLink {
   void Resume(uint64_t through, Instant now);
   void Forget();
   void GiveUp();
+  void WatchRelay(Instant now);
 
   const MeshOptions& options_;
   uint64_t link_id_;
@@ -113,6 +125,16 @@ class SendingLink {
   uint64_t counts_told_ = 0;
   bool stopping_ = false;
   bool goodbye_sent_ = false;
+
+  uint64_t connections_ = 0;
+  uint64_t connection_id_ = 0;
+  std::string entry_;
+  bool is_relayed_ = false;
+  // Since the last tick.
+  bool was_acknowledged_ = false;
+  // When the link last had nothing to wait for, or took another trunk.
+  Instant progress_at_;
+  Instant avoids_relays_until_;
 };
 
 }  // namespace belfry::cluster

@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/observability/log_level.h"
@@ -36,6 +37,10 @@ struct NodeConfig {
   // the name of the machine.
   std::string id;
   NodeIdFrom id_from = NodeIdFrom::kConfiguration;
+  // Empty: the node counts as near to all others.
+  std::string region;
+  // Within its region. Empty: it shares a zone with no other node.
+  std::string zone;
   // Made when the first topic with replay on disk needs it.
   std::string data_dir = "./belfry-data";
   // Empty: $RUNTIME_DIRECTORY, or a folder of this data directory among the temporary files.
@@ -66,6 +71,8 @@ struct AdvertiseConfig {
 struct WebConfig {
   // Web sites whose pages may use it, as browsers name them: "https://shop.example"; "*": all.
   std::vector<std::string> origins;
+  // A proxy ends TLS, and names each client in X-Forwarded-For.
+  bool behind_proxy = false;
 };
 
 // Which messages go between the upstream and this node.
@@ -107,6 +114,8 @@ struct ClusterConfig {
   Duration join_timeout = std::chrono::seconds(10);
   // Bytes per second of copies that a node lacks. 0: no limit.
   uint64_t copy_rate = 0;
+  // Messages for the nodes of another region share one compressed stream.
+  bool trunks = true;
 };
 
 struct LimitsConfig {
@@ -271,6 +280,35 @@ struct IssuerConfig {
   bool operator==(const IssuerConfig&) const = default;
 };
 
+// One [[pusher]] table: an application of Pusher's protocol.
+struct PusherConfig {
+  // Also the first segment of its topics.
+  std::string id{};
+  std::string key{};
+  std::string secret_file{};
+  bool client_events = false;
+  // How old the events may be that a resuming socket gets. Zero: sockets cannot resume.
+  Duration resume{0};
+  // Empty: no webhooks.
+  std::string webhook_url{};
+  // Empty: all.
+  std::vector<std::string> webhook_events{};
+  // Of each socket.
+  uint64_t channels = 100;
+  uint64_t message_bytes = uint64_t{64} << 10;
+  uint64_t client_events_per_second = 10;
+  uint64_t subscribes_per_second = 10;
+  // Of each client address on this node. 0: no limit.
+  uint64_t sockets_per_address = 1'000;
+
+  bool operator==(const PusherConfig&) const = default;
+};
+
+// What a webhook can report.
+inline constexpr std::array<std::string_view, 6> kPusherWebhookEvents = {
+    "channel_occupied", "channel_vacated", "member_added",
+    "member_removed",   "client_event",    "cache_miss"};
+
 struct Config {
   NodeConfig node;
   ListenConfig listen;
@@ -290,9 +328,15 @@ struct Config {
   std::vector<UserConfig> users;
   std::vector<GroupConfig> groups;
   std::vector<IssuerConfig> issuers;
+  std::vector<PusherConfig> pusher;
 
   // Otherwise everybody may do everything.
   bool has_users() const { return !users.empty() || !issuers.empty(); }
+
+  // Clients of listen.web have to say who they are.
+  bool web_knows_clients() const {
+    return has_users() || (!security.tls.client_ca.empty() && !web.behind_proxy);
+  }
 
   // This node may relay what redis.upstream publishes.
   bool relays_redis() const {

@@ -29,6 +29,14 @@ const Key kKeys[] = {
     {.name = "node.id", .kind = KeyKind::kName,
      .field = +[](Config& c) { return &c.node.id; }, .may_be_empty = true,
      .doc = "Unique name of this node; empty: its previous name, or belfry- plus the host name"},
+    {.name = "node.region", .kind = KeyKind::kName,
+     .field = +[](Config& c) { return &c.node.region; }, .may_be_empty = true,
+     .doc = "Region in which this node runs; messages cross between regions once, compressed; "
+            "empty: none"},
+    {.name = "node.zone", .kind = KeyKind::kName,
+     .field = +[](Config& c) { return &c.node.zone; }, .may_be_empty = true,
+     .doc = "Availability zone in which this node runs; a shard's replicas are placed in different "
+            "zones; empty: none"},
     {.name = "node.data_dir", .kind = KeyKind::kPath,
      .field = +[](Config& c) { return &c.node.data_dir; },
      .doc = "Directory for persistent replay topics and for topic settings made at run time"},
@@ -71,6 +79,10 @@ const Key kKeys[] = {
      .field = +[](Config& c) { return &c.web.origins; }, .may_be_empty = true,
      .doc = "Origins whose pages may use listen.web (CORS), such as \"https://shop.example\"; "
             "\"*\": any origin"},
+    {.name = "web.behind_proxy", .kind = KeyKind::kBoolean,
+     .field = +[](Config& c) { return &c.web.behind_proxy; },
+     .doc = "Whether a proxy terminates TLS for listen.web and names each client in "
+            "X-Forwarded-For; listen.web then uses no TLS itself"},
 
     {.name = "redis.master_name", .kind = KeyKind::kName,
      .field = +[](Config& c) { return &c.redis.master_name; },
@@ -126,6 +138,10 @@ const Key kKeys[] = {
      .reloadable = true,
      .doc = "Maximum bytes per second that this node receives to rebuild missing replicas; 0: no "
             "limit"},
+    {.name = "cluster.trunks", .kind = KeyKind::kBoolean,
+     .field = +[](Config& c) { return &c.cluster.trunks; },
+     .doc = "Whether messages for the nodes of another region share one compressed stream; false: "
+            "each node gets its own uncompressed copy"},
 
     {.name = "limits.payload_bytes", .kind = KeyKind::kSize,
      .field = +[](Config& c) { return &c.limits.payload_bytes; }, .min = 1, .max = 16 * kMiB,
@@ -378,6 +394,58 @@ TableList ListOf(std::string_view name, std::span<const Key> keys) {
       .copy = +[](const Config& from, Config& to) { to.*kList = from.*kList; }};
 }
 
+// clang-format off
+const Key kPusherKeys[] = {
+    {.name = "pusher.id", .kind = KeyKind::kName,
+     .field = +[](Config& c) { return &c.pusher.back().id; }, .reloadable = true,
+     .doc = "App ID, and the first segment of the app's topics"},
+    {.name = "pusher.key", .kind = KeyKind::kName,
+     .field = +[](Config& c) { return &c.pusher.back().key; }, .reloadable = true,
+     .doc = "App key, which clients connect with"},
+    {.name = "pusher.secret_file", .kind = KeyKind::kPath,
+     .field = +[](Config& c) { return &c.pusher.back().secret_file; }, .reloadable = true,
+     .doc = "File with the app secret, which signs API requests, subscriptions and webhooks"},
+    {.name = "pusher.client_events", .kind = KeyKind::kBoolean,
+     .field = +[](Config& c) { return &c.pusher.back().client_events; }, .reloadable = true,
+     .doc = "Whether clients may trigger events on private and presence channels"},
+    {.name = "pusher.resume", .kind = KeyKind::kDuration,
+     .field = +[](Config& c) { return &c.pusher.back().resume; }, .min = 0, .max = 24 * kHour,
+     .zero_is_none = true, .reloadable = true,
+     .doc = "Maximum age of the events that a reconnecting client receives; none: clients cannot "
+            "resume"},
+    {.name = "pusher.webhook_url", .kind = KeyKind::kPath,
+     .field = +[](Config& c) { return &c.pusher.back().webhook_url; }, .may_be_empty = true,
+     .reloadable = true,
+     .doc = "URL to which webhooks are posted; empty: none"},
+    {.name = "pusher.webhook_events", .kind = KeyKind::kNames,
+     .field = +[](Config& c) { return &c.pusher.back().webhook_events; }, .may_be_empty = true,
+     .reloadable = true,
+     .doc = "Events to post: channel_occupied, channel_vacated, member_added, member_removed, "
+            "client_event, cache_miss; empty: all"},
+    {.name = "pusher.channels", .kind = KeyKind::kInteger,
+     .field = +[](Config& c) { return &c.pusher.back().channels; }, .min = 1, .max = 10'000,
+     .reloadable = true,
+     .doc = "Maximum number of channels per socket"},
+    {.name = "pusher.message_bytes", .kind = KeyKind::kSize,
+     .field = +[](Config& c) { return &c.pusher.back().message_bytes; }, .min = kKiB,
+     .max = 16 * kMiB, .reloadable = true,
+     .doc = "Maximum size of a message from a socket"},
+    {.name = "pusher.client_events_per_second", .kind = KeyKind::kInteger,
+     .field = +[](Config& c) { return &c.pusher.back().client_events_per_second; }, .min = 1,
+     .max = 100'000, .reloadable = true,
+     .doc = "Maximum rate of client events per socket"},
+    {.name = "pusher.subscribes_per_second", .kind = KeyKind::kInteger,
+     .field = +[](Config& c) { return &c.pusher.back().subscribes_per_second; }, .min = 1,
+     .max = 100'000, .reloadable = true,
+     .doc = "Maximum rate of subscriptions per socket, after a burst of twice pusher.channels"},
+    {.name = "pusher.sockets_per_address", .kind = KeyKind::kInteger,
+     .field = +[](Config& c) { return &c.pusher.back().sockets_per_address; }, .min = 0,
+     .max = 1'000'000, .reloadable = true,
+     .doc = "Maximum number of sockets per client address on this node, of which a tenth may "
+            "connect per second; 0: no limit"},
+};
+// clang-format on
+
 std::vector<TableList> MakeTableLists() {
   std::vector<Key> user = {{.name = "users.name",
                             .kind = KeyKind::kName,
@@ -435,7 +503,8 @@ std::vector<TableList> MakeTableLists() {
       ListOf<&Config::users>("users", WithGrants<&Config::users>("users", std::move(user), all)),
       ListOf<&Config::groups>("roles", WithGrants<&Config::groups>("roles", std::move(group), all)),
       ListOf<&Config::issuers>("issuers",
-                               WithGrants<&Config::issuers>("issuers", std::move(issuer), all))};
+                               WithGrants<&Config::issuers>("issuers", std::move(issuer), all)),
+      ListOf<&Config::pusher>("pusher", kPusherKeys)};
 }
 
 struct Spellings {

@@ -2,6 +2,7 @@
 #include "broker/config/list_check.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <functional>
@@ -115,6 +116,39 @@ Status CheckUsers(const Config& config, const ElementPlaces& places) {
   return {};
 }
 
+// Empty: nothing is wrong with it.
+std::string ProblemOf(const PusherConfig& app) {
+  if (app.id.empty()) return "has no id; set it to the app ID of your Pusher libraries";
+  if (app.key.empty()) return "has no key; set it to the app key of your Pusher libraries";
+  if (app.secret_file.empty()) return "has no secret_file; save the app secret in a file";
+  if (app.id.find('.') != std::string::npos || app.id == "belfry") {
+    return fmt::format(
+        "has the id {}, which is the first segment of its topics; choose one without dots, and not "
+        "\"belfry\"",
+        Quoted(app.id));
+  }
+  if (app.webhook_url.empty() && !app.webhook_events.empty()) {
+    return "has webhook_events without a webhook_url";
+  }
+  for (const std::string& event : app.webhook_events) {
+    if (std::ranges::count(kPusherWebhookEvents, event) != 0) continue;
+    return fmt::format("has the unknown webhook event {}; use {}", Quoted(event),
+                       fmt::join(kPusherWebhookEvents, ", "));
+  }
+  return "";
+}
+
+Status CheckPusher(const Config& config, const ElementPlaces& places) {
+  for (size_t i = 0; i < config.pusher.size(); ++i) {
+    const std::string problem = ProblemOf(config.pusher[i]);
+    if (problem.empty()) continue;
+    return InvalidArgument(fmt::format("{} {}", places.Of("pusher", i), problem));
+  }
+  Status ids = CheckUnique("pusher", config.pusher, "id", &PusherConfig::id, false, places);
+  if (!ids.ok()) return ids;
+  return CheckUnique("pusher", config.pusher, "key", &PusherConfig::key, false, places);
+}
+
 }  // namespace
 
 std::string ElementPlaces::Of(std::string_view list, size_t element) const {
@@ -137,7 +171,8 @@ const std::string* ElementPlaces::VariableOf(std::string_view list, size_t eleme
 }
 
 Status CheckLists(const Config& config, const ElementPlaces& places) {
-  const Status status = CheckTopics(config, places);
+  Status status = CheckTopics(config, places);
+  if (status.ok()) status = CheckPusher(config, places);
   return status.ok() ? CheckUsers(config, places) : status;
 }
 

@@ -112,11 +112,13 @@ struct ClientProof {
   bool given;
   std::string_view what;
   std::string_view key;
+  // A proxy in front of it ends TLS.
+  bool proxied = false;
 };
 
 Status ValidateTlsAndProof(const Config& config, std::string_view key, const std::string& address,
                            int port, const ClientProof& proof) {
-  const bool has_tls = !config.security.tls.cert.empty();
+  const bool has_tls = !config.security.tls.cert.empty() || proof.proxied;
   if (has_tls && proof.given) return {};
   const std::string_view both = has_tls || proof.given ? "" : " and ";
   return InvalidArgument(fmt::format(
@@ -135,9 +137,14 @@ Status ValidateRedisReach(const Config& config, const Address& redis) {
 }
 
 Status ValidateWebReach(const Config& config, const Address& web) {
-  const bool knows_clients = !config.security.tls.client_ca.empty() || config.has_users();
-  return ValidateTlsAndProof(config, "listen.web", config.listen.web, web.port,
-                             {knows_clients, "users or client certificates", "[[users]]"});
+  // Without users, strangers reach only the routes of [[pusher]].
+  const bool knows_clients = config.web_knows_clients() || !config.pusher.empty();
+  Status status = ValidateTlsAndProof(
+      config, "listen.web", config.listen.web, web.port,
+      {knows_clients, "users or client certificates", "[[users]]", config.web.behind_proxy});
+  if (status.ok() || !knows_clients) return status;
+  return InvalidArgument(MessageOf(status) +
+                         "; if a proxy terminates TLS, set web.behind_proxy = true");
 }
 
 Status ValidateUpstream(const Config& config) {
@@ -349,6 +356,11 @@ Status Validate(const Config& config) {
     return InvalidArgument(
         "security.metrics_token_file applies to listen.metrics, which is disabled; set "
         "listen.metrics = \"0.0.0.0:7453\"");
+  }
+  if (config.listen.web.empty() && !config.pusher.empty()) {
+    return InvalidArgument(
+        "[[pusher]] is served on listen.web, which is disabled; set listen.web = "
+        "\"127.0.0.1:7454\"");
   }
   if (Status status = ValidateReach(config); !status.ok()) return status;
   if (Status status = ValidatePorts(config); !status.ok()) return status;

@@ -160,11 +160,12 @@ void History::ReadOn() {
   reading_ = true;
   const bool selects = reads_values() || !request_.keys.empty();
   const Offset to = !selects && end_ - next_ > messages_left_ ? next_ + messages_left_ : end_;
+  const uint64_t read_bytes = topic_->log().far() ? kFarReadBytes : kHistoryReadBytes;
   topic_->log().Read(
       {.topic = topic_,
        .from = next_,
        .to = to,
-       .bytes_max = selects ? kHistoryReadBytes : std::min(kHistoryReadBytes, bytes_left_),
+       .bytes_max = selects ? read_bytes : std::min(read_bytes, bytes_left_),
        .skip_damaged = request_.start.skip_damaged,
        .values = reads_values(),
        .keys = reads_values() ? request_.keys : std::vector<std::string>()},

@@ -410,7 +410,8 @@ Status Application::StartCluster() {
   services_.copies = [this] { return cluster_->view()->copies; };
   services_.own_problem = [this] {
     const auto view = cluster_->view();
-    return view->file_problem.empty() ? view->own_clock_problem : view->file_problem;
+    if (!view->file_problem.empty()) return view->file_problem;
+    return view->own_clock_problem.empty() ? view->region_problem : view->own_clock_problem;
   };
   services_.ask_node = [this](const std::string& node_id, const peer::v1::LookQuestion& question,
                               auto done) { cluster_->Look(node_id, question, std::move(done)); };
@@ -444,6 +445,8 @@ void Application::FillServices() {
   services_.brokers = shared_.brokers;
   services_.node_id = config_.node.id;
   services_.cluster_id = config_.cluster.id;
+  services_.region = config_.node.region;
+  services_.zone = config_.node.zone;
   services_.heartbeat = config_.session.heartbeat;
   services_.hello_timeout = config_.session.hello_timeout;
   services_.frame_bytes_max = config_.limits.frame_bytes;

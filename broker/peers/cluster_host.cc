@@ -10,6 +10,7 @@
 #include "broker/auth/tls_files.h"
 #include "broker/peers/clock_problems.h"
 #include "broker/peers/peer_limits.h"
+#include "broker/peers/regions.h"
 #include "common/random_id.h"
 
 namespace belfry::peers {
@@ -207,12 +208,20 @@ Status ClusterHost::Join(const reactor::HostPort& own_endpoint, const std::strin
   if (topics_ != nullptr) {
     membership.has_replay = nullptr;
     membership.shares_logs = true;
+    membership.stores_topics = [this](const std::string& node_id) {
+      const replicas::SettingsExchange& settings = topics_->settings();
+      return std::ranges::count(settings.nodes(), node_id) != 0 ||
+             std::ranges::count(settings.homes(), node_id) != 0;
+    };
     membership.logs_digest = topics_->logs_digest();
     membership.rules_version = topics_->settings().rules_version() + 1;
   }
   const size_t peers_max = membership.peers_max;
   cluster::MeshOptions options;
   options.join_timeout = config_.cluster.join_timeout;
+  options.region = config_.node.region;
+  options.zone = config_.node.zone;
+  options.trunks = config_.cluster.trunks;
   mesh_ = std::make_unique<cluster::Mesh>(reactors_.front()->broker(), dialer_, clock_,
                                           std::move(membership), options);
   mesh_->AnswerLooksBy([this, answer = std::move(answer_look_)](
@@ -323,6 +332,10 @@ void ClusterHost::UpdateView() {
   now->peers = mesh_->Peers();
   if (topics_ != nullptr) DescribeTopics(*now);
   CompareClocks(*now);
+  if (topics_ != nullptr) {
+    now->region_problem =
+        SpanProblem(config_.node.id, config_.node.region, topics_->settings().nodes(), now->peers);
+  }
   now->caught_up =
       before->caught_up || (now->ready && (topics_ == nullptr || topics_->HasCaughtUp()));
   {
@@ -394,16 +407,23 @@ void ClusterHost::AnnounceService() {
 
 void ClusterHost::AnnounceEndpoints() {
   api::ClientEndpoints::List list{own_endpoint_, {}};
+  std::vector<std::string> far;
   for (const auto& [node_id, member] : mesh_->membership().members()) {
     const bool serves = member.connected() && !member.left && member.service.clients();
     if (serves && !member.client_address.empty()) {
-      list.others.push_back(member.client_address);
+      const bool is_far = cluster::IsFar(config_.node.region, member.service.region());
+      (is_far ? far : list.others).push_back(member.client_address);
     }
   }
+  // Clients stay in their region while it has another node.
+  if (list.others.empty()) list.others = std::move(far);
   endpoints_->Set(std::move(list));
 }
 
 void ClusterHost::LogChanges(const View& before, const View& now) {
+  if (before.region_problem.empty() && !now.region_problem.empty()) {
+    log_.Warn("replicas span regions", {{"why", now.region_problem}});
+  }
   if (before.clock_problems.empty() && !now.clock_problems.empty()) {
     log_.Warn("node clocks differ", {{"why", now.clock_problems.front()}});
   } else if (!before.clock_problems.empty() && now.clock_problems.empty()) {
@@ -507,6 +527,7 @@ void ClusterHost::AddProblems(std::vector<std::string>& reasons) const {
   }
   reasons.insert(reasons.end(), now->log_problems.begin(), now->log_problems.end());
   reasons.insert(reasons.end(), now->clock_problems.begin(), now->clock_problems.end());
+  if (!now->region_problem.empty()) reasons.push_back(now->region_problem);
 }
 
 void ClusterHost::TurnClientsAway() {

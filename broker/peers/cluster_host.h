@@ -67,6 +67,8 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
     // Nodes whose clock is wrong, and this node's own problem if it is one of them.
     std::vector<std::string> clock_problems;
     std::string own_clock_problem;
+    // The nodes that store topics are in several regions.
+    std::string region_problem;
     // What keeps topics with replay away from here.
     std::vector<std::string> log_problems;
     // By node. Empty: no topic has copies.
@@ -87,6 +89,7 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   // `dispatcher` hands on; all outlive it. Fails if logs here are another node's by now.
   Status ShareLogs(core::Node& node, store::TopicCatalog& own, store::HolderWatch& holders,
                    core::CommitDispatcher& dispatcher);
+  const std::string& region() const { return config_.node.region; }
   // Where peers connect.
   const reactor::HostPort& address() const { return server_->local_address(); }
   // `own_endpoint`: where clients connect. `redis_address`: the same for those of Redis; empty:

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/peers/regions.h"
+
 namespace belfry::peers {
 namespace {
 
@@ -37,6 +39,32 @@ observability::MetricSamplesReader OfCopies(const ClusterHost& host, Value value
     }
     // No topic has copies.
     if (samples.empty()) samples.push_back({{{"node", host.node_id()}}, 0});
+    return samples;
+  };
+}
+
+// `value` of each peer in another region.
+template <class Value>
+observability::MetricSamplesReader OfFarPeers(const ClusterHost& host, Value value) {
+  return [&host, value] {
+    std::vector<observability::MetricSample> samples;
+    const auto view = host.view();
+    for (const PeerStatus& peer : view->peers) {
+      if (!cluster::IsFar(host.region(), peer.region)) continue;
+      samples.push_back(
+          {{{"peer", peer.node_id}, {"region", peer.region}}, static_cast<double>(value(peer))});
+    }
+    return samples;
+  };
+}
+
+// `value` of each other region.
+observability::MetricSamplesReader OfRegions(const ClusterHost& host, size_t RegionNodes::*value) {
+  return [&host, value] {
+    std::vector<observability::MetricSample> samples;
+    for (const auto& [region, nodes] : FarRegions(host.region(), host.view()->peers)) {
+      samples.push_back({{{"region", region}}, static_cast<double>(nodes.*value)});
+    }
     return samples;
   };
 }
@@ -83,6 +111,21 @@ void AddClusterMetrics(observability::MetricsPage& page, const ClusterHost& host
   gauge("belfry_cluster_interest_lag_seconds",
         "How long this node's new subscriptions have been waiting for the peer's acknowledgement.",
         [](const PeerStatus& peer) { return Seconds(peer.interest_lag); });
+  page.AddGauges("belfry_region_nodes",
+                 "Known nodes in another region, without those that have stopped as planned.",
+                 OfRegions(host, &RegionNodes::known));
+  page.AddGauges("belfry_region_nodes_up",
+                 "Nodes in another region that are linked to this node; 0: the region is cut off.",
+                 OfRegions(host, &RegionNodes::up));
+  page.AddCounters(
+      "belfry_region_uncompressed_bytes_total",
+      "Bytes of messages and history sent into another region through the peer, before "
+      "compression. A message counts once for each node that wants it.",
+      OfFarPeers(host, [](const PeerStatus& peer) { return peer.compressed.before; }));
+  page.AddCounters(
+      "belfry_region_compressed_bytes_total",
+      "Bytes of messages and history sent into another region through the peer, after compression.",
+      OfFarPeers(host, [](const PeerStatus& peer) { return peer.compressed.after; }));
   page.AddGauges("belfry_copies_groups", "Shards of which the node is a member.",
                  OfCopies(host, [](const CopiesStatus& copies) { return copies.groups; }));
   page.AddGauges(

@@ -22,8 +22,8 @@ class DialledConnection final : public GrpcPeerConnection, private rpc::ClientCo
  private:
   void OnOpen() override {
     Open(PeerStream::kControl);
-    for (const PeerStream stream :
-         {PeerStream::kRecords, PeerStream::kLogs, PeerStream::kLooks, PeerStream::kReplicas}) {
+    for (size_t i = 1; i < cluster::kPeerStreams; ++i) {
+      const auto stream = static_cast<PeerStream>(i);
       if (has_waiting(stream)) Open(stream);
     }
   }

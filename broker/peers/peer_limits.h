@@ -19,12 +19,10 @@ namespace belfry::peers {
 // By cluster::PeerStream.
 inline constexpr std::array<std::string_view, cluster::kPeerStreams> kPeerPaths = {
     "/belfry.peer.v1.Peer/Control", "/belfry.peer.v1.Peer/Records", "/belfry.peer.v1.Peer/Logs",
-    "/belfry.peer.v1.Peer/Looks", "/belfry.peer.v1.Peer/Replicas"};
+    "/belfry.peer.v1.Peer/Looks", "/belfry.peer.v1.Peer/Replicas", "/belfry.peer.v1.Peer/Trunk",
+    "/belfry.peer.v1.Peer/Relay"};
 
-// Frames are small unless one record is large. What a client publishes to a log elsewhere goes
-// there as it came, whatever this node's own limit is: at most the largest limits.frame_bytes
-// (64 MiB), and for each of its 131,072 messages a time and a name of up to 255 bytes (34 MiB).
-inline constexpr size_t kPeerFrameBytesMax = size_t{100} << 20;
+using cluster::kPeerFrameBytesMax;
 // As far as a peer may send ahead: 10 ms of a 400 MB/s link.
 inline constexpr uint32_t kPeerWindowBytes = uint32_t{4} << 20;
 

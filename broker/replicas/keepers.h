@@ -36,16 +36,16 @@ class Keepers {
     homes_.Decide(nodes);
     if (!changed_) map_ = std::make_shared<const ShardMap>(nodes);
   }
-  void Set(const std::vector<std::string>& nodes) {
-    auto next = std::make_shared<const ShardMap>(nodes);
+  void Set(const std::vector<std::string>& nodes, const ShardMap::Zones& zones = {}) {
+    auto next = std::make_shared<const ShardMap>(nodes, zones);
     const MutexLock lock(mutex_);
-    if (map_->nodes() == next->nodes()) return;
+    if (map_->nodes() == next->nodes() && map_->zones() == zones) return;
+    changed_ = changed_ || map_->nodes() != next->nodes();
     map_ = std::move(next);
-    changed_ = true;
   }
 
   const Homes& homes() const { return homes_; }
-  // The same object until the nodes change.
+  // The same object until the nodes or their zones change.
   std::shared_ptr<const ShardMap> map() const {
     const MutexLock lock(mutex_);
     return map_;

@@ -105,7 +105,9 @@ class ReplicaHost final : private Places,
   std::set<uint64_t> Wanted() const;
   // These nodes are to keep copies from now on: they get what they lack, and the others give up
   // what they have when that is done. Thread-safe.
-  void SetKeepers(const std::vector<std::string>& nodes) { keepers_.Set(nodes); }
+  void SetKeepers(const std::vector<std::string>& nodes, const ShardMap::Zones& zones = {}) {
+    keepers_.Set(nodes, zones);
+  }
   // Whether these may keep copies from now on. UNAVAILABLE: not yet. On reactor 0.
   Status MayMove(const std::vector<std::string>& next) const;
   // These settings may hold soon: makes the groups that they need, and copies what is large.

@@ -258,7 +258,9 @@ void SharedTopics::UseKeepers() {
   if (homes.empty()) return;
   if (replicas_ != nullptr) {
     replicas_->SetHomes(homes);
-    if (!core::Mutated(core::Mutant::kKeepersNotPassedOn)) replicas_->SetKeepers(keepers);
+    if (!core::Mutated(core::Mutant::kKeepersNotPassedOn)) {
+      replicas_->SetKeepers(keepers, settings_->zones());
+    }
   }
   options_.post([this, homes, keepers] {
     logs_->SetHomes(homes);

@@ -109,6 +109,7 @@ std::shared_ptr<const Access> Users::Find(std::string_view user) const {
 }
 
 std::shared_ptr<const Access> Users::Of(const Identity& identity) const {
+  if (identity.access != nullptr) return identity.access;
   if (!any()) return Access::Everything(identity.certificate);
   if (!identity.issuer.empty()) return OfIssuer(identity);
   if (!identity.user.empty()) return Find(identity.user);

@@ -45,6 +45,8 @@ struct Identity {
   std::string certificate{};
   // When its token ends; 0: never.
   int64_t expires_unix_us = 0;
+  // Not null: it is no user of the configuration, and has these permissions on any node.
+  std::shared_ptr<const Access> access{};
 };
 
 class Users {

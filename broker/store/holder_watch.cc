@@ -19,6 +19,9 @@ using core::Offset;
 constexpr Duration kSweepEvery = std::chrono::milliseconds(200);
 // Longer times between two sweeps do not count: this node stood still, and may have missed news.
 constexpr Duration kElapsedMax = std::chrono::seconds(1);
+// So long after this node has lost a link, the node at its other end may still tell its clients
+// that it reaches the leaders.
+constexpr Duration kCutUnnoticed = std::chrono::seconds(2);
 
 struct HeldValue {
   Offset offset = 0;
@@ -156,6 +159,7 @@ void HolderWatch::Observe(Holder& holder, Duration elapsed) const {
   const bool may_be_away = !holder.seen || subscribers.away > holder.stale_sessions;
   if (holder.state == State::kThere) {
     holder.state = may_be_away ? State::kUnreachable : State::kAbsent;
+    holder.absent_since = swept_;
     holder.absent_for = Duration(0);
     holder.counted_as_gone = false;
     return;
@@ -166,7 +170,15 @@ void HolderWatch::Observe(Holder& holder, Duration elapsed) const {
     holder.state = State::kAbsent;
     holder.absent_for = Duration(0);
   }
-  const Duration extra = holder.state == State::kUnreachable ? failover_ : Duration(0);
+  const Instant broke_at = interest_.link_broke_at();
+  if (holder.state == State::kAbsent && broke_at != Instant() &&
+      broke_at + kCutUnnoticed >= holder.absent_since) {
+    holder.state = State::kMayBeStranded;
+    holder.absent_for = std::min(holder.absent_for, swept_ - std::min(broke_at, swept_));
+  }
+  const bool may_be_cut_off =
+      holder.state == State::kUnreachable || holder.state == State::kMayBeStranded;
+  const Duration extra = may_be_cut_off ? failover_ : Duration(0);
   if (holder.absent_for >= holder.leave_after + extra) holder.state = State::kGone;
 }
 

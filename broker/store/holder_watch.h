@@ -72,6 +72,8 @@ class HolderWatch {
       kAbsent,
       // It was last seen on a node that is away.
       kUnreachable,
+      // A link broke when it went, so it may have moved to a node that was cut off just before.
+      kMayBeStranded,
       // Its values are being removed.
       kGone,
     };
@@ -82,6 +84,7 @@ class HolderWatch {
     bool seen = false;
     // Earlier sessions that nodes which are away still counted while it was there.
     uint32_t stale_sessions = 0;
+    Instant absent_since{};
     Duration absent_for{0};
     bool counted_as_gone = false;
     // Some may have none of its values any more, or be led by another node by now.

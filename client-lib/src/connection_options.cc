@@ -23,9 +23,11 @@ constexpr Duration kConnectTimeout = std::chrono::hours(24);
 
 }  // namespace
 
-ConnectionOptions::ConnectionOptions(TlsOptions tls, const std::vector<std::string>& configured)
-    : tls_(std::move(tls)) {
-  for (const std::string& endpoint : configured) hosts_.emplace_back(reactor::HostOf(endpoint));
+ConnectionOptions::ConnectionOptions(const ClientOptions& options)
+    : tls_(options.tls), compression_(options.compression) {
+  for (const std::string& endpoint : options.endpoints) {
+    hosts_.emplace_back(reactor::HostOf(endpoint));
+  }
 }
 
 Error ConnectionOptions::Make(const Endpoint& endpoint, rpc::ClientOptions* options) const {

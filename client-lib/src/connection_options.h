@@ -25,21 +25,24 @@ namespace belfry::client {
 // 3 MiB by default. The limit leaves room for a broker that takes much more, and still bounds what
 // a stranger can make us allocate.
 // `authorization` may be empty.
-inline rpc::CallOptions CallOptions(const std::string& authorization) {
-  rpc::CallOptions options{.receive_bytes_max = size_t{32} << 20, .trusted_bytes = size_t{4} << 20};
+inline rpc::CallOptions CallOptions(const std::string& authorization, Compression compression) {
+  rpc::CallOptions options{.receive_bytes_max = size_t{32} << 20,
+                           .trusted_bytes = size_t{4} << 20,
+                           .gzip = compression == Compression::kGzip};
   if (!authorization.empty()) options.metadata.emplace_back(kAuthorizationKey, authorization);
   return options;
 }
 
 class ConnectionOptions {
  public:
-  // `configured`: the endpoints of the application's options.
-  ConnectionOptions(TlsOptions tls, const std::vector<std::string>& configured);
+  explicit ConnectionOptions(const ClientOptions& options);
 
   Error Make(const Endpoint& endpoint, rpc::ClientOptions* options) const;
+  Compression compression() const { return compression_; }
 
  private:
   const TlsOptions tls_;
+  const Compression compression_;
   std::vector<std::string> hosts_;
 };
 

@@ -32,13 +32,14 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
     rpc::ClientOptions options{};
   };
 
-  Stream(Route route, std::string_view method, std::string request)
+  Stream(Route route, std::string_view method, std::string request, Compression compression)
       : loop_(std::move(route.loop)),
         pool_(std::move(route.pool)),
         options_(std::move(route.options)),
         method_(method),
         request_(std::move(request)),
         reused_(route.reused != nullptr),
+        compression_(compression),
         connection_(std::move(route.reused)) {}
 
   void Start(LoginCaller* login) {
@@ -127,8 +128,8 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
     connection_ = std::make_unique<FetchConnection>(*loop_, options_, user);
   }
   void OnOpen() override {
-    const bool opened =
-        connection_->rpc().Open(method_, CallOptions(authorization_), [this](rpc::Call& call) {
+    const bool opened = connection_->rpc().Open(
+        method_, CallOptions(authorization_, compression_), [this](rpc::Call& call) {
           call_ = &call;
           call.StartMessage(request_.size()).Append(request_);
           call.Finish(Status());
@@ -175,6 +176,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   const std::string method_;
   const std::string request_;
   const bool reused_;
+  const Compression compression_;
 
   // Of the loop's thread.
   std::string authorization_;
@@ -279,7 +281,9 @@ class HistoryFetcher final : public Fetcher {
       if (!error->ok()) return nullptr;
     }
     return std::make_shared<HistoryCall>(
-        std::make_shared<Stream>(std::move(route), method, std::move(request)), login_.get());
+        std::make_shared<Stream>(std::move(route), method, std::move(request),
+                                 connections_->compression()),
+        login_.get());
   }
 
   const std::shared_ptr<NetworkLoop> loop_;

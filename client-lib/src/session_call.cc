@@ -34,10 +34,10 @@ class SessionCall final : public Transport,
                           public std::enable_shared_from_this<SessionCall> {
  public:
   SessionCall(std::shared_ptr<NetworkLoop> loop, rpc::ClientOptions options,
-              std::string authorization)
+              rpc::CallOptions call_options)
       : loop_(std::move(loop)),
         options_(std::move(options)),
-        authorization_(std::move(authorization)) {}
+        call_options_(std::move(call_options)) {}
 
   void Start(std::shared_ptr<TransportEvents> events) override {
     events_ = std::move(events);
@@ -97,11 +97,10 @@ class SessionCall final : public Transport,
 
   void OnOpen() override {
     events_->OnReached(connection_->peer().address);
-    const bool opened =
-        connection_->Open(kSessionMethod, CallOptions(authorization_), [this](rpc::Call& call) {
-          call_ = &call;
-          return std::make_unique<Handler>(*this);
-        });
+    const bool opened = connection_->Open(kSessionMethod, call_options_, [this](rpc::Call& call) {
+      call_ = &call;
+      return std::make_unique<Handler>(*this);
+    });
     if (!opened)
       return End(MakeError(ErrorCode::kConnectionLost, "the broker is not accepting calls"));
     WriteNow();
@@ -180,7 +179,7 @@ class SessionCall final : public Transport,
 
   const std::shared_ptr<NetworkLoop> loop_;
   rpc::ClientOptions options_;
-  const std::string authorization_;
+  const rpc::CallOptions call_options_;
 
   // Of the loop's thread, from Start on.
   std::shared_ptr<TransportEvents> events_;
@@ -209,7 +208,8 @@ class SessionConnector final : public Connector {
     rpc::ClientOptions options;
     *error = connections_->Make(endpoint, &options);
     if (!error->ok()) return nullptr;
-    return std::make_shared<SessionCall>(loop_, std::move(options), authorization);
+    return std::make_shared<SessionCall>(loop_, std::move(options),
+                                         CallOptions(authorization, connections_->compression()));
   }
 
  private:

@@ -6,17 +6,13 @@
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 #include <fmt/format.h>
-#include <zlib.h>
 
-#include <array>
-#include <memory>
 #include <utility>
+
+#include "net/rpc/gzip.h"
 
 namespace belfry::http {
 namespace {
-
-// Added to zlib's window bits.
-constexpr int kGzipOnly = 16;
 
 bool AcceptsGzip(const Request& request) {
   const std::string_view accepted = request.Header("accept-encoding");
@@ -53,53 +49,23 @@ StatusOr<bool> IsGzipped(const Request& request) {
 }
 
 StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max) {
-  z_stream stream{};
-  if (inflateInit2(&stream, kGzipOnly + MAX_WBITS) != Z_OK) {
-    return Unavailable("there is no memory to decompress the body");
-  }
-  const std::unique_ptr<z_stream, int (*)(z_stream*)> ends(&stream, inflateEnd);
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
-  stream.avail_in = static_cast<uInt>(bytes.size());
-  std::string plain;
-  std::array<char, 16 << 10> piece;
-  while (true) {
-    stream.next_out = reinterpret_cast<Bytef*>(piece.data());
-    stream.avail_out = piece.size();
-    const int result = inflate(&stream, Z_NO_FLUSH);
-    if (result != Z_OK && result != Z_STREAM_END) {
+  StatusOr<std::string> plain = rpc::Gunzip(bytes, bytes_max);
+  switch (plain.status().code()) {
+    case StatusCode::kInvalidArgument:
       return InvalidArgument("the body is declared as gzip, but is not gzip or is incomplete");
-    }
-    plain.append(piece.data(), piece.size() - stream.avail_out);
-    if (plain.size() > bytes_max) {
+    case StatusCode::kOutOfRange:
       return MakeStatus(
           StatusCode::kOutOfRange,
           fmt::format("the decompressed body is over {} bytes long (limits.frame_bytes)",
                       bytes_max));
-    }
-    if (result != Z_STREAM_END) continue;
-    if (stream.avail_in == 0) return plain;
-    // Several gzip files, one after the other, are one (RFC 1952, 2.2).
-    inflateReset(&stream);
+    default:
+      return plain;
   }
 }
 
 void GzipIfAccepted(const Request& request, Response& response) {
-  constexpr int kMemoryLevel = 8;
-  z_stream stream{};
-  if (!AcceptsGzip(request) ||
-      deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipOnly + MAX_WBITS, kMemoryLevel,
-                   Z_DEFAULT_STRATEGY) != Z_OK) {
-    return;
-  }
-  const std::unique_ptr<z_stream, int (*)(z_stream*)> ends(&stream, deflateEnd);
-  std::string packed(deflateBound(&stream, response.body.size()), '\0');
-  stream.next_in = reinterpret_cast<Bytef*>(response.body.data());
-  stream.avail_in = static_cast<uInt>(response.body.size());
-  stream.next_out = reinterpret_cast<Bytef*>(packed.data());
-  stream.avail_out = static_cast<uInt>(packed.size());
-  if (deflate(&stream, Z_FINISH) != Z_STREAM_END) return;
-  packed.resize(stream.total_out);
-  response.body = std::move(packed);
+  if (!AcceptsGzip(request)) return;
+  response.body = rpc::Gzip(response.body);
   response.headers.emplace_back("Content-Encoding", "gzip");
 }
 

@@ -13,6 +13,7 @@ belfry_library(belfry_rpc
           flood_guard.cc
           grpc_status.cc
           grpc_timeout.cc
+          gzip.cc
           http2_callbacks.cc
           http2_connection.cc
           http2_session.cc
@@ -28,7 +29,7 @@ belfry_library(belfry_rpc
           socket_transport.cc
           tls_context.cc
           tls_transport.cc
-  DEPS belfry_reactor belfry_common PkgConfig::NGHTTP2 OpenSSL::SSL)
+  DEPS belfry_reactor belfry_common PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB)
 
 # Methods in terms of protobuf messages, for servers: applications that embed the client do not need it.
 if(NOT BELFRY_CLIENT_ONLY)

@@ -104,6 +104,16 @@ size_t ByteChain::FillIovec(iovec* vectors, size_t vectors_max) const {
   return count;
 }
 
+std::string ByteChain::TakeAll() {
+  std::string all;
+  all.reserve(size_);
+  for (size_t i = front_; i < segments_.size(); ++i) {
+    all.append(segments_[i].data, segments_[i].size);
+  }
+  Clear();
+  return all;
+}
+
 void ByteChain::Consume(size_t bytes) {
   BELFRY_CHECK(bytes <= size_);
   size_ -= bytes;

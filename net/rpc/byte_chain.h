@@ -14,6 +14,7 @@
 #include <sys/uio.h>
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -46,6 +47,8 @@ class ByteChain {
   // Forgets the first `bytes`.
   void Consume(size_t bytes);
   void Clear() { Consume(size_); }
+  // A copy of all bytes, which are consumed.
+  std::string TakeAll();
 
  private:
   class Block;

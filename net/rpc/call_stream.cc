@@ -6,8 +6,16 @@
 #include <utility>
 
 #include "common/check.h"
+#include "net/rpc/gzip.h"
 
 namespace belfry::rpc {
+namespace {
+
+// gzip gains little on a smaller message.
+constexpr size_t kGzipAboveBytes = 1024;
+constexpr std::string_view kMessageTooLarge = "the message is larger than this method accepts";
+
+}  // namespace
 
 void CallStream::DropHandler() {
   finished_ = ended_ = wire_closed_ = true;
@@ -32,14 +40,16 @@ void CallStream::TakeMessages() {
     if (outcome != MessageReader::Outcome::kMessage) break;
     std::string buffer;
     size_t begin = 0;
-    if (reader_->TakeBuffer(buffer, begin)) {
+    if (reader_->compressed()) {
+      TakeCompressed(message);
+    } else if (reader_->TakeBuffer(buffer, begin)) {
       handler_->OnMessageBuffer(std::move(buffer), begin);
     } else {
       handler_->OnMessage(message);
     }
   }
   if (!ended_ && outcome == MessageReader::Outcome::kTooLarge) {
-    Fail(ResourceExhausted("the message is larger than this method accepts"));
+    Fail(ResourceExhausted(kMessageTooLarge));
   } else if (!ended_ && outcome == MessageReader::Outcome::kCompressed) {
     // By the gRPC protocol: the flag without a grpc-encoding is the peer's mistake.
     Fail(Internal("the message is marked as compressed, but the call names no grpc-encoding"));
@@ -58,6 +68,14 @@ void CallStream::TakeMessages() {
   const size_t held = reader_->held_bytes();
   SetPartialBytes(partial_ ? held : std::min(partial_bytes_, held));
   ReturnTaken();
+}
+
+void CallStream::TakeCompressed(std::string_view message) {
+  StatusOr<std::string> plain = Gunzip(message, reader_->message_bytes_max());
+  if (plain.ok()) return handler_->OnMessageBuffer(*std::move(plain), 0);
+  Fail(plain.status().code() == StatusCode::kOutOfRange
+           ? ResourceExhausted(kMessageTooLarge)
+           : Internal("the message is marked as compressed, but is not gzip"));
 }
 
 void CallStream::OnPeerEnd() {
@@ -103,9 +121,29 @@ void CallStream::EndIfStalled(Instant before) {
 
 // ---- out ----
 
-void CallStream::CheckMessageWhole() const {
+void CallStream::UseGzip() {
+  reader_->AcceptCompressed();
+  plain_ = std::make_unique<ByteChain>();
+}
+
+void CallStream::CompleteMessage() {
   // A handler that promised another size than it wrote would corrupt the stream.
-  BELFRY_CHECK(chain_.size() == promised_bytes_);
+  BELFRY_CHECK(buffered_bytes() == promised_bytes_);
+  if (!plain_ || plain_->empty()) return;
+  const std::string plain = plain_->TakeAll();
+  const std::string packed = Gzip(plain);
+  const bool gains = packed.size() < plain.size();
+  AppendPrefix(gains, gains ? packed.size() : plain.size());
+  chain_.Append(gains ? packed : plain);
+  promised_bytes_ = chain_.size();
+}
+
+void CallStream::AppendPrefix(bool compressed, size_t bytes) {
+  const auto length = static_cast<uint32_t>(bytes);
+  const char prefix[5] = {static_cast<char>(compressed), static_cast<char>(length >> 24),
+                          static_cast<char>(length >> 16), static_cast<char>(length >> 8),
+                          static_cast<char>(length)};
+  chain_.Append({prefix, sizeof(prefix)});
 }
 
 void CallStream::Identify(std::string principal, std::shared_ptr<const rights::Login> login) {
@@ -116,21 +154,19 @@ void CallStream::Identify(std::string principal, std::shared_ptr<const rights::L
 
 ByteChain& CallStream::StartMessage(size_t bytes) {
   if (finished_) return session_.Dropped();
-  CheckMessageWhole();
+  CompleteMessage();
   BELFRY_CHECK(bytes <= UINT32_MAX);
   if (!headers_sent_) SendHeaders();
-  const auto length = static_cast<uint32_t>(bytes);
-  const char prefix[5] = {0, static_cast<char>(length >> 24), static_cast<char>(length >> 16),
-                          static_cast<char>(length >> 8), static_cast<char>(length)};
-  chain_.Append({prefix, sizeof(prefix)});
+  const bool compresses = uses_gzip() && bytes > kGzipAboveBytes;
+  if (!compresses) AppendPrefix(/*compressed=*/false, bytes);
   promised_bytes_ = chain_.size() + bytes;
   if (promised_bytes_ >= kHighWaterBytes) unwritable_ = true;
   Resume();
-  return chain_;
+  return compresses ? *plain_ : chain_;
 }
 
 ssize_t CallStream::OnReadData(size_t length, uint32_t* data_flags) {
-  CheckMessageWhole();
+  CompleteMessage();
   return Http2Stream::OnReadData(length, data_flags);
 }
 

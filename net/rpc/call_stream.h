@@ -39,8 +39,8 @@ class CallStream : public Http2Stream, public Call {
   std::optional<Instant> deadline() const final { return deadline_; }
   reactor::Reactor& reactor() final { return session_.environment().reactor; }
   ByteChain& StartMessage(size_t bytes) final;
-  size_t buffered_bytes() const final { return chain_.size(); }
-  bool writable() const final { return !finished_ && chain_.size() < kHighWaterBytes; }
+  size_t buffered_bytes() const final { return chain_.size() + (plain_ ? plain_->size() : 0); }
+  bool writable() const final { return !finished_ && buffered_bytes() < kHighWaterBytes; }
   void PauseReading() final { paused_ = true; }
   void ResumeReading() final;
   bool sole_stream() const final { return session_.open_streams() == 1; }
@@ -76,7 +76,11 @@ class CallStream : public Http2Stream, public Call {
   void Fail(const Status& status);
   // OnClosed is due.
   void CloseLater();
-  void CheckMessageWhole() const;
+  // Large messages go out with gzip, and any may come in with it. After reader_ is made.
+  void UseGzip();
+  bool uses_gzip() const { return plain_ != nullptr; }
+  // The handler has written all of the message that it has begun.
+  void CompleteMessage();
 
   std::unique_ptr<CallHandler> handler_;
   std::optional<MessageReader> reader_;
@@ -91,6 +95,8 @@ class CallStream : public Http2Stream, public Call {
   // Whether the handler takes what comes in.
   bool reading() const { return !paused_ && !session_.silent(); }
   void TakeMessages();
+  void TakeCompressed(std::string_view message);
+  void AppendPrefix(bool compressed, size_t bytes);
   void TakeEnd();
   void ReturnTaken();
   void SetPartial(bool partial);
@@ -101,7 +107,9 @@ class CallStream : public Http2Stream, public Call {
   std::unique_ptr<PeerInfo> caller_;  // none: as the connection says
   std::optional<Instant> deadline_;
   std::unique_ptr<reactor::Timer> deadline_timer_;
-  size_t promised_bytes_ = 0;    // size of chain_ once the message begun is whole
+  // With gzip: a message that is being written, and is compressed when it is whole.
+  std::unique_ptr<ByteChain> plain_;
+  size_t promised_bytes_ = 0;    // buffered_bytes() once the message begun is whole
   size_t unreturned_bytes_ = 0;  // received, their window not yet returned
   Instant progress_at_;          // of a partial message
   size_t partial_bytes_ = 0;     // of it, as accounted with the session

@@ -77,6 +77,8 @@ struct CallOptions {
   size_t receive_bytes_max = 4 * 1024 * 1024;
   // There is room at once for a message that announces at most so many.
   size_t trusted_bytes = 0;
+  // Large messages are compressed, in both directions.
+  bool gzip = false;
 };
 
 class ClientConnection {

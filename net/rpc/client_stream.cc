@@ -27,6 +27,11 @@ ClientStream::ClientStream(Http2Session& session, std::string_view path, const C
     headers.push_back(HeaderField("grpc-timeout", timeout));
     StartDeadline(*options.timeout);
   }
+  if (options.gzip) {
+    UseGzip();
+    headers.push_back(HeaderField("grpc-encoding", "gzip"));
+    headers.push_back(HeaderField("grpc-accept-encoding", "gzip"));
+  }
   for (const auto& [key, value] : options.metadata) headers.push_back(HeaderField(key, value));
   const nghttp2_data_provider provider = DataOf(*this);
   id_ = nghttp2_submit_request(session.native(), nullptr, headers.data(), headers.size(), &provider,
@@ -43,7 +48,7 @@ void ClientStream::Start(const HandlerFactory& make_handler) {
 void ClientStream::Finish(const Status& status) {
   if (status.ok()) {
     if (finished_) return;
-    CheckMessageWhole();
+    CompleteMessage();
     finished_ = true;
     return Resume();
   }
@@ -58,7 +63,7 @@ void ClientStream::OnHeader(std::string_view name, std::string_view value) {
 
 void ClientStream::OnHeaders() {
   if (ended_) return;
-  if (const Status status = head_.Judge(); !status.ok()) Finish(status);
+  if (const Status status = head_.Judge(uses_gzip()); !status.ok()) Finish(status);
 }
 
 void ClientStream::OnInputEnds(bool whole) {

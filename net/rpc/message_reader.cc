@@ -12,12 +12,13 @@ constexpr size_t kKeptBytes = 1024;
 
 }  // namespace
 
-MessageReader::Outcome MessageReader::Judge(const char* prefix, size_t& message_bytes) const {
+MessageReader::Outcome MessageReader::Judge(const char* prefix, size_t& message_bytes) {
   const auto byte = [prefix](int i) {
     return static_cast<uint32_t>(static_cast<uint8_t>(prefix[i]));
   };
   message_bytes = byte(1) << 24 | byte(2) << 16 | byte(3) << 8 | byte(4);
-  if (byte(0) != 0) return Outcome::kCompressed;
+  compressed_ = byte(0) != 0;
+  if (compressed_ && (!accepts_compressed_ || byte(0) != 1)) return Outcome::kCompressed;
   return message_bytes > message_bytes_max_ ? Outcome::kTooLarge : Outcome::kMessage;
 }
 

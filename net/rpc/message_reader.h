@@ -26,6 +26,12 @@ class MessageReader {
   explicit MessageReader(size_t message_bytes_max, size_t trusted_bytes = 0)
       : message_bytes_max_(message_bytes_max), trusted_bytes_(trusted_bytes) {}
 
+  // From now on a compressed message is a kMessage, too.
+  void AcceptCompressed() { accepts_compressed_ = true; }
+  // Of the last message.
+  bool compressed() const { return compressed_; }
+  size_t message_bytes_max() const { return message_bytes_max_; }
+
   // `chunk` must stay where it is until Keep().
   void Add(std::string_view chunk) { chunk_ = chunk; }
   // `message` is valid until the next call of this reader.
@@ -47,11 +53,13 @@ class MessageReader {
 
   size_t Buffered() const { return buffer_.size() - offset_; }
   void Top(size_t bytes);
-  Outcome Judge(const char* prefix, size_t& message_bytes) const;
+  Outcome Judge(const char* prefix, size_t& message_bytes);
   void DropTaken();
 
   const size_t message_bytes_max_;
   const size_t trusted_bytes_;
+  bool accepts_compressed_ = false;
+  bool compressed_ = false;
   std::string_view chunk_;
   std::string buffer_;
   size_t offset_ = 0;  // of the first byte not taken

@@ -46,7 +46,7 @@ std::optional<RequestHead::Refusal> RequestHead::Judge() const {
         false};
   }
   const std::string_view encoding = Find("grpc-encoding");
-  if (!encoding.empty() && encoding != "identity") {
+  if (!encoding.empty() && encoding != "identity" && encoding != "gzip") {
     return Refusal{
         200, Unimplemented(fmt::format("grpc-encoding \"{}\" is not supported", encoding)), true};
   }

@@ -19,7 +19,7 @@ void ResponseHead::Add(std::string_view name, std::string_view value,
   }
 }
 
-Status ResponseHead::Judge() {
+Status ResponseHead::Judge(bool offered_gzip) {
   metadata_.Finish();
   if (metadata_.over_limit()) {
     return ResourceExhausted("the response's metadata is larger than this client accepts");
@@ -37,7 +37,7 @@ Status ResponseHead::Judge() {
                       fmt::format("the response is not gRPC, but \"{}\"", Find("content-type")));
   }
   const std::string_view encoding = Find("grpc-encoding");
-  if (!encoding.empty() && encoding != "identity") {
+  if (!encoding.empty() && encoding != "identity" && !(offered_gzip && encoding == "gzip")) {
     return Internal(
         fmt::format("the response uses grpc-encoding \"{}\", which was not offered", encoding));
   }

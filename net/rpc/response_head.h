@@ -20,7 +20,7 @@ class ResponseHead {
   // Over a limit the field is counted, not kept.
   void Add(std::string_view name, std::string_view value, const ConnectionLimits& limits);
   // One block of fields is complete. Not OK: this is no response to a gRPC call.
-  Status Judge();
+  Status Judge(bool offered_gzip = false);
   // The server has ended the call: with which status.
   Status End() const;
 

@@ -48,7 +48,7 @@ void ServerStream::Refuse(const RequestHead::Refusal& refusal) {
       HeaderField("grpc-status", text.code), HeaderField("grpc-message", text.message)};
   size_t count = 4;
   if (refusal.name_accepted_encoding) {
-    headers[count++] = HeaderField("grpc-accept-encoding", "identity");
+    headers[count++] = HeaderField("grpc-accept-encoding", "identity,gzip");
   }
   headers_sent_ = true;
   nghttp2_submit_response(session_.native(), id_, headers, count, nullptr);
@@ -58,6 +58,8 @@ void ServerStream::Refuse(const RequestHead::Refusal& refusal) {
 void ServerStream::Start(const ServiceTable::Method& method) {
   const MethodOptions& options = method.options;
   reader_.emplace(options.receive_bytes_max);
+  // Most clients accept gzip by default, so only one that sends it gets it.
+  if (head_.Find("grpc-encoding") == "gzip") UseGzip();
   if (options.stream_window_bytes > session_.environment().limits.stream_window_bytes) {
     nghttp2_session_set_local_window_size(session_.native(), NGHTTP2_FLAG_NONE, id_,
                                           static_cast<int32_t>(options.stream_window_bytes));
@@ -84,9 +86,12 @@ void ServerStream::OnInputEnds(bool whole) {
 void ServerStream::SendHeaders() {
   headers_sent_ = true;
   const nghttp2_nv headers[] = {HeaderField(":status", "200"),
-                                HeaderField("content-type", kContentType)};
+                                HeaderField("content-type", kContentType),
+                                HeaderField("grpc-encoding", "gzip"),
+                                HeaderField("grpc-accept-encoding", "identity,gzip")};
   const nghttp2_data_provider provider = DataOf(*this);
-  nghttp2_submit_response(session_.native(), id_, headers, std::size(headers), &provider);
+  nghttp2_submit_response(session_.native(), id_, headers, uses_gzip() ? std::size(headers) : 2,
+                          &provider);
   session_.Touch();
 }
 
@@ -102,7 +107,7 @@ void ServerStream::SendTrailersOnly() {
 
 void ServerStream::Finish(const Status& status) {
   if (finished_) return;
-  CheckMessageWhole();
+  CompleteMessage();
   finished_ = ended_ = true;
   status_ = status;
   if (!wire_closed_) SetFinishing(true);

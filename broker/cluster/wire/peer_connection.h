@@ -25,8 +25,13 @@
 
 namespace belfry::cluster {
 
-enum class PeerStream : uint8_t { kControl, kRecords, kLogs, kLooks, kReplicas };
-inline constexpr size_t kPeerStreams = 5;
+enum class PeerStream : uint8_t { kControl, kRecords, kLogs, kLooks, kReplicas, kTrunk, kRelay };
+inline constexpr size_t kPeerStreams = 7;
+
+// Frames are small unless one record is large. What a client publishes to a log elsewhere goes
+// there as it came, whatever this node's own limit is: at most the largest limits.frame_bytes
+// (64 MiB), and for each of its 131,072 messages a time and a name of up to 255 bytes (34 MiB).
+inline constexpr size_t kPeerFrameBytesMax = size_t{100} << 20;
 
 class PeerConnectionHandler {
  public:
@@ -43,18 +48,23 @@ class PeerConnectionHandler {
   ~PeerConnectionHandler() = default;
 };
 
-class PeerConnection {
+class PeerWriter {
+ public:
+  virtual ~PeerWriter() = default;
+  // Begins one outgoing message of exactly `bytes` bytes and returns the chain to append them to
+  // before anything else is called.
+  virtual rpc::ByteChain& StartMessage(PeerStream stream, size_t bytes) = 0;
+};
+
+class PeerConnection : public PeerWriter {
  public:
   // Ends it, if it is not over. No callback follows.
-  virtual ~PeerConnection() = default;
+  ~PeerConnection() override = default;
 
   // From now on the handler is called, never within this call. Messages may be sent at once, also
   // while a dialled connection is still coming about.
   virtual void Start(PeerConnectionHandler& handler) = 0;
 
-  // Begins one outgoing message of exactly `bytes` bytes and returns the chain to append them to
-  // before anything else is called.
-  virtual rpc::ByteChain& StartMessage(PeerStream stream, size_t bytes) = 0;
   // So much waits to be sent that more should wait elsewhere; OnWritable tells when it need not.
   virtual bool writable(PeerStream stream) const = 0;
 
@@ -72,6 +82,13 @@ class PeerConnection {
   virtual Duration round_trip() const = 0;
   // Larger packets do not arrive there, so smaller ones are sent; 0: all arrive.
   virtual size_t packet_bytes() const { return 0; }
+
+  // The other end is in another region.
+  bool far() const { return far_; }
+  void set_far(bool far) { far_ = far; }
+
+ private:
+  bool far_ = false;
 };
 
 class PeerDialer {

@@ -63,7 +63,7 @@ Status Malformed(std::string_view what) {
 
 }  // namespace
 
-void WriteRecordsFrame(PeerConnection& to, const OutgoingRecords& frame) {
+void WriteRecordsFrame(PeerWriter& to, const OutgoingRecords& frame) {
   // Mostly there are none.
   thread_local std::vector<core::RecordRun> runs;
   core::CollectRuns(frame.records, &runs);

@@ -35,7 +35,7 @@ struct OutgoingRecords {
   const core::Gap* gap = nullptr;
   std::span<const Ref<const core::Record>> records{};
 };
-void WriteRecordsFrame(PeerConnection& to, const OutgoingRecords& frame);
+void WriteRecordsFrame(PeerWriter& to, const OutgoingRecords& frame);
 
 class IncomingRecords {
  public:

@@ -22,6 +22,7 @@
 
 #include "broker/core/node/destination.h"
 #include "broker/core/node/interest_entry.h"
+#include "common/clock.h"
 #include "common/mutex.h"
 #include "common/topic/filter.h"
 #include "common/topic/filter_index.h"
@@ -147,6 +148,10 @@ class InterestTable {
   void SetAway(DestinationId peer, bool away) {
     away_[peer].store(away, std::memory_order_relaxed);
   }
+  // A link has broken. Its peer may have subscribers since a little earlier that the table lacks.
+  void NoteBrokenLink(Instant now) { link_broke_at_.store(now, std::memory_order_relaxed); }
+  // Instant(): none has.
+  Instant link_broke_at() const { return link_broke_at_.load(std::memory_order_relaxed); }
   // Filters that a peer wants; on its thread, too.
   size_t FiltersOf(DestinationId peer) const { return filters_[peer]; }
   // The peer begins to tell everything anew. What it wanted stays until ForgetOld.
@@ -212,6 +217,7 @@ class InterestTable {
   std::array<uint16_t, DestinationSet::kMax> resyncs_{};
   std::array<uint32_t, DestinationSet::kMax> filters_{};
   std::array<std::atomic<bool>, DestinationSet::kMax> away_{};
+  std::atomic<Instant> link_broke_at_{Instant()};
 };
 
 }  // namespace belfry::core

@@ -64,6 +64,11 @@ enum class Mutant : uint8_t {
   kPeerGapDropped,
   kHealMiscounted,
   kForwardedTwice,
+  // broker/cluster: trunks, in calling.cc, receiving_link.cc and sending_link.cc
+  kStaleTrunkFrameTaken,
+  kTrunkHoleIgnored,
+  kTrunkNotRewound,
+  kNoFallbackFromRelay,
   // replay_lane.cc, replay_beginning.cc
   kHintUnchecked,
   kHintForgotten,

@@ -112,6 +112,10 @@ class CommitListener {
   }
 };
 
+// Of a read of a far log: 13 MB/s at a round trip of 150 ms, and within the 4 MiB that stock gRPC
+// clients take in one message.
+inline constexpr size_t kFarReadBytes = 2 << 20;
+
 struct ReadRequest {
   Ref<const ReplayTopic> topic{};
   Offset from = 0;
@@ -173,6 +177,9 @@ class MessageLog {
   // The offset of the landmark, at least the floor; the head, if there is no such message yet.
   virtual void Locate(Ref<const ReplayTopic> topic, Landmark landmark,
                       std::function<void(ErrorCode, Offset)> done) = 0;
+
+  // It is in another region, so each read costs a long round trip.
+  virtual bool far() const { return false; }
 
   // The store, and the last commit sequence that readers can see. A commit that is not in it yet is
   // handed to the listener after this call returns.

@@ -410,13 +410,15 @@ void ReplayLane::Pump() {
         {.topic = topic,
          .from = from,
          .to = cursor->reads_values() ? cursor->values_end : std::numeric_limits<Offset>::max(),
-         .bytes_max =
-             ahead == ReadAhead::kLittle ? kLittleBytes : lanes_.ReadBytes(owner_.gives_way()),
+         .bytes_max = ahead == ReadAhead::kLittle
+                          ? kLittleBytes
+                          : lanes_.ReadBytes(topic->log(), owner_.gives_way()),
          .skip_damaged = start_.skip_damaged,
          .values = cursor->reads_values()},
-        lanes_.AtHome(key_, [topic, from](ReplayLane& lane, const ReadAnswer& answer) {
-          lane.OnRead(topic, from, answer);
-        }));
+        lanes_.AtHome(
+            key_,
+            [topic, from, counted = topic->log().far() ? lanes_.CountFarRead() : nullptr](
+                ReplayLane& lane, const ReadAnswer& answer) { lane.OnRead(topic, from, answer); }));
     return;
   }
 }

@@ -52,9 +52,12 @@ ReplayLane* ReplayLanes::Find(uint64_t key) const {
   return found == lanes_.end() ? nullptr : found->second;
 }
 
-size_t ReplayLanes::ReadBytes(bool gives_way) const {
-  return std::clamp(kReadBudget / std::max<size_t>(lanes_.size(), 1), kReadBytesMin,
-                    gives_way && pace_.live(now()) ? ReplayPace::kChunkBytes : kReadBytesMax);
+size_t ReplayLanes::ReadBytes(const MessageLog& log, bool gives_way) const {
+  const size_t near = gives_way && pace_.live(now()) ? ReplayPace::kChunkBytes : kReadBytesMax;
+  // A lane that waits for a far log leaves the processor to live messages anyway.
+  const size_t readers =
+      log.far() ? static_cast<size_t>(far_reads_.use_count()) : std::max<size_t>(lanes_.size(), 1);
+  return std::clamp(kReadBudget / readers, kReadBytesMin, log.far() ? kFarReadBytes : near);
 }
 
 void ReplayLanes::GoOnReading() {

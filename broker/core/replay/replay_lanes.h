@@ -59,7 +59,9 @@ class ReplayLanes {
   ReplayPace& pace() { return pace_; }
   const ReplayPace& pace() const { return pace_; }
   // How much one read of a log may bring: less, the more lanes may read.
-  size_t ReadBytes(bool gives_way) const;
+  size_t ReadBytes(const MessageLog& log, bool gives_way) const;
+  // While what it returns lives, a read of a far log is under way.
+  std::shared_ptr<void> CountFarRead() { return far_reads_; }
   // Those whose rest is over read on.
   void GoOnReading();
 
@@ -89,6 +91,8 @@ class ReplayLanes {
   std::set<std::pair<Instant, uint64_t>> checkpoints_;
   uint64_t next_key_ = 1;
   ReplayPace pace_;
+  // Each far read holds a copy.
+  const std::shared_ptr<void> far_reads_ = std::make_shared<char>();
 };
 
 }  // namespace belfry::core

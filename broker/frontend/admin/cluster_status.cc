@@ -41,6 +41,8 @@ void Fill(const PeerStatus& peer, Instant now, v1::ClusterNode& out) {
   out.set_peer_address(peer.peer_address);
   out.set_client_address(peer.client_address);
   out.set_problem(peer.problem);
+  out.set_region(peer.region);
+  out.set_zone(peer.zone);
   v1::LinkFrom& sending = *out.mutable_sending();
   sending.set_state(NameOf(peer.sending));
   sending.set_since_ms(Since(peer.sending_since, now));
@@ -52,6 +54,9 @@ void Fill(const PeerStatus& peer, Instant now, v1::ClusterNode& out) {
   sending.set_sent(peer.sent);
   sending.set_lost(peer.lost);
   sending.set_filters(peer.interest);
+  sending.set_uncompressed_bytes(peer.compressed.before);
+  sending.set_compressed_bytes(peer.compressed.after);
+  sending.set_entry_node(peer.entry);
   v1::LinkTo& receiving = *out.mutable_receiving();
   receiving.set_state(NameOf(peer.receiving));
   receiving.set_since_ms(Since(peer.receiving_since, now));
@@ -66,6 +71,8 @@ v1::ListNodesResponse NodesOf(const NodeSources& sources) {
   v1::ClusterNode& self = *response.add_nodes();
   self.set_node_id(sources.node_id);
   self.set_state("self");
+  self.set_region(sources.region);
+  self.set_zone(sources.zone);
   self.set_peer_address(sources.peer_address);
   self.set_client_address(sources.endpoints.Get()->own);
   if (sources.readiness) {

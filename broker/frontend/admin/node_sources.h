@@ -51,6 +51,8 @@ struct NodeSources {
   std::vector<core::Broker*> brokers;
   std::string node_id;
   std::string cluster_id;
+  std::string region{};
+  std::string zone{};
   Instant started_at;
   const Clock* clock = nullptr;
   std::function<observability::Readiness()> readiness;

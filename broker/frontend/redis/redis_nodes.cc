@@ -13,6 +13,7 @@ std::vector<RedisNode> LivingNodes(const admin::NodeSources& sources, std::strin
   if (sources.peers) {
     for (const cluster::PeerStatus& peer : sources.peers()) {
       if (!peer.up() || !peer.takes_clients || peer.redis_address.empty()) continue;
+      if (cluster::IsFar(sources.region, peer.region)) continue;
       nodes.push_back({peer.node_id, peer.redis_address});
     }
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The nodes of the cluster as clients of Redis Sentinel see them: all that are up, in an order in
-// which all nodes have them. The first one is the master.
+// The nodes of the cluster as clients of Redis Sentinel see them: all of this region that are up,
+// in an order in which all nodes have them. The first one is the master.
 //
 // Threads: a pure function of Thread-safe sources.
 #pragma once

@@ -98,6 +98,7 @@ void LogRequests::OnUp(LogsAt at, const core::ReplayCatalog::Route& route) {
   at_ = at;
   asks_own_ = std::holds_alternative<LogService*>(at);
   reached_ = true;
+  far_ = !asks_own_ && std::get<cluster::PeerConnection*>(at)->far();
   tenure_ = asks_own_ ? route.term + 1 : 0;
   if (route.term != route_.term || route.served != route_.served) ++routes_;
   route_ = route;

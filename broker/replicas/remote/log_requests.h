@@ -120,6 +120,8 @@ class LogRequests {
   bool asks_own() const { return asks_own_.load(std::memory_order_relaxed); }
   // As up(), a moment ago. Thread-safe.
   bool reached() const { return reached_.load(std::memory_order_relaxed); }
+  // The node that answered last is in another region. Thread-safe.
+  bool far() const { return far_.load(std::memory_order_relaxed); }
   // Of a group's log, see ReplayCatalog::TenureOf; never 1, which a log with one copy has.
   // Thread-safe.
   uint64_t tenure() const { return tenure_.load(std::memory_order_relaxed); }
@@ -157,6 +159,7 @@ class LogRequests {
   std::optional<LogsAt> at_;
   std::atomic<bool> asks_own_{false};
   std::atomic<bool> reached_{false};
+  std::atomic<bool> far_{false};
   std::atomic<uint64_t> tenure_{0};
   core::ReplayCatalog::Route route_;
   // How often that was another one.

@@ -70,6 +70,7 @@ class RemoteLog final : public core::MessageLog {
   void Read(core::ReadRequest request, std::function<void(core::ReadAnswer)> done) override;
   void Locate(Ref<const core::ReplayTopic> topic, core::Landmark landmark,
               std::function<void(ErrorCode, core::Offset)> done) override;
+  bool far() const override { return requests_.far(); }
   // Only the other node knows.
   core::StorePosition committed() const override { return {}; }
   uint64_t StoreOf(const core::ReplayTopic& topic) const override { return topic.id(); }

@@ -31,7 +31,8 @@ std::vector<std::string> ByWeight(std::vector<std::string> nodes, uint32_t shard
 
 }  // namespace
 
-ShardMap::ShardMap(std::vector<std::string> nodes) : nodes_(std::move(nodes)) {
+ShardMap::ShardMap(std::vector<std::string> nodes, Zones zones)
+    : nodes_(std::move(nodes)), zones_(std::move(zones)) {
   if (nodes_.empty()) return;
   std::sort(nodes_.begin(), nodes_.end());
   for (uint32_t shard = 0; shard < kShards; ++shard) {
@@ -62,6 +63,7 @@ void ShardMap::Spread(uint32_t first) {
     // Those that have enough come last.
     std::stable_partition(nodes.begin(), nodes.end(),
                           [&](const std::string& node) { return keeps[node] < most; });
+    PreferOtherZones(nodes, replicas);
     nodes.resize(replicas);
     const auto leader = std::min_element(
         nodes.begin(), nodes.end(),
@@ -70,6 +72,19 @@ void ShardMap::Spread(uint32_t first) {
     ++leads[nodes.front()];
     for (const std::string& node : nodes) ++keeps[node];
     keepers_.at(first - 1 + shard) = std::move(nodes);
+  }
+}
+
+void ShardMap::PreferOtherZones(std::vector<std::string>& nodes, size_t count) const {
+  std::map<std::string, size_t> taken;
+  const auto taken_in_zone_of = [&](const std::string& node) {
+    const auto zone = zones_.find(node);
+    return zone == zones_.end() ? 0 : taken[zone->second];
+  };
+  for (auto next = nodes.begin(); count != 0; ++next, --count) {
+    const auto best = std::ranges::min_element(next, nodes.end(), {}, taken_in_zone_of);
+    std::rotate(next, best, best + 1);
+    if (const auto zone = zones_.find(*next); zone != zones_.end()) ++taken[zone->second];
   }
 }
 

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,13 +24,16 @@ class ShardMap {
   static constexpr uint32_t kShards = 16;
 
   // Of node ids; their order does not matter. Without any, nobody owns or keeps anything.
-  explicit ShardMap(std::vector<std::string> nodes);
+  // A node that is not in `zones` shares a zone with no other.
+  using Zones = std::map<std::string, std::string>;
+  explicit ShardMap(std::vector<std::string> nodes, Zones zones = {});
 
   const std::string& OwnerOf(std::string_view topic) const {
     return nodes_[owners_[ShardOf(topic)]];
   }
   // Sorted.
   const std::vector<std::string>& nodes() const { return nodes_; }
+  const Zones& zones() const { return zones_; }
 
   bool Has(std::string_view node) const {
     return std::binary_search(nodes_.begin(), nodes_.end(), node);
@@ -53,7 +57,8 @@ class ShardMap {
   static constexpr uint32_t kRestoredPlace = kPlaces + 1;
   static bool IsHome(uint32_t place) { return place > kGroups; }
   std::vector<std::string> MembersOf(uint32_t group) const;
-  // Who is to keep it, so that all nodes have about as many; the first of them is to lead.
+  // Who is to keep it: in as many zones as there are, and so that all nodes have about as many. The
+  // first of them is to lead.
   const std::vector<std::string>& KeepersOf(uint32_t group) const { return keepers_.at(group - 1); }
   // Who keeps the same topics without copies.
   const std::string& OwnerOf(uint32_t place) const {
@@ -63,8 +68,11 @@ class ShardMap {
  private:
   // The groups with as many copies as this one, the first of them.
   void Spread(uint32_t first);
+  // Moves `count` nodes to the front: each time the first of those whose zone has the fewest.
+  void PreferOtherZones(std::vector<std::string>& nodes, size_t count) const;
 
   std::vector<std::string> nodes_;
+  Zones zones_;
   std::array<uint16_t, kShards> owners_{};
   std::array<std::vector<std::string>, kGroups> keepers_;
 };

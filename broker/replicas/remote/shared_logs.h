@@ -94,6 +94,7 @@ class SharedLogs final : public core::ReplayCatalog,
   // That node answers for its logs.
   void OnUp(std::string_view node_id, LogsAt at, Instant now);
   void OnDown(std::string_view node_id, Instant now);
+  void OnForgotten(const std::string& node_id) { arrivals_.erase(node_id); }
   bool Answers(std::string_view node_id) const;
   Status OnAnswer(std::string_view node_id, std::string_view message);
   void EndTurn();

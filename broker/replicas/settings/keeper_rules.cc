@@ -57,8 +57,35 @@ std::set<std::string> AddedBy(const v1::ChangeNodesRequest& request) {
   return nodes;
 }
 
+std::map<std::string, std::string> ZonesOf(const std::vector<std::string>& keepers,
+                                           const SettingsExchange& settings,
+                                           const cluster::Membership& membership) {
+  const std::map<std::string, std::string> recorded = settings.zones();
+  std::map<std::string, std::string> zones;
+  for (const std::string& node_id : keepers) {
+    const auto member = membership.members().find(node_id);
+    const peer::v1::Service* service = nullptr;
+    if (node_id == membership.options().node_id) {
+      service = &membership.service();
+    } else if (member != membership.members().end() && member->second.service.settings() != 0) {
+      service = &member->second.service;
+    }
+    if (service == nullptr) {
+      // It may be of an older release.
+      if (recorded.empty()) return {};
+      if (recorded.contains(node_id)) zones[node_id] = recorded.at(node_id);
+    } else if (!service->knows_zones()) {
+      return {};
+    } else if (!service->zone().empty()) {
+      zones[node_id] = service->region() + "/" + service->zone();
+    }
+  }
+  return zones;
+}
+
 Rules RulesAfter(const v1::ChangeNodesRequest& request, const SettingsExchange& settings,
-                 const Participants& nodes, const FileRules& files) {
+                 const Participants& nodes, const FileRules& files,
+                 const cluster::Membership& membership) {
   if (request.confirm_format()) return WithCopies(3, settings, files);
   if (request.has_copies()) return WithCopies(request.copies(), settings, files);
   std::vector<std::string> keepers = settings.nodes();
@@ -69,7 +96,7 @@ Rules RulesAfter(const v1::ChangeNodesRequest& request, const SettingsExchange& 
       if (Status present = nodes.MustBePresent(node_id); !present.ok()) return present;
       keepers.push_back(node_id);
     }
-  } else {
+  } else if (!request.has_adopt_zones()) {
     const std::string& node_id = request.remove();
     if (std::erase(keepers, node_id) != 0) {
       if (Status may = MayRemove(node_id, keepers.size(), settings); !may.ok()) return may;
@@ -77,9 +104,17 @@ Rules RulesAfter(const v1::ChangeNodesRequest& request, const SettingsExchange& 
       return FailedPrecondition(fmt::format("there is no node {}; see belfry cluster", node_id));
     }
   }
-  if (keepers.size() == before) return std::optional<peer::v1::SharedRules>();
+  const std::map<std::string, std::string> zones = ZonesOf(keepers, settings, membership);
+  const bool same_nodes = keepers.size() == before;
+  if (same_nodes && zones == settings.zones()) return std::optional<peer::v1::SharedRules>();
   peer::v1::SharedRules next = SharedRulesOf(settings.rules());
-  for (const std::string& keeper : keepers) next.add_nodes(keeper);
+  if (!same_nodes) next.mutable_nodes()->Assign(keepers.begin(), keepers.end());
+  auto& recorded = *next.mutable_zones()->mutable_nodes();
+  for (const auto& [node_id, zone] : zones) {
+    peer::v1::NodeZones::Node& node = *recorded.Add();
+    node.set_node_id(node_id);
+    node.set_zone(zone);
+  }
   // The copies may wait for the very node that is added.
   next.set_awaits_copies(settings.awaits_copies());
   return std::optional(next);

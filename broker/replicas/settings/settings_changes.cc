@@ -125,8 +125,23 @@ void SettingsChanges::Tick() {
     Add({.kind = Kind::kFile,
          .done = [this](const auto& result) { file_.OnMade(result.status()); }});
   }
+  AdoptZones();
   Run();
   FinishSpread();
+}
+
+void SettingsChanges::AdoptZones() {
+  const Instant now = node_.clock.Now();
+  if (now < zones_due_ || !changes_.empty()) return;
+  zones_due_ = now + std::chrono::seconds(1);
+  if (!founding_.done() || settings_.forming() || !IsUpToDate().ok() || !nodes_.coordinates() ||
+      ZonesOf(settings_.nodes(), settings_, mesh_->membership()) == settings_.zones()) {
+    return;
+  }
+  v1::ChangeNodesRequest request;
+  request.set_adopt_zones(true);
+  // If it fails, the zones still differ, and it is tried again.
+  Add({.kind = Kind::kNodes, .nodes = request, .done = [](const auto&) {}});
 }
 
 void SettingsChanges::Change(v1::SetTopicRequest request, Done done) {
@@ -284,7 +299,7 @@ void SettingsChanges::Begin(const Pointer& change) {
   } else if (change->kind == Kind::kFile) {
     *change->what.mutable_rules() = SharedRulesOf(settings_.File());
   } else {
-    auto next = RulesAfter(change->nodes, settings_, nodes_, file_);
+    auto next = RulesAfter(change->nodes, settings_, nodes_, file_, mesh_->membership());
     if (!next.ok()) return Wait(change, next.status());
     if (!*next) return Finish(change, SettingChange::Answer());
     *change->what.mutable_rules() = **std::move(next);

@@ -65,6 +65,8 @@ class SettingsChanges {
   // The topics of groups and dead letters get the cluster's new number of copies, from the `next`
   // of their filters on.
   void ReplicateOwnTopics(uint32_t copies, size_t next, const NodesDone& done);
+  // The coordinator records the zones of the nodes that keep copies, when they have changed.
+  void AdoptZones();
   void Add(SettingChange change);
   // Each change goes as far as it can.
   void Run();
@@ -120,6 +122,7 @@ class SettingsChanges {
   FileRules file_;
   cluster::Mesh* mesh_ = nullptr;
   bool stopped_ = false;
+  Instant zones_due_{};
   // In the order in which they were asked for.
   std::vector<Pointer> changes_;
 };

@@ -181,6 +181,7 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_file_rules(file_digest_);
   service.set_seeds(options_.seeds);
   service.set_partial_settings(true);
+  service.set_knows_zones(true);
   const std::vector<std::string> own = homes();
   service.mutable_homes()->Assign(own.begin(), own.end());
   service.set_has_logs(own.empty() && founds_alone());
@@ -189,6 +190,11 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
 std::vector<std::string> SettingsExchange::changed_nodes() const {
   MutexLock lock(mutex_);
   return settings_.nodes();
+}
+
+std::map<std::string, std::string> SettingsExchange::zones() const {
+  MutexLock lock(mutex_);
+  return settings_.zones();
 }
 
 std::vector<std::string> SettingsExchange::Homes() const {

@@ -78,6 +78,8 @@ class SettingsExchange {
   Status CheckOwners(const std::vector<std::string>& homes) const;
   // That keep topics with copies. Thread-safe.
   std::vector<std::string> nodes() const;
+  // See SharedSettings::zones. Thread-safe.
+  std::map<std::string, std::string> zones() const;
   // None: they are still the homes. Thread-safe.
   std::vector<std::string> changed_nodes() const;
 

@@ -258,6 +258,8 @@ void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& b
   if (rules.copies() == 0) rules_->set_copies(before.copies());
   if (rules.nodes().empty()) *rules_->mutable_nodes() = before.nodes();
   if (rules.homes().empty()) *rules_->mutable_homes() = before.homes();
+  if (!rules.has_zones() && before.has_zones()) *rules_->mutable_zones() = before.zones();
+  if (rules_->zones().nodes().empty()) rules_->clear_zones();
   rules_->set_restored_by(before.restored_by());
   rules_->set_version(version);
   rules_->set_node_id(by.node_id);
@@ -266,6 +268,13 @@ void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& b
 std::vector<std::string> SharedSettings::nodes() const {
   if (!rules_) return {};
   return {rules_->nodes().begin(), rules_->nodes().end()};
+}
+
+std::map<std::string, std::string> SharedSettings::zones() const {
+  std::map<std::string, std::string> zones;
+  if (!rules_) return zones;
+  for (const auto& node : rules_->zones().nodes()) zones[node.node_id()] = node.zone();
+  return zones;
 }
 
 std::vector<std::string> SharedSettings::homes() const {

@@ -77,13 +77,15 @@ class SharedSettings {
   // That node has found the cluster to come from a release without copies. Its topics keep their
   // single copy, also on nodes that have assumed a new cluster.
   void KeepOneCopy(const std::string& node_id);
-  // Without `copies` or `nodes` these stay as they are.
+  // Without `copies`, `nodes` or `zones` these stay as they are.
   void ChangeRules(const peer::v1::SharedRules& rules, const By& by);
   // None before Begin.
   std::optional<std::vector<store::FilterSettings>> rules() const;
   uint64_t rules_version() const { return rules_ ? rules_->version() : 0; }
   // That keep topics with copies. Empty: the homes.
   std::vector<std::string> nodes() const;
+  // By node, of those that keep copies and have one.
+  std::map<std::string, std::string> zones() const;
   // That keep topics with one copy. Empty: not decided yet.
   std::vector<std::string> homes() const;
   // Those of cluster.nodes, which may be left out from now on; by name.

@@ -49,6 +49,8 @@ enum class EventLoop {
   // it counts as kAuto.
 };
 
+enum class Compression : uint8_t { kNone, kGzip };
+
 struct ClientOptions {
   // HOST:PORT of any nodes of the cluster, tried in random order; the others are learned from it.
   std::vector<std::string> endpoints = {"127.0.0.1:7450"};
@@ -92,6 +94,10 @@ struct ClientOptions {
   // Waits between tries double from the first to the second, each shortened by a random factor.
   std::chrono::milliseconds reconnect_backoff_min = std::chrono::milliseconds(50);
   std::chrono::milliseconds reconnect_backoff_max = std::chrono::seconds(5);
+
+  // kGzip: frames above 1 KiB are compressed in both directions. It costs CPU time at both ends, so
+  // it pays on slow or metered links. The broker must be of version 0.4 or later.
+  Compression compression = Compression::kNone;
 };
 
 }  // namespace belfry

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// gzip, for gRPC messages and HTTP bodies.
+//
+// Threads: pure functions.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "common/status.h"
+
+namespace belfry::rpc {
+
+std::string Gzip(std::string_view bytes);
+
+// OUT_OF_RANGE as soon as the result exceeds `bytes_max`. INVALID_ARGUMENT: the bytes are not gzip.
+StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max);
+
+}  // namespace belfry::rpc
