@@ -190,14 +190,14 @@ test("when the broker has gone the page says so, and goes on when it is back", a
   await see(page.locator("#topics .empty"));
 });
 
+const start = (id, ...more) =>
+  stage.start(id, "belfryd", [`node.id=${id}`, `node.data_dir=${join(stage.folder, id)}`, `listen.grpc=${HOST}:0`, `listen.peer=${HOST}:0`,
+                              `listen.http=${HOST}:0`, ...more].flatMap((set) => ["--set", set]));
+const at = (node, ...words) => execFileSync(join(bin, "belfry"), [...words, "--server", `${HOST}:${node.ports.grpc}`]);
+
 test("the page of any node shows the topics and sessions of all", async () => {
-  const start = (id, ...more) =>
-    stage.start(id, "belfryd", [`node.id=${id}`, `node.data_dir=${join(stage.folder, id)}`, `listen.grpc=${HOST}:0`, `listen.peer=${HOST}:0`,
-                                `listen.http=${HOST}:0`, ...more].flatMap((set) => ["--set", set]));
   const north = await start("north");
   const south = await start("south", `cluster.seeds=${HOST}:${north.ports.peer}`);
-  const at = (node, ...words) =>
-    execFileSync(join(bin, "belfry"), [...words, "--server", `${HOST}:${node.ports.grpc}`]);
   at(south, "wait", "--timeout", "30s");
   stage.run("belfry", ["sub", "town.>", "--server", `${HOST}:${south.ports.grpc}`]);
   at(north, "wait", "--subscribers", "town.square=1", "--timeout", "30s");
@@ -209,6 +209,9 @@ test("the page of any node shows the topics and sessions of all", async () => {
   const shown = (section, text) => here.locator(`#${section} tbody tr`, { hasText: text });
   await see(shown("topics", "town.square").filter({ hasText: "320" }));
   await see(shown("nodes", "south").filter({ hasText: "up" }));
+  assert.equal(await here.locator("#regions").isVisible(), false);
+  assert.equal(await here.locator("#nodes th", { hasText: "Region" }).isVisible(), false);
+  assert.doesNotMatch(await here.locator("#content").textContent(), /WebSocket/);
   // What is of one node says so.
   await see(here.locator("#own h2", { hasText: "Node north" }).filter({ hasText: "this node only" }));
   await see(here.locator("#sums .figure", { hasText: "across 2 nodes" }));
@@ -221,9 +224,13 @@ test("the page of any node shows the topics and sessions of all", async () => {
   await here.route(statusPage, async (route) => {
     const status = await (await route.fetch()).json();
     Object.assign(status.statuses.find((one) => one.node_id === "south").store, { state: "full", reason: "no room" });
+    status.node.websockets = 1;
+    for (const one of status.statuses) one.websockets = 1;
     await route.fulfill({ json: status });
   });
   await see(here.locator("#notices", { hasText: "The store of node south is full: no room." }));
+  await see(here.locator("#figures .figure", { hasText: /, 1 WebSocket$/ }));
+  await see(here.locator("#sums .figure", { hasText: "across 2 nodes, 2 WebSockets" }));
   await here.unroute(statusPage);
   await shown("sessions", "south").locator("a").click();
   await see(line(here, "Delivered").filter({ hasText: "320 messages" }));
@@ -233,5 +240,32 @@ test("the page of any node shows the topics and sessions of all", async () => {
   await here.goBack();
   await see(here.locator("#notices", { hasText: "The topics and sessions of node south are not shown" }));
   await see(shown("topics", "town.square").filter({ hasText: "20" }));
+  await here.close();
+});
+
+test("with labels it shows where each node is, and the regions", async () => {
+  const near = await start("near", "node.region=ams", "node.zone=canal");
+  const far = await start("far", "node.region=syd", `cluster.seeds=${HOST}:${near.ports.peer}`);
+  at(far, "wait", "--timeout", "30s");
+  stage.run("belfry", ["sub", "news", "--server", `${HOST}:${far.ports.grpc}`]);
+  at(near, "wait", "--subscribers", "news=1", "--timeout", "30s");
+  at(near, "pub", "news", "x".repeat(10_000), "--count", "200");
+
+  const here = await browser.newPage();
+  await here.goto(`http://${HOST}:${near.ports.http}/`);
+  const cell = (section, name, label, text) =>
+    here.locator(`#${section} tr`, { has: here.locator("td.name", { hasText: name }) }).locator(`[data-label="${label}"]`, { hasText: text });
+  await see(here.locator("#about", { hasText: "region ams · zone canal" }));
+  await see(cell("nodes", "near", "Zone", "canal"));
+  await see(cell("nodes", "far", "Region", "syd"));
+  await see(cell("regions", "ams", "State", "this region"));
+  await see(cell("regions", "syd", "Nodes up", "1 of 1"));
+  await see(cell("regions", "syd", "Round trip", / ms$/));
+  await see(cell("regions", "syd", "Before compression", / MiB$/));
+  await see(cell("regions", "syd", "After compression", /^[1-9].* (Ki)?B$/));
+
+  await far.kill();
+  await see(cell("regions", "syd", "State", "cut off"));
+  await see(cell("regions", "syd", "Nodes up", "0 of 1"));
   await here.close();
 });

@@ -9,6 +9,7 @@ const SPAN_MS = 300_000; // of a graph
 const ROWS_AT_FIRST = 10; // of a table; the rest shows when asked for
 
 const byId = (id) => document.getElementById(id);
+const sum = (items, read) => items.reduce((all, item) => all + read(item), 0);
 
 // ---- how things are written
 
@@ -16,7 +17,9 @@ const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const tenths = new Intl.NumberFormat("en", { minimumFractionDigits: 1, maximumFractionDigits: 1 });
 const count = (n) => whole.format(n);
 const rate = (n) => (n > 0 && n < 99.95 ? tenths : whole).format(n);
+const milliseconds = (us) => `${tenths.format(us / 1000)} ms`;
 const plural = (n, noun) => `${count(n)} ${noun}${n === 1 ? "" : "s"}`;
+const websockets = (n) => (n > 0 ? `, ${plural(n, "WebSocket")}` : "");
 
 function bytes(n) {
   let unit = 0;
@@ -281,6 +284,8 @@ const sessions = new Table("sessions", [
 const ofLink = (link, read) => (link ? read(link) : "–");
 const nodes = new Table("nodes", [
   { label: "Node", kind: "name", show: (n) => visible(n.node_id) },
+  { label: "Region", kind: "text place", show: (n) => visible(n.region ?? "") || "–" },
+  { label: "Zone", kind: "text place", show: (n) => visible(n.zone ?? "") || "–" },
   {
     label: "State",
     kind: "text",
@@ -296,7 +301,7 @@ const nodes = new Table("nodes", [
     show: ({ copies }) => ofLink(copies, ({ whole, groups }) => (whole < groups ? `${whole} of ${groups}` : count(groups))),
     tone: ({ copies }) => (copies?.whole < copies?.groups ? "warn" : ""),
   },
-  { label: "Round trip", show: (n) => ofLink(n.sending, (l) => `${tenths.format(l.round_trip_us / 1000)} ms`) },
+  { label: "Round trip", show: (n) => ofLink(n.sending, (l) => milliseconds(l.round_trip_us)) },
   { label: "Queued", show: (n) => ofLink(n.sending, (l) => count(l.queued_messages)) },
   {
     label: "Lost",
@@ -305,6 +310,40 @@ const nodes = new Table("nodes", [
   },
   { label: "Problem", kind: "text", show: (n) => visible(n.problem) || "–" },
 ]);
+
+// The regions of the nodes, as this node sees them; its own comes first. Nodes that have stopped as planned are not missed.
+function regionsOf(all) {
+  const names = new Set(all.filter((n) => n.region && n.state !== "left").map((n) => n.region));
+  return [...names].map((name) => {
+    const members = all.filter((n) => n.region === name);
+    const up = members.filter((n) => ["self", "up", "drained"].includes(n.state));
+    const trips = up.map((n) => n.sending?.round_trip_us).filter(Boolean);
+    return {
+      name,
+      own: members.some((n) => n.state === "self"),
+      known: members.filter((n) => n.state !== "left").length,
+      up: up.length,
+      round_trip_us: trips.length > 0 ? Math.min(...trips) : 0,
+      before: sum(members, (n) => n.sending?.uncompressed_bytes ?? 0),
+      after: sum(members, (n) => n.sending?.compressed_bytes ?? 0),
+    };
+  }).sort((a, b) => b.own - a.own || a.name.localeCompare(b.name));
+}
+
+const regions = new Table("regions", [
+  { label: "Region", kind: "name", show: (r) => visible(r.name) },
+  {
+    label: "State",
+    kind: "text",
+    show: (r) => (r.own ? "this region" : r.up > 0 ? "up" : "cut off"),
+    tone: (r) => (r.up > 0 ? "" : "bad"),
+  },
+  { label: "Nodes up", show: (r) => `${count(r.up)} of ${count(r.known)}`, tone: (r) => (r.up < r.known ? "warn" : "") },
+  { label: "Round trip", show: (r) => (r.round_trip_us > 0 ? milliseconds(r.round_trip_us) : "–") },
+  { label: "Before compression", show: (r) => (r.own ? "–" : bytes(r.before)) },
+  { label: "After compression", show: (r) => (r.own ? "–" : bytes(r.after)) },
+]);
+regions.remark = "round trips from this node, and the bytes that it has sent";
 
 // Of a number that rises, in a second, since the look before; 0 if that was of another process.
 function perSecond(now, before, read) {
@@ -317,6 +356,9 @@ function showNode(status, before) {
   document.title = `${visible(node.node_id)} · Belfry`;
   setText(byId("node"), visible(node.node_id));
   const about = [`Belfry ${node.version}`, `up ${age(node.uptime_ms)}`];
+  const { region, zone } = status.nodes.find(({ state }) => state === "self") ?? {};
+  if (zone) about.splice(1, 0, `zone ${visible(zone)}`);
+  if (region) about.splice(1, 0, `region ${visible(region)}`);
   if (node.cluster_id) about.splice(1, 0, `cluster ${visible(node.cluster_id)}`);
   setText(byId("about"), about.join(" · "));
 
@@ -338,7 +380,7 @@ function showNode(status, before) {
   draw(figures.memory, history.memory_used);
 
   const parked = node.sessions_parked > 0 ? `, ${count(node.sessions_parked)} awaiting reconnect` : "";
-  figures.sessions.show(count(node.sessions), plural(node.subscriptions, "subscription") + parked);
+  figures.sessions.show(count(node.sessions), plural(node.subscriptions, "subscription") + websockets(node.websockets) + parked);
   figures.cpu.show(whole.format(perSecond(status, before, (n) => n.cpu_us) / 1e4), `of one CPU core, ${plural(node.reactors, "reactor")}`);
   const { store } = node;
   figures.store.box.hidden = store.state === "none";
@@ -356,11 +398,11 @@ function showSums({ node, nodes, statuses }) {
   byId("own").querySelector("h2").hidden = alone;
   setText(byId("own").querySelector("span"), `Node ${visible(node.node_id)}`);
   byId("all").hidden = alone;
-  const sum = (items, read) => items.reduce((all, item) => all + read(item), 0);
-  const show = (figure, write, read) => figure.show(write(sum(statuses, read)), `across ${plural(statuses.length, "node")}`);
+  const across = `across ${plural(statuses.length, "node")}`;
+  const show = (figure, write, read, more = "") => figure.show(write(sum(statuses, read)), across + more);
   show(sums.in, rate, (s) => s.messages_in_per_s);
   show(sums.out, rate, (s) => s.deliveries_out_per_s);
-  show(sums.sessions, count, (s) => s.sessions);
+  show(sums.sessions, count, (s) => s.sessions, websockets(sum(statuses, (s) => s.websockets ?? 0)));
   const copies = nodes.map((one) => one.copies).filter(Boolean);
   const missing = sum(copies, ({ groups, whole }) => groups - whole);
   sums.copies.box.hidden = copies.length === 0;
@@ -382,10 +424,14 @@ function showLists(status) {
   groups.show(status.groups.sort((a, b) => b.lag - a.lag), status.groups.length);
   groups.section.hidden = status.groups.length === 0;
   sessions.remark = status.slow_sessions_total > 0 ? `${count(status.slow_sessions_total)} slow` : "";
-  sessions.show(status.slowest_sessions, status.statuses.reduce((sum, node) => sum + node.sessions, 0));
+  sessions.show(status.slowest_sessions, sum(status.statuses, (node) => node.sessions));
   for (const node of status.nodes) node.status = status.statuses.find(({ node_id }) => node_id === node.node_id);
   nodes.show(status.nodes, status.nodes.length);
   nodes.section.hidden = status.nodes.length < 2;
+  nodes.section.classList.toggle("unlabelled", !status.nodes.some((node) => node.region || node.zone));
+  const known = regionsOf(status.nodes);
+  regions.show(known, known.length);
+  regions.section.hidden = nodes.section.hidden || known.length === 0;
   for (const id of ["replay", "groups", "sessions"]) byId(id).classList.toggle("alone", status.nodes.length < 2);
 }
 
