@@ -27,6 +27,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no link to {{ $labels.peer }}"
           description: docs/operate/alerts.md#belfrylinkdown
+      - alert: BelfryRegionCutOff
+        expr: belfry_region_nodes_up == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no link to any node in region {{ $labels.region }}"
+          description: docs/operate/alerts.md#belfryregioncutoff
       - alert: BelfryClocksDiffer
         expr: abs(belfry_cluster_clock_ahead_seconds) > 5
         for: 1m

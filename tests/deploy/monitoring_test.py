@@ -33,6 +33,7 @@ PEACE = {
     "up": STEADY.format(1),
     "belfry_daemon_ready": STEADY.format(1),
     'belfry_cluster_link_up{peer="b"}': STEADY.format(1),
+    'belfry_region_nodes_up{region="syd"}': STEADY.format(1),
     'belfry_cluster_lost_total{peer="b"}': STEADY.format(7),
     'belfry_cluster_clock_ahead_seconds{peer="b"}': STEADY.format(0),
     "belfry_core_dropped_total": STEADY.format(7),
@@ -61,6 +62,7 @@ TROUBLE = {
     "BelfryNodeGone": ("up", STEADY.format(0)),
     "BelfryNodeNotReady": ("belfry_daemon_ready", STEADY.format(0)),
     "BelfryLinkDown": ('belfry_cluster_link_up{peer="b"}', STEADY.format(0)),
+    "BelfryRegionCutOff": ('belfry_region_nodes_up{region="syd"}', STEADY.format(0)),
     "BelfryLargePacketsLost": ('belfry_cluster_small_packets{peer="b"}', STEADY.format(1)),
     "BelfryMessagesLostBetweenNodes": ('belfry_cluster_lost_total{peer="b"}', RISING),
     "BelfryClocksDiffer": ('belfry_cluster_clock_ahead_seconds{peer="b"}', STEADY.format(-7)),
@@ -136,8 +138,8 @@ class Metrics(unittest.TestCase):
         run("ip", "link", "set", "lo", "up")
         self.stage = self.enterContext(processes.Stage())
         first = self.start("a", "--set", "listen.web=127.0.0.1:0", "--set", "listen.redis=127.0.0.1:0", "--set",
-                           "redis.upstream=127.0.0.1:6400")
-        second = self.start("b", "--set", f"cluster.seeds=127.0.0.1:{first['peer']}")
+                           "redis.upstream=127.0.0.1:6400", "--set", "node.region=ams")
+        second = self.start("b", "--set", f"cluster.seeds=127.0.0.1:{first['peer']}", "--set", "node.region=syd")
         # These two have no shared logs, which groups need in a cluster.
         alone = self.start("c", "--set", "node.data_dir=alone")
         run(processes.BIN / "belfry", "group", "set", "g", "--filter", "a", "--server", f"127.0.0.1:{alone['grpc']}")
