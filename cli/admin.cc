@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/advice.h"
 #include "cli/admin.h"
 
 #include <fmt/format.h>
@@ -12,10 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "cli/question.h"
 #include "cli/admin_problem.h"
+#include "cli/advice.h"
 #include "cli/channel.h"
 #include "cli/client_setup.h"
+#include "cli/question.h"
 #include "common/authorization.h"
 #include "net/rpc/tls_context.h"
 
@@ -92,14 +92,13 @@ Status AskOne(Servers& servers, Channel& server, std::string_view method, const 
   if (Status wrong = SayWhoWeAre(servers.login, options); !wrong.ok()) return wrong;
   bool has_response = false;
   bool is_malformed = false;
-  Status status =
-      server.Call(fmt::format("/belfry.v1.Admin/{}", method), options, request.SerializeAsString(),
-                  patience, [&](std::string_view bytes) {
-                    has_response = true;
-                    is_malformed =
-                        !response.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-                    return !is_malformed && (!take || take());
-                  });
+  Status status = server.Call(fmt::format("/belfry.v1.Admin/{}", method), options,
+                              request.SerializeAsString(), patience, [&](std::string_view bytes) {
+                                has_response = true;
+                                is_malformed = !response.ParseFromArray(
+                                    bytes.data(), static_cast<int>(bytes.size()));
+                                return !is_malformed && (!take || take());
+                              });
   if (is_malformed || (status.ok() && !take && !has_response)) {
     status = Internal("the response is not one of Belfry's Admin service");
   }
@@ -207,8 +206,8 @@ StatusOr<std::unique_ptr<Admin>> Admin::Create(const GlobalOptions& global) {
                                        .key_key = "--tls-key",
                                        .ca_key = "--tls-ca"});
     if (!context.ok()) {
-      return InvalidArgument(
-          WithAdvice(std::string(MessageOf(context.status())), "check the path and its permissions"));
+      return InvalidArgument(WithAdvice(std::string(MessageOf(context.status())),
+                                        "check the path and its permissions"));
     }
     options.tls_context = *std::move(context);
   }
@@ -233,12 +232,12 @@ StatusOr<v1::NodeStatus> Admin::GetNode(Duration patience, std::string* server) 
 
 StatusOr<v1::Overview> Admin::GetOverview(Duration patience, std::string* server) {
   return AskOnce<v1::Overview>(*servers_, "GetOverview", v1::GetOverviewRequest(), patience,
-                 server);
+                               server);
 }
 
 StatusOr<v1::ListNodesResponse> Admin::ListNodes(Duration patience, std::string* server) {
-  auto cluster =
-      AskOnce<v1::ListNodesResponse>(*servers_, "ListNodes", v1::ListNodesRequest(), patience, server);
+  auto cluster = AskOnce<v1::ListNodesResponse>(*servers_, "ListNodes", v1::ListNodesRequest(),
+                                                patience, server);
   if (cluster.ok() && cluster->nodes().empty()) {
     return Internal("the broker reported no nodes; check its log");
   }
@@ -246,8 +245,8 @@ StatusOr<v1::ListNodesResponse> Admin::ListNodes(Duration patience, std::string*
 }
 
 StatusOr<std::vector<std::string>> Admin::ListLogKeepers(Duration patience) {
-  const auto answer =
-      AskOnce<v1::GetSettingsResponse>(*servers_, "GetSettings", v1::GetSettingsRequest(), patience);
+  const auto answer = AskOnce<v1::GetSettingsResponse>(*servers_, "GetSettings",
+                                                       v1::GetSettingsRequest(), patience);
   if (!answer.ok()) return answer.status();
   for (const v1::Setting& setting : answer->settings()) {
     if (setting.key() == "cluster.nodes") return NamesIn(setting.value());
@@ -308,9 +307,9 @@ StatusOr<v1::TopicSettings> Admin::SetTopic(const TopicSetCommand& command, Dura
   if (!may_move) {
     return ChangeOnce<v1::TopicSettings>(*servers_, "SetTopic", request, patience);
   }
-  return ChangeOnce<v1::TopicSettings>(*servers_, "SetTopic", request, patience,
-                    command.at_most.value_or(kCopying),
-                    "the nodes may still be working on it; run the command again to wait for them");
+  return ChangeOnce<v1::TopicSettings>(
+      *servers_, "SetTopic", request, patience, command.at_most.value_or(kCopying),
+      "the nodes may still be working on it; run the command again to wait for them");
 }
 
 StatusOr<v1::Overview> Admin::GetClusterOverview(Duration patience) {
@@ -327,8 +326,9 @@ StatusOr<v1::GroupStatus> Admin::GetGroup(const std::string& group, Duration pat
 
 StatusOr<v1::GroupStatus> Admin::ChangeGroup(const v1::ChangeGroupRequest& request,
                                              Duration patience) {
-  return ChangeOnce<v1::GroupStatus>(*servers_, "ChangeGroup", request, patience, {},
-                    "the change may have been applied: check with belfry group show");
+  return ChangeOnce<v1::GroupStatus>(
+      *servers_, "ChangeGroup", request, patience, {},
+      "the change may have been applied: check with belfry group show");
 }
 
 Status Admin::DeleteTopic(const std::string& topic, Duration patience) {

@@ -132,10 +132,10 @@ bool HasLabels(const v1::ListNodesResponse& cluster) {
 }
 
 std::vector<Table::Column> ClusterColumns(bool with_labels) {
-  std::vector<Table::Column> columns = {{"NODE"},           {"STATE"},        {"SINCE", true}, {"ROUND TRIP", true},
-          {"SENT", true},     {"QUEUED", true}, {"LOST", true},  {"RECEIVED", true},
-          {"INTEREST", true}, {"REPLICAS"},     {"CLIENTS"},     {"PEERS"},
-          {"PROBLEM"}};
+  std::vector<Table::Column> columns = {
+      {"NODE"},         {"STATE"},      {"SINCE", true},    {"ROUND TRIP", true}, {"SENT", true},
+      {"QUEUED", true}, {"LOST", true}, {"RECEIVED", true}, {"INTEREST", true},   {"REPLICAS"},
+      {"CLIENTS"},      {"PEERS"},      {"PROBLEM"}};
   if (with_labels) columns.insert(columns.begin() + 1, {{"REGION"}, {"ZONE"}});
   return columns;
 }
@@ -146,16 +146,22 @@ void AddTo(Table& table, const v1::ClusterNode& node, bool with_labels) {
   const auto number = [](bool known, uint64_t value) {
     return known ? fmt::format("{}", value) : "-";
   };
-  std::vector<std::string> row =
-      {TerminalText(node.node_id()), TerminalText(node.state()),
-       to.since_ms() > 0 ? AgeText(to.since_ms()) : "-", RoundTripText(to.round_trip_us()),
-       number(node.has_sending(), to.sent()), number(node.has_sending(), to.queued_messages()),
-       number(node.has_sending(), to.lost()), number(node.has_receiving(), from.received()),
-       from.interest_lag_ms() > 0 ? AgeText(from.interest_lag_ms()) + " behind"
-       : node.has_receiving()     ? "known"
-                                  : "-",
-       node.has_copies() ? CopiesText(node.copies()) : "-", OrDash(node.client_address()),
-       OrDash(node.peer_address()), OrDash(node.problem())};
+  std::vector<std::string> row = {TerminalText(node.node_id()),
+                                  TerminalText(node.state()),
+                                  to.since_ms() > 0 ? AgeText(to.since_ms()) : "-",
+                                  RoundTripText(to.round_trip_us()),
+                                  number(node.has_sending(), to.sent()),
+                                  number(node.has_sending(), to.queued_messages()),
+                                  number(node.has_sending(), to.lost()),
+                                  number(node.has_receiving(), from.received()),
+                                  from.interest_lag_ms() > 0
+                                      ? AgeText(from.interest_lag_ms()) + " behind"
+                                  : node.has_receiving() ? "known"
+                                                         : "-",
+                                  node.has_copies() ? CopiesText(node.copies()) : "-",
+                                  OrDash(node.client_address()),
+                                  OrDash(node.peer_address()),
+                                  OrDash(node.problem())};
   if (with_labels) row.insert(row.begin() + 1, {OrDash(node.region()), OrDash(node.zone())});
   table.Add(std::move(row), !IsFine(node));
 }

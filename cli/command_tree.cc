@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/command_tree.h"
 
-#include <cstdlib>
-#include <memory>
-
-#include "cli/broker_url.h"
-
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
+#include <memory>
 #include <utility>
 
+#include "cli/broker_url.h"
 #include "cli/command_options.h"
 #include "cli/help_text.h"
 #include "cli/option_values.h"
@@ -321,13 +319,13 @@ void AddFetch(CLI::App& app, Parsed& parsed) {
   auto& fetch = options.Fill<FetchCommand>(CheckFetch);
   options.AddTopic(fetch.topic, "replay topic to read",
                    OneTopic("to read several topics, use belfry sub FILTER --from"));
-  CLI::Option* const from = options.Add(
-      "--from", "START", fetch.from, ParseStart,
-      "start at: earliest (default), state, last:N, last-matching:N, offset:N, time:RFC3339, age:DUR or now");
+  CLI::Option* const from = options.Add("--from", "START", fetch.from, ParseStart,
+                                        "start at: earliest (default), state, last:N, "
+                                        "last-matching:N, offset:N, time:RFC3339, age:DUR or now");
   AddKeys(options, fetch.keys, "print only messages with this key (repeatable)");
   CLI::Option* const skip = options.AddFlag("--skip-damaged", fetch.skip_damaged, kSkipDamaged);
   CLI::Option* const to = options.Add("--to", "END", fetch.to_offset, ParseEnd,
-              "stop before this offset, written as offset:N");
+                                      "stop before this offset, written as offset:N");
   options
       .Add("--before", "ID", fetch.before, ParseBeforeId,
            "print the last 50 messages, or --count, before the one with this id")

@@ -120,10 +120,9 @@ int FetchRun::Run() {
   };
   constexpr uint32_t kPageMessages = 50;
   const FetchResult result =
-      command_.before
-          ? client->FetchBefore(command_.topic, *command_.before,
-                                command_.count ? options.max_messages : kPageMessages, print,
-                                command_.keys, options.patience)
+      command_.before ? client->FetchBefore(command_.topic, *command_.before,
+                                            command_.count ? options.max_messages : kPageMessages,
+                                            print, command_.keys, options.patience)
       : command_.keys.empty()
           ? client->Fetch(command_.topic, options, print, on_gap)
           : client->FetchKeys(command_.topic, command_.keys, options, print, on_gap);

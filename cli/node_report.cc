@@ -108,6 +108,7 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
   text +=
       fmt::format("clients       {}, {}, {}\n", Plural(node.connections(), "connection"),
                   Plural(node.sessions(), "session"), Plural(node.subscriptions(), "subscription"));
+  if (node.websockets() != 0) text += fmt::format("websockets    {}\n", node.websockets());
   text += fmt::format("sessions      {} waiting for their client, {} resumed after a disconnect\n",
                       node.sessions_parked(), node.sessions_resumed());
   text +=
@@ -151,6 +152,7 @@ std::string NodeJson(const v1::NodeStatus& node, const std::string& server,
       .Number("uptime_ms", node.uptime_ms())
       .Number("reactors", node.reactors())
       .Number("connections", node.connections())
+      .Number("websockets", node.websockets())
       .Number("sessions", node.sessions())
       .Number("sessions_parked", node.sessions_parked())
       .Number("sessions_resumed", node.sessions_resumed())

@@ -91,8 +91,9 @@ class Screen {
     if (overview_.has_node()) {
       const int nodes = overview_.nodes_size();
       Add(fmt::format("belfry top   node {} at {}{}   {}   up {}", TerminalText(node_.node_id()),
-                      TerminalText(view_.server), nodes > 1 ? fmt::format(" (1 of {} nodes)", nodes) : "", node_.ready() ? "ready" : "not ready",
-                      AgeText(node_.uptime_ms())),
+                      TerminalText(view_.server),
+                      nodes > 1 ? fmt::format(" (1 of {} nodes)", nodes) : "",
+                      node_.ready() ? "ready" : "not ready", AgeText(node_.uptime_ms())),
           &Style::Bold);
     } else {
       Add("belfry top", &Style::Bold);

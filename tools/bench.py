@@ -25,6 +25,7 @@ import bench_soak
 import bench_socketio
 import bench_state
 import bench_web
+import bench_websocket
 from bench_common import (add_seconds, bench_parser, check_programs, cpu_model, first_line, number, raise_open_files,
                           read_options, run_with_servers, server_version)
 from bench_scenarios import BEHIND_STEPS, CROWDS, GROUPS, LABELS, METRICS, RATES, SCENARIOS, SHAPES, USUAL
@@ -44,7 +45,7 @@ IDLE_FACTOR = 5
 OTHERS = {"replay": bench_replay, "cluster": bench_cluster, "redis": bench_redis, "node": bench_node,
           "socketio": bench_socketio, "state": bench_state, "presence": bench_presence, "web": bench_web,
           "groups": bench_groups, "python": bench_python, "growth": bench_growth, "soak": bench_soak,
-          "docs": bench_docs}
+          "websocket": bench_websocket, "docs": bench_docs}
 
 
 def parse_options(arguments):
@@ -62,6 +63,7 @@ other benchmarks, each with its own --help:
   presence     presence, compared with Redis; request-reply, compared with NATS
   groups       consumer groups, compared with Redis Streams, JetStream and RabbitMQ
   web          the HTTP listener, compared with nginx and gRPC
+  websocket    WebSockets, compared with ws, Socket.IO on Redis and nats-server
   docs         writes the output of --json into docs/reference/benchmarks.md and README.md
 """ + ABOUT_COMPARE + """
 Examples:

@@ -44,6 +44,7 @@ LAYERS = {
     "broker/frontend/redis": 7,
     "broker/frontend/http": 7,
     "broker/frontend/web": 7,
+    "broker/frontend/pusher": 7,
     "broker/groups": 6,
     "broker/replicas": 6,
     "broker/replicas/moves": 6,
@@ -73,7 +74,7 @@ FORBIDDEN = {
 # folders that mirror nothing (support, integration, ...) may include everything but what NOT_IN says.
 LIBRARIES = {
     "nghttp2": (r"nghttp2/", ["net/rpc"]),
-    "OpenSSL": (r"openssl/", ["net/rpc", "broker/auth"]),
+    "OpenSSL": (r"openssl/", ["net/rpc", "net/http", "broker/auth"]),
     "RocksDB": (r"rocksdb/", ["broker/store", "broker/replicas/disk"]),
     "xxHash": (r"xxhash\.h$", ["broker/store", "broker/replicas/disk"]),
     "prometheus-cpp": (r"prometheus/", ["broker/observability"]),

@@ -3,6 +3,7 @@
 import contextlib
 import pathlib
 import re
+import secrets
 import socket
 import tempfile
 import time
@@ -15,7 +16,7 @@ from reference_markdown import ROOT, inline, table
 # The part of the page for each word after "belfry_".
 PARTS = {"core": "messages", "store": "store", "holders": "store", "group": "consumer groups", "cluster": "cluster",
          "copies": "replication", "rpc": "grpc", "small": "grpc", "web": "http", "redis": "redis", "auth": "auth",
-         "daemon": "process", "process": "process"}
+         "region": "cluster", "pusher": "websockets", "daemon": "process", "process": "process"}
 
 
 class Metric(NamedTuple):
@@ -75,14 +76,18 @@ def scrape(ports: list[int], expected: set[str]) -> dict[str, Metric]:
 
 
 def collect(binaries: pathlib.Path) -> dict[str, Metric]:
-    """From a cluster of two nodes, and a single node with a consumer group and redis.upstream."""
+    """From a cluster of two regions, and a single node with a consumer group, a Pusher app and redis.upstream."""
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="belfry-docs-")))
         upstream = stack.enter_context(socket.socket())  # refuses connections, which is enough for its metrics
         upstream.bind(("127.0.0.1", 0))
-        single = start_node(stack, binaries, folder, "single", f"redis.upstream=127.0.0.1:{upstream.getsockname()[1]}")
-        first = start_node(stack, binaries, folder, "first")
-        start_node(stack, binaries, folder, "second", f"cluster.seeds=127.0.0.1:{first['peer']}")
+        secret = folder / "secret"
+        secret.touch(0o600)
+        secret.write_text(secrets.token_hex(16))
+        single = start_node(stack, binaries, folder, "single", f"redis.upstream=127.0.0.1:{upstream.getsockname()[1]}",
+                            "pusher.0.id=shop", "pusher.0.key=shop", f"pusher.0.secret_file={secret}")
+        first = start_node(stack, binaries, folder, "first", "node.region=ams")
+        start_node(stack, binaries, folder, "second", "node.region=syd", f"cluster.seeds=127.0.0.1:{first['peer']}")
         belfry = [binaries / "belfry", "--server", f"127.0.0.1:{single['grpc']}"]
         for words in ("wait",), ("group", "set", "billing", "--filter", "orders.>"):
             output_of("belfry", [*belfry, *words], folder, START_SECONDS)

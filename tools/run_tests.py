@@ -88,6 +88,7 @@ TIERS: dict[str, Callable[[Run], None]] = {
     "mutants": functools.partial(test_preset, "mutants"),
     "benchmarks": lambda run: test_labelled("benchmarks", run, "belfry_scripted", "belfry_benchmarks"),
     "applications": lambda run: test_labelled("applications", run, "belfry_scripted"),
+    "regions": lambda run: test_labelled("regions", run, "belfry_scripted"),
     "source": lambda run: test_labelled("source", run, "belfry_client"),
     "upgrades": test_upgrades,
     "raft": test_raft_core,

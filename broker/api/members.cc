@@ -9,7 +9,6 @@
 #include "common/headers.h"
 #include "common/random_id.h"
 #include "common/topic/client_topics.h"
-#include "common/wire/header_block.h"
 
 namespace belfry::api {
 namespace {
@@ -18,13 +17,19 @@ namespace {
 constexpr std::string_view kLeaveAfter = "5s";
 constexpr Duration kJoinAgainAfter = std::chrono::seconds(10);
 
+}  // namespace
+
 std::string NewHolder(std::string_view user) {
   const uint64_t id = RandomId();
   return ClientTopic{ClientTopic::Kind::kHolder, user}.Name(
       {reinterpret_cast<const char*>(&id), sizeof id});
 }
 
-}  // namespace
+wire::HeaderBlock HeadersOfMember(std::string_view holder) {
+  wire::HeaderBlock headers;
+  headers.Add(kHoldHeader, fmt::format("{} {}", kLeaveAfter, holder));
+  return headers;
+}
 
 Members::Members(const Caller& caller, Observer& observer, std::vector<Member> members)
     : caller_(caller),
@@ -42,8 +47,7 @@ void Members::Later(Function function) {
 }
 
 void Members::Join() {
-  wire::HeaderBlock headers;
-  headers.Add(kHoldHeader, fmt::format("{} {}", kLeaveAfter, holder_));
+  const wire::HeaderBlock headers = HeadersOfMember(holder_);
   for (const Member& member : members_) {
     const wire::PublishView publish = {.topic = member.topic,
                                        .payload = member.data,

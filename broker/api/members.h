@@ -19,9 +19,15 @@
 #include "broker/api/caller.h"
 #include "broker/core/batch_publisher.h"
 #include "broker/core/replay/replay_start.h"
+#include "common/wire/header_block.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::api {
+
+// A new holder for the members of one connection of this user.
+std::string NewHolder(std::string_view user);
+// Of a message by which that holder joins, or leaves.
+wire::HeaderBlock HeadersOfMember(std::string_view holder);
 
 class Members {
  public:

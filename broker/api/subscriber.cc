@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/api/subscriber.h"
 
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -18,13 +19,21 @@ bool CanResume(Caller& caller, FilterView filter) {
   return rights::Guard(caller.broad_login()).Shows(Right::kRead, filter);
 }
 
-ErrorCode Subscriber::Open(std::string client_id, Duration heartbeat) {
+std::string_view NameOf(core::GapCause cause) {
+  constexpr std::array<std::string_view, 7> kCauses = {
+      "overflow", "reconnect", "peer-link", "retention", "memory", "topic-reset", "damaged"};
+  return kCauses[static_cast<size_t>(cause) % kCauses.size()];
+}
+
+ErrorCode Subscriber::Open(std::string client_id, Duration heartbeat, std::string library) {
   is_broad_ = caller_.broad_login() != caller_.login();
   ErrorCode refused = ErrorCode::kNone;
-  session_ = caller_.OpenStream(
-      *this,
-      {.client_id = std::move(client_id), .login = caller_.broad_login(), .heartbeat = heartbeat},
-      &refused);
+  session_ = caller_.OpenStream(*this,
+                                {.client_id = std::move(client_id),
+                                 .login = caller_.broad_login(),
+                                 .library = std::move(library),
+                                 .heartbeat = heartbeat},
+                                &refused);
   return refused;
 }
 
@@ -57,20 +66,24 @@ void Subscriber::SendSubscribeResults(std::span<const core::SubscribeResult> res
   }
 }
 
-template <class Messages>
-void Subscriber::Deliver(uint32_t lane, const Messages& messages) {
-  ForEachMessage(messages, [&](const wire::MessageView& message, const core::Position& position) {
-    if (Shows(message.topic, lane >= core::kLiveLanes)) OnMessage(lane, message, position);
+void Subscriber::Deliver(uint32_t lane, const wire::MessageView& message,
+                         const core::Position& position) {
+  if (Shows(message.topic, lane >= core::kLiveLanes)) OnMessage(lane, message, position);
+}
+
+void Subscriber::SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) {
+  core::ForEachRecord(parcels, [&](const core::Record& record) {
+    if (!is_broad_ && OnRecord(lane, record)) return;
+    wire::MessageView message;
+    if (wire::MessageView::Parse(record.bytes(), &message))
+      Deliver(lane, message, record.position());
   });
   OnDelivered();
 }
 
-void Subscriber::SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) {
-  Deliver(lane, parcels);
-}
-
 void Subscriber::SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) {
-  Deliver(lane, *chunk);
+  ForEachMessage(*chunk, [&](const auto& message, const auto& at) { Deliver(lane, message, at); });
+  OnDelivered();
 }
 
 void Subscriber::SendAttached(uint32_t lane, const core::TopicAttached& attached) {

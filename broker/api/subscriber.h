@@ -22,12 +22,15 @@ namespace belfry::api {
 // and the caller may read them.
 bool CanResume(Caller& caller, FilterView filter);
 
+// "overflow", "peer-link"…
+std::string_view NameOf(core::GapCause cause);
+
 class Subscriber : private core::SessionSink {
  protected:
   explicit Subscriber(Caller& caller) : caller_(caller) {}
 
   // kNone: the session is open. OnIdle is called after a silence of `heartbeat`.
-  ErrorCode Open(std::string client_id, Duration heartbeat);
+  ErrorCode Open(std::string client_id, Duration heartbeat, std::string library = {});
   // Without a start it is live.
   void Subscribe(uint32_t id, FilterView filter, core::OverflowPolicy overflow,
                  const std::optional<core::ReplayStart>& start = {},
@@ -49,14 +52,18 @@ class Subscriber : private core::SessionSink {
                          const core::Position& position) = 0;
   virtual void OnGap(uint32_t lane, const core::Gap& gap) = 0;
   virtual void OnClosed(ErrorCode reason) = 0;
+  // For a listener that shares what it makes of a record between subscribers. False: OnMessage is
+  // called instead, as it always is for history.
+  virtual bool OnRecord(uint32_t /*lane*/, const core::Record& /*record*/) { return false; }
+  // The client is to reconnect, to this node or to another one.
+  virtual void OnGoAway(ErrorCode reason) { End(reason); }
   // After a run of OnMessage.
   virtual void OnDelivered() {}
   virtual void OnAttached(uint32_t /*lane*/, const core::TopicAttached& /*attached*/) {}
   virtual void OnIdle() {}
 
  private:
-  template <class Messages>
-  void Deliver(uint32_t lane, const Messages& messages);
+  void Deliver(uint32_t lane, const wire::MessageView& message, const core::Position& position);
 
   bool takes_results() const final { return true; }
   void SendSubscribeResults(std::span<const core::SubscribeResult> results) final;
@@ -67,8 +74,7 @@ class Subscriber : private core::SessionSink {
   void SendGap(uint32_t lane, const core::Gap& gap) final;
   void SendHeartbeat() final { OnIdle(); }
   void SendNotice(ErrorCode /*code*/, uint32_t /*lane*/) final {}
-  // The client reconnects, to this node or to another one.
-  void SendGoAway(ErrorCode reason, uint32_t /*after_ms*/) final { End(reason); }
+  void SendGoAway(ErrorCode reason, uint32_t /*after_ms*/) final { OnGoAway(reason); }
   void Close(ErrorCode reason) final;
 
   Caller& caller_;

@@ -3,6 +3,7 @@ belfry_library(belfry_auth
   SOURCES authenticator.cc
           base64url.cc
           credentials.cc
+          digests.cc
           http_answer.cc
           http_get.cc
           json_object.cc

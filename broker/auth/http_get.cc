@@ -10,6 +10,7 @@
 #include "broker/auth/http_answer.h"
 #include "common/quantity.h"
 #include "common/version.h"
+#include "net/http/http1_parser.h"
 #include "net/rpc/socket_transport.h"
 #include "net/rpc/tls_context.h"
 #include "net/rpc/tls_transport.h"
@@ -32,22 +33,35 @@ StatusOr<std::unique_ptr<rpc::Transport>> TransportTo(const WebAddress& address,
   return transport;
 }
 
+// 0: the head is not complete, or is malformed.
+int StatusIn(std::string_view received, bool ended) {
+  using Stage = http::ReceivedResponse::Stage;
+  const http::ReceivedResponse parsed = http::ParseResponse(received, ended);
+  const bool has_head = parsed.stage == Stage::kBody || parsed.stage == Stage::kComplete;
+  return has_head ? parsed.response.status : 0;
+}
+
 }  // namespace
 
-HttpGet::HttpGet(reactor::Reactor& reactor, WebAddress address, Bounds bounds, OnOutcome on_outcome)
+HttpGet::HttpGet(reactor::Reactor& reactor, WebAddress address, Bounds bounds, OnOutcome on_outcome,
+                 const std::optional<Post>& post)
     : reactor_(reactor),
       address_(std::move(address)),
       bounds_(bounds),
+      posts_(post.has_value()),
       on_outcome_(std::move(on_outcome)),
       patience_(
           reactor,
           [this] { Fail(fmt::format("did not respond within {}", FormatDuration(bounds_.time))); }),
       watch_(reactor, *this) {
   request_.Append(
-      fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: belfryd/{}\r\n"
+      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: belfryd/{}\r\n"
                   "Accept: application/json, */*\r\nAccept-Encoding: identity\r\n"
-                  "Connection: close\r\n\r\n",
-                  address_.target, address_.server, kVersionText));
+                  "Connection: close\r\n",
+                  post ? "POST" : "GET", address_.target, address_.server, kVersionText));
+  request_.Append(post ? fmt::format("{}Content-Length: {}\r\n\r\n{}", post->headers,
+                                     post->body.size(), post->body)
+                       : "\r\n");
   patience_.StartOnce(bounds_.time);
   lookup_.emplace(reactor_, address_.host_port, [this](const auto& addresses) { Dial(addresses); });
 }
@@ -62,7 +76,7 @@ void HttpGet::Dial(const reactor::NameLookup::Addresses& addresses) {
   if (!addresses.ok()) return FailToReach(MessageOf(addresses.status()));
   std::vector<reactor::HostPort> wanted = *addresses;
   // A name that says it is this machine may still lead elsewhere.
-  if (!address_.tls) {
+  if (!address_.tls && address_.plain == WebAddress::Plain::kLoopback) {
     std::erase_if(wanted, [](const auto& address) { return !reactor::IsLoopback(address); });
   }
   if (wanted.empty())
@@ -100,6 +114,11 @@ void HttpGet::Receive() {
     if (!ended && !IsDone(result.outcome)) return;
     if (received_.size() > bounds_.bytes) {
       return Fail(fmt::format("sent more than {}", FormatSize(bounds_.bytes)));
+    }
+    if (posts_) {
+      const int status = StatusIn(received_, ended);
+      if (status / 100 == 2) return Finish(std::string());
+      if (status != 0) return Fail(fmt::format("responded with status {}", status));
     }
     StatusOr<std::optional<std::string>> body = ReadHttpAnswer(received_, ended);
     if (!body.ok()) return Finish(body.status());

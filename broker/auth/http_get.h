@@ -4,6 +4,8 @@
 //
 //     look up ──▶ dial ──▶ TLS ──▶ GET ──▶ the body of a "200 OK"
 //
+// It can also POST; then any status from 200 to 299 is the outcome, with an empty body.
+//
 // The server's certificate is checked against the system's authorities. It follows no redirects and
 // uses no proxy.
 //
@@ -41,7 +43,14 @@ class HttpGet final : private reactor::Watch::Waiter {
   };
   using OnOutcome = std::function<void(const StatusOr<std::string>& body)>;
 
-  HttpGet(reactor::Reactor& reactor, WebAddress address, Bounds bounds, OnOutcome on_outcome);
+  struct Post {
+    // Lines that each end with CR LF.
+    std::string headers;
+    std::string_view body;
+  };
+
+  HttpGet(reactor::Reactor& reactor, WebAddress address, Bounds bounds, OnOutcome on_outcome,
+          const std::optional<Post>& post = std::nullopt);
   ~HttpGet();
   HttpGet(const HttpGet&) = delete;
   HttpGet& operator=(const HttpGet&) = delete;
@@ -63,6 +72,7 @@ class HttpGet final : private reactor::Watch::Waiter {
   reactor::Reactor& reactor_;
   const WebAddress address_;
   const Bounds bounds_;
+  const bool posts_;
   OnOutcome on_outcome_;
   reactor::Timer patience_;
   std::optional<reactor::NameLookup> lookup_;

@@ -22,8 +22,9 @@ bool IsVisible(char c) { return c > ' ' && c < '\x7f'; }
 
 bool IsWebAddress(std::string_view text) { return text.find("://") != std::string_view::npos; }
 
-StatusOr<WebAddress> WebAddress::Parse(std::string_view text) {
+StatusOr<WebAddress> WebAddress::Parse(std::string_view text, Plain plain) {
   WebAddress address;
+  address.plain = plain;
   address.tls = text.starts_with(kSecure);
   if (!address.tls && !text.starts_with(kPlain)) {
     return InvalidArgument("does not start with https://");
@@ -57,7 +58,8 @@ StatusOr<WebAddress> WebAddress::Parse(std::string_view text) {
         "has no valid host and port, as in https://login.example:8443/keys.json");
   }
   address.host = reactor::HostOf(address.host_port);
-  if (address.tls || address.host == "localhost" || reactor::IsLoopback(address.host)) {
+  if (address.tls || plain == Plain::kAnywhere || address.host == "localhost" ||
+      reactor::IsLoopback(address.host)) {
     return address;
   }
   return InvalidArgument(

@@ -123,8 +123,8 @@ class ReceivingLink {
   uint64_t link_id_ = 0;
   uint64_t received_through_ = 0;
   uint64_t acknowledged_through_ = 0;
-  // Since the last tick, while all of it came by a trunk: acknowledging each turn would send as many
-  // packets between regions as there are nodes.
+  // Since the last tick, while all of it came by a trunk: acknowledging each turn would send as
+  // many packets between regions as there are nodes.
   std::optional<size_t> trunk_bytes_;
   uint64_t received_ = 0;
   IncomingRecords frame_;

@@ -158,7 +158,8 @@ void SendingLink::WatchRelay(Instant now) {
   if (progresses) progress_at_ = now;
   if (core::Mutated(core::Mutant::kNoFallbackFromRelay)) return;
   if (now - progress_at_ < kPatience + 2 * connection_->round_trip()) return;
-  // Also while the peer takes nothing by its own trunk: repeats would only gather at the entry node.
+  // Also while the peer takes nothing by its own trunk: repeats would only gather at the entry
+  // node.
   avoids_relays_until_ = now + kAvoidsFor;
 }
 

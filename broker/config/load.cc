@@ -224,8 +224,7 @@ void FillSizes(Config& config) {
 }  // namespace
 
 StatusOr<Config> LoadText(std::string_view text, const std::string& file,
-                          std::span<const std::string> sets,
- const Surroundings& surroundings) {
+                          std::span<const std::string> sets, const Surroundings& surroundings) {
   Config config;
   ForgetSizes(config);
   for (const std::string& set : surroundings.defaults) {
@@ -257,7 +256,7 @@ StatusOr<Config> LoadText(std::string_view text, const std::string& file,
 }
 
 StatusOr<Config> Load(const std::optional<std::string>& path, std::span<const std::string> sets,
- const Surroundings& surroundings) {
+                      const Surroundings& surroundings) {
   if (!path) return LoadText("", "", sets, surroundings);
   const StatusOr<std::string> bytes = ReadFile(*path);
   if (!bytes.ok()) return bytes.status();

@@ -29,11 +29,10 @@ struct Surroundings {
 
 // `sets` are "key=value", the value without quotes.
 StatusOr<Config> Load(const std::optional<std::string>& path, std::span<const std::string> sets,
- const Surroundings& surroundings = {});
+                      const Surroundings& surroundings = {});
 
 // As Load, for a text that is already in memory; `file` is its name in errors.
 StatusOr<Config> LoadText(std::string_view text, const std::string& file,
-                          std::span<const std::string> sets,
- const Surroundings& surroundings = {});
+                          std::span<const std::string> sets, const Surroundings& surroundings = {});
 
 }  // namespace belfry::config

@@ -14,10 +14,10 @@
 #include "broker/config/load.h"
 #include "broker/config/reload.h"
 #include "broker/config/validate.h"
+#include "broker/daemon/dev_mode.h"
 #include "broker/daemon/machine_share.h"
 #include "broker/daemon/node_backup.h"
 #include "broker/daemon/node_metrics.h"
-#include "broker/daemon/dev_mode.h"
 #include "broker/daemon/ports_file.h"
 #include "broker/daemon/signals.h"
 #include "broker/daemon/store_metrics.h"
@@ -310,9 +310,7 @@ reactor::Acceptor::Options Application::AcceptOptions() {
   accept.connections_per_address_max = config_.limits.connections_per_address;
   accept.accepts_per_second = static_cast<double>(config_.limits.accept_rate);
   accept.accept_burst = 2 * accept.accepts_per_second;
-  accept.on_full = [this](const reactor::Acceptor::Full& full) {
-    connection_limits_.OnFull(full);
-  };
+  accept.on_full = [this](const reactor::Acceptor::Full& full) { connection_limits_.OnFull(full); };
   return accept;
 }
 
@@ -355,7 +353,12 @@ Status Application::StartListeners(const reactor::Acceptor::Options& accept) {
     listeners_.push_back(std::move(redis));
   }
   if (!config_.listen.web.empty()) {
-    web_ = listeners_.emplace_back(std::make_unique<WebListener>(config_, shared_, stores_.catalog())).get();
+    auto web = std::make_unique<WebListener>(
+        config_, shared_, stores_.catalog(), [this](std::function<void()> done) {
+          return cluster_ != nullptr && cluster_->AskCounts(std::move(done));
+        });
+    web_ = web.get();
+    listeners_.push_back(std::move(web));
   }
   for (const auto& listener : listeners_) {
     if (Status status = listener->Listen(accept, auth::ClientTlsFiles(config_)); !status.ok()) {
@@ -455,7 +458,10 @@ void Application::FillServices() {
   services_.clock = &clock_;
   services_.started_at = clock_.Now();
   services_.readiness = [this] { return Readiness(); };
-  services_.count = [this](v1::NodeStatus& status) { meter_.Count(node_, Connections(), status); };
+  services_.count = [this](v1::NodeStatus& status) {
+    meter_.Count(node_, Connections(), status);
+    if (web_ != nullptr) status.set_websockets(web_->websockets());
+  };
   services_.history = &meter_.history();
   services_.settings = [this] { return settings_.All(); };
   services_.store = [this] { return stores_.Totals(); };
@@ -648,7 +654,8 @@ void Application::Reload() {
   NotifySystemd("RELOADING=1");
   const auto askers = std::make_shared<ReloadAskers>();
   reload_socket_.TakeAskers(*askers);
-  const auto loaded = config::Load(command_line_.config_path, command_line_.sets, command_line_.surroundings);
+  const auto loaded =
+      config::Load(command_line_.config_path, command_line_.sets, command_line_.surroundings);
   const StatusOr<config::ReloadPlan> plan =
       loaded.ok() ? config::PlanReload(config_, *loaded) : loaded.status();
   Status status = plan.status();
@@ -663,7 +670,7 @@ void Application::Reload() {
   if (status.ok()) prepare(logins_.authenticator().Prepare(plan->config));
   if (status.ok() && tls_ != nullptr) prepare(tls_->Prepare(auth::ClientTlsFiles(plan->config)));
   for (const auto& listener : listeners_) {
-    if (status.ok()) prepare(listener->PrepareReload(auth::ClientTlsFiles(plan->config)));
+    if (status.ok()) prepare(listener->PrepareReload(plan->config));
   }
   if (status.ok() && metrics_listener_ != nullptr) {
     prepare(metrics_listener_->PrepareReload(auth::ClientTlsFiles(plan->config)));
@@ -698,7 +705,8 @@ void Application::Reload() {
       reactor->reactor().Post(
           [this, &reactor = *reactor, askers, bounds = LaneBoundsOf(config_.slow)] {
             reactor.broker().set_lane_bounds(bounds);
-            for (const auto& listener : listeners_) listener->OnLaneBounds(reactor.reactor().index());
+            for (const auto& listener : listeners_)
+              listener->OnLaneBounds(reactor.reactor().index());
           });
     }
     WarnOfDoubts(config_, log_);

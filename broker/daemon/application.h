@@ -130,7 +130,7 @@ class Application {
   std::vector<std::unique_ptr<Listener>> listeners_;
   // Among them. Null: listen.redis, or listen.web, is empty.
   RedisListener* redis_ = nullptr;
-  const Listener* web_ = nullptr;
+  const WebListener* web_ = nullptr;
   std::unique_ptr<peers::ClusterHost> cluster_;  // none: listen.peer is empty
   observability::MetricsPage metrics_;
   std::unique_ptr<frontend::http::HttpServer> http_server_;  // none: listen.http is empty

@@ -9,9 +9,13 @@
 #include <filesystem>
 
 #include "broker/daemon/start_check.h"
+#include "broker/store/file_bytes.h"
 
 namespace belfry::daemon {
 namespace {
+
+constexpr std::string_view kDevKey = "app-key";
+constexpr std::string_view kDevSecret = "app-secret";
 
 // A developer's machine often runs a Redis server.
 std::string UsualOrFree(uint16_t port) {
@@ -46,6 +50,33 @@ StatusOr<std::vector<std::string>> DevMode::Begin() {
       "store.ballast=0"};
 }
 
+StatusOr<std::vector<std::string>> DevMode::AddApp() const {
+  const std::string secret_file = directory_ + "/pusher.secret";
+  if (Status written = store::ReplaceFile(secret_file, fmt::format("{}\n", kDevSecret));
+      !written.ok()) {
+    return written;
+  }
+  const std::string app = "BELFRYD_PUSHER__0__";
+  // After the tables that the developer has, so that those come first.
+  const auto topics = [](int table, std::string_view setting) {
+    return fmt::format("BELFRYD_TOPICS__99999{}__{}", table, setting);
+  };
+  return std::vector<std::string>{app + "ID=app-id",
+                                  fmt::format("{}KEY={}", app, kDevKey),
+                                  app + "SECRET_FILE=" + secret_file,
+                                  app + "CLIENT_EVENTS=true",
+                                  app + "RESUME=2m",
+                                  topics(0, "MATCH=app-id.members.>"),
+                                  topics(0, "REPLAY=memory"),
+                                  topics(0, "KEYS=10000"),
+                                  topics(1, "MATCH=app-id.cache.>"),
+                                  topics(1, "REPLAY=memory"),
+                                  topics(1, "RETAIN_MESSAGES=1"),
+                                  topics(2, "MATCH=app-id.events.>"),
+                                  topics(2, "REPLAY=memory"),
+                                  topics(2, "RETAIN_AGE=10m")};
+}
+
 std::string AddressesOf(const config::Config& config, const Ports& ports) {
   std::string text = "Belfry is ready for development.\n";
   const auto add = [&text](std::string_view what, std::string_view scheme, std::string_view listen,
@@ -58,6 +89,11 @@ std::string AddressesOf(const config::Config& config, const Ports& ports) {
   add("clients", "belfry", config.listen.grpc, ports.grpc);
   add("HTTP API", tls ? "https" : "http", config.listen.web, ports.web);
   add("Redis", tls ? "rediss" : "redis", config.listen.redis, ports.redis);
+  for (const config::PusherConfig& app : config.pusher) {
+    const bool is_ready_made = app.secret_file.starts_with(config.node.runtime_dir + "/pusher.");
+    text += fmt::format("  {:<13}id {}, key {}{}, at the HTTP API's port\n", "Pusher app", app.id,
+                        app.key, is_ready_made ? fmt::format(", secret {}", kDevSecret) : "");
+  }
   add("status page", "http", config.listen.http, ports.http);
   return text + fmt::format("  {:<13}{}\n", "data", config.node.data_dir);
 }

@@ -23,6 +23,8 @@ class DevMode {
 
   // Makes the directory. Returns the defaults, as "key=value".
   StatusOr<std::vector<std::string>> Begin();
+  // After Begin: the variables of a ready Pusher app, with the settings of its topics.
+  StatusOr<std::vector<std::string>> AddApp() const;
 
  private:
   std::string directory_;

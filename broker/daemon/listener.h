@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/config/config.h"
 #include "broker/observability/metrics.h"
 #include "common/clock.h"
 #include "common/status.h"
@@ -27,8 +28,9 @@ class Listener {
   // `files`: of security.tls.
   virtual Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) = 0;
   virtual const reactor::HostPort& address() const = 0;
-  // Reads its certificates and secrets again. What it returns puts them in force.
-  virtual StatusOr<std::function<void()>> PrepareReload(const rpc::TlsFiles& files) = 0;
+  // Reads the certificates and secrets of the next configuration. What it returns puts them in
+  // force.
+  virtual StatusOr<std::function<void()>> PrepareReload(const config::Config& next) = 0;
   // On each reactor after a reload, when its broker has given all sessions their new bounds.
   virtual void OnLaneBounds(int /*reactor*/) {}
   // When the node begins to serve, and each second.

@@ -5,7 +5,9 @@
 // the systemd unit does not.
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <iterator>
 #include <string>
 #include <variant>
 
@@ -63,8 +65,18 @@ int main(int argc, char** argv) {
     if (!defaults.ok()) return Fail(defaults.status());
     command_line.surroundings.defaults = *std::move(defaults);
   }
-  const auto config =
-      config::Load(command_line.config_path, command_line.sets, command_line.surroundings);
+  const auto load = [&command_line] {
+    return config::Load(command_line.config_path, command_line.sets, command_line.surroundings);
+  };
+  auto config = load();
+  // Not in a cluster, whose nodes must agree on their [[topics]].
+  if (command_line.dev && config.ok() && config->pusher.empty() && !config->listen.web.empty() &&
+      !config->cluster.any()) {
+    const auto variables = dev.AddApp();
+    if (!variables.ok()) return Fail(variables.status());
+    std::ranges::copy(*variables, std::back_inserter(command_line.surroundings.environment));
+    config = load();
+  }
   // A broker that starts writes them to its log.
   if (!config.ok() || command_line.print_config || command_line.check_config) {
     for (const auto& warning : config::UnknownVariables(command_line.surroundings.environment)) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/auth/tls_files.h"
 #include "broker/cluster/peer_status.h"
 
 namespace belfry::daemon {
@@ -131,7 +132,7 @@ void RedisListener::AskRelayed(std::function<void()> done) {
   });
 }
 
-StatusOr<std::function<void()>> RedisListener::PrepareReload(const rpc::TlsFiles& files) {
+StatusOr<std::function<void()>> RedisListener::PrepareReload(const config::Config& next) {
   std::optional<auth::PasswordFile> password;
   if (password_) {
     const auto read = auth::PasswordFile::Read(config_.security.redis_password_file);
@@ -139,7 +140,7 @@ StatusOr<std::function<void()>> RedisListener::PrepareReload(const rpc::TlsFiles
     password = *read;
   }
   StatusOr<std::function<void()>> take_tls = [] {};
-  if (tls_ != nullptr) take_tls = tls_->Prepare(files);
+  if (tls_ != nullptr) take_tls = tls_->Prepare(auth::ClientTlsFiles(next));
   if (!take_tls.ok()) return take_tls.status();
   StatusOr<std::function<void()>> take_upstream = [] {};
   if (upstream_ != nullptr) take_upstream = upstream_->PrepareReload();

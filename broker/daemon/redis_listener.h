@@ -31,7 +31,7 @@ class RedisListener final : public Listener {
 
   Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) override;
   const reactor::HostPort& address() const override { return server_->local_address(); }
-  StatusOr<std::function<void()>> PrepareReload(const rpc::TlsFiles& files) override;
+  StatusOr<std::function<void()>> PrepareReload(const config::Config& next) override;
   void OnLaneBounds(int reactor) override { server_->TakeLaneBounds(static_cast<size_t>(reactor)); }
   void LookAround() override;
   void GoAway(Duration window) override { server_->GoAway(window); }

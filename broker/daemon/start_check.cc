@@ -17,6 +17,7 @@
 #include "broker/auth/secret_file.h"
 #include "broker/auth/tls_files.h"
 #include "broker/daemon/redis_upstream.h"
+#include "broker/frontend/pusher/apps.h"
 
 namespace belfry::daemon {
 namespace {
@@ -113,8 +114,8 @@ int BindError(const reactor::HostPort& address) {
 }
 
 Status CheckStart(const config::Config& config) {
-  for (const auto check :
-       {&auth::Authenticator::Check, &CheckTls, &CheckSecrets, &CheckFolders, &CheckAddresses}) {
+  for (const auto check : {&auth::Authenticator::Check, &frontend::pusher::Apps::Check, &CheckTls,
+                           &CheckSecrets, &CheckFolders, &CheckAddresses}) {
     if (Status status = check(config); !status.ok()) return status;
   }
   return {};

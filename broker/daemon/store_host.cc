@@ -60,7 +60,7 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
                                 .readers = memory_readers_->executor(),
                                 .budget = &budget_,
                                 .holders = &holders_,
- .empty_logs = empty_logs_});
+                                .empty_logs = empty_logs_});
   catalog_ = std::make_unique<store::TopicCatalog>(
       store::TopicCatalog::Options{.memory = memory_.get(),
                                    .open_disk = [this](auto may) { return OpenStore(may); },
@@ -121,7 +121,7 @@ StatusOr<store::TopicStore*> StoreHost::OpenStore(store::MayGoOn may_go_on) {
                             .budget = &budget_,
                             .may_go_on = std::move(may_go_on),
                             .holders = &holders_,
- .empty_logs = empty_logs_},
+                            .empty_logs = empty_logs_},
                            listener_, clock_, log_);
   if (!opened.ok()) return opened.status();
   disk_ = *std::move(opened);

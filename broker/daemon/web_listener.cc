@@ -6,11 +6,14 @@
 #include <atomic>
 #include <utility>
 
+#include "broker/auth/tls_files.h"
+
 namespace belfry::daemon {
 
 WebListener::WebListener(const config::Config& config, const api::Context& shared,
-                         const store::TopicCatalog& topics)
-    : config_(config), context_{shared} {
+                         const store::TopicCatalog& topics, frontend::pusher::AskCounts ask_counts)
+    : config_(config), pusher_(shared, std::move(ask_counts)), context_{shared} {
+  context_.pusher = &pusher_;
   context_.may_be_in_memory = [&topics](FilterView filter) {
     const auto rules = topics.rules();
     if (filter.kind == FilterKind::kLiteral)
@@ -21,7 +24,10 @@ WebListener::WebListener(const config::Config& config, const api::Context& share
 
 Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) {
   stream::Server::Options options{.address = config_.listen.web, .accept = accept};
-  if (!files.cert.empty()) {
+  const auto take_apps = pusher_.Prepare(config_);
+  if (!take_apps.ok()) return take_apps.status();
+  (*take_apps)();
+  if (!files.cert.empty() && !config_.web.behind_proxy) {
     auto tls = auth::TlsReloader::Open(files, &rpc::LoadWebServerTls);
     if (!tls.ok()) return tls.status();
     tls_ = *std::move(tls);
@@ -36,9 +42,15 @@ Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::
                      : MakeStatus(status.code(), fmt::format("listen.web: {}", MessageOf(status)));
 }
 
-StatusOr<std::function<void()>> WebListener::PrepareReload(const rpc::TlsFiles& files) {
-  if (tls_ == nullptr) return std::function<void()>([] {});
-  return tls_->Prepare(files);
+StatusOr<std::function<void()>> WebListener::PrepareReload(const config::Config& next) {
+  auto take_apps = pusher_.Prepare(next);
+  if (!take_apps.ok() || tls_ == nullptr) return take_apps;
+  auto take_tls = tls_->Prepare(auth::ClientTlsFiles(next));
+  if (!take_tls.ok()) return take_tls;
+  return [take_apps = *std::move(take_apps), take_tls = *std::move(take_tls)] {
+    take_apps();
+    take_tls();
+  };
 }
 
 void WebListener::AddMetrics(observability::MetricsPage& page) const {
@@ -60,6 +72,7 @@ void WebListener::AddMetrics(observability::MetricsPage& page) const {
       "belfry_web_protocol_errors_total",
       "Connections on listen.web closed because of an HTTP/2 protocol error by the client.",
       read(http2.protocol_errors));
+  pusher_.AddMetrics(page);
 }
 
 }  // namespace belfry::daemon

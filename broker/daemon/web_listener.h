@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The HTTP listener for applications (listen.web), with its certificates and the web sites whose
-// pages may use it.
+// The HTTP listener for applications (listen.web), with its certificates, the web sites whose
+// pages may use it, and the apps of [[pusher]].
 //
 // Threads: as Listener.
 #pragma once
@@ -12,6 +12,7 @@
 #include "broker/auth/tls_reloader.h"
 #include "broker/config/config.h"
 #include "broker/daemon/listener.h"
+#include "broker/frontend/pusher/service.h"
 #include "broker/frontend/web/web_server.h"
 #include "broker/store/topic_catalog.h"
 
@@ -19,24 +20,31 @@ namespace belfry::daemon {
 
 class WebListener final : public Listener {
  public:
-  // All three outlive it.
+  // The first three outlive it.
   WebListener(const config::Config& config, const api::Context& shared,
-              const store::TopicCatalog& topics);
+              const store::TopicCatalog& topics, frontend::pusher::AskCounts ask_counts);
 
   Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) override;
   const reactor::HostPort& address() const override { return server_->local_address(); }
-  StatusOr<std::function<void()>> PrepareReload(const rpc::TlsFiles& files) override;
+  StatusOr<std::function<void()>> PrepareReload(const config::Config& next) override;
+  void LookAround() override { pusher_.LookAround(); }
   void GoAway(Duration window) override { server_->GoAway(window); }
   void Drain(Duration window) override { server_->Drain(window); }
   void Stop() override {
     if (server_ != nullptr) server_->Stop();
+    pusher_.Stop();
   }
   uint64_t connections() const override { return server_->accept_counters().open; }
+  uint64_t websockets() const { return pusher_.sockets(); }
+  void AddProblems(std::vector<std::string>& problems) const override {
+    pusher_.AddProblems(problems);
+  }
   void AddMetrics(observability::MetricsPage& page) const override;
 
  private:
   const config::Config& config_;
   std::unique_ptr<auth::TlsReloader> tls_;  // none: plaintext
+  frontend::pusher::Service pusher_;
   frontend::web::WebContext context_;
   std::unique_ptr<frontend::web::WebServer> server_;
 };

@@ -18,8 +18,8 @@ namespace belfry::peers {
 
 // By cluster::PeerStream.
 inline constexpr std::array<std::string_view, cluster::kPeerStreams> kPeerPaths = {
-    "/belfry.peer.v1.Peer/Control", "/belfry.peer.v1.Peer/Records", "/belfry.peer.v1.Peer/Logs",
-    "/belfry.peer.v1.Peer/Looks", "/belfry.peer.v1.Peer/Replicas", "/belfry.peer.v1.Peer/Trunk",
+    "/belfry.peer.v1.Peer/Control", "/belfry.peer.v1.Peer/Records",  "/belfry.peer.v1.Peer/Logs",
+    "/belfry.peer.v1.Peer/Looks",   "/belfry.peer.v1.Peer/Replicas", "/belfry.peer.v1.Peer/Trunk",
     "/belfry.peer.v1.Peer/Relay"};
 
 using cluster::kPeerFrameBytesMax;

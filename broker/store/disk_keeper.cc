@@ -51,7 +51,7 @@ DiskKeeper::DiskKeeper(RocksStore& store, DiskTopics& topics, ChangedTopics& cha
                        RecentValues& recent, DiskReader& reader, DiskWriter& writer,
                        SpaceWatch& space, DiskCounters& counters, StorageTimes& times,
                        const Clock& clock, KeeperThread& thread, EmptyLogOptions empty_logs,
- Forget forget)
+                       Forget forget)
     : store_(store),
       topics_(topics),
       changed_topics_(changed),
@@ -356,7 +356,8 @@ void DiskKeeper::Write(const std::vector<Trimmed>& trimmed) {
   std::vector<std::string> rows;
   for (const Trimmed& one : trimmed) {
     if (one.purge_before == 0) continue;
-    const std::pair range(BatchKey(one.topic->id(), 0), BatchKey(one.topic->id(), one.purge_before));
+    const std::pair range(BatchKey(one.topic->id(), 0),
+                          BatchKey(one.topic->id(), one.purge_before));
     if (one.is_much || space_.full()) ranges.push_back(range);
     if (const auto few = FewRowsIn(store_, store_.batches(), range.first, range.second)) {
       rows.insert(rows.end(), few->begin(), few->end());

@@ -9,10 +9,10 @@
 // oldest message gets too old; the others cost nothing. A pass is bounded: at most 10,000 topics
 // are looked at and 1,000 trimmed, each by at most 256 MiB; the next pass goes on there. Messages
 // are gone once the floor has passed them; their bytes are removed from the disk, whole batches at
-// a time, when there is enough of them or no message is left. The floor is on the disk before that, so that a crash never
-// leaves a hole above it. Age is judged by RetentionClock, which no jump of the wall clock
-// moves. Values that have expired are removed within a second, by messages that the log publishes
-// itself. Producers that stored nothing on a topic for a week are forgotten there
+// a time, when there is enough of them or no message is left. The floor is on the disk before that,
+// so that a crash never leaves a hole above it. Age is judged by RetentionClock, which no jump of
+// the wall clock moves. Values that have expired are removed within a second, by messages that the
+// log publishes itself. Producers that stored nothing on a topic for a week are forgotten there
 // (producer_sweep.h).
 //
 // Lifecycle: Stop ends it, before the writer. Threads: Thread-safe; it works on a KeeperThread.
@@ -44,7 +44,7 @@ class DiskKeeper final : private KeeperThread::Keeper {
   DiskKeeper(RocksStore& store, DiskTopics& topics, ChangedTopics& changed, RecentValues& recent,
              DiskReader& reader, DiskWriter& writer, SpaceWatch& space, DiskCounters& counters,
              StorageTimes& times, const Clock& clock, KeeperThread& thread,
- EmptyLogOptions empty_logs, Forget forget);
+             EmptyLogOptions empty_logs, Forget forget);
   ~DiskKeeper();
 
   // A pass now; `done` when it is through, on this thread.

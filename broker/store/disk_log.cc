@@ -11,8 +11,8 @@
 #include "broker/store/disk_reader.h"
 #include "broker/store/disk_values.h"
 #include "broker/store/disk_writer.h"
-#include "broker/store/holder_watch.h"
 #include "broker/store/forgotten_rows.h"
+#include "broker/store/holder_watch.h"
 #include "broker/store/moving_log.h"
 #include "broker/store/storage_times.h"
 #include "broker/store/store_opening.h"
@@ -181,7 +181,8 @@ void RocksLog::Begin() {
   }
   writer_ = std::make_unique<DiskWriter>(
       DiskWriter::Around{rocks, topics_, changed_, *recent_, tip_.get(), store_.visible.get(),
-                         group_, *space_, *times_, counters_, listener_, clock_, log_, options_.budget},
+                         group_, *space_, *times_, counters_, listener_, clock_, log_,
+                         options_.budget},
       store_.sequence, options_.queue_bytes, options_.directory);
   // Retention knows nothing of them yet.
   for (const DiskTopics::Entry& entry : topics_.All()) {
@@ -197,7 +198,7 @@ void RocksLog::Begin() {
   keeper_ = std::make_unique<DiskKeeper>(rocks, topics_, changed_, *recent_, *reader_, *writer_,
                                          *space_, counters_, *times_, clock_,
                                          group_ == nullptr ? keepers_ : group_->keepers, empty_logs,
- std::bind_front(&RocksLog::ForgetIdle, this));
+                                         std::bind_front(&RocksLog::ForgetIdle, this));
   if (group_ == nullptr) {
     keepers_.Start("store-keeper");
     readers_ = std::make_unique<Workers>("store-reader", std::max<size_t>(options_.readers, 1));

@@ -36,12 +36,12 @@
 //     "ahead" topic:8 = µs:8                          of a log that moved here: its times are so
 //                                                     far ahead of the retention clock
 //     "sealed" topic:8 = 1:8                          another store takes the log over
-//     "gone" name = epoch:8 head:8 commit:8 time:8    of a log that was forgotten (forgotten_rows.h)
-//     "cell" number:4 = commit:8 time:8               of their summary (forgotten_logs.h)
-//     "value" topic:8 offset:8 = expires:8 message    of a key: its latest message
-//     "place" topic:8 key = offset:8 expires:8        where that stands
-//     "due" expires:8 topic:8 offset:8 = key          of a value that expires
-//     "recent" topic:8 first:8 = (offset:8 expires:8 size:4 message)+
+//     "gone" name = epoch:8 head:8 commit:8 time:8    of a log that was forgotten
+//     (forgotten_rows.h) "cell" number:4 = commit:8 time:8               of their summary
+//     (forgotten_logs.h) "value" topic:8 offset:8 = expires:8 message    of a key: its latest
+//     message "place" topic:8 key = offset:8 expires:8        where that stands "due" expires:8
+//     topic:8 offset:8 = key          of a value that expires "recent" topic:8 first:8 = (offset:8
+//     expires:8 size:4 message)+
 //                                                     the journal: changes of values that have none
 //                                                     of the three rows; the last of a key counts
 //

@@ -18,7 +18,6 @@
 
 #include "broker/core/message/position.h"
 #include "broker/core/message/record.h"
-#include "broker/core/replay/replay_topic.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/core/replay/replay_topic.h"
 #include "broker/core/replay/topic_settings.h"

@@ -107,11 +107,10 @@ void TopicCatalog::Change(TopicChange change,
     StatusOr<TopicRules> next = Changed(*rules(), change);
     if (!next.ok()) return done(next.status());
     const std::string* const topic = change.is_filter ? nullptr : &change.name;
-    const Status status =
-        Adopt(*std::move(next), topic,
-              {.persist = true,
-               .may_go = change.delete_messages ? MayGo::kAll : MayGo::kNone,
-               .may_shrink = MayShrink(change)});
+    const Status status = Adopt(*std::move(next), topic,
+                                {.persist = true,
+                                 .may_go = change.delete_messages ? MayGo::kAll : MayGo::kNone,
+                                 .may_shrink = MayShrink(change)});
     if (!status.ok()) return done(status);
     done(AnswerOf(*rules(), change));
   });

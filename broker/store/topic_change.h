@@ -40,8 +40,8 @@ SettingFields MayShrink(const TopicChange& change);
 
 // The rules with the change in them.
 StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change);
-// The settings of the topic or filter, if it has what the change names. Setting a filter again would
-// put it before those that were set since.
+// The settings of the topic or filter, if it has what the change names. Setting a filter again
+// would put it before those that were set since.
 std::optional<TopicSettings> AlreadySet(const TopicRules& rules, const TopicChange& change);
 // What these rules say of what is changed.
 TopicRules::Answer AnswerOf(const TopicRules& rules, const TopicChange& change);

@@ -170,8 +170,8 @@ class TopicTable {
     return filter.text.substr(filter.text.rfind('*') + 1);
   }
   static std::vector<Entry> Among(std::vector<Entry> entries, FilterView filter) {
-    std::erase_if(entries,
-                  [&](const Entry& entry) { return !Matches(filter, entry.topic->handle->name()); });
+    std::erase_if(
+        entries, [&](const Entry& entry) { return !Matches(filter, entry.topic->handle->name()); });
     return entries;
   }
   Ref<Topic> Erase(const Topic& which) BELFRY_REQUIRES(mutex_) {

@@ -29,7 +29,8 @@ void PutTopicRow(RocksStore& store, rocksdb::WriteBatch& batch, DiskTopic& topic
   for (const PastEpoch& past : topic.handle->past()) {
     if (past.end > row.floor || past.end == topic.handle->begin()) row.past.push_back(past);
   }
-  if (topic.forgotten_epoch != 0) row.past.push_back({topic.forgotten_epoch, topic.handle->begin()});
+  if (topic.forgotten_epoch != 0)
+    row.past.push_back({topic.forgotten_epoch, topic.handle->begin()});
   const std::string key = TopicKey(topic.id());
   batch.Put(store.topics(), key, EncodeTopic(key, row));
   if (settings.keys != 0) store.RaiseFormat(batch);

@@ -84,8 +84,7 @@ std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error
       shares ? client::NetworkLoop::Share() : std::make_shared<client::NetworkLoop>();
   // A handler that runs in place must not hold up the deadlines that it may wait for.
   const auto steps = shares || !in_place ? loop : std::make_shared<client::NetworkLoop>();
-  const auto connections =
-      std::make_shared<const client::ConnectionOptions>(options);
+  const auto connections = std::make_shared<const client::ConnectionOptions>(options);
   auto connector = client::MakeSessionConnector(loop, connections);
   const std::vector<std::string> endpoints = options.endpoints;
   auto core = std::make_shared<client::ClientCore>(

@@ -93,9 +93,9 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
   if (wrong) options.parallel = 1;
   const std::string name = options.name;
   const bool serves = calls.decline != nullptr;
-  auto local =
-      std::make_shared<LocalSubscription>(std::move(filter), std::move(handler), std::move(options),
-                                          std::move(keys), runner, counts_, CallsOf(std::move(calls)));
+  auto local = std::make_shared<LocalSubscription>(std::move(filter), std::move(handler),
+                                                   std::move(options), std::move(keys), runner,
+                                                   counts_, CallsOf(std::move(calls)));
   if (serves) serving_.Add(local);
   if (wrong.ok() && !name.empty() && !saver_->Add(name, local)) {
     wrong = Invalid(

@@ -57,9 +57,8 @@ class EndpointRing {
   // stay.
   void Learn(std::vector<std::string> endpoints) {
     std::shuffle(endpoints.begin(), endpoints.end(), random_);
-    std::erase_if(endpoints, [&](const std::string& endpoint) {
-      return Has(configured_, endpoint);
-    });
+    std::erase_if(endpoints,
+                  [&](const std::string& endpoint) { return Has(configured_, endpoint); });
     if (endpoints.size() > kToldMax) endpoints.resize(kToldMax);
     former_.insert(former_.begin(), learned_.begin(), learned_.end());
     learned_ = std::move(endpoints);
@@ -94,7 +93,8 @@ class EndpointRing {
 
   std::vector<std::string> configured_;
   std::vector<std::string> learned_;
-  // A node tells only of the nodes that it reaches. If it is cut off, these are the ones to move to.
+  // A node tells only of the nodes that it reaches. If it is cut off, these are the ones to move
+  // to.
   std::vector<std::string> former_;
   std::minstd_rand random_;
   size_t next_ = 0;

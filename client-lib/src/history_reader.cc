@@ -36,9 +36,8 @@ HistoryReader::HistoryReader(std::vector<std::string> endpoints, std::unique_ptr
     : endpoints_(std::move(endpoints)), fetcher_(std::move(fetcher)) {}
 
 FetchResult HistoryReader::Fetch(std::string_view topic, const std::vector<std::string>& keys,
-                                 const FetchOptions& options,
-                                 const Visitors& visitors, const std::string& first,
- const std::optional<Position>& before) {
+                                 const FetchOptions& options, const Visitors& visitors,
+                                 const std::string& first, const std::optional<Position>& before) {
   FetchResult result;
   if (options.start.kind() == Start::Kind::kResume) {
     result.error = MakeError(ErrorCode::kBadStart, "a fetch cannot start at a Resume position");

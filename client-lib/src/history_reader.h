@@ -31,8 +31,8 @@ class HistoryReader {
 
   // No `keys`: all messages. `first` is tried before the others; may be empty.
   FetchResult Fetch(std::string_view topic, const std::vector<std::string>& keys,
-                    const FetchOptions& options, const Visitors& visitors,
-                    const std::string& first, const std::optional<Position>& before = {});
+                    const FetchOptions& options, const Visitors& visitors, const std::string& first,
+                    const std::optional<Position>& before = {});
   // A call of another method, with one response. Returns how it ended.
   Error Call(std::string_view method, const std::string& request,
              std::chrono::milliseconds patience, const std::string& first);

@@ -275,7 +275,9 @@ void LocalSubscription::OnPassed(std::string_view topic, const Position& next) {
   if (stage_ == Stage::kConfirmed && flow_ == Flow::kFlowing) progress_.OnPassed(topic, next);
 }
 
-bool LocalSubscription::BeginsSnapshot() const { return is_mirror_ && !told_complete_ && !takes_up_; }
+bool LocalSubscription::BeginsSnapshot() const {
+  return is_mirror_ && !told_complete_ && !takes_up_;
+}
 
 v1::Subscribe LocalSubscription::NextSubscribe() const {
   MutexLock lock(mutex_);

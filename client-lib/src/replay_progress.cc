@@ -49,8 +49,8 @@ v1::Start ReplayProgress::NextStart() const {
   wire.set_skip_damaged(start_.skips_damaged());
   // An offset without a log yet is still that offset. "Now" and "earliest" are what they were when
   // they were accepted, and so are the last ones if they were all there were.
-  const bool resume = start_.kind() == Start::Kind::kResume || !topics_.empty() || checkpoints_ != 0 ||
-                      (accepted_ && start_.kind() == Start::Kind::kNow) ||
+  const bool resume = start_.kind() == Start::Kind::kResume || !topics_.empty() ||
+                      checkpoints_ != 0 || (accepted_ && start_.kind() == Start::Kind::kNow) ||
                       (accepted_ && start_.kind() == Start::Kind::kEarliest) ||
                       (accepted_ && start_.kind() == Start::Kind::kState) ||
                       (took_all_ && counts_back());

@@ -136,7 +136,8 @@ class SessionMachine {
   OutFrame AuthFrame();
   OutFrame Goodbye(Instant now);
   void EndNow(Error reason, SessionEffects* effects);
-  // Ends the session without waiting for outcomes, which may never come. Other nodes are tried first.
+  // Ends the session without waiting for outcomes, which may never come. Other nodes are tried
+  // first.
   void AbandonNode(Error reason, SessionEffects* effects);
   std::vector<std::string> OtherNodes() const;
   // After an attempt that ended now.

@@ -29,8 +29,7 @@ void FirstBytes::OnInput(std::string_view bytes) {
   } else {
     client = std::make_unique<Http1Client>(context_, connection_);
   }
-  client->OnInput(bytes_);
-  connection_.GoOnWith(std::move(client));
+  connection_.GoOnWith(std::move(client), std::move(bytes_));
 }
 
 void FirstBytes::GoAway() {

@@ -8,11 +8,13 @@
 // handlers. It destroys a handler soon after the response has ended, or when the client is gone.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string_view>
 
 #include "net/http/request.h"
 #include "net/http/response.h"
+#include "net/stream/connection.h"
 
 namespace belfry::http {
 
@@ -26,6 +28,10 @@ class Responder {
   virtual void EndStream() = 0;
   // The client reads fast enough for more.
   virtual bool writable() const = 0;
+  // In place of an answer, within Handler::Begin: sends the response, and what `open` returns takes
+  // over the connection. False: this version of HTTP cannot, and nothing was done.
+  using Opener = std::function<std::unique_ptr<stream::Talk>(stream::Connection&)>;
+  virtual bool Upgrade(const Response& /*response*/, const Opener& /*open*/) { return false; }
 
  protected:
   ~Responder() = default;

@@ -42,6 +42,9 @@ void Http1Client::Take(std::string_view& bytes) {
       return connection_.Send();
     }
     if (reader_.has_request()) Begin();
+    if (successor_ != nullptr) {
+      return connection_.GoOnWith(std::move(successor_), std::string(std::exchange(bytes, {})));
+    }
   }
 }
 
@@ -90,6 +93,15 @@ void Http1Client::EndStream() {
   if (is_head_) return;
   http::EndStream(takes_chunks_, connection_.output());
   Finish();
+}
+
+bool Http1Client::Upgrade(const Response& response, const Opener& open) {
+  if (!takes_chunks_) return false;
+  Write(response, /*keep_alive=*/true, /*head=*/true, connection_.output());
+  connection_.Send();
+  state_ = State::kAnswered;
+  successor_ = open(connection_);
+  return true;
 }
 
 void Http1Client::Finish() {

@@ -52,6 +52,7 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   void Stream(std::string_view part) override;
   void EndStream() override;
   bool writable() const override { return connection_.output().size() < rpc::kHighWaterBytes; }
+  bool Upgrade(const Response& response, const Opener& open) override;
   void SetReading(bool reading) override;
 
   stream::Connection& connection_;
@@ -68,6 +69,8 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   bool reading_ = true;
   const std::unique_ptr<HandlerFactory> handlers_;
   std::unique_ptr<Handler> handler_;
+  // From Upgrade until the connection has it.
+  std::unique_ptr<stream::Talk> successor_;
 };
 
 }  // namespace belfry::http

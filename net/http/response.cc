@@ -30,7 +30,7 @@ Response Response::Refusal(int status, std::string_view why) {
 }
 
 void Write(const Response& response, bool keep_alive, bool head, rpc::ByteChain& out) {
-  const bool has_body = response.status != 204;
+  const bool has_body = response.status != 204 && response.status != 101;
   WriteHead(response,
             has_body ? fmt::format("content-length: {}\r\n", response.body.size()) : std::string(),
             keep_alive, out);

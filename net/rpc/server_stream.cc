@@ -85,10 +85,9 @@ void ServerStream::OnInputEnds(bool whole) {
 
 void ServerStream::SendHeaders() {
   headers_sent_ = true;
-  const nghttp2_nv headers[] = {HeaderField(":status", "200"),
-                                HeaderField("content-type", kContentType),
-                                HeaderField("grpc-encoding", "gzip"),
-                                HeaderField("grpc-accept-encoding", "identity,gzip")};
+  const nghttp2_nv headers[] = {
+      HeaderField(":status", "200"), HeaderField("content-type", kContentType),
+      HeaderField("grpc-encoding", "gzip"), HeaderField("grpc-accept-encoding", "identity,gzip")};
   const nghttp2_data_provider provider = DataOf(*this);
   nghttp2_submit_response(session_.native(), id_, headers, uses_gzip() ? std::size(headers) : 2,
                           &provider);

@@ -89,7 +89,7 @@ void Connection::Read() {
     host_.reactor().CatchUp();
     if (state_ == State::kOpen) {
       talk_->OnInput({host_.read_buffer().data(), result.bytes});
-      if (next_talk_ != nullptr) talk_ = std::move(next_talk_);
+      HandOver();
     }
     if (result.bytes < host_.read_buffer().size()) break;  // drained, most likely
   }
@@ -99,7 +99,17 @@ void Connection::Read() {
 bool Connection::Holds() {
   if (state_ != State::kOpen) return false;
   talk_->Continue();
+  HandOver();
   return held_ = !talk_->reading();
+}
+
+void Connection::HandOver() {
+  while (next_talk_ != nullptr) {
+    talk_ = std::move(next_talk_);
+    const std::string input = std::exchange(next_input_, {});
+    if (!input.empty()) talk_->OnInput(input);
+    if (input_ended_) talk_->EndInput();
+  }
 }
 
 void Connection::AwaitInput() {

@@ -71,8 +71,12 @@ class Connection final : public reactor::TurnEnd,
   // The client is to be gone by then, unless Stay comes before.
   void LeaveBy(Instant time);
   void Stay() { until_.reset(); }
-  // Called by a Talk in its OnInput: `next` takes over the connection afterwards.
-  void GoOnWith(std::unique_ptr<Talk> next) { next_talk_ = std::move(next); }
+  // Called by a Talk in its OnInput or Continue: `next` takes over the connection afterwards, and
+  // begins with this input.
+  void GoOnWith(std::unique_ptr<Talk> next, std::string input) {
+    next_talk_ = std::move(next);
+    next_input_ = std::move(input);
+  }
   // By which address the client has reached this node.
   std::string OwnAddress() const;
   // Runs `then` on the reactor if the Talk is still there then. What is returned may be called on
@@ -94,6 +98,7 @@ class Connection final : public reactor::TurnEnd,
   void Read();
   // The talk takes no more for now.
   bool Holds();
+  void HandOver();
   void AwaitInput();
   void Transmit();
   rpc::IoResult Write();
@@ -114,6 +119,7 @@ class Connection final : public reactor::TurnEnd,
   // From the handshake on.
   std::unique_ptr<Talk> talk_;
   std::unique_ptr<Talk> next_talk_;
+  std::string next_input_;
   State state_ = State::kHandshake;
   // The talk took no more, when there was something to read.
   bool held_ = false;

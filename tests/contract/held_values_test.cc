@@ -176,6 +176,25 @@ TEST_P(HeldValuesContract, AHolderHasTimeToNoticeThatItsNodeIsSilent) {
   EXPECT_THAT(Values(), IsEmpty());
 }
 
+TEST_P(HeldValuesContract, AHolderThatLeavesAsALinkBreaksMayBeOnTheOtherSide) {
+  harness_.clock().Advance(seconds(1));
+  Count("a", 1);
+  Count("b", 1);
+  Hold("a", "ann", "1");
+  Hold("b", "bob", "1");
+  Pass(0);
+  Count("a", -1);
+  Pass(1);
+  interest_.NoteBrokenLink(harness_.clock().Now());
+  Pass(3);
+  // By now the other side has told its clients.
+  Count("b", -1);
+  Pass(16);
+  EXPECT_THAT(Values(), ElementsAre("ann=1 a"));
+  Pass(1);
+  EXPECT_THAT(Values(), IsEmpty());
+}
+
 TEST_P(HeldValuesContract, APlainValueIsNobodys) {
   Hold("a", "ann", "1");
   Hold("", "ann", "2");

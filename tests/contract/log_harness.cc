@@ -101,8 +101,8 @@ std::string EncodePayload(uint64_t sequence, size_t bytes) {
 
 }  // namespace
 
-replicas::RaftHost::Options AloneIn(const std::string& directory,
-                                     replicas::RaftHost::Owner& owner, LogSurroundings& around) {
+replicas::RaftHost::Options AloneIn(const std::string& directory, replicas::RaftHost::Owner& owner,
+                                    LogSurroundings& around) {
   return {.directory = directory,
           .tick = std::chrono::milliseconds(5),
           .disk = {.free_min = 1 << 20,

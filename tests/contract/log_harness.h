@@ -66,8 +66,8 @@ struct LogSurroundings {
 };
 
 // For the only member of its groups, which waits for nobody.
-replicas::RaftHost::Options AloneIn(const std::string& directory,
-                                     replicas::RaftHost::Owner& owner, LogSurroundings& around);
+replicas::RaftHost::Options AloneIn(const std::string& directory, replicas::RaftHost::Owner& owner,
+                                    LogSurroundings& around);
 
 // Owns a log and whatever threads it runs on.
 class OpenLog {

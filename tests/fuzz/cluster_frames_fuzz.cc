@@ -14,6 +14,7 @@
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/mesh.h"
 #include "broker/cluster/wire/records_frame.h"
+#include "broker/cluster/wire/zstd.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/recording_connection.h"
 
@@ -111,10 +112,14 @@ class Town final : public cluster::PeerDialer {
   }
   void Talk(RecordingConnection& peer, std::string_view input) {
     while (!input.empty() && !peer.closed()) {
-      const PeerStream stream =
-          input.front() % 2 == 0 ? PeerStream::kControl : PeerStream::kRecords;
+      constexpr std::array kStreams = {PeerStream::kControl, PeerStream::kRecords,
+                                       PeerStream::kTrunk, PeerStream::kRelay};
+      const auto choice = static_cast<uint8_t>(input.front());
+      const PeerStream stream = kStreams[choice % kStreams.size()];
       input.remove_prefix(1);
-      peer.Bring(stream, Cut(&input));
+      const std::string message(Cut(&input));
+      const bool compresses = stream == PeerStream::kTrunk && choice >= kStreams.size();
+      peer.Bring(stream, compresses ? cluster::ZstdOf(message) : message);
       if (peer.closed()) {
         EXPECT_TRUE(peer.closed()->ok() || !peer.closed()->message().empty());
         break;

@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "broker/observability/logging.h"
-#include "tests/support/api_context.h"
 #include "tests/fuzz/stretched_text.h"
+#include "tests/support/api_context.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/redis_talk.h"
 

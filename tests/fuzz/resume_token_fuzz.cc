@@ -87,7 +87,8 @@ class Returns {
     } else if (what < 3 || session == sessions_.end()) {
       Hello();
     } else if (what == 3) {
-      node_.broker().Publish(Message("t", std::to_string(++published_)), core::Publisher::Trusted());
+      node_.broker().Publish(Message("t", std::to_string(++published_)),
+                             core::Publisher::Trusted());
     } else if (what == 4) {
       session->stream.reset();
     } else if (what == 5 && session->stream != nullptr) {

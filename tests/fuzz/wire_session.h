@@ -22,8 +22,7 @@ namespace belfry::test {
 class WireSession {
  public:
   explicit WireSession(core::Broker& broker, std::string principal = "")
-      : call_(Timers()),
-        api_(std::make_shared<ApiContext>(broker.clock(), std::vector{&broker})) {
+      : call_(Timers()), api_(std::make_shared<ApiContext>(broker.clock(), std::vector{&broker})) {
     // Nobody here sends signs of life.
     context_.heartbeat = Duration(0);
     call_.set_principal(std::move(principal));

@@ -133,6 +133,29 @@ TEST(ClientNetwork, TheOnlyNodeGoesOnWithTheSessionWhenItWakes) {
   EXPECT_TRUE(WaitFor([&] { return states.last_connected().resumed; }));
 }
 
+TEST(ClientNetwork, GzipShrinksPublishesAndDeliveries) {
+  BelfrydProcess broker;
+  TcpProxy proxy(broker.grpc_port());
+  std::atomic<int> connections{0};
+  ClientOptions options;
+  options.endpoints = {proxy.address()};
+  options.compression = Compression::kGzip;
+  options.on_state = [&connections](const StateChange& change) {
+    if (change.state == State::kConnected) ++connections;
+  };
+  const std::string payload(1 << 20, 'x');
+  std::atomic<bool> heard{false};
+  const auto client = Client::Create(std::move(options));
+  Subscription subscription = client->Subscribe(
+      Literal("t"), [&](const Message& message) { heard = message.payload() == payload; });
+  ASSERT_TRUE(subscription.WaitUntilConfirmed(seconds(30)));
+  // A plain copy of the payload in either direction would break the connection.
+  proxy.Reset(/*after_bytes=*/payload.size() / 4);
+  EXPECT_TRUE(client->Publish("t", payload).get().ok());
+  EXPECT_TRUE(WaitFor([&] { return heard.load(); }));
+  EXPECT_EQ(connections, 1);
+}
+
 // Of /proc/self/task/N/status: the field as it stands there.
 std::string FieldOf(const std::string& status, const std::string& field) {
   const size_t at = status.find("\n" + field + ":\t");

@@ -167,9 +167,9 @@ TEST_F(GrpcppSmoke, FailuresHaveTheRightStatus) {
               grpc::StatusCode::FAILED_PRECONDITION);
   }
   {
-    // Compressed requests: refused, with the encodings that are taken.
+    // Only gzip is supported.
     grpc::ClientContext context;
-    context.set_compression_algorithm(GRPC_COMPRESS_GZIP);
+    context.set_compression_algorithm(GRPC_COMPRESS_DEFLATE);
     const grpc::Status status =
         stub_->Publish(&context, Request("t", std::string(10000, 'x')), &response);
     EXPECT_EQ(status.error_code(), grpc::StatusCode::UNIMPLEMENTED);

@@ -27,13 +27,16 @@ std::string_view NameOf(ClusterLives::Broken broken) {
   return kNames[static_cast<size_t>(broken)];
 }
 
-ClusterLives::ClusterLives(uint64_t seed) : random_(seed), gentle_(seed % 4 == 1) {
+ClusterLives::ClusterLives(uint64_t seed, Regions regions) : random_(seed), gentle_(seed % 4 == 1) {
   town_.reactors = 1 + Below(2);
   // Links that lose much.
   if (!gentle_ && OneIn(3)) town_.options.queue_bytes = 3'000;
   const size_t nodes = 3 + Below(5);
   for (size_t i = 0; i < nodes; ++i) ids_.emplace_back(1, static_cast<char>('a' + i));
-  for (const std::string& id : ids_) Start(id);
+  for (const std::string& id : ids_) {
+    if (regions == Regions::kTwo && !OneIn(8)) town_.regions[id] = OneIn(3) ? "syd" : "ams";
+    Start(id);
+  }
   Pass(seconds(2));
 }
 
@@ -76,6 +79,7 @@ void ClusterLives::Step() {
   } else {
     // One stream runs ahead of the other.
     town_.network.Deliver(OneIn(2) ? cluster::PeerStream::kControl : cluster::PeerStream::kRecords);
+    town_.network.Deliver(cluster::PeerStream::kTrunk);
   }
   Collect();
 }

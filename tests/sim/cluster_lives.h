@@ -43,7 +43,10 @@ class ClusterLives {
     uint64_t gaps = 0;
   };
 
-  explicit ClusterLives(uint64_t seed);
+  // kTwo: most nodes are in one of two regions, so their links take trunks.
+  enum class Regions : bool { kNone, kTwo };
+
+  explicit ClusterLives(uint64_t seed, Regions regions = Regions::kNone);
   Result Run();
 
  private:

@@ -9,18 +9,21 @@
 
 #include "broker/core/node/mutant.h"
 #include "tests/sim/cluster_lives.h"
+#include "tests/sim/stale_trunk_frame.h"
 
 namespace belfry::sim {
 namespace {
 
 using core::Mutant;
 using Broken = ClusterLives::Broken;
+constexpr auto kTwoRegions = ClusterLives::Regions::kTwo;
 
 struct Planted {
   std::string name;
   Mutant mutant;
   // What may break first.
   std::vector<Broken> killers;
+  ClusterLives::Regions regions = ClusterLives::Regions::kNone;
 };
 void PrintTo(const Planted& planted, std::ostream* out) { *out << planted.name; }
 
@@ -33,16 +36,24 @@ TEST_P(ClusterMutants, AreFound) {
   constexpr uint64_t kSeeds = 300;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     core::planted_mutant = GetParam().mutant;
-    const Broken broken = ClusterLives(seed).Run().broken;
+    const Broken broken = ClusterLives(seed, GetParam().regions).Run().broken;
     core::planted_mutant = Mutant::kNone;
     if (broken == Broken::kNothing) continue;
     const auto& killers = GetParam().killers;
     EXPECT_NE(std::find(killers.begin(), killers.end(), broken), killers.end())
         << "seed " << seed << " broke " << NameOf(broken);
-    EXPECT_EQ(ClusterLives(seed).Run().broken, Broken::kNothing) << "without it, too";
+    EXPECT_EQ(ClusterLives(seed, GetParam().regions).Run().broken, Broken::kNothing)
+        << "without it, too";
     return;
   }
   FAIL() << "it survives " << kSeeds << " seeds";
+}
+
+TEST(TrunkMutants, AStaleFrameThatIsTakenIsFound) {
+  core::planted_mutant = Mutant::kStaleTrunkFrameTaken;
+  const std::vector<std::string> events = EventsAfterAStaleTrunkFrame();
+  core::planted_mutant = Mutant::kNone;
+  EXPECT_EQ(std::ranges::count(events, "t=new"), 0);
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -55,7 +66,16 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"HealMiscounted",
                 Mutant::kHealMiscounted,
                 {Broken::kHole, Broken::kTwice, Broken::kUnsettled}},
-        Planted{"ForwardedTwice", Mutant::kForwardedTwice, {Broken::kTwice}}),
+        Planted{"ForwardedTwice", Mutant::kForwardedTwice, {Broken::kTwice}},
+        Planted{"TrunkHoleIgnored",
+                Mutant::kTrunkHoleIgnored,
+                {Broken::kHole, Broken::kUnsettled},
+                kTwoRegions},
+        Planted{"TrunkNotRewound", Mutant::kTrunkNotRewound, {Broken::kUnsettled}, kTwoRegions},
+        Planted{"NoFallbackFromRelay",
+                Mutant::kNoFallbackFromRelay,
+                {Broken::kUnsettled},
+                kTwoRegions}),
     [](const auto& info) { return info.param.name; });
 
 }  // namespace

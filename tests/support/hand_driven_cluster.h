@@ -59,8 +59,10 @@ class HandDrivenCluster {
       membership.shares_logs = cluster.shares_logs;
       // Clocks of different machines have nothing to do with each other.
       core.clock.Advance(std::chrono::hours(incarnation));
+      cluster::MeshOptions mesh_options = cluster.options;
+      mesh_options.region = cluster.regions[id];
       mesh = std::make_unique<cluster::Mesh>(core.broker(), *dialer, core.clock,
-                                             std::move(membership), cluster.options);
+                                             std::move(membership), std::move(mesh_options));
       const size_t reactors = core.brokers.size();
       for (size_t peer = reactors; peer < reactors + kPeersMax; ++peer) {
         const auto destination = static_cast<core::DestinationId>(peer);
@@ -168,6 +170,8 @@ class HandDrivenCluster {
   size_t reactors = 1;
   size_t memory_limit = 0;
   cluster::MeshOptions options;
+  // By node id.
+  std::map<std::string, std::string> regions;
   std::vector<std::string> seeds{AddressOf("a"), AddressOf("b")};
   std::function<std::unique_ptr<Extension>(Node& node, const std::string& id)> extend{};
   uint64_t logs_digest = 0;

@@ -7,7 +7,9 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
+#include "broker/frontend/pusher/service.h"
 #include "broker/frontend/web/request_handler.h"
 #include "net/http/first_bytes.h"
 #include "tests/support/api_context.h"
@@ -28,13 +30,21 @@ class WebConnection final : public HandDrivenConnection {
   }
   ~WebConnection() { Close(); }
 
+  // Before the client sends anything.
+  void ServePusher(const config::Config& config) {
+    api_.context.reactors = {&reactor()};
+    web_.pusher = &pusher_.emplace(api_.context, nullptr);
+    pusher_->Prepare(config).value()();
+  }
+
  private:
   std::unique_ptr<stream::Talk> Open(stream::Connection& connection) override {
     return std::make_unique<http::FirstBytes>(context_, connection);
   }
 
   ApiContext api_;
-  const frontend::web::WebContext web_{api_.context};
+  std::optional<frontend::pusher::Service> pusher_;
+  frontend::web::WebContext web_{api_.context};
   const rpc::ServiceTable no_methods_;
   const rpc::ConnectionLimits limits_;
   rpc::ConnectionCounters counters_;

@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "belfry/v1/admin.pb.h"
+#include "broker/api/client_endpoints.h"
 #include "broker/cluster/looks.h"
 #include "broker/cluster/peer_status.h"
 #include "broker/core/broker.h"
-#include "broker/api/client_endpoints.h"
 #include "broker/frontend/admin/node_history.h"
 #include "broker/observability/readiness.h"
 #include "broker/store/topic_catalog.h"

@@ -78,7 +78,8 @@ class ListGathering : public std::enable_shared_from_this<ListGathering> {
                         [self = shared_from_this()](const core::ReplayCatalog::Listing& listing) {
                           ReplayRanking largest(kOverviewListMax);
                           for (const auto& log : listing.topics) largest.Add(log, 0);
-                          self->BeginAtHome(std::move(largest), listing.topics.size(), listing.complete());
+                          self->BeginAtHome(std::move(largest), listing.topics.size(),
+                                            listing.complete());
                         });
   }
 
@@ -98,13 +99,13 @@ class ListGathering : public std::enable_shared_from_this<ListGathering> {
   }
 
   void BeginAtHome(ReplayRanking largest, uint64_t logs, bool complete) {
-    sources_.node().control(
-        kHome, [self = shared_from_this(), largest = std::move(largest), logs, complete](core::Broker& broker) {
-          self->overview_.set_replay_incomplete(!complete || broker.node().partitioned);
-          self->logs_ = largest;
-          self->overview_.set_replay_topics_total(logs);
-          self->AskLedger(0, kLedgerEnd);
-        });
+    sources_.node().control(kHome, [self = shared_from_this(), largest = std::move(largest), logs,
+                                    complete](core::Broker& broker) {
+      self->overview_.set_replay_incomplete(!complete || broker.node().partitioned);
+      self->logs_ = largest;
+      self->overview_.set_replay_topics_total(logs);
+      self->AskLedger(0, kLedgerEnd);
+    });
   }
 
   void AskLedger(core::DestinationId reactor, size_t place) {

@@ -55,7 +55,8 @@ v1::Overview OverviewBoard::Compose() {
     overview = *lists;
     overview.set_lists_age_ms(ToMilliseconds(sources_.clock->Now() - made));
   }
-  if (!sources_.brokers.empty() && sources_.node().partitioned) overview.set_replay_incomplete(true);
+  if (!sources_.brokers.empty() && sources_.node().partitioned)
+    overview.set_replay_incomplete(true);
   overview.set_time_unix_ms(sources_.clock->WallUnixMicros() / 1000);
   *overview.mutable_node() = NodeStatusOf(sources_);
   overview.mutable_nodes()->Swap(NodesOf(sources_).mutable_nodes());

@@ -10,9 +10,9 @@
 #include <optional>
 #include <utility>
 
+#include "broker/api/topic_settings.h"
 #include "broker/frontend/admin/ask_broker.h"
 #include "broker/frontend/admin/session_status.h"
-#include "broker/api/topic_settings.h"
 #include "common/duration.h"
 #include "common/topic/topic.h"
 
@@ -194,11 +194,12 @@ void AskTopic(const NodeSources& sources, core::DestinationId home, std::string 
                       home, [&sources, home, topic = std::move(topic), then = std::move(then),
                              listing = std::move(listing)](core::Broker&) mutable {
                         AskReactors(sources, home, {topic},
-                                    [then = std::move(then),
-                                     listing = std::move(listing)](const std::vector<TopicSums>& sums) {
+                                    [then = std::move(then), listing = std::move(listing)](
+                                        const std::vector<TopicSums>& sums) {
                                       TopicSums of_topic = sums.front();
                                       of_topic.not_told = listing.error;
- if (!listing.topics.empty()) of_topic.elsewhere = listing.topics.front();
+                                      if (!listing.topics.empty())
+                                        of_topic.elsewhere = listing.topics.front();
                                       then(of_topic);
                                     });
                       });

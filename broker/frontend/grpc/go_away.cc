@@ -11,7 +11,8 @@ void AddReachable(const std::string& endpoint, const rpc::PeerInfo& client,
                   google::protobuf::RepeatedPtrField<std::string>* out) {
   const auto address = reactor::HostPort::Parse(endpoint);
   // A name is one that the operator has advertised.
-  const bool reaches = address.ok() ? client.loopback || !reactor::IsLoopback(*address) : !endpoint.empty();
+  const bool reaches =
+      address.ok() ? client.loopback || !reactor::IsLoopback(*address) : !endpoint.empty();
   if (reaches) out->Add()->assign(endpoint);
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "broker/api/login_attempt.h"
+#include "broker/api/trace_log.h"
 #include "broker/frontend/grpc/convert.h"
 #include "broker/frontend/grpc/deliver_writer.h"
 #include "broker/frontend/grpc/entry_limits.h"
@@ -11,7 +12,6 @@
 #include "broker/frontend/grpc/login_gate.h"
 #include "broker/frontend/grpc/publish_decoder.h"
 #include "broker/frontend/grpc/resume_token.h"
-#include "broker/api/trace_log.h"
 #include "common/duration.h"
 #include "common/topic/topic.h"
 #include "net/rpc/typed_method.h"
@@ -343,7 +343,8 @@ void SessionStream::OnPublish(std::string_view batch) {
     const core::PublishOutcome outcome = session_->Publish(publish, sequence);
     if (outcome.error == ErrorCode::kPermissionDenied) denied_topics_[sequence] = publish.topic;
     ++sequence;
-    if (!publish.headers.empty()) api::LogTrace(context_.shared, publish, session_->client_id(), outcome);
+    if (!publish.headers.empty())
+      api::LogTrace(context_.shared, publish, session_->client_id(), outcome);
   }
   session_->EndPublishBatch();
 }
@@ -450,9 +451,9 @@ void SessionStream::Close(ErrorCode reason) {
 void SessionStream::LogDebug(std::string_view what, std::string_view reason) const {
   if (!context_.shared.log.Shows(observability::LogLevel::kDebug)) return;
   context_.shared.log.Debug(what, {{"client_id", client_id_},
-                             {"principal", call_.peer().principal},
-                             {"address", call_.peer().address},
-                             {"reason", reason}});
+                                   {"principal", call_.peer().principal},
+                                   {"address", call_.peer().address},
+                                   {"reason", reason}});
 }
 
 void SessionStream::OnIntake(bool open) {

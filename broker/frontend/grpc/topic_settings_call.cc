@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/frontend/admin/permission.h"
 #include "broker/api/topic_settings.h"
+#include "broker/frontend/admin/permission.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::grpc {
@@ -41,9 +41,9 @@ void Log(const ServiceContext& context, std::string_view what, const Request& re
   std::string topic;
   if constexpr (requires { request.topic(); }) topic = request.topic();
   context.shared.log.Info(what, {{"topic", topic},
-                           {"request", request.ShortDebugString()},
-                           {"by", call.peer().principal},
-                           {"by_address", call.peer().address}});
+                                 {"request", request.ShortDebugString()},
+                                 {"by", call.peer().principal},
+                                 {"by_address", call.peer().address}});
 }
 
 // From the catalog's thread to the call's reactor, where alone the responder may be let go: what
@@ -103,8 +103,8 @@ void EnsureTopics(const ServiceContext& context, v1::SetTopicRequest request,
   const StatusOr<store::TopicChange> change = api::ChangeOf(request);
   if (!change.ok()) return responder.Fail(change.status());
   const FilterKind kind = change->is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
-  const bool may_look = context.topics != nullptr &&
-                        MayChange(*responder.call(), {kind, change->name}).ok();
+  const bool may_look =
+      context.topics != nullptr && MayChange(*responder.call(), {kind, change->name}).ok();
   const auto held = may_look ? store::AlreadySet(*context.topics->rules(), *change) : std::nullopt;
   if (!held) return SetTopic(context, request, responder);
   v1::TopicSettings settings;

@@ -206,8 +206,9 @@ HttpServer::HttpServer(Pages pages, HttpServerSettings settings)
     : router_(std::make_unique<Router>(std::move(pages), settings)),
       listener_(std::make_unique<HttpListener>(
           HttpListener::Limits{settings.threads, settings.connections_max, settings.bounds},
-          settings.tls, &IsProbe,
-          [this](std::string_view head, rpc::ByteChain& answer) { router_->Answer(head, answer); })) {}
+          settings.tls, &IsProbe, [this](std::string_view head, rpc::ByteChain& answer) {
+            router_->Answer(head, answer);
+          })) {}
 
 HttpServer::~HttpServer() { Stop(); }
 

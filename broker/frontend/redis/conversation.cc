@@ -162,7 +162,8 @@ bool Conversation::Admit(const Command& command, Arguments arguments) {
     Cut(ErrorCode::kUnauthenticated, "the user was removed");
     return false;
   }
-  if ((command.flags & Command::kBeforeAuth) == 0 && !(login_.in() && login_.caller().TakePlace())) {
+  if ((command.flags & Command::kBeforeAuth) == 0 &&
+      !(login_.in() && login_.caller().TakePlace())) {
     Reject(&command, login_.in() ? kFull : kNoLogin);
     return false;
   }
@@ -228,10 +229,10 @@ void Conversation::NoteRefusal(std::string_view command, std::string_view kind,
   // Strangers do not write into the log.
   if (!login_.in()) return;
   context_.refused_commands.Tell({.client = name_.empty() ? library_ : name_,
-                                   .address = peer_.address,
-                                   .command = command,
-                                   .kind = kind,
-                                   .why = why});
+                                  .address = peer_.address,
+                                  .command = command,
+                                  .kind = kind,
+                                  .why = why});
 }
 
 ReplyWriter Conversation::Reply() { return {silent() ? nowhere_ : line_.tail(), resp_}; }

@@ -36,15 +36,13 @@ std::unique_ptr<stream::Talk> RedisServer::Open(stream::Connection& connection, 
   return std::make_unique<Client>(parts_[reactor]->host, connection);
 }
 
-bool RedisServer::open() const {
-  return context_.shared.closed == ErrorCode::kNone;
-}
+bool RedisServer::open() const { return context_.shared.closed == ErrorCode::kNone; }
 
 void RedisServer::OnTlsFailure(const stream::Connection& connection, size_t reactor,
                                const std::string& why) {
   parts_[reactor]->shared.tls_failures.Add();
   context_.refusals.Warn("redis client refused",
-                          {{"address", connection.peer().address}, {"why", "TLS: " + why}});
+                         {{"address", connection.peer().address}, {"why", "TLS: " + why}});
 }
 
 void RedisServer::ForEach(size_t reactor, const std::function<void(Conversation&)>& visit) {

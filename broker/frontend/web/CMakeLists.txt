@@ -6,4 +6,4 @@ belfry_library(belfry_frontend_web
           stream_position.cc subscribe.cc token_cookie.cc web_server.cc
           mercure/active_subscriptions.cc mercure/hub.cc mercure/place.cc mercure/publication.cc
           mercure/subscription.cc mercure/update.cc "${page_source}"
-  DEPS belfry_api belfry_config belfry_groups belfry_http belfry_topic nlohmann_json::nlohmann_json absl::strings)
+  DEPS belfry_api belfry_config belfry_frontend_pusher belfry_groups belfry_http belfry_topic nlohmann_json::nlohmann_json absl::strings)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/web/json.h"
 
-#include <array>
 #include <string_view>
 #include <utility>
 
+#include "broker/api/subscriber.h"
 #include "broker/core/message/message_id.h"
 #include "common/base64.h"
 #include "common/headers.h"
@@ -38,13 +38,11 @@ Json JsonOf(const wire::MessageView& message, const core::Position& position) {
 }
 
 Json JsonOf(const core::Gap& gap) {
-  constexpr std::array<std::string_view, 7> kCauses = {
-      "overflow", "reconnect", "peer-link", "retention", "memory", "topic-reset", "damaged"};
   Json topics = Json::array();
   for (const core::TopicGap& lost : gap.topics) {
     topics.push_back({{"topic", lost.topic}, {"count", lost.count}});
   }
-  return {{"cause", kCauses[static_cast<size_t>(gap.cause) % kCauses.size()]},
+  return {{"cause", api::NameOf(gap.cause)},
           {"count", gap.count_known ? Json(gap.count) : Json()},
           {"topics", std::move(topics)}};
 }

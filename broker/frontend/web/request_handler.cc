@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/api/login_attempt.h"
+#include "broker/frontend/pusher/service.h"
 #include "broker/frontend/web/fetch.h"
 #include "broker/frontend/web/groups.h"
 #include "broker/frontend/web/mercure/hub.h"
@@ -22,6 +23,12 @@ namespace belfry::frontend::web {
 namespace {
 
 using belfry::http::Responder;
+
+// Empty: the page may use this node.
+std::string RefusalOf(const SenderPage& page) {
+  if (page.trust != SenderPage::Trust::kNone) return "";
+  return fmt::format("the origin {} is not allowed on this node; add it to web.origins", page.site);
+}
 
 // What the requests of a connection share.
 class Client final : public belfry::http::HandlerFactory, private core::Intake {
@@ -108,6 +115,11 @@ class RequestHandler final : public belfry::http::Handler, private Asker {
 };
 
 std::unique_ptr<belfry::http::Handler> Client::Make(Request request, Responder& responder) {
+  if (context.pusher != nullptr && context.pusher->Takes(request)) {
+    std::string refusal = RefusalOf(SenderOf(request, connection.peer().loopback, context));
+    return context.pusher->Handle(
+        {std::move(request), responder, connection, std::move(refusal), [this] { JoinIntake(); }});
+  }
   return std::make_unique<RequestHandler>(*this, std::move(request), responder);
 }
 
@@ -115,10 +127,13 @@ void RequestHandler::Begin() {
   if (const ErrorCode closed = client_.context.shared.closed; closed != ErrorCode::kNone) {
     return Answer(ResponseOf(closed));
   }
-  if (page_.trust == SenderPage::Trust::kNone) {
+  if (const std::string refusal = RefusalOf(page_); !refusal.empty()) {
+    return Answer(Response::Refusal(403, refusal));
+  }
+  const pusher::Service* const apps = client_.context.pusher;
+  if (apps != nullptr && apps->BarsOtherRoutes(request_, client_.connection.peer())) {
     return Answer(Response::Refusal(
-        403, fmt::format("the origin {} is not allowed on this node; add it to web.origins",
-                         page_.site)));
+        403, "without [[users]], this node serves other machines only the routes of [[pusher]]"));
   }
   if (request_.method == "OPTIONS") {
     return Answer(

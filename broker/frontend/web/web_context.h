@@ -13,6 +13,10 @@
 #include "broker/api/context.h"
 #include "common/topic/filter.h"
 
+namespace belfry::frontend::pusher {
+class Service;
+}
+
 namespace belfry::frontend::web {
 
 struct WebContext {
@@ -24,6 +28,8 @@ struct WebContext {
   bool has_tls = false;
   // Whether topics that match may have their logs in memory.
   std::function<bool(FilterView)> may_be_in_memory = [](FilterView) { return false; };
+  // Null: the listener has none (tests).
+  pusher::Service* pusher = nullptr;
 };
 
 }  // namespace belfry::frontend::web

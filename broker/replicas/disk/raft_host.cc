@@ -25,6 +25,10 @@ using core::Mutated;
 
 // More entries are not kept, however small.
 constexpr LogIndex kLogEntries = 10'000;
+// Less is not worth the flush that a truncation costs.
+constexpr uint64_t kLogBytesMin = 64 << 10;
+// Ticks between the turns of two groups, so that their replicas do not all flush at once.
+constexpr uint64_t kLogTurnTicks = 29;
 // Of members that want to lead in place of one that is gone. Then chance decides, as ever.
 constexpr uint64_t kTurnsMax = 8;
 // In ticks: a node that gets a copy from here is at work on it, and a change of the members may
@@ -706,7 +710,9 @@ void RaftHost::CompactLog(GroupId group, Copy& copy) {
   // the disk's room.
   if (ticks_ < copy.leaving_until && !space_.full()) return;
   LogIndex through = copy.store->applied();
-  if (copy.bytes < options_.log_bytes && through - copy.forgotten < kLogEntries) return;
+  const bool is_large = copy.bytes >= options_.log_bytes || through - copy.forgotten >= kLogEntries;
+  const bool has_turn = (ticks_ + group * kLogTurnTicks) % options_.log_ticks == 0;
+  if (!is_large && !(has_turn && copy.bytes >= kLogBytesMin)) return;
   if (copy.bytes < options_.log_bytes_max) {
     for (const auto& stored : replicas_->state(group).stored) {
       through = std::min(through, stored.last);

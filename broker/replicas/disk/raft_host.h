@@ -102,6 +102,9 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
     // files with the logs of all groups.
     uint64_t log_bytes = 8 << 20;
     uint64_t log_bytes_max = 256 << 20;
+    // A log that fills slowly is truncated once in this many ticks, so that the space and the
+    // memtables of messages that have expired do not wait for `log_bytes`.
+    uint64_t log_ticks = 480;
     // Of few idle groups: sixteen of them cost something with each tick.
     RaftOptions raft{.election_ticks = kElectionTicks,
                      .heartbeat_ticks = 2,

@@ -198,8 +198,8 @@ class BELFRY_API Client {
   FetchResult FetchKeys(std::string_view topic, const std::vector<std::string>& keys,
                         const FetchOptions& options, const FetchVisitor& visit,
                         const FetchGapVisitor& on_gap = {});
-  // A page of history: the last `count` messages before `before`, oldest first; with `keys`, of those
-  // keys. A page with fewer is the first that the topic still has.
+  // A page of history: the last `count` messages before `before`, oldest first; with `keys`, of
+  // those keys. A page with fewer is the first that the topic still has.
   FetchResult FetchBefore(std::string_view topic, const Position& before, uint32_t count,
                           const FetchVisitor& visit, const std::vector<std::string>& keys = {},
                           std::chrono::milliseconds patience = std::chrono::seconds(10));

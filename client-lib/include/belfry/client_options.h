@@ -49,7 +49,13 @@ enum class EventLoop {
   // it counts as kAuto.
 };
 
-enum class Compression : uint8_t { kNone, kGzip };
+enum class Compression {
+  kNone,
+  // Frames above 1 KiB are compressed in both directions. That costs CPU time at both ends, so it
+  // pays on slow or metered links. The broker must be of version 0.4 or later.
+  kGzip = 0x5e1f0003,
+  // Any other number, from a program that was compiled before this option, counts as kNone.
+};
 
 struct ClientOptions {
   // HOST:PORT of any nodes of the cluster, tried in random order; the others are learned from it.
@@ -76,6 +82,8 @@ struct ClientOptions {
   // second of 1 KiB messages at full speed.
   size_t publish_in_flight_bytes_max = size_t{64} << 20;
   WhenFull publish_when_full = WhenFull::kBlock;
+  // Of publishes and deliveries.
+  Compression compression = Compression::kNone;
   // Publishes have failed with kInFlightFull, and now half of the room is free again, and enough
   // for the largest of them: publish on. Once for each time that it was full. On the executor.
   std::function<void()> on_publish_room;
@@ -94,10 +102,6 @@ struct ClientOptions {
   // Waits between tries double from the first to the second, each shortened by a random factor.
   std::chrono::milliseconds reconnect_backoff_min = std::chrono::milliseconds(50);
   std::chrono::milliseconds reconnect_backoff_max = std::chrono::seconds(5);
-
-  // kGzip: frames above 1 KiB are compressed in both directions. It costs CPU time at both ends, so
-  // it pays on slow or metered links. The broker must be of version 0.4 or later.
-  Compression compression = Compression::kNone;
 };
 
 }  // namespace belfry

@@ -35,14 +35,16 @@ TEST(ClusterReport, Json) {
   EXPECT_EQ(ClusterNodeJson(Self()),
             R"({"node":"bell-1","state":"self","peer_address":"127.0.0.1:7451",)"
             R"("client_address":"127.0.0.1:7450","problem":null,"sending":null,"receiving":null,)"
-            R"("copies":null})");
+            R"("copies":null,"region":null,"zone":null})");
   EXPECT_EQ(ClusterNodeJson(Other()),
             R"({"node":"bell-2","state":"joining","peer_address":"127.0.0.1:7461",)"
             R"("client_address":null,"problem":"connection refused",)"
             R"("sending":{"state":"up","since_ms":3000,"round_trip_us":250,"queued_messages":11,)"
-            R"("queued_bytes":12,"unacknowledged":13,"sent":14,"lost":15,"filters":16},)"
+            R"("queued_bytes":12,"unacknowledged":13,"sent":14,"lost":15,"filters":16,)"
+            R"("uncompressed_bytes":0,"compressed_bytes":0,"entry_node":null},)"
             R"("receiving":{"state":"down","since_ms":4000,"received":17,"interest_lag_ms":18},)"
-            R"("copies":{"groups":16,"whole":13,"leads":5,"leaves":0,"to_lead":0}})");
+            R"("copies":{"groups":16,"whole":13,"leads":5,"leaves":0,"to_lead":0},)"
+            R"("region":null,"zone":null})");
   EXPECT_THAT(NodeShowJson(Self(), NodeJson({}, "")), HasSubstr(R"("status":{"node":)"));
   EXPECT_THAT(NodeShowJson(Other(), ""), HasSubstr(R"("status":null})"));
 }

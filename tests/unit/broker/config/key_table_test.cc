@@ -31,9 +31,10 @@ TEST(KeyTable, EachKeySetsAMemberOfItsOwn) {
   for (const Key& key : Keys()) {
     Config config;
     const std::string before = ValueText(config, key);
-    for (const char* text :
-         {"zz", "127.0.0.9:9", "123KiB", "123MiB", "777ms", "63", "true", "error", "json", "both"}) {
-      if (SetValue(config, key, {Literal::Type::kAny, text})) break;
+    for (const char* text : {"zz", "127.0.0.9:9", "123KiB", "123MiB", "777ms", "63", "true",
+                             "false", "error", "json", "both"}) {
+      if (SetValue(config, key, {Literal::Type::kAny, text}) && ValueText(config, key) != before)
+        break;
     }
     ASSERT_NE(ValueText(config, key), before) << key.name;
     for (const Key& other : Keys()) {

@@ -19,9 +19,9 @@ std::string Reprinted(const Config& config) {
 
 TEST(Print, ShowsEveryKeyInItsTable) {
   const std::string text = Print(Config{});
-  EXPECT_THAT(text,
-              testing::StartsWith("[node]\nid = \"\"\ndata_dir = \"./belfry-data\"\nruntime_dir = "
-                                  "\"\"\n\n[listen]\ngrpc = \"127.0.0.1:7450\"\n"));
+  EXPECT_THAT(text, testing::StartsWith("[node]\nid = \"\"\nregion = \"\"\nzone = \"\"\ndata_dir = "
+                                        "\"./belfry-data\"\nruntime_dir = "
+                                        "\"\"\n\n[listen]\ngrpc = \"127.0.0.1:7450\"\n"));
   EXPECT_THAT(text, testing::HasSubstr("\n[security.tls]\ncert = \"\"\n"));
   EXPECT_THAT(text, testing::HasSubstr("queue_age = \"10s\"\n"));
 }

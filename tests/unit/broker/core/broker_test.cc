@@ -36,7 +36,8 @@ TEST(Broker, DeliversToWhoeverMatchesOnItsOwnReactor) {
   Subscribe(ben, 1, Literal("town.hall"));
   node.Settle();
 
-  const PublishOutcome outcome = node.broker().Publish(Message("town.square", "hello"), Publisher::Trusted());
+  const PublishOutcome outcome =
+      node.broker().Publish(Message("town.square", "hello"), Publisher::Trusted());
   node.Settle();
 
   EXPECT_TRUE(outcome.ok());
@@ -55,10 +56,12 @@ TEST(Broker, WhatWasUnderWayIsNotForASubscriptionMadeSince) {
   Subscribe(*gone, 1, Literal("t"));
   node.Settle();
 
-  EXPECT_EQ(node.broker(0).Publish(Message("t", "under way"), Publisher::Trusted()).subscribers, 1u);
+  EXPECT_EQ(node.broker(0).Publish(Message("t", "under way"), Publisher::Trusted()).subscribers,
+            1u);
   node.broker(0).EndTurn();
   gone.reset();
-  EXPECT_EQ(node.broker(0).Publish(Message("t", "to nobody"), Publisher::Trusted()).subscribers, 0u);
+  EXPECT_EQ(node.broker(0).Publish(Message("t", "to nobody"), Publisher::Trusted()).subscribers,
+            0u);
   Session newcomer(node.broker(1).session_host(), new_sink, {});
   Subscribe(newcomer, 1, Literal("t"));
   Subscribe(newcomer, 2, Wildcard("*"));
@@ -116,7 +119,9 @@ TEST(Broker, CrossesReactorsInThePublishersOrder) {
   std::vector<std::string> expected;
   for (int i = 0; i < 20; ++i) {
     const std::string topic = "t." + std::to_string(i % 3);
-    EXPECT_EQ(node.broker(0).Publish(Message(topic, std::to_string(i)), Publisher::Trusted()).subscribers, 3u);
+    EXPECT_EQ(
+        node.broker(0).Publish(Message(topic, std::to_string(i)), Publisher::Trusted()).subscribers,
+        3u);
     expected.push_back(topic + "=" + std::to_string(i));
   }
   node.Settle();
@@ -186,8 +191,10 @@ TEST(Broker, RefusesBadPublishesWithACodeAndCountsThem) {
   EXPECT_EQ(broker.Publish(Message("", "x"), Publisher::Trusted()).error, ErrorCode::kBadTopic);
   EXPECT_EQ(broker.Publish(Message("$sys", "x"), Publisher::Trusted()).error, ErrorCode::kBadTopic);
   EXPECT_EQ(broker.Publish(Message("a\nb", "x"), Publisher::Trusted()).error, ErrorCode::kBadTopic);
-  EXPECT_EQ(broker.Publish(Message("123456789", "x"), Publisher::Trusted()).error, ErrorCode::kBadTopic);
-  EXPECT_EQ(broker.Publish(Message("t", "12345"), Publisher::Trusted()).error, ErrorCode::kPayloadTooLarge);
+  EXPECT_EQ(broker.Publish(Message("123456789", "x"), Publisher::Trusted()).error,
+            ErrorCode::kBadTopic);
+  EXPECT_EQ(broker.Publish(Message("t", "12345"), Publisher::Trusted()).error,
+            ErrorCode::kPayloadTooLarge);
   wire::PublishView stored = Message("t", "x");
   stored.ack = 2;
   EXPECT_EQ(broker.Publish(stored, Publisher::Trusted()).error, ErrorCode::kNoReplay);

@@ -106,7 +106,8 @@ TEST(CoreMemory, ADeliveryTakesNothingFromTheHeap) {
   }
   const std::string payload(4000, 'x');
   const auto turn = [&] {
-    for (int i = 0; i < 10; ++i) node.broker().Publish(test::Message("t", payload), Publisher::Trusted());
+    for (int i = 0; i < 10; ++i)
+      node.broker().Publish(test::Message("t", payload), Publisher::Trusted());
     node.Settle();
     for (int i = 0; i < kSessions; ++i) {
       ASSERT_TRUE(sessions[i]->Acknowledge(sinks[i]->frames()));

@@ -67,7 +67,8 @@ TEST_F(PeerRecords, ReachThisNodeAlone) {
   EXPECT_THAT(Seen(1), ElementsAre("subscribed 1", "t=from afar"));
   EXPECT_EQ(peer.size(), 0u);
 
-  const PublishOutcome outcome = node_.broker(0).Publish(Message("t", "from here"), Publisher::Trusted());
+  const PublishOutcome outcome =
+      node_.broker(0).Publish(Message("t", "from here"), Publisher::Trusted());
   EXPECT_EQ(outcome.subscribers, 3u);
   EXPECT_EQ(outcome.nodes, 2u);
   node_.Settle();

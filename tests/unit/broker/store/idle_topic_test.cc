@@ -61,7 +61,9 @@ class IdleTopic : public testing::TestWithParam<ReplayKind> {
   void Publish(size_t first, size_t count) {
     for (size_t i = first; i < first + count; ++i) {
       const std::string name = fmt::format("tenant.rooms.room-{:06}", i);
-      EXPECT_TRUE(node_.broker().Publish(test::Message(name, "hello"), core::Publisher::Trusted(), i + 1).pending);
+      EXPECT_TRUE(node_.broker()
+                      .Publish(test::Message(name, "hello"), core::Publisher::Trusted(), i + 1)
+                      .pending);
     }
     node_.broker().SendAppends(0, kProducer);
     listener_.WaitFor(first + count);

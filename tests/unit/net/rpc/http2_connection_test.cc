@@ -240,9 +240,9 @@ TEST(Http2Connection, RefusesWhatIsNotGrpc) {
   EXPECT_EQ(unknown.headers[":status"], "200");
   EXPECT_EQ(unknown.headers["grpc-status"], "12");
   EXPECT_EQ(unknown.headers["grpc-message"], "no method /test.Echo/Other; try another port");
-  auto compressed = ask({{"grpc-encoding", "gzip"}});
+  auto compressed = ask({{"grpc-encoding", "deflate"}});
   EXPECT_EQ(compressed.Status(), "12");
-  EXPECT_EQ(compressed.headers["grpc-accept-encoding"], "identity");
+  EXPECT_EQ(compressed.headers["grpc-accept-encoding"], "identity,gzip");
   EXPECT_EQ(ask({{"grpc-timeout", "soon"}}).Status(), "3");
   EXPECT_EQ(ask({{"x-large", std::string(9000, 'x')}}).Status(), "8");
   EXPECT_EQ(method.started, 0);

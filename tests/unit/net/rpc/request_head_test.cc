@@ -74,9 +74,10 @@ TEST(RequestHead, WantsTeTrailers) {
   EXPECT_EQ(Code(Head({{"te", "gzip"}})), StatusCode::kInternal);
 }
 
-TEST(RequestHead, TakesOnlyIdentityEncoding) {
+TEST(RequestHead, TakesOnlyIdentityAndGzip) {
   EXPECT_EQ(Code(Head({{"grpc-encoding", "identity"}})), StatusCode::kOk);
-  const RequestHead compressed = Head({{"grpc-encoding", "gzip"}});
+  EXPECT_EQ(Code(Head({{"grpc-encoding", "gzip"}})), StatusCode::kOk);
+  const RequestHead compressed = Head({{"grpc-encoding", "deflate"}});
   const auto refusal = compressed.Judge();
   ASSERT_TRUE(refusal.has_value());
   EXPECT_EQ(refusal->status.code(), StatusCode::kUnimplemented);

@@ -116,8 +116,10 @@ TEST(MemoryShedding, AReactorGivesUpItsPartAndNotThatOfOthers) {
   heavy_sink.set_writable(false);
   light_sink.set_writable(false);
   const std::string payload(1000, 'x');
-  for (int i = 0; i < 20; ++i) node.broker(0).Publish(Message("light", payload), Publisher::Trusted());
-  for (int i = 0; i < 600; ++i) node.broker(0).Publish(Message("heavy", payload), Publisher::Trusted());
+  for (int i = 0; i < 20; ++i)
+    node.broker(0).Publish(Message("light", payload), Publisher::Trusted());
+  for (int i = 0; i < 600; ++i)
+    node.broker(0).Publish(Message("heavy", payload), Publisher::Trusted());
   node.Settle();
   for (size_t i = 0; i < 2; ++i) node.broker(i).Tick();
   // The light one's reactor has its turn first.

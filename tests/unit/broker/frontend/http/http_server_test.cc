@@ -33,20 +33,21 @@ class HttpPages : public testing::Test {
   HttpPages() { settings_.bounds.time = std::chrono::seconds(20); }
 
   HttpServer::Pages Pages() {
-    return {[this](const Caller&) { return metrics_; },
-            [this] { return healthy_.load(); },
-            [this] {
-              MutexLock lock(mutex_);
-              return readiness_;
-            },
-            [](bool cluster, const Caller&) { return cluster ? R"({"nodes":[]})" : R"({"node":{}})"; },
-            [](const std::string& name, const Caller&) -> StatusOr<std::string> {
-              if (name.empty()) return InvalidArgument("a topic has a name");
-              return "{\"topic\":" + observability::JsonField(name) + "}";
-            },
-            [](const std::string& id, const Caller&) -> StatusOr<std::string> {
-              return NotFound("no session " + id);
-            }};
+    return {
+        [this](const Caller&) { return metrics_; },
+        [this] { return healthy_.load(); },
+        [this] {
+          MutexLock lock(mutex_);
+          return readiness_;
+        },
+        [](bool cluster, const Caller&) { return cluster ? R"({"nodes":[]})" : R"({"node":{}})"; },
+        [](const std::string& name, const Caller&) -> StatusOr<std::string> {
+          if (name.empty()) return InvalidArgument("a topic has a name");
+          return "{\"topic\":" + observability::JsonField(name) + "}";
+        },
+        [](const std::string& id, const Caller&) -> StatusOr<std::string> {
+          return NotFound("no session " + id);
+        }};
   }
   // Starts on a port of the system's choice.
   void Start() {

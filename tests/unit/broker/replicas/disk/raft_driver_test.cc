@@ -53,6 +53,7 @@ class RaftDriverTest : public testing::Test {
                                     .disk = {.free_min = 1 << 20, .ballast = 0},
                                     .log_bytes = log_bytes_,
                                     .log_bytes_max = log_bytes_,
+                                    .log_ticks = log_ticks_,
                                     .owner = owners_.at(node),
                                     .listener = around_.listener,
                                     .clock = around_.clock,
@@ -230,6 +231,7 @@ class RaftDriverTest : public testing::Test {
   std::vector<MemberId> members_;
   RaftMembers first_;
   uint64_t log_bytes_ = 64 << 20;
+  uint64_t log_ticks_ = 1'000'000;
   uint64_t last_waiter_ = 0;
   Mutex mutex_;
   std::array<std::shared_ptr<RaftDriver>, kAll> drivers_;
@@ -450,6 +452,30 @@ TEST_F(RaftDriverThatForgets, OneThatWasAwayForTooLongGetsACopy) {
   Stop(leader);
   EXPECT_EQ(Publish("a", 51, 1), "51=50");
   EXPECT_EQ(ReadAll("a").size(), 51u);
+}
+
+TEST_F(RaftDriverTest, ALogThatFillsSlowlyIsTruncatedInTime) {
+  log_ticks_ = 4;
+  for (size_t node = 0; node < kNodes; ++node) {
+    Stop(node);
+    Open(node);
+    Start(node);
+  }
+  const auto tables = [this] {
+    std::set<std::filesystem::path> found;
+    std::error_code vanished;
+    for (std::filesystem::recursive_directory_iterator at(folder_.path(), vanished), end;
+         !vanished && at != end; at.increment(vanished)) {
+      if (at->path().extension() == ".sst") found.insert(at->path());
+    }
+    return found;
+  };
+  Publish("a", 1, 1);
+  const auto before = tables();
+  for (uint64_t first = 2; first < 10'000; first += 500) Publish("a", first, 500);
+  // A replica flushes its memtables for a truncation; they are far from full.
+  EXPECT_TRUE(WaitFor([&] { return !std::ranges::includes(before, tables()); }));
+  EXPECT_EQ(ReadAll("a").front(), "payload 1");
 }
 
 // As an operator does who puts back last night's copy of the folder.

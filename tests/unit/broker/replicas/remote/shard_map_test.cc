@@ -79,5 +79,19 @@ TEST(ShardMap, AnotherNodeTakesShardsAndMovesNoOthers) {
   }
 }
 
+TEST(ShardMap, ReplicasLieInAsManyZonesAsThereAre) {
+  const ShardMap::Zones zones = {{"a", "1"}, {"b", "1"}, {"c", "1"}, {"d", "2"}, {"e", "2"}};
+  // "f" has a zone to itself.
+  const ShardMap map({"a", "b", "c", "d", "e", "f"}, zones);
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    std::map<std::string, uint64_t> in_zone;
+    for (const std::string& node : map.KeepersOf(group)) {
+      ++in_zone[zones.contains(node) ? zones.at(node) : node];
+    }
+    EXPECT_EQ(in_zone.size(), 3u);
+    for (const auto& [zone, count] : in_zone) EXPECT_LE(count, ShardMap::ReplicasOf(group) / 2);
+  }
+}
+
 }  // namespace
 }  // namespace belfry::replicas

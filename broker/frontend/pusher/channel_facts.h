@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What Pusher's HTTP API says about channels, over the whole cluster: subscriptions from the
+// interest table, members and cached events from their logs. A log that cannot be read is an error,
+// never an empty channel.
+//
+// Threads: Confined to the caller's reactor. Ownership: may be destroyed at any time, except by
+// `done`.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/api/caller.h"
+#include "broker/frontend/pusher/channel.h"
+
+namespace belfry::frontend::pusher {
+
+class ChannelFacts final : private core::History::Reader {
+ public:
+  struct Wanted {
+    // Of the parameter `info`. INVALID_ARGUMENT: it names something else.
+    static StatusOr<Wanted> Parse(std::string_view info);
+    bool any() const { return subscription_count || user_count || cache || users; }
+
+    bool subscription_count = false;
+    bool user_count = false;
+    bool cache = false;
+    bool users = false;
+    bool occupied = false;
+  };
+  struct Question {
+    std::string channel;
+    Wanted wanted;
+  };
+  // For each question a JSON object, with what applies to its kind of channel. In a turn of its
+  // own.
+  using Done = std::function<void(ErrorCode error, const std::vector<std::string>& answers)>;
+
+  ChannelFacts(api::Caller& caller, reactor::Reactor& reactor, std::string app,
+               std::vector<Question> questions, Done done);
+
+ private:
+  enum class Read : uint8_t { kMembers, kCache, kNothing };
+
+  // Goes on with the next read, or the next question.
+  void Step();
+  // False: there is nothing to read.
+  bool BeginRead(const Question& question, ChannelType type);
+  void EndRead(ErrorCode error);
+  void StepLater();
+  void Take(const wire::MessageView& message);
+  void Add(std::string_view name, std::string_view json);
+
+  bool writable() const override { return true; }
+  void OnChunk(const Ref<const core::RecordBatch>& chunk) override;
+  void OnRecords(std::span<const core::Parcel> records) override;
+  void OnRemoved(const core::ReplayTopic& /*topic*/, core::Offset /*through*/,
+                 const std::optional<core::Gap>& /*gap*/) override {}
+  void OnCount(uint64_t values) override;
+  void OnNoLog() override { EndRead(ErrorCode::kNone); }
+  void OnEnd(ErrorCode error) override { EndRead(error); }
+
+  api::Caller& caller_;
+  reactor::Reactor& reactor_;
+  const std::string app_;
+  const std::vector<Question> questions_;
+  const Done done_;
+  std::vector<std::string> answers_;
+  ErrorCode error_ = ErrorCode::kNone;
+
+  // Of the question that is being answered.
+  std::string fields_;
+  Read read_ = Read::kMembers;
+  bool reading_ = false;
+  uint64_t user_count_ = 0;
+  // JSON: the users, without brackets; or the cached event.
+  std::string found_;
+  std::unique_ptr<core::History> history_;
+  // Expires with this object.
+  const std::shared_ptr<ChannelFacts*> self_ = std::make_shared<ChannelFacts*>(this);
+};
+
+// The channels of the app that have subscribers, in one of the interest table's parts.
+std::vector<std::string> OccupiedChannels(const core::InterestTable& interest, size_t part,
+                                          std::string_view app);
+
+}  // namespace belfry::frontend::pusher

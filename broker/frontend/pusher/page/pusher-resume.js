@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Lets stock pusher-js resume its channels after a reconnect, on any Belfry node. Call it right after making the client:
+//
+//     pusherResume(pusher);                      // Laravel Echo: pusherResume(Echo.connector.pusher)
+//
+// The broker tells a position for each channel, and this script counts the events that follow it. A channel that cannot be
+// resumed gets the event `pusher:gap`.
+/* global module */
+'use strict';
+
+function pusherResume(pusher) {
+  // By channel, so that a channel which is left and subscribed to again starts afresh. null: it has no position.
+  const places = new WeakMap();
+  for (const channel of pusher.allChannels()) {
+    if (channel.subscribed) places.set(channel, null);
+  }
+
+  pusher.connection.bind('message', ({ event, channel: name, data }) => {
+    const channel = name && pusher.channel(name);
+    if (!channel) return;
+    if (event === 'pusher:position') {
+      places.set(channel, data.position ? { position: data.position, count: 0 } : null);
+    } else if (!places.has(channel)) {
+      if (event === 'pusher_internal:subscription_succeeded') places.set(channel, null);
+    } else if (places.get(channel) && !event.startsWith('pusher') && !event.startsWith('client-')) {
+      places.get(channel).count += 1;
+    }
+  });
+
+  const tell = known => {
+    const channels = Object.fromEntries(known.map(channel => [channel.name, places.get(channel)]));
+    pusher.send_event('pusher:resume', { channels });
+  };
+  // This event comes before the library subscribes again.
+  pusher.connection.bind('state_change', ({ current }) => {
+    if (current === 'connected') tell(pusher.allChannels().filter(channel => places.has(channel)));
+  });
+  if (pusher.connection.state === 'connected') tell([]);
+  return pusher;
+}
+
+if (typeof module === 'object') module.exports = pusherResume;

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Where a socket continues a channel. pusher-resume.js keeps the last position that it was told,
+// and counts the events since.
+//
+//     EPOCH-OFFSET           the next event
+//     after:STORE-COMMIT,…   the topic had no log: all that is committed later
+//
+// Threads: pure functions.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/core/replay/replay_start.h"
+
+namespace belfry::frontend::pusher {
+
+std::string PositionText(const core::Position& next);
+std::string PositionText(const std::vector<core::StorePosition>& as_of);
+
+// None: that is no position.
+std::optional<core::ReplayStart> StartAt(std::string_view position, uint64_t events_since,
+                                         const std::string& topic);
+
+}  // namespace belfry::frontend::pusher
