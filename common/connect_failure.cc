@@ -19,9 +19,8 @@ ConnectFailureKind KindOfConnectFailure(std::string_view text, bool tls) {
   if (Contains(text, {"speaks HTTP/1", "does not keep to HTTP/2"})) {
     return ConnectFailureKind::kNotGrpc;
   }
-  const bool cut =
-      Contains(text, {"Connection reset", "the server closed the connection",
-                      "the server wants TLS"});
+  const bool cut = Contains(
+      text, {"Connection reset", "the server closed the connection", "the server wants TLS"});
   if (!tls) return cut ? ConnectFailureKind::kMayWantTls : ConnectFailureKind::kOther;
   if (Contains(text, {"hostname mismatch", "IP address mismatch"})) {
     return ConnectFailureKind::kOtherName;
