@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The broker seen by gRPC for Python (Debian's python3-grpcio): the plain calls, a session, and how errors are
-told. Starts a broker of its own from $BELFRY_BIN and ends it.
+"""The broker seen by gRPC for Python (Debian's python3-grpcio): the plain calls, a session, gzip, and how errors
+are told. Starts a broker of its own from $BELFRY_BIN and ends it.
 
   BELFRY_BIN=build/release/bin tests/integration/python_grpc_smoke.py
 """
@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import queue
+import re
 import subprocess
 import sys
 import tempfile
@@ -83,8 +84,8 @@ class PythonGrpc(unittest.TestCase):
         while not ports_file.exists():
             assert cls.broker_process.poll() is None and time.monotonic() < deadline, "no broker"
             time.sleep(0.01)
-        address = f"127.0.0.1:{json.loads(ports_file.read_text())['grpc']}"
-        cls.connection = grpc.insecure_channel(address, options=[("grpc.max_send_message_length", -1)])
+        cls.address = f"127.0.0.1:{json.loads(ports_file.read_text())['grpc']}"
+        cls.connection = grpc.insecure_channel(cls.address, options=[("grpc.max_send_message_length", -1)])
         cls.broker = broker_pb2_grpc.BrokerStub(cls.connection)
         cls.admin = admin_pb2_grpc.AdminStub(cls.connection)
 
@@ -185,6 +186,38 @@ class PythonGrpc(unittest.TestCase):
         self.assert_fails(grpc.StatusCode.RESOURCE_EXHAUSTED,
                           lambda: self.publish(publish("py.big", bytes(8 << 20))))
         self.assertEqual(self.publish(publish("py.after", b"x"))[0].outcome, broker_pb2.OUTCOME_OK)
+
+    def test_gzip_as_in_the_manual(self):
+        page = (ROOT / "docs/connect/grpc.md").read_text()
+        example, = (block for block in re.findall(r"```python\n(.*?)```", page, re.DOTALL) if "Gzip" in block)
+        names = {"grpc": grpc}
+        exec(example.replace("127.0.0.1:7450", self.address), names)
+        with names["channel"] as channel:
+            stubs = [broker_pb2_grpc.BrokerStub(channel), self.broker]
+            request = broker_pb2.SubscribeRequest(filters=[wildcard("py.gzip")])
+            streams = [stub.Subscribe(request, timeout=PATIENCE) for stub in stubs]
+            for stream in streams:
+                self.assertEqual(next(stream).WhichOneof("event"), "subscribed")
+            for payload in (b"small", b"the bell rings at noon; " * 40_000, os.urandom(100_000)):
+                for stub in stubs:
+                    stub.Publish(publish_request(publish("py.gzip", payload)), timeout=PATIENCE)
+                    for stream in streams:
+                        self.assertEqual([message.payload for message in next(stream).batch.messages], [payload])
+            for stream in streams:
+                stream.cancel()
+
+    def test_gzip_that_inflates_beyond_the_limit(self):
+        def send(count):
+            request = publish_request(*[publish("py.big", bytes(1 << 20))] * count)
+            return self.broker.Publish(request, compression=grpc.Compression.Gzip, timeout=PATIENCE).outcomes
+        # A few KiB on the wire; limits.frame_bytes is 8 MiB.
+        self.assert_fails(grpc.StatusCode.RESOURCE_EXHAUSTED, lambda: send(9))
+        self.assertEqual([outcome.outcome for outcome in send(7)], [broker_pb2.OUTCOME_OK] * 7)
+
+    def test_another_compression(self):
+        request = publish_request(publish("py.deflate", bytes(10_000)))
+        self.assert_fails(grpc.StatusCode.UNIMPLEMENTED,
+                          lambda: self.broker.Publish(request, compression=grpc.Compression.Deflate, timeout=PATIENCE))
 
     def test_deadline(self):
         stream = self.broker.Subscribe(broker_pb2.SubscribeRequest(filters=[wildcard("py.quiet")]), timeout=0.3)

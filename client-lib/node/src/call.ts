@@ -6,6 +6,8 @@ import http2 from 'node:http2';
 import tls from 'node:tls';
 import { explainConnectFailure } from './connect-failure.js';
 import { BelfryError, errorOfStatus } from './errors.js';
+import { compress, inflate, refusalOfGzip } from './gzip.js';
+import { Status } from './wire.js';
 
 /** A message to be sent; the five bytes in front of `start` are free. */
 export interface Frame {
@@ -31,6 +33,8 @@ export interface CallTarget {
   /** Other names that the certificate may be for. */
   names?: string[];
   authorization?: string;
+  /** Large messages are compressed, in both directions. */
+  gzip?: boolean;
 }
 
 const WINDOW = 4 << 20;
@@ -107,8 +111,10 @@ export class Call {
   readonly #stream: http2.ClientHttp2Stream;
   readonly #events: CallEvents;
   readonly #address: string;
+  readonly #gzip: boolean;
   #status: number | undefined;
   #message = '';
+  #gzipRefusal: BelfryError | undefined;
   #over = false;
   #reached = false;
   /** Resolves when its connection is gone. */
@@ -120,6 +126,7 @@ export class Call {
   constructor(method: string, target: CallTarget, events: CallEvents, connections?: SharedConnections) {
     this.#events = events;
     this.#address = target.address;
+    this.#gzip = target.gzip ?? false;
     this.#shared = connections?.acquire(target);
     this.#session = this.#shared?.session ?? open(target);
     this.#reached = this.reused = this.#shared !== undefined && !this.#session.connecting;
@@ -137,12 +144,14 @@ export class Call {
       [http2.constants.HTTP2_HEADER_PATH]: `/belfry.v1.${method}`,
       'content-type': 'application/grpc',
       te: 'trailers',
+      ...(this.#gzip && { 'grpc-encoding': 'gzip', 'grpc-accept-encoding': 'gzip' }),
       ...(target.authorization !== undefined && { authorization: target.authorization }),
     });
     const onHeaders = (headers: http2.IncomingHttpHeaders): void => {
       if (headers['grpc-status'] !== undefined) {
         this.#status = Number(headers['grpc-status']);
         this.#message = decode(String(headers['grpc-message'] ?? ''));
+        if (this.#gzip && this.#status === Status.unimplemented) this.#gzipRefusal = refusalOfGzip(target.address, headers['grpc-accept-encoding']);
       } else if (headers[':status'] !== undefined && Number(headers[':status']) !== 200) {
         this.#status = 14;
         this.#message = `HTTP status ${String(headers[':status'])} from ${target.address}`;
@@ -156,13 +165,20 @@ export class Call {
     if (this.#shared) this.#stream.on('close', () => this.end());
     // 'close' may not come as long as something waits to be written.
     this.#stream.on('end', () => setImmediate(() => this.end()));
-    this.#stream.on('data', deframer(events, error => this.end(error)));
+    this.#stream.on('data', deframer(events, this.#gzip, error => this.end(error)));
   }
 
   /** `written` is called when the frame has been handed to the system. */
   write({ buffer, start, end }: Frame, written?: () => void): void {
     if (this.#over || this.#stream.writableEnded) return;
-    buffer[start - 5] = 0;
+    const packed = this.#gzip ? compress(buffer.subarray(start, end)) : undefined;
+    if (packed !== undefined) {
+      // Into a new buffer: the frame stays as it is, because it may be sent again on the next connection.
+      buffer = Buffer.allocUnsafe(5 + packed.length);
+      start = 5;
+      end = start + packed.copy(buffer, start);
+    }
+    buffer[start - 5] = packed === undefined ? 0 : 1;
     buffer.writeUInt32BE(end - start, start - 4);
     this.#stream.write(buffer.subarray(start - 5, end), written);
   }
@@ -193,7 +209,7 @@ export class Call {
       error = new BelfryError('CONNECTION_LOST', `${this.#address} closed the connection`, { retryable: true });
     }
     if (this.#status !== undefined && this.#status !== 0) {
-      error = this.#events.errorOf?.(this.#status, this.#message) ?? errorOfStatus(this.#status, this.#message);
+      error = this.#gzipRefusal ?? this.#events.errorOf?.(this.#status, this.#message) ?? errorOfStatus(this.#status, this.#message);
     }
     this.#events.onEnd(error);
   }
@@ -239,14 +255,26 @@ function identityOf(names: string[]) {
 }
 
 // Cuts the chunks of a body into messages. One that lies within a chunk is a view of it, others are put together.
-function deframer(events: CallEvents, fail: (error: BelfryError) => void): (chunk: Buffer) => void {
+function deframer(events: CallEvents, gzip: boolean, fail: (error: BelfryError) => void): (chunk: Buffer) => void {
   const prefix = Buffer.alloc(5);
   let known = 0;
   let frame: Buffer | undefined;
   let filled = 0;
+  // Nothing may be delivered behind a message that could not be read.
+  let failed = false;
+  const stop = (error: BelfryError): void => {
+    failed = true;
+    fail(error);
+  };
+  const deliver = (buffer: Buffer, start: number, end: number): void => {
+    if (prefix[0] === 0) return events.onFrame(buffer, start, end);
+    const message = inflate(buffer.subarray(start, end));
+    if (message instanceof BelfryError) stop(message);
+    else events.onFrame(message, 0, message.length);
+  };
   return chunk => {
     let at = 0;
-    while (at < chunk.length) {
+    while (at < chunk.length && !failed) {
       if (frame !== undefined) {
         const taken = chunk.copy(frame, filled, at);
         filled += taken;
@@ -254,7 +282,7 @@ function deframer(events: CallEvents, fail: (error: BelfryError) => void): (chun
         if (filled < frame.length) return;
         const whole = frame;
         frame = undefined;
-        events.onFrame(whole, 0, filled);
+        deliver(whole, 0, filled);
         continue;
       }
       const taken = chunk.copy(prefix, known, at, at + 5 - known);
@@ -262,11 +290,11 @@ function deframer(events: CallEvents, fail: (error: BelfryError) => void): (chun
       at += taken;
       if (known < 5) return;
       known = 0;
-      if (prefix[0] !== 0) return fail(new BelfryError('PROTOCOL_ERROR', 'the broker sent a compressed message'));
+      if (prefix[0] > (gzip ? 1 : 0)) return stop(new BelfryError('PROTOCOL_ERROR', 'the broker sent a compressed message'));
       const size = prefix.readUInt32BE(1);
       if (chunk.length - at >= size) {
         at += size;
-        events.onFrame(chunk, at - size, at);
+        deliver(chunk, at - size, at);
       } else {
         frame = Buffer.allocUnsafeSlow(size);
         filled = 0;

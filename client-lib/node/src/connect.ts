@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // connect(), and the connections that this process has. Development servers load modules again at each save, and each time the
-// module asks for a client. All that ask for the same servers, as the same user, share one connection: it is found by the
-// process's global object, for the modules themselves do not know of each other.
+// module asks for a client. All that ask for the same servers, as the same user and with the same compression, share one
+// connection: it is found by the process's global object, for the modules themselves do not know of each other.
 import { randomUUID } from 'node:crypto';
 import { Client } from './client.js';
 import { Connection } from './connection.js';
@@ -43,13 +43,13 @@ export async function connect(servers?: string | string[] | ConnectOptions): Pro
 
 // Functions that look alike may log in different users.
 const functions = new WeakMap<object, string>();
-function keyOf({ servers, name, user, password, token, tls }: CheckedOptions, given: boolean): string {
+function keyOf({ servers, name, user, password, token, tls, compression }: CheckedOptions, given: boolean): string {
   let login: unknown = token;
   if (typeof token === 'function') {
     login = functions.get(token) ?? randomUUID();
     functions.set(token, login as string);
   }
-  return JSON.stringify([[...servers].sort(), given && name, user, password, login, tls]);
+  return JSON.stringify([[...servers].sort(), given && name, user, password, login, tls, compression]);
 }
 
 function acquire(options: CheckedOptions): Shared {
@@ -71,7 +71,7 @@ async function release(shared: Shared): Promise<void> {
 
 function welcomed(connection: Connection, { servers, timeout, signal }: CheckedOptions): Promise<void> {
   const isFinal = ({ code, retryable }: BelfryError): boolean =>
-    FINAL.has(code) || (FINAL_THERE.has(code) && !retryable && connection.failures >= servers.length);
+    FINAL.has(code) || ((FINAL_THERE.has(code) || connection.isGzipRefused) && !retryable && connection.failures >= servers.length);
   return new Promise((resolve, reject) => {
     const stopObserving = connection.observers.add({ onState: check });
     const end = (): void => {

@@ -128,6 +128,10 @@ export class Connection {
   get failures(): number {
     return this.#failures;
   }
+  /** The last node that was tried does not accept the option `compression`. */
+  get isGzipRefused(): boolean {
+    return this.#options.compression === 'gzip' && this.problem?.code === 'UNSUPPORTED';
+  }
   /** Where a plain call finds a node: first the one that it is connected to. */
   get addresses(): string[] {
     return [...new Set([...(this.#phase === 'live' ? [this.#endpoint] : []), ...this.#options.servers])];
@@ -237,7 +241,7 @@ export class Connection {
     const why = this.#endReason ?? error ?? new BelfryError('CONNECTION_LOST', 'the broker ended the session', { retryable: true });
     this.problem = why;
     if (why.code === 'SLOW_SUBSCRIBER') this.routes.endSlow(why);
-    if (why.code === 'TAKEN_OVER') this.notices.report(why);
+    if (why.code === 'TAKEN_OVER' || (this.isGzipRefused && this.#connects > 0)) this.notices.report(why);
     if (wasLive && !this.#moving) this.#endpoints.prefer([this.#nodeAddress, this.#endpoint]);
     let wait = this.#attempts.next();
     if (wasLive) {

@@ -41,6 +41,8 @@ export interface ConnectOptions {
   timeout?: number | string;
   /** Bytes of publishes without an outcome: 64 MiB. */
   publishBytes?: number;
+  /** Compresses frames above 1 KiB, in both directions, for slow or metered links. The broker must be of version 0.4 or later. */
+  compression?: 'gzip';
   /** Problems that belong to no single call: a handler that threw, lost messages that nobody listens for. Without it they
    *  become warnings of the process. */
   onNotice?: (notice: Error) => void;
@@ -61,19 +63,20 @@ export interface CheckedOptions extends ConnectOptions {
 }
 
 const NAME_BYTES_MAX = 128;
-const KNOWN = new Set(['servers', 'name', 'tls', 'user', 'password', 'token', 'positions', 'timeout', 'publishBytes', 'onNotice',
-  'onState', 'shared', 'signal']);
+const KNOWN = new Set(['servers', 'name', 'tls', 'user', 'password', 'token', 'positions', 'timeout', 'publishBytes', 'compression',
+  'onNotice', 'onState', 'shared', 'signal']);
 
 export function checkOptions(given: string | string[] | ConnectOptions | undefined): CheckedOptions {
   const options: ConnectOptions = typeof given === 'string' || Array.isArray(given) ? { servers: given } : (given ?? {});
   checkNames('connect', options, KNOWN);
-  const { publishBytes = 64 << 20, token, tls, name } = options;
+  const { publishBytes = 64 << 20, token, tls, name, compression } = options;
   const url = checkServers(options.servers);
   // Options win over the URL's login.
   const user = options.user === undefined && token === undefined ? url.user : options.user;
   const password = options.password === undefined && user === url.user ? url.password : options.password;
   const timeout = timeoutOf(options.timeout ?? 10_000);
   checkAboveZero('publishBytes', publishBytes);
+  if (isGiven(compression) && compression !== 'gzip') throw new InvalidOption(`compression: must be 'gzip' or left out, not ${describe(compression)}`);
   checkFunctions(options, ['onNotice', 'onState']);
   checkSignal(options.signal);
   if (name !== undefined) checkName(name);
@@ -115,7 +118,7 @@ function nameOfProcess(): string {
 /** A node, as a connection finds it that begins now. */
 export async function targetOf(address: string, options: CheckedOptions): Promise<CallTarget> {
   const names = options.servers.map(server => server.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''));
-  return { address, tls: tlsOf(options.tls), names, authorization: await authorizationOf(options) };
+  return { address, tls: tlsOf(options.tls), names, gzip: options.compression === 'gzip', authorization: await authorizationOf(options) };
 }
 
 function tlsOf(tls: boolean | TlsFiles | undefined): ConnectionOptions | undefined {

@@ -38,6 +38,8 @@ export class MockNode {
   refusalOfPublish = () => undefined;
   /** How any call but Session ends. */
   statusOf = () => [12, 'no such method'];
+  /** By the name of a method: a function that gets the stream of such a call, and answers in place of this node. */
+  ownAnswers = {};
   /** Called behind the answer to an unsubscribe. */
   onRemoved = () => {};
   /** What it has seen so far. `pings`: the topics of each. */
@@ -100,6 +102,8 @@ export class MockNode {
   }
 
   #serve(stream, path) {
+    const answer = this.ownAnswers[path.split('/').at(-1)];
+    if (answer !== undefined) return answer(stream.on('error', () => {}));
     if (!path.endsWith('/Session')) {
       const [status, message] = this.statusOf(path);
       return stream.on('error', () => {}).respond({ ':status': 200, 'grpc-status': status, 'grpc-message': message }, { endStream: true });

@@ -15,6 +15,9 @@ export class Proxy {
   accepted = 0;
   /** How often clients have sent something. */
   chunks = 0;
+  /** Bytes from clients, and to them. */
+  sent = 0;
+  received = 0;
 
   /**
    * `idleLimit`: connections that are silent for so many ms are cut. `listen`: another address than the broker's. `pieces`:
@@ -47,7 +50,11 @@ export class Proxy {
     if (this.#held) return;
     if (this.#pieces > 0) crumble(link, this.#pieces);
     else join(link);
-    client.on('data', () => ++this.chunks);
+    client.on('data', chunk => {
+      ++this.chunks;
+      this.sent += chunk.length;
+    });
+    broker.on('data', chunk => (this.received += chunk.length));
   }
 
   /** All connections break. */

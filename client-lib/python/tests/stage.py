@@ -100,6 +100,8 @@ class Proxy:
         self._writers = []
         self._tasks = []
         self.swallows = False
+        self.bytes = {"sent": 0, "received": 0}
+        """By clients."""
 
     async def start(self):
         self._server = await asyncio.start_server(self._serve, HOST, 0)
@@ -107,9 +109,10 @@ class Proxy:
         return self
 
     async def _serve(self, reader, writer):
-        async def copy(source, sink):
+        async def copy(source, sink, direction):
             with contextlib.suppress(OSError):
                 while data := await source.read(1 << 16):
+                    self.bytes[direction] += len(data)
                     if not self.swallows:
                         sink.write(data)
             if not self.swallows:
@@ -118,7 +121,7 @@ class Proxy:
         self._writers.append(writer)
         far_reader, far_writer = await asyncio.open_connection(HOST, self._port)
         self._writers.append(far_writer)
-        await asyncio.gather(copy(reader, far_writer), copy(far_reader, writer))
+        await asyncio.gather(copy(reader, far_writer, "sent"), copy(far_reader, writer, "received"))
 
     def cut(self):
         """Ends all connections. New ones work."""

@@ -15,6 +15,7 @@ from . import _wire as wire
 from ._contact import CONFIRMED_INTERVALS, Contact
 from ._endpoints import Endpoints, unique
 from ._errors import BelfryError, ConnectError, closed_error, error_from, error_of_status
+from ._gzip import inflate
 from ._http2 import Call, Http2Connection, dial
 from ._login import Login
 from ._notices import Notices, log
@@ -156,7 +157,7 @@ class Connection:
             self._timers.set("welcome", CONNECT_TIMEOUT, self._on_no_welcome)
             if len(self._endpoints) > 1:
                 self._timers.set("answer", patience, lambda: None if self._is_reached() else self._on_no_welcome())
-            self._http = await dial(self._endpoint, tls, self.options.servers)
+            self._http = await dial(self._endpoint, tls, self.options.servers, self.options.gzip)
             self._opening = None
             self._call = self._http.call("Broker/Session", self.login.authorization, self)
         except BelfryError as error:
@@ -203,9 +204,10 @@ class Connection:
             self._raise = min(self._raise * 60, 1 << 52)
         if why.code == "SLOW_SUBSCRIBER":
             self.routes.end_slow(why)
-        if why.code == "TAKEN_OVER":
+        gzip_refused = self.options.gzip and why.code == "UNSUPPORTED"
+        if why.code == "TAKEN_OVER" or gzip_refused and self._ever_live:
             self.notices.report(why)
-        if why.code in _FINAL or (why.code in _FINAL_AT_THAT_NODE and not why.retryable
+        if why.code in _FINAL or ((why.code in _FINAL_AT_THAT_NODE or gzip_refused) and not why.retryable
                                   and self._failures >= len(self.options.servers)):
             self._give_up("")
         self._tell_state(why)
@@ -296,6 +298,13 @@ class Connection:
             if self._unacknowledged >= _ACK_BYTES:
                 self._unacknowledged = 0
                 self._write(wire.ClientFrame.ack, {wire.Ack.frames_through: self._received})
+
+    def on_compressed(self, packed: bytes) -> None:
+        try:
+            data = inflate(packed)
+        except BelfryError as error:
+            return self._end_now(error)
+        self.on_message(data)
 
     def _on_frame(self, kind: int, body: Fields) -> None:
         if kind == wire.ServerFrame.published:

@@ -15,6 +15,7 @@ import hpack
 from . import _tls
 from ._endpoints import split_address
 from ._errors import BelfryError, describe, error_of_status
+from ._gzip import compress, refusal_of_gzip
 
 _PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 _DATA, _HEADERS, _RST_STREAM, _SETTINGS, _PING, _GOAWAY, _WINDOW_UPDATE, _CONTINUATION = 0, 1, 3, 4, 6, 7, 8, 9
@@ -29,6 +30,8 @@ _NUMBER = struct.Struct(">I")
 _SETTING = struct.Struct(">HI")
 # Of a gRPC message: whether it is compressed, and its length.
 _PREFIX = struct.Struct(">BI")
+# A status of gRPC.
+_UNIMPLEMENTED = 12
 
 _WINDOW = 4 << 20
 _FRAME_MAX = 64 << 10
@@ -60,6 +63,9 @@ def _frame(kind: int, flags: int, stream: int, body: bytes | memoryview = b"") -
 class CallEvents(Protocol):
     def on_message(self, data: bytes) -> None:
         ...
+
+    def on_compressed(self, packed: bytes) -> None:
+        """In place of `on_message`. The receiver decides when to inflate it."""
 
     def on_writable(self) -> None:
         """The call is no longer `busy`."""
@@ -98,7 +104,10 @@ class Call:
         if self._over or self._finishing:
             return
         self._finishing = last
-        self._unsent.append(memoryview(_PREFIX.pack(0, len(message)) + message))
+        if self._connection.gzip and (packed := compress(message)):
+            self._unsent.append(memoryview(_PREFIX.pack(1, len(packed)) + packed))
+        else:
+            self._unsent.append(memoryview(_PREFIX.pack(0, len(message)) + message))
         self._write()
 
     def end(self, error: BelfryError | None = None, *, reset: bool = True) -> None:
@@ -144,28 +153,35 @@ class Call:
         at, end = 0, len(data)
         while at < end and not self._over:
             compressed, size = _PREFIX.unpack_from(data, at) if end - at >= 5 else (0, 0)
-            if compressed:
+            if compressed and not (compressed == 1 and self._connection.gzip):
                 return self.end(BelfryError("PROTOCOL_ERROR", "the broker sent a compressed message"))
             stop = at + 5 + size
             if stop > end:
                 self._parts, self._missing = [data[at:]], stop - end
                 break
-            self._events.on_message(data[at + 5:stop])
+            if compressed:
+                self._events.on_compressed(data[at + 5:stop])
+            else:
+                self._events.on_message(data[at + 5:stop])
             at = stop
         self.grant()
 
     def on_headers(self, headers: dict[str, str]) -> None:
         if "grpc-status" in headers:
             status = int(headers["grpc-status"])
-            self.end(self._events.error_of(status, unquote(headers.get("grpc-message", ""))) if status else None,
-                     reset=not self._finishing)
+            error = self._events.error_of(status, unquote(headers.get("grpc-message", ""))) if status else None
+            if status == _UNIMPLEMENTED and self._connection.gzip:
+                error = refusal_of_gzip(self._connection.address, headers.get("grpc-accept-encoding")) or error
+            self.end(error, reset=not self._finishing)
         elif headers.get(":status", "200") != "200":
             self.end(error_of_status(14, f"HTTP status {headers[':status']} from {self._connection.address}"))
 
 
 class Http2Connection(asyncio.BufferedProtocol):
-    def __init__(self, address: str, secure: bool) -> None:
+    def __init__(self, address: str, secure: bool, gzip: bool) -> None:
         self.address = address
+        self.gzip = gzip
+        """Its calls compress large messages, in both directions."""
         self.calls: dict[int, Call] = {}
         self.calls_max = 100
         self.usable = True
@@ -200,6 +216,8 @@ class Http2Connection(asyncio.BufferedProtocol):
         headers = [(":method", "POST"), (":scheme", "https" if self._secure else "http"),
                    (":path", f"/belfry.v1.{method}"), (":authority", self.address),
                    ("content-type", "application/grpc"), ("te", "trailers")]
+        if self.gzip:
+            headers += [("grpc-encoding", "gzip"), ("grpc-accept-encoding", "gzip")]
         block = self._encoder.encode(headers + ([("authorization", authorization)] if authorization else []),
                                      huffman=False)
         for at in range(0, len(block), self.frame_max):
@@ -358,7 +376,7 @@ def _failure_of(address: str, error: BaseException | None, secure: bool) -> Belf
     return BelfryError("CONNECTION_LOST", f"{address}: {why}", retryable=True, advise=True, cause=error)
 
 
-async def dial(address: str, tls: ssl.SSLContext | None, servers: Sequence[str]) -> Http2Connection:
+async def dial(address: str, tls: ssl.SSLContext | None, servers: Sequence[str], gzip: bool) -> Http2Connection:
     """The certificate may be for the host of `address` or of any of `servers`, because the nodes of a cluster tell
     each other's plain addresses."""
     failures: list[Exception] = []
@@ -367,7 +385,7 @@ async def dial(address: str, tls: ssl.SSLContext | None, servers: Sequence[str])
         for name in dict.fromkeys([host, *(split_address(server)[0] for server in servers)]):
             try:
                 return (await asyncio.get_running_loop().create_connection(
-                    lambda: Http2Connection(address, tls is not None), host, port, ssl=tls,
+                    lambda: Http2Connection(address, tls is not None, gzip), host, port, ssl=tls,
                     server_hostname=name if tls else None))[1]
             except ssl.SSLError as error:
                 if not _tls.is_wrong_name(error):

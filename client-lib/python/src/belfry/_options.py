@@ -33,6 +33,7 @@ class Options:
                  token: str | Callable[[], str | Awaitable[str]] | None = None,
                  timeout: Duration | None = 10,
                  publish_bytes: int = 64 << 20,
+                 compression: Literal["gzip"] | None = None,
                  positions: str | PositionStore | None = None,
                  on_state: Callable[[State, BelfryError | None], object] | None = None,
                  on_notice: Callable[[BelfryError], object] | None = None) -> None:
@@ -52,6 +53,9 @@ class Options:
         """The metadata "authorization", or a function that returns a token."""
         self.timeout = limit_of("timeout", timeout)
         self.publish_bytes = check_integer("publish_bytes", publish_bytes, 1)
+        if compression not in (None, "gzip"):
+            raise InvalidOption(f"compression: must be 'gzip' or None, not {compression!r}")
+        self.gzip = compression is not None
         if isinstance(positions, str) and (wrong := why_no_topic(positions)):
             raise InvalidOption(f"positions: the topic {wrong}")
         if positions is not None and not isinstance(positions, (str, PositionStore)):

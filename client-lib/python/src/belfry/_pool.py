@@ -53,7 +53,7 @@ class Pool:
     async def _dial(self, address: str) -> BelfryError | None:
         options = self._connection.options
         try:
-            http = await dial(address, context_of(options.tls), options.servers)
+            http = await dial(address, context_of(options.tls), options.servers, options.gzip)
         except BelfryError as error:
             return error
         finally:

@@ -4,6 +4,7 @@ import asyncio
 from collections import deque
 
 from ._errors import BelfryError, error_of_status
+from ._gzip import inflate
 from ._http2 import Http2Connection
 from ._tasks import settle
 
@@ -15,7 +16,8 @@ NODE_FAILED = ("CONNECTION_LOST", "TIMEOUT", "SHUTTING_DOWN")
 
 class Reader:
     def __init__(self, http: Http2Connection, method: str, authorization: str | None, request: bytes) -> None:
-        self._frames: deque[bytes] = deque()
+        # Each with whether it is compressed. Flow control counts bytes as they were sent, so they wait in that form.
+        self._frames: deque[tuple[bytes, bool]] = deque()
         self._ended = False
         self._error: BelfryError | None = None
         self._waiter: asyncio.Future[None] | None = None
@@ -23,9 +25,10 @@ class Reader:
         self.call.send(request, last=True)
 
     def on_message(self, data: bytes) -> None:
-        self._frames.append(data)
-        self.call.paused = True
-        self._wake()
+        self._keep(data, False)
+
+    def on_compressed(self, packed: bytes) -> None:
+        self._keep(packed, True)
 
     def on_writable(self) -> None:
         """The request is all there is to write."""
@@ -53,7 +56,13 @@ class Reader:
                 await self._waiter
             finally:
                 timer.cancel()
-        return self._frames.popleft()
+        data, compressed = self._frames.popleft()
+        return inflate(data) if compressed else data
+
+    def _keep(self, data: bytes, compressed: bool) -> None:
+        self._frames.append((data, compressed))
+        self.call.paused = True
+        self._wake()
 
     def _on_timeout(self) -> None:
         # After a blocked event loop, the answer is read in the same turn as this timer.
