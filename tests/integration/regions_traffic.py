@@ -129,6 +129,7 @@ class Traffic:
         for name, user in self.users.items():
             self.case.assertEqual(user.log.gaps, [], name)
             self.case.assertLessEqual(set(user.live.gaps), set(gaps), name)
+            user.client.close()
 
     def _check_live(self, name, reader, topic, accepted, losses):
         for hole in reader.holes:
