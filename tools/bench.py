@@ -18,6 +18,7 @@ import bench_node
 import bench_presence
 import bench_python
 import bench_redis
+import bench_regions
 import bench_report
 import bench_replay
 import bench_revision
@@ -45,7 +46,7 @@ IDLE_FACTOR = 5
 OTHERS = {"replay": bench_replay, "cluster": bench_cluster, "redis": bench_redis, "node": bench_node,
           "socketio": bench_socketio, "state": bench_state, "presence": bench_presence, "web": bench_web,
           "groups": bench_groups, "python": bench_python, "growth": bench_growth, "soak": bench_soak,
-          "websocket": bench_websocket, "docs": bench_docs}
+          "websocket": bench_websocket, "regions": bench_regions, "docs": bench_docs}
 
 
 def parse_options(arguments):
@@ -64,6 +65,7 @@ other benchmarks, each with its own --help:
   groups       consumer groups, compared with Redis Streams, JetStream and RabbitMQ
   web          the HTTP listener, compared with nginx and gRPC
   websocket    WebSockets, compared with ws, Socket.IO on Redis and nats-server
+  regions      one cluster in three simulated regions, compared with NATS gateways
   docs         writes the output of --json into docs/reference/benchmarks.md and README.md
 """ + ABOUT_COMPARE + """
 Examples:

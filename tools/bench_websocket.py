@@ -60,11 +60,11 @@ class Gateway(NamedTuple):
 
 def parse_options(arguments: Sequence[str]) -> Any:
     names = {name: each.about for name, each in SCENARIOS.items()}
-    parser = bench_parser("websocket", __doc__, names, "\nExample:\n  ./dev bench websocket rooms idle --clients 5000",
+    parser = bench_parser("websocket", __doc__, names, "\nExample:\n  ./dev bench websocket idle --clients 20000",
                           PROGRAMS, f"only these scenarios ({', '.join(USUAL)})")
     parser.set_defaults(rounds=3)
     add_seconds(parser, 2, ", after a warm-up")
-    parser.add_argument("--clients", type=number(int, 5, SOCKETS_MAX), default=SOCKETS_MAX, metavar="N",
+    parser.add_argument("--clients", type=number(int, 5, SOCKETS_MAX), default=10_000, metavar="N",
                         help="maximum number of sockets (%(default)s); fewer if the limit on open files requires it")
     return read_options(parser, names, arguments, USUAL)
 

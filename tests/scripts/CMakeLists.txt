@@ -54,7 +54,7 @@ belfry_python_tests(
   released_names replica_count replicated_topics restored_state restored_topics run_tour socketio_tour start_pages
   state_page store_formats systemd_sandbox tls_page topic_settings users users_page values values_in_cluster web_bodies
   web_listener web_resume web_resume_cluster)
-belfry_python_tests(forgetting forgetting_readers topic_delete waiting)
+belfry_python_tests(forgetting forgetting_readers pusher_page regions topic_delete waiting)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
 set_tests_properties(belfry_sub_losses PROPERTIES TIMEOUT 900)
 set_tests_properties(cluster_nodes PROPERTIES TIMEOUT 900)
@@ -65,6 +65,7 @@ foreach(test metrics shows stopped_reader systemd_unit)
   belfry_script_test(${test} tests/integration/${test}_test.sh)
 endforeach()
 belfry_script_test(portable_packages /usr/bin/python3 tests/package/portable_packages_test.py)
+belfry_script_test(deploy_fly /usr/bin/python3 tests/deploy/fly_test.py Settings)
 belfry_script_test(tour tools/run_tour.py --once)
 if(BELFRY_HARDENED)
   belfry_script_test(hardening tools/check_hardening.py
@@ -94,18 +95,19 @@ belfry_node_tests(tests/integration/node js_
 belfry_script_test(build_react_router npm --prefix examples/react-router run build)
 set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
 set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
+belfry_node_tests(tests/integration/pusher pusher_ api cluster failover frames libraries operation resume webhooks)
 
 # The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
 belfry_node_tests(client-lib/node/test node_client_ chat-page
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
-  checkpoints contact conveniences deadlines ended-requests groups growth held-faults history leases partitions presence
-  refused-holds requests testing waiting)
+  checkpoints compression contact conveniences deadlines ended-requests groups growth held-faults history leases
+  partitions presence refused-holds requests testing waiting)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_
   rooms questions recovery traffic presence parity outages limits)
 
-belfry_python_client_tests(arguments blocking channel_layer faults growth history keys package publish_subscribe
-  replay security waiting workers)
+belfry_python_client_tests(arguments blocking channel_layer compression faults growth history keys package
+  publish_subscribe replay security waiting workers)
 
 # ---- ./dev check
 
@@ -125,11 +127,15 @@ belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socke
 # ---- ./dev test --long
 
 belfry_python_tests(TIER benchmarks
-  bench bench_cluster bench_groups bench_growth bench_node bench_presence bench_python bench_replay bench_socketio
-  bench_state bench_web)
-belfry_python_tests(TIER applications redis_applications redis_workers)
+  bench bench_cluster bench_groups bench_growth bench_node bench_presence bench_python bench_regions bench_replay
+  bench_socketio bench_state bench_web bench_websocket)
+belfry_python_tests(TIER applications demo_pusher redis_applications redis_workers)
+belfry_node_tests(tests/integration/pusher pusher_ TIER applications crowd silence)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
 belfry_python_client_tests(TIER applications frameworks)
-belfry_python_tests(TIER upgrades rolling_upgrade)
+belfry_python_tests(TIER regions demo_regions regions_faults)
+set_tests_properties(regions_faults PROPERTIES TIMEOUT 1800)
+belfry_script_test(deploy_fly_cluster TIER regions /usr/bin/python3 tests/deploy/fly_test.py Cluster)
+belfry_python_tests(TIER upgrades regions_upgrade rolling_upgrade)
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)

@@ -12,6 +12,8 @@ namespace belfry::frontend::pusher {
 namespace {
 
 constexpr std::string_view kClientGapEvent = "pusher:client_gap";
+// More is sent before the subscription has succeeded, which clients tolerate.
+constexpr size_t kHeldBytesMax = 64 << 10;
 
 std::optional<uint64_t> CountOf(const core::Gap& gap, uint64_t count) {
   return gap.count_known ? std::optional(count) : std::nullopt;
@@ -116,6 +118,7 @@ void Socket::Channel::OnEventsInForce(const core::SubscribeResult& result) {
   if (start_) socket_.by_lane_[*(lane_ = result.lane)] = this;
   const bool log_is_gone = result.verdict == core::Verdict::kReset && !result.begins_with_gap;
   if (log_is_gone) SendGap(kGapEvent, core::GapCause::kTopicReset, std::nullopt);
+  told_reset_ = log_is_gone;
   // Only now: what a page reloads after the gap, and the events from here on, leave nothing out.
   if (std::exchange(owes_gap_, false)) SendGap(kGapEvent, core::GapCause::kReconnect, std::nullopt);
   if (start_ == At::kNow || log_is_gone) {
@@ -134,7 +137,18 @@ void Socket::Channel::Confirm() {
 void Socket::Channel::Succeed() {
   state_ = State::kSubscribed;
   Confirm();
+  SendHeld();
   TellCacheMiss();
+}
+
+void Socket::Channel::Send(std::string_view frame) {
+  if (subscribed()) return socket_.wire_.SendFrame(frame);
+  held_ += frame;
+  if (held_.size() > kHeldBytesMax) SendHeld();
+}
+
+void Socket::Channel::SendHeld() {
+  if (!held_.empty()) socket_.wire_.SendFrame(std::exchange(held_, {}));
 }
 
 void Socket::Channel::Refuse(ErrorCode error) {
@@ -208,11 +222,12 @@ void Socket::Channel::OnEvent(const Event& event, const core::Position& position
   // Later events may have older times, by the clock of another node.
   oldest_unix_us_ = 0;
   cache_ = Cache::kSettled;
+  told_reset_ = false;
   const core::Position next = {position.epoch, position.offset + 1};
   const bool is_sent = event.except != socket_.id_;
   const bool is_counted = is_sent && event.kind == Event::Kind::kCounted;
   if (is_counted) SendPosition(position);
-  if (is_sent) socket_.wire_.SendFrame(event.frame);
+  if (is_sent) Send(event.frame);
   if (is_counted) told_ = next;
   SendPosition(next);
 }
@@ -236,6 +251,7 @@ void Socket::Channel::TellCacheMiss() {
 void Socket::Channel::OnGap(const core::Gap& gap) {
   // A cache channel promises only the last event that is still there.
   if (skipping_ || cache_ == Cache::kAwaited) return;
+  if (std::exchange(told_reset_, false) && gap.cause == core::GapCause::kTopicReset) return;
   SendGap(kGapEvent, gap.cause, CountOf(gap, gap.count));
 }
 
@@ -252,16 +268,14 @@ void Socket::Channel::OnLiveGap(const core::Gap& gap) {
 
 void Socket::Channel::SendGap(std::string_view event, core::GapCause cause,
                               std::optional<uint64_t> count) {
-  socket_.wire_.SendFrame(
-      GapFrame(event, name_, api::NameOf(cause), count ? std::to_string(*count) : "null"));
+  Send(GapFrame(event, name_, api::NameOf(cause), count ? std::to_string(*count) : "null"));
 }
 
 void Socket::Channel::SendPosition(std::string_view position) {
   told_ = {};
   if (!socket_.resumes_) return;
   const std::string json = position.empty() || !resumable_ ? "null" : Quote(position);
-  socket_.wire_.SendFrame(
-      SystemFrame("pusher:position", name_, fmt::format(R"({{"position":{}}})", json)));
+  Send(SystemFrame("pusher:position", name_, fmt::format(R"({{"position":{}}})", json)));
 }
 
 void Socket::Channel::SendPosition(const core::Position& next) {

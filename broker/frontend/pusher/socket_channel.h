@@ -69,6 +69,9 @@ class Socket::Channel final : private Roster::Occupant {
   void SkipTo(std::optional<core::ReplayStart> start, core::GapCause cause);
   void EnterRoster();
   void Succeed();
+  // Behind `subscription_succeeded`, in whose callback many pages bind their handlers.
+  void Send(std::string_view frame);
+  void SendHeld();
   void TellCacheMiss();
   void Refuse(ErrorCode error);
   void SendGap(std::string_view event, core::GapCause cause, std::optional<uint64_t> count);
@@ -90,6 +93,8 @@ class Socket::Channel final : private Roster::Occupant {
   bool resumable_ = false;
   // The client had the channel before, and cannot resume it.
   bool owes_gap_ = false;
+  // The client knows that its log is gone. The lane says so again when the topic gets a new one.
+  bool told_reset_ = false;
   // Until SkipTo has subscribed again.
   bool skipping_ = false;
   // Ids of subscriptions; 0: there is none. And those that are not in force yet.
@@ -104,6 +109,8 @@ class Socket::Channel final : private Roster::Occupant {
   core::Position told_;
   // The client gets no older events.
   int64_t oldest_unix_us_ = 0;
+  // Frames that wait for kSubscribed.
+  std::string held_;
 
   std::shared_ptr<Roster> roster_;
   // Where its member was stored.
