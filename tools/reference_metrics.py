@@ -47,9 +47,11 @@ def parse(page: str) -> dict[str, Metric]:
 
 
 def start_node(stack: contextlib.ExitStack, binaries: pathlib.Path, folder: pathlib.Path, name: str,
-               *settings: str) -> Any:
+               *settings: str, tables: str = "") -> Any:
     """Its ports. It ends with the stack."""
-    words: list[object] = [binaries / "belfryd", "--ports-file", folder / f"{name}.ports"]
+    config = folder / f"{name}.toml"
+    config.write_text(f"# Node {name}\n{tables}")
+    words: list[object] = [binaries / "belfryd", "--config", config, "--ports-file", folder / f"{name}.ports"]
     for setting in (*(f"listen.{listener}=127.0.0.1:0" for listener in ("grpc", "peer", "http", "redis", "web")),
                     f"node.id={name}", f"node.data_dir={folder}/{name}", f"node.runtime_dir={folder}/{name}-run",
                     "io.threads=1", "store.ballast=0B", "session.drain_window=0s", *settings):
@@ -85,7 +87,7 @@ def collect(binaries: pathlib.Path) -> dict[str, Metric]:
         secret.touch(0o600)
         secret.write_text(secrets.token_hex(16))
         single = start_node(stack, binaries, folder, "single", f"redis.upstream=127.0.0.1:{upstream.getsockname()[1]}",
-                            "pusher.0.id=shop", "pusher.0.key=shop", f"pusher.0.secret_file={secret}")
+                            tables=f'[[pusher]]\nid = "shop"\nkey = "shop"\nsecret_file = "{secret}"\n')
         first = start_node(stack, binaries, folder, "first", "node.region=ams")
         start_node(stack, binaries, folder, "second", "node.region=syd", f"cluster.seeds=127.0.0.1:{first['peer']}")
         belfry = [binaries / "belfry", "--server", f"127.0.0.1:{single['grpc']}"]
