@@ -271,8 +271,13 @@ void ReplicaHost::ReconcileGroups() {
 
 void ReplicaHost::CountCopiesOfOthers() {
   const KnownGroups known = Known();
+  std::set<uint64_t> sizes;
+  for (const auto& [group, leader] : known) sizes.insert(ShardMap::ReplicasOf(group));
+  // Also those whose leader is unknown: all groups of a size start together.
   std::vector<uint32_t> groups;
-  for (const auto& [group, leader] : known) groups.push_back(group);
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    if (sizes.contains(ShardMap::ReplicasOf(group))) groups.push_back(group);
+  }
   members_.Observe(mesh_->membership());
   copies_ =
       CopiesOf(known, groups, *keepers_.map(), *rules_.Of(options_.topics.rules()), members_.all());

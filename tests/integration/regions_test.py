@@ -141,6 +141,22 @@ class Regions(RegionsCase):
         eventually("each zone has every shard", lambda: shards_by_zone() == dict.fromkeys("xyz", SHARDS), 3 * PATIENCE)
         self.assertNotIn("span regions", self.nodes["a"].text())
 
+    def test_a_node_without_replicas_counts_shards_that_have_no_leader(self):
+        """With two of four storage nodes gone, half of the shards have no quorum."""
+        self.begin({**dict.fromkeys("abcd", "ams"), "s": "syd"}, "cluster.nodes=a,b,c,d",
+                   config=self.stage.keep_topics("log.>"))
+        self.text("s", "wait", "--replicas", "--timeout", "60s")
+        shards = {name: self.rows("s")[name]["copies"]["groups"] for name in "abcd"}
+        self.assertEqual(sum(shards.values()), 3 * SHARDS)
+        for name in "cd":
+            self.nodes[name].process.kill()
+
+        def without_some_leaders():
+            rows = self.rows("s")
+            return 0 < sum((row["copies"] or {"leads": 0})["leads"] for row in rows.values()) < SHARDS and rows
+        rows = eventually("some shards have no leader", without_some_leaders)
+        self.assertEqual({name: rows[name]["copies"]["groups"] for name in shards}, shards)
+
     def test_replicas_in_several_regions_are_reported(self):
         self.begin({"a": "ams", "b": "ams", "s": "syd"}, "cluster.nodes=a,b,s", config=self.stage.keep_topics("log.>"))
         problem = "replay topics are stored in several regions (ams, syd)"
