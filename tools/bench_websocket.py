@@ -2,6 +2,7 @@
 """Compares Belfry's WebSockets (the Pusher protocol) with a minimal ws server, Socket.IO on Redis, and the WebSocket
 listener of nats-server: one server of each, on this machine, on loopback, in alternating rounds.
 docs/reference/benchmarks.md explains the method."""
+import functools
 import hashlib
 import hmac
 import json
@@ -22,7 +23,6 @@ from programs import answer_of, output_of
 
 PROGRAMS = ("belfryd",)
 LOAD = ROOT / "bench/websocket"
-APP = json.loads((LOAD / "app.json").read_text())
 SOCKETS_MAX = 20_000
 LABELS = {"belfry": "Belfry", "ws": "ws", "socketio": "Socket.IO", "nats": "NATS"}
 
@@ -43,9 +43,9 @@ connections = {2 * SOCKETS_MAX}
 connections_per_address = {2 * SOCKETS_MAX}
 accept_rate = 100000
 [[pusher]]
-id = "{APP['id']}"
-key = "{APP['key']}"
-secret_file = "{{secret}}"
+id = "{{id}}"
+key = "{{key}}"
+secret_file = "{{secret_file}}"
 """
 # The load answers no PING among its events.
 NATS_WEBSOCKET = 'ping_interval: "24h"\nwebsocket {{ listen: "127.0.0.1:{port}", no_tls: true }}\n'
@@ -69,11 +69,17 @@ def parse_options(arguments: Sequence[str]) -> Any:
     return read_options(parser, names, arguments, USUAL)
 
 
+@functools.cache
+def app() -> dict[str, str]:
+    found: dict[str, str] = json.loads((LOAD / "app.json").read_text())
+    return found
+
+
 def signed(path: str, body: str) -> str:
     """The path with the query that authorizes a POST of this body for ten minutes."""
-    query = (f"auth_key={APP['key']}&auth_timestamp={int(time.time())}&auth_version=1.0"
+    query = (f"auth_key={app()['key']}&auth_timestamp={int(time.time())}&auth_version=1.0"
              f"&body_md5={hashlib.md5(body.encode()).hexdigest()}")
-    signature = hmac.new(APP["secret"].encode(), f"POST\n{path}\n{query}".encode(), "sha256").hexdigest()
+    signature = hmac.new(app()["secret"].encode(), f"POST\n{path}\n{query}".encode(), "sha256").hexdigest()
     return f"{path}?{query}&auth_signature={signature}"
 
 
@@ -94,8 +100,8 @@ class WebsocketBench(Comparison):
     def start_belfry(self) -> Gateway:
         secret, configuration = self.folder / "app.secret", self.folder / "belfry.toml"
         secret.touch(0o600)
-        secret.write_text(APP["secret"])
-        configuration.write_text(BELFRY_CONFIGURATION.format(secret=secret))
+        secret.write_text(app()["secret"])
+        configuration.write_text(BELFRY_CONFIGURATION.format(secret_file=secret, **app()))
         server = self.servers.belfry("belfry", self.options.bin, ["--config", configuration, "--set", "listen.peer="])
         port = int(server.web.rpartition(":")[2])
         return Gateway(port, port, [server])
@@ -130,7 +136,7 @@ class WebsocketBench(Comparison):
 
     def publish(self, gateway: Gateway) -> Result:
         body = json.dumps({"name": "news", "channel": "bench", "data": "x" * PAYLOAD_BYTES})
-        url = f"http://127.0.0.1:{gateway.publish_port}" + signed(f"/apps/{APP['id']}/events", body)
+        url = f"http://127.0.0.1:{gateway.publish_port}" + signed(f"/apps/{app()['id']}/events", body)
         for seconds in 1, max(1, round(self.options.seconds)):  # the first warms up
             words = [find("wrk"), "--threads", 1, "--connections", POSTING_CONNECTIONS, "--duration", f"{seconds}s",
                      "--script", LOAD / "publish.lua", url, body]

@@ -23,6 +23,8 @@ class ClientEndpoints {
     // "10.0.0.1:7450"; empty: this node does not know by which address clients reach it.
     std::string own;
     std::vector<std::string> others;
+    // Nodes of other regions, for a client that is sent away and finds none of `others`.
+    std::vector<std::string> fallbacks{};
 
     bool operator==(const List&) const = default;
   };

@@ -486,10 +486,13 @@ bool Membership::IsPassing(const Member& member) const {
   if (!has_label || (options_.stores_topics && options_.stores_topics(member.node_id))) {
     return false;
   }
+  const auto shows_region_reachable = [&](const auto& entry) {
+    const Member& other = entry.second;
+    return other.service.region() == region &&
+           (other.connected() || (other.left && other.last_seen > member.last_seen));
+  };
   return member.left || region.empty() || region == service_.region() ||
-         std::ranges::any_of(members_, [&](const auto& other) {
-           return other.second.connected() && other.second.service.region() == region;
-         });
+         std::ranges::any_of(members_, shows_region_reachable);
 }
 
 std::vector<std::string> Membership::TakeForgotten(Instant now) {

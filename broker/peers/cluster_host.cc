@@ -407,16 +407,15 @@ void ClusterHost::AnnounceService() {
 
 void ClusterHost::AnnounceEndpoints() {
   api::ClientEndpoints::List list{own_endpoint_, {}};
-  std::vector<std::string> far;
   for (const auto& [node_id, member] : mesh_->membership().members()) {
     const bool serves = member.connected() && !member.left && member.service.clients();
     if (serves && !member.client_address.empty()) {
       const bool is_far = cluster::IsFar(config_.node.region, member.service.region());
-      (is_far ? far : list.others).push_back(member.client_address);
+      (is_far ? list.fallbacks : list.others).push_back(member.client_address);
     }
   }
   // Clients stay in their region while it has another node.
-  if (list.others.empty()) list.others = std::move(far);
+  if (list.others.empty()) list.others.swap(list.fallbacks);
   endpoints_->Set(std::move(list));
 }
 

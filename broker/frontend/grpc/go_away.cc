@@ -23,9 +23,10 @@ v1::ServerFrame GoAwayFrame(const ServiceContext& context, const rpc::PeerInfo& 
   ToProto(reason, go_away.mutable_reason());
   go_away.set_after_ms(after_ms);
   const auto list = context.endpoints.Get();
-  const size_t count = list->others.size();
-  for (size_t i = 0; i < count; ++i) {
-    AddReachable(list->others[(turn + i) % count], client, go_away.mutable_targets());
+  for (const auto* nodes : {&list->others, &list->fallbacks}) {
+    for (size_t i = 0; i < nodes->size(); ++i) {
+      AddReachable((*nodes)[(turn + i) % nodes->size()], client, go_away.mutable_targets());
+    }
   }
   return frame;
 }

@@ -354,9 +354,10 @@ void Socket::OnGap(uint32_t lane, const core::Gap& gap) {
     for (const auto& [name, channel] : channels_) channel->OnLiveGap(gap);
   } else if (const auto channel = by_lane_.find(lane); channel != by_lane_.end()) {
     channel->second->OnGap(gap);
-  } else if (lane < core::kLiveLanes && !gap.topics.empty()) {
+  } else if (lane < core::kLiveLanes) {
     // Terminations have a lane of their own, so that a full one for events loses none.
-    Deliver(lane, {Event::Kind::kTerminate}, {});
+    if (!gap.topics.empty()) return Deliver(lane, {Event::Kind::kTerminate}, {});
+    CloseWith(wire_, Code::kReconnect, "a termination may have been lost; sign in again");
   }
 }
 

@@ -200,12 +200,14 @@ void Socket::Channel::OnMemberFrame(std::string_view frame) {
 }
 
 void Socket::Channel::OnRosterMoved() {
-  const bool arrives = state_ == State::kJoining && joined_ && roster_->Has(*joined_);
-  if (!arrives && !subscribed()) return;
-  if (!roster_->IsHolder(member_.user_id, socket_.members().holder())) {
+  const auto is_member = [this] {
+    return roster_->IsHolder(member_.user_id, socket_.members().holder());
+  };
+  if (subscribed() && !is_member()) {
     return CloseWith(socket_.wire_, Code::kReconnect, "the socket's member was removed");
   }
-  if (!arrives) return;
+  // A roster that reads values skips a join that another socket of the user has superseded.
+  if (state_ != State::kJoining || !joined_ || !roster_->Has(*joined_) || !is_member()) return;
   patience_.reset();
   Succeed();
 }

@@ -61,7 +61,11 @@ export class Browser {
     this.pusher = new Pusher(app.key, { ...optionsOf(port, node.server(app), user), ...options });
     this.pusher.connection.bind("error", (error) => this.codes.push((error.error ?? error).data?.code));
     this.pusher.connection.bind("connected", () => ++this.connects);
-    atEnd(node.stage, () => this.pusher.disconnect());
+    atEnd(node.stage, () => {
+      // The library may still retry after disconnect(), and would then keep the process alive.
+      this.pusher.connection.connect = () => {};
+      this.pusher.disconnect();
+    });
   }
 
   get id() {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { eventually } from "../node/support.mjs";
-import { Browser, Numbers, becomes, resumeScriptOf } from "./clients.mjs";
+import { Browser, Numbers, Socket, becomes, resumeScriptOf } from "./clients.mjs";
 import { Balancer, Receiver, SHOP, stageOf, startCluster } from "./nodes.mjs";
 
 const ROOM = "presence-room";
@@ -57,8 +57,13 @@ test("after a kill, members are exact, browsers resume, and webhooks are posted 
   const numbers = new Numbers(ROOM);
   await numbers.publish(doomed, 5);
 
+  const signedIn = await Socket.connect(survivors[0]);
+  await signedIn.signIn({ id: "eve" });
+
   balancer.nodes = survivors;
   await doomed.kill();
+  // The killed node may have accepted a termination for it.
+  assert.equal(await signedIn.closed(), 4200);
   for (const channel of lost) channel.pusher.disconnect();
   await numbers.publish(survivors[0], 20);
   for (const channel of staying) await numbers.arriveAt(channel);

@@ -366,3 +366,12 @@ test("a slow reader gets gaps that count what it lost, on the channels that lost
     assert.equal(JSON.parse(slow.all(gap)[0]).cause, "overflow");
   }
 });
+
+test("many sockets of few users join a new channel at once", async (t) => {
+  const node = await Node.start(stageOf(t));
+  const sockets = await Promise.all(range(0, 30).map(() => Socket.connect(node)));
+  for (const room of range(0, 40)) {
+    await Promise.all(sockets.map((socket, index) => socket.subscribe(`presence-${room}`, memberOf(`user-${index % 7}`))));
+  }
+  assert.deepEqual(await node.users("presence-39"), range(0, 7).map((number) => `user-${number}`));
+});

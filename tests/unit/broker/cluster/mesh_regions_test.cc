@@ -116,6 +116,17 @@ TEST_F(MeshRegions, ANodeThatIsGoneIsForgottenUnlessItsWholeRegionIs) {
   EXPECT_EQ(node("a").mesh->Peers().size(), 2u);
 }
 
+TEST_F(MeshRegions, ANodeThatIsGoneIsForgottenIfTheRestOfItsRegionStopsLater) {
+  town_.StartTogether({"a", "b", "c"});
+  town_.Kill("b");
+  town_.Run(std::chrono::seconds(15));
+  node("c").mesh->Stop();
+  town_.Run(std::chrono::seconds(1));
+  town_.Kill("c");
+  town_.Run(std::chrono::seconds(70));
+  EXPECT_THAT(node("a").mesh->Peers(), testing::IsEmpty());
+}
+
 TEST(ZstdReader, RefusesGarbageAndWhatIsTooLarge) {
   EXPECT_FALSE(ZstdReader().Read("no zstd at all").ok());
   EXPECT_FALSE(ZstdReader().Read(ZstdOf(std::string(kPeerFrameBytesMax + 1, 'x'))).ok());

@@ -129,6 +129,16 @@ TEST_F(SessionStreamTest, AClientThatIsAskedToGoIsToldWhereTo) {
               testing::UnorderedElementsAre("127.0.0.1:7460", "10.0.0.3:7450"));
 }
 
+// The other nodes of its region may be stopping too.
+TEST_F(SessionStreamTest, OnlyAClientThatIsAskedToGoIsToldOfOtherRegions) {
+  context_.endpoints.Set({"127.0.0.1:7450", {"127.0.0.1:7460"}, {"10.0.0.3:7450"}});
+  Send(HelloFrame());
+  EXPECT_THAT(Received().at(0).welcome().endpoints(),
+              ElementsAre("127.0.0.1:7450", "127.0.0.1:7460"));
+  node_.broker().GoAway(ErrorCode::kShuttingDown, Duration(0));
+  EXPECT_THAT(Received().at(0).go_away().targets(), ElementsAre("127.0.0.1:7460", "10.0.0.3:7450"));
+}
+
 TEST_F(SessionStreamTest, CarriesSubscribePublishAndDeliver) {
   Open();
   Send(SubscribeFrame(7, "town"));
