@@ -60,15 +60,6 @@ void LedTopics::Conform(uint32_t group, bool may_end) const {
 
 // ---- in memory
 
-void LedTopics::ForEachInMemory(
-    const std::function<void(const Ref<const core::ReplayTopic>&, uint32_t group)>& visit) const {
-  own_.memory().ForEach(
-      [&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
-        if (settings.replicas == 1) return;
-        visit(topic, ShardMap::GroupOf(topic->name(), settings.replicas));
-      });
-}
-
 void LedTopics::DeleteFromMemory(
     const std::function<bool(std::string_view topic, const TopicSettings&)>& is_over) {
   std::vector<std::string> over;

@@ -103,9 +103,6 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   Entry FindAlone(std::string_view topic, Entry entry) const;
   // May miss a log that moves meanwhile.
   Entry FindOnce(std::string_view topic) const;
-  // The topics of groups that are in memory here.
-  void ForEachInMemory(
-      const std::function<void(const Ref<const core::ReplayTopic>&, uint32_t group)>& visit) const;
   void DeleteFromMemory(
       const std::function<bool(std::string_view topic, const TopicSettings&)>& is_over);
   // Why a topic of the place cannot be used.

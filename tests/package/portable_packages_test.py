@@ -81,8 +81,11 @@ class Archive(unittest.TestCase):
         eventually("the broker listens", lambda: ports.exists() or broker.poll() is not None)
         server = ["--server", f"127.0.0.1:{json.loads(ports.read_text())['grpc']}"]
         run(self.stage.folder / "belfry", "wait", "--timeout", f"{PATIENCE}s", *server, env=environment)
-        eventually("the nodes are linked",
-                   lambda: run(self.tree / "bin/belfry", "cluster", "--json", *server).count('"state":"up"') == 2)
+
+        def states():
+            rows = run(self.tree / "bin/belfry", "cluster", "--json", *server).splitlines()
+            return sorted(json.loads(row)["state"] for row in rows)
+        eventually("the nodes are linked", lambda: states() == ["self", "up", "up"])
         run(self.tree / "bin/belfry", "topic", "set", "log", "--replay", "disk", *server)
         run(self.tree / "bin/belfry", "pub", "log", "replicated", "--ack", "stored", *server)
         command = self.stage.run(self.stage.folder / "belfry", "sub", "a", *server, env=environment,

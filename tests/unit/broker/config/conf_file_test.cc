@@ -116,7 +116,8 @@ TEST(ConfFile, ShowsEveryKeyWithItsDefault) {
 }
 
 TEST(ConfFile, ShowsTablesOfListsThatLoad) {
-  const StatusOr<Config> config = LoadText(Uncommented(true), "belfry.toml", {});
+  const std::vector<std::string> sets = {"listen.web=127.0.0.1:7454"};
+  const StatusOr<Config> config = LoadText(Uncommented(true), "belfry.toml", sets);
   ASSERT_TRUE(config.ok()) << config.status();
   ASSERT_EQ(config->topics.size(), 1u);
   EXPECT_EQ(config->topics[0].match, "orders.>");
@@ -128,6 +129,7 @@ TEST(ConfFile, ShowsTablesOfListsThatLoad) {
   EXPECT_EQ(config->users[0].groups, std::vector<std::string>{"gateways"});
   ASSERT_EQ(config->groups.size(), 1u);
   ASSERT_EQ(config->issuers.size(), 1u);
+  ASSERT_EQ(config->pusher.size(), 1u);
 }
 
 TEST(ConfFile, TheExampleWithReplayLoads) {
