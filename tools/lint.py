@@ -138,8 +138,7 @@ def lint_cpp(files: list[pathlib.Path], flags: tuple[str, ...]) -> str:
         main_file = pathlib.Path(folder) / "main.cc"
         main_file.write_text("".join(f'#include "{name}"\n' for name in names))
         said += complaints(CLANG_TIDY, "--quiet", f"--config-file={ROOT}/.clang-tidy",
-                           f"--header-filter=({'|'.join(map(re.escape, names))})$", str(main_file), "--", *flags,
-                           f"-I{ROOT}/client-lib/include")  # a header may get the flags of a source without it
+                           f"--header-filter=({'|'.join(map(re.escape, names))})$", str(main_file), "--", *flags)
     if not said:
         PASSED.mkdir(parents=True, exist_ok=True)
         for mark in marks:
@@ -168,8 +167,10 @@ def main() -> int:
         for file in cpp:
             if file not in reworded:
                 together[compile_of(file, known)].append(file)
+        # A header may get the flags of a source that needs neither.
+        includes = (f"-I{ROOT}/client-lib/include", f"-idirafter{options.build.resolve()}/proto/generated")
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            said += pool.map(lambda item: lint_cpp(item[1], item[0].flags), together.items())
+            said += pool.map(lambda item: lint_cpp(item[1], item[0].flags + includes), together.items())
     if python:
         said.append(complaints("/usr/bin/python3", "-m", "flake8", *map(str, python)))
     typed = [file for file in python if "tests" not in file.relative_to(ROOT).parts]

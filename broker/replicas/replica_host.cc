@@ -123,7 +123,7 @@ bool ReplicaHost::decided() const {
 
 void ReplicaHost::ConfirmLeadership(uint32_t group, std::function<void(bool)> done) {
   if (formation_.opened_driver() == nullptr) return done(false);
-  driver().ConfirmLeadership(group, std::move(done));
+  driver().ConfirmLeadership(group, done);
 }
 
 std::string ReplicaHost::HomeOf(uint32_t place) const {

@@ -196,8 +196,9 @@ Status RequestHandler::DecodeBody() {
   if (Status status = rights::AskAny(caller_->guard(), Right::kPublish); !status.ok())
     return status;
   StatusOr<std::string> plain = belfry::http::Gunzip(request_.body, client_.context.body_bytes_max);
-  if (plain.ok()) request_.body = *std::move(plain);
-  return plain.status();
+  if (!plain.ok()) return plain.status();
+  request_.body = *std::move(plain);
+  return {};
 }
 
 void RequestHandler::Route() {
