@@ -195,9 +195,11 @@ void ReplicaHost::Tick() {
   const Instant now = options_.clock.Now();
   const bool is_due = now - reconciled_ >= kReconcileEvery;
   if (is_due || !has_groups) formation_.Reconcile(Wanted());
+  // An empty count says that no topic has replicas, so it must not lag behind the first leaders.
+  if (!has_groups && (is_due || copies_.empty())) CountCopiesOfOthers();
   if (!is_due) return;
   reconciled_ = now;
-  if (!has_groups) return CountCopiesOfOthers();
+  if (!has_groups) return;
   ReconcileGroups();
   const std::tuple news(driver().full(), led_.groups_in_memory(), members_.marks().forgetful());
   if (std::exchange(announced_, news) != news) options_.announcer.AnnounceService();
