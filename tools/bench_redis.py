@@ -21,9 +21,10 @@ SCENARIOS = {each.name: each for each in (
     Scenario("fanout-100", "1 → 100, at full speed", 100, None, FAST),
     Scenario("fanout-1", "1 → 1, pipelined", 1, None, FAST),
     Scenario("round-trip", "1 → 1, one message at a time", 1, None, ("p50_us", "p99_us")),
-    Scenario("patterns", "1 → 1, pipelined, with 5,000 patterns of other clients", 1, None, FAST),
     Scenario("redis-benchmark", "redis-benchmark's load: 50 connections → no subscribers, pipelines of 16 publishes", 0,
              None, ("publishes_per_s", "p50_us", "p99_us"), publishers=50),
+    # Last, because redis-server stays slow after the patterns have gone.
+    Scenario("patterns", "1 → 1, pipelined, with 5,000 patterns of other clients", 1, None, FAST),
 )}
 # For each second of --seconds: about as many as it makes.
 BENCHMARK_PUBLISHES = 500_000

@@ -21,6 +21,12 @@ const ReplayCatalog::Entry& CatalogCache::Open(ReplayCatalog& catalog, std::stri
   return young_.insert(std::move(answer)).first->entry;
 }
 
+void CatalogCache::Tick(Instant now) {
+  if (now - young_since_ < kGenerationTime) return;
+  young_since_ = now;
+  old_ = std::exchange(young_, {});
+}
+
 CatalogCache::Answer CatalogCache::Recall(std::string_view topic) {
   const auto found = old_.find(topic);
   return found == old_.end() ? Answer() : std::move(old_.extract(found).value());

@@ -4,20 +4,22 @@
 // so that a publish asks it only once for each.
 //
 // It holds the topics in two generations. What is used moves to the young one; when that is full
-// it becomes the old one, and what nobody has used since the last time is forgotten. So the
-// 100,000 topics that were used last are known at any time, and never more than twice as many.
+// or five seconds old it becomes the old one, and what nobody has used since the last time is
+// forgotten. So it never has more than 200,000 topics, and does not keep logs that are gone.
 //
 // Threads: Confined to its reactor.
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include "broker/core/replay/replay_catalog.h"
+#include "common/clock.h"
 #include "common/topic/topic.h"
 
 namespace belfry::core {
@@ -25,9 +27,11 @@ namespace belfry::core {
 class CatalogCache {
  public:
   static constexpr size_t kGeneration = 100'000;
+  static constexpr Duration kGenerationTime = std::chrono::seconds(5);
 
   // As ReplayCatalog::Open; good until the next call.
   const ReplayCatalog::Entry& Open(ReplayCatalog& catalog, std::string_view topic);
+  void Tick(Instant now);
 
  private:
   struct Answer {
@@ -57,6 +61,7 @@ class CatalogCache {
 
   // Of the catalog, when it was asked.
   uint64_t version_ = 0;
+  Instant young_since_{};
   Generation young_;
   Generation old_;
 };

@@ -55,6 +55,7 @@ class Ingress {
   void Tick(Instant now) {
     NoteLast();
     topics_.Tick(now);
+    replay_topics_.Tick(now);
   }
 
  private:

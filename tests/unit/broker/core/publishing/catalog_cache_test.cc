@@ -34,6 +34,16 @@ TEST_F(CatalogCacheTest, OneTopicTooManyDoesNotMakeItForgetTheOthers) {
   for (int round = 0; round < 3; ++round) EXPECT_LE(AskedFor(kTopics), 10u);
 }
 
+TEST_F(CatalogCacheTest, TopicsThatNobodyUsesAreForgottenInTime) {
+  Instant now{};
+  EXPECT_EQ(AskedFor(10), 10u);
+  for (int round = 0; round < 2; ++round) {
+    cache_.Tick(now += CatalogCache::kGenerationTime);
+    EXPECT_EQ(AskedFor(3), 0u);
+  }
+  EXPECT_EQ(AskedFor(10), 7u);
+}
+
 TEST_F(CatalogCacheTest, AsksAnewWhenTheCatalogHasChanged) {
   EXPECT_TRUE(Open("log.a").topic);
   EXPECT_FALSE(Open("live").replay);
