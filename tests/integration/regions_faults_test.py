@@ -44,6 +44,9 @@ class WorldCase(CommandCase):
         self.start(*STORAGE, *SYD, "iad-1")
         for name in self.hosts:
             eventually(f"{name} sees all replicas", lambda: has_all_replicas(self.rows(name).values()))
+            # A new cluster has its replicas shortly before its settings take effect.
+            eventually(f"{name} stores messages", lambda: self.belfry(
+                "pub", "log.first", "x", "--ack", "stored", "--server", self.server(name)).returncode == 0)
 
     def start(self, *names):
         """Each on a new address. Returns when all nodes are linked."""
