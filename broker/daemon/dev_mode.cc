@@ -71,7 +71,7 @@ StatusOr<std::vector<std::string>> DevMode::AddApp() const {
                                   topics(0, "KEYS=10000"),
                                   topics(1, "MATCH=app-id.cache.>"),
                                   topics(1, "REPLAY=memory"),
-                                  topics(1, "RETAIN_MESSAGES=1"),
+                                  topics(1, "RETAIN_MESSAGES=100"),
                                   topics(2, "MATCH=app-id.events.>"),
                                   topics(2, "REPLAY=memory"),
                                   topics(2, "RETAIN_AGE=10m")};

@@ -28,7 +28,7 @@ class PusherPage(unittest.TestCase):
             f"--set=listen.{listener}=127.0.0.1:0" for listener in ("grpc", "http", "web", "redis")))
         environment = {**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}",
                        "BELFRY_SERVER": f"127.0.0.1:{ports['grpc']}"}
-        (folder / "node_modules").symlink_to(ROOT / "examples/pusher/node_modules")
+        (folder / "node_modules").symlink_to(ROOT / "tests/integration/pusher/node_modules")
         for name, text in zip(("subscribe.mjs", "publish.mjs"), blocks(PAGE, "js")):
             (folder / name).write_text(text.replace("7454", str(ports["web"])))
         with open(folder / "output", "ab") as output:

@@ -75,7 +75,7 @@ std::string MissingSetting(core::Broker& broker, std::string_view app, Area area
                      area == Area::kMembers ? "presence channels and webhooks" : "cache channels",
                      TopicOf(app, area, ">"),
                      area == Area::kMembers ? "replay = \"disk\" and keys = 10000"
-                                            : "replay = \"memory\" and retain_messages = 1");
+                                            : "replay = \"memory\" and retain_messages = 100");
 }
 
 }  // namespace belfry::frontend::pusher

@@ -18,7 +18,7 @@ export const SHOP = appOf("shop", { client_events: true, resume: "10m" });
 // What presence channels, cache channels and resuming need.
 export const topicsOf = ({ id }) => [
   { match: `${id}.members.>`, replay: "disk", keys: 10000 },
-  { match: `${id}.cache.>`, replay: "memory", retain_messages: 1 },
+  { match: `${id}.cache.>`, replay: "memory", retain_messages: 100 },
   { match: `${id}.events.>`, replay: "disk" },
 ];
 
