@@ -29,7 +29,9 @@ import bench_web
 import bench_websocket
 from bench_common import (add_seconds, bench_parser, check_programs, cpu_model, first_line, number, raise_open_files,
                           read_options, run_with_servers, server_version)
-from bench_scenarios import BEHIND_STEPS, CROWDS, GROUPS, LABELS, METRICS, RATES, SCENARIOS, SHAPES, USUAL
+from bench_scenarios import (ALL_LABELS, BEHIND_STEPS, CROWDS, GROUPS, METRICS, NEWER_REDIS, RATES, SCENARIOS, SHAPES,
+                             USUAL)
+from bench_servers import newer_redis
 from programs import answer_of
 
 ABOUT_COMPARE = """
@@ -101,7 +103,9 @@ class Bench:
         self.with_peers = options.commit is None
         self.theirs = None if self.with_peers else options.commit[:12]
         self.systems = ["belfry", "redis", "nats"] if self.with_peers else ["belfry", self.theirs]
-        self.labels = {**LABELS, self.theirs: options.compare}
+        self.newer_redis = newer_redis() if self.with_peers else None
+        self.systems += [NEWER_REDIS] if self.newer_redis else []
+        self.labels = {**ALL_LABELS, self.theirs: options.compare}
         self.binaries = {"belfry": options.bin}
         self.servers = {}
         # How many of RATES in a row each system did not keep up with.
@@ -119,6 +123,8 @@ class Bench:
         if system in self.binaries:
             # Today's default; of older revisions it is less than some scenarios need.
             return servers.belfry(system, self.binaries[system], ["--set", "limits.connections_per_address=10000"])
+        if system == NEWER_REDIS:
+            return servers.redis(system, self.newer_redis)
         return servers.redis() if system == "redis" else servers.nats()
 
     def start(self, servers):
@@ -149,6 +155,8 @@ class Bench:
         return shlex.join(words)
 
     def protocol(self, system):
+        if system == NEWER_REDIS:
+            return "redis"
         return system if self.with_peers else "belfry"
 
     def words(self, system, scenario):

@@ -14,7 +14,8 @@ import sys
 import tempfile
 
 import bench_revision
-from bench_servers import Servers, find
+from bench_scenarios import NEWER_REDIS
+from bench_servers import Servers, find, newer_redis, redis_version
 from programs import Trouble, ignore_signals, interrupt_on_signals
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -104,7 +105,9 @@ def first_line(*words):
 def server_version(system, binaries):
     """`binaries`: the folder of belfryd."""
     if system == "redis":
-        return first_line(find("redis-server"), "--version").partition("v=")[2].split(" ")[0]
+        return redis_version(find("redis-server"))
+    if system == NEWER_REDIS:
+        return redis_version(newer_redis())
     if system == "nats":
         return first_line(find("nats-server"), "--version").rpartition(" v")[2]
     # "belfryd VERSION (COMMIT)"; older revisions print no commit.

@@ -13,7 +13,7 @@ import bench_report
 from bench_plots import COLOURS, Line, Panel, svg
 from bench_replay_stores import STORES
 from bench_report import Results
-from bench_scenarios import LABELS, METRICS, RATES, SCENARIOS, SIZES, Scenario
+from bench_scenarios import ALL_LABELS, LABELS, METRICS, RATES, SCENARIOS, SIZES, Scenario
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = "benchmarks.md"
@@ -47,6 +47,7 @@ HEADLINES = (
              {STORES["belfry-sync"].label: "", STORES["redis-always"].label: "",
               STORES["jetstream"].label: " (JetStream, not synced)"}),
 )
+NEWER_REDIS_COLOUR = "#7048e8"
 
 
 class Wrong(Exception):
@@ -62,11 +63,12 @@ def read(path: pathlib.Path) -> tuple[dict[str, Any], dict[str, Results]]:
     except ValueError:
         raise Wrong(f"{path} is not the output of ./dev bench --json") from None
     found = [line for line in lines if isinstance(line, dict)]
-    machine = next((line for line in found if list(line.get("servers", [])) == list(LABELS)), None)
+    machine = next((line for line in found if list(line.get("servers", []))[:3] == list(LABELS)), None)
+    systems = machine["servers"] if machine else []
     measured: dict[str, Results] = {}
     for line in found if machine else []:
         if line["type"] == "run" and line["scenario"] in SCENARIOS:
-            measured.setdefault(line["scenario"], {system: [] for system in LABELS})[line["system"]].append(line)
+            measured.setdefault(line["scenario"], {system: [] for system in systems})[line["system"]].append(line)
     if machine is None or not measured:
         raise Wrong(f"{path} has no comparison of Belfry, Redis and NATS; run: ./dev bench all --json >{path}")
     return machine, measured
@@ -93,11 +95,11 @@ def time(micros: float) -> str:
 def lines_of(measured: dict[str, Results], scenarios: tuple[Scenario, ...], x: str, metric: str) -> list[Line]:
     """For each system the medians over the scenarios' field `x`; a round with a flaw leaves a system without."""
     found = []
-    for system, label in LABELS.items():
+    for system, label in ALL_LABELS.items():
         spreads = [(getattr(each, x), bench_report.spread(METRICS[metric], measured[each.name][system]))
-                   for each in scenarios if each.name in measured]
+                   for each in scenarios if system in measured.get(each.name, {})]
         points = [(value, spread.median) for value, spread in spreads if spread is not None and spread.median > 0]
-        found += [Line(label, COLOURS[system], points)] if points else []
+        found += [Line(label, COLOURS.get(system, NEWER_REDIS_COLOUR), points)] if points else []
     return found
 
 
@@ -121,13 +123,13 @@ def plots(measured: dict[str, Results]) -> list[Plot]:
 
 def table(measured: dict[str, Results], scenarios: list[Scenario]) -> str:
     rows = [(each, measured[each.name]) for each in scenarios]
-    return bench_report.markdown(*bench_report.table(rows, list(LABELS), LABELS))
+    return bench_report.markdown(*bench_report.table(rows, list(rows[0][1]), ALL_LABELS))
 
 
 def tables_text(machine: dict[str, Any], measured: dict[str, Results], drawn: list[Plot]) -> str:
     steps = [each for each in (*SIZES, *RATES) if each.name in measured]
     others = [SCENARIOS[name] for name in measured if SCENARIOS[name] not in steps]
-    parts = [bench_report.paragraph(bench_report.headline(machine, LABELS))]
+    parts = [bench_report.paragraph(bench_report.headline(machine, ALL_LABELS))]
     parts += [table(measured, others)] if others else []
     parts += [f"![{plot.about}](plots/{plot.name}.svg)" for plot in drawn]
     if steps:

@@ -12,10 +12,10 @@ from typing import Any, NamedTuple
 import bench_report
 from bench_common import (ROOT, add_seconds, bench_parser, check_programs, headline, number, raise_open_files,
                           read_options, run_with_servers)
-from bench_servers import Servers, find
-from programs import Trouble, answer_of
+from bench_servers import Server, Servers, find
+from programs import Trouble, answer_of, output_of
 
-PROGRAMS = ("belfryd",)
+PROGRAMS = ("belfryd", "belfry")
 LOAD = ROOT / "bench/growth"
 CLIENT = ROOT / "client-lib/node/dist/index.js"
 FACTOR = 10
@@ -54,6 +54,7 @@ OPERATIONS = {
     "count": Operation("count the keys of a topic", "keys"),
     "mirror": Operation("load a mirror of one topic by a wildcard", "topics"),
     "expiry": Operation("put a value and wait until it expires", "expired values, and as many that wait"),
+    "expiry-rooms": Operation("the same beside other topics", "topics with a value that waits"),
     "join": Operation("join a room and leave", "members of the room"),
     "join-rooms": Operation("join a room and leave", "rooms with a member each"),
     "members": Operation("list the members of a small room", "rooms with a member each"),
@@ -64,7 +65,8 @@ OPERATIONS = {
     "work-groups": Operation("the same beside other groups", "groups without workers", 100),
     "topic-show": Operation("show a topic", ROOMS),
     "topic-set": Operation("change a topic's settings", "topics with settings of their own", 50),
-    "topic-set-logs": Operation("change a topic's settings", "topics"),
+    "topic-set-logs": Operation("change a topic's settings", ROOMS),
+    "topic-set-filter": Operation("change the settings of a filter that matches one topic", ROOMS),
     "topic-delete": Operation("create and delete a topic", "topics"),
     "topics": Operation("list the one topic that matches a wildcard", ROOMS),
     "status": Operation("load the status page, once a second", ROOMS),
@@ -80,6 +82,8 @@ def parse_options(arguments: Sequence[str]) -> Any:
     add_seconds(parser, 0.5)
     parser.add_argument("--size", type=number(int, 1, 1_000_000), default=10_000, metavar="N",
                         help="n; a part of it for connections, groups and other dear things (%(default)s)")
+    parser.add_argument("--cluster", action="store_true",
+                        help="on three nodes with replicated topics; the broker's time is that of all three")
     return read_options(parser, names, arguments)
 
 
@@ -88,20 +92,33 @@ def check_client(kind: str) -> None:
         raise Trouble(f"{CLIENT} is missing; ./dev bench {kind} makes it")
 
 
-def measure(name: str, options: Any, servers: Servers, folder: pathlib.Path) -> dict[str, Any]:
-    """On a new broker. For each side, the medians at both sizes and their ratio."""
+def start_brokers(options: Any, servers: Servers, folder: pathlib.Path) -> list[Server]:
+    for data in ("data", *(f"keeper-{node}" for node in range(3))):
+        shutil.rmtree(folder / data, ignore_errors=True)
+    if options.cluster:
+        nodes: list[Server] = servers.belfry_cluster(options.bin, topics=TOPICS)
+        output_of("wait", [options.bin / "belfry", "wait", "--replicas", "--timeout", "60s", "--server",
+                           nodes[0].address], folder, 90)
+        return nodes
     configuration = folder / "growth.toml"
     configuration.write_text(TOPICS)
-    shutil.rmtree(folder / "data", ignore_errors=True)
-    server = servers.belfry("belfry", options.bin, [
-        "--config", configuration, "--set", f"node.data_dir={folder}/data", "--set", "listen.peer="])
+    return [servers.belfry("belfry", options.bin, [
+        "--config", configuration, "--set", f"node.data_dir={folder}/data", "--set", "listen.peer="])]
+
+
+def measure(name: str, options: Any, servers: Servers, folder: pathlib.Path) -> dict[str, Any]:
+    """On new brokers. For each side, the medians at both sizes and their ratio."""
+    brokers = start_brokers(options, servers, folder)
+    server = brokers[0]
     size = max(1, options.size // OPERATIONS[name].divisor)
     words = [find("node"), LOAD / "growth.js", name, size, FACTOR * size, "--server", server.address, "--http",
-             server.http, "--pid", server.pid, "--seconds", options.seconds, "--rounds", options.rounds]
+             server.http, "--pids", ",".join(str(broker.pid) for broker in brokers), "--seconds", options.seconds,
+             "--rounds", options.rounds]
     patience = GROWING_PATIENCE_SECONDS + 2 * (options.rounds + 1) * (options.seconds + 2)
     runs = answer_of(f"load-{name}", words, folder, patience, f"the load of {name}")
     servers.check()
-    servers.kill(server)
+    for broker in brokers:
+        servers.kill(broker)
     found: dict[str, Any] = {"type": "growth", "scenario": name, "sizes": [run["size"] for run in runs]}
     for side in SIDES:
         small, large = (statistics.median(each[f"{side}_cpu_us"] for each in run["rounds"]) for run in runs)
@@ -129,7 +146,8 @@ def run(options: Any, servers: Servers, folder: pathlib.Path) -> None:
     check_client("growth")
     raise_open_files()
     title = headline(["growth", *(options.names if len(options.names) < len(OPERATIONS) else []), "--size",
-                      str(options.size), "--rounds", str(options.rounds), "--seconds", f"{options.seconds:g}"])
+                      str(options.size), "--rounds", str(options.rounds), "--seconds", f"{options.seconds:g}",
+                      *(["--cluster"] if options.cluster else [])])
     if options.json:
         print(json.dumps({"type": "machine", "command": title}), flush=True)
     measured = []

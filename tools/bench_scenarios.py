@@ -5,6 +5,9 @@ from typing import Any, NamedTuple
 
 PAYLOAD_BYTES = 128
 LABELS = {"belfry": "Belfry", "redis": "Redis", "nats": "NATS"}
+# A further peer, where it is installed.
+NEWER_REDIS = "newer-redis"
+ALL_LABELS = {**LABELS, NEWER_REDIS: "Newer Redis"}
 
 # What one run found, as belfry_peer_bench says it.
 Result = dict[str, Any]

@@ -3,10 +3,12 @@
 and their output limits are lifted, so that none drops messages or disconnects a client where another would not. Every
 process that was started is stopped by its process id."""
 import json
+import os
 import pathlib
 import re
 import shutil
 import socket
+import subprocess
 import time
 import urllib.request
 
@@ -84,6 +86,21 @@ def find(program):
     if found is None:
         raise Trouble(f"{program} is not installed; run ./dev deps")
     return found
+
+
+def redis_version(program):
+    printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=False).stdout
+    return printed.partition("v=")[2].split(" ")[0]
+
+
+def newer_redis():
+    """The newest redis-server on the PATH, if it is newer than the first one there."""
+    def numbers(program):
+        return [int(number) for number in re.findall(r"\d+", redis_version(program))]
+    first = find("redis-server")
+    others = filter(None, (shutil.which("redis-server", path=folder) for folder in os.get_exec_path()))
+    newest = max([first, *others], key=numbers)
+    return None if newest == first else newest
 
 
 class Servers:
@@ -291,11 +308,10 @@ class Servers:
             self.await_all("JetStream", lambda: all(map(led, servers)))
         return servers
 
-    def redis(self):
-        program, port = self.start_on_free_port(
-            "redis", lambda port: [find("redis-server"), "--bind", "127.0.0.1", "--port", str(port), *REDIS_SETTINGS],
-            b"PING\r\n", b"+PONG")
-        return Server("redis", program, port, "save '', appendonly no, client-output-buffer-limit pubsub 0 0 0")
+    def redis(self, name="redis", path=None):
+        words = [path or find("redis-server"), "--bind", "127.0.0.1", *REDIS_SETTINGS]
+        program, port = self.start_on_free_port(name, lambda port: [*words, "--port", str(port)], b"PING\r\n", b"+PONG")
+        return Server(name, program, port, "save '', appendonly no, client-output-buffer-limit pubsub 0 0 0")
 
     def nats(self):
         configuration = self.folder / "nats.conf"

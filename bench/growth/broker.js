@@ -30,8 +30,8 @@ export async function until(what, holds) {
 export class Broker {
   #admin;
 
-  constructor({ server, http, pid }) {
-    Object.assign(this, { server, http, pid });
+  constructor({ server, http, pids = '' }) {
+    Object.assign(this, { server, http, pids: pids.split(',') });
   }
 
   /** A client with a connection of its own. */
@@ -59,12 +59,12 @@ export class Broker {
     await response.arrayBuffer();
   }
 
-  /** Of all its threads. The ticks of /proc/PID/stat are too coarse for operations that run once a second. */
+  /** Of all threads of all its nodes. The ticks of /proc/PID/stat are too coarse for operations that run once a second. */
   cpuMicros() {
     let nanos = 0;
-    for (const thread of fs.readdirSync(`/proc/${this.pid}/task`)) {
+    for (const thread of this.pids.flatMap(pid => fs.readdirSync(`/proc/${pid}/task`).map(id => `/proc/${pid}/task/${id}`))) {
       try {
-        nanos += parseInt(fs.readFileSync(`/proc/${this.pid}/task/${thread}/schedstat`, 'latin1'));
+        nanos += parseInt(fs.readFileSync(`${thread}/schedstat`, 'latin1'));
       } catch (error) {
         if (error.code !== 'ENOENT' && error.code !== 'ESRCH') throw error;
       }

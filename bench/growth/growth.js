@@ -10,7 +10,7 @@ const AT_ONCE = 500;
 
 const text = { type: 'string' };
 const { values: options, positionals: [name, ...sizes] } = parseArgs({
-  allowPositionals: true, options: { server: text, http: text, pid: text, seconds: text, rounds: text },
+  allowPositionals: true, options: { server: text, http: text, pids: text, seconds: text, rounds: text },
 });
 const broker = new Broker(options);
 const { add, once, grown, atOnce = AT_ONCE } = await OPERATIONS[name](broker, await broker.connect(), await broker.connect());

@@ -16,6 +16,8 @@ const PATIENT = { timeout: PATIENCE_MS };
 // Longer than the broker caches the lists of its status page.
 const LOOK_EVERY_MS = 1100;
 const ADMIN_CALLS = 8;
+// The field of SetTopicRequest.
+const WILDCARD = 3;
 // More than the changes of values that a store keeps in memory.
 const BEYOND_RECENT_MIB = 40;
 
@@ -48,7 +50,7 @@ const addKey = client => i => client.put('disk.values', `key ${i}`, PAYLOAD, PAT
 const addMember = (client, topicOf) => i => client.join(topicOf(i), `member ${i}`, PAYLOAD, PATIENT);
 const addKeyReader = client => i => client.subscribe('memory.rooms', ignore, { keys: [`room ${i}`] });
 const addGroup = broker => i => broker.admin('ChangeGroup', [[1, `idle-${i}`], [3, 'disk.backlog']]);
-const setRetention = (broker, topic, messages) => broker.admin('SetTopic', [[1, topic], [2, [[5, messages]]]]);
+const setRetention = (broker, topic, messages, more = []) => broker.admin('SetTopic', [[1, topic], [2, [[5, messages]]], ...more]);
 
 const addWatchedRoom = client => async i => {
   await addRoom(client)(i);
@@ -96,9 +98,14 @@ async function blockedKey(_, client, other) {
   };
 }
 
-async function expiry(_, client, other) {
+/** Puts a value and waits until it expires. */
+async function briefValue(client) {
   const removals = new Arrivals();
   await client.subscribe('disk.values', message => void (message.payload.length === 0 && removals.handler()), { keys: ['one more'] });
+  return () => removals.after(() => client.put('disk.values', 'one more', PAYLOAD, { ttl: 1 }));
+}
+
+async function expiry(_, client, other) {
   return {
     // The brief ones expire after they have all left the store's recent values.
     add: (i, n) => Promise.all([['brief', 2000 + Math.ceil(n / 4)], ['long', '1h']].map(
@@ -108,7 +115,7 @@ async function expiry(_, client, other) {
       await sleep(n / 4);
       await until('the values expire', async () => (await other.count('disk.values')) === n);
     },
-    once: () => removals.after(() => client.put('disk.values', 'one more', PAYLOAD, { ttl: 1 })),
+    once: await briefValue(client),
   };
 }
 
@@ -188,6 +195,10 @@ export const OPERATIONS = {
     once: async () => (await client.mirror('disk.rooms.0.>')).close(),
   }),
   expiry,
+  'expiry-rooms': async (_, client, other) => ({
+    add: i => other.put(roomOf(i), 'subject', PAYLOAD, { ...PATIENT, ttl: '1h' }),
+    once: await briefValue(client),
+  }),
   join: (_, client) => ({ add: addMember(client, () => 'memory.hall'), once: joinAndLeave(client, 'memory.hall') }),
   'join-rooms': (_, client) => ({ add: addMember(client, i => `memory.${i}`), once: joinAndLeave(client, 'memory.hall') }),
   members: (_, client, other) => ({ add: addMember(other, i => `memory.${i}`), once: () => client.members('memory.0') }),
@@ -215,7 +226,11 @@ export const OPERATIONS = {
     add: i => setRetention(broker, roomOf(i), 100),
     once: i => setRetention(broker, roomOf(0), 101 + i),
   }),
-  'topic-set-logs': (broker, _, other) => ({ add: addRoom(other), once: i => setRetention(broker, roomOf(0), 101 + i) }),
+  'topic-set-logs': (broker, _, other) => ({ add: addWatchedRoom(other), once: i => setRetention(broker, roomOf(0), 101 + i) }),
+  'topic-set-filter': (broker, _, other) => ({
+    add: addWatchedRoom(other),
+    once: i => setRetention(broker, 'disk.rooms.0.>', 101 + i, [[WILDCARD, 1]]),
+  }),
   'topic-delete': (broker, client, other) => ({ add: addRoom(other), once: addDeletedTopic(broker, client) }),
   topics: (broker, _, other) => ({ add: addWatchedRoom(other), once: () => broker.admin('ListTopics', [[1, 'disk.rooms.0.>']]) }),
   status: lookAt('/status.json'),

@@ -77,9 +77,7 @@ StatusOr<frontend::grpc::NodeBackup> MakeBackup(const BackupAround& around,
   } else {
     // None: the cluster has not decided yet, and keeps nothing.
     const std::vector<std::string> homes = around.cluster->homes();
-    const auto alone = rules->Example([](const core::TopicSettings& settings) {
-      return settings.replay == core::ReplayKind::kDisk && settings.replicas == 1;
-    });
+    const bool alone = rules->AnyDisk();
     share.add_needs(NodePart(node_id));
     for (const std::string& node : homes) {
       if (alone) share.add_needs(NodePart(node));

@@ -44,8 +44,8 @@ bool GroupTopicRules::IsLive(std::string_view filter) const {
   const auto rules = sources_.topics->rules();
   const FilterView topics{FilterKind::kWildcard, filter};
   return rules->ReplayOfAll(topics) == ReplayKind::kNone &&
-         std::none_of(rules->topics().begin(), rules->topics().end(), [&](const auto& topic) {
-           return topic.second.replay != ReplayKind::kNone && Matches(topics, topic.first);
+         !rules->AnyTopic(topics, [](const TopicSettings& settings) {
+           return settings.replay != ReplayKind::kNone;
          });
 }
 

@@ -93,7 +93,7 @@ std::vector<config::TopicRule> TopicsInForce(const config::Config& config) {
   if (!config.cluster.any()) return config.topics;
   // If it is damaged, the start ends with that later.
   const auto settings =
-      replicas::SharedSettings::Read(replicas::SharedSettings::PathIn(config.node.data_dir));
+      replicas::SharedSettingsFile::Read(replicas::SharedSettingsFile::PathIn(config.node.data_dir));
   if (!settings.ok() || !settings->rules()) return config.topics;
   return TopicsOf(*settings->rules());
 }

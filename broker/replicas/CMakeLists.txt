@@ -5,4 +5,5 @@ belfry_library(belfry_replicas
           remote/wanted_copies.cc moves/arriving_logs.cc moves/leaving_logs.cc moves/waiting_appends.cc
           settings/file_rules.cc settings/founding.cc settings/keeper_rules.cc settings/participants.cc
           settings/settings_changes.cc settings/settings_exchange.cc settings/shared_settings.cc
+          settings/shared_settings_file.cc
   DEPS belfry_api belfry_cluster belfry_config belfry_observability belfry_replicas_disk belfry_store_catalog)

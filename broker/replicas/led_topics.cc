@@ -34,23 +34,24 @@ void LedTopics::AddCommitted(std::vector<core::StorePosition>& positions) const 
   }
 }
 
-void LedTopics::Conform(uint32_t group, bool may_end) const {
+void LedTopics::Conform(uint32_t group, const store::TopicScope& scope, bool may_end) const {
   const auto log = cluster_.LedLog(group);
   if (log == nullptr) return;
   size_t unserved = 0;
   std::string example;
-  log->ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
-    const TopicSettings wanted = own_.ViewOf(topic->name()).rule.settings;
-    if (wanted.replay != ReplayKind::kDisk) {
-      if (may_end) {
-        log->Delete(topic->name(), {});
-      } else if (unserved++ == 0) {
-        example = topic->name();
-      }
-    } else if (SettingsOfCopy(wanted) != settings) {
-      log->Configure(topic->name(), SettingsOfCopy(wanted), {});
-    }
-  });
+  scope.ForEachLog(*log,
+                   [&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
+                     const TopicSettings wanted = own_.ViewOf(topic->name()).rule.settings;
+                     if (wanted.replay != ReplayKind::kDisk) {
+                       if (may_end) {
+                         log->Delete(topic->name(), {});
+                       } else if (unserved++ == 0) {
+                         example = topic->name();
+                       }
+                     } else if (SettingsOfCopy(wanted) != settings) {
+                       log->Configure(topic->name(), SettingsOfCopy(wanted), {});
+                     }
+                   });
   if (unserved == 0) return;
   lines_.Warn(
       "topics have replicas on disk, but their settings no longer have replay = \"disk\": the "
@@ -61,24 +62,27 @@ void LedTopics::Conform(uint32_t group, bool may_end) const {
 // ---- in memory
 
 void LedTopics::DeleteFromMemory(
+    const store::TopicScope& scope,
     const std::function<bool(std::string_view topic, const TopicSettings&)>& is_over) {
   std::vector<std::string> over;
-  own_.memory().ForEach(
-      [&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
-        if (is_over(topic->name(), settings)) over.push_back(topic->name());
-      });
+  scope.ForEachLog(own_.memory(),
+                   [&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
+                     if (is_over(topic->name(), settings)) over.push_back(topic->name());
+                   });
   for (const std::string& topic : over) own_.memory().Delete(topic, {});
 }
 
 void LedTopics::ForgetMemory(uint32_t group) {
   if (!uses_memory_.at(group).exchange(false)) return;
-  DeleteFromMemory([group](std::string_view topic, const TopicSettings& settings) {
-    return settings.replicas != 1 && ShardMap::GroupOf(topic, settings.replicas) == group;
-  });
+  DeleteFromMemory(
+      store::TopicScope::All(), [group](std::string_view topic, const TopicSettings& settings) {
+        return settings.replicas != 1 && ShardMap::GroupOf(topic, settings.replicas) == group;
+      });
 }
 
-void LedTopics::ForgetMemory(const std::function<bool(std::string_view topic)>& is_own) {
-  DeleteFromMemory([&](std::string_view topic, const TopicSettings& settings) {
+void LedTopics::ForgetMemory(const store::TopicScope& scope,
+                             const std::function<bool(std::string_view topic)>& is_own) {
+  DeleteFromMemory(scope, [&](std::string_view topic, const TopicSettings& settings) {
     if (settings.replicas == 1) return !is_own(topic);
     const uint32_t group = ShardMap::GroupOf(topic, settings.replicas);
     uses_memory_.at(group) = true;

@@ -39,12 +39,13 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
 
   // The topics of a group get the settings that hold now, which may have changed under another
   // leader. `may_end`: they have changed just now, and what has no log on disk any more goes.
-  void Conform(uint32_t group, bool may_end) const;
+  void Conform(uint32_t group, const store::TopicScope& scope, bool may_end) const;
   // This node leads the group from now on, or does not any more: what it had in memory of it goes.
   void ForgetMemory(uint32_t group);
   // The same for all groups that this node does not lead, and topics that it does not keep.
   // `is_own`: topics of one node.
-  void ForgetMemory(const std::function<bool(std::string_view topic)>& is_own);
+  void ForgetMemory(const store::TopicScope& scope,
+                    const std::function<bool(std::string_view topic)>& is_own);
   // Another node may lead the group by now: nothing is taken into memory.
   void SetDoubt(uint32_t group, bool doubt) { doubts_.at(group) = doubt; }
   // Messages of the group were published to topics in memory here.
@@ -104,6 +105,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   // May miss a log that moves meanwhile.
   Entry FindOnce(std::string_view topic) const;
   void DeleteFromMemory(
+      const store::TopicScope& scope,
       const std::function<bool(std::string_view topic, const TopicSettings&)>& is_over);
   // Why a topic of the place cannot be used.
   ErrorCode WhyNot(uint32_t place) const;

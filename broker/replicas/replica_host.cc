@@ -327,7 +327,7 @@ std::string ReplicaHost::RenamedText(const std::string& node_id) const {
 
 void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
   if (term != 0) {
-    led_.Conform(static_cast<uint32_t>(group), /*may_end=*/false);
+    led_.Conform(static_cast<uint32_t>(group), store::TopicScope::All(), /*may_end=*/false);
     led_.SetDoubt(group, false);
     // Another node has led since then.
     led_.ForgetMemory(group);
@@ -447,16 +447,17 @@ RaftDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {
   return {.lacking = std::move(others)};
 }
 
-void ReplicaHost::ForEachLed(const store::TopicStore::Visit& visit) const {
+void ReplicaHost::ForEachLed(const store::TopicScope& scope,
+                             const store::TopicStore::Visit& visit) const {
   for (const uint32_t group : Groups()) {
-    if (const auto log = LedLog(group)) log->ForEach(visit);
+    if (const auto log = LedLog(group)) scope.ForEachLog(*log, visit);
   }
 }
 
-void ReplicaHost::Conform() {
+void ReplicaHost::Conform(const store::TopicScope& scope) {
   if (!HomeOf(ShardMap::kRestoredPlace).empty()) ExpectArrivals();
-  for (const uint32_t group : Groups()) led_.Conform(group, /*may_end=*/true);
-  led_.ForgetMemory([this](std::string_view topic) {
+  for (const uint32_t group : Groups()) led_.Conform(group, scope, /*may_end=*/true);
+  led_.ForgetMemory(scope, [this](std::string_view topic) {
     return keepers_.homes().OwnerOf(topic) == options_.node_id;
   });
   arriving_.OnNewSettings();

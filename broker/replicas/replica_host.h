@@ -118,9 +118,9 @@ class ReplicaHost final : private Places,
   // These three are Thread-safe. Let go of a LedLog before Stop.
   using Places::LedLog;
   // Visits the logs of the groups that this node leads.
-  void ForEachLed(const store::TopicStore::Visit& visit) const;
+  void ForEachLed(const store::TopicScope& scope, const store::TopicStore::Visit& visit) const;
   // Gives those logs the settings that hold now.
-  void Conform();
+  void Conform(const store::TopicScope& scope);
   // Others shall lead what this node does.
   void StepDown();
   bool leads_any() const;

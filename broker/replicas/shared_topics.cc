@@ -213,7 +213,7 @@ std::vector<std::string> SharedTopics::Problems() const {
   std::vector<std::string> problems =
       logs_->GroupProblems(replicas_ == nullptr ? std::set<uint64_t>() : replicas_->Wanted());
   const std::vector<std::string> absent = logs_->AbsentHomes();
-  if (!absent.empty() && OneAlone(*options_.topics.rules())) {
+  if (!absent.empty() && options_.topics.rules()->Any(IsAlone)) {
     for (const std::string& node_id : absent) {
       problems.push_back(fmt::format(
           "the replay topics stored on node {} are unavailable until it returns", node_id));
@@ -233,13 +233,14 @@ std::map<std::string, cluster::CopiesStatus> SharedTopics::copies() const {
 
 // ---- for settings
 
-void SharedTopics::ForEachLed(const store::TopicStore::Visit& visit) const {
-  if (replicas_ != nullptr) replicas_->ForEachLed(visit);
+void SharedTopics::ForEachLed(const store::TopicScope& scope,
+                              const store::TopicStore::Visit& visit) const {
+  if (replicas_ != nullptr) replicas_->ForEachLed(scope, visit);
 }
 
-void SharedTopics::Conform() {
+void SharedTopics::Conform(const store::TopicScope& scope) {
   UseKeepers();
-  if (replicas_ != nullptr) replicas_->Conform();
+  if (replicas_ != nullptr) replicas_->Conform(scope);
 }
 
 Status SharedTopics::MayMove(const std::vector<std::string>& keepers) const {

@@ -85,8 +85,9 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   // Passes the homes and keepers of the settings on to the other components.
   void UseKeepers();
 
-  void ForEachLed(const store::TopicStore::Visit& visit) const override;
-  void Conform() override;
+  void ForEachLed(const store::TopicScope& scope,
+                  const store::TopicStore::Visit& visit) const override;
+  void Conform(const store::TopicScope& scope) override;
   Status MayMove(const std::vector<std::string>& keepers) const override;
   Status Prepare(const store::TopicRules& next, bool hold) override;
 

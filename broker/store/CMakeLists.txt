@@ -5,11 +5,12 @@ belfry_library(belfry_store_memory
           producer_cache.cc producer_window.cc value_chunk.cc value_table.cc workers.cc
   DEPS belfry_core Threads::Threads)
 
-belfry_library(belfry_store_files SOURCES directory_lock.cc file_bytes.cc folder_pieces.cc DEPS belfry_common fmt::fmt)
+belfry_library(belfry_store_files SOURCES directory_lock.cc file_bytes.cc folder_pieces.cc journal_file.cc DEPS belfry_common fmt::fmt)
 
 # Which topics have replay, over any stores.
 belfry_library(belfry_store_catalog
-  SOURCES backup.cc crash_counter.cc losses.cc offline_rules.cc restore_marker.cc settings_file.cc topic_catalog.cc topic_change.cc topic_rules.cc
+  SOURCES backup.cc crash_counter.cc losses.cc offline_rules.cc restore_marker.cc rule_layers.cc settings_file.cc topic_catalog.cc
+          topic_change.cc topic_rules.cc topic_scope.cc
   DEPS belfry_store_files belfry_store_memory belfry_topic)
 
 belfry_library(belfry_store

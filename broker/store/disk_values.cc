@@ -252,14 +252,14 @@ bool HasHeldValues(RocksStore& store, RecentValues& recent, uint64_t topic) {
 DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t from_us, int64_t now_us,
                   size_t most) {
   DueValues due;
-  recent.ForEachTopic([&](const RecentValues::Topic& topic) {
-    due.next_us = std::min(due.next_us, topic.table.due_us());
+  due.next_us = recent.ForEachDue(now_us, [&](const RecentValues::Topic& topic) {
     // The topic's next store removes them. Here, they would crowd out those of other topics.
-    if (topic.log->handle->moved_away()) return;
+    if (topic.log->handle->moved_away()) return true;
     for (const ValueTable::Entry& entry : topic.table.Expired(now_us, most - due.values.size())) {
       due.values.push_back(
           {.topic = topic.log->id(), .offset = entry.value.offset, .key = std::string(entry.key)});
     }
+    return due.values.size() < most;
   });
   FindDueRows(store, from_us, now_us, most, due);
   return due;

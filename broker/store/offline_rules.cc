@@ -17,11 +17,11 @@ namespace {
 TopicRules Both(const TopicRules& one, const TopicRules& other) {
   TopicRules both = one;
   for (const TopicRules* rules : {&one, &other}) {
-    for (const auto& [topic, settings] : rules->topics()) {
+    rules->topics().ForEach("", [&](const std::string& topic, const TopicSettings&) {
       if (one.ReplayOf(topic) != ReplayKind::kDisk || other.ReplayOf(topic) != ReplayKind::kDisk) {
         both.SetTopic(topic, {});
       }
-    }
+    });
   }
   return both;
 }

@@ -100,7 +100,14 @@ void RecentValues::Add(const std::shared_ptr<Topic>& topic, std::span<const Chan
 void RecentValues::Update(Topic& topic) {
   if (topic.state == State::kDamaged || topic.state == State::kDropped) return;
   topic.state = topic.table.count() == topic.log->end.values ? State::kComplete : State::kPartial;
-  if (topic.journal_rows == 0) topics_.erase(topic.log->id());
+  const uint64_t id = topic.log->id();
+  if (topic.journal_rows == 0) {
+    due_.erase({topic.due_us, id});
+    topics_.erase(id);
+  } else if (const int64_t due_us = topic.table.due_us(); due_us != topic.due_us) {
+    due_.erase({std::exchange(topic.due_us, due_us), id});
+    if (due_us != std::numeric_limits<int64_t>::max()) due_[{due_us, id}] = &topic;
+  }
 }
 
 // ---- a write
@@ -121,6 +128,7 @@ bool RecentValues::Drop(const Ref<DiskTopic>& log) {
   const auto found = topics_.find(log->id());
   if (found == topics_.end()) return false;
   found->second->state = State::kDropped;
+  due_.erase({found->second->due_us, log->id()});
   // Until the write is applied, an empty table hides the rows from readers.
   found->second = opened_.emplace_back(std::make_shared<Topic>(log));
   found->second->state = State::kComplete;
@@ -199,11 +207,11 @@ RecentValues::Snapshot RecentValues::Read(uint64_t topic,
   return before_write_ ? before_write_ : std::make_shared<rocksdb::ManagedSnapshot>(&store_.db());
 }
 
-void RecentValues::ForEachTopic(absl::FunctionRef<void(const Topic&)> read) {
+int64_t RecentValues::ForEachDue(int64_t now_us, absl::FunctionRef<bool(const Topic&)> read) {
   MutexLock lock(mutex_);
-  for (const auto& [id, topic] : topics_) {
-    if (topic->state != State::kDamaged) read(*topic);
-  }
+  auto at = due_.begin();
+  while (at != due_.end() && at->first.first <= now_us && read(*at->second)) ++at;
+  return due_.empty() ? std::numeric_limits<int64_t>::max() : due_.begin()->first.first;
 }
 
 }  // namespace belfry::store

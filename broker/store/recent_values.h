@@ -13,7 +13,7 @@
 //
 // Threads: the writer plans a write with Open, Drop, Record and Trim, and ends it with Apply. Only
 // the writer changes tables, so it reads them without the lock. Other threads use Read and
-// ForEachTopic. Errors: a topic with a damaged journal row has no readable values.
+// ForEachDue. Errors: a topic with a damaged journal row has no readable values.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -24,10 +24,13 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <limits>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/store/disk_topic.h"
@@ -57,6 +60,8 @@ class RecentValues {
     ValueTable table;
     State state = State::kPartial;
     size_t journal_rows = 0;
+    // Under which it is in due_, if a value expires.
+    int64_t due_us = std::numeric_limits<int64_t>::max();
   };
   struct Change {
     JournalEntry entry{};
@@ -87,7 +92,9 @@ class RecentValues {
   // Calls `read` under the lock, unless all values of the topic are in rows. Returns a snapshot of
   // the rows that matches the table; null if the table is complete.
   Snapshot Read(uint64_t topic, absl::FunctionRef<void(const Topic&)> read);
-  void ForEachTopic(absl::FunctionRef<void(const Topic&)> read);
+  // Calls `read` under the lock for the topics with expired values, while it returns true. Returns
+  // when the first value of all expires.
+  int64_t ForEachDue(int64_t now_us, absl::FunctionRef<bool(const Topic&)> read);
   size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 
  private:
@@ -119,6 +126,8 @@ class RecentValues {
 
   Mutex mutex_;
   absl::flat_hash_map<uint64_t, std::shared_ptr<Topic>> topics_ BELFRY_GUARDED_BY(mutex_);
+  // Those that are not damaged, by when their first value expires, and their id.
+  std::map<std::pair<int64_t, uint64_t>, const Topic*> due_ BELFRY_GUARDED_BY(mutex_);
   // From Trim until Apply, the store may be ahead of the tables. Readers then get the rows as they
   // were before the write.
   Snapshot before_write_ BELFRY_GUARDED_BY(mutex_);

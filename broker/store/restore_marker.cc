@@ -12,7 +12,10 @@ std::string MarkerIn(const std::string& data_dir) { return data_dir + "/restored
 
 // Without other nodes, more replicas would be waited for.
 TopicRules::RunTime WithOneReplica(TopicRules::RunTime rules) {
-  for (auto& [topic, set] : rules.topics) set.values.replicas = 1;
+  PersistentMap(rules.topics).ForEach("", [&rules](const std::string& topic, PartialSettings set) {
+    set.values.replicas = 1;
+    rules.topics.Set(topic, set);
+  });
   for (FilterPart& filter : rules.filters) filter.set.values.replicas = 1;
   rules.restored_by.clear();
   return rules;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <filesystem>
 #include <iterator>
 #include <utility>
 
@@ -19,6 +18,8 @@ namespace {
 constexpr std::string_view kMagic = "belfry-topic-settings ";
 constexpr uint64_t kFormatMax = 4;
 constexpr std::string_view kRestoredLine = "restored ";
+constexpr std::string_view kResetItem = "reset ";
+constexpr std::string_view kFiltersItem = "filters";
 // A million topics of the longest names do not fit; nobody sets those one by one.
 constexpr size_t kSettingsFileBytesMax = size_t{256} << 20;
 constexpr uint64_t kNanosPerMilli = 1'000'000;
@@ -82,19 +83,33 @@ bool TakeSettings(std::string_view& line, uint64_t format, PartialSettings& set)
       .ok();
 }
 
-struct Line {
-  bool is_filter = false;
-  FilterPart entry{};
-};
-
-bool ParseLine(std::string_view text, uint64_t format, Line* line) {
+bool TakeLine(std::string_view text, uint64_t format, TopicRules::RunTime& rules) {
   const auto kind = Take(text, ' ');
-  if (!kind || (*kind != "topic" && *kind != "filter")) return false;
-  line->is_filter = *kind == "filter";
-  if (!TakeSettings(text, format, line->entry.set)) return false;
-  line->entry.match = text;
-  const FilterKind filter = line->is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
+  PartialSettings set;
+  if (!kind || (*kind != "topic" && *kind != "filter") || !TakeSettings(text, format, set)) {
+    return false;
+  }
+  const bool is_filter = *kind == "filter";
+  if (is_filter) {
+    rules.filters.push_back({std::string(text), set});
+  } else {
+    rules.topics.Set(text, set);
+  }
+  const FilterKind filter = is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
   return ValidateFilter({filter, text}, kTopicBytesMax).ok();
+}
+
+bool TakeChange(std::string_view text, TopicRules::RunTime& rules) {
+  while (const auto item = Take(text, '\t')) {
+    if (*item == kFiltersItem) {
+      rules.filters.clear();
+    } else if (item->starts_with(kResetItem)) {
+      rules.topics.Erase(item->substr(kResetItem.size()));
+    } else if (!TakeLine(*item, kFormatMax, rules)) {
+      return false;
+    }
+  }
+  return text.empty();
 }
 
 std::string LineText(uint64_t format, std::string_view kind, std::string_view match,
@@ -103,7 +118,7 @@ std::string LineText(uint64_t format, std::string_view kind, std::string_view ma
   const std::string fields = format > 3 ? fmt::format("{} ", set.fields) : "";
   const std::string copies = format > 1 ? fmt::format("{} ", settings.replicas) : "";
   const std::string keys = format > 2 ? fmt::format("{} ", settings.keys) : "";
-  return fmt::format("{} {} {} {} {} {} {}{}{}{}\n", kind, ReplayKindName(settings.replay),
+  return fmt::format("{} {} {} {} {} {} {}{}{}{}", kind, ReplayKindName(settings.replay),
                      DurabilityName(settings.durability),
                      static_cast<uint64_t>(settings.retain_age.count()) / kNanosPerMilli,
                      settings.retain_bytes, settings.retain_messages, copies, keys, fields, match);
@@ -118,7 +133,7 @@ uint64_t FormatFor(const TopicRules::RunTime& rules) {
     if (!set.whole()) format = 4;
   };
   for (const FilterPart& filter : rules.filters) need(filter.set);
-  for (const auto& [topic, set] : rules.topics) need(set);
+  rules.topics.ForEach("", [&](const std::string&, const PartialSettings& set) { need(set); });
   return format;
 }
 
@@ -127,12 +142,31 @@ std::string TextOf(const TopicRules::RunTime& rules) {
   std::string text = fmt::format("{}{}\n", kMagic, format);
   if (!rules.restored_by.empty()) text += fmt::format("{}{}\n", kRestoredLine, rules.restored_by);
   for (const FilterPart& filter : rules.filters) {
-    text += LineText(format, "filter", filter.match, filter.set);
+    text += LineText(format, "filter", filter.match, filter.set) + "\n";
   }
-  for (const auto& [topic, set] : rules.topics) text += LineText(format, "topic", topic, set);
+  rules.topics.ForEach("", [&](const std::string& topic, const PartialSettings& set) {
+    text += LineText(format, "topic", topic, set) + "\n";
+  });
   const uint64_t check = Fnv1a(text);
   const auto lines = std::count(text.begin(), text.end(), '\n') - 1;
   fmt::format_to(std::back_inserter(text), "end {} {:016x}\n", lines, check);
+  return text;
+}
+
+std::string ChangeText(const TopicRules::RunTime& before, const TopicRules::RunTime& now) {
+  std::string text;
+  const auto add = [&text](std::string_view item) { text.append(item) += '\t'; };
+  if (now.filters != before.filters) {
+    add(kFiltersItem);
+    for (const FilterPart& part : now.filters) {
+      add(LineText(kFormatMax, "filter", part.match, part.set));
+    }
+  }
+  now.topics.ForEachChange(before.topics,
+                           [&](const std::string& topic, const PartialSettings* set) {
+                             add(set == nullptr ? std::string(kResetItem) + topic
+                                                : LineText(kFormatMax, "topic", topic, *set));
+                           });
   return text;
 }
 
@@ -159,17 +193,16 @@ Status Parse(const std::string& path, std::string_view text, TopicRules& rules) 
       read.restored_by = line->substr(kRestoredLine.size());
       continue;
     }
-    Line parsed;
-    if (!ParseLine(*line, format, &parsed)) {
+    if (!TakeLine(*line, format, read)) {
       return Damaged(path, fmt::format("line {} has been changed or damaged", lines + 2));
     }
-    if (parsed.is_filter) {
-      read.filters.push_back(std::move(parsed.entry));
-    } else {
-      read.topics.insert_or_assign(parsed.entry.match, parsed.entry.set);
-    }
   }
-  if (!text.empty()) return Damaged(path, "it has more text after its last line");
+  if (format < 4 && !text.empty()) return Damaged(path, "it has more text after its last line");
+  const auto changes = JournalFile::ChangesIn(text);
+  const auto take = [&read](std::string_view change) { return TakeChange(change, read); };
+  if (!changes || !std::ranges::all_of(*changes, take)) {
+    return Damaged(path, "a line after \"end\" has been changed or damaged");
+  }
   rules.SetRunTime(std::move(read));
   return {};
 }
@@ -185,12 +218,16 @@ Status ReadSettingsFile(const std::string& path, TopicRules& rules) {
   return Parse(path, *text, rules);
 }
 
-Status WriteSettingsFile(const std::string& path, const TopicRules& rules,
-                         const std::function<Status()>& before_it_counts) {
-  if (Status status = MakeFolder(std::filesystem::path(path).parent_path()); !status.ok()) {
-    return status;
-  }
-  return ReplaceFile(path, TextOf(rules.run_time()), before_it_counts);
+Status SettingsWriter::Write(const TopicRules& rules,
+                             const std::function<Status()>& before_it_counts) {
+  const TopicRules::RunTime& now = rules.run_time();
+  const auto before = std::exchange(written_, std::nullopt);
+  const bool appends = before && rules.has_partial() && before->restored_by == now.restored_by &&
+                       file_.takes_changes();
+  Status status = appends ? file_.Append(ChangeText(*before, now), before_it_counts)
+                          : file_.Replace(TextOf(now), before_it_counts);
+  if (status.ok() && rules.has_partial()) written_ = now;
+  return status;
 }
 
 }  // namespace belfry::store

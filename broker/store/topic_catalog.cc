@@ -8,7 +8,6 @@
 
 #include "broker/store/losses.h"
 #include "broker/store/pending_changes.h"
-#include "broker/store/settings_file.h"
 #include "common/check.h"
 
 namespace belfry::store {
@@ -46,6 +45,7 @@ TopicCatalog::TopicCatalog(Options options)
     : options_(std::move(options)),
       rules_(std::make_shared<const TopicRules>()),
       offline_rules_(options_.offline_folder),
+      settings_writer_(options_.settings_path),
       changes_(options_.changes
                    ? options_.changes
                    : [this](std::function<void()> work) { change_thread_.Post(std::move(work)); }),
@@ -84,10 +84,10 @@ void TopicCatalog::StartOffline(std::vector<FilterSettings> configuration, std::
 
 void TopicCatalog::BeginWith(TopicRules rules) {
   if (offline()) KeepOffline(rules);
-  MarkUnserved(rules, nullptr);
+  MarkUnserved(rules, TopicScope::All());
   const Rules next = Replace(std::move(rules));
   // Retention may have changed while the node was down.
-  Conform(*next, *next, nullptr);
+  Conform(*next, *next, TopicScope::All());
   if (disk() != nullptr) offline_rules_.Clear();
   RaiseVersion();
 }
@@ -97,7 +97,7 @@ void TopicCatalog::SetConfiguration(std::vector<FilterSettings> configuration,
   changes_([this, configuration = std::move(configuration), done = std::move(done)]() mutable {
     TopicRules next = *rules();
     next.SetConfiguration(std::move(configuration));
-    done(Adopt(std::move(next), nullptr, {.persist = false, .may_go = MayGo::kServed}));
+    done(Adopt(std::move(next), {.persist = false, .may_go = MayGo::kServed}));
   });
 }
 
@@ -106,9 +106,8 @@ void TopicCatalog::Change(TopicChange change,
   changes_([this, change = std::move(change), done = std::move(done)] {
     StatusOr<TopicRules> next = Changed(*rules(), change);
     if (!next.ok()) return done(next.status());
-    const std::string* const topic = change.is_filter ? nullptr : &change.name;
-    const Status status = Adopt(*std::move(next), topic,
-                                {.persist = true,
+    const Status status =
+        Adopt(*std::move(next), {.persist = true,
                                  .may_go = change.delete_messages ? MayGo::kAll : MayGo::kNone,
                                  .may_shrink = MayShrink(change)});
     if (!status.ok()) return done(status);
@@ -124,7 +123,7 @@ void TopicCatalog::Check(Next next, bool delete_messages, std::function<void(Sta
     const Rules before = rules();
     const StatusOr<TopicRules> after = next(*before);
     if (!after.ok()) return done(after.status());
-    done(CheckLogs(*before, *after, nullptr, how));
+    done(CheckLogs(*before, *after, how));
   });
 }
 
@@ -133,7 +132,7 @@ void TopicCatalog::Follow(std::function<void(TopicRules&)> edit, bool delete_mes
   changes_([this, edit = std::move(edit), delete_messages, done = std::move(done)] {
     TopicRules next = *rules();
     edit(next);
-    done(Adopt(std::move(next), nullptr,
+    done(Adopt(std::move(next),
                {.persist = true, .may_go = delete_messages ? MayGo::kAll : MayGo::kServed}));
   });
 }
@@ -157,11 +156,11 @@ Status TopicCatalog::DeleteNow(const std::string& topic) {
   if (known) {
     TopicRules next = *before;
     next.ForgetTopic(topic);
-    const Status status = Adopt(std::move(next), &topic, {.persist = true, .may_go = MayGo::kAll});
+    const Status status = Adopt(std::move(next), {.persist = true, .may_go = MayGo::kAll});
     if (!status.ok()) return status;
   }
   Deletions deletions;
-  ForEachLog(&topic,
+  ForEachLog({.topics = {topic}},
              [&](TopicStore& store, ReplayKind, std::string_view name, const TopicSettings&) {
                known = true;
                deletions.Add(store, name);
@@ -229,9 +228,9 @@ Status TopicCatalog::LockSettings() {
   return {};
 }
 
-Status TopicCatalog::Adopt(TopicRules next, const std::string* topic, Adoption how) {
+Status TopicCatalog::Adopt(TopicRules next, Adoption how) {
   const Rules before = rules();
-  const auto check = [&] { return CheckLogs(*before, next, topic, how); };
+  const auto check = [&] { return CheckLogs(*before, next, how); };
   // What is refused makes no file and opens no store.
   if (Status status = check(); !status.ok()) return status;
   if (how.persist) {
@@ -245,27 +244,27 @@ Status TopicCatalog::Adopt(TopicRules next, const std::string* topic, Adoption h
   // publishers have gone on.
   const auto drop = [&] {
     const Status status = check();
-    if (status.ok()) DropStaleLogs(*before, next, topic);
+    if (status.ok()) DropStaleLogs(*before, next);
     return status;
   };
-  const Status dropped =
-      how.persist ? WriteSettingsFile(options_.settings_path, next, drop) : drop();
+  const Status dropped = how.persist ? settings_writer_.Write(next, drop) : drop();
   if (!dropped.ok()) return dropped;
-  MarkUnserved(next, topic);
+  const TopicScope scope = next.ChangedSince(*before);
+  MarkUnserved(next, scope);
   const Rules shared = Replace(std::move(next));
   RaiseVersion();
-  Conform(*before, *shared, topic);
+  Conform(*before, *shared, scope);
   RaiseVersion();
   return {};
 }
 
 Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
-                               const std::string* topic, const Adoption& how) const {
+                               const Adoption& how) const {
   const MayGo may_go = how.may_go;
   const std::optional<std::string> why_offline = offline();
   bool needs_disk = false;
   Losses losses;
-  ForEachLog(topic,
+  ForEachLog(next.ChangedSince(before),
              [&](TopicStore& store, ReplayKind kind, std::string_view name, const TopicSettings&) {
                // It goes when it is served no more, and when it would be served again
                // (DropStaleLogs).
@@ -289,10 +288,9 @@ Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
                                  : "restart the broker to serve them, or delete them first"));
 }
 
-void TopicCatalog::DropStaleLogs(const TopicRules& before, const TopicRules& next,
-                                 const std::string* topic) {
+void TopicCatalog::DropStaleLogs(const TopicRules& before, const TopicRules& next) {
   Deletions deletions;
-  ForEachLog(topic,
+  ForEachLog(next.ChangedSince(before),
              [&](TopicStore& store, ReplayKind kind, std::string_view name, const TopicSettings&) {
                if (before.ReplayOf(name) == kind || next.ReplayOf(name) != kind) return;
                deletions.Add(store, name);
@@ -300,9 +298,9 @@ void TopicCatalog::DropStaleLogs(const TopicRules& before, const TopicRules& nex
   deletions.Finish(options_.on_deleted);
 }
 
-void TopicCatalog::MarkUnserved(const TopicRules& next, const std::string* topic) {
+void TopicCatalog::MarkUnserved(const TopicRules& next, const TopicScope& scope) {
   PendingChanges pending;
-  ForEachLog(topic, [&](TopicStore& store, ReplayKind kind, std::string_view name,
+  ForEachLog(scope, [&](TopicStore& store, ReplayKind kind, std::string_view name,
                         const TopicSettings& settings) {
     if (settings.replay == ReplayKind::kNone || next.ReplayOf(name) == kind) return;
     TopicSettings unserved = settings;
@@ -313,10 +311,10 @@ void TopicCatalog::MarkUnserved(const TopicRules& next, const std::string* topic
 }
 
 void TopicCatalog::Conform(const TopicRules& before, const TopicRules& next,
-                           const std::string* topic) {
+                           const TopicScope& scope) {
   PendingChanges pending;
   Deletions deletions;
-  ForEachLog(topic, [&](TopicStore& store, ReplayKind kind, std::string_view name,
+  ForEachLog(scope, [&](TopicStore& store, ReplayKind kind, std::string_view name,
                         const TopicSettings& settings) {
     const TopicSettings wanted = next.For(name).settings;
     if (wanted.replay == kind) {
@@ -330,19 +328,16 @@ void TopicCatalog::Conform(const TopicRules& before, const TopicRules& next,
   deletions.Finish(options_.on_deleted);
 }
 
-void TopicCatalog::ForEachLog(const std::string* topic,
+void TopicCatalog::ForEachLog(const TopicScope& scope,
                               const std::function<void(TopicStore&, ReplayKind, std::string_view,
                                                        const TopicSettings&)>& visit) const {
   for (const ReplayKind kind : {ReplayKind::kMemory, ReplayKind::kDisk}) {
     TopicStore* const store = StoreOf(kind);
     if (store == nullptr) continue;
-    if (topic == nullptr) {
-      store->ForEach([&](const Ref<const core::ReplayTopic>& log, const TopicSettings& settings) {
-        visit(*store, kind, log->name(), settings);
-      });
-    } else if (const auto settings = store->SettingsOf(*topic)) {
-      visit(*store, kind, *topic, *settings);
-    }
+    scope.ForEachLog(*store,
+                     [&](const Ref<const core::ReplayTopic>& log, const TopicSettings& settings) {
+                       visit(*store, kind, log->name(), settings);
+                     });
   }
 }
 

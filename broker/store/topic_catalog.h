@@ -28,6 +28,7 @@
 #include "broker/core/replay/replay_catalog.h"
 #include "broker/store/directory_lock.h"
 #include "broker/store/offline_rules.h"
+#include "broker/store/settings_file.h"
 #include "broker/store/topic_change.h"
 #include "broker/store/topic_rules.h"
 #include "broker/store/topic_store.h"
@@ -135,20 +136,19 @@ class TopicCatalog final : public core::ReplayCatalog {
     MayGo may_go = MayGo::kNone;
     SettingFields may_shrink = field::kAll;
   };
-  // Makes `next` the rules that hold, and the logs what they say: those of `topic`, or all. After
-  // an error everything is as it was, but that logs which were not served may be gone if the very
-  // last step of writing the settings file fails.
-  Status Adopt(TopicRules next, const std::string* topic, Adoption how);
+  // Makes `next` the rules that hold, and the logs what they say. After an error everything is as
+  // it was, but that logs which were not served may be gone if the very last step of writing the
+  // settings file fails.
+  Status Adopt(TopicRules next, Adoption how);
   Status LockSettings();
   // Whether the logs allow it. ABORTED: one with messages would go that may not.
-  Status CheckLogs(const TopicRules& before, const TopicRules& next, const std::string* topic,
-                   const Adoption& how) const;
-  void DropStaleLogs(const TopicRules& before, const TopicRules& next, const std::string* topic);
+  Status CheckLogs(const TopicRules& before, const TopicRules& next, const Adoption& how) const;
+  void DropStaleLogs(const TopicRules& before, const TopicRules& next);
   // On the disk, before these rules hold: whoever reads the logs that they do not serve later must
   // learn that messages went past them.
-  void MarkUnserved(const TopicRules& next, const std::string* topic);
-  void Conform(const TopicRules& before, const TopicRules& next, const std::string* topic);
-  void ForEachLog(const std::string* topic,
+  void MarkUnserved(const TopicRules& next, const TopicScope& scope);
+  void Conform(const TopicRules& before, const TopicRules& next, const TopicScope& scope);
+  void ForEachLog(const TopicScope& scope,
                   const std::function<void(TopicStore&, ReplayKind, std::string_view,
                                            const TopicSettings&)>& visit) const;
   Status DeleteNow(const std::string& topic);
@@ -164,6 +164,7 @@ class TopicCatalog final : public core::ReplayCatalog {
 
   // Used by Start, then by changes_ alone.
   OfflineRules offline_rules_;
+  SettingsWriter settings_writer_;
   // Of the settings file, from the first change on: another broker there would overwrite it. Used
   // by changes_ alone.
   std::unique_ptr<DirectoryLock> settings_lock_;

@@ -2,10 +2,8 @@
 #include "broker/store/topic_rules.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
-#include "common/topic/filter_cover.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::store {
@@ -13,144 +11,160 @@ namespace {
 
 bool HasReplay(const TopicSettings& settings) { return settings.replay != ReplayKind::kNone; }
 
-// What a list of rules says about all topics of a filter.
-enum class Verdict { kReplay, kLive, kRulesBelowDecide };
-
-Verdict VerdictOf(const std::vector<FilterSettings>& rules, FilterView filter) {
-  for (const FilterSettings& rule : rules) {
-    if (!Meets(rule.match, filter)) continue;
-    if (!HasReplay(rule.settings)) return Verdict::kLive;
-    if (Covers(rule.match, filter)) return Verdict::kReplay;
-  }
-  return Verdict::kRulesBelowDecide;
-}
-
-const FilterSettings* FirstMatch(const std::vector<FilterSettings>& rules, std::string_view topic) {
-  const auto found = std::find_if(rules.begin(), rules.end(), [&](const FilterSettings& rule) {
-    return Matches({FilterKind::kWildcard, rule.match}, topic);
-  });
-  return found == rules.end() ? nullptr : &*found;
-}
+using Layer = RuleLayers::Layer;
 
 auto FindFilter(auto& filters, std::string_view filter) {
   return std::find_if(filters.begin(), filters.end(),
                       [&](const auto& each) { return each.match == filter; });
 }
 
-// Whether `test` holds for the settings of any topic that matches.
-bool AnyMatching(const std::map<std::string, TopicSettings, std::less<>>& topics, FilterView filter,
-                 const std::function<bool(const TopicSettings&)>& test) {
-  const std::string_view prefix = PrefixOf(filter);
-  for (auto at = topics.lower_bound(prefix); at != topics.end(); ++at) {
-    if (!at->first.starts_with(prefix)) break;
-    if (Matches(filter, at->first) && test(at->second)) return true;
+// The filters whose parts were added, changed, removed or moved.
+TopicScope ChangedFilters(const std::vector<FilterPart>& before,
+                          const std::vector<FilterPart>& now) {
+  // With more, one look at all topics is cheaper.
+  constexpr size_t kFiltersMax = 16;
+  TopicScope scope;
+  auto part = now.rbegin();
+  for (auto old = before.rbegin(); old != before.rend(); ++old) {
+    const bool is_there = part != now.rend() && part->match == old->match;
+    if (!is_there || *part != *old) scope.filters.push_back(old->match);
+    if (is_there) ++part;
   }
-  return false;
+  for (; part != now.rend(); ++part) scope.filters.push_back(part->match);
+  return scope.filters.size() > kFiltersMax ? TopicScope::All() : scope;
 }
 
-// Setting `filter` leaves the topics of this rule alone.
-bool Spares(std::string_view filter, std::string_view rule) {
-  return IsOwnTopic(rule) && !IsOwnTopic(filter);
+// Without fields if it names neither replay nor replicas.
+PartialSettings PlacementOf(const PartialSettings& set) {
+  return set.whole() ? set : set.Only(field::kReplay | field::kReplicas);
+}
+
+std::vector<FilterPart> PlacementOf(const std::vector<FilterPart>& parts) {
+  std::vector<FilterPart> placing;
+  for (const FilterPart& part : parts) {
+    const PartialSettings set = PlacementOf(part.set);
+    if (set.fields != 0) placing.push_back({part.match, set});
+  }
+  return placing;
 }
 
 }  // namespace
 
 TopicRules::Answer TopicRules::For(std::string_view topic, std::string* filter) const {
-  if (const auto found = topics_.find(topic); found != topics_.end()) {
-    return {found->second, SettingsSource::kRunTimeTopic};
+  if (const TopicSettings* const own = topics_.Find(topic)) {
+    return {*own, SettingsSource::kRunTimeTopic};
   }
-  if (const FilterSettings* const rule = FirstMatch(filters_, topic)) {
-    const Layer& layer = layers_.rbegin()[rule - filters_.data()];
-    if (filter != nullptr) *filter = layer.origin;
-    return {rule->settings, layer.source};
-  }
-  const FilterSettings* const rule = FirstMatch(configuration_, topic);
-  if (rule == nullptr) return {};
-  if (filter != nullptr) *filter = rule->match;
-  return {rule->settings, SettingsSource::kConfiguration};
+  const Layer& layer = layers_->Of(topic);
+  if (filter != nullptr) *filter = layer.origin;
+  return {layer.settings(), layer.source};
+}
+
+bool TopicRules::AnyTopic(FilterView filter, const Test& test) const {
+  return topics_.Any(PrefixOf(filter),
+                     [&](const std::string& topic, const TopicSettings& settings) {
+                       return Matches(filter, topic) && test(settings);
+                     });
 }
 
 bool TopicRules::OnlyReplay(FilterView filter) const {
   if (filter.kind == FilterKind::kLiteral) return HasReplay(For(filter.text).settings);
-  if (AnyMatching(topics_, filter, std::not_fn(HasReplay))) return false;
-  Verdict verdict = VerdictOf(filters_, filter);
-  if (verdict == Verdict::kRulesBelowDecide) verdict = VerdictOf(configuration_, filter);
-  // What no rule covers is live.
-  return verdict == Verdict::kReplay;
+  return std::ranges::all_of(layers_->Below(filter), HasReplay, &Layer::values) &&
+         !AnyTopic(filter, std::not_fn(HasReplay));
 }
 
 std::optional<ReplayKind> TopicRules::ReplayOfAll(FilterView filter) const {
-  std::optional<ReplayKind> common;
-  for (const std::vector<FilterSettings>* rules : {&filters_, &configuration_}) {
-    for (const FilterSettings& rule : *rules) {
-      if (!Meets(rule.match, filter)) continue;
-      const ReplayKind kind = rule.settings.replay;
-      if (common.value_or(kind) != kind) return std::nullopt;
-      common = kind;
-      if (Covers(rule.match, filter)) return common;
-    }
-  }
-  // What no rule covers is live.
-  if (common.value_or(ReplayKind::kNone) != ReplayKind::kNone) return std::nullopt;
-  return ReplayKind::kNone;
+  const std::vector<const Layer*> below = layers_->Below(filter);
+  const ReplayKind kind = below.front()->values.replay;
+  const auto has_it = [kind](const Layer* layer) { return layer->values.replay == kind; };
+  return std::ranges::all_of(below, has_it) ? std::optional(kind) : std::nullopt;
 }
 
 std::set<uint64_t> TopicRules::ReplicasWithin(FilterView filter) const {
   std::set<uint64_t> replicas;
-  AnyMatching(topics_, filter, [&replicas](const TopicSettings& settings) {
+  const auto add = [&replicas](const TopicSettings& settings) {
     if (HasReplay(settings)) replicas.insert(settings.replicas);
     return false;
-  });
-  for (const std::vector<FilterSettings>* rules : {&filters_, &configuration_}) {
-    for (const FilterSettings& rule : *rules) {
-      if (!Meets(rule.match, filter)) continue;
-      if (HasReplay(rule.settings)) replicas.insert(rule.settings.replicas);
-      if (Covers(rule.match, filter)) return replicas;
-    }
-  }
+  };
+  AnyTopic(filter, add);
+  for (const Layer* layer : layers_->Below(filter)) add(layer->values);
   return replicas;
 }
 
-std::optional<std::string> TopicRules::Example(
-    const std::function<bool(const TopicSettings&)>& is_such) const {
-  for (const auto& [topic, settings] : topics_) {
-    if (is_such(settings)) return topic;
-  }
-  for (const auto* rules : {&filters_, &configuration_}) {
-    for (const FilterSettings& rule : *rules) {
-      if (is_such(rule.settings)) return rule.match;
-    }
-  }
-  return std::nullopt;
+bool TopicRules::Any(const Test& test) const {
+  const auto is_such = [&](const auto& counted) {
+    const auto& [replay, replicas, has_keys] = counted.first;
+    TopicSettings settings{.replay = replay, .replicas = replicas};
+    settings.keys = has_keys ? 1 : 0;
+    return test(settings);
+  };
+  return std::ranges::any_of(kinds_, is_such) ||
+         std::ranges::any_of(configuration_, test, &FilterSettings::settings) ||
+         std::ranges::any_of(filters(), test, &FilterSettings::settings);
 }
 
-bool TopicRules::AnyReplay() const { return Example(HasReplay).has_value(); }
+std::optional<std::string> TopicRules::Example(const Test& test) const {
+  std::optional<std::string> example;
+  topics_.Any("", [&](const std::string& topic, const TopicSettings& settings) {
+    if (test(settings)) example = topic;
+    return example.has_value();
+  });
+  for (const auto* rules : {&filters(), &configuration_}) {
+    const auto rule = std::ranges::find_if(*rules, test, &FilterSettings::settings);
+    if (!example && rule != rules->end()) example = rule->match;
+  }
+  return example;
+}
+
+bool TopicRules::AnyReplay() const { return Any(HasReplay); }
 
 bool TopicRules::AnyDisk() const {
   // Copies of replicated logs have stores of their own.
-  const auto is_such = [](const TopicSettings& settings) {
+  return Any([](const TopicSettings& settings) {
     return settings.replay == ReplayKind::kDisk && settings.replicas == 1;
-  };
-  return Example(is_such).has_value();
+  });
+}
+
+bool TopicRules::has_partial() const {
+  return partial_topics_ != 0 ||
+         !std::ranges::all_of(run_time_.filters, &PartialSettings::whole, &FilterPart::set);
+}
+
+TopicScope TopicRules::ChangedSince(const TopicRules& before) const {
+  if (configuration_ != before.configuration_) return TopicScope::All();
+  TopicScope scope = ChangedFilters(before.run_time_.filters, run_time_.filters);
+  run_time_.topics.ForEachChange(
+      before.run_time_.topics,
+      [&](const std::string& topic, const PartialSettings*) { scope.topics.push_back(topic); });
+  return scope;
 }
 
 void TopicRules::SetConfiguration(std::vector<FilterSettings> rules) {
+  if (rules == configuration_) return;
   configuration_ = std::move(rules);
-  Flatten();
+  Flatten(TopicScope::All());
 }
 
 void TopicRules::SetRunTime(RunTime run_time) {
-  run_time_ = std::move(run_time);
-  Flatten();
+  const RunTime before = run_time_;
+  run_time_.restored_by = std::move(run_time.restored_by);
+  run_time_.filters = std::move(run_time.filters);
+  if (run_time_.filters != before.filters) {
+    Flatten(ChangedFilters(before.filters, run_time_.filters));
+  }
+  run_time.topics.ForEachChange(
+      before.topics,
+      [this](const std::string& topic, const PartialSettings* set) { PutTopic(topic, set); });
+  // The same settings, but the next comparison with the caller's is quick.
+  run_time_.topics = std::move(run_time.topics);
 }
 
 void TopicRules::SetTopic(std::string_view topic, const TopicSettings& values,
                           SettingFields fields) {
-  PartialSettings& set =
-      run_time_.topics.try_emplace(std::string(topic), PartialSettings{.fields = 0}).first->second;
+  const PartialSettings* const own = run_time_.topics.Find(topic);
+  PartialSettings set = own == nullptr ? PartialSettings{.fields = 0} : *own;
   set = {PartialSettings{values, fields}.Over(set.values), set.fields | fields};
   if (set.fields == field::kAll) set.fields = field::kWhole;
-  topics_.insert_or_assign(std::string(topic), Flattened(topic, set));
+  PutTopic(topic, &set);
 }
 
 void TopicRules::SetFilter(std::string_view filter, const TopicSettings& values,
@@ -164,80 +178,52 @@ void TopicRules::SetFilter(std::string_view filter, const TopicSettings& values,
   }
   std::erase_if(parts, [](const FilterPart& part) { return part.set.fields == 0; });
   parts.insert(parts.begin(), {std::string(filter), PartialSettings{values}.Only(fields)});
-  Flatten();
+  Flatten({.filters = {std::string(filter)}});
 }
 
-void TopicRules::Flatten() {
-  layers_.clear();
-  for (auto part = run_time_.filters.rbegin(); part != run_time_.filters.rend(); ++part) Lay(*part);
-  filters_.clear();
-  for (auto layer = layers_.rbegin(); layer != layers_.rend(); ++layer) {
-    filters_.push_back({layer->match, Consistent(layer->values)});
-  }
-  topics_.clear();
-  for (const auto& [topic, set] : run_time_.topics) {
-    topics_.emplace_hint(topics_.end(), topic, Flattened(topic, set));
+void TopicRules::Flatten(const TopicScope& changed) {
+  layers_ = std::make_shared<const RuleLayers>(configuration_, run_time_.filters);
+  const PersistentMap<PartialSettings> topics = run_time_.topics;
+  const auto put = [this](const std::string& topic, const PartialSettings& set) {
+    PutTopic(topic, &set);
+  };
+  if (changed.all) topics.ForEach("", put);
+  for (const std::string& filter : changed.filters) {
+    topics.ForEach(PrefixOf({FilterKind::kWildcard, filter}), put);
   }
 }
 
-void TopicRules::Lay(const FilterPart& part) {
-  if (part.set.whole()) {
-    return layers_.push_back(
-        {part.match, part.set.values, part.match, SettingsSource::kRunTimeFilter});
+void TopicRules::PutTopic(std::string_view topic, const PartialSettings* set) {
+  const auto kind_of = [](const TopicSettings& settings) {
+    return Kind(settings.replay, settings.replicas, settings.keys != 0);
+  };
+  const PartialSettings* const old_set = run_time_.topics.Find(topic);
+  const TopicSettings* const old = topics_.Find(topic);
+  if (old != nullptr) {
+    if (--kinds_[kind_of(*old)] == 0) kinds_.erase(kind_of(*old));
+    if (!old_set->whole()) --partial_topics_;
   }
-  std::vector<Layer> laid;
-  for (Layer& layer : Below(part.match)) {
-    if (!Spares(part.match, layer.match)) {
-      layer = {layer.match, part.set.Over(layer.values), part.match,
-               SettingsSource::kRunTimeFilter};
-    }
-    layer.match = Intersection(part.match, layer.match);
-    const bool is_hidden = std::any_of(laid.begin(), laid.end(), [&](const Layer& above) {
-      return Covers(above.match, {FilterKind::kWildcard, layer.match});
-    });
-    if (!is_hidden) laid.push_back(std::move(layer));
+  if (set == nullptr) {
+    run_time_.topics.Erase(topic);
+    return topics_.Erase(topic);
   }
-  std::erase_if(layers_, [&](const Layer& layer) {
-    return Covers(part.match, {FilterKind::kWildcard, layer.match});
-  });
-  layers_.insert(layers_.end(), std::make_move_iterator(laid.rbegin()),
-                 std::make_move_iterator(laid.rend()));
-}
-
-std::vector<TopicRules::Layer> TopicRules::Below(std::string_view filter) const {
-  const FilterView topics{FilterKind::kWildcard, filter};
-  std::vector<Layer> below;
-  for (auto layer = layers_.rbegin(); layer != layers_.rend(); ++layer) {
-    if (!Meets(layer->match, topics)) continue;
-    below.push_back(*layer);
-    if (Covers(layer->match, topics)) return below;
-  }
-  for (const FilterSettings& rule : configuration_) {
-    if (!Meets(rule.match, topics)) continue;
-    below.push_back({rule.match, rule.settings, rule.match, SettingsSource::kConfiguration});
-    if (Covers(rule.match, topics)) return below;
-  }
-  below.push_back({">"});
-  return below;
-}
-
-TopicSettings TopicRules::Flattened(std::string_view topic, const PartialSettings& set) const {
-  if (set.whole()) return set.values;
-  if (const FilterSettings* const rule = FirstMatch(filters_, topic)) {
-    return Consistent(set.Over(layers_.rbegin()[rule - filters_.data()].values));
-  }
-  const FilterSettings* const rule = FirstMatch(configuration_, topic);
-  return Consistent(set.Over(rule == nullptr ? TopicSettings() : rule->settings));
+  const TopicSettings settings =
+      set->whole() ? set->values : Consistent(set->Over(layers_->Of(topic).values));
+  ++kinds_[kind_of(settings)];
+  if (!set->whole()) ++partial_topics_;
+  if (old == nullptr || *old_set != *set) run_time_.topics.Set(topic, *set);
+  if (old == nullptr || *old != settings) topics_.Set(topic, settings);
 }
 
 std::vector<TopicSettings> TopicRules::Within(std::string_view filter) const {
   std::vector<TopicSettings> all;
-  for (const Layer& layer : Below(filter)) {
-    if (!Spares(filter, layer.match)) all.push_back(Consistent(layer.values));
+  for (const Layer* layer : layers_->Below({FilterKind::kWildcard, filter})) {
+    if (!Spares(filter, layer->match)) all.push_back(Consistent(layer->values));
   }
-  for (const auto& [topic, settings] : topics_) {
-    if (Matches({FilterKind::kWildcard, filter}, topic)) all.push_back(settings);
-  }
+  AnyTopic({FilterKind::kWildcard, filter}, [&all](const TopicSettings& settings) {
+    all.push_back(settings);
+    return false;
+  });
   return all;
 }
 
@@ -248,62 +234,63 @@ std::vector<PartialSettings> TopicRules::RunTime::PartsOf(std::string_view name,
     for (const FilterPart& part : filters) {
       if (part.match == name) parts.push_back(part.set);
     }
-  } else if (const auto found = topics.find(name); found != topics.end()) {
-    parts.push_back(found->second);
+  } else if (const PartialSettings* const own = topics.Find(name)) {
+    parts.push_back(*own);
   }
   return parts;
 }
 
 TopicRules TopicRules::PlacementOnly() const {
-  const auto reduce = [](PartialSettings& set) {
-    if (!set.whole()) set = set.Only(field::kReplay | field::kReplicas);
-  };
+  RunTime some{.filters = PlacementOf(run_time_.filters), .restored_by = run_time_.restored_by};
+  run_time_.topics.ForEach("", [&some](const std::string& topic, const PartialSettings& set) {
+    if (PlacementOf(set).fields != 0) some.topics.Set(topic, PlacementOf(set));
+  });
   TopicRules placement;
-  placement.configuration_ = configuration_;
-  RunTime some = run_time_;
-  for (auto& [topic, set] : some.topics) reduce(set);
-  for (FilterPart& part : some.filters) reduce(part.set);
-  std::erase_if(some.topics, [](const auto& topic) { return topic.second.fields == 0; });
-  std::erase_if(some.filters, [](const FilterPart& part) { return part.set.fields == 0; });
+  placement.SetConfiguration(configuration_);
   placement.SetRunTime(std::move(some));
   return placement;
+}
+
+bool TopicRules::PlacesFiltersLike(const TopicRules& other) const {
+  return run_time_.restored_by == other.run_time_.restored_by &&
+         (layers_ == other.layers_ ||
+          (configuration_ == other.configuration_ &&
+           PlacementOf(run_time_.filters) == PlacementOf(other.run_time_.filters)));
 }
 
 TopicRules TopicRules::DiskOnly() const {
   constexpr TopicSettings kDisk = {.replay = ReplayKind::kDisk};
   TopicRules all;
-  for (const std::vector<FilterSettings>* rules : {&configuration_, &filters_}) {
+  for (const std::vector<FilterSettings>* rules : {&configuration_, &filters()}) {
     // What is set later comes first.
     for (auto rule = rules->rbegin(); rule != rules->rend(); ++rule) {
       const FilterView filter{FilterKind::kWildcard, rule->match};
       if (rule->settings.replay == ReplayKind::kDisk) {
         all.SetFilter(rule->match, kDisk);
-      } else if (std::any_of(
-                     all.filters_.begin(), all.filters_.end(),
-                     [&](const FilterSettings& each) { return Meets(each.match, filter); })) {
+      } else if (all.layers_->Below(filter).front()->of_run_time) {
         all.SetFilter(rule->match, {});
       }
     }
   }
-  for (const auto& [topic, settings] : topics_) {
+  topics_.ForEach("", [&](const std::string& topic, const TopicSettings& settings) {
     const bool on_disk = settings.replay == ReplayKind::kDisk;
     if (on_disk != (all.ReplayOf(topic) == ReplayKind::kDisk))
       all.SetTopic(topic, on_disk ? kDisk : TopicSettings());
-  }
+  });
   return all;
 }
 
 std::optional<TopicSettings> TopicRules::OfTopic(std::string_view topic) const {
-  const auto found = topics_.find(topic);
-  if (found == topics_.end()) return std::nullopt;
-  return found->second;
+  const TopicSettings* const own = topics_.Find(topic);
+  return own == nullptr ? std::nullopt : std::optional(*own);
 }
 
 std::optional<TopicSettings> TopicRules::OfFilter(std::string_view filter) const {
   if (FindFilter(run_time_.filters, filter) == run_time_.filters.end()) return std::nullopt;
-  const auto found = FindFilter(filters_, filter);
+  const Layer* const own = layers_->Find(filter);
   // Otherwise a wider filter has been laid over it.
-  return found != filters_.end() ? found->settings : Consistent(Below(filter).back().values);
+  return Consistent(
+      (own != nullptr ? own : layers_->Below({FilterKind::kWildcard, filter}).back())->values);
 }
 
 std::optional<TopicSettings> TopicRules::OfConfiguration(std::string_view filter) const {
@@ -313,28 +300,21 @@ std::optional<TopicSettings> TopicRules::OfConfiguration(std::string_view filter
 }
 
 std::optional<TopicSettings> TopicRules::OfCover(std::string_view filter) const {
-  const FilterView topics{FilterKind::kWildcard, filter};
-  for (const std::vector<FilterSettings>* rules : {&filters_, &configuration_}) {
-    for (const FilterSettings& rule : *rules) {
-      if (!Meets(rule.match, topics)) continue;
-      return Covers(rule.match, topics) ? std::optional(rule.settings) : std::nullopt;
-    }
-  }
-  return std::nullopt;
+  const std::vector<const Layer*> below = layers_->Below({FilterKind::kWildcard, filter});
+  if (below.size() > 1 || below.front()->source == SettingsSource::kDefault) return std::nullopt;
+  return below.front()->settings();
 }
 
 bool TopicRules::ForgetTopic(std::string_view topic) {
-  const auto found = topics_.find(topic);
-  if (found == topics_.end()) return false;
-  run_time_.topics.erase(found->first);
-  topics_.erase(found);
+  if (topics_.Find(topic) == nullptr) return false;
+  PutTopic(topic, nullptr);
   return true;
 }
 
 bool TopicRules::ForgetFilter(std::string_view filter) {
   const auto is_it = [&](const FilterPart& part) { return part.match == filter; };
   if (std::erase_if(run_time_.filters, is_it) == 0) return false;
-  Flatten();
+  Flatten({.filters = {std::string(filter)}});
   return true;
 }
 

@@ -10,8 +10,8 @@
 // A table of the configuration sets all fields. A filter that is set at run time spares the
 // topics that have a rule which begins with "belfry.", unless it does so itself.
 //
-// What was set is kept in parts. They are flattened into whole rules, with a rule for each
-// intersection of filters, so that a lookup is a search for the first match.
+// What was set is kept in parts, and flattened into whole rules (rule_layers.h). Copies share the
+// settings of topics, so a change of one topic costs the same however many have settings.
 //
 // Threads: a value; Immutable once shared. Errors: none; the settings passed
 // ValidateTopicSettings, the filters ValidateFilter.
@@ -19,35 +19,22 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "broker/store/partial_settings.h"
+#include "broker/store/persistent_map.h"
+#include "broker/store/rule_layers.h"
+#include "broker/store/topic_scope.h"
 #include "common/topic/filter.h"
 #include "common/topic/topic_settings.h"
 
 namespace belfry::store {
-
-// Where a topic's settings come from.
-enum class SettingsSource : uint8_t { kDefault, kConfiguration, kRunTimeFilter, kRunTimeTopic };
-
-struct FilterSettings {
-  // A wildcard filter.
-  std::string match;
-  TopicSettings settings;
-
-  bool operator==(const FilterSettings&) const = default;
-};
-
-struct FilterPart {
-  std::string match;
-  PartialSettings set;
-
-  bool operator==(const FilterPart&) const = default;
-};
 
 class TopicRules {
  public:
@@ -65,13 +52,21 @@ class TopicRules {
   std::optional<ReplayKind> ReplayOfAll(FilterView filter) const;
   // The numbers of replicas of the topics with replay that match; more when in doubt.
   std::set<uint64_t> ReplicasWithin(FilterView filter) const;
+  // Whether `test` holds for any topic that matches and is set by name.
+  using Test = std::function<bool(const TopicSettings&)>;
+  bool AnyTopic(FilterView filter, const Test& test) const;
+  // Whether any topic may have such settings. `test` may look at replay, at replicas, and at
+  // whether there are keys.
+  bool Any(const Test& test) const;
+  // Such a topic or filter; none: there is none.
+  std::optional<std::string> Example(const Test& test) const;
   // Whether any topic may have replay, or replay on disk.
   bool AnyReplay() const;
   bool AnyDisk() const;
 
   // All that was set at run time.
   struct RunTime {
-    std::map<std::string, PartialSettings, std::less<>> topics{};
+    PersistentMap<PartialSettings> topics{};
     // The latest first. A filter has a part for each change whose fields still count.
     std::vector<FilterPart> filters{};
     // See peer::v1::SharedRules::restored_by.
@@ -109,41 +104,38 @@ class TopicRules {
 
   // Without the changes that name neither replay nor replicas.
   TopicRules PlacementOnly() const;
+  // Whether PlacementOnly has the same filters and configuration for both.
+  bool PlacesFiltersLike(const TopicRules& other) const;
+  // Some setting names only some fields, which releases up to 0.3 do not know.
+  bool has_partial() const;
+  // The topics whose settings may differ from those in `before`.
+  TopicScope ChangedSince(const TopicRules& before) const;
 
   // The whole rules that follow from what was set at run time; the filters in their precedence.
-  const std::map<std::string, TopicSettings, std::less<>>& topics() const { return topics_; }
-  const std::vector<FilterSettings>& filters() const { return filters_; }
+  const PersistentMap<TopicSettings>& topics() const { return topics_; }
+  const std::vector<FilterSettings>& filters() const { return layers_->run_time(); }
   bool operator==(const TopicRules& other) const {
     return SameAtRunTime(other) && configuration_ == other.configuration_;
   }
   bool SameAtRunTime(const TopicRules& other) const { return run_time_ == other.run_time_; }
 
-  // A topic or filter with such settings; none: there is none.
-  std::optional<std::string> Example(
-      const std::function<bool(const TopicSettings&)>& is_such) const;
-
  private:
-  // A rule before it is made Consistent.
-  struct Layer {
-    std::string match;
-    TopicSettings values{};
-    // The filter that has changed it last.
-    std::string origin{};
-    SettingsSource source = SettingsSource::kDefault;
-  };
+  // What Any looks at: replay, replicas, and whether there are keys.
+  using Kind = std::tuple<ReplayKind, uint64_t, bool>;
 
-  void Flatten();
-  void Lay(const FilterPart& part);
-  // The rules that decide for topics of the filter, in their precedence.
-  std::vector<Layer> Below(std::string_view filter) const;
-  TopicSettings Flattened(std::string_view topic, const PartialSettings& set) const;
+  // After a change of the configuration or the filters.
+  void Flatten(const TopicScope& changed);
+  // Null: the topic has no settings of its own.
+  void PutTopic(std::string_view topic, const PartialSettings* set);
 
   RunTime run_time_;
   std::vector<FilterSettings> configuration_;
-  // These follow from the two above. layers_ has those of filters_, in reverse.
-  std::map<std::string, TopicSettings, std::less<>> topics_;
-  std::vector<FilterSettings> filters_;
-  std::vector<Layer> layers_;
+  // These follow from the two above.
+  std::shared_ptr<const RuleLayers> layers_ = std::make_shared<const RuleLayers>();
+  PersistentMap<TopicSettings> topics_;
+  // How many of topics_ are of each kind, and how many are partial.
+  std::map<Kind, size_t> kinds_;
+  size_t partial_topics_ = 0;
 };
 
 }  // namespace belfry::store

@@ -89,10 +89,13 @@ uint64_t InterestTable::Apply(FilterView filter, bool own, Update&& update) {
   if (filter.kind == FilterKind::kLiteral) {
     Stripe& stripe = stripes_[StripeOf(TopicHash(filter.text))];
     MutexLock lock(stripe.mutex);
-    InterestEntry& entry = *stripe.literals.FindOrInsert(filter.text);
+    bool is_new = false;
+    auto& literal = *stripe.literals.FindOrInsertEntry(filter.text, &is_new);
+    InterestEntry& entry = literal.value;
+    if (is_new) stripe.ordered.insert(&literal);
     const bool gather = own && gathers_.load(std::memory_order_relaxed);
     ApplyTo(entry, filter, gather ? &stripe.gathered : nullptr, update);
-    if (entry.empty()) stripe.literals.Erase(filter.text);
+    if (entry.empty()) stripe.Erase(filter.text);
     return version_.fetch_add(1, std::memory_order_acq_rel) + 1;
   }
   WriterLock lock(patterns_mutex_);
@@ -232,7 +235,7 @@ bool InterestTable::ForgetOld(DestinationId peer, InterestWalk* walk) {
       InterestEntry& entry = *stripe.literals.Find(text);
       entry.Set(peer, {}, 0);
       --filters_[peer];
-      if (entry.empty()) stripe.literals.Erase(text);
+      if (entry.empty()) stripe.Erase(text);
     }
     if (old.size() < kFiltersPerStep) ++walk->part;
     return true;

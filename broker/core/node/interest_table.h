@@ -13,6 +13,8 @@
 // Threads: Thread-safe. Locks are leaves and short. A change is visible to every later Match.
 #pragma once
 
+#include <absl/container/btree_set.h>
+
 #include <array>
 #include <atomic>
 #include <bit>
@@ -98,24 +100,27 @@ class InterestTable {
   // The same for a caller that has the TopicHash of the topic already.
   Match Find(std::string_view topic, uint64_t hash) const;
 
-  // The literal filters with any interest, in kParts parts of about the same size: visit(text), in
-  // no order. Publishers to topics of that part wait meanwhile, so it must be short.
+  // The literal filters with any interest, in kParts parts of about the same size: visit(text) in
+  // order, from `first` on, while it returns true. Publishers to topics of that part wait
+  // meanwhile, so it must be short.
   static constexpr size_t kParts = 64;
   template <class Visit>
-  void ForEachLiteral(size_t part, Visit&& visit) const {
+  void ForEachLiteral(size_t part, std::string_view first, Visit&& visit) const {
     const Stripe& stripe = stripes_[part];
     MutexLock lock(stripe.mutex);
-    stripe.literals.ForEach([&](std::string_view text, const InterestEntry&) { visit(text); });
+    auto at = stripe.ordered.lower_bound(first);
+    while (at != stripe.ordered.end() && visit((*at)->text())) ++at;
   }
 
-  // As ForEachLiteral, those that have an active subscription anywhere.
+  // As ForEachLiteral, all that have this prefix and an active subscription anywhere.
   template <class Visit>
-  void ForEachActiveLiteral(size_t part, Visit&& visit) const {
+  void ForEachActiveLiteral(size_t part, std::string_view prefix, Visit&& visit) const {
     const Stripe& stripe = stripes_[part];
     MutexLock lock(stripe.mutex);
-    stripe.literals.ForEach([&](std::string_view text, const InterestEntry& entry) {
-      if (ActiveIn(entry) != 0) visit(text);
-    });
+    for (auto at = stripe.ordered.lower_bound(prefix);
+         at != stripe.ordered.end() && (*at)->text().starts_with(prefix); ++at) {
+      if (ActiveIn((*at)->value) != 0) visit((*at)->text());
+    }
   }
   // Active subscriptions with this very filter, on all nodes that are there.
   uint32_t ActiveOf(FilterView filter) const;
@@ -180,10 +185,24 @@ class InterestTable {
       return !routed.empty() || (which == Changes::kAll && !counts.empty());
     }
   };
+  using Literal = LiteralIndex<InterestEntry>::Entry;
+  struct ByText {
+    using is_transparent = void;
+    static std::string_view Of(std::string_view text) { return text; }
+    static std::string_view Of(const Literal* literal) { return literal->text(); }
+    bool operator()(const auto& one, const auto& other) const { return Of(one) < Of(other); }
+  };
   struct Stripe {
     mutable Mutex mutex;
     LiteralIndex<InterestEntry> literals BELFRY_GUARDED_BY(mutex);
+    // The same in order, for lists.
+    absl::btree_set<const Literal*, ByText> ordered BELFRY_GUARDED_BY(mutex);
     Gathered gathered BELFRY_GUARDED_BY(mutex);
+
+    void Erase(std::string_view text) BELFRY_REQUIRES(mutex) {
+      ordered.erase(text);
+      literals.Erase(text);
+    }
   };
 
   class Gatherer;

@@ -45,14 +45,18 @@ TopicLedger::Place TopicLedger::Track(std::string_view text, uint64_t hash) {
   index_.emplace(hash, place);
   topics_.push_back(Topic{.hash = hash, .second = second_});
   names_.emplace_back(text);
+  by_name_.insert(place);
   return place;
 }
 
 void TopicLedger::Forget(Place place) {
   index_.erase(topics_[place].hash);
+  by_name_.erase(place);
   if (const size_t last = topics_.size() - 1; place != last) {
     topics_[place] = topics_[last];
+    by_name_.erase(static_cast<Place>(last));
     names_[place] = std::move(names_[last]);
+    by_name_.insert(place);
     index_[topics_[place].hash] = place;
   }
   topics_.pop_back();

@@ -22,6 +22,7 @@
 // broker; the count outlives it.
 #pragma once
 
+#include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_map.h>
 
 #include <algorithm>
@@ -88,22 +89,34 @@ class TopicLedger {
   // None: nothing was published to it that is remembered.
   std::optional<Published> Find(std::string_view topic, Instant now) const;
 
-  // visit(std::string_view, const Published&), for some of the topics: begin with kFromTheEnd, go
-  // on with what is returned; 0 is the end. `count` topics are looked at. A topic that is there all
-  // the while is visited at least once: twice if others were forgotten between two parts.
+  // Walks in parts: begin with kFromTheEnd, go on with what is returned; 0 is the end. `count`
+  // topics are looked at. A topic that is there all the while is visited at least once: more often
+  // if others were forgotten between two parts.
   static constexpr size_t kFromTheEnd = std::numeric_limits<size_t>::max();
+  // In the order of their names, from `first` on, while visit(std::string_view, const Published&)
+  // returns true.
   template <class Visit>
-  size_t VisitBefore(size_t place, size_t count, Instant now, Visit&& visit) const {
-    return VisitPlaces(place, count, [&](size_t i) {
-      visit(std::string_view(names_[i]), PublishedOf(topics_[i], now));
-    });
+  size_t VisitInOrder(std::string_view first, size_t place, size_t count, Instant now,
+                      Visit&& visit) const {
+    // A place is the hash of the next topic.
+    auto at = by_name_.lower_bound(std::max(first, NameOf(place)));
+    for (; at != by_name_.end(); ++at) {
+      const Topic& topic = topics_[*at];
+      if (count-- == 0) return topic.hash;
+      if (IsRemembered(topic.second) && !visit(names_[*at], PublishedOf(topic, now))) break;
+    }
+    return 0;
   }
-  // The same by the topics' hashes, visit(uint64_t, const Published&), and so several times as
-  // fast: names are cold memory. NameOf tells one; empty: it has been forgotten.
+  // All of them by their hashes, visit(uint64_t, const Published&), and so several times as fast:
+  // names are cold memory. NameOf tells one; empty: it has been forgotten.
   template <class Visit>
   size_t VisitHashesBefore(size_t place, size_t count, Instant now, Visit&& visit) const {
-    return VisitPlaces(place, count,
-                       [&](size_t i) { visit(topics_[i].hash, PublishedOf(topics_[i], now)); });
+    const size_t end = std::min(place, topics_.size());
+    const size_t begin = end - std::min(end, count);
+    for (size_t i = end; i-- > begin;) {
+      if (IsRemembered(topics_[i].second)) visit(topics_[i].hash, PublishedOf(topics_[i], now));
+    }
+    return begin;
   }
   std::string_view NameOf(uint64_t hash) const {
     const auto found = index_.find(hash);
@@ -130,15 +143,14 @@ class TopicLedger {
     size_t operator()(uint64_t hash) const { return hash; }
   };
 
-  template <class Visit>
-  size_t VisitPlaces(size_t place, size_t count, Visit&& visit) const {
-    const size_t end = std::min(place, topics_.size());
-    const size_t begin = end - std::min(end, count);
-    for (size_t i = end; i-- > begin;) {
-      if (IsRemembered(topics_[i].second)) visit(i);
-    }
-    return begin;
-  }
+  struct ByName {
+    using is_transparent = void;
+    const std::vector<std::string>* names;
+
+    std::string_view Of(std::string_view name) const { return name; }
+    std::string_view Of(Place place) const { return (*names)[place]; }
+    bool operator()(const auto& one, const auto& other) const { return Of(one) < Of(other); }
+  };
 
   bool IsRemembered(uint32_t second) const;
   Published PublishedOf(const Topic& topic, Instant now) const;
@@ -162,6 +174,7 @@ class TopicLedger {
   // By place. The last one moves where one is forgotten, so a walk from the end misses none.
   std::vector<Topic> topics_;
   std::vector<std::string> names_;
+  absl::btree_set<Place, ByName> by_name_{ByName{&names_}};
   // Where the walk that forgets goes on.
   size_t next_look_ = 0;
 };

@@ -42,7 +42,10 @@ ReplayLane::ReplayLane(ReplayLanes& lanes, Owner& owner, uint32_t id, OverflowPo
   reviewed_ = std::move(start_.checkpoint);
 }
 
-ReplayLane::~ReplayLane() { lanes_.Remove(key_, filter_); }
+ReplayLane::~ReplayLane() {
+  CountTaken(queued_);
+  lanes_.Remove(key_, filter_);
+}
 
 void ReplayLane::Select(const KeySelection& keys) {
   if (keys.more.empty() && keys.fewer.empty()) return;
@@ -121,14 +124,14 @@ void ReplayLane::OnHint(Ref<const Record> record) {
   const bool follows = at.offset == cursor->next || Mutated(Mutant::kHintUnchecked) ||
                        (Mutated(Mutant::kOldHintDelivered) && at.offset < cursor->next);
   const bool may_queue = follows && !cursor->waiting && cursor->topic.get() != reading_.get() &&
-                         queued_bytes_ < kHintBytesMax && owner_.read_ahead() == ReadAhead::kFully;
+                         queued_.bytes < kHintBytesMax && owner_.read_ahead() == ReadAhead::kFully;
   if (may_queue) {
     lanes_.pace().NoteLive(lanes_.now());
     QueueRecord(*cursor, std::move(record));
   } else {
     if (cursor->topic.get() == reading_.get()) KeepAside(*cursor, record);
     if (Mutated(Mutant::kHintForgotten)) cursor->head_seen = cursor->next;
-    if (Mutated(Mutant::kSlowReplayReaderLoses) && queued_bytes_ >= kHintBytesMax) {
+    if (Mutated(Mutant::kSlowReplayReaderLoses) && queued_.bytes >= kHintBytesMax) {
       cursor->next = at.offset + 1;
     }
     AwaitLog(*cursor);
@@ -168,6 +171,18 @@ void ReplayLane::DropAside() {
 
 // ---- the queue
 
+void ReplayLane::CountQueued(Queued more) {
+  for (Queued* queued : {&queued_, &owner_.queued_}) {
+    *queued = {queued->messages + more.messages, queued->bytes + more.bytes};
+  }
+}
+
+void ReplayLane::CountTaken(Queued fewer) {
+  for (Queued* queued : {&queued_, &owner_.queued_}) {
+    *queued = {queued->messages - fewer.messages, queued->bytes - fewer.bytes};
+  }
+}
+
 void ReplayLane::PushItem(Item item) {
   // It is unknown how many of the lost messages had the selected keys.
   if (Gap* const gap = keys_ ? std::get_if<Gap>(&item) : nullptr) gap->ForgetCounts();
@@ -202,8 +217,7 @@ void ReplayLane::QueueRecord(Cursor& cursor, Ref<const Record> record) {
 
 void ReplayLane::Push(Ref<const Record> record) {
   passed_ = 0;
-  ++queued_messages_;
-  queued_bytes_ += record->memory_bytes();
+  CountQueued({1, record->memory_bytes()});
   PushItem(std::move(record));
 }
 
@@ -213,8 +227,7 @@ void ReplayLane::QueueChunk(Cursor& cursor, Ref<const RecordBatch> chunk) {
   if (keys_) {
     QueueSelected(cursor, *chunk);
   } else {
-    queued_messages_ += chunk->count();
-    queued_bytes_ += chunk->memory_bytes();
+    CountQueued({chunk->count(), chunk->memory_bytes()});
     PushItem(std::move(chunk));
   }
   TellValuesSent(cursor);
@@ -291,11 +304,9 @@ void ReplayLane::PushPassed(const Cursor& cursor, bool values_sent) {
 ReplayLane::Item ReplayLane::TakeFront() {
   Item item = queue_.pop_front();
   if (const auto* record = std::get_if<Ref<const Record>>(&item)) {
-    --queued_messages_;
-    queued_bytes_ -= (*record)->memory_bytes();
+    CountTaken({1, (*record)->memory_bytes()});
   } else if (const auto* chunk = std::get_if<Ref<const RecordBatch>>(&item)) {
-    queued_messages_ -= (*chunk)->count();
-    queued_bytes_ -= (*chunk)->memory_bytes();
+    CountTaken({(*chunk)->count(), (*chunk)->memory_bytes()});
   }
   return item;
 }
@@ -387,11 +398,11 @@ void ReplayLane::AwaitLog(Cursor& cursor) {
 
 void ReplayLane::Pump() {
   if (catching_up_) TellCaughtUp();
-  const bool may_read = resolved_ && !reading_ && queued_bytes_ < kReadBelowBytes &&
+  const bool may_read = resolved_ && !reading_ && queued_.bytes < kReadBelowBytes &&
                         owner_.attended() && refused_ == ErrorCode::kNone && !resting_;
   const ReadAhead ahead = owner_.read_ahead();
   if (!may_read || ahead == ReadAhead::kNothing) return;
-  if (ahead == ReadAhead::kLittle && queued_bytes_ != 0) return;
+  if (ahead == ReadAhead::kLittle && queued_.bytes != 0) return;
   while (!behind_.empty()) {
     const Ref<const ReplayTopic> topic = behind_.front();
     Cursor* const cursor = Find(topic->name());

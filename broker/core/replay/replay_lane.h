@@ -67,9 +67,17 @@ class ReplayLanes;
 
 class ReplayLane final : public KeyedLane {
  public:
+  struct Queued {
+    size_t messages = 0;
+    size_t bytes = 0;
+  };
+
   // Its session.
   class Owner {
    public:
+    // In all its replay lanes.
+    const Queued& queued_for_replay() const { return queued_; }
+
     virtual SessionId id() const = 0;
     virtual const std::string& client_id() const = 0;
     // Somebody is there to read.
@@ -90,6 +98,10 @@ class ReplayLane final : public KeyedLane {
 
    protected:
     ~Owner() = default;
+
+   private:
+    friend class ReplayLane;
+    Queued queued_;
   };
 
   using Topics = std::vector<Ref<const ReplayTopic>>;
@@ -158,8 +170,6 @@ class ReplayLane final : public KeyedLane {
     Pump();
   }
 
-  size_t queued_bytes() const { return queued_bytes_; }
-  size_t queued_messages() const { return queued_messages_; }
   // Gives its queue up and reads it again later: for the node's memory.
   void ReturnToLog();
   // How many messages of this topic it has still to queue. None: it has no cursor there.
@@ -293,6 +303,8 @@ class ReplayLane final : public KeyedLane {
   // Counts skipped messages: with other keys.
   void Pass(const Cursor& cursor, uint64_t messages);
   void PushPassed(const Cursor& cursor, bool values_sent = false);
+  void CountQueued(Queued more);
+  void CountTaken(Queued fewer);
   void PushItem(Item item);
   void AwaitLog(Cursor& cursor);
   // Live messages flow, and it can afford to rest: since the last time it has read twice what came
@@ -365,8 +377,7 @@ class ReplayLane final : public KeyedLane {
   uint64_t passed_ = 0;
 
   RingQueue<Item> queue_;
-  size_t queued_bytes_ = 0;
-  size_t queued_messages_ = 0;
+  Queued queued_;
   bool noted_ = false;
 
   Instant read_began_;

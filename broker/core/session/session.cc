@@ -80,20 +80,14 @@ LiveLane& Session::BeginLive(OverflowPolicy policy, uint64_t since) {
 }
 
 size_t Session::queued_bytes() const {
-  size_t bytes = 0;
+  size_t bytes = queued_for_replay().bytes;
   ForEachLane([&](const LiveLane& lane) { bytes += lane.queued_bytes(); });
-  if (replay_ != nullptr) {
-    replay_->ForEach([&](const ReplayLane& lane) { bytes += lane.queued_bytes(); });
-  }
   return bytes;
 }
 
 size_t Session::queued_messages() const {
-  size_t messages = 0;
+  size_t messages = queued_for_replay().messages;
   ForEachLane([&](const LiveLane& lane) { messages += lane.queued_messages(); });
-  if (replay_ != nullptr) {
-    replay_->ForEach([&](const ReplayLane& lane) { messages += lane.queued_messages(); });
-  }
   return messages;
 }
 

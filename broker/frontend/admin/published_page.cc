@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/admin/published_page.h"
 
+#include <algorithm>
+
 #include "common/topic/filter.h"
 
 namespace belfry::frontend::admin {
@@ -15,12 +17,22 @@ bool TopicRange::Holds(std::string_view topic) const {
          (filter.empty() || Matches({FilterKind::kWildcard, filter}, topic));
 }
 
+std::string_view TopicRange::first() const {
+  return std::max<std::string_view>(after, PrefixOf({FilterKind::kWildcard, filter}));
+}
+
+bool TopicRange::EndsBefore(std::string_view topic) const {
+  return (!below.empty() && topic >= below) ||
+         !topic.starts_with(PrefixOf({FilterKind::kWildcard, filter}));
+}
+
 PublishedPage PageOf(core::Broker& broker, size_t place, const TopicRange& range) {
   PublishedPage page;
-  page.next_place = broker.topics().VisitBefore(
-      place, kLooksPerPage, broker.now(),
+  page.next_place = broker.topics().VisitInOrder(
+      range.first(), place, kLooksPerPage, broker.now(),
       [&](std::string_view topic, const core::TopicLedger::Published& published) {
         if (range.Holds(topic)) page.topics.emplace_back(topic, published);
+        return !range.EndsBefore(topic);
       });
   page.incomplete = broker.topics().missed_lately();
   return page;

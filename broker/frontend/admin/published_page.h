@@ -27,6 +27,10 @@ struct TopicRange {
   std::string below{};
 
   bool Holds(std::string_view topic) const;
+  // It holds no topic before this one.
+  std::string_view first() const;
+  // It holds neither this topic, which is not before first(), nor a later one.
+  bool EndsBefore(std::string_view topic) const;
 };
 
 struct PublishedPage {

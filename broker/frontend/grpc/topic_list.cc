@@ -51,10 +51,11 @@ void TopicList::GatherLiterals() {
   size_t looks = 0;
   while (part_ < core::InterestTable::kParts && names_.size() < kTopicsPerStep &&
          looks < kLooksPerStep) {
-    interest.ForEachLiteral(part_++, [&](std::string_view text) {
+    interest.ForEachLiteral(part_++, batch_.range().first(), [&](std::string_view text) {
       ++looks;
       const bool is_internal = ClientTopic::Parse(text) || text.starts_with(kGroupHostPrefix);
       if (!is_internal && batch_.range().Holds(text)) names_.emplace_back(text);
+      return !batch_.range().EndsBefore(text);
     });
   }
   for (size_t i = 0; i < kTopicsPerStep && !names_.empty(); ++i) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Admin.ListTopics: subscribed topics, those with a log and those published to lately, sorted,
-// however many there are, within a bounded memory. In rounds: all that the node knows is looked
-// through for the next topics in order (topic_batch.h), which are then written as the reader takes
-// them. One round is enough for some fifty thousand topics. Looking and writing go in steps of
-// under a millisecond, or of a few where there are a million literal filters.
+// however many there are, within a bounded memory. In rounds: the node's indexes are searched
+// for the next topics with the filter's prefix (topic_batch.h), which are then written as the
+// reader takes them. One round is enough for some fifty thousand topics. Looking and writing go in
+// steps of under a millisecond, or of a few where there are a million literal filters.
 //
 //     GatherLiterals ─▶ AskCatalog ─▶ AskLedger, reactor by reactor ─▶ AskOther, node by node ─▶
 //           ▲                                                          Write ─▶ end

@@ -138,8 +138,7 @@ std::vector<std::string> OccupiedChannels(const core::InterestTable& interest, s
                                           std::string_view app) {
   const std::string prefix = fmt::format("{}.", app);
   std::vector<std::string> channels;
-  interest.ForEachActiveLiteral(part, [&](std::string_view topic) {
-    if (!topic.starts_with(prefix)) return;
+  interest.ForEachActiveLiteral(part, prefix, [&](std::string_view topic) {
     const std::optional<TopicParts> parts = PartsOf(topic);
     const auto type = parts ? ChannelType::Of(parts->rest) : std::nullopt;
     if (type && type->kind != ChannelType::Kind::kUser &&

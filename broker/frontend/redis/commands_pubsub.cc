@@ -306,10 +306,8 @@ void Conversation::TellChannels(std::string_view mark, Arguments arguments) {
     };
     for (size_t part = 0; part < core::InterestTable::kParts; ++part) {
       const size_t before = topics.size();
-      interest.ForEachActiveLiteral(part, [&](std::string_view topic) {
-        if (mark.empty() ? ChannelOf(topic).has_value() : topic.starts_with(mark)) {
-          topics.emplace_back(topic);
-        }
+      interest.ForEachActiveLiteral(part, mark, [&](std::string_view topic) {
+        if (!mark.empty() || ChannelOf(topic)) topics.emplace_back(topic);
       });
       // Publishers do not wait for this.
       topics.erase(

@@ -59,8 +59,8 @@ size_t CountChannels(const RedisContext& context, bool of_shards) {
   const core::InterestTable& interest = context.sources->node().interest;
   size_t channels = 0;
   for (size_t part = 0; part < core::InterestTable::kParts; ++part) {
-    interest.ForEachActiveLiteral(part, [&](std::string_view topic) {
-      if (of_shards ? topic.starts_with(kShardMark) : ChannelOf(topic).has_value()) ++channels;
+    interest.ForEachActiveLiteral(part, of_shards ? kShardMark : "", [&](std::string_view topic) {
+      if (of_shards || ChannelOf(topic)) ++channels;
     });
   }
   return channels;

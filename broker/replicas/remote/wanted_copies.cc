@@ -10,6 +10,7 @@
 
 #include "common/fnv1a.h"
 #include "common/topic/filter_cover.h"
+#include "common/topic/group_topics.h"
 
 namespace belfry::replicas {
 namespace {
@@ -46,6 +47,21 @@ std::optional<uint64_t> CopiesBy(std::span<const store::FilterSettings> filters,
   return common.value_or(0) == 0 ? std::optional<uint64_t>(0) : std::nullopt;
 }
 
+// WantedBy(next) is `wanted`, which is of `before`. False when in doubt.
+bool StaysInPlace(const store::TopicRules& before, const WantedCopies& wanted,
+                  const store::TopicRules& next) {
+  bool stays = next.PlacesFiltersLike(before);
+  next.run_time().topics.ForEachChange(
+      before.run_time().topics, [&](const std::string& topic, const store::PartialSettings*) {
+        const TopicSettings was = before.For(topic).settings;
+        const TopicSettings now = next.For(topic).settings;
+        // Whether a filter spares the broker's own topics can depend on filters that place nothing.
+        stays = stays && wanted.looked_through && !IsOwnTopic(topic) && was.replay == now.replay &&
+                was.replicas == now.replicas;
+      });
+  return stays;
+}
+
 }  // namespace
 
 std::optional<uint64_t> CopiesOf(const store::TopicRules& rules, FilterView filter) {
@@ -68,9 +84,10 @@ WantedCopies WantedBy(const store::TopicRules& settings_in_force) {
     if (below.size() <= kLookedThrough && CopiesBy(below, name) == copies) return;
     text += fmt::format("{} {}\n", name.text, copies);
   };
-  for (const auto& [topic, settings] : rules.topics()) {
+  wanted.looked_through = all.size() <= kLookedThrough;
+  rules.topics().ForEach("", [&](const std::string& topic, const TopicSettings& settings) {
     look(topics[ShardMap::ShardOf(topic)], {FilterKind::kLiteral, topic}, settings, all);
-  }
+  });
   for (size_t i = 0; i < all.size(); ++i) {
     look(filters, {FilterKind::kWildcard, all[i].match}, all[i].settings,
          std::span(all).subspan(i + 1));
@@ -84,10 +101,8 @@ WantedCopies WantedBy(const store::TopicRules& settings_in_force) {
   return wanted;
 }
 
-std::optional<std::string> OneAlone(const store::TopicRules& rules) {
-  return rules.Example([](const TopicSettings& settings) {
-    return settings.replay != ReplayKind::kNone && settings.replicas == 1;
-  });
+bool IsAlone(const TopicSettings& settings) {
+  return settings.replay != ReplayKind::kNone && settings.replicas == 1;
 }
 
 Status EnoughNodes(uint64_t replicas, size_t nodes) {
@@ -99,11 +114,17 @@ Status EnoughNodes(uint64_t replicas, size_t nodes) {
 }
 
 std::shared_ptr<const WantedCopies> CopyRules::Of(const Rules& rules) {
+  Rules before;
+  std::shared_ptr<const WantedCopies> wanted;
   {
     MutexLock lock(mutex_);
     if (rules_ == rules) return wanted_;
+    before = rules_;
+    wanted = wanted_;
   }
-  auto wanted = std::make_shared<const WantedCopies>(WantedBy(*rules));
+  if (before == nullptr || !StaysInPlace(*before, *wanted, *rules)) {
+    wanted = std::make_shared<const WantedCopies>(WantedBy(*rules));
+  }
   MutexLock lock(mutex_);
   rules_ = rules;
   return wanted_ = std::move(wanted);

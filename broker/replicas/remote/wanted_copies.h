@@ -25,6 +25,8 @@ struct WantedCopies {
   std::set<uint64_t> replicas;
   // By place: another number whenever other topics may be there. Never 0.
   std::array<uint64_t, ShardMap::kPlaces + 1> places{};
+  // A topic that is set to what the filters say has no effect on `places`.
+  bool looked_through = true;
 };
 
 // As the copies of a log know them.
@@ -39,17 +41,20 @@ std::optional<uint64_t> CopiesOf(const store::TopicRules& rules, FilterView filt
 
 WantedCopies WantedBy(const store::TopicRules& rules);
 
-// A topic or filter whose logs may each be on one node alone; none: there is none.
-std::optional<std::string> OneAlone(const store::TopicRules& rules);
+// The logs of such topics may each be on one node alone.
+bool IsAlone(const TopicSettings& settings);
 
 // Each copy needs a node of its own; `nodes`: how many are to keep any.
 Status EnoughNodes(uint64_t replicas, size_t nodes);
 
-// The same, worked out once for each change of the settings.
+// WantedBy, worked out once for each change of the settings that can move a log.
 class CopyRules {
  public:
   using Rules = std::shared_ptr<const store::TopicRules>;
   std::shared_ptr<const WantedCopies> Of(const Rules& rules);
+  std::shared_ptr<const WantedCopies> Of(const store::TopicRules& rules) {
+    return Of(std::make_shared<const store::TopicRules>(rules));
+  }
 
  private:
   Mutex mutex_;

@@ -41,7 +41,7 @@ Status MayRemove(const std::string& node_id, size_t left, const SettingsExchange
                     "another node first (belfry cluster add)",
                     replicas, left));
   }
-  const auto alone = OneAlone(*rules);
+  const auto alone = rules->Example(IsAlone);
   if (!Has(settings.homes(), node_id) || !alone) return {};
   return FailedPrecondition(
       fmt::format("{} may have the only replica of topics, because {} has a replication factor of "

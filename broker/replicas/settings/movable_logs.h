@@ -18,9 +18,10 @@ class MovableLogs {
  public:
   virtual ~MovableLogs() = default;
   // Visits the logs with copies that this node leads. Thread-safe.
-  virtual void ForEachLed(const store::TopicStore::Visit& visit) const = 0;
+  virtual void ForEachLed(const store::TopicScope& scope,
+                          const store::TopicStore::Visit& visit) const = 0;
   // They get the settings that hold now. Thread-safe.
-  virtual void Conform() = 0;
+  virtual void Conform(const store::TopicScope& scope) = 0;
   // Whether these nodes may keep copies from now on. UNAVAILABLE: not yet.
   virtual Status MayMove(const std::vector<std::string>& keepers) const = 0;
   // No log is on its way to where the settings want it.

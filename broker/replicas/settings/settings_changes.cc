@@ -63,11 +63,12 @@ StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
 }
 
 // Whether the change moves logs to or from groups of nodes, or needs groups that there may not be.
-bool MovesLogs(const store::TopicRules& before, const peer::v1::LookSettings& what) {
+bool MovesLogs(const SettingsExchange& settings, const store::TopicRules& before,
+               const peer::v1::LookSettings& what) {
   const auto next = Changed(before, what);
   if (!next.ok()) return false;
-  const WantedCopies now = WantedBy(before);
-  const WantedCopies then = WantedBy(*next);
+  const WantedCopies now = settings.Wanted(before);
+  const WantedCopies then = settings.Wanted(*next);
   return now.places != then.places || !std::includes(now.replicas.begin(), now.replicas.end(),
                                                      then.replicas.begin(), then.replicas.end());
 }
@@ -205,7 +206,7 @@ void SettingsChanges::Answer(const peer::v1::LookSettings& question,
   }
   if (!question.has_change() && !question.has_rules()) {
     peer::v1::LookAnswer answer;
-    *answer.mutable_settings() = settings_.all();
+    *answer.mutable_settings() = settings_.all(question.known());
     return reply(std::move(answer));
   }
   if (question.prepare()) return answer_status(Prepare(question));
@@ -381,8 +382,7 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
         old));
   }
   const auto next = Changed(*rules, change.what);
-  if (next.ok() &&
-      next->Example([](const TopicSettings& settings) { return settings.keys != 0; })) {
+  if (next.ok() && next->Any([](const TopicSettings& settings) { return settings.keys != 0; })) {
     const std::string lacks = nodes_.FirstWithout([](const auto& node) { return node.values(); });
     if (!lacks.empty()) {
       return FailedPrecondition(fmt::format(
@@ -390,8 +390,8 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
           lacks));
     }
   }
-  const bool moves = MovesLogs(*rules, change.what);
-  if (moves && !WantedBy(*rules).replicas.empty()) {
+  const bool moves = MovesLogs(settings_, *rules, change.what);
+  if (moves && !settings_.Wanted(*rules).replicas.empty()) {
     const std::string keeps =
         nodes_.FirstWithout([](const auto& node) { return node.arrivals() != 0; });
     if (!keeps.empty()) {
@@ -435,7 +435,7 @@ v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
   const bool begins = kind.value_or(ReplayKind::kNone) != ReplayKind::kNone &&
                       settings.durability() != DurabilityName(Durability::kAsync);
   if (!begins || settings.has_replicas()) return request;
-  if (kind == ReplayKind::kMemory && WantedBy(rules).replicas.empty()) return request;
+  if (kind == ReplayKind::kMemory && settings_.Wanted(rules).replicas.empty()) return request;
   if (request.wildcard()) {
     const FilterView filter{FilterKind::kWildcard, request.topic()};
     auto own = rules.OfFilter(request.topic());

@@ -51,8 +51,11 @@ bool Exists(const std::string& path) {
 
 constexpr uint32_t kUsualCopies = 3;
 
-Status EnoughKeepers(const store::TopicRules& rules, const std::vector<std::string>& keepers) {
-  for (const uint64_t replicas : WantedBy(rules).replicas) {
+// Nodes that are further behind get all settings.
+constexpr size_t kEarlierMax = 64;
+
+Status EnoughKeepers(const WantedCopies& wanted, const std::vector<std::string>& keepers) {
+  for (const uint64_t replicas : wanted.replicas) {
     if (Status enough = EnoughNodes(replicas, keepers.size()); !enough.ok()) return enough;
   }
   return {};
@@ -63,7 +66,7 @@ Status CheckHomes(const store::TopicRules& rules, const std::vector<std::string>
                   const std::vector<std::string>& keepers) {
   for (const std::string& first : homes) {
     if (std::find(keepers.begin(), keepers.end(), first) != keepers.end()) continue;
-    if (!OneAlone(rules)) break;
+    if (!rules.Any(IsAlone)) break;
     return FailedPrecondition(
         fmt::format("node {} was removed, but would store some of the topics that have a single "
                     "replica; add it again first (belfry cluster add {})",
@@ -78,7 +81,7 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
                                                                    MovableLogs& logs) {
   std::sort(options.nodes.begin(), options.nodes.end());
   std::unique_ptr<SettingsExchange> exchange(new SettingsExchange(std::move(options), logs));
-  const auto settings = SharedSettings::Read(exchange->path());
+  const auto settings = SharedSettingsFile::Read(exchange->path());
   if (!settings.ok()) return settings.status();
   const bool is_older = settings->rules_version() != 0 && settings->homes().empty();
   if (is_older && exchange->options_.nodes.empty()) {
@@ -91,6 +94,7 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
   if (!settings->rules() && node.nodes.size() > 1 && std::ranges::count(node.nodes, node.node_id)) {
     if (auto restored = store::RestoredSettings(node.data_dir, node.topics.rules()->run_time())) {
       if (Status begun = exchange->BeginRestored(*std::move(restored)); !begun.ok()) return begun;
+      exchange->conformed_ = nullptr;
       return exchange;
     }
   }
@@ -99,12 +103,15 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
   const bool is_new = exchange->Begin(*settings);
   if (Status owned = exchange->CheckOwners(exchange->homes()); !owned.ok()) return owned;
   if (is_new || !exchange->KeepsId()) exchange->Save();
+  // The replicas are opened after this.
+  exchange->conformed_ = nullptr;
   return exchange;
 }
 
 SettingsExchange::SettingsExchange(Options options, MovableLogs& logs)
     : options_(std::move(options)),
       logs_(logs),
+      stored_(path()),
       had_logs_(HasLogs(options_.topics)),
       had_replicas_(Exists(options_.data_dir + "/replicas")),
       file_(options_.file) {}
@@ -134,7 +141,7 @@ Status SettingsExchange::BeginRestored(store::TopicRules::RunTime restored) {
   // Without a time, so that it undoes no change in a cluster that is still running.
   settings.Learn(next, {options_.node_id, 0});
   settings.PutInto(next);
-  if (Status enough = EnoughKeepers(next, options_.nodes); !enough.ok()) {
+  if (Status enough = EnoughKeepers(Wanted(next), options_.nodes); !enough.ok()) {
     return FailedPrecondition(
         fmt::format("the backup in {} needs more nodes than cluster.nodes lists: {}",
                     options_.data_dir, MessageOf(enough)));
@@ -174,7 +181,7 @@ SharedSettings::FirstCopies SettingsExchange::FirstCopiesOf(size_t nodes) const 
   return {.usual = kUsualCopies, .awaited = DigestOf(FileWith(kUsualCopies)) != in_force};
 }
 
-std::string SettingsExchange::path() const { return SharedSettings::PathIn(options_.data_dir); }
+std::string SettingsExchange::path() const { return SharedSettingsFile::PathIn(options_.data_dir); }
 
 void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_settings(digest_);
@@ -293,8 +300,11 @@ void SettingsExchange::SetFile(std::vector<store::FilterSettings> file) {
   if (mesh_ != nullptr) options_.announcer.AnnounceService();
 }
 
-peer::v1::SharedSettings SettingsExchange::all() const {
+peer::v1::SharedSettings SettingsExchange::all(uint64_t known) const {
   MutexLock lock(mutex_);
+  for (const auto& [digest, settings] : earlier_) {
+    if (digest == known) return settings_.Since(settings);
+  }
   return settings_.all();
 }
 
@@ -355,7 +365,7 @@ void SettingsExchange::AskFor(const std::string& node_id) {
   ask_after_ = options_.clock.Now() + kAskAgain;
   const uint64_t digest = mesh_->membership().members().at(node_id).service.settings();
   peer::v1::LookQuestion question;
-  question.mutable_settings();
+  question.mutable_settings()->set_known(digest_);
   mesh_->Look(node_id, std::move(question),
               [this, node_id, digest](const peer::v1::LookAnswer* answer) {
                 taking_ = false;
@@ -449,7 +459,7 @@ std::vector<std::string> SettingsExchange::RestoreNeededNodes(
     SharedSettings merged, peer::v1::SharedSettings& others) const {
   // A node that joins has no say.
   if (rules_version() == 0) return {};
-  peer::v1::SharedRules rules = merged.all().rules();
+  peer::v1::SharedRules rules = merged.shared_rules();
   std::vector<std::string> keepers = KeepersOf(rules);
   // The later rules of the two are those of `merged`.
   std::vector<std::string> restored = keepers == nodes() ? KeepersOf(others.rules()) : nodes();
@@ -464,12 +474,11 @@ std::vector<std::string> SettingsExchange::RestoreNeededNodes(
   };
   const store::TopicRules::RunTime run_time = next.run_time();
   if (std::ranges::none_of(run_time.filters, builds_on_file, &store::FilterPart::set) &&
-      std::ranges::none_of(run_time.topics,
-                           [&](const auto& topic) { return builds_on_file(topic.second); })) {
+      !run_time.topics.Any("", [&](const auto&, const auto& set) { return builds_on_file(set); })) {
     next.SetConfiguration({});
   }
   const auto suffice = [&] {
-    return EnoughKeepers(next, keepers).ok() && CheckHomes(next, homes(), keepers).ok();
+    return EnoughKeepers(Wanted(next), keepers).ok() && CheckHomes(next, homes(), keepers).ok();
   };
   keepers.insert(keepers.end(), restored.begin(), restored.end());
   if (!suffice()) return {};
@@ -482,13 +491,13 @@ std::vector<std::string> SettingsExchange::RestoreNeededNodes(
   if (restored.empty()) return {};
   rules.mutable_nodes()->Assign(keepers.begin(), keepers.end());
   merged.ChangeRules(rules, This());
-  *others.mutable_rules() = merged.all().rules();
+  *others.mutable_rules() = merged.shared_rules();
   return restored;
 }
 
 Status SettingsExchange::CheckKeepers(store::TopicRules rules,
                                       const std::vector<std::string>& keepers) const {
-  if (Status enough = EnoughKeepers(rules, keepers); !enough.ok()) return enough;
+  if (Status enough = EnoughKeepers(Wanted(rules), keepers); !enough.ok()) return enough;
   if (forming()) rules.SetConfiguration(File());
   return CheckHomes(rules, homes(), keepers);
 }
@@ -513,7 +522,7 @@ Status SettingsExchange::CheckCopies(const store::TopicRules& next, bool delete_
       losses.AddShrinking(*log, now, wanted, may_shrink);
     }
   };
-  logs_.ForEachLed(check);
+  logs_.ForEachLed(next.ChangedSince(*before), check);
   if (joins && options_.topics.disk() != nullptr) options_.topics.disk()->ForEach(check);
   if (example.empty() && losses.any()) {
     return Aborted(fmt::format("this deletes {}; set delete_messages to allow it", losses.Text()));
@@ -544,7 +553,10 @@ void SettingsExchange::TakeDigests() {
   MutexLock lock(mutex_);
   file_digest_ = DigestOf(FileWithCopies(UsualCopies()));
   rules_digest_ = DigestOf(*settings_.rules());
-  digest_ = settings_.digest();
+  const uint64_t digest = settings_.digest();
+  if (digest_.exchange(digest) == digest || settings_.rules_version() == 0) return;
+  earlier_.emplace_back(digest, settings_);
+  if (earlier_.size() > kEarlierMax) earlier_.pop_front();
 }
 
 void SettingsExchange::TakeReplicaCounts() {
@@ -591,7 +603,7 @@ void SettingsExchange::Save() {
   saving_ = true;
   // Before logs can be made on the nodes that were just chosen.
   TakeReplicaCounts();
-  logs_.Conform();
+  ConformLogs();
   TakeDigests();
   saving_ = false;
   SharedSettings settings;
@@ -603,12 +615,25 @@ void SettingsExchange::Save() {
   }
   // The settings themselves are saved already. What fails here counts as a change of this node at
   // its next start.
-  Status written = settings.Write(path());
+  Status written = stored_.Write(settings);
   if (written.ok() && !KeepsId()) {
     written =
         store::ReplaceFile(config::KeptNodeIdPath(options_.data_dir), options_.node_id + "\n");
   }
   SetProblem(written.ok() ? "" : fmt::format("topic settings: {}", MessageOf(written)));
+}
+
+void SettingsExchange::ConformLogs() {
+  SharedSettings shared;
+  {
+    MutexLock lock(mutex_);
+    shared = settings_;
+  }
+  const auto rules = options_.topics.rules();
+  const bool same_nodes = conformed_ != nullptr && shared.SameRules(conformed_shared_);
+  logs_.Conform(same_nodes ? rules->ChangedSince(*conformed_) : store::TopicScope::All());
+  conformed_ = rules;
+  conformed_shared_ = std::move(shared);
 }
 
 bool SettingsExchange::KeepsId() const {

@@ -15,8 +15,10 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -25,10 +27,12 @@
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/mesh.h"
 #include "broker/observability/logging.h"
+#include "broker/replicas/remote/wanted_copies.h"
 #include "broker/replicas/settings/movable_logs.h"
 #include "broker/replicas/settings/replica_count.h"
 #include "broker/replicas/settings/service_announcer.h"
 #include "broker/replicas/settings/shared_settings.h"
+#include "broker/replicas/settings/shared_settings_file.h"
 #include "broker/store/topic_catalog.h"
 #include "broker/store/workers.h"
 #include "common/clock.h"
@@ -87,8 +91,11 @@ class SettingsExchange {
   uint64_t copies() const;
   // See SharedSettings::awaits_copies.
   bool awaits_copies() const;
-  // All that is set, for a node that asks.
-  peer::v1::SharedSettings all() const;
+  // What is set, for a node that asks. If this node has lately had settings with the digest
+  // `known`, then only the rules and what has changed since.
+  peer::v1::SharedSettings all(uint64_t known = 0) const;
+  // WantedBy. Thread-safe.
+  WantedCopies Wanted(const store::TopicRules& rules) const { return *wanted_.Of(rules); }
 
   // [[topics]] of the file, after a reload.
   void SetFile(std::vector<store::FilterSettings> file);
@@ -167,6 +174,7 @@ class SettingsExchange {
                                               peer::v1::SharedSettings& others) const;
   // On the catalog's thread: they have changed.
   void Save();
+  void ConformLogs();
   void TakeDigests();
   void TakeReplicaCounts();
   // There is nothing to note of it, or it is noted.
@@ -178,6 +186,11 @@ class SettingsExchange {
 
   const Options options_;
   MovableLogs& logs_;
+  mutable CopyRules wanted_;
+  // Used by Open, then on the catalog's thread: the file, and what the logs were last conformed to.
+  SharedSettingsFile stored_;
+  std::shared_ptr<const store::TopicRules> conformed_;
+  SharedSettings conformed_shared_;
   const bool had_logs_;
   const bool had_replicas_;
   // At the start. Not changed after Open.
@@ -205,6 +218,8 @@ class SettingsExchange {
   mutable Mutex mutex_;
   // Changed on the catalog's thread alone.
   SharedSettings settings_ BELFRY_GUARDED_BY(mutex_);
+  // The last states of settings_, each with its digest.
+  std::deque<std::pair<uint64_t, SharedSettings>> earlier_ BELFRY_GUARDED_BY(mutex_);
   std::vector<store::FilterSettings> file_ BELFRY_GUARDED_BY(mutex_);
   // This node has the cluster's record of how many copies topics have.
   bool recorded_ BELFRY_GUARDED_BY(mutex_) = false;

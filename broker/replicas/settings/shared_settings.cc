@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -12,7 +11,6 @@
 #include <vector>
 
 #include "broker/api/topic_settings.h"
-#include "broker/store/file_bytes.h"
 #include "common/fnv1a.h"
 
 namespace belfry::replicas {
@@ -20,11 +18,18 @@ namespace {
 
 using peer::v1::SharedSetting;
 
-constexpr std::string_view kMagic = "belfry-shared-settings 1 ";
 // New nodes begin with 0 or 1, and a change has the time of the wall clock.
 constexpr uint64_t kRestoredVersion = 2;
-constexpr size_t kCheckDigits = 16;
-constexpr size_t kBytesMax = size_t{256} << 20;
+
+// Topics come first, as in the digest of older releases.
+std::string KeyOf(std::string_view name, bool is_filter) {
+  return std::string(is_filter ? "w" : "t").append(name);
+}
+
+std::string VersionText(const SharedSetting& setting) {
+  return fmt::format("{} {} {} {}\n", setting.wildcard(), setting.version(), setting.node_id(),
+                     setting.name());
+}
 
 std::pair<uint64_t, const std::string&> OrderOf(const SharedSetting& setting) {
   return {setting.version(), setting.node_id()};
@@ -111,51 +116,39 @@ uint64_t DigestOf(const std::vector<store::FilterSettings>& rules) {
   return Fnv1a(text);
 }
 
-StatusOr<SharedSettings> SharedSettings::Read(const std::string& path) {
-  SharedSettings read;
-  const StatusOr<std::string> bytes = store::ReadWholeFile(path, kBytesMax);
-  if (bytes.status().code() == StatusCode::kNotFound) return read;
-  if (!bytes.ok()) return bytes.status();
-  std::string_view rest = *bytes;
-  const size_t head = kMagic.size() + kCheckDigits + 1;
-  peer::v1::SharedSettings message;
-  const bool whole = rest.size() >= head && rest.substr(0, kMagic.size()) == kMagic &&
-                     rest.substr(kMagic.size(), kCheckDigits) ==
-                         fmt::format("{:016x}", Fnv1a(rest.substr(head))) &&
-                     message.ParseFromString(std::string(rest.substr(head)));
-  if (!whole) {
-    return DataLoss(
-        fmt::format("{} is damaged, or was written by a newer belfryd: move it aside, and the node "
-                    "fetches the topic settings from the other nodes",
-                    path));
-  }
-  read.Take(message);
-  return read;
+const SharedSetting* SharedSettings::Find(std::string_view name, bool is_filter) const {
+  return settings_.Find(KeyOf(name, is_filter));
 }
 
-Status SharedSettings::Write(const std::string& path) const {
-  if (Status status = store::MakeFolder(std::filesystem::path(path).parent_path()); !status.ok()) {
-    return status;
-  }
-  const std::string message = Whole().SerializeAsString();
-  return store::ReplaceFile(path, fmt::format("{}{:016x}\n", kMagic, Fnv1a(message)) + message);
-}
-
-SharedSetting& SharedSettings::Renew(const Key& key, const By& by) {
+SharedSetting SharedSettings::Renewed(std::string_view name, bool is_filter, const By& by) {
   version_ = std::max(version_ + 1, static_cast<uint64_t>(by.time));
-  SharedSetting& setting = settings_[key];
-  setting.Clear();
-  setting.set_name(key.second);
-  setting.set_wildcard(key.first);
+  SharedSetting setting;
+  setting.set_name(std::string(name));
+  setting.set_wildcard(is_filter);
   setting.set_version(version_);
   setting.set_node_id(by.node_id);
   return setting;
 }
 
+void SharedSettings::Put(const SharedSetting& setting) {
+  if (const SharedSetting* const old = Find(setting.name(), setting.wildcard())) {
+    hashes_ -= Fnv1a(VersionText(*old));
+    if (!old->parts().empty()) --partial_;
+  }
+  hashes_ += Fnv1a(VersionText(setting));
+  if (!setting.parts().empty()) ++partial_;
+  settings_.Set(KeyOf(setting.name(), setting.wildcard()), setting);
+  if (setting.wildcard()) return;
+  const std::vector<VersionedPart> parts = PartsOf(setting);
+  if (parts.empty()) return topics_.Erase(setting.name());
+  topics_.Set(setting.name(), parts.front().set);
+}
+
 void SharedSettings::Change(const std::string& name, bool is_filter, const store::TopicRules& rules,
                             const By& by, bool delete_messages) {
-  const std::vector<VersionedPart> before = PartsOf(settings_[{is_filter, name}]);
-  SharedSetting& setting = Renew({is_filter, name}, by);
+  const SharedSetting* const old = Find(name, is_filter);
+  const std::vector<VersionedPart> before = PartsOf(old == nullptr ? SharedSetting() : *old);
+  SharedSetting setting = Renewed(name, is_filter, by);
   setting.set_delete_messages(delete_messages);
   std::vector<VersionedPart> parts;
   for (const store::PartialSettings& set : rules.run_time().PartsOf(name, is_filter)) {
@@ -166,32 +159,38 @@ void SharedSettings::Change(const std::string& name, bool is_filter, const store
     parts.push_back({set, parts.empty() || earlier == before.end() ? version_ : earlier->version});
   }
   SetParts(parts, setting);
+  Put(setting);
 }
 
 void SharedSettings::Learn(const store::TopicRules& rules, const By& by) {
   const store::TopicRules::RunTime& now = rules.run_time();
-  std::set<Key> same;
-  for (const auto& [key, setting] : settings_) {
-    std::vector<store::PartialSettings> known;
-    for (const VersionedPart& part : PartsOf(setting)) known.push_back(part.set);
-    if (known == now.PartsOf(key.second, key.first)) {
-      same.insert(key);
-    } else {
-      Renew(key, by);
-    }
-  }
-  const auto add = [&](const Key& key, const store::PartialSettings& set) {
-    if (same.contains(key)) return;
-    std::vector<VersionedPart> parts = PartsOf(settings_[key]);
-    SharedSetting& setting = Renew(key, by);
+  std::set<std::string> same;
+  store::PersistentMap(settings_).ForEach("",
+                                          [&](const std::string& key, const SharedSetting& old) {
+                                            std::vector<store::PartialSettings> known;
+                                            for (const VersionedPart& part : PartsOf(old))
+                                              known.push_back(part.set);
+                                            if (known == now.PartsOf(old.name(), old.wildcard())) {
+                                              same.insert(key);
+                                            } else {
+                                              Put(Renewed(old.name(), old.wildcard(), by));
+                                            }
+                                          });
+  const auto add = [&](const std::string& name, const store::PartialSettings& set,
+                       bool is_filter = false) {
+    if (same.contains(KeyOf(name, is_filter))) return;
+    const SharedSetting* const old = Find(name, is_filter);
+    std::vector<VersionedPart> parts = PartsOf(old == nullptr ? SharedSetting() : *old);
+    SharedSetting setting = Renewed(name, is_filter, by);
     parts.insert(parts.begin(), {set, version_});
     SetParts(parts, setting);
+    Put(setting);
   };
   // The one that was set first comes last.
   for (auto part = now.filters.rbegin(); part != now.filters.rend(); ++part) {
-    add({true, part->match}, part->set);
+    add(part->match, part->set, /*is_filter=*/true);
   }
-  for (const auto& [topic, set] : now.topics) add({false, topic}, set);
+  now.topics.ForEach("", add);
 }
 
 void SharedSettings::SetHomes(const std::vector<std::string>& nodes) {
@@ -253,7 +252,7 @@ void SharedSettings::KeepOneCopy(const std::string& node_id) {
 
 void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& by) {
   const uint64_t version = std::max(rules_version() + 1, static_cast<uint64_t>(by.time));
-  const peer::v1::SharedRules before = rules_.value_or(peer::v1::SharedRules());
+  const peer::v1::SharedRules before = shared_rules();
   rules_ = rules;
   if (rules.copies() == 0) rules_->set_copies(before.copies());
   if (rules.nodes().empty()) *rules_->mutable_nodes() = before.nodes();
@@ -288,14 +287,18 @@ std::optional<std::vector<store::FilterSettings>> SharedSettings::rules() const 
 }
 
 bool SharedSettings::IsNews(const SharedSetting& setting) const {
-  const auto known = settings_.find({setting.wildcard(), setting.name()});
-  return known == settings_.end() || OrderOf(known->second) < OrderOf(setting);
+  const SharedSetting* const known = Find(setting.name(), setting.wildcard());
+  return known == nullptr || OrderOf(*known) < OrderOf(setting);
 }
 
 bool SharedSettings::Take(const peer::v1::SharedSettings& others) {
   const bool joins = rules_ && rules_version() == 0 && others.rules().version() != 0;
   // What this node had for itself is not that cluster's.
-  if (joins) settings_.clear();
+  if (joins) {
+    settings_ = {};
+    topics_ = {};
+    partial_ = hashes_ = 0;
+  }
   bool any = others.has_rules() && IsLater(others.rules(), rules_);
   if (any) {
     const std::vector<std::string> known = homes();
@@ -308,7 +311,7 @@ bool SharedSettings::Take(const peer::v1::SharedSettings& others) {
   }
   for (const SharedSetting& setting : others.settings()) {
     if (!IsNews(setting)) continue;
-    settings_[{setting.wildcard(), setting.name()}] = setting;
+    Put(setting);
     version_ = std::max(version_, setting.version());
     any = true;
   }
@@ -324,17 +327,11 @@ peer::v1::SharedSettings SharedSettings::Deletions(const peer::v1::SharedSetting
 }
 
 void SharedSettings::PutInto(store::TopicRules& rules) const {
-  store::TopicRules::RunTime all;
+  store::TopicRules::RunTime all{.topics = topics_};
   std::vector<std::pair<VersionedPart, const SharedSetting*>> filters;
-  for (const auto& [key, setting] : settings_) {
-    for (const VersionedPart& part : PartsOf(setting)) {
-      if (key.first) {
-        filters.emplace_back(part, &setting);
-      } else {
-        all.topics.emplace(key.second, part.set);
-      }
-    }
-  }
+  settings_.ForEach(KeyOf("", true), [&](const std::string&, const SharedSetting& setting) {
+    for (const VersionedPart& part : PartsOf(setting)) filters.emplace_back(part, &setting);
+  });
   std::stable_sort(filters.begin(), filters.end(), [](const auto& a, const auto& b) {
     return std::tie(a.first.version, a.second->node_id()) >
            std::tie(b.first.version, b.second->node_id());
@@ -350,9 +347,12 @@ void SharedSettings::PutInto(store::TopicRules& rules) const {
 uint64_t SharedSettings::digest() const {
   if (rules_version() == 0) return 1;
   std::string changes = fmt::format("{} {}\n", rules_->version(), rules_->node_id());
-  for (const auto& [key, setting] : settings_) {
-    changes +=
-        fmt::format("{} {} {} {}\n", key.first, setting.version(), setting.node_id(), key.second);
+  if (has_partial()) {
+    changes += std::to_string(hashes_);
+  } else {
+    // Older releases compare this one.
+    settings_.ForEach(
+        "", [&](const std::string&, const SharedSetting& one) { changes += VersionText(one); });
   }
   return Fnv1a(changes) | 1;
 }
@@ -361,11 +361,13 @@ peer::v1::SharedSettings SharedSettings::all() const {
   return rules_version() == 0 ? peer::v1::SharedSettings() : Whole();
 }
 
-peer::v1::SharedSettings SharedSettings::Whole() const {
-  peer::v1::SharedSettings all;
-  if (rules_) *all.mutable_rules() = *rules_;
-  for (const auto& [key, setting] : settings_) *all.add_settings() = setting;
-  return all;
+peer::v1::SharedSettings SharedSettings::Since(const SharedSettings& before) const {
+  peer::v1::SharedSettings news;
+  if (rules_) *news.mutable_rules() = *rules_;
+  settings_.ForEachChange(before.settings_, [&](const std::string&, const SharedSetting* setting) {
+    if (setting != nullptr) *news.add_settings() = *setting;
+  });
+  return news;
 }
 
 }  // namespace belfry::replicas

@@ -6,28 +6,24 @@
 // first.
 //
 // The settings that hold on a node are in its TopicRules and their file. This adds the versions, in
-// a file of its own that is written after that one. What the rules have and this does not was set
-// just before the node ended: it counts as a change of this node.
+// a file of its own (shared_settings_file.h) that is written after that one. What the rules have
+// and this does not was set just before the node ended: it counts as a change of this node.
 //
 // A node that has been in no cluster yet has nothing to tell others. It begins one with its
 // settings (Establish), or joins one and takes what that has.
 //
-//     file = "belfry-shared-settings 1 " check "\n" peer::v1::SharedSettings
-//     check = FNV-1a 64 of the message, 16 hexadecimal digits
-//
-// Threads: a value. Errors: Read, as Status, naming the file and what to do.
+// Threads: a value; copies share their settings.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
+#include <string_view>
 #include <vector>
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/store/topic_rules.h"
-#include "common/status.h"
 
 namespace belfry::replicas {
 
@@ -38,11 +34,6 @@ uint64_t DigestOf(const std::vector<store::FilterSettings>& rules);
 
 class SharedSettings {
  public:
-  static std::string PathIn(const std::string& data_dir) { return data_dir + "/shared-settings"; }
-  // Nothing, if there is no such file.
-  static StatusOr<SharedSettings> Read(const std::string& path);
-  Status Write(const std::string& path) const;
-
   // Who makes a change, and when, by the wall clock in µs: the later one stands, also of nodes that
   // were apart.
   struct By {
@@ -106,25 +97,41 @@ class SharedSettings {
 
   // The same for the same settings, and never 0.
   uint64_t digest() const;
+  // See TopicRules::has_partial. Then all nodes are of a later release than 0.3.
+  bool has_partial() const { return partial_ != 0; }
   bool operator==(const SharedSettings& other) const {
     return Whole().SerializeAsString() == other.Whole().SerializeAsString();
   }
 
   // For other nodes.
   peer::v1::SharedSettings all() const;
+  // The same, also before this node is in a cluster.
+  peer::v1::SharedSettings Whole() const { return Since({}); }
+  // The rules, and the settings that have changed since `before`.
+  peer::v1::SharedSettings Since(const SharedSettings& before) const;
+  // Empty before Begin.
+  peer::v1::SharedRules shared_rules() const { return rules_.value_or(peer::v1::SharedRules()); }
+  bool SameRules(const SharedSettings& other) const {
+    return shared_rules().SerializeAsString() == other.shared_rules().SerializeAsString();
+  }
 
  private:
-  // Whether it is a filter, and the name.
-  using Key = std::pair<bool, std::string>;
-
-  // Gives it the next version, and no settings.
-  peer::v1::SharedSetting& Renew(const Key& key, const By& by);
+  // Null: it is unknown.
+  const peer::v1::SharedSetting* Find(std::string_view name, bool is_filter) const;
+  // With the next version, and no settings.
+  peer::v1::SharedSetting Renewed(std::string_view name, bool is_filter, const By& by);
+  void Put(const peer::v1::SharedSetting& setting);
   bool IsNews(const peer::v1::SharedSetting& setting) const;
-  peer::v1::SharedSettings Whole() const;
 
-  std::map<Key, peer::v1::SharedSetting> settings_;
+  // By a letter for topic or filter, and the name.
+  store::PersistentMap<peer::v1::SharedSetting> settings_;
   std::optional<peer::v1::SharedRules> rules_;
   uint64_t version_ = 0;
+  // These follow from settings_: what is set for topics, how many settings are partial, and the sum
+  // of the hashes of their versions.
+  store::PersistentMap<store::PartialSettings> topics_;
+  size_t partial_ = 0;
+  uint64_t hashes_ = 0;
 };
 
 }  // namespace belfry::replicas

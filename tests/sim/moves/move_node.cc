@@ -103,7 +103,8 @@ void MoveNode::Adopt(const Settings& settings) {
 
 void MoveNode::Tick(bool agreed) {
   if (std::exchange(conformed_, settings_.version) != settings_.version) {
-    for (const auto& [group, copy] : copies_) topics().Conform(group, /*may_end=*/true);
+    for (const auto& [group, copy] : copies_)
+      topics().Conform(group, store::TopicScope::All(), /*may_end=*/true);
     arriving().OnNewSettings();
   }
   agreed_ = agreed ? settings_.version : 0;
@@ -114,7 +115,7 @@ void MoveNode::Tick(bool agreed) {
 void MoveNode::Lead(uint32_t group) {
   Depose(group);
   copy(group).Lead();
-  topics().Conform(group, /*may_end=*/false);
+  topics().Conform(group, store::TopicScope::All(), /*may_end=*/false);
   arriving().Lead(group);
 }
 

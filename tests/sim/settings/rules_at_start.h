@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/replicas/settings/shared_settings.h"
+#include "broker/replicas/settings/shared_settings_file.h"
 #include "common/check.h"
 
 namespace belfry::sim {
@@ -13,7 +14,8 @@ namespace belfry::sim {
 // The [[topics]] with which a simulated node starts, as in peers::TopicsInForce.
 inline std::vector<store::FilterSettings> RulesAtStart(
     const std::string& folder, const std::vector<store::FilterSettings>& file) {
-  const auto shared = replicas::SharedSettings::Read(replicas::SharedSettings::PathIn(folder));
+  const auto shared =
+      replicas::SharedSettingsFile::Read(replicas::SharedSettingsFile::PathIn(folder));
   BELFRY_CHECK(shared.ok());
   std::vector<store::FilterSettings> rules = shared->rules().value_or(file);
   for (store::FilterSettings& rule : rules) {

@@ -151,7 +151,7 @@ class SettingsCluster {
     if (flaw_ == SettingsFlaw::kForgetsSettings) {
       std::filesystem::remove(store::SettingsFilePath(FolderOf(id)));
     } else if (flaw_ == SettingsFlaw::kForgetsVersions) {
-      std::filesystem::remove(replicas::SharedSettings::PathIn(FolderOf(id)));
+      std::filesystem::remove(replicas::SharedSettingsFile::PathIn(FolderOf(id)));
     }
   }
   // Often a node that has just changed its settings, before the others hear of that.

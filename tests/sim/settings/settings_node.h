@@ -59,8 +59,8 @@ class SettingsNode final : public test::HandDrivenCluster::Extension,
   // As ClusterHost::Tick.
   void Tick();
 
-  void ForEachLed(const store::TopicStore::Visit&) const override {}
-  void Conform() override {}
+  void ForEachLed(const store::TopicScope&, const store::TopicStore::Visit&) const override {}
+  void Conform(const store::TopicScope&) override {}
   Status MayMove(const std::vector<std::string>&) const override { return Soon(); }
   bool settled() const override { return Soon().ok(); }
   Status Prepare(const store::TopicRules&, bool) override { return Soon(); }

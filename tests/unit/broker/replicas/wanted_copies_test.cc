@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/support/random_rules.h"
+
 namespace belfry::replicas {
 namespace {
 
@@ -59,6 +61,29 @@ TEST(WantedCopies, OfAFilter) {
   EXPECT_EQ(of("log.us.>"), 3u);
   EXPECT_EQ(of("log.>"), std::nullopt);
   EXPECT_EQ(of("chat.>"), 0u);
+}
+
+TEST(CopyRules, GiveWhatANodeThatHasJustStartedWorksOut) {
+  for (uint32_t seed = 0; seed < 300; ++seed) {
+    std::mt19937 random(seed);
+    store::TopicRules rules;
+    CopyRules cache;
+    for (int step = 0; step < 30; ++step) {
+      test::ChangeAtRandom(rules, random);
+      const WantedCopies wanted = WantedBy(rules);
+      ASSERT_EQ(cache.Of(rules)->places, wanted.places) << "seed " << seed << " step " << step;
+      ASSERT_EQ(cache.Of(rules)->replicas, wanted.replicas) << "seed " << seed << " step " << step;
+    }
+  }
+}
+
+TEST(CopyRules, AreNotWorkedOutAgainForAChangeThatMovesNothing) {
+  store::TopicRules rules = With({{"log.>", Kept(3)}});
+  CopyRules cache;
+  const auto first = cache.Of(rules);
+  rules.SetTopic("log.1", Kept(3, 7), store::field::kReplay | store::field::kRetainMessages);
+  rules.SetFilter("log.*", Kept(3, 9), store::field::kRetainMessages);
+  EXPECT_EQ(cache.Of(rules), first);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "broker/store/file_bytes.h"
+#include "tests/support/random_rules.h"
 #include "tests/support/temp_folder.h"
 
 namespace belfry::store {
@@ -127,6 +128,97 @@ TEST_F(SettingsFile, StaysWholeWhenTheNewOneCannotBeWritten) {
   const Status status = WriteSettingsFile(path(), TopicRules());
   EXPECT_EQ(status.code(), StatusCode::kFailedPrecondition);
   EXPECT_EQ(Text(), whole);
+}
+
+class AppendedSettings : public SettingsFile {
+ protected:
+  AppendedSettings() {
+    for (int i = 0; i < 20; ++i) Keep("room." + std::to_string(i), 1);
+    EXPECT_EQ(writer_.Write(rules_), Status());
+  }
+  void Keep(const std::string& topic, uint64_t messages) {
+    rules_.SetTopic(topic, {.retain_messages = messages}, field::kRetainMessages);
+  }
+  bool Says(const TopicRules& rules) const {
+    TopicRules read;
+    return ReadSettingsFile(path(), read).ok() && read.SameAtRunTime(rules);
+  }
+
+  TopicRules rules_;
+  SettingsWriter writer_{path()};
+};
+
+TEST_F(AppendedSettings, AChangeAddsOneLine) {
+  const std::string before = Text();
+  Keep("room.7", 2);
+  rules_.ForgetTopic("room.8");
+  ASSERT_EQ(writer_.Write(rules_), Status());
+  ASSERT_THAT(Text(), testing::StartsWith(before));
+  EXPECT_THAT(Text().substr(before.size()),
+              testing::MatchesRegex("[0-9a-f]{16} topic none sync 0 0 2 1 0 16 room.7\t"
+                                    "reset room.8\t\n"));
+  EXPECT_TRUE(Says(rules_));
+}
+
+TEST_F(AppendedSettings, AnyChangesAreReadBackAndTheFileStaysSmall) {
+  std::mt19937 random(1);
+  for (int step = 0; step < 200; ++step) {
+    test::ChangeAtRandom(rules_, random);
+    ASSERT_EQ(writer_.Write(rules_), Status());
+    TopicRules read;
+    ASSERT_EQ(ReadSettingsFile(path(), read), Status()) << step;
+    read.SetConfiguration(rules_.configuration());
+    ASSERT_TRUE(read.topics() == rules_.topics() && read.filters() == rules_.filters()) << step;
+    ASSERT_LT(Text().size(), 6000u);
+  }
+}
+
+TEST_F(AppendedSettings, AChangeThatIsCutOffDoesNotCount) {
+  const TopicRules before = rules_;
+  const size_t size = Text().size();
+  Keep("room.7", 2);
+  ASSERT_EQ(writer_.Write(rules_), Status());
+  const std::string text = Text();
+  for (size_t end = size; end < text.size(); ++end) {
+    Put(text.substr(0, end));
+    EXPECT_TRUE(Says(before)) << end;
+  }
+}
+
+TEST_F(AppendedSettings, EachFlippedBitOfAChangeIsFound) {
+  const size_t size = Text().size();
+  for (const uint64_t messages : {2u, 3u}) {
+    Keep("room.7", messages);
+    ASSERT_EQ(writer_.Write(rules_), Status());
+  }
+  const std::string text = Text();
+  for (size_t bit = size * 8; bit < text.size() * 8; ++bit) {
+    std::string damaged = text;
+    damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
+    Put(damaged);
+    EXPECT_EQ(Reading().code(), StatusCode::kDataLoss) << bit;
+  }
+}
+
+TEST_F(AppendedSettings, ARefusedChangeDoesNotCountAndTheNextOneDoes) {
+  const TopicRules before = rules_;
+  Keep("room.7", 2);
+  EXPECT_EQ(writer_.Write(rules_, [] { return Aborted("no"); }), Aborted("no"));
+  EXPECT_TRUE(Says(before));
+  ASSERT_EQ(writer_.Write(rules_), Status());
+  EXPECT_TRUE(Says(rules_));
+}
+
+TEST_F(AppendedSettings, AFileThatWasRemovedIsWrittenWhole) {
+  std::filesystem::remove(path());
+  Keep("room.7", 2);
+  ASSERT_EQ(writer_.Write(rules_), Status());
+  EXPECT_TRUE(Says(rules_));
+}
+
+TEST_F(AppendedSettings, WithoutPartialSettingsOlderReleasesCanReadTheFileAgain) {
+  ASSERT_EQ(writer_.Write(SomeRules()), Status());
+  EXPECT_THAT(Text(), testing::StartsWith("belfry-topic-settings 1\n"));
 }
 
 }  // namespace

@@ -363,6 +363,7 @@ TEST_F(TopicCatalogTest, SettingsThatCannotBeWrittenDeleteNothing) {
   const core::Epoch in_memory = EpochOf("m");
   // From its first change on it has the file to itself.
   ASSERT_TRUE(Change({.name = "other", .replay = ReplayKind::kMemory}).ok());
+  std::filesystem::remove(SettingsFilePath(data_dir()));
   std::filesystem::create_directories(SettingsFilePath(data_dir()) + ".new/in the way");
   TopicChange change = {.name = "d", .replay = ReplayKind::kDisk, .delete_messages = true};
   EXPECT_FALSE(Change(change).ok());

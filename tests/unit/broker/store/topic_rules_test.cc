@@ -5,6 +5,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "broker/store/topic_change.h"
+#include "tests/support/random_rules.h"
 
 namespace belfry::store {
 namespace {
@@ -189,6 +190,50 @@ TEST(TopicRules, SayWhatAllTopicsOfAFilterHave) {
   EXPECT_EQ(of(rules, "log.*"), std::nullopt);
   rules.SetFilter("*.a", kOnDisk);
   EXPECT_EQ(of(rules, "log.*"), ReplayKind::kDisk);
+}
+
+bool Holds(const TopicScope& scope, std::string_view topic) {
+  const auto matches = [topic](const std::string& filter) {
+    return Matches({FilterKind::kWildcard, filter}, topic);
+  };
+  return scope.all || std::ranges::count(scope.topics, topic) != 0 ||
+         std::ranges::any_of(scope.filters, matches);
+}
+
+RC_GTEST_PROP(TopicRules, ChangesOneByOneGiveWhatAllAtOnceGive, (uint32_t seed)) {
+  std::mt19937 random(seed);
+  TopicRules rules;
+  TopicRules follower;
+  for (int step = 0; step < 40; ++step) {
+    const TopicRules before = rules;
+    for (auto left = 1 + random() % 2; left > 0; --left) test::ChangeAtRandom(rules, random);
+    TopicRules fresh = Rules(rules.configuration());
+    fresh.SetRunTime(rules.run_time());
+    follower.SetConfiguration(rules.configuration());
+    follower.SetRunTime(rules.run_time());
+    for (const TopicRules* same : {&rules, &follower}) {
+      RC_ASSERT(same->topics() == fresh.topics());
+      RC_ASSERT(same->has_partial() == fresh.has_partial());
+      const auto has_replicas = [](const TopicSettings& one) { return one.replicas != 1; };
+      RC_ASSERT(same->Any(has_replicas) == fresh.Example(has_replicas).has_value());
+    }
+    const TopicScope scope = rules.ChangedSince(before);
+    for (const std::string_view topic : test::kRuleTopics) {
+      RC_ASSERT(Holds(scope, topic) || rules.For(topic).settings == before.For(topic).settings);
+    }
+  }
+}
+
+TEST(TopicRules, AChangeAffectsOnlyWhatItNames) {
+  TopicRules before = Rules({{">", kOnDisk}});
+  for (const char* filter : {"a.>", "b.>", "c.>"}) before.SetFilter(filter, kInMemory);
+  for (const char* topic : {"x", "y"}) before.SetTopic(topic, kInMemory);
+  TopicRules rules = before;
+  rules.SetTopic("y", {.retain_messages = 1}, field::kRetainMessages);
+  rules.SetFilter("b.>", kOnDisk);
+  const TopicScope scope = rules.ChangedSince(before);
+  for (const char* topic : {"y", "b.1"}) EXPECT_TRUE(Holds(scope, topic)) << topic;
+  for (const char* topic : {"x", "a.1", "c.1", "z"}) EXPECT_FALSE(Holds(scope, topic)) << topic;
 }
 
 }  // namespace

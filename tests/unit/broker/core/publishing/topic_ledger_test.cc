@@ -47,10 +47,11 @@ class TopicLedgerTest : public testing::Test {
     std::map<std::string, uint64_t> topics;
     size_t place = TopicLedger::kFromTheEnd;
     do {
-      place = ledger_.VisitBefore(place, part, clock_.Now(),
-                                  [&](std::string_view topic, const TopicLedger::Published& p) {
-                                    topics[std::string(topic)] = p.messages;
-                                  });
+      place = ledger_.VisitInOrder("", place, part, clock_.Now(),
+                                   [&](std::string_view topic, const TopicLedger::Published& p) {
+                                     topics[std::string(topic)] = p.messages;
+                                     return true;
+                                   });
     } while (place != 0);
     return topics;
   }
@@ -76,6 +77,16 @@ TEST_F(TopicLedgerTest, IsGoneThroughByHashesToo) {
   EXPECT_EQ(ledger_.VisitHashesBefore(1, 1, clock_.Now(), visit), 0u);
   EXPECT_THAT(topics, ElementsAre(Pair("a", 3), Pair("b", 1)));
   EXPECT_EQ(ledger_.NameOf(TopicHash("c")), "");
+}
+
+TEST_F(TopicLedgerTest, AWalkInOrderLooksOnlyAtItsRange) {
+  for (const char* topic : {"c.1", "b.2", "a.1", "b.1", "d.1"}) Note(topic);
+  std::vector<std::string_view> seen;
+  const auto visit = [&](std::string_view topic, const TopicLedger::Published&) {
+    return seen.emplace_back(topic).starts_with("b.");
+  };
+  EXPECT_EQ(ledger_.VisitInOrder("b.", TopicLedger::kFromTheEnd, 3, clock_.Now(), visit), 0u);
+  EXPECT_THAT(seen, ElementsAre("b.1", "b.2", "c.1"));
 }
 
 TEST_F(TopicLedgerTest, CountsEachTopicByItself) {
@@ -198,10 +209,11 @@ TEST_F(LargeTopicLedgerTest, AWalkMissesNothingThatStaysWhileOthersAreForgotten)
   std::map<std::string, uint64_t> seen;
   size_t place = TopicLedger::kFromTheEnd;
   do {
-    place = ledger_.VisitBefore(place, 97, clock_.Now(),
-                                [&](std::string_view topic, const TopicLedger::Published& p) {
-                                  seen[std::string(topic)] = p.messages;
-                                });
+    place = ledger_.VisitInOrder("", place, 97, clock_.Now(),
+                                 [&](std::string_view topic, const TopicLedger::Published& p) {
+                                   seen[std::string(topic)] = p.messages;
+                                   return true;
+                                 });
     Pass(1);
   } while (place != 0);
   for (int i = 0; i < 10'000; i += 3) EXPECT_EQ(seen["t" + std::to_string(i)], 2u) << i;

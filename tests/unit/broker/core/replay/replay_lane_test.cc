@@ -321,6 +321,21 @@ TEST_F(ReplayLaneTest, WhatMemoryTakesIsReadAgain) {
   EXPECT_EQ(sink_.chunks(), 1u);
 }
 
+TEST_F(ReplayLaneTest, TheQueueOfALaneThatEndsCountsNoMore) {
+  Subscribe(kA, Start(At::kNow));
+  Seen();
+  sink_.set_writable(false);
+  PublishMany("log.a", 0, 5);
+  node_.Settle();
+  EXPECT_EQ(session_->queued_messages(), 5u);
+  session_->Unsubscribe(1);
+  sink_.set_writable(true);
+  session_->Touch();
+  Seen();
+  EXPECT_EQ(session_->queued_messages(), 0u);
+  EXPECT_EQ(session_->queued_bytes(), 0u);
+}
+
 TEST_F(ReplayLaneTest, AQueueGivenUpIsReadAgainThoughNothingElseComes) {
   Subscribe(kA, Start(At::kNow));
   PublishMany("log.a", 0, 1);

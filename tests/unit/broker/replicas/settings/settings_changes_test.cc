@@ -132,8 +132,8 @@ class Settings final : public HandDrivenCluster::Extension,
   bool stops = false;
 
  private:
-  void ForEachLed(const store::TopicStore::Visit&) const override {}
-  void Conform() override {}
+  void ForEachLed(const store::TopicScope&, const store::TopicStore::Visit&) const override {}
+  void Conform(const store::TopicScope&) override {}
   Status MayMove(const std::vector<std::string>&) const override {
     return may_move ? Status() : Unavailable("no leader");
   }
@@ -280,6 +280,20 @@ TEST_F(SettingsChangesTest, NodesPrepareWhatMovesAfterTheChangeThatIsBeingMade) 
     EXPECT_EQ(node->copies(), 3u) << id;
     EXPECT_EQ(node->prepared, 3u) << id;
   }
+}
+
+TEST_F(SettingsChangesTest, ANodeIsSentOnlyWhatItLacks) {
+  Begin({{"log.>", {.replay = ReplayKind::kDisk, .replicas = 3}}});
+  KeepAlone("b", "chat.>");
+  AwaitMaking();
+  AwaitAnswers(1);
+  peer::v1::Service before;
+  nodes_["c"]->exchange->FillService(before);
+  KeepMessages("c", 7);
+  RunUntil([&] { return answers_.size() == 2; });
+  const SettingsExchange& a = *nodes_["a"]->exchange;
+  EXPECT_EQ(a.all(before.settings()).settings_size(), 1);
+  EXPECT_EQ(a.all(before.settings() + 2).settings_size(), 2) << "for a digest that it never had";
 }
 
 TEST_F(SettingsChangesTest, ManyChangesAtOnceAreAllMade) {

@@ -5,6 +5,9 @@
 
 #include <fstream>
 
+#include "broker/replicas/settings/shared_settings_file.h"
+#include "broker/store/file_bytes.h"
+#include "broker/store/settings_file.h"
 #include "tests/support/places.h"
 #include "tests/support/temp_folder.h"
 
@@ -140,23 +143,23 @@ TEST(SharedSettings, LearnWhatWasSetWithoutThem) {
 TEST(SharedSettings, OutliveTheProcessWhole) {
   const test::TempFolder folder;
   const std::string path = folder.path() + "/shared-settings";
-  EXPECT_EQ(SharedSettings::Read(path)->digest(), SharedSettings().digest());
+  EXPECT_EQ(SharedSettingsFile::Read(path)->digest(), SharedSettings().digest());
   Node a("a");
   a.SetTopic("log.1", 1);
   a.SetFilter("log.*", 5);
   a.Reset("log.1");
-  ASSERT_TRUE(a.settings.Write(path).ok());
-  const auto read = SharedSettings::Read(path);
+  ASSERT_TRUE(SharedSettingsFile(path).Write(a.settings).ok());
+  const auto read = SharedSettingsFile::Read(path);
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(read->digest(), a.settings.digest());
   EXPECT_EQ(RulesOf(*read), a.rules);
   std::ofstream(path, std::ios::app) << "x";
-  EXPECT_EQ(SharedSettings::Read(path).status().code(), StatusCode::kDataLoss);
+  EXPECT_EQ(SharedSettingsFile::Read(path).status().code(), StatusCode::kDataLoss);
 }
 
 // As a released version wrote it.
 TEST(SharedSettings, OfTheFirstFormatAreReadWhole) {
-  const auto read = SharedSettings::Read(
+  const auto read = SharedSettingsFile::Read(
       test::SourcePath("tests/unit/broker/replicas/settings/golden/shared-settings-1"));
   ASSERT_TRUE(read.ok()) << read.status();
   const TopicRules rules = RulesOf(*read);
@@ -177,6 +180,64 @@ TEST(SharedSettings, ANodeThatHadMessagesIsRightAboutCopies) {
   EXPECT_FALSE(old.Take(fresh.all()));
   EXPECT_TRUE(fresh.Take(old.all()));
   EXPECT_EQ(fresh.copies(), 1u);
+}
+
+void Retain(Node& node, const std::string& topic, uint64_t messages) {
+  node.rules.SetTopic(topic, {.retain_messages = messages}, store::field::kRetainMessages);
+  node.settings.Change(topic, /*is_filter=*/false, node.rules, node.by, /*delete_messages=*/false);
+}
+
+TEST(SharedSettings, ANodeThatHasEarlierOnesNeedsOnlyTheChanges) {
+  Node a("a");
+  for (int i = 0; i < 100; ++i) Retain(a, "log." + std::to_string(i), 1);
+  const SharedSettings earlier = a.settings;
+  SharedSettings b;
+  b.Take(earlier.all());
+  EXPECT_EQ(b.digest(), a.settings.digest());
+  Retain(a, "log.7", 2);
+  a.Reset("log.8");
+  EXPECT_NE(b.digest(), a.settings.digest());
+  EXPECT_EQ(a.settings.Since(earlier).settings_size(), 2);
+  EXPECT_TRUE(b.Take(a.settings.Since(earlier)));
+  EXPECT_EQ(b.digest(), a.settings.digest());
+  EXPECT_EQ(RulesOf(b), a.rules);
+}
+
+TEST(SharedSettings, PartialOnesAreAppendedToTheirFile) {
+  const test::TempFolder folder;
+  const std::string path = SharedSettingsFile::PathIn(folder.path());
+  const auto text = [&path] { return *store::ReadWholeFile(path, 1 << 20); };
+  SharedSettingsFile file(path);
+  Node a("a");
+  for (int i = 0; i < 20; ++i) Retain(a, "log." + std::to_string(i), 1);
+  ASSERT_EQ(file.Write(a.settings), Status());
+  const std::string whole = text();
+  Retain(a, "log.7", 2);
+  ASSERT_EQ(file.Write(a.settings), Status());
+  EXPECT_TRUE(text().starts_with(whole));
+  EXPECT_LT(text().size(), whole.size() * 5 / 4);
+  EXPECT_EQ(*SharedSettingsFile::Read(path), a.settings);
+
+  std::ofstream(path, std::ios::app) << "x\n";
+  EXPECT_EQ(SharedSettingsFile::Read(path).status().code(), StatusCode::kDataLoss);
+  for (int i = 0; i < 20; ++i) a.Reset("log." + std::to_string(i));
+  ASSERT_EQ(file.Write(a.settings), Status());
+  EXPECT_TRUE(text().starts_with("belfry-shared-settings 1 ")) << "which older releases read";
+}
+
+// As a node wrote both files: retention for room.1 to room.8, then room.2 changed and room.3 reset.
+TEST(SharedSettings, WithAppendedChangesAreReadWhole) {
+  const std::string folder = test::SourcePath("tests/unit/broker/replicas/settings/golden/changes");
+  const auto read = SharedSettingsFile::Read(SharedSettingsFile::PathIn(folder));
+  ASSERT_TRUE(read.ok()) << read.status();
+  const TopicRules rules = RulesOf(*read);
+  EXPECT_EQ(rules.For("room.1").settings.retain_messages, 1u);
+  EXPECT_EQ(rules.For("room.2").settings.retain_messages, 22u);
+  EXPECT_EQ(rules.OfTopic("room.3"), std::nullopt);
+  EXPECT_EQ(rules.For("room.8").settings.retain_messages, 8u);
+  TopicRules own;
+  ASSERT_EQ(store::ReadSettingsFile(store::SettingsFilePath(folder), own), Status());
+  EXPECT_TRUE(own.SameAtRunTime(rules));
 }
 
 }  // namespace

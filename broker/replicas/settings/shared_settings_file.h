@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// <node.data_dir>/shared-settings:
+//
+//     format 1 = "belfry-shared-settings 1 " check "\n" peer::v1::SharedSettings
+//     check    = FNV-1a 64 of the message, 16 hexadecimal digits
+//     format 2 = "belfry-shared-settings 2\n" change+
+//     change   = see store/journal_file.h; its text is a peer::v1::SharedSettings in base64. The
+//                first one has the rules and all settings, the others those that have changed.
+//
+// Format 2 is written only while a setting is partial, so that releases up to 0.3 read the file
+// whenever they can read topic-settings.
+//
+// Threads: Confined to its owner; it blocks on the disk. Errors: as Status, naming the file and
+// what to do.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "broker/replicas/settings/shared_settings.h"
+#include "broker/store/journal_file.h"
+#include "common/status.h"
+
+namespace belfry::replicas {
+
+class SharedSettingsFile {
+ public:
+  static std::string PathIn(const std::string& data_dir) { return data_dir + "/shared-settings"; }
+  // Nothing, if there is no such file.
+  static StatusOr<SharedSettings> Read(const std::string& path);
+
+  explicit SharedSettingsFile(const std::string& path) : file_(path) {}
+  Status Write(const SharedSettings& settings);
+
+ private:
+  store::JournalFile file_;
+  // What the file says, if it has format 2.
+  std::optional<SharedSettings> written_;
+};
+
+}  // namespace belfry::replicas

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A file that is written whole now and then, and has single changes appended in between:
+//
+//     file   = whole change*
+//     change = check " " text "\n"     check = FNV-1a 64 of the text, 16 hexadecimal digits
+//
+// A change counts once its newline is there. A last line without one was cut off by a crash, and
+// was never acknowledged.
+//
+// Threads: Confined to its owner; it blocks on the disk. Errors: as of file_bytes.h.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/status.h"
+
+namespace belfry::store {
+
+class JournalFile {
+ public:
+  explicit JournalFile(std::string path) : path_(std::move(path)) {}
+
+  // The file is as this object has left it, and its changes are still smaller than the whole.
+  bool takes_changes() const;
+  // Both outlive a power cut when they return. `before_it_counts` as of ReplaceFile. Replace makes
+  // the folder if it is missing (mode 0700).
+  Status Replace(std::string_view whole, const std::function<Status()>& before_it_counts = {});
+  // `text` has no newline.
+  Status Append(std::string_view text, const std::function<Status()>& before_it_counts = {});
+
+  // A change, without its newline.
+  static std::string LineOf(std::string_view text);
+  // The texts of the changes in what follows the whole. None: one is damaged.
+  static std::optional<std::vector<std::string_view>> ChangesIn(std::string_view rest);
+
+ private:
+  std::string path_;
+  // In bytes.
+  size_t whole_ = 0;
+  size_t changes_ = 0;
+};
+
+}  // namespace belfry::store
