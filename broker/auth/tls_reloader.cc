@@ -5,10 +5,16 @@
 
 namespace belfry::auth {
 
-StatusOr<std::unique_ptr<TlsReloader>> TlsReloader::Open(const rpc::TlsFiles& files, Load load) {
-  StatusOr<std::shared_ptr<SSL_CTX>> first = load(files);
-  if (!first.ok()) return first.status();
-  return std::unique_ptr<TlsReloader>(new TlsReloader(load, *std::move(first)));
+Status TlsReloader::Open(const rpc::TlsFiles& files) {
+  StatusOr<std::shared_ptr<SSL_CTX>> first = load_(files);
+  MutexLock lock(mutex_);
+  current_ = first.value_or(nullptr);
+  return first.status();
+}
+
+std::function<std::shared_ptr<SSL_CTX>()> TlsReloader::Source() const {
+  if (!on()) return nullptr;
+  return [this] { return Current(); };
 }
 
 std::shared_ptr<SSL_CTX> TlsReloader::Current() const {
@@ -17,6 +23,7 @@ std::shared_ptr<SSL_CTX> TlsReloader::Current() const {
 }
 
 StatusOr<std::function<void()>> TlsReloader::Prepare(const rpc::TlsFiles& files) {
+  if (!on()) return [] {};
   StatusOr<std::shared_ptr<SSL_CTX>> next = load_(files);
   if (!next.ok()) return next.status();
   return [this, next = *std::move(next)] {

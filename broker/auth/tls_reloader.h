@@ -5,7 +5,7 @@
 //
 // A reload has two steps, so that one that is refused elsewhere changes nothing here.
 //
-// Lifecycle: made from files that are good at start; outlives the listeners that ask it.
+// Lifecycle: without Open, TLS is off; it outlives the listeners that ask it.
 // Threads: Thread-safe. How it fails: as the loading function.
 #pragma once
 
@@ -23,19 +23,19 @@ class TlsReloader {
   // LoadServerTls, or LoadClientTls for who connects.
   using Load = StatusOr<std::shared_ptr<SSL_CTX>> (*)(const rpc::TlsFiles& files);
 
-  static StatusOr<std::unique_ptr<TlsReloader>> Open(const rpc::TlsFiles& files,
-                                                     Load load = &rpc::LoadServerTls);
+  explicit TlsReloader(Load load = &rpc::LoadServerTls) : load_(load) {}
+  Status Open(const rpc::TlsFiles& files);
 
-  // Never null.
+  // Null: TLS is off.
   std::shared_ptr<SSL_CTX> Current() const;
+  bool on() const { return Current() != nullptr; }
+  // For a listener's options. None: TLS is off.
+  std::function<std::shared_ptr<SSL_CTX>()> Source() const;
 
   // Reads the files anew, also if their paths are the same. What it returns puts them in force.
   StatusOr<std::function<void()>> Prepare(const rpc::TlsFiles& files);
 
  private:
-  TlsReloader(Load load, std::shared_ptr<SSL_CTX> first)
-      : load_(load), current_(std::move(first)) {}
-
   const Load load_;
   mutable Mutex mutex_;
   std::shared_ptr<SSL_CTX> current_ BELFRY_GUARDED_BY(mutex_);

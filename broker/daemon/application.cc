@@ -85,7 +85,7 @@ void TellKeptId(const config::Config& config, observability::Log& log) {
 }
 
 void WarnOfCertificate(const auth::TlsReloader& tls, observability::Log& log) {
-  if (rpc::MayServe(*tls.Current())) return;
+  if (!tls.on() || rpc::MayServe(*tls.Current())) return;
   log.Warn(
       "clients will refuse this node's certificate",
       {{"why",
@@ -290,7 +290,7 @@ void Application::TellReady() {
             {{"node", config_.node.id},
              {"version", kVersionText},
              {"grpc", grpc_server_->local_address().ToString()},
-             {"tls", tls_ != nullptr},
+             {"tls", tls_.on()},
              {"peer", cluster_ == nullptr ? "" : cluster_->address().ToString()},
              {"redis", redis_ == nullptr ? "" : redis_->address().ToString()},
              {"web", web_ == nullptr ? "" : web_->address().ToString()},
@@ -316,10 +316,8 @@ reactor::Acceptor::Options Application::AcceptOptions() {
 
 Status Application::StartGrpc(const reactor::Acceptor::Options& accept) {
   if (!config_.security.tls.cert.empty()) {
-    auto tls = auth::TlsReloader::Open(auth::ClientTlsFiles(config_));
-    if (!tls.ok()) return tls.status();
-    tls_ = *std::move(tls);
-    WarnOfCertificate(*tls_, log_);
+    if (Status status = tls_.Open(auth::ClientTlsFiles(config_)); !status.ok()) return status;
+    WarnOfCertificate(tls_, log_);
   }
   frontend::grpc::AddServices(methods_, services_);
   frontend::grpc::AddServicesOfFullNode(full_methods_, services_);
@@ -330,7 +328,7 @@ Status Application::StartGrpc(const reactor::Acceptor::Options& accept) {
   options.limits.AllowSilence(3 * config_.session.heartbeat);
   options.limits.idle_connections = true;
   options.accept = accept;
-  if (tls_ != nullptr) options.tls_context = [this] { return tls_->Current(); };
+  options.tls_context = tls_.Source();
   options.on_tls_failure = [this](const std::string& address, const std::string& why) {
     tls_failures_.Warn("TLS handshake with a client failed", {{"address", address}, {"why", why}});
   };
@@ -549,10 +547,7 @@ Status Application::StartHttp() {
   settings.loopback = config::IsLoopback(*address);
   settings.log_in = [this](const std::string& header) { return logins_.Await(header); };
   http_server_ = std::make_unique<frontend::http::HttpServer>(Pages(), settings);
-  if (const Status status = http_server_->Start(address->host, address->port); !status.ok()) {
-    return MakeStatus(status.code(), fmt::format("listen.http: {}", MessageOf(status)));
-  }
-  return Status();
+  return OfListener("http", http_server_->Start(config_.listen.http));
 }
 
 uint64_t Application::Connections() const {
@@ -668,7 +663,7 @@ void Application::Reload() {
   };
   if (status.ok() && cluster_ != nullptr) prepare(cluster_->PrepareReload(plan->config));
   if (status.ok()) prepare(logins_.authenticator().Prepare(plan->config));
-  if (status.ok() && tls_ != nullptr) prepare(tls_->Prepare(auth::ClientTlsFiles(plan->config)));
+  if (status.ok()) prepare(tls_.Prepare(auth::ClientTlsFiles(plan->config)));
   for (const auto& listener : listeners_) {
     if (status.ok()) prepare(listener->PrepareReload(plan->config));
   }
@@ -710,10 +705,10 @@ void Application::Reload() {
           });
     }
     WarnOfDoubts(config_, log_);
-    if (tls_ != nullptr) WarnOfCertificate(*tls_, log_);
+    WarnOfCertificate(tls_, log_);
     log_.Info("reloaded", {{"changed", Joined(plan->changed)},
                            {"needs_restart", needs_restart},
-                           {"certificates", tls_ != nullptr ? "read again" : "none"}});
+                           {"certificates", tls_.on() ? "read again" : "none"}});
   }
   if (systemd_knows_ready_) NotifySystemd("READY=1");
 }

@@ -109,7 +109,7 @@ class Application {
   bool systemd_knows_ready_ = false;
   std::atomic<bool> reactors_turn_{true};  // as of the last watchdog check
 
-  std::unique_ptr<auth::TlsReloader> tls_;  // none: plaintext
+  auth::TlsReloader tls_;
   core::Node node_;
   std::vector<std::unique_ptr<reactors::BrokerReactor>> reactors_;
   core::CommitDispatcher dispatcher_;

@@ -7,6 +7,8 @@
 // to the main thread, but for what says otherwise. Fails: by naming the key that is wrong.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -20,6 +22,11 @@
 #include "net/rpc/tls_context.h"
 
 namespace belfry::daemon {
+
+// An error with the name of the setting listen.NAME before it.
+inline Status OfListener(std::string_view name, const Status& status) {
+  return MakeStatus(status.code(), fmt::format("listen.{}: {}", name, MessageOf(status)));
+}
 
 class Listener {
  public:

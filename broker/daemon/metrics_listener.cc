@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/daemon/metrics_listener.h"
 
-#include <fmt/format.h>
-
 #include <utility>
 
 #include "broker/auth/secret_file.h"
-#include "broker/config/address.h"
+#include "broker/daemon/listener.h"
 
 namespace belfry::daemon {
 namespace {
@@ -37,23 +35,16 @@ Status MetricsListener::Listen(const rpc::TlsFiles& files, frontend::http::HttpS
     settings.is_token = [this](std::string_view word) { return token_->Is(word); };
   }
   if (!files.cert.empty()) {
-    auto tls = auth::TlsReloader::Open(WithoutClientCa(files), &rpc::LoadPlainServerTls);
-    if (!tls.ok()) return tls.status();
-    tls_ = *std::move(tls);
-    settings.tls = {.context = [this] { return tls_->Current(); },
-                    .on_failure = std::move(on_tls_failure)};
+    if (Status status = tls_.Open(WithoutClientCa(files)); !status.ok()) return status;
   }
-  const auto address = config::ParseAddress(config_.listen.metrics);
-  if (!address.ok()) return address.status();
+  settings.tls_context = tls_.Source();
+  settings.on_tls_failure = std::move(on_tls_failure);
   server_ = std::make_unique<frontend::http::HttpServer>(std::move(pages), std::move(settings));
-  const Status status = server_->Start(address->host, address->port);
-  if (status.ok()) return {};
-  return MakeStatus(status.code(), fmt::format("listen.metrics: {}", MessageOf(status)));
+  return OfListener("metrics", server_->Start(config_.listen.metrics));
 }
 
 StatusOr<std::function<void()>> MetricsListener::PrepareReload(const rpc::TlsFiles& files) {
-  StatusOr<std::function<void()>> take_tls = [] {};
-  if (tls_ != nullptr) take_tls = tls_->Prepare(WithoutClientCa(files));
+  auto take_tls = tls_.Prepare(WithoutClientCa(files));
   if (!take_tls.ok() || !token_) return take_tls;
   const auto token = ReadToken();
   if (!token.ok()) return token.status();

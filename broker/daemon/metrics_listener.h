@@ -22,7 +22,7 @@ namespace belfry::daemon {
 
 class MetricsListener {
  public:
-  using OnTlsFailure = decltype(frontend::http::HttpListener::Tls::on_failure);
+  using OnTlsFailure = decltype(frontend::http::HttpListener::Options::on_tls_failure);
 
   // `config` outlives it.
   explicit MetricsListener(const config::Config& config) : config_(config) {}
@@ -38,7 +38,7 @@ class MetricsListener {
   StatusOr<auth::PasswordFile> ReadToken() const;
 
   const config::Config& config_;
-  std::unique_ptr<auth::TlsReloader> tls_;      // none: plain HTTP
+  auth::TlsReloader tls_{&rpc::LoadPlainServerTls};
   std::optional<auth::PasswordInForce> token_;  // none: everybody may look
   std::unique_ptr<frontend::http::HttpServer> server_;
 };

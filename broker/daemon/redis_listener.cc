@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/daemon/redis_listener.h"
 
-#include <fmt/format.h>
-
 #include <string>
 #include <utility>
 
@@ -18,15 +16,8 @@ Status RedisListener::Listen(const reactor::Acceptor::Options& accept, const rpc
     password_.emplace(*password);
     context_.is_password = [this](std::string_view word) { return password_->Is(word); };
   }
-  stream::Server::Options options;
-  options.address = config_.listen.redis;
-  options.accept = accept;
-  if (!files.cert.empty()) {
-    auto tls = auth::TlsReloader::Open(files, &rpc::LoadPlainServerTls);
-    if (!tls.ok()) return tls.status();
-    tls_ = *std::move(tls);
-    options.tls_context = [this] { return tls_->Current(); };
-  }
+  if (Status status = files.cert.empty() ? Status() : tls_.Open(files); !status.ok()) return status;
+  stream::Server::Options options{config_.listen.redis, accept, tls_.Source()};
   context_.sources = &sources_;
   context_.request_bytes_max = config_.limits.frame_bytes;
   context_.queue_bytes = config_.slow.redis_queue_bytes;
@@ -37,9 +28,7 @@ Status RedisListener::Listen(const reactor::Acceptor::Options& accept, const rpc
     context_.upstream = &upstream_->server();
   }
   server_ = std::make_unique<frontend::redis::RedisServer>(std::move(options), context_);
-  if (const Status status = server_->Listen(); !status.ok()) {
-    return MakeStatus(status.code(), fmt::format("listen.redis: {}", MessageOf(status)));
-  }
+  if (const Status status = server_->Listen(); !status.ok()) return OfListener("redis", status);
   context_.port = address().port;
   context_.master_name = config_.redis.master_name;
   if (context_.upstream != nullptr) {
@@ -139,8 +128,7 @@ StatusOr<std::function<void()>> RedisListener::PrepareReload(const config::Confi
     if (!read.ok()) return read.status();
     password = *read;
   }
-  StatusOr<std::function<void()>> take_tls = [] {};
-  if (tls_ != nullptr) take_tls = tls_->Prepare(auth::ClientTlsFiles(next));
+  auto take_tls = tls_.Prepare(auth::ClientTlsFiles(next));
   if (!take_tls.ok()) return take_tls.status();
   StatusOr<std::function<void()>> take_upstream = [] {};
   if (upstream_ != nullptr) take_upstream = upstream_->PrepareReload();

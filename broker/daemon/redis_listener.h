@@ -64,7 +64,7 @@ class RedisListener final : public Listener {
 
   const config::Config& config_;
   const frontend::admin::NodeSources& sources_;
-  std::unique_ptr<auth::TlsReloader> tls_;  // none: plaintext
+  auth::TlsReloader tls_{&rpc::LoadPlainServerTls};
   std::optional<auth::PasswordInForce> password_;
   std::unique_ptr<RedisUpstream> upstream_;  // none: redis.upstream is empty
   frontend::redis::RedisContext context_;

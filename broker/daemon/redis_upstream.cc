@@ -23,19 +23,13 @@ StatusOr<std::unique_ptr<RedisUpstream>> RedisUpstream::Open(const config::Confi
     const MutexLock lock(self->mutex_);
     return self->password_;
   };
-  StatusOr<std::string> password = ReadPassword(config.redis);
-  if (!password.ok()) return password.status();
-  {
-    const MutexLock first(upstream->mutex_);
-    upstream->password_ = *std::move(password);
-  }
+  const auto take_password = upstream->PrepareReload();
+  if (!take_password.ok()) return take_password.status();
+  (*take_password)();
   if (!config.redis.upstream_ca.empty()) {
-    auto tls =
-        auth::TlsReloader::Open(auth::UpstreamTlsFiles(config.redis), &rpc::LoadPlainClientTls);
-    if (!tls.ok()) return tls.status();
-    upstream->tls_ = *std::move(tls);
-    options.tls_context = [self] { return self->tls_->Current(); };
+    if (Status tls = self->tls_.Open(auth::UpstreamTlsFiles(config.redis)); !tls.ok()) return tls;
   }
+  options.tls_context = self->tls_.Source();
   upstream->server_ =
       std::make_unique<frontend::redis::UpstreamServer>(std::move(options), log, clock);
   return upstream;
@@ -49,8 +43,7 @@ StatusOr<std::string> RedisUpstream::ReadPassword(const config::RedisConfig& con
 StatusOr<std::function<void()>> RedisUpstream::PrepareReload() {
   StatusOr<std::string> password = ReadPassword(config_);
   if (!password.ok()) return password.status();
-  StatusOr<std::function<void()>> take_tls = [] {};
-  if (tls_ != nullptr) take_tls = tls_->Prepare(auth::UpstreamTlsFiles(config_));
+  auto take_tls = tls_.Prepare(auth::UpstreamTlsFiles(config_));
   if (!take_tls.ok()) return take_tls.status();
   return [this, password = *std::move(password), take_tls = *std::move(take_tls)] {
     take_tls();

@@ -37,7 +37,7 @@ class RedisUpstream {
   explicit RedisUpstream(const config::RedisConfig& config) : config_(config) {}
 
   const config::RedisConfig config_;
-  std::unique_ptr<auth::TlsReloader> tls_;  // none: plaintext
+  auth::TlsReloader tls_{&rpc::LoadPlainClientTls};
   Mutex mutex_;
   std::string password_ BELFRY_GUARDED_BY(mutex_);
   std::unique_ptr<frontend::redis::UpstreamServer> server_;

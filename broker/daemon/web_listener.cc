@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/daemon/web_listener.h"
 
-#include <fmt/format.h>
-
 #include <atomic>
 #include <utility>
 
@@ -23,29 +21,24 @@ WebListener::WebListener(const config::Config& config, const api::Context& share
 }
 
 Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) {
-  stream::Server::Options options{.address = config_.listen.web, .accept = accept};
   const auto take_apps = pusher_.Prepare(config_);
   if (!take_apps.ok()) return take_apps.status();
   (*take_apps)();
   if (!files.cert.empty() && !config_.web.behind_proxy) {
-    auto tls = auth::TlsReloader::Open(files, &rpc::LoadWebServerTls);
-    if (!tls.ok()) return tls.status();
-    tls_ = *std::move(tls);
-    options.tls_context = [this] { return tls_->Current(); };
-    context_.has_tls = true;
+    if (Status status = tls_.Open(files); !status.ok()) return status;
   }
+  context_.has_tls = tls_.on();
   context_.body_bytes_max = config_.limits.frame_bytes;
   context_.origins = config_.web.origins;
-  server_ = std::make_unique<frontend::web::WebServer>(std::move(options), context_);
-  const Status status = server_->Listen();
-  return status.ok() ? status
-                     : MakeStatus(status.code(), fmt::format("listen.web: {}", MessageOf(status)));
+  server_ = std::make_unique<frontend::web::WebServer>(
+      stream::Server::Options{config_.listen.web, accept, tls_.Source()}, context_);
+  return OfListener("web", server_->Listen());
 }
 
 StatusOr<std::function<void()>> WebListener::PrepareReload(const config::Config& next) {
   auto take_apps = pusher_.Prepare(next);
-  if (!take_apps.ok() || tls_ == nullptr) return take_apps;
-  auto take_tls = tls_->Prepare(auth::ClientTlsFiles(next));
+  if (!take_apps.ok()) return take_apps;
+  auto take_tls = tls_.Prepare(auth::ClientTlsFiles(next));
   if (!take_tls.ok()) return take_tls;
   return [take_apps = *std::move(take_apps), take_tls = *std::move(take_tls)] {
     take_apps();

@@ -43,7 +43,7 @@ class WebListener final : public Listener {
 
  private:
   const config::Config& config_;
-  std::unique_ptr<auth::TlsReloader> tls_;  // none: plaintext
+  auth::TlsReloader tls_{&rpc::LoadWebServerTls};
   frontend::pusher::Service pusher_;
   frontend::web::WebContext context_;
   std::unique_ptr<frontend::web::WebServer> server_;

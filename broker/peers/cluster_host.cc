@@ -75,10 +75,7 @@ ClusterHost::ClusterHost(const config::Config& config,
         if (std::exchange(alone_, false)) tick_.StartOnce(kTick);
       }),
       seeds_(reactors.front()->reactor(), config.cluster.seeds),
-      dialer_(reactors.front()->reactor(),
-              [this]() -> std::shared_ptr<SSL_CTX> {
-                return client_tls_ == nullptr ? nullptr : client_tls_->Current();
-              }),
+      dialer_(reactors.front()->reactor(), [this] { return client_tls_.Current(); }),
       inbox_(reactors.front()->reactor(), kPeerInboxCapacity,
              [this](RecordToPeer&& record) {
                mesh_->Send(record.peer, {&record.routed, 1});
@@ -92,8 +89,8 @@ ClusterHost::ClusterHost(const config::Config& config,
 std::vector<config::TopicRule> TopicsInForce(const config::Config& config) {
   if (!config.cluster.any()) return config.topics;
   // If it is damaged, the start ends with that later.
-  const auto settings =
-      replicas::SharedSettingsFile::Read(replicas::SharedSettingsFile::PathIn(config.node.data_dir));
+  const auto settings = replicas::SharedSettingsFile::Read(
+      replicas::SharedSettingsFile::PathIn(config.node.data_dir));
   if (!settings.ok() || !settings->rules()) return config.topics;
   return TopicsOf(*settings->rules());
 }
@@ -109,19 +106,15 @@ ClusterHost::~ClusterHost() {
 Status ClusterHost::Listen() {
   if (!config_.security.peer_tls.cert.empty()) {
     const rpc::TlsFiles files = auth::PeerTlsFiles(config_.security.peer_tls);
-    auto server = auth::TlsReloader::Open(files);
-    if (!server.ok()) return server.status();
-    server_tls_ = *std::move(server);
-    auto client = auth::TlsReloader::Open(files, &rpc::LoadClientTls);
-    if (!client.ok()) return client.status();
-    client_tls_ = *std::move(client);
+    if (Status status = server_tls_.Open(files); !status.ok()) return status;
+    if (Status status = client_tls_.Open(files); !status.ok()) return status;
     WarnOfCertificate();
   }
   rpc::ServerOptions options;
   options.address = config_.listen.peer;
   options.accept.connections_per_address_max = 0;
   options.limits = PeerConnectionLimits();
-  if (server_tls_ != nullptr) options.tls_context = [this] { return server_tls_->Current(); };
+  options.tls_context = server_tls_.Source();
   options.on_tls_failure = [this](const std::string& address, const std::string& why) {
     tls_failures_.Warn("TLS handshake with a connecting node failed",
                        {{"address", address}, {"why", why}});
@@ -451,7 +444,7 @@ void ClusterHost::LogChanges(const View& before, const View& now) {
   }
 }
 
-StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config& config) const {
+StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config& config) {
   const auto replays = [](const config::TopicRule& rule) {
     return rule.settings.replay != ReplayKind::kNone;
   };
@@ -467,11 +460,11 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
     if (copies() != nullptr) copies()->SetCopyRate(copy_rate);
     reactors_.front()->reactor().Post([this, rules] { topics_->changes().SetFile(rules); });
   };
-  if (server_tls_ == nullptr) return take_settings;
+  if (!server_tls_.on()) return take_settings;
   const rpc::TlsFiles files = auth::PeerTlsFiles(config.security.peer_tls);
-  auto server = server_tls_->Prepare(files);
+  auto server = server_tls_.Prepare(files);
   if (!server.ok()) return server.status();
-  auto client = client_tls_->Prepare(files);
+  auto client = client_tls_.Prepare(files);
   if (!client.ok()) return client.status();
   return [this, take_settings, server = *std::move(server), client = *std::move(client)] {
     take_settings();
@@ -482,7 +475,7 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
 }
 
 void ClusterHost::WarnOfCertificate() const {
-  const std::shared_ptr<SSL_CTX> tls = server_tls_->Current();
+  const std::shared_ptr<SSL_CTX> tls = server_tls_.Current();
   if (rpc::MayServe(*tls) && rpc::MayConnect(*tls)) return;
   log_.Warn(
       "other nodes will refuse this node's certificate",

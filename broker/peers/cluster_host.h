@@ -103,7 +103,7 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
 
   // Whether a cluster can have this configuration, and new files of security.peer_tls. What it
   // returns puts them in force.
-  StatusOr<std::function<void()>> PrepareReload(const config::Config& config) const;
+  StatusOr<std::function<void()>> PrepareReload(const config::Config& config);
 
   // See cluster::Mesh::AskCounts; on any thread, `done` on that of the first reactor. False: there
   // is nobody to ask.
@@ -204,8 +204,8 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   observability::RepeatedWarning tls_failures_;
   observability::RepeatedWarning missing_links_;
 
-  std::unique_ptr<auth::TlsReloader> server_tls_;  // none: plaintext
-  std::unique_ptr<auth::TlsReloader> client_tls_;
+  auth::TlsReloader server_tls_;
+  auth::TlsReloader client_tls_{&rpc::LoadClientTls};
   PeerService service_;
   rpc::ServiceTable methods_;
   std::unique_ptr<rpc::Server> server_;

@@ -19,9 +19,15 @@ namespace belfry::http {
 inline constexpr Duration kRequestTime = std::chrono::seconds(30);
 inline constexpr Duration kIdleTime = std::chrono::seconds(75);
 
-struct ConnectionContext {
+struct Http1Context {
   size_t body_bytes_max;
   std::function<std::unique_ptr<HandlerFactory>(const stream::Connection&, Throttle&)> open;
+  Duration request_time = kRequestTime;
+  // The connection ends after its first response, which the client has request_time to take.
+  bool one_request = false;
+};
+
+struct ConnectionContext : Http1Context {
   const rpc::Http2Environment http2;
 };
 

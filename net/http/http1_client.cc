@@ -5,11 +5,13 @@
 
 namespace belfry::http {
 
-Http1Client::Http1Client(const ConnectionContext& context, stream::Connection& connection)
+Http1Client::Http1Client(const Http1Context& context, stream::Connection& connection)
     : connection_(connection),
+      request_time_(context.request_time),
+      one_request_(context.one_request),
       reader_(context.body_bytes_max),
       handlers_(context.open(connection, static_cast<Throttle&>(*this))) {
-  connection_.LeaveBy(connection_.reactor().now() + kRequestTime);
+  connection_.LeaveBy(connection_.reactor().now() + request_time_);
 }
 
 // ---- requests
@@ -29,7 +31,7 @@ void Http1Client::Continue() {
 
 void Http1Client::Take(std::string_view& bytes) {
   while (!bytes.empty() && !busy() && keep_alive_) {
-    if (!reader_.in_request()) connection_.LeaveBy(connection_.reactor().now() + kRequestTime);
+    if (!reader_.in_request()) connection_.LeaveBy(connection_.reactor().now() + request_time_);
     bytes.remove_prefix(reader_.Read(bytes));
     if (reader_.TakeExpectation() && !reader_.has_request() && !reader_.refused()) {
       connection_.output().Append("HTTP/1.1 100 Continue\r\n\r\n");
@@ -50,7 +52,7 @@ void Http1Client::Take(std::string_view& bytes) {
 
 void Http1Client::Begin() {
   takes_chunks_ = reader_.takes_chunks();
-  keep_alive_ = reader_.keep_alive();
+  keep_alive_ = reader_.keep_alive() && !one_request_;
   Request request = reader_.Take();
   is_head_ = request.method == "HEAD";
   connection_.Stay();
@@ -107,6 +109,7 @@ bool Http1Client::Upgrade(const Response& response, const Opener& open) {
 void Http1Client::Finish() {
   connection_.Send();
   if (keep_alive_) connection_.LeaveBy(connection_.reactor().now() + kIdleTime);
+  if (one_request_) connection_.LeaveBy(connection_.reactor().now() + request_time_);
   if (std::exchange(state_, State::kAnswered) != State::kPending) return;
   connection_.AtHome([this] {
     handler_.reset();

@@ -19,7 +19,7 @@ namespace belfry::http {
 
 class Http1Client final : public stream::Talk, private Throttle, private Responder {
  public:
-  Http1Client(const ConnectionContext& context, stream::Connection& connection);
+  Http1Client(const Http1Context& context, stream::Connection& connection);
 
   void OnInput(std::string_view bytes) override;
   void Continue() override;
@@ -56,6 +56,8 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   void SetReading(bool reading) override;
 
   stream::Connection& connection_;
+  const Duration request_time_;
+  const bool one_request_;
   RequestReader reader_;
   std::string input_;
   State state_ = State::kDone;

@@ -54,7 +54,9 @@ Status Acceptor::Listen(std::string_view address) {
   const int on = 1;
   setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
   // An IPv6 listener serves IPv6 only: "[::]:7450" and "0.0.0.0:7450" then mean what they say.
-  if (parsed->v6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
+  if (parsed->v6 && !options_.dual_stack) {
+    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
+  }
   sockaddr_storage storage;
   socklen_t length = parsed->ToSockaddr(storage);
   if (bind(fd, reinterpret_cast<sockaddr*>(&storage), length) != 0) return failed("bind");

@@ -22,12 +22,12 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "common/status.h"
 #include "net/reactor/host_port.h"
 #include "net/reactor/reactor.h"
 #include "net/reactor/timer.h"
 #include "net/reactor/token_bucket.h"
 #include "net/reactor/watch.h"
-#include "common/status.h"
 
 namespace belfry::reactor {
 
@@ -62,6 +62,8 @@ class Acceptor final : private Watch::Waiter {
     OnAccept on_spare{};
     // On the acceptor's reactor, before the connection is closed or has a spare place.
     std::function<void(const Full&)> on_full{};
+    // Whether "[::]" also serves IPv4 is left to the system.
+    bool dual_stack = false;
   };
   struct Counters {
     std::atomic<uint64_t> accepted{0};

@@ -71,6 +71,7 @@ class Connection final : public reactor::TurnEnd,
   // The client is to be gone by then, unless Stay comes before.
   void LeaveBy(Instant time);
   void Stay() { until_.reset(); }
+  bool waits_for_client() const { return until_.has_value(); }
   // Called by a Talk in its OnInput or Continue: `next` takes over the connection afterwards, and
   // begins with this input.
   void GoOnWith(std::unique_ptr<Talk> next, std::string input) {

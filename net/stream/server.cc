@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "net/reactor/placement.h"
@@ -45,6 +46,16 @@ class Server::Hall final : public Connection::Host {
     server_.Leave(*this, peer_address);
   }
 
+  // `newest` may be the one that goes.
+  void MakeRoom(const std::shared_ptr<Connection>& newest, size_t most) {
+    std::erase_if(by_age_, [](const auto& connection) { return connection.expired(); });
+    by_age_.push_back(newest);
+    if (connections.size() <= most) return;
+    const auto oldest = std::ranges::find_if(
+        by_age_, [](const auto& connection) { return connection.lock()->waits_for_client(); });
+    if (oldest != by_age_.end()) oldest->lock()->Close();
+  }
+
   // Also those on their way to its reactor.
   std::atomic<size_t> load{0};
   std::unordered_map<Connection*, std::shared_ptr<Connection>> connections{};
@@ -54,6 +65,7 @@ class Server::Hall final : public Connection::Host {
   reactor::Reactor& reactor_;
   const size_t number_;
   const std::unique_ptr<char[]> buffer_;
+  std::vector<std::weak_ptr<Connection>> by_age_;
 };
 
 Server::Server(Options options, const std::vector<reactor::Reactor*>& reactors, Service& service)
@@ -117,6 +129,7 @@ void Server::Adopt(Hall& hall, int fd, std::string peer_address) {
       std::make_shared<Connection>(hall, fd, std::move(transport), std::move(peer_address));
   hall.connections.emplace(connection.get(), connection);
   connection->Start();
+  if (options_.evicts_beyond != 0) hall.MakeRoom(connection, options_.evicts_beyond);
 }
 
 void Server::Leave(Hall& hall, const std::string& peer_address) {

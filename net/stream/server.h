@@ -32,6 +32,9 @@ class Server {
     // Sent to a client that is refused because a limit is reached. Not with TLS: the client could
     // not read it.
     std::string full{};
+    // With more connections on a reactor, the oldest one that waits for its client is closed. 0: no
+    // limit.
+    size_t evicts_beyond = 0;
   };
 
   // The protocol.

@@ -34,7 +34,6 @@ class RecordBatch final : public RefCounted {
                              std::span<const Ref<Record>> records, MemoryBudget* budget);
 
   const ReplayTopic& topic() const { return *topic_; }
-  const Ref<const ReplayTopic>& topic_ref() const { return topic_; }
   Offset base() const { return base_; }
   uint32_t count() const { return count_; }
   Offset end() const { return base_ + count_; }

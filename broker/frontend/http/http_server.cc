@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/http/http_server.h"
 
-#include <limits>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,14 +9,11 @@
 #include "broker/observability/escape.h"
 #include "common/local_host.h"
 #include "net/http/gzip.h"
-#include "net/http/http1_parser.h"
-#include "net/http/query.h"
 
 namespace belfry::frontend::http {
 namespace {
 
 using belfry::http::Query;
-using belfry::http::Request;
 using belfry::http::Response;
 
 constexpr char kMetricsText[] = "text/plain; version=0.0.4; charset=utf-8";
@@ -73,11 +69,6 @@ Response RefusalOf(const Status& why) {
   return response;
 }
 
-bool IsProbe(std::string_view request) {
-  return request.starts_with("GET /healthz") || request.starts_with("GET /readyz") ||
-         request.starts_with("HEAD /healthz") || request.starts_with("HEAD /readyz");
-}
-
 // As far as the one who asks waits for them.
 bool LacksCopies(const observability::Readiness& readiness, const Query& query) {
   if (!query.Has("copies")) return false;
@@ -105,120 +96,90 @@ std::string ReadinessJson(const observability::Readiness& readiness) {
 
 }  // namespace
 
-class HttpServer::Router {
- public:
-  Router(Pages pages, HttpServerSettings settings)
-      : pages_(std::move(pages)), settings_(std::move(settings)) {}
-
-  // `head`: of a request. No page takes a body.
-  void Answer(std::string_view head, rpc::ByteChain& answer) const {
-    belfry::http::RequestReader reader(std::numeric_limits<size_t>::max());
-    reader.Read(head);
-    const Request& request = reader.builder().request();
-    Response response = reader.refused() ? reader.builder().refusal() : Route(request);
-    // What a browser neither guesses about, nor keeps, nor embeds.
-    response.headers.insert(response.headers.end(), {{"X-Content-Type-Options", "nosniff"},
-                                                     {"Cache-Control", "no-store"},
-                                                     {"Content-Security-Policy", kPolicy},
-                                                     {"Referrer-Policy", "no-referrer"}});
-    if (!IsProbe(head)) belfry::http::GzipIfAccepted(request, response);
-    Write(response, /*keep_alive=*/false, request.method == "HEAD", answer);
-  }
-
- private:
-  Response Route(const Request& request) const {
-    if (!request.reads()) {
-      return {.status = 405,
-              .body = "only GET and HEAD are supported\n",
-              .headers = {{"Allow", "GET, HEAD"}}};
-    }
-    const StatusOr<Query> query = Query::Parse(request.parameters());
-    if (!query.ok()) return Response::Refusal(400, MessageOf(query.status()));
-    const std::string_view path = request.path();
-    if (path == "/metrics") return Metrics(request);
-    if (path == "/readyz") return Readiness(request, *query);
-    if (path == "/healthz") {
-      return pages_.healthy() ? Response{.body = "ok\n"} : Response::Refusal(503, "not ok");
-    }
-    if (settings_.metrics_only) return {.status = 404, .body = kMetricsPageList};
-    if (path == "/status.json" || path == "/topic.json" || path == "/session.json") {
-      return Json(request, *query);
-    }
-    for (const PageFile& file : kPageFiles) {
-      if (path != file.path) continue;
-      // The browser asks for the password here, and then has it for the other pages.
-      const Status status = path == "/" ? LogIn(request).status() : Status();
-      if (!status.ok()) return RefusalOf(status);
-      return {.type = std::string(file.content_type), .body = std::string(file.text)};
-    }
-    return {.status = 404, .body = kPageList};
-  }
-
-  Response Metrics(const Request& request) const {
-    constexpr std::string_view kBearer = "Bearer ";
-    const std::string_view header = request.Header("authorization");
-    if (settings_.is_token &&
-        !(header.starts_with(kBearer) && settings_.is_token(header.substr(kBearer.size())))) {
-      return {.status = 401, .body = kNoToken, .headers = {{"WWW-Authenticate", "Bearer"}}};
-    }
-    const StatusOr<Caller> caller = settings_.is_token ? Caller() : LogIn(request);
-    if (!caller.ok()) return RefusalOf(caller.status());
-    return {.type = kMetricsText, .body = pages_.metrics(*caller)};
-  }
-
-  Response Readiness(const Request& request, const Query& query) const {
-    const observability::Readiness readiness = pages_.readiness();
-    const bool lacks = LacksCopies(readiness, query);
-    const int status = readiness.ready && !lacks ? 200 : 503;
-    if (query.Has("json") || request.Header("accept").find(kJson) != std::string_view::npos) {
-      return {.status = status, .type = kJson, .body = ReadinessJson(readiness)};
-    }
-    return {.status = status, .body = ReadinessText(readiness, lacks)};
-  }
-
-  // A page that shows names of clients and topics.
-  Response Json(const Request& request, const Query& query) const {
-    if (settings_.loopback && !IsLocalOrAddress(std::string(request.Header("host")))) {
-      return {.status = 403, .body = kOtherName};
-    }
-    const StatusOr<Caller> caller = LogIn(request);
-    if (!caller.ok()) return RefusalOf(caller.status());
-    const auto text = [&query](std::string_view name) {
-      return std::string(query.Find(name).value_or(""));
-    };
-    const StatusOr<std::string> json =
-        request.path() == "/topic.json"     ? pages_.topic(text("name"), *caller)
-        : request.path() == "/session.json" ? pages_.session(text("id"), *caller)
-                                            : pages_.status(query.Has("cluster"), *caller);
-    return json.ok() ? Response{.type = kJson, .body = *json + "\n"} : RefusalOf(json.status());
-  }
-
-  StatusOr<Caller> LogIn(const Request& request) const {
-    if (!settings_.log_in) return Caller();
-    return settings_.log_in(std::string(request.Header("authorization")));
-  }
-
-  const Pages pages_;
-  const HttpServerSettings settings_;
-};
-
-HttpServer::HttpServer(Pages pages, HttpServerSettings settings)
-    : router_(std::make_unique<Router>(std::move(pages), settings)),
-      listener_(std::make_unique<HttpListener>(
-          HttpListener::Limits{settings.threads, settings.connections_max, settings.bounds},
-          settings.tls, &IsProbe, [this](std::string_view head, rpc::ByteChain& answer) {
-            router_->Answer(head, answer);
-          })) {}
-
-HttpServer::~HttpServer() { Stop(); }
-
-Status HttpServer::Start(const std::string& host, uint16_t port) {
-  const StatusOr<uint16_t> bound = listener_->Start(host, port);
-  if (!bound.ok()) return bound.status();
-  port_ = *bound;
-  return {};
+Response HttpServer::Answer(const Request& request) const {
+  Response response = Route(request);
+  // What a browser neither guesses about, nor keeps, nor embeds.
+  response.headers.insert(response.headers.end(), {{"X-Content-Type-Options", "nosniff"},
+                                                   {"Cache-Control", "no-store"},
+                                                   {"Content-Security-Policy", kPolicy},
+                                                   {"Referrer-Policy", "no-referrer"}});
+  if (!IsProbe(request)) belfry::http::GzipIfAccepted(request, response);
+  return response;
 }
 
-void HttpServer::Stop() { listener_->Stop(); }
+bool HttpServer::IsProbe(const Request& request) const {
+  return request.path() == "/healthz" || request.path() == "/readyz";
+}
+
+Response HttpServer::Route(const Request& request) const {
+  if (!request.reads()) {
+    return {.status = 405,
+            .body = "only GET and HEAD are supported\n",
+            .headers = {{"Allow", "GET, HEAD"}}};
+  }
+  const StatusOr<Query> query = Query::Parse(request.parameters());
+  if (!query.ok()) return Response::Refusal(400, MessageOf(query.status()));
+  const std::string_view path = request.path();
+  if (path == "/metrics") return Metrics(request);
+  if (path == "/readyz") return Readiness(request, *query);
+  if (path == "/healthz") {
+    return pages_.healthy() ? Response{.body = "ok\n"} : Response::Refusal(503, "not ok");
+  }
+  if (settings_.metrics_only) return {.status = 404, .body = kMetricsPageList};
+  if (path == "/status.json" || path == "/topic.json" || path == "/session.json") {
+    return Json(request, *query);
+  }
+  for (const PageFile& file : kPageFiles) {
+    if (path != file.path) continue;
+    // The browser asks for the password here, and then has it for the other pages.
+    const Status status = path == "/" ? LogIn(request).status() : Status();
+    if (!status.ok()) return RefusalOf(status);
+    return {.type = std::string(file.content_type), .body = std::string(file.text)};
+  }
+  return {.status = 404, .body = kPageList};
+}
+
+Response HttpServer::Metrics(const Request& request) const {
+  constexpr std::string_view kBearer = "Bearer ";
+  const std::string_view header = request.Header("authorization");
+  if (settings_.is_token &&
+      !(header.starts_with(kBearer) && settings_.is_token(header.substr(kBearer.size())))) {
+    return {.status = 401, .body = kNoToken, .headers = {{"WWW-Authenticate", "Bearer"}}};
+  }
+  const StatusOr<Caller> caller = settings_.is_token ? Caller() : LogIn(request);
+  if (!caller.ok()) return RefusalOf(caller.status());
+  return {.type = kMetricsText, .body = pages_.metrics(*caller)};
+}
+
+Response HttpServer::Readiness(const Request& request, const Query& query) const {
+  const observability::Readiness readiness = pages_.readiness();
+  const bool lacks = LacksCopies(readiness, query);
+  const int status = readiness.ready && !lacks ? 200 : 503;
+  if (query.Has("json") || request.Header("accept").find(kJson) != std::string_view::npos) {
+    return {.status = status, .type = kJson, .body = ReadinessJson(readiness)};
+  }
+  return {.status = status, .body = ReadinessText(readiness, lacks)};
+}
+
+Response HttpServer::Json(const Request& request, const Query& query) const {
+  if (settings_.loopback && !IsLocalOrAddress(std::string(request.Header("host")))) {
+    return {.status = 403, .body = kOtherName};
+  }
+  const StatusOr<Caller> caller = LogIn(request);
+  if (!caller.ok()) return RefusalOf(caller.status());
+  const auto text = [&query](std::string_view name) {
+    return std::string(query.Find(name).value_or(""));
+  };
+  const StatusOr<std::string> json =
+      request.path() == "/topic.json"     ? pages_.topic(text("name"), *caller)
+      : request.path() == "/session.json" ? pages_.session(text("id"), *caller)
+                                          : pages_.status(query.Has("cluster"), *caller);
+  return json.ok() ? Response{.type = kJson, .body = *json + "\n"} : RefusalOf(json.status());
+}
+
+StatusOr<Caller> HttpServer::LogIn(const Request& request) const {
+  if (!settings_.log_in) return Caller();
+  return settings_.log_in(std::string(request.Header("authorization")));
+}
 
 }  // namespace belfry::frontend::http

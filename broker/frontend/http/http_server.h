@@ -13,36 +13,31 @@
 // GET and HEAD alone. What a request says comes back as plain text or JSON at most, never as HTML,
 // and a request is bounded in bytes and time.
 //
-// Lifecycle: what the callbacks touch outlives it; Start once, Stop (or destruction) once.
-// Threads: Start and Stop are Confined to the owner; the callbacks run on the threads http-N,
-// several at a time, and must answer within seconds. How it fails: Start returns UNAVAILABLE naming
-// address and reason.
+// Lifecycle: what the callbacks touch outlives it; Start once. Threads: Confined to the owner; the
+// callbacks run on the listener's threads, several at a time, and must answer within seconds. How
+// it fails: Start names address and reason.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
-#include "broker/frontend/http/exchange.h"
 #include "broker/frontend/http/http_listener.h"
 #include "broker/observability/readiness.h"
 #include "broker/rights/login.h"
 #include "common/status.h"
+#include "net/http/query.h"
 
 namespace belfry::frontend::http {
 
 // Who asks for a page, and so what they may see. Null: everything.
 using Caller = std::shared_ptr<const rights::Login>;
 
-struct HttpServerSettings {
-  // A scrape, a probe and two people. No client holds one: they make answers, and do not wait.
-  size_t threads = 4;
-  // Open at once. One more takes the place of that whose client has been waited for the longest.
-  size_t connections_max = 256;
-  Exchange::Bounds bounds;
+struct HttpServerSettings : HttpListener::Options {
   // It listens on loopback alone. Then what shows names of clients and topics (the .json pages) is
   // only for who asks for an address or localhost: a page from elsewhere can make a name of its own
   // lead here, and would read it in the browser of whoever opens that page (DNS rebinding).
@@ -54,10 +49,9 @@ struct HttpServerSettings {
   std::function<StatusOr<Caller>(const std::string&)> log_in{};
   // Whether /metrics may be shown to who sends this as "Authorization: Bearer". None: to everybody.
   std::function<bool(std::string_view)> is_token{};
-  HttpListener::Tls tls{};
 };
 
-class HttpServer {
+class HttpServer final : private HttpListener::Site {
  public:
   // What the pages show; called anew for each request.
   struct Pages {
@@ -75,22 +69,33 @@ class HttpServer {
     OneOf session;
   };
 
-  explicit HttpServer(Pages pages, HttpServerSettings settings = {});
-  ~HttpServer();
-  HttpServer(const HttpServer&) = delete;
-  HttpServer& operator=(const HttpServer&) = delete;
+  explicit HttpServer(Pages pages, HttpServerSettings settings = {})
+      : pages_(std::move(pages)), settings_(std::move(settings)) {}
 
   // With port 0 the system chooses.
-  Status Start(const std::string& host, uint16_t port);
-  void Stop();
+  Status Start(const std::string& address) {
+    return listener_.emplace(address, settings_, static_cast<const Site&>(*this)).Listen();
+  }
   // The bound port, after Start.
-  uint16_t port() const { return port_; }
+  uint16_t port() const { return listener_->port(); }
 
  private:
-  class Router;
-  std::unique_ptr<Router> router_;
-  std::unique_ptr<HttpListener> listener_;
-  uint16_t port_ = 0;
+  using Query = belfry::http::Query;
+  using Request = belfry::http::Request;
+  using Response = belfry::http::Response;
+
+  Response Answer(const Request& request) const override;
+  bool IsProbe(const Request& request) const override;
+  Response Route(const Request& request) const;
+  Response Metrics(const Request& request) const;
+  Response Readiness(const Request& request, const Query& query) const;
+  // A page that shows names of clients and topics.
+  Response Json(const Request& request, const Query& query) const;
+  StatusOr<Caller> LogIn(const Request& request) const;
+
+  const Pages pages_;
+  const HttpServerSettings settings_;
+  std::optional<HttpListener> listener_;
 };
 
 }  // namespace belfry::frontend::http

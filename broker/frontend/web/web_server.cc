@@ -34,8 +34,7 @@ WebServer::WebServer(stream::Server::Options options, const WebContext& context)
       server_(WithFullText(std::move(options)), context.shared.reactors, *this) {
   for (reactor::Reactor* const reactor : context.shared.reactors) {
     connection_contexts_.push_back(
-        {context.body_bytes_max,
-         std::bind_front(&OpenClient, std::cref(context)),
+        {{context.body_bytes_max, std::bind_front(&OpenClient, std::cref(context))},
          {*reactor, &no_methods_, http2_limits_, http2_counters_, http2_callbacks_, {}}});
   }
 }

@@ -14,28 +14,21 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/frontend/http/http_listener.h"
 #include "common/mutex.h"
+#include "net/stream/server.h"
 
 namespace belfry::auth {
 
-class KeyServer {
+class KeyServer final : private stream::Server::Service {
  public:
   // With TLS if there is a context.
   explicit KeyServer(const std::shared_ptr<SSL_CTX>& tls = nullptr)
       : secure_(tls != nullptr),
-        listener_(
-            {.threads = 1, .connections_max = 16, .exchange = {}}, TlsOf(tls),
-            [](std::string_view) { return false; },
-            [this](std::string_view request, rpc::ByteChain& answer) {
-              answer.Append(Answer(request));
-            }) {
-    const auto port = listener_.Start("127.0.0.1", 0);
-    EXPECT_TRUE(port.ok()) << port.status();
-    port_ = port.value_or(0);
+        server_({.address = "127.0.0.1:0", .tls_context = SourceOf(tls)}, {&reactor_}, *this) {
+    EXPECT_EQ(server_.Listen(), Status());
+    port_ = server_.local_address().port;
+    reactor_.Start();
   }
-  // Otherwise a thread could still answer.
-  ~KeyServer() { listener_.Stop(); }
 
   void Say(std::string answer) {
     const MutexLock lock(mutex_);
@@ -58,11 +51,42 @@ class KeyServer {
   }
 
  private:
-  static frontend::http::HttpListener::Tls TlsOf(const std::shared_ptr<SSL_CTX>& context) {
-    if (context == nullptr) return {};
-    return {.context = [context] { return context; },
-            .on_failure = [](const std::string&, const std::string&) {}};
+  // Answers the head of one request with the bytes that the test has given.
+  class Talk final : public stream::Talk {
+   public:
+    Talk(KeyServer& server, stream::Connection& connection)
+        : server_(server), connection_(connection) {}
+    void OnInput(std::string_view bytes) override {
+      request_ += bytes;
+      if (answered_ || request_.find("\r\n\r\n") == std::string::npos) return;
+      answered_ = true;
+      connection_.output().Append(server_.Answer(request_));
+      connection_.Send();
+    }
+    void Continue() override {}
+    bool reading() const override { return true; }
+    bool behind() const override { return false; }
+    void EndInput() override {}
+    bool OnRoom() override { return false; }
+    void GoAway() override {}
+    bool ending() const override { return answered_; }
+
+   private:
+    KeyServer& server_;
+    stream::Connection& connection_;
+    std::string request_;
+    bool answered_ = false;
+  };
+
+  static std::function<std::shared_ptr<SSL_CTX>()> SourceOf(const std::shared_ptr<SSL_CTX>& tls) {
+    if (tls == nullptr) return nullptr;
+    return [tls] { return tls; };
   }
+  std::unique_ptr<stream::Talk> Open(stream::Connection& connection, size_t /*reactor*/) override {
+    return std::make_unique<Talk>(*this, connection);
+  }
+  bool open() const override { return true; }
+  void OnTlsFailure(const stream::Connection&, size_t /*reactor*/, const std::string&) override {}
   std::string Answer(std::string_view request) {
     const MutexLock lock(mutex_);
     ++asked_;
@@ -75,7 +99,9 @@ class KeyServer {
   std::string answer_ BELFRY_GUARDED_BY(mutex_) = "HTTP/1.1 404 Not Found\r\n\r\n";
   std::string request_ BELFRY_GUARDED_BY(mutex_);
   int asked_ BELFRY_GUARDED_BY(mutex_) = 0;
-  frontend::http::HttpListener listener_;
+  const SystemClock clock_{};
+  reactor::Reactor reactor_{0, clock_};
+  stream::Server server_;
   uint16_t port_ = 0;
 };
 

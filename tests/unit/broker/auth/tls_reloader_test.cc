@@ -35,53 +35,59 @@ class TlsReload : public testing::Test {
 };
 
 TEST_F(TlsReload, UsesNewFilesForNewConnectionsOnly) {
-  const auto reloader = TlsReloader::Open({old_.cert, old_.key, ""});
-  ASSERT_TRUE(reloader.ok()) << reloader.status();
-  const std::shared_ptr<SSL_CTX> before = (*reloader)->Current();
-  ASSERT_TRUE(Reload(**reloader, {new_.cert, new_.key, ""}).ok());
-  EXPECT_EQ(ServerName((*reloader)->Current().get()), "new");
+  TlsReloader reloader;
+  ASSERT_EQ(reloader.Open({old_.cert, old_.key, ""}), Status());
+  const std::shared_ptr<SSL_CTX> before = reloader.Current();
+  ASSERT_TRUE(Reload(reloader, {new_.cert, new_.key, ""}).ok());
+  EXPECT_EQ(ServerName(reloader.Current().get()), "new");
   EXPECT_EQ(ServerName(before.get()), "old") << "a connection keeps what it began with";
 }
 
 TEST_F(TlsReload, ReadsTheSamePathsAnew) {
-  const auto reloader = TlsReloader::Open({old_.cert, old_.key, ""});
-  ASSERT_TRUE(reloader.ok());
+  TlsReloader reloader;
+  ASSERT_EQ(reloader.Open({old_.cert, old_.key, ""}), Status());
   std::filesystem::rename(new_.cert, old_.cert);
   std::filesystem::rename(new_.key, old_.key);
-  ASSERT_TRUE(Reload(**reloader, {old_.cert, old_.key, ""}).ok());
-  EXPECT_EQ(ServerName((*reloader)->Current().get()), "new");
+  ASSERT_TRUE(Reload(reloader, {old_.cert, old_.key, ""}).ok());
+  EXPECT_EQ(ServerName(reloader.Current().get()), "new");
 }
 
 TEST_F(TlsReload, KeepsTheOldFilesWhenTheNewOnesAreBad) {
-  const auto reloader = TlsReloader::Open({old_.cert, old_.key, ""});
-  ASSERT_TRUE(reloader.ok());
-  const std::shared_ptr<SSL_CTX> before = (*reloader)->Current();
+  TlsReloader reloader;
+  ASSERT_EQ(reloader.Open({old_.cert, old_.key, ""}), Status());
+  const std::shared_ptr<SSL_CTX> before = reloader.Current();
   // Half of an exchange: the certificate is new, the key still old.
-  EXPECT_THAT(MessageOf(Reload(**reloader, {new_.cert, old_.key, ""})),
+  EXPECT_THAT(MessageOf(Reload(reloader, {new_.cert, old_.key, ""})),
               testing::HasSubstr("is not the key of the certificate"));
-  EXPECT_FALSE(Reload(**reloader, {folder_.Write("empty.pem", ""), new_.key, ""}).ok());
-  EXPECT_FALSE(Reload(**reloader, {new_.cert, new_.key, folder_.Path("none.pem")}).ok());
-  EXPECT_EQ((*reloader)->Current(), before);
+  EXPECT_FALSE(Reload(reloader, {folder_.Write("empty.pem", ""), new_.key, ""}).ok());
+  EXPECT_FALSE(Reload(reloader, {new_.cert, new_.key, folder_.Path("none.pem")}).ok());
+  EXPECT_EQ(reloader.Current(), before);
 }
 
 TEST_F(TlsReload, WhatIsReadIsNotInForceYet) {
-  const auto reloader = TlsReloader::Open({old_.cert, old_.key, ""});
-  ASSERT_TRUE(reloader.ok());
-  const auto take_over = (*reloader)->Prepare({new_.cert, new_.key, ""});
+  TlsReloader reloader;
+  ASSERT_EQ(reloader.Open({old_.cert, old_.key, ""}), Status());
+  const auto take_over = reloader.Prepare({new_.cert, new_.key, ""});
   ASSERT_TRUE(take_over.ok());
-  EXPECT_EQ(ServerName((*reloader)->Current().get()), "old");
+  EXPECT_EQ(ServerName(reloader.Current().get()), "old");
   (*take_over)();
-  EXPECT_EQ(ServerName((*reloader)->Current().get()), "new");
+  EXPECT_EQ(ServerName(reloader.Current().get()), "new");
+}
+
+TEST_F(TlsReload, DoesNotTurnTlsOn) {
+  TlsReloader reloader;
+  ASSERT_TRUE(Reload(reloader, {new_.cert, new_.key, ""}).ok());
+  EXPECT_FALSE(reloader.on());
+  EXPECT_FALSE(reloader.Source());
 }
 
 TEST_F(TlsReload, RefusesBadFilesAtStart) {
-  EXPECT_FALSE(TlsReloader::Open({old_.cert, new_.key, ""}).ok());
+  EXPECT_FALSE(TlsReloader().Open({old_.cert, new_.key, ""}).ok());
 }
 
 TEST_F(TlsReload, IsSafeWhileOthersAsk) {
-  const auto opened = TlsReloader::Open({old_.cert, old_.key, ""});
-  ASSERT_TRUE(opened.ok());
-  TlsReloader& reloader = **opened;
+  TlsReloader reloader;
+  ASSERT_EQ(reloader.Open({old_.cert, old_.key, ""}), Status());
   std::atomic<bool> done = false;
   std::thread asker([&] {
     while (!done) EXPECT_NE(reloader.Current(), nullptr);
