@@ -82,6 +82,7 @@ LIBRARIES = {
     "http-parser": (r"http_parser\.h$", ["net/http"]),
     "zlib": (r"zlib\.h$", ["net/rpc"]),
     "zstd": (r"zstd\.h$", ["broker/cluster/wire"]),
+    "liburing": (r"liburing\.h$", ["net/reactor"]),
     "wslay": (r"wslay/", ["net/http"]),
     "toml++": (r"toml\+\+/|toml\.hpp$", ["broker/config"]),
     "spdlog": (r"spdlog/", ["broker/observability"]),

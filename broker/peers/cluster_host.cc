@@ -11,6 +11,7 @@
 #include "broker/peers/clock_problems.h"
 #include "broker/peers/peer_limits.h"
 #include "broker/peers/regions.h"
+#include "broker/replicas/settings/shared_settings_file.h"
 #include "common/random_id.h"
 
 namespace belfry::peers {

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "net/reactor/uring_writes.h"
+
 namespace belfry::reactors {
 namespace {
 
@@ -21,6 +23,7 @@ BrokerReactor::BrokerReactor(int index, core::Node& node, const Clock& clock,
       tick_(reactor_, [this] { broker_.Tick(); }),
       wake_(reactor_, [this] { wake_at_.reset(); }) {
   reactor_.AddProducer(this);
+  reactor_.WriteBy(reactor::OpenUringWrites());
 }
 
 BrokerReactor::~BrokerReactor() { reactor_.RemoveProducer(this); }

@@ -10,3 +10,7 @@ belfry_library(belfry_reactor
           timer.cc
           watch.cc
   DEPS belfry_common Threads::Threads)
+
+if(NOT BELFRY_CLIENT_ONLY)
+  belfry_library(belfry_uring SOURCES uring_writes.cc DEPS belfry_reactor PkgConfig::URING)
+endif()

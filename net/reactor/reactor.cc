@@ -265,8 +265,13 @@ void Reactor::CancelTransmit(TurnEnd* transmitter) {
 }
 
 void Reactor::RunTransmitters() {
+  // With fewer, a batch saves less than it delays the first write.
+  constexpr size_t kBatchFrom = 16;
   transmitting_.swap(transmitters_);
+  size_t offered =
+      batch_ != nullptr && transmitting_.size() >= kBatchFrom ? transmitting_.size() : 0;
   for (size_t i = transmitting_.size(); i-- > 0;) {
+    if (i < offered) offered = WriteAhead(i + 1);
     TurnEnd* transmitter = transmitting_[i];
     if (transmitter == nullptr) continue;
     transmitting_[i] = nullptr;
@@ -274,6 +279,23 @@ void Reactor::RunTransmitters() {
     transmitter->OnTurnEnd();
   }
   transmitting_.clear();
+}
+
+size_t Reactor::WriteAhead(size_t end) {
+  size_t count = 0;
+  // It ends at one that writes by itself, so that the order of all writes stays.
+  while (end > 0 && count < writes_.size()) {
+    TurnEnd* const transmitter = transmitting_[--end];
+    if (transmitter == nullptr || !transmitter->OfferWrite(writes_[count])) break;
+    ++count;
+  }
+  if (count > 1) batch_->Write({writes_.data(), count});
+  return end;
+}
+
+void Reactor::WriteBy(std::unique_ptr<WriteBatch> batch) {
+  batch_ = std::move(batch);
+  writes_.resize(WriteBatch::kWritesMax);
 }
 
 void Reactor::AddDrain(Drain* drain) {

@@ -3,18 +3,19 @@
 // One event loop on one named thread ("reactor-N"). A *turn* is
 //   wait for something to do; ready descriptors (at most 256), then timers that are due
 //   -> drain: control functions, then each inbox
-//   -> end of turn: every producer in order of addition, then the transmitters scheduled so far, the
+//   -> end of turn: every producer in order of addition, then the transmitters scheduled so far,
+//   the
 //      last one first: subscribers get a message before its publisher, who was read first, gets the
 //      outcome.
 // What is posted, offered or scheduled after its phase is done in the next turn, which then does
 // not wait.
 //
-// Lifecycle: construct, add inboxes and producers, Start(), Stop(). Or never Start(): Run() turns it
-// on the calling thread until Stop(), RunTurn() by hand from the constructing thread (tests).
-// Functions still queued when it stops are destroyed without being run. Threads: Post, Stop, InThread, turns and index are
-// Thread-safe; all else is Confined to the reactor's thread (before Start and after Stop: to the
-// thread that constructs or stops it). Fails: the constructor ends the process if the system gives
-// no epoll or event descriptor.
+// Lifecycle: construct, add inboxes and producers, Start(), Stop(). Or never Start(): Run() turns
+// it on the calling thread until Stop(), RunTurn() by hand from the constructing thread (tests).
+// Functions still queued when it stops are destroyed without being run. Threads: Post, Stop,
+// InThread, turns and index are Thread-safe; all else is Confined to the reactor's thread (before
+// Start and after Stop: to the thread that constructs or stops it). Fails: the constructor ends the
+// process if the system gives no epoll or event descriptor.
 #pragma once
 
 #include <sys/epoll.h>
@@ -23,14 +24,16 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <set>
 #include <thread>
 #include <utility>
 #include <vector>
 
-#include "net/reactor/turn_end.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "net/reactor/turn_end.h"
+#include "net/reactor/write_batch.h"
 
 namespace belfry::reactor {
 
@@ -99,6 +102,8 @@ class Reactor {
   // Once, at the end of the current turn; again is harmless.
   void ScheduleTransmit(TurnEnd* transmitter);
   void CancelTransmit(TurnEnd* transmitter);
+  // For turns with many transmitters. Null: each one writes by itself.
+  void WriteBy(std::unique_ptr<WriteBatch> batch);
   // The next turn does not wait. For work made at the end of a turn that a producer must see.
   void RequestTurn() { work_pending_.store(true, std::memory_order_relaxed); }
 
@@ -136,6 +141,8 @@ class Reactor {
   void DrainControl();
   void RunProducers();
   void RunTransmitters();
+  // For the transmitters that come next, from the one before `end` downward. Returns the last one.
+  size_t WriteAhead(size_t end);
 
   // Enough to batch a busy moment, small enough that what is posted from outside waits well under a
   // millisecond.
@@ -165,7 +172,8 @@ class Reactor {
   std::atomic<uint64_t> turns_{0};
   std::atomic<bool> stopping_{false};
   // True while something waits for a drain. A thread that turns it true wakes the loop if that is
-  // asleep. The loop says that it will be, and then looks again for work: at least one side sees the other.
+  // asleep. The loop says that it will be, and then looks again for work: at least one side sees
+  // the other.
   std::atomic<bool> work_pending_{false};
   std::atomic<bool> asleep_{false};
 
@@ -177,6 +185,8 @@ class Reactor {
   std::vector<TurnEnd*> producers_;
   std::vector<TurnEnd*> transmitters_;
   std::vector<TurnEnd*> transmitting_;  // kept for its capacity
+  std::unique_ptr<WriteBatch> batch_;
+  std::vector<SocketWrite> writes_;
 
   Mutex thread_mutex_;
   std::thread thread_ BELFRY_GUARDED_BY(thread_mutex_);

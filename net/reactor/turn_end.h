@@ -13,9 +13,13 @@
 namespace belfry::reactor {
 
 class Reactor;
+struct SocketWrite;
 
 struct TurnEnd {
   virtual void OnTurnEnd() = 0;
+  // Of a transmitter, just before OnTurnEnd: all that it has to write (write_batch.h). It must not
+  // affect other transmitters. False: it has nothing for a batch.
+  virtual bool OfferWrite(SocketWrite& /*write*/) { return false; }
 
  protected:
   TurnEnd() = default;

@@ -227,6 +227,12 @@ void Http2Connection::OnTurnEnd() {
   if (state_ == State::kOpen && session_->finishing_calls() > 0) ArmTick();
 }
 
+bool Http2Connection::OfferWrite(reactor::SocketWrite& write) {
+  if (state_ != State::kOpen || seat_->waiting_writable()) return false;
+  session_->Fill(output_, kOutputBytesMax);
+  return transport_->Offer(output_, write);
+}
+
 void Http2Connection::Deliver() {
   // Handlers may have touched what producers look at; those have had their turn already.
   if (session_->Deliver()) reactor().RequestTurn();

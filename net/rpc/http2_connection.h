@@ -98,6 +98,7 @@ class Http2Connection final : public reactor::TurnEnd,
   enum class State { kHandshake, kOpen, kMoving, kLinger, kClosed };
 
   void OnTurnEnd() override;
+  bool OfferWrite(reactor::SocketWrite& write) override;
   void OnWork() override;
   std::unique_ptr<Http2Stream> Accept(int32_t stream_id) override;
   bool MoveTo(reactor::Reactor& target) override;

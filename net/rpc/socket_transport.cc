@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <system_error>
+#include <utility>
 
 namespace belfry::rpc {
 namespace {
@@ -48,7 +49,21 @@ IoResult SocketTransport::Read(std::span<char> room) {
   return {OutcomeOf(errno, IoOutcome::kWantRead)};
 }
 
+bool SocketTransport::Offer(const ByteChain& chain, reactor::SocketWrite& write) {
+  if (chain.empty() || packet_bytes_ != 0 || written_ahead_ != 0) return false;
+  write.fd = fd_;
+  write.count = chain.FillIovec(write.pieces.data(), write.pieces.size());
+  write.written = &written_ahead_;
+  // With that many there may be more.
+  return write.count < write.pieces.size();
+}
+
 IoResult SocketTransport::Write(ByteChain& chain) {
+  if (const size_t ahead = std::exchange(written_ahead_, 0); ahead != 0) {
+    chain.Consume(ahead);
+    const IoResult rest = chain.empty() ? IoResult{IoOutcome::kDone} : Send(chain);
+    return {rest.outcome, ahead + rest.bytes};
+  }
   if (packet_bytes_ == 0) return Send(chain);
   IoResult total = {IoOutcome::kDone};
   for (int i = 0; i < kPacketsPerWrite && !chain.empty(); ++i) {

@@ -20,6 +20,7 @@ class SocketTransport final : public Transport {
   IoOutcome Handshake() override { return IoOutcome::kDone; }
   IoResult Read(std::span<char> room) override;
   IoResult Write(ByteChain& chain) override;
+  bool Offer(const ByteChain& chain, reactor::SocketWrite& write) override;
   bool HoldsInput() const override { return false; }
   void ShutdownWrite() override;
   std::string Principal() const override { return {}; }
@@ -33,6 +34,8 @@ class SocketTransport final : public Transport {
   const int fd_;
   size_t packet_bytes_ = 0;
   int error_ = 0;
+  // Bytes at the front of the chain that a batch has written.
+  size_t written_ahead_ = 0;
 };
 
 }  // namespace belfry::rpc

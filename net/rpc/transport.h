@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "net/reactor/write_batch.h"
 #include "net/rpc/byte_chain.h"
 
 namespace belfry::rpc {
@@ -37,6 +38,9 @@ class Transport {
   // Writes from the front of `chain`, in one go, and consumes what was written. kDone: the socket
   // took all that one go offers; there may be more in the chain.
   virtual IoResult Write(ByteChain& chain) = 0;
+  // Describes all of `chain` for a batch. The next Write of that chain counts and consumes what the
+  // batch has written. False: only Write can write it.
+  virtual bool Offer(const ByteChain& /*chain*/, reactor::SocketWrite& /*write*/) { return false; }
   // Received bytes stand in this transport, about which the descriptor will not become readable.
   virtual bool HoldsInput() const = 0;
   // Tells the peer that nothing more comes.

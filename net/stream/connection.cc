@@ -170,6 +170,11 @@ void Connection::OnTurnEnd() {
   if (state_ == State::kOpen || state_ == State::kFarewell) Transmit();
 }
 
+bool Connection::OfferWrite(reactor::SocketWrite& write) {
+  return state_ == State::kOpen && !gone_ && !seat_->waiting_writable() &&
+         transport_->Offer(output_, write);
+}
+
 void Connection::OnWritable() {
   const auto self = shared_from_this();
   // Not before the end of the turn: who reads an answer may count on its message being on its way

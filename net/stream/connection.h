@@ -91,6 +91,7 @@ class Connection final : public reactor::TurnEnd,
   enum class State : uint8_t { kHandshake, kOpen, kFarewell, kClosed };
 
   void OnTurnEnd() override;
+  bool OfferWrite(reactor::SocketWrite& write) override;
   void OnReadable() override;
   void OnWritable() override;
   void OnTick() override;
