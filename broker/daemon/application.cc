@@ -31,6 +31,7 @@
 #include "broker/frontend/grpc/services.h"
 #include "broker/groups/group_metrics.h"
 #include "broker/peers/cluster_metrics.h"
+#include "broker/replicas/settings/shared_settings_file.h"
 #include "broker/store/disk_log.h"
 #include "common/check.h"
 #include "common/random_id.h"
@@ -82,6 +83,14 @@ void TellKeptId(const config::Config& config, observability::Log& log) {
   if (config.node.id == config::DefaultNodeId(machine, config)) return;
   log.Info("node.id is not set, so the node uses the ID recorded in its node.data_dir",
            {{"node", config.node.id}, {"machine", machine}});
+}
+
+Status RebuildTopicSettings(const config::Config& config, observability::Log& log) {
+  if (!config.cluster.any()) return {};
+  const auto rebuilt = replicas::SharedSettingsFile::RebuildTopicSettings(config.node.data_dir);
+  if (rebuilt.value_or(false))
+    log.Warn("topic-settings was missing; rebuilt it from shared-settings");
+  return rebuilt.status();
 }
 
 void WarnOfCertificate(const auth::TlsReloader& tls, observability::Log& log) {
@@ -220,6 +229,7 @@ Status Application::Start() {
   for (const auto& warning : config::UnknownVariables(command_line_.surroundings.environment)) {
     log_.Warn("unknown variable", {{"why", warning}});
   }
+  if (Status status = RebuildTopicSettings(config_, log_); !status.ok()) return status;
   if (const Status status = stores_.Start(); !status.ok()) return status;
   node_.replay = &stores_.catalog();
   FillServices();

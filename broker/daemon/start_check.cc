@@ -18,6 +18,8 @@
 #include "broker/auth/tls_files.h"
 #include "broker/daemon/redis_upstream.h"
 #include "broker/frontend/pusher/apps.h"
+#include "broker/replicas/settings/shared_settings_file.h"
+#include "broker/store/settings_file.h"
 
 namespace belfry::daemon {
 namespace {
@@ -89,6 +91,17 @@ Status CheckAddress(std::string_view key, const std::string& text) {
   return Unavailable(fmt::format("{}: cannot listen on {}: {}", key, text, std::strerror(error)));
 }
 
+// Only damage counts: whoever checks may not be allowed to read these files.
+Status CheckSettingsFiles(const config::Config& config) {
+  using replicas::SharedSettingsFile;
+  store::TopicRules rules;
+  Status status = store::ReadSettingsFile(store::SettingsFilePath(config.node.data_dir), rules);
+  if (status.ok() && config.cluster.any()) {
+    status = SharedSettingsFile::Read(SharedSettingsFile::PathIn(config.node.data_dir)).status();
+  }
+  return status.code() == StatusCode::kDataLoss ? status : Status();
+}
+
 Status CheckAddresses(const config::Config& config) {
   const std::pair<std::string_view, const std::string&> listeners[] = {
       {"listen.grpc", config.listen.grpc},       {"listen.redis", config.listen.redis},
@@ -115,7 +128,7 @@ int BindError(const reactor::HostPort& address) {
 
 Status CheckStart(const config::Config& config) {
   for (const auto check : {&auth::Authenticator::Check, &frontend::pusher::Apps::Check, &CheckTls,
-                           &CheckSecrets, &CheckFolders, &CheckAddresses}) {
+                           &CheckSecrets, &CheckFolders, &CheckSettingsFiles, &CheckAddresses}) {
     if (Status status = check(config); !status.ok()) return status;
   }
   return {};

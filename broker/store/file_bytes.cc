@@ -109,6 +109,15 @@ Status AppendToFile(const std::string& path, std::string_view bytes) {
   return {};
 }
 
+Status WriteInFile(const std::string& path, size_t offset, std::string_view bytes) {
+  const Descriptor file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  if (file.get() < 0 || lseek(file.get(), static_cast<off_t>(offset), SEEK_SET) < 0 ||
+      !WriteAll(file.get(), bytes)) {
+    return Failed("write", path, errno);
+  }
+  return fdatasync(file.get()) == 0 ? Status() : Failed("sync", path, errno);
+}
+
 Status MakeFolder(const std::string& path) {
   std::error_code error;
   if (path.empty() || std::filesystem::is_directory(path, error)) return {};

@@ -27,6 +27,9 @@ Status ReplaceFile(const std::string& path, std::string_view bytes,
 // for SyncFile.
 Status AppendToFile(const std::string& path, std::string_view bytes);
 
+// At this offset of a file that exists; synced.
+Status WriteInFile(const std::string& path, size_t offset, std::string_view bytes);
+
 // So that names in it stand after a power cut.
 Status SyncFolder(const std::string& folder);
 // So that its bytes do.

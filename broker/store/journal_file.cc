@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <charconv>
 #include <filesystem>
 
 #include "broker/store/file_bytes.h"
@@ -11,13 +13,20 @@
 namespace belfry::store {
 namespace {
 
-// The check and its space.
-constexpr size_t kHeadBytes = 17;
+constexpr size_t kDigits = 16;
+constexpr size_t kMarkBytes = 2 * kDigits + 2;
+constexpr size_t kSectorBytes = 512;
 
-std::string HeadOf(std::string_view text) { return fmt::format("{:016x} ", Fnv1a(text)); }
+std::string MarkOf(size_t bytes) { return JournalFile::LineOf(fmt::format("{:016x}", bytes)); }
 
-bool IsIntact(std::string_view line) {
-  return line.size() >= kHeadBytes && line.starts_with(HeadOf(line.substr(kHeadBytes)));
+// The text of the first line, which is taken away. None: it is damaged.
+std::optional<std::string_view> TakeText(std::string_view& lines) {
+  const size_t end = lines.find('\n');
+  if (end == std::string_view::npos || end <= kDigits) return std::nullopt;
+  const std::string_view text = lines.substr(kDigits + 1, end - kDigits - 1);
+  if (!lines.starts_with(JournalFile::LineOf(text))) return std::nullopt;
+  lines.remove_prefix(end + 1);
+  return text;
 }
 
 }  // namespace
@@ -27,37 +36,45 @@ bool JournalFile::takes_changes() const {
   return changes_ < whole_ && std::filesystem::file_size(path_, none) == whole_ + changes_;
 }
 
-Status JournalFile::Replace(std::string_view whole,
+Status JournalFile::Replace(std::string whole, bool with_mark,
                             const std::function<Status()>& before_it_counts) {
   whole_ = changes_ = 0;
+  if (with_mark) {
+    const size_t room = kSectorBytes - whole.size() % kSectorBytes;
+    whole.append(room < kMarkBytes ? room : 0, ' ').append(MarkOf(0));
+  }
   Status status = MakeFolder(std::filesystem::path(path_).parent_path());
   if (status.ok()) status = ReplaceFile(path_, whole, before_it_counts);
-  if (status.ok()) whole_ = whole.size();
+  if (status.ok() && with_mark) whole_ = whole.size();
   return status;
 }
 
 Status JournalFile::Append(std::string_view text, const std::function<Status()>& before_it_counts) {
   const std::string line = LineOf(text);
-  Status status = AppendToFile(path_, line);
+  Status status = WriteInFile(path_, whole_ + changes_, line);
   if (status.ok() && before_it_counts) status = before_it_counts();
-  if (status.ok()) status = AppendToFile(path_, "\n");
-  if (status.ok()) status = SyncFile(path_);
-  if (status.ok()) changes_ += line.size() + 1;
+  if (status.ok()) status = WriteInFile(path_, whole_ - kMarkBytes, MarkOf(changes_ + line.size()));
+  if (status.ok()) changes_ += line.size();
   return status;
 }
 
-std::string JournalFile::LineOf(std::string_view text) { return HeadOf(text).append(text); }
+std::string JournalFile::LineOf(std::string_view text) {
+  return fmt::format("{:016x} {}\n", Fnv1a(text), text);
+}
 
 std::optional<std::vector<std::string_view>> JournalFile::ChangesIn(std::string_view rest) {
-  std::vector<std::string_view> changes;
-  for (size_t end = 0; (end = rest.find('\n')) != std::string_view::npos;) {
-    if (!IsIntact(rest.substr(0, end))) return std::nullopt;
-    changes.push_back(rest.substr(kHeadBytes, end - kHeadBytes));
-    rest.remove_prefix(end + 1);
-  }
-  // A crash can leave a zero in place of the newline, but no other byte.
-  if (!rest.empty() && rest.back() != '\0' && IsIntact(rest.substr(0, rest.size() - 1))) {
+  rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+  const auto mark = TakeText(rest);
+  size_t bytes = 0;
+  if (!mark || std::from_chars(mark->begin(), mark->end(), bytes, 16).ec != std::errc() ||
+      bytes > rest.size()) {
     return std::nullopt;
+  }
+  std::vector<std::string_view> changes;
+  for (rest = rest.substr(0, bytes); !rest.empty();) {
+    const auto text = TakeText(rest);
+    if (!text) return std::nullopt;
+    changes.push_back(*text);
   }
   return changes;
 }

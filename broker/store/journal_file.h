@@ -2,11 +2,14 @@
 //
 // A file that is written whole now and then, and has single changes appended in between:
 //
-//     file   = whole change*
-//     change = check " " text "\n"     check = FNV-1a 64 of the text, 16 hexadecimal digits
+//     file   = whole " "* mark change*
+//     mark   = a line whose text is the number of bytes of the changes, in 16 hexadecimal digits
+//     change = a line
+//     line   = check " " text "\n"     check = FNV-1a 64 of the text, 16 hexadecimal digits
 //
-// A change counts once its newline is there. A last line without one was cut off by a crash, and
-// was never acknowledged.
+// A change counts once the mark, which is overwritten, includes it. So a change that a crash has
+// cut off is ignored, while a file that was truncated later is damaged. The spaces keep the mark
+// within one sector.
 //
 // Threads: Confined to its owner; it blocks on the disk. Errors: as of file_bytes.h.
 #pragma once
@@ -30,19 +33,19 @@ class JournalFile {
   // The file is as this object has left it, and its changes are still smaller than the whole.
   bool takes_changes() const;
   // Both outlive a power cut when they return. `before_it_counts` as of ReplaceFile. Replace makes
-  // the folder if it is missing (mode 0700).
-  Status Replace(std::string_view whole, const std::function<Status()>& before_it_counts = {});
+  // the folder if it is missing (mode 0700). Without `with_mark`, the file takes no changes.
+  Status Replace(std::string whole, bool with_mark,
+                 const std::function<Status()>& before_it_counts = {});
   // `text` has no newline.
   Status Append(std::string_view text, const std::function<Status()>& before_it_counts = {});
 
-  // A change, without its newline.
   static std::string LineOf(std::string_view text);
-  // The texts of the changes in what follows the whole. None: one is damaged.
+  // The texts of the changes in what follows the whole. None: it is damaged.
   static std::optional<std::vector<std::string_view>> ChangesIn(std::string_view rest);
 
  private:
   std::string path_;
-  // In bytes.
+  // In bytes; the whole with its mark.
   size_t whole_ = 0;
   size_t changes_ = 0;
 };

@@ -18,6 +18,7 @@ namespace {
 constexpr std::string_view kMagic = "belfry-topic-settings ";
 constexpr uint64_t kFormatMax = 4;
 constexpr std::string_view kRestoredLine = "restored ";
+constexpr std::string_view kJournalLine = "journal";
 constexpr std::string_view kResetItem = "reset ";
 constexpr std::string_view kFiltersItem = "filters";
 // A million topics of the longest names do not fit; nobody sets those one by one.
@@ -25,10 +26,11 @@ constexpr size_t kSettingsFileBytesMax = size_t{256} << 20;
 constexpr uint64_t kNanosPerMilli = 1'000'000;
 
 Status Damaged(const std::string& path, std::string_view what) {
-  return DataLoss(
-      fmt::format("{} is damaged: {}; restore it from a backup, or move it aside to discard the "
-                  "topic settings that were made at run time",
-                  path, what));
+  return DataLoss(fmt::format(
+      "{} is damaged: {}; restore it from a backup, or move it aside: a node of a cluster "
+      "then takes the topic settings that were made at run time from shared-settings, "
+      "and a single node discards them",
+      path, what));
 }
 
 // The text up to `end`, which is taken away with it; none: there is no such byte.
@@ -137,9 +139,10 @@ uint64_t FormatFor(const TopicRules::RunTime& rules) {
   return format;
 }
 
-std::string TextOf(const TopicRules::RunTime& rules) {
+std::string TextOf(const TopicRules::RunTime& rules, bool with_journal) {
   const uint64_t format = FormatFor(rules);
   std::string text = fmt::format("{}{}\n", kMagic, format);
+  if (with_journal) text += fmt::format("{}\n", kJournalLine);
   if (!rules.restored_by.empty()) text += fmt::format("{}{}\n", kRestoredLine, rules.restored_by);
   for (const FilterPart& filter : rules.filters) {
     text += LineText(format, "filter", filter.match, filter.set) + "\n";
@@ -184,24 +187,26 @@ Status Parse(const std::string& path, std::string_view text, TopicRules& rules) 
                     path, first->substr(kMagic.size(), 20), kFormatMax));
   }
   TopicRules::RunTime read;
+  bool has_journal = false;
   for (uint64_t lines = 0;; ++lines) {
     const size_t begin = whole.size() - text.size();
     const auto line = Take(text, '\n');
     if (!line) return Damaged(path, fmt::format("it is truncated at line {}", lines + 2));
     if (*line == fmt::format("end {} {:016x}", lines, Fnv1a(whole.substr(0, begin)))) break;
-    if (format > 3 && line->starts_with(kRestoredLine)) {
+    if (line->starts_with("end ")) return Damaged(path, "its checksum does not match its lines");
+    if (format > 3 && *line == kJournalLine) {
+      has_journal = true;
+    } else if (format > 3 && line->starts_with(kRestoredLine)) {
       read.restored_by = line->substr(kRestoredLine.size());
-      continue;
-    }
-    if (!TakeLine(*line, format, read)) {
+    } else if (!TakeLine(*line, format, read)) {
       return Damaged(path, fmt::format("line {} has been changed or damaged", lines + 2));
     }
   }
-  if (format < 4 && !text.empty()) return Damaged(path, "it has more text after its last line");
+  if (!has_journal && !text.empty()) return Damaged(path, "it has more text after its last line");
   const auto changes = JournalFile::ChangesIn(text);
   const auto take = [&read](std::string_view change) { return TakeChange(change, read); };
-  if (!changes || !std::ranges::all_of(*changes, take)) {
-    return Damaged(path, "a line after \"end\" has been changed or damaged");
+  if (has_journal && !(changes && std::ranges::all_of(*changes, take))) {
+    return Damaged(path, "the lines after \"end\" have been changed or truncated");
   }
   rules.SetRunTime(std::move(read));
   return {};
@@ -225,7 +230,8 @@ Status SettingsWriter::Write(const TopicRules& rules,
   const bool appends = before && rules.has_partial() && before->restored_by == now.restored_by &&
                        file_.takes_changes();
   Status status = appends ? file_.Append(ChangeText(*before, now), before_it_counts)
-                          : file_.Replace(TextOf(now), before_it_counts);
+                          : file_.Replace(TextOf(now, rules.has_partial()), rules.has_partial(),
+                                          before_it_counts);
   if (status.ok() && rules.has_partial()) written_ = now;
   return status;
 }

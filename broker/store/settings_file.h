@@ -3,7 +3,7 @@
 // What was set at run time for topics, kept in <node.data_dir>/topic-settings so that it holds
 // after a restart. What is not of the format is an error and never passed over:
 //
-//     file   = "belfry-topic-settings " format "\n" line* "end " count " " check "\n" change*
+//     file   = "belfry-topic-settings " format "\n" line* "end " count " " check "\n" [journal]
 //     line   = kind " " replay " " durability " " age " " bytes " " messages " " text "\n"
 //     format = 1; 2 if any topic has more than one copy: lines have their number before `text`;
 //              3 if any topic keeps values: lines have the number of copies and the number of keys
@@ -14,8 +14,9 @@
 //     age    = milliseconds; 0: no limit, as for bytes and messages
 //     text   = the topic or filter; it holds no control characters
 //     count  = how many lines; check = FNV-1a 64 of all bytes before "end", 16 hexadecimal digits
-//     change = see journal_file.h; only in format 4. Its text has items, each ended by a tab: a
-//              line without its "\n"; "reset " topic; or "filters", after which all filters follow
+//     journal = what follows the whole in journal_file.h, if format 4 has the line "journal\n". A
+//              change has items, each ended by a tab: a line without its "\n"; "reset " topic; or
+//              "filters", after which all filters follow
 //
 // Threads: Confined to the caller; all block on the disk. Errors: DATA_LOSS if the file is not
 // whole or of a newer format, FAILED_PRECONDITION if it cannot be read or written; each names the

@@ -135,6 +135,12 @@ class LostSettings(ShardsCase):
         file.rename(self.stage.folder / "damaged")
         self.check_a_node_waits_for_the_others()
 
+    def test_a_node_without_topic_settings_resets_nothing(self):
+        self.fill_and_kill_cluster()
+        (self.data_dir("c") / "topic-settings").unlink()
+        self.begin("abc")
+        self.check_nothing_has_changed()
+
     def check_all_nodes_lose_it(self):
         self.fill_and_kill_cluster()
         for name in "abc":

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/http/http_server.h"
 
+#include <absl/strings/match.h>
+
 #include <string>
 #include <string_view>
 #include <utility>
@@ -140,10 +142,10 @@ Response HttpServer::Route(const Request& request) const {
 }
 
 Response HttpServer::Metrics(const Request& request) const {
-  constexpr std::string_view kBearer = "Bearer ";
+  constexpr absl::string_view kBearer = "Bearer ";
   const std::string_view header = request.Header("authorization");
-  if (settings_.is_token &&
-      !(header.starts_with(kBearer) && settings_.is_token(header.substr(kBearer.size())))) {
+  if (settings_.is_token && !(absl::StartsWithIgnoreCase({header.data(), header.size()}, kBearer) &&
+                              settings_.is_token(header.substr(kBearer.size())))) {
     return {.status = 401, .body = kNoToken, .headers = {{"WWW-Authenticate", "Bearer"}}};
   }
   const StatusOr<Caller> caller = settings_.is_token ? Caller() : LogIn(request);

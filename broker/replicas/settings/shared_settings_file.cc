@@ -4,11 +4,13 @@
 #include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "broker/store/file_bytes.h"
+#include "broker/store/settings_file.h"
 #include "common/fnv1a.h"
 
 namespace belfry::replicas {
@@ -32,9 +34,15 @@ std::vector<std::string> MessagesIn(std::string_view file) {
     if (!file.starts_with(Format1Head(message))) return {};
     return {std::string(message)};
   }
+  file.remove_prefix(kFormat2.size());
+  const std::string_view first = file.substr(0, file.find('\n'));
+  const std::string_view whole = first.substr(first.find(' ') + 1);
+  if (!file.starts_with(store::JournalFile::LineOf(whole))) return {};
+  auto texts = store::JournalFile::ChangesIn(file.substr(first.size() + 1));
+  if (!texts) return {};
+  texts->insert(texts->begin(), whole);
   std::vector<std::string> messages;
-  const auto changes = store::JournalFile::ChangesIn(file.substr(kFormat2.size()));
-  for (const std::string_view text : changes.value_or(std::vector<std::string_view>())) {
+  for (const std::string_view text : *texts) {
     if (!absl::Base64Unescape({text.data(), text.size()}, &messages.emplace_back())) return {};
   }
   return messages;
@@ -61,18 +69,31 @@ StatusOr<SharedSettings> SharedSettingsFile::Read(const std::string& path) {
                   path));
 }
 
+StatusOr<bool> SharedSettingsFile::RebuildTopicSettings(const std::string& data_dir) {
+  const std::string path = store::SettingsFilePath(data_dir);
+  std::error_code error;
+  if (std::filesystem::exists(path, error) || error) return false;
+  const StatusOr<SharedSettings> shared = Read(PathIn(data_dir));
+  if (!shared.ok()) return shared.status();
+  store::TopicRules rules;
+  shared->PutInto(rules);
+  if (rules.SameAtRunTime({})) return false;
+  if (Status status = store::WriteSettingsFile(path, rules); !status.ok()) return status;
+  return true;
+}
+
 Status SharedSettingsFile::Write(const SharedSettings& settings) {
   const auto before = std::exchange(written_, std::nullopt);
   if (!settings.has_partial()) {
     const std::string message = settings.Whole().SerializeAsString();
-    return file_.Replace(Format1Head(message) + message);
+    return file_.Replace(Format1Head(message) + message, /*with_mark=*/false);
   }
   // A setting goes only when the node joins a cluster, and then the rules change too.
   const bool appends = before && settings.SameRules(*before) && file_.takes_changes();
-  Status status = appends
-                      ? file_.Append(TextOf(settings.Since(*before)))
-                      : file_.Replace(std::string(kFormat2) +
-                                      store::JournalFile::LineOf(TextOf(settings.Whole())) + "\n");
+  Status status = appends ? file_.Append(TextOf(settings.Since(*before)))
+                          : file_.Replace(std::string(kFormat2) +
+                                              store::JournalFile::LineOf(TextOf(settings.Whole())),
+                                          /*with_mark=*/true);
   if (status.ok()) written_ = settings;
   return status;
 }

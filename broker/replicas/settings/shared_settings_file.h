@@ -4,9 +4,10 @@
 //
 //     format 1 = "belfry-shared-settings 1 " check "\n" peer::v1::SharedSettings
 //     check    = FNV-1a 64 of the message, 16 hexadecimal digits
-//     format 2 = "belfry-shared-settings 2\n" change+
-//     change   = see store/journal_file.h; its text is a peer::v1::SharedSettings in base64. The
-//                first one has the rules and all settings, the others those that have changed.
+//     format 2 = "belfry-shared-settings 2\n" line, as the whole of a store/journal_file.h
+//
+// The text of each line is a peer::v1::SharedSettings in base64: the first one has all settings,
+// and the changes have those that have changed.
 //
 // Format 2 is written only while a setting is partial, so that releases up to 0.3 read the file
 // whenever they can read topic-settings.
@@ -29,6 +30,10 @@ class SharedSettingsFile {
   static std::string PathIn(const std::string& data_dir) { return data_dir + "/shared-settings"; }
   // Nothing, if there is no such file.
   static StatusOr<SharedSettings> Read(const std::string& path);
+
+  // Writes topic-settings from this file if it is missing. Otherwise the node would take that for a
+  // reset of all settings, and pass it on. Returns whether it has.
+  static StatusOr<bool> RebuildTopicSettings(const std::string& data_dir);
 
   explicit SharedSettingsFile(const std::string& path) : file_(path) {}
   Status Write(const SharedSettings& settings);

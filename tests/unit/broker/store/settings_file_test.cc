@@ -153,7 +153,8 @@ TEST_F(AppendedSettings, AChangeAddsOneLine) {
   Keep("room.7", 2);
   rules_.ForgetTopic("room.8");
   ASSERT_EQ(writer_.Write(rules_), Status());
-  ASSERT_THAT(Text(), testing::StartsWith(before));
+  // Only the mark has changed.
+  ASSERT_THAT(Text(), testing::StartsWith(before.substr(0, before.size() - 34)));
   EXPECT_THAT(Text().substr(before.size()),
               testing::MatchesRegex("[0-9a-f]{16} topic none sync 0 0 2 1 0 16 room.7\t"
                                     "reset room.8\t\n"));
@@ -173,15 +174,25 @@ TEST_F(AppendedSettings, AnyChangesAreReadBackAndTheFileStaysSmall) {
   }
 }
 
-TEST_F(AppendedSettings, AChangeThatIsCutOffDoesNotCount) {
+TEST_F(AppendedSettings, AChangeThatACrashCutsOffDoesNotCount) {
   const TopicRules before = rules_;
-  const size_t size = Text().size();
+  const std::string old = Text();
+  Keep("room.7", 2);
+  ASSERT_EQ(writer_.Write(rules_), Status());
+  const std::string change = Text().substr(old.size());
+  for (size_t end = 0; end <= change.size(); ++end) {
+    Put(old + change.substr(0, end));
+    EXPECT_TRUE(Says(before)) << end;
+  }
+}
+
+TEST_F(AppendedSettings, EachTruncationIsFound) {
   Keep("room.7", 2);
   ASSERT_EQ(writer_.Write(rules_), Status());
   const std::string text = Text();
-  for (size_t end = size; end < text.size(); ++end) {
+  for (size_t end = 0; end < text.size(); ++end) {
     Put(text.substr(0, end));
-    EXPECT_TRUE(Says(before)) << end;
+    EXPECT_EQ(Reading().code(), StatusCode::kDataLoss) << end;
   }
 }
 
@@ -192,7 +203,7 @@ TEST_F(AppendedSettings, EachFlippedBitOfAChangeIsFound) {
     ASSERT_EQ(writer_.Write(rules_), Status());
   }
   const std::string text = Text();
-  for (size_t bit = size * 8; bit < text.size() * 8; ++bit) {
+  for (size_t bit = (size - 34) * 8; bit < text.size() * 8; ++bit) {
     std::string damaged = text;
     damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
     Put(damaged);

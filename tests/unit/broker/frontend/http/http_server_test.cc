@@ -146,6 +146,7 @@ TEST_F(HttpPages, ForPrometheusAndProbesAloneOnOtherMachines) {
   EXPECT_THAT(metrics(""), AllOf(StartsWith("HTTP/1.1 401 "), HasSubstr("WWW-Authenticate: Bearer"),
                                  HasSubstr("security.metrics_token_file")));
   EXPECT_THAT(metrics("Authorization: Bearer secre\r\n"), StartsWith("HTTP/1.1 401 "));
+  EXPECT_THAT(metrics("Authorization: bearer secret\r\n"), StartsWith("HTTP/1.1 200 "));
   EXPECT_THAT(metrics("Authorization: Basic secret\r\n"), StartsWith("HTTP/1.1 401 "));
   EXPECT_THAT(metrics("Authorization: Bearer secret\r\n"),
               AllOf(StartsWith("HTTP/1.1 200 "), EndsWith(metrics_)));

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 
 #include "broker/replicas/settings/shared_settings_file.h"
@@ -214,11 +215,11 @@ TEST(SharedSettings, PartialOnesAreAppendedToTheirFile) {
   const std::string whole = text();
   Retain(a, "log.7", 2);
   ASSERT_EQ(file.Write(a.settings), Status());
-  EXPECT_TRUE(text().starts_with(whole));
+  EXPECT_TRUE(text().starts_with(whole.substr(0, whole.size() - 34)));
   EXPECT_LT(text().size(), whole.size() * 5 / 4);
   EXPECT_EQ(*SharedSettingsFile::Read(path), a.settings);
 
-  std::ofstream(path, std::ios::app) << "x\n";
+  std::filesystem::resize_file(path, whole.size());
   EXPECT_EQ(SharedSettingsFile::Read(path).status().code(), StatusCode::kDataLoss);
   for (int i = 0; i < 20; ++i) a.Reset("log." + std::to_string(i));
   ASSERT_EQ(file.Write(a.settings), Status());
