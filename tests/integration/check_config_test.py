@@ -33,7 +33,6 @@ REFUSED = {
         '[listen]\nredis = "127.0.0.1:0"\n[security]\nredis_password_file = "plain"\n', "security.redis_password_file"),
     "a token for Prometheus": (
         '[listen]\nmetrics = "127.0.0.1:0"\n[security]\nmetrics_token_file = "none"\n', "security.metrics_token_file"),
-    "damaged topic settings": ('[node]\ndata_dir = "."\n', "topic-settings is damaged"),
     "a file for a folder": ('[node]\ndata_dir = "nonsense"\n' + KEPT, "nonsense"),
     "a folder that cannot be made": ('[node]\ndata_dir = "nonsense/data"\n' + KEPT, "nonsense"),
     "an address of another machine": (
@@ -52,7 +51,7 @@ class CheckConfig(unittest.TestCase):
                             "-subj", "/CN=a", "-keyout", f"{name}.key", "-out", f"{name}.pem"], cwd=self.folder,
                            capture_output=True, check=True)
         for name, text in (("nonsense", "nonsense\n"), ("plain", "chat:secret\n"), ("empty", "\n"),
-                           ("passwords", f"chat:{HASH}\n"), ("topic-settings", "nonsense\n")):
+                           ("passwords", f"chat:{HASH}\n")):
             (self.folder / name).write_text(text)
             (self.folder / name).chmod(0o600)
 
@@ -73,6 +72,12 @@ class CheckConfig(unittest.TestCase):
                 status, said = self.belfryd(text, "--set", f"node.runtime_dir={self.folder}/run")
                 self.assertEqual(status, 1, said)
                 self.assertIn(named, said)
+
+    def test_damaged_topic_settings_are_found(self):
+        (self.folder / "topic-settings").write_text("nonsense\n")
+        status, said = self.belfryd('[node]\ndata_dir = "."\n', "--check-config")
+        self.assertNotEqual(status, 0)
+        self.assertIn("topic-settings is damaged", said)
 
     def test_what_is_good_passes_and_nothing_is_made(self):
         before = {path.name for path in self.folder.iterdir()} | {"belfry.toml"}

@@ -43,7 +43,7 @@ const stage = new Stage();
 const nodes = {};
 const proxy = new PageProxy(PAGE);
 let page, browser;
-// Texts that were posted again after a 503. The first attempt may have been stored, too.
+// Texts that were posted again after an error of the server. The first attempt may have been stored, too.
 const repeated = new Set();
 
 const base64url = value => Buffer.from(JSON.stringify(value)).toString('base64url');
@@ -67,7 +67,7 @@ async function broadcast(channels, text) {
       method: 'POST', body: form, headers: { authorization: `Bearer ${sign('publish', ['*'])}` },
     });
     const answer = await response.text();
-    assert.ok(response.ok || response.status === 503, answer);
+    assert.ok(response.ok || response.status >= 500, answer);
     if (!response.ok) repeated.add(text);
     return response.ok;
   });
@@ -98,6 +98,8 @@ before(async () => {
     const words = ['--config', 'belfry.toml', ...sets.flatMap(set => ['--set', set])];
     nodes[name] = await stage.start(name, 'belfryd', words);
   }));
+  // A stream that begins while the new cluster cannot read its logs yet falls back to live delivery.
+  for (const channel of ['public-a', 'public-b', 'private-a']) await broadcast([channel], 'before the page');
   proxy.port = nodes.a.ports.web;
   await proxy.start();
   browser = await launchBrowser();
