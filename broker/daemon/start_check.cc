@@ -91,7 +91,7 @@ Status CheckAddress(std::string_view key, const std::string& text) {
   return Unavailable(fmt::format("{}: cannot listen on {}: {}", key, text, std::strerror(error)));
 }
 
-// Only damage counts: whoever checks may not be allowed to read these files.
+// Reports only damage, because the user who runs the check may lack permission to read these files.
 Status CheckSettingsFiles(const config::Config& config) {
   using replicas::SharedSettingsFile;
   store::TopicRules rules;

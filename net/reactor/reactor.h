@@ -4,9 +4,8 @@
 //   wait for something to do; ready descriptors (at most 256), then timers that are due
 //   -> drain: control functions, then each inbox
 //   -> end of turn: every producer in order of addition, then the transmitters scheduled so far,
-//   the
-//      last one first: subscribers get a message before its publisher, who was read first, gets the
-//      outcome.
+//      the last one first: subscribers get a message before its publisher, who was read first, gets
+//      the outcome.
 // What is posted, offered or scheduled after its phase is done in the next turn, which then does
 // not wait.
 //
