@@ -79,7 +79,7 @@ class OneNodePlaces : public testing::Test, protected Places, private RaftHost::
   }
   bool decided() const override { return !undecided_; }
   void ConfirmLeadership(uint32_t group, std::function<void(bool)> done) override {
-    driver_->ConfirmLeadership(group, std::move(done));
+    driver_->ConfirmLeadership(group, done);
   }
   void Ask(uint32_t, const peer::v1::LookLeaving& question, const Answered& done) override {
     if (!there_) return done(nullptr);
