@@ -23,10 +23,20 @@ std::string MessageId(const Position& position) {
   return std::string(text, std::to_chars(dash + 1, text + sizeof text, position.offset).ptr);
 }
 
+// Whether the text has the form TIME-OFFSET. Any other origin could complete the uid of another
+// topic, because topics may contain slashes.
+inline bool IsMessageOrigin(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789";
+  const size_t dash = text.find_first_not_of(kDigits);
+  return dash != 0 && dash != std::string_view::npos && text[dash] == '-' &&
+         dash + 1 < text.size() &&
+         text.find_first_not_of(kDigits, dash + 1) == std::string_view::npos;
+}
+
 // What no restore changes of a stored message, but for its topic: "TIME-OFFSET". `origin`: its
-// header belfry-origin, which has that of a message that was published again; empty: none.
+// first header belfry-origin, which has that of a message that was published again; empty: none.
 inline std::string MessageOrigin(int64_t time_unix_us, uint64_t offset, std::string_view origin) {
-  if (!origin.empty()) return std::string(origin);
+  if (IsMessageOrigin(origin)) return std::string(origin);
   return std::to_string(time_unix_us) + '-' + std::to_string(offset);
 }
 

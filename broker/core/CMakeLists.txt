@@ -7,8 +7,8 @@ belfry_library(belfry_core
           routing/fanout.cc routing/key_parking.cc routing/outbox.cc routing/outboxes.cc routing/router.cc routing/subscription.cc
           replay/message_log.cc replay/record_batch.cc replay/replay_beginning.cc replay/replay_lane.cc
           replay/replay_lane_checkpoints.cc replay/replay_lane_cursors.cc replay/last_messages.cc replay/replay_lanes.cc
-          publishing/append_waiter.cc publishing/catalog_cache.cc publishing/ingress.cc publishing/publish.cc
-          publishing/topic_ledger.cc
+          publishing/append_waiter.cc publishing/catalog_cache.cc publishing/identity_headers.cc publishing/ingress.cc
+          publishing/publish.cc publishing/topic_ledger.cc
           session/leftovers.cc session/live_lane.cc session/memory_shedding.cc session/sent_frames.cc session/session.cc
           session/session_connections.cc session/session_publishes.cc session/session_replay.cc session/sessions.cc
           session/topic_shares.cc

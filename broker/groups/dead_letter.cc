@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <optional>
 
 #include "belfry/v1/broker.pb.h"
 #include "broker/core/message/value_change.h"
@@ -24,13 +25,13 @@ constexpr size_t kEarlierGroupsBytesMax = 1024;
 // A dead letter has an identity of its own; a retry gives the message its identity back.
 constexpr std::string_view kDeadOrigin = "belfry-dead-origin";
 
-// Empty: there is none.
+// The first one, as in the client libraries. Empty: there is none.
 std::string_view HeaderOf(const wire::MessageView& message, std::string_view name) {
-  std::string_view value;
+  std::optional<std::string_view> value;
   message.headers.ForEach([&](const wire::HeaderView& header) {
-    if (header.key == name) value = header.value;
+    if (!value && header.key == name) value = header.value;
   });
-  return value;
+  return value.value_or("");
 }
 
 }  // namespace
@@ -39,9 +40,12 @@ bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
                    const std::string& group, const std::string& topic) {
   wire::MessageView message;
   wire::MessageView::Parse(letter.record->bytes(), &message);
-  const std::string_view last_group = HeaderOf(message, "belfry-dead-group");
-  std::string earlier(HeaderOf(message, kEarlierGroups));
-  if (!last_group.empty()) earlier.append(last_group).append(" ");
+  const std::string_view last_group = HeaderOf(message, kDeadGroupHeader);
+  // Any other message has such headers only because its publisher has forwarded them.
+  const bool has_failed_before = !last_group.empty() || letter.is_retry;
+  std::string earlier;
+  if (!last_group.empty())
+    earlier = fmt::format("{}{} ", HeaderOf(message, kEarlierGroups), last_group);
   if ((" " + earlier).find(" " + group + " ") != std::string::npos) return false;
   const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
   wire::HeaderBlock headers;
@@ -51,9 +55,9 @@ bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
         header.key == kOriginHeader) {
       return;
     }
-    if (!header.key.starts_with(kDead) || header.key.starts_with(kFirst)) {
-      return headers.Add(header.key, header.value);
-    }
+    if (!header.key.starts_with(kDead)) return headers.Add(header.key, header.value);
+    if (!has_failed_before) return;
+    if (header.key.starts_with(kFirst)) return headers.Add(header.key, header.value);
     const std::string_view what = header.key.substr(kDead.size());
     if (!has_first && (what == "group" || what == "topic" || what == "id")) {
       headers.Add(fmt::format("{}{}", kFirst, what), header.value);
@@ -65,12 +69,12 @@ bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
   if (!earlier.empty() && earlier.size() <= kEarlierGroupsBytesMax) {
     headers.Add(kEarlierGroups, earlier);
   }
-  headers.Add("belfry-dead-group", group);
-  headers.Add("belfry-dead-topic", message.topic);
+  headers.Add(kDeadGroupHeader, group);
+  headers.Add(kDeadTopicHeader, message.topic);
   headers.Add("belfry-dead-id", MessageId(position));
   headers.Add("belfry-dead-time", std::to_string(message.time_unix_us));
   headers.Add("belfry-dead-tries", std::to_string(letter.tries));
-  headers.Add("belfry-dead-reason", letter.reason);
+  headers.Add(kDeadReasonHeader, letter.reason);
   batch.AddNamed({.topic = topic,
                   .payload = message.payload,
                   .key = message.key,
@@ -84,13 +88,15 @@ Ref<core::Record> MessageOfDeadLetter(std::string_view letter, std::string_view 
                                       core::MemoryBudget& memory) {
   wire::MessageView message;
   if (!wire::MessageView::Parse(letter, &message)) return {};
-  const std::string_view topic = HeaderOf(message, "belfry-dead-topic");
-  if (HeaderOf(message, "belfry-dead-group") != group) return {};
+  const std::string_view topic = HeaderOf(message, kDeadTopicHeader);
+  if (HeaderOf(message, kDeadGroupHeader) != group) return {};
   if (!ValidateTopic(topic, kTopicBytesMax).ok()) return {};
   const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
   wire::HeaderBlock headers;
+  // In front, where forwarded headers cannot look like those of a restore (identity_headers.h).
+  const std::string_view origin = HeaderOf(message, kDeadOrigin);
+  if (!origin.empty()) headers.Add(kOriginHeader, origin);
   message.headers.ForEach([&](const wire::HeaderView& header) {
-    if (header.key == kDeadOrigin) return headers.Add(kOriginHeader, header.value);
     if (header.key == kOriginHeader) return;
     if (!header.key.starts_with(kDead) || header.key.starts_with(kFirst)) {
       headers.Add(header.key, header.value);

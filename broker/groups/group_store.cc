@@ -111,7 +111,7 @@ void GroupStore::BeginAt(const v1::GroupStart& start) {
 void GroupStore::Save(uint64_t tenure) {
   // Without the setting keys the log would take the values, and retention would remove them.
   wire::HeaderBlock condition;
-  condition.Add(core::kValueIfHeader, "any");
+  condition.Add(kValueIfHeader, "any");
   const auto add = [&](std::string_view key, std::string_view value) {
     writer_.AddNamed({.topic = topic_,
                       .payload = value,

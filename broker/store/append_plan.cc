@@ -67,7 +67,10 @@ AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset 
           if (values != nullptr) told = values->Take(append.records[index], offset);
           if (told.error == ErrorCode::kNone) told.base = offset;
           Tell(plan.settled.parts, sequence, told);
-          if (told.error != ErrorCode::kNone) break;
+          if (told.error != ErrorCode::kNone) {
+            if (window != nullptr && append.may_be_resent) plan.batch.refused_through = sequence;
+            break;
+          }
           if (window != nullptr) AddSequence(plan.batch.sequences, sequence);
           plan.records.push_back(std::move(append.records[index]));
           break;
@@ -75,6 +78,9 @@ AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset 
     }
   }
   BELFRY_CHECK(index == append.records.size());
+  if (plan.batch.refused_through != 0 && plan.batch.sequences.empty()) {
+    plan.batch.sequences.push_back({.first = plan.batch.refused_through, .count = 0});
+  }
   return plan;
 }
 

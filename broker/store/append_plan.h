@@ -18,7 +18,7 @@ struct AppendPlan {
   core::Settled settled{};
   // What is to be stored, in order: the first at the base that was given.
   std::vector<Ref<core::Record>> records{};
-  // Their sequences, for the producer's window; none without a producer.
+  // For the producer's window. Without sequences, the window does not change.
   ProducerWindow::Batch batch{};
 };
 

@@ -224,7 +224,7 @@ void HolderWatch::Release(const Topic& topic, const Gone& gone) {
         if (!std::exchange(holder.counted_as_gone, true)) ++gone_total_;
         wire::HeaderBlock headers;
         if (!core::Mutated(core::Mutant::kReleasedWithoutCondition)) {
-          headers.Add(core::kValueIfHeader, core::IdOf({topic->epoch(), value.offset}));
+          headers.Add(kValueIfHeader, core::IdOf({topic->epoch(), value.offset}));
         }
         headers.Add(kHoldHeader, value.hold.text);
         headers.Add(kRemovedHeader, "gone");

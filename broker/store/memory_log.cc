@@ -159,9 +159,8 @@ void MemoryLog::HandOn() {
 
 void MemoryLog::Store(Topic& topic, core::Append append, Commit* commit) {
   const size_t wanted = append.records.size();
-  const bool has_producer = !append.producer_id.empty();
   const ProducerWindow* window = nullptr;
-  if (has_producer) {
+  if (!append.producer_id.empty()) {
     window =
         &producers_.Use(append.topic->id(), append.producer_id, [] { return ProducerWindow(); });
   }
@@ -173,15 +172,13 @@ void MemoryLog::Store(Topic& topic, core::Append append, Commit* commit) {
   commit->settled.push_back(std::move(plan.settled));
   stats_.duplicates += wanted - plan.records.size();
   CountValues(topic);
+  if (!plan.batch.sequences.empty()) producers_.Add(plan.batch);
+  producers_.Shrink();
   if (plan.records.empty()) return;
 
   const auto batch = core::RecordBatch::Of(topic.handle, topic.head, plan.records, options_.budget);
   for (size_t i = 0; i < plan.records.size(); ++i) {
     plan.records[i]->Place({topic.handle->epoch(), topic.head + i});
-  }
-  if (has_producer) {
-    producers_.Add(plan.batch);
-    producers_.Shrink();
   }
   commit->records.assign(std::make_move_iterator(plan.records.begin()),
                          std::make_move_iterator(plan.records.end()));

@@ -37,6 +37,8 @@ void ProducerWindow::Push(const Batch& batch) {
 void ProducerWindow::Add(const Batch& batch) {
   Push(batch);
   ++added_;
+  pushed_out_ = std::max(pushed_out_, batch.refused_through);
+  highest_ = std::max(highest_, pushed_out_);
   if (batches_ <= kBatches) return;
   --batches_;
   while (true) {

@@ -9,7 +9,8 @@
 //     OLD, nobody knows   | not among them, and above pushed_out(): NEW
 //
 // A producer keeps at most 256 PublishBatches unsettled, so that what it may have
-// to repeat is never pushed out.
+// to repeat is never pushed out. A batch can also push out sequences that the log has refused, so
+// that a delayed earlier attempt is not stored after the producer has learned of the refusal.
 //
 // There may be one for each of a hundred thousand topics, most of them with a single batch: it is
 // 64 bytes and 24 for each run of sequences.
@@ -31,9 +32,11 @@ class ProducerWindow {
   static constexpr size_t kBatches = 256;
 
   struct Batch {
-    // Rising; their offsets are consecutive.
+    // Rising; their offsets are consecutive. A batch that only refuses has one run of no sequences.
     std::vector<core::SequenceRun> sequences{};
     core::Offset base = 0;
+    // No sequence up to this one is new afterwards.
+    uint64_t refused_through = 0;
   };
   enum class Verdict : uint8_t { kNew, kStored, kTooOld };
   struct Answer {

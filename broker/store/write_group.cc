@@ -102,10 +102,9 @@ void WriteGroup::Append(core::Append append) {
   }
   // Whoever made it may not have come round to it yet.
   if (!topic->written) PutTopicRow(around_.store, batch_, *topic, *settings);
-  const bool has_producer = !append.producer_id.empty();
   const ProducerWindow* window = nullptr;
   std::string producer = append.producer_id;
-  if (has_producer) {
+  if (!producer.empty()) {
     window = Window(topic->id(), producer);
     // It may be a repetition, so that it may be stored: not FAILED.
     if (window == nullptr) return Refuse(std::move(append), ErrorCode::kSequenceTooOld);
@@ -125,8 +124,7 @@ void WriteGroup::Append(core::Append append) {
   tells_stored_ = tells_stored_ || sync;
   Pending& pending = PendingOf(topic, bytes, sync);
   pending.settled.push_back(std::move(plan.settled));
-  if (plan.records.empty()) return;
-  if (has_producer) {
+  if (!plan.batch.sequences.empty()) {
     around_.producers.Add(plan.batch);
     ProducerRow row{.number = window->added(),
                     .pushed_out = window->pushed_out(),

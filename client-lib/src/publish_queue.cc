@@ -62,7 +62,8 @@ AddOutcome FromWire(const v1::PublishOutcome& wire_outcome) {
   return outcome;
 }
 
-// The log looks for an earlier try first, and judges the value only if there was none.
+// Only the log decides these, after it has looked for an earlier attempt. It also refuses an
+// earlier attempt that arrives later.
 bool IsOfTheValue(const Error& error) {
   return error.code == Error::kConditionFailed || error.code == Error::kTooManyKeys ||
          error.code == Error::kNotANumber;

@@ -59,6 +59,7 @@ class ValuesContract : public testing::TestWithParam<LogKind> {
     core::Append append = Message(topic_, key, payload, headers);
     append.producer_id = sequence == 0 ? "" : "producer";
     append.sequences = {{std::max<uint64_t>(sequence, 1), 1}};
+    append.may_be_resent = may_be_resent_;
     append.owner = {.reactor = 0, .waiter = ++waiter_};
     harness_.log().Append(std::move(append));
     const core::AppendPart part = harness_.listener().WaitFor(waiter_).parts.at(0);
@@ -117,6 +118,7 @@ class ValuesContract : public testing::TestWithParam<LogKind> {
   LogHarness harness_{GetParam()};
   Ref<const core::ReplayTopic> topic_;
   uint64_t waiter_ = 1000;
+  bool may_be_resent_ = false;
 };
 INSTANTIATE_TEST_SUITE_P(Logs, ValuesContract, testing::ValuesIn(ValueLogKinds()),
                          [](const auto& kind) { return kind.param.name; });
@@ -176,6 +178,21 @@ TEST_P(ValuesContract, EachFailedConditionNamesItsOwnValue) {
   ASSERT_EQ(settled.parts.size(), 2u);
   EXPECT_EQ(settled.parts[0].base, core::kNoOffset);
   EXPECT_EQ(settled.parts[1].base, 0u);
+}
+
+TEST_P(ValuesContract, AnAttemptThatArrivesAfterItsResendHasFailedIsNotStored) {
+  Put("a", "1");
+  may_be_resent_ = true;
+  EXPECT_EQ(Put("a", "2", {{"belfry-if", "absent"}}, 1), "!CONDITION_FAILED@0");
+  EXPECT_EQ(Put("b", "3", {}, 2), "=1");
+  EXPECT_EQ(Put("a", "4", {{"belfry-if", "absent"}}, 3), "!CONDITION_FAILED@0");
+  may_be_resent_ = false;
+  EXPECT_EQ(Put("a", ""), "=2");
+  if (GetParam().durable) Reopen();
+  EXPECT_EQ(Put("a", "2", {{"belfry-if", "absent"}}, 1), "!SEQUENCE_TOO_OLD");
+  EXPECT_EQ(Put("b", "3", {}, 2), "=1");
+  EXPECT_EQ(Put("a", "4", {{"belfry-if", "absent"}}, 3), "!SEQUENCE_TOO_OLD");
+  EXPECT_EQ(Put("a", "5", {{"belfry-if", "absent"}}, 4), "=3");
 }
 
 TEST_P(ValuesContract, AnAdditionCountsOnce) {

@@ -26,11 +26,11 @@ add_dependencies(fault_test belfryd belfry_cli belfry_disk_fault_shim)
 
 # Clusters, in networks of the test's own: all that these processes start is in there.
 belfry_test(cluster_fault_test
-  SOURCES b11_strangers_test.cc g1_groups_test.cc h1_holders_test.cc l2_rolling_restart_test.cc leaders.cc m1_changes_test.cc m2_moves_test.cc n1_partition_test.cc n2_one_way_test.cc n3_bridge_test.cc
+  SOURCES b11_strangers_test.cc f1_results_test.cc g1_groups_test.cc h1_holders_test.cc l2_rolling_restart_test.cc leaders.cc m1_changes_test.cc m2_moves_test.cc n1_partition_test.cc n2_one_way_test.cc n3_bridge_test.cc
           n4_loss_test.cc n6_swizzle_test.cc n7_peer_resets_test.cc n11_blinks_test.cc n12_large_packets_test.cc n8_vanished_test.cc n9_slow_link_test.cc
           o11_hot_topic_test.cc p1_owners_test.cc p3_peer_stopped_test.cc r1_leaders_test.cc town.cc town_traffic.cc
   DEPS belfry_proto_grpc belfry_replay_traffic belfry_test_certificates
   LABELS fault TIMEOUT 300)
 belfry_executable(member_server SOURCES member_server.cc DEPS belfry::client)
 belfry_executable(group_worker SOURCES group_worker.cc DEPS belfry::client)
-add_dependencies(cluster_fault_test belfryd belfry_cli group_worker member_server)
+add_dependencies(cluster_fault_test belfryd belfry_cli client_driver group_worker member_server)

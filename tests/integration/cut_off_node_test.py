@@ -49,6 +49,31 @@ class CutOffNode(ShardsCase):
             return heartbeat.partitioned, list(heartbeat.unreachable)
         return ping, next(incoming).welcome
 
+    def test_a_write_that_has_failed_is_not_stored_by_the_node_that_the_client_has_left(self):
+        self.begin_cluster()
+        self.store("a", write("log.1"))
+        old, new = others_than(self.leader("log.1"))
+        batch = broker_pb2.ClientFrame(publish=broker_pb2.PublishBatch(
+            producer_id=os.urandom(16), first_sequence=1, messages=[write("log.1", value="late", belfry_if="absent")]))
+
+        def session(name, token=b""):
+            outgoing = queue.Queue()
+            self.addCleanup(outgoing.put, None)
+            outgoing.put(broker_pb2.ClientFrame(hello=broker_pb2.Hello(
+                min_version=1, max_version=1, client_id=name, resume_token=token)))
+            incoming = self.stub(name).Session(iter(outgoing.get, None), timeout=PATIENCE)
+
+            def publish():
+                outgoing.put(batch)
+                return next(frame.published for frame in incoming if frame.HasField("published"))
+            return next(incoming).welcome.resume_token, publish
+        token, first_attempt = session(old)
+        _, resend = session(new, token)
+        self.assertEqual(resend().outcomes[0].error.code, CONDITION_FAILED)
+        self.store("a", write("log.1", value=""))
+        self.assertEqual([each.outcome for each in first_attempt().outcomes], [broker_pb2.OUTCOME_UNKNOWN])
+        self.assertNotIn("late", self.ask(new, "fetch", "log.1").stdout.decode())
+
     def test_a_leader_without_followers_answers_no_read(self):
         self.begin_cluster()
         self.store("a", write("log.1"))

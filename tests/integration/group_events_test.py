@@ -255,6 +255,36 @@ class State(EventCase):
         eventually("it continues", lambda: "afterwards" in said())
 
 
+class Settings(EventCase):
+    def send(self, *keys):
+        for key in keys:
+            self.ok("pub", "orders.eu", key, "--key", key[0], "--ack", "stored")
+
+    def test_a_change_leaves_messages_in_flight_and_backoffs_alone(self):
+        self.create("--backoff", "10m", "--deadline", "10m")
+        self.send("failed", "open")
+        failed, in_flight = self.next(2)
+        self.answer([failed], "&error=later")
+        for number, words in enumerate((("--order", "key"), ("--skip-damaged",), ("--order", "none"))):
+            self.ok("group", "set", "billing", *words)
+            self.send(str(number))
+            self.assertEqual(attempts(self.next() + self.pull()), [(str(number), 1)], words)
+        self.assertEqual(self.answer([in_flight]), 1)
+
+    def test_a_new_order_applies_to_the_messages_that_wait(self):
+        self.create("--deadline", "10m")
+        self.send("a1", "a2", "a3", "a4", "a5", "b1")
+        first, second = self.next(2)
+        self.ok("group", "set", "billing", "--order", "key")
+        self.assertEqual(attempts(self.next() + self.pull()), [("b1", 1)])
+        self.answer([first])
+        self.assertEqual(self.pull(), [])
+        self.answer([second])
+        self.assertEqual(attempts(self.next() + self.pull()), [("a3", 1)])
+        self.ok("group", "set", "billing", "--order", "none")
+        self.assertEqual(attempts(self.next(2) + self.pull()), [("a4", 1), ("a5", 1)])
+
+
 class DeadLetters(EventCase):
     def bury(self, count=1, group="billing", reason="declined"):
         messages = self.next(count, group)
@@ -285,6 +315,30 @@ class DeadLetters(EventCase):
         self.post("/publish", json.dumps(batch))
         self.bury(20)
         self.assertEqual(len({each["uid"] for each in self.letters(20)}), 20)
+
+    def forward(self, message, topic):
+        self.ok("pub", topic, "again", "--ack", "stored",
+                *(f"--header={name}={value}" for name, value in message["headers"].items()))
+
+    def test_a_message_with_the_headers_of_a_dead_letter_becomes_a_dead_letter_of_its_own(self):
+        self.create("--max-attempts", "1")
+        self.publish("order")
+        self.bury()
+        self.forward(self.letters(1)[0], "orders.again")
+        (again,) = self.bury()
+        headers = self.letters(2)[1]["headers"]
+        self.assertEqual((headers["belfry-dead-id"], headers.get("belfry-dead-first-id")), (again["id"], None))
+
+    def test_a_message_with_the_headers_of_a_retry_has_a_uid_of_its_own(self):
+        self.create("--max-attempts", "1")
+        self.publish("order")
+        self.bury()
+        self.letters(1)
+        self.ok("group", "retry", "billing")
+        (retried,) = self.next()
+        for _ in range(2):
+            self.forward(retried, "orders.eu")
+        self.assertEqual(len({each["uid"] for each in [retried, *self.next(2)]}), 3)
 
     def test_a_wildcard_leaves_out_the_dead_letters_of_other_groups(self):
         for group, topics in (("audit", ">"), ("archive", ">"), ("stars", "*.*.*"), ("graves", "belfry.dead.>")):

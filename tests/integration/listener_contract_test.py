@@ -42,12 +42,16 @@ class Refused(Exception):
 class ListenerCase(RedisCase):
     """A broker for each test, because it logs a repeated warning only once."""
 
+    # The permissions of the identity provider's tokens, and what the topics log.> are.
+    issued = {"publish": ALL, "subscribe": ALL, "read": ALL}
+    replay = "memory"
+
     def setUp(self):
         super().setUp()
         self.provider = Provider(self.stage.folder)
-        config = self.stage.keep_topics("log.>", replay="memory")
+        self.config = config = self.stage.keep_topics("log.>", replay=self.replay)
         config.write_text(config.read_text() + users(self.stage.folder, **USERS)
-                          + self.provider.table(publish=ALL, subscribe=ALL, read=ALL))
+                          + self.provider.table(**self.issued))
         self.ports = self.start("a", "listen.web=127.0.0.1:0", "log.traces=true", "slow.queue_bytes=2MiB",
                                 "slow.redis_queue_bytes=2MiB", config=config)
 

@@ -118,9 +118,9 @@ class Publisher final : public core::AppendWaiter {
       if (change.removes || change.add != 0) {
         headers.Add(ReplayTruth::kLabelHeader, std::exchange(message.payload, {}));
       }
-      if (change.add != 0) headers.Add(core::kValueAddHeader, std::to_string(change.add));
+      if (change.add != 0) headers.Add(kValueAddHeader, std::to_string(change.add));
       if (change.ttl != Duration(0)) {
-        headers.Add(core::kValueTtlHeader, std::to_string(change.ttl.count()) + "ns");
+        headers.Add(kValueTtlHeader, std::to_string(change.ttl.count()) + "ns");
       }
       message.headers = headers.view();
       const auto outcome = broker.Publish(message, core::Publisher::Trusted(), sequence);

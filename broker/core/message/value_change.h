@@ -25,10 +25,6 @@
 
 namespace belfry::core {
 
-inline constexpr std::string_view kValueIfHeader = "belfry-if";
-inline constexpr std::string_view kValueAddHeader = "belfry-add";
-inline constexpr std::string_view kValueTtlHeader = "belfry-ttl";
-
 // One header belfry-hold. The views are of that header.
 struct Hold {
   static constexpr Duration kLeaveAfterMin = std::chrono::seconds(1);

@@ -5,6 +5,7 @@
 
 #include "broker/core/message/value_change.h"
 #include "broker/core/node/group_requests.h"
+#include "broker/core/publishing/identity_headers.h"
 #include "common/check.h"
 #include "common/topic/client_topics.h"
 #include "common/topic/group_topics.h"
@@ -164,11 +165,11 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
   if (outcome.ok() && !publisher.MaySend(publish.payload.size(), context_.clock)) {
     outcome.error = ErrorCode::kRateLimited;
   }
-  if (outcome.ok() && replay) return Gather(publish, publisher.principal, sequence, entry->topic);
   if (!outcome.ok()) {
     context_.counters.publishes_refused.Add();
     return outcome;
   }
+  if (replay) return TakeForLog(publish, publisher, sequence, entry->topic);
   context_.counters.messages_in.Add();
   ++last_.messages;
   const InterestTable::Match& match = router_.Publish(publish, last_.hash, publisher.principal);
@@ -199,6 +200,24 @@ PublishOutcome Ingress::PassOn(const Record& record) {
 }
 
 // ---- logs
+
+PublishOutcome Ingress::TakeForLog(const wire::PublishView& publish, const Publisher& publisher,
+                                   uint64_t sequence, const Ref<const ReplayTopic>& topic) {
+  const std::optional<StoredHeaders> stored =
+      publisher.guard == nullptr ? std::nullopt : HeadersToStore(publish);
+  if (!stored) return Gather(publish, publisher.principal, sequence, topic);
+  // A retry delivers a dead letter as a message of that topic, with a uid of that topic.
+  if (const auto retried = stored->retried_topic;
+      retried && !publisher.MayPublish(*retried, TopicHash(*retried))) {
+    context_.counters.publishes_refused.Add();
+    PublishOutcome outcome;
+    outcome.error = ErrorCode::kPermissionDenied;
+    return outcome;
+  }
+  wire::PublishView changed = publish;
+  changed.headers = stored->headers.view();
+  return Gather(changed, publisher.principal, sequence, topic);
+}
 
 PublishOutcome Ingress::Gather(const wire::PublishView& publish, std::string_view principal,
                                uint64_t sequence, const Ref<const ReplayTopic>& topic) {
@@ -236,9 +255,11 @@ Append& Ingress::AppendFor(const Ref<const ReplayTopic>& topic) {
   return appends_[place->second];
 }
 
-void Ingress::SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure) {
+void Ingress::SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure,
+                          bool may_be_resent) {
   for (Append& append : appends_) {
     append.tenure = tenure;
+    append.may_be_resent = may_be_resent;
     append.producer_id = producer_id;
     append.owner = {context_.self, waiter};
     MessageLog& log = append.topic->log();

@@ -42,7 +42,8 @@ class Ingress {
   void PublishInternal(std::string_view topic, std::string_view payload);
   // A message that another node has taken in for the topic's log, which it has no more.
   PublishOutcome PassOn(const Record& record);
-  void SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure = 0);
+  void SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure = 0,
+                   bool may_be_resent = false);
   bool has_appends() const { return !appends_.empty(); }
   uint64_t AddWaiter(AppendWaiter& waiter);
   void RemoveWaiter(uint64_t waiter) { waiters_.erase(waiter); }
@@ -74,6 +75,8 @@ class Ingress {
   void NoteLast();
   PublishOutcome Take(const wire::PublishView& publish, const Publisher& publisher,
                       uint64_t sequence);
+  PublishOutcome TakeForLog(const wire::PublishView& publish, const Publisher& publisher,
+                            uint64_t sequence, const Ref<const ReplayTopic>& topic);
   PublishOutcome Gather(const wire::PublishView& publish, std::string_view principal,
                         uint64_t sequence, const Ref<const ReplayTopic>& topic);
   Append& AppendFor(const Ref<const ReplayTopic>& topic);

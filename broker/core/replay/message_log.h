@@ -60,6 +60,9 @@ struct Append {
   bool removes_values = false;
   // Not 0: it is refused unless this node has the log with this tenure (ReplayCatalog::TenureOf).
   uint64_t tenure = 0;
+  // The producer may have sent these sequences before, through another session, and that attempt
+  // may still be on its way. The log therefore makes its refusals final (PlanAppend).
+  bool may_be_resent = false;
 
   // What it takes in memory.
   size_t bytes() const;

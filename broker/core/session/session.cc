@@ -290,6 +290,11 @@ void Session::ForgetRefused() {
   }
 }
 
+void Session::SkipDamaged(uint32_t id) {
+  const auto found = subscriptions_.find(id);
+  if (found != subscriptions_.end()) replay_->Get((*found)->lane().id()).SkipDamaged();
+}
+
 void Session::EraseSubscription(const Subscription& subscription) {
   const Lane& lane = subscription.lane();
   const auto found = subscriptions_.find(subscription.id());
@@ -333,9 +338,10 @@ PublishOutcome Session::Publish(const wire::PublishView& publish, uint64_t seque
 }
 
 void Session::EndPublishBatch() {
+  const bool may_be_resent = publishes_.CountBatch() && options_.reconnected;
   if (!host_.ingress.has_appends()) return;
   if (waiter_ == 0) waiter_ = host_.ingress.AddWaiter(*this);
-  host_.ingress.SendAppends(waiter_, publishes_.producer_id());
+  host_.ingress.SendAppends(waiter_, publishes_.producer_id(), /*tenure=*/0, may_be_resent);
 }
 
 void Session::OnSettled(const SettledAppend& settled) {

@@ -110,6 +110,8 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // With the id of an existing subscription, only its keys change.
   void SubscribeReplay(uint32_t id, FilterView filter, OverflowPolicy overflow, ReplayStart start,
                        const KeySelection& keys = {});
+  // As if that replay subscription had begun with ReplayStart::skip_damaged.
+  void SkipDamaged(uint32_t id);
   // The frontend found it wanting.
   void Refuse(uint32_t id, ErrorCode error);
   void Unsubscribe(uint32_t id);

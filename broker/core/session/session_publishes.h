@@ -29,6 +29,8 @@ class SessionPublishes {
   const std::string& producer_id() const { return producer_id_; }
   // The last sequence taken in. One that is not above it is a retry.
   uint64_t through() const { return through_; }
+  // At the end of each batch. True: it may still be a resend from the client's previous session.
+  bool CountBatch() { return resends_left_ != 0 && resends_left_-- != 0; }
 
   // Each of these returns true if something is to be told now. A retry: that it is known is told
   // again.
@@ -49,6 +51,9 @@ class SessionPublishes {
   uint64_t told_through_ = 0;
   PublishResults results_;
   bool due_ = false;
+  // A client has at most 256 batches in flight, and resends them first. It may split them around
+  // messages that have a result.
+  uint16_t resends_left_ = 4 * 256;
   // Those that wait for a log, and which of them want an outcome of their own.
   PendingSequences pending_;
   PendingSequences outcomes_wanted_;

@@ -20,14 +20,14 @@ Json JsonOf(const wire::MessageView& message, const core::Position& position) {
   if (position.epoch != 0) json["id"] = IdOf(position);
   if (!message.key.empty()) json["key"] = message.key;
   if (!message.publisher.empty()) json["publisher"] = message.publisher;
-  std::string_view origin;
+  std::optional<std::string_view> origin;
   message.headers.ForEach([&](const wire::HeaderView& header) {
     json["headers"][std::string(header.key)] = header.value;
-    if (header.key == kOriginHeader) origin = header.value;
+    if (header.key == kOriginHeader && !origin) origin = header.value;
   });
   if (position.epoch != 0) {
-    json["uid"] =
-        MessageUid(message.topic, MessageOrigin(message.time_unix_us, position.offset, origin));
+    json["uid"] = MessageUid(
+        message.topic, MessageOrigin(message.time_unix_us, position.offset, origin.value_or("")));
   }
   if (IsUtf8(message.payload)) {
     json["payload"] = message.payload;

@@ -29,9 +29,9 @@ struct ValueOption {
   std::string_view expected;
 };
 constexpr std::array<ValueOption, 3> kValueOptions = {
-    {{"if", core::kValueIfHeader, "absent, any or the id of a message"},
-     {"add", core::kValueAddHeader, "a whole number"},
-     {"ttl", core::kValueTtlHeader, "a duration such as 30s or 5m, up to 3650 days"}}};
+    {{"if", kValueIfHeader, "absent, any or the id of a message"},
+     {"add", kValueAddHeader, "a whole number"},
+     {"ttl", kValueTtlHeader, "a duration such as 30s or 5m, up to 3650 days"}}};
 
 bool IsValid(const v1::Header& header) {
   wire::HeaderBlock headers;

@@ -30,6 +30,7 @@ void LogRequest::Encode() {
   peer::v1::LogAppend& asked = *request.mutable_append();
   asked.set_topic(topic->name());
   asked.set_producer_id(append.producer_id);
+  asked.set_may_be_resent(append.may_be_resent);
   for (const core::SequenceRun& run : append.sequences) {
     peer::v1::LogSequences& sequences = *asked.add_sequences();
     sequences.set_first(run.first);

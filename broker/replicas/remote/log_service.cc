@@ -134,6 +134,7 @@ Status LogService::OnAppend(const peer::v1::LogsRequest& request) {
   const peer::v1::LogAppend& append = request.append();
   core::Append wanted;
   wanted.producer_id = append.producer_id();
+  wanted.may_be_resent = append.may_be_resent();
   uint64_t count = 0;
   for (const peer::v1::LogSequences& run : append.sequences()) {
     wanted.sequences.push_back({run.first(), run.count()});

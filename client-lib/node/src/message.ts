@@ -106,8 +106,8 @@ export class Message<T = Untyped> {
   get uid(): string | undefined {
     const { position } = this;
     if (position === undefined) return undefined;
-    const origin = this.headerValues('belfry-origin').at(0) ?? `${this.#others().number(wire.Message.timeUnixUs)}-${position.offset}`;
-    return `${this.topic}/${origin}`;
+    const [origin = ''] = this.headerValues('belfry-origin');
+    return `${this.topic}/${/^\d+-\d+$/.test(origin) ? origin : `${this.#others().number(wire.Message.timeUnixUs)}-${position.offset}`}`;
   }
 
   /** As `performance.now()`: when it reached this process, less the time that it had waited in a group. @internal */

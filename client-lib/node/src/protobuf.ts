@@ -68,7 +68,7 @@ export class Fields {
     return this.bytes(field).toString();
   }
   texts(field: number): string[] {
-    return this.#all(field).map(String);
+    return this.all(field).map(String);
   }
   /** A fixed64, in hexadecimal digits. */
   id(field: number): string {
@@ -79,9 +79,10 @@ export class Fields {
     return new Fields(this.bytes(field));
   }
   messages(field: number): Fields[] {
-    return this.#all(field).map(bytes => new Fields(bytes));
+    return this.all(field).map(bytes => new Fields(bytes));
   }
-  #all(field: number): Buffer[] {
+  /** A repeated field of bytes. */
+  all(field: number): Buffer[] {
     return (this.#values.get(field) ?? []).filter((value): value is Buffer => value instanceof Buffer);
   }
 }

@@ -3,11 +3,16 @@
 // Encodes publishes into the frames that carry them. Frames lie one behind the other in a slab, so that what was handed to the
 // socket is never written again.
 import type { Frame } from './call.js';
-import { encode, putVarint, ROOM, varintSize } from './protobuf.js';
+import { encode, Fields, putVarint, ROOM, varintSize } from './protobuf.js';
 
 const SLAB = 256 << 10;
 // Topics whose encoded form is remembered.
 const TOPICS = 4096;
+
+/** The encoded belfry.v1.Publish messages of a frame from `take`. */
+export function messagesOf({ buffer, start, end }: Frame): Buffer[] {
+  return new Fields(buffer, start, end).message(4).all(3);
+}
 
 export class PublishWriter {
   readonly #producer: Uint8Array;
@@ -52,6 +57,17 @@ export class PublishWriter {
     for (let i = 0; i < tail.length; i++) slab[at++] = tail[i];
     const bytes = at - this.#at;
     this.#at = at;
+    ++this.count;
+    return bytes;
+  }
+
+  /** The same for a message from `messagesOf`. */
+  addEncoded(message: Uint8Array): number {
+    const bytes = 1 + varintSize(message.length) + message.length;
+    if (this.#at + bytes + 2 * ROOM > this.#slab.length) this.#renew(bytes);
+    this.#slab[this.#at] = 0x1a; // PublishBatch.messages
+    this.#slab.set(message, putVarint(this.#slab, this.#at + 1, message.length));
+    this.#at += bytes;
     ++this.count;
     return bytes;
   }

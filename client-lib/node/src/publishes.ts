@@ -6,15 +6,16 @@
 //                            ^-- a session was lost: what asked for 'stored' is sent again under its old sequences, by
 //                                which the log recognizes it; of all else nobody can say whether it was published
 //
-// Messages of one frame have the same ack and the same time limit, so a frame is sent again, or given up, as a whole. Requests have
-// frames of their own, which are encoded when they are sent: each says how much time it has left, and one that has ended is left out.
+// A message whose result was reported is never sent again: a batch that goes back to waiting is split around such messages.
+// Messages of one frame have the same ack and the same time limit. Requests have frames of their own, which are encoded when they
+// are sent: each says how much time it has left, and one that has ended is left out.
 import { randomBytes } from 'node:crypto';
 import type { Frame } from './call.js';
 import { describe } from './arguments.js';
 import { BelfryError, errorFrom, InvalidOption, isShortage, PublishError } from './errors.js';
 import { idOfPosition, type Position } from './positions.js';
 import { encode, type Field, type Fields } from './protobuf.js';
-import { PublishWriter } from './publish-writer.js';
+import { messagesOf, PublishWriter } from './publish-writer.js';
 import { timeoutOf } from './wait-limit.js';
 import * as wire from './wire.js';
 
@@ -85,6 +86,8 @@ const BATCHES_UNSETTLED = 200;
 const GATHERING = 50;
 // What a publish costs beside its bytes.
 const OVERHEAD = 64;
+// Only the log decides these, after it has looked for an earlier attempt. It also refuses an earlier attempt that arrives later.
+const OF_THE_VALUE = ['CONDITION_FAILED', 'TOO_MANY_KEYS', 'NOT_A_NUMBER'];
 const OUTCOMES = ACKS.map((ack): Published => Object.freeze({ ack }));
 const TAILS = ACKS.map((_, ack) => encode([[wire.Publish.ack, ack]]));
 
@@ -94,7 +97,8 @@ export class Publishes {
   readonly #onFailure: (error: BelfryError) => void;
   readonly #producer = randomBytes(16);
   readonly #writer = new PublishWriter(this.#producer);
-  #requestWriter: PublishWriter | undefined;
+  // For frames that are encoded while another one gathers: requests, and parts of batches.
+  #spare: PublishWriter | undefined;
   // Of the frame that gathers.
   #ack: Ack = 'accepted';
   #timeout = 0;
@@ -264,7 +268,7 @@ export class Publishes {
       this.#finishFlushes();
       return false;
     }
-    const writer = (this.#requestWriter ??= new PublishWriter(this.#producer));
+    const writer = (this.#spare ??= new PublishWriter(this.#producer));
     requests.forEach(({ topic, payload, tail }, at) => writer.add(topic, payload, withTimeout(tail, timesLeft[at])));
     batch.frame = writer.take(batch.first);
     return true;
@@ -296,8 +300,8 @@ export class Publishes {
       for (let sequence = from; sequence < to; sequence++) {
         const index = sequence - batch.first;
         if (error !== undefined) {
-          // This time it was not published. Of the time before, nobody can say, except the log, which decides about conditions.
-          const unknown = kind === 2 || (batch.again && error.code !== 'CONDITION_FAILED');
+          // This attempt was not published, but an earlier attempt may have been.
+          const unknown = kind === 2 || (batch.again && !OF_THE_VALUE.includes(error.code));
           this.#fail(batch, index, new PublishError(unknown ? 'unknown' : false, error, position && idOfPosition(positionFrom(position, sequence - first))));
           continue;
         }
@@ -340,31 +344,53 @@ export class Publishes {
     this.#wake();
   }
 
-  /** A session continues: the broker has taken in all up to this sequence. What it took in twice, it ignores. */
+  /** A session continues: the broker has taken in all up to this sequence. */
   onResumed(through: number): void {
-    const arrived = this.#inFlight.filter(batch => batch.first + batch.resolves.length - 1 <= through);
-    const lost = this.#inFlight.filter(batch => !arrived.includes(batch));
-    for (const batch of lost) batch.state = 'waiting';
-    this.#inFlight = arrived;
-    this.#waiting = [...lost, ...this.#waiting];
+    const parts = this.#inFlight.flatMap(batch => this.#openParts(batch, through + 1));
+    this.#inFlight = parts.filter(part => part.first <= through);
+    this.#takeBack(parts.filter(part => part.first > through));
   }
   /** A session has begun that knows nothing of what was in flight. */
   onNewSession(): void {
-    const again: Batch[] = [];
     const error = new BelfryError('CONNECTION_LOST', 'the connection was lost before the publish result arrived', { retryable: true });
-    for (const batch of this.#inFlight) {
-      if (batch.ack === 'stored' || batch.ack === 'replicated') {
-        batch.again = true;
-        batch.state = 'waiting';
-        again.push(batch);
-      } else {
-        this.#giveUp(batch, new PublishError('unknown', error));
-        this.#bytes -= batch.bytes;
-      }
+    const batches = this.#inFlight.splice(0);
+    for (const batch of batches) {
+      batch.again = true;
+      if (batch.ack === 'none' || batch.ack === 'accepted') this.#giveUp(batch, new PublishError('unknown', error));
     }
-    this.#inFlight = [];
-    this.#waiting = [...again, ...this.#waiting];
+    this.#takeBack(batches.flatMap(batch => this.#openParts(batch)));
+  }
+  #takeBack(batches: Batch[]): void {
+    for (const batch of batches) batch.state = 'waiting';
+    this.#waiting = [...batches, ...this.#waiting];
     this.#finishFlushes();
+  }
+  // Replaces a batch with its runs of messages that have no result. A run also ends before the sequence `border`.
+  #openParts(batch: Batch, border = 0): Batch[] {
+    const runs: { from: number; to: number }[] = [];
+    batch.resolves.forEach((resolve, at) => {
+      if (resolve === undefined) return;
+      const last = runs.at(-1);
+      if (last?.to === at && batch.first + at !== border) ++last.to;
+      else runs.push({ from: at, to: at + 1 });
+    });
+    if (runs.length === 1 && runs[0].to - runs[0].from === batch.resolves.length) return [batch];
+    // A write that ends late must not settle it.
+    batch.state = 'waiting';
+    this.#bytes -= batch.bytes;
+    const messages = runs.length === 0 || batch.requests !== undefined ? [] : messagesOf(batch.frame!);
+    return runs.map(({ from, to }) => {
+      const first = batch.first + from;
+      const requests = batch.requests?.slice(from, to);
+      const writer = (this.#spare ??= new PublishWriter(this.#producer));
+      const sizes = requests?.map(request => request.bytes) ?? messages.slice(from, to).map(message => writer.addEncoded(message) + OVERHEAD);
+      const bytes = sizes.reduce((sum, size) => sum + size);
+      this.#bytes += bytes;
+      return {
+        ...batch, first, requests, bytes, frame: requests ? batch.frame : writer.take(first), state: 'in flight',
+        resolves: batch.resolves.slice(from, to), promises: batch.promises.slice(from, to), settled: 0,
+      };
+    });
   }
 
   /** When to call expire() next; Infinity: nothing waits. */

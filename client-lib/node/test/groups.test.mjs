@@ -41,7 +41,7 @@ test('a stored message has the same uid for workers and readers, and a live one 
   const job = await new Promise(resolve => client.work(group, topic, resolve));
   const [, microseconds] = RegExp(`^${topic}/(\\d+)-${position.offset}$`).exec(job.uid);
   assert.equal(Math.floor(microseconds / 1000), job.time.getTime());
-  await client.publish(topic, 'b', { ack: 'stored', headers: { 'belfry-origin': '17-4' } });
+  await client.publish(topic, 'b', { ack: 'stored', headers: { 'belfry-restored': '4@1970-01-01T00:00:00.000017Z', 'belfry-origin': '17-4' } });
   const uids = [];
   for await (const message of client.fetch(topic)) uids.push(message.uid);
   assert.deepEqual(uids, [job.uid, `${topic}/17-4`]);

@@ -44,6 +44,18 @@ async def test_a_broker_that_is_killed_and_comes_back(stage, broker):
     assert [state for state, _ in itertools.groupby(states)] == ["connected", "reconnecting", "connected"]
 
 
+async def test_a_cancelled_publish_is_not_sent_again(stage, broker):
+    client = await stage.connect(broker)
+    freeze(broker)
+    results = [client.publish_nowait("log.a", text, ack="stored", timeout=60) for text in ("kept", "cancelled", "last")]
+    await eventually("they are sent", lambda: client._publishes.in_flight)
+    results.pop(1).cancel()
+    broker.kill()
+    broker.start()
+    await asyncio.gather(*results)
+    assert await texts(await client.subscribe("log.a", start="earliest"), 2) == ["kept", "last"]
+
+
 @pytest.mark.parametrize("fault", ["killed", "drained", "frozen"])
 async def test_a_client_moves_to_another_node(stage, fault):
     nodes = stage.cluster(session__heartbeat="500ms")

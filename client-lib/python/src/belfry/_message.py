@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A received message, and the hot path that reads messages from a frame."""
 import json
+import re
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
@@ -64,8 +65,9 @@ class Message:
         """An idempotency key that, unlike `id`, survives a restore; None for a live message."""
         if self.position is None:
             return None
-        own = f"{self._fields().number(wire.Message.time_unix_us)}-{self.position.offset}"
-        origin = next((value for name, value in self.header_items() if name == "belfry-origin"), own)
+        origin = next((value for name, value in self.header_items() if name == "belfry-origin"), "")
+        if not re.fullmatch("[0-9]+-[0-9]+", origin):
+            origin = f"{self._fields().number(wire.Message.time_unix_us)}-{self.position.offset}"
         return f"{self.topic}/{origin}"
 
     def _fields(self) -> Fields:

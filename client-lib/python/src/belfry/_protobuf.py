@@ -135,7 +135,7 @@ class Fields:
         return to_text(self.data(field))
 
     def texts(self, field: int) -> list[str]:
-        return [to_text(value) for value in self._values.get(field, ()) if isinstance(value, bytes)]
+        return [to_text(value) for value in self.all(field)]
 
     def id(self, field: int) -> str:
         """A fixed64, as hexadecimal digits."""
@@ -145,4 +145,8 @@ class Fields:
         return Fields(self.data(field))
 
     def messages(self, field: int) -> list["Fields"]:
-        return [Fields(value) for value in self._values.get(field, ()) if isinstance(value, bytes)]
+        return [Fields(value) for value in self.all(field)]
+
+    def all(self, field: int) -> list[bytes]:
+        """A repeated field of bytes."""
+        return [value for value in self._values.get(field, ()) if isinstance(value, bytes)]

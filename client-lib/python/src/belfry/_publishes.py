@@ -5,7 +5,8 @@
                            ^-- a session was lost: what asked for "stored" is sent again under its old sequences, by
                                which the log recognizes it; of all else nobody can say whether it was published
 
-The messages of one frame have the same ack and the same timeout, so a frame is sent again, or given up, as a whole.
+A message whose result was reported, or whose caller was cancelled, is never sent again: a batch that goes back to
+waiting is split around such messages. The messages of one frame have the same ack and the same timeout.
 A request has a frame of its own, which is encoded when it is sent, because it says how much time it has left.
 """
 import asyncio
@@ -39,7 +40,9 @@ _GATHERING = 0.05
 _OVERHEAD = 200
 _KEY_AND_HEADERS_MAX = 32 << 10
 _TOPICS_REMEMBERED = 4096
-# A log looks for an earlier attempt first, and judges the value only if there was none.
+# The field of a belfry.v1.PublishBatch.
+_MESSAGES = 3
+# Only a log decides these, after it has looked for an earlier attempt. It also refuses one that arrives later.
 _OF_THE_VALUE = ("CONDITION_FAILED", "TOO_MANY_KEYS", "NOT_A_NUMBER")
 
 
@@ -102,6 +105,33 @@ class _Batch:
         """An earlier session may have taken it in."""
         self.stamp: Callable[[], bytes | None] | None = None
         """Of a request: returns its message as of now, or None if the request has ended."""
+
+    @property
+    def cost(self) -> int:
+        return self.size + _OVERHEAD * len(self.results)
+
+    def parts_without_results(self, border: int) -> "list[_Batch]":
+        """Its runs of messages that still await a result. A run also ends before the sequence `border`."""
+        runs: list[list[int]] = []
+        for at, result in enumerate(self.results):
+            if result is None or result.done():
+                continue
+            if runs and runs[-1][1] == at and self.first + at != border:
+                runs[-1][1] += 1
+            else:
+                runs.append([at, at + 1])
+        if runs == [[0, len(self.results)]]:
+            return [self]
+        messages = Fields(self.body).all(_MESSAGES) if runs else []
+        parts = []
+        for begin, end in runs:
+            part = _Batch(self.kind)
+            part.deadline, part.again, part.first = self.deadline, self.again, self.first + begin
+            part.results = self.results[begin:end]
+            part.body = encode({_MESSAGES: messages[begin:end]})
+            part.size = len(part.body)
+            parts.append(part)
+        return parts
 
 
 class Publishes:
@@ -302,28 +332,36 @@ class Publishes:
             self._wake()
 
     def _forget(self, batch: _Batch) -> None:
-        self._bytes -= batch.size + _OVERHEAD * len(batch.results)
+        self._bytes -= batch.cost
 
     # ---- sessions
 
     def on_resumed(self, through: int) -> None:
-        """The broker has taken in all up to this sequence. It ignores what it gets twice."""
-        while self.in_flight and (last := self.in_flight[-1]).first + len(last.results) - 1 > through:
-            self._waiting.appendleft(self.in_flight.pop())
+        """The broker has taken in all up to this sequence."""
+        parts = self._take_open_parts(through + 1)
+        self.in_flight.extend(part for part in parts if part.first <= through)
+        self._waiting.extendleft(part for part in reversed(parts) if part.first > through)
+        self._finish_flushes()
 
     def on_new_session(self) -> None:
         """It knows nothing of what was in flight."""
         lost = BelfryError("CONNECTION_LOST", "the connection was lost before the publish result arrived",
                            retryable=True)
-        while self.in_flight:
-            batch = self.in_flight.pop()
-            if batch.kind[0] >= STORED and batch.settled < len(batch.results):
-                batch.again = True
-                self._waiting.appendleft(batch)
-            else:
-                self._forget(batch)
+        for batch in list(self.in_flight):
+            batch.again = True
+            if batch.kind[0] < STORED:
                 self._give_up(batch, lost, sent=True)
+        self._waiting.extendleft(reversed(self._take_open_parts()))
         self._finish_flushes()
+
+    def _take_open_parts(self, border: int = 0) -> list[_Batch]:
+        """Empties `in_flight`."""
+        parts = []
+        while self.in_flight:
+            self._forget(batch := self.in_flight.popleft())
+            parts += batch.parts_without_results(border)
+        self._bytes += sum(part.cost for part in parts)
+        return parts
 
     def close(self, error: BelfryError) -> None:
         self._closed = error
