@@ -5,9 +5,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <optional>
-#include <unordered_set>
 #include <utility>
 
 #include "cli/admin.h"
@@ -26,9 +26,6 @@
 namespace belfry::cli {
 namespace {
 
-// Its value is OFFSET@TIME, of the log in the backup.
-constexpr char kOrigin[] = "belfry-restored";
-constexpr char kTtl[] = "belfry-ttl";
 
 // Publishes without an outcome: a disk syncs them together.
 constexpr size_t kWindow = 1000;
@@ -52,38 +49,57 @@ std::string PlaceOf(const Message& message) {
                      Rfc3339(fields.time_unix_us));
 }
 
-// A message may come back for the second time.
-std::string OriginOf(const Message& message) {
-  const auto origin = message.Header(kOrigin);
-  return origin ? std::string(*origin) : PlaceOf(message);
+// A message may come back for the second time. Without an origin, the header was only forwarded.
+std::string FirstPlaceOf(const Message& message) {
+  const auto place = message.Header(kRestoredHeader);
+  return place && message.Header(kOriginHeader) ? std::string(*place) : PlaceOf(message);
+}
+
+// What release 0.3 has restored has no origin, but a header with OFFSET@TIME of the original.
+std::optional<uint64_t> RestoredOffsetOf(const Message& message) {
+  const std::string_view place = message.Header(kRestoredHeader).value_or("");
+  uint64_t offset = 0;
+  const auto read = std::from_chars(place.data(), place.data() + place.size(), offset);
+  return read.ec == std::errc() ? std::optional(offset) : std::nullopt;
 }
 
 // What is left of its time to live; none: it has no such limit.
 std::optional<std::chrono::milliseconds> TtlLeft(const Message& message) {
-  const std::optional<Duration> ttl = belfry::ParseDuration(message.Header(kTtl).value_or(""));
+  const std::optional<Duration> ttl =
+      belfry::ParseDuration(message.Header(kValueTtlHeader).value_or(""));
   if (!ttl) return std::nullopt;
   return std::chrono::floor<std::chrono::milliseconds>(message.time() + *ttl -
                                                        std::chrono::system_clock::now());
 }
 
 // An expired value comes back as its removal, because it has replaced an earlier one.
-std::future<PublishOutcome> PublishAgain(Client& broker, const Message& message,
-                                         const std::string& origin, Duration patience) {
+bool HasExpired(const Message& message) {
+  const auto left = TtlLeft(message);
+  return left && left->count() <= 0;
+}
+
+// `condition` empty: there is none. The broker recognizes a restore by the order of the last
+// headers (broker/core/publishing/identity_headers.h).
+PublishOptions OptionsOf(const Message& message, bool has_expired, const std::string& condition,
+                         Duration patience) {
   PublishOptions options;
   options.ack = AckLevel::kStored;
   options.key = message.key();
   options.timeout = Millis(std::max(patience, kPublishPatience));
   message.ForEachHeader([&options](std::string_view name, std::string_view value) {
-    if (name == kOrigin || name == kTtl || name == kOriginHeader) return;
+    if (name == kRestoredHeader || name == kValueTtlHeader || name == kOriginHeader) return;
     options.headers.emplace_back(name, value);
   });
-  options.headers.emplace_back(kOrigin, origin);
+  if (!condition.empty()) options.headers.emplace_back(kValueIfHeader, condition);
+  options.headers.emplace_back(kRestoredHeader, FirstPlaceOf(message));
   options.headers.emplace_back(kOriginHeader, message.uid().substr(message.topic().size() + 1));
-  const auto left = TtlLeft(message);
-  const bool has_expired = left && left->count() <= 0;
-  if (has_expired) options.headers.emplace_back(kRemovedHeader, "expired");
-  if (left && !has_expired) options.headers.emplace_back(kTtl, fmt::format("{}ms", left->count()));
-  return broker.Publish(message.topic(), has_expired ? "" : message.payload(), options);
+  if (has_expired) {
+    options.headers.emplace_back(kRemovedHeader, "expired");
+  } else if (const auto left = TtlLeft(message)) {
+    options.headers.emplace_back(kValueTtlHeader,
+                                 fmt::format("{}ms", std::max<int64_t>(left->count(), 1)));
+  }
+  return options;
 }
 
 }  // namespace
@@ -137,6 +153,8 @@ Status RestoredTopics::Select(const GlobalOptions& backup) {
 
 StatusOr<RestoredTopics::Found> RestoredTopics::Look(const std::string& topic) {
   FetchOptions options;
+  // Unlike the earliest offset, this also gives the end of a log that has no messages left.
+  options.start = Start::AtOffset(0);
   options.max_messages = 1;
   options.patience = Millis(global_.timeout);
   std::optional<Message> first;
@@ -146,16 +164,28 @@ StatusOr<RestoredTopics::Found> RestoredTopics::Look(const std::string& topic) {
   });
   if (result.error.code == Error::kNoReplay) return Found::kNoReplay;
   if (!result.ok()) return Unavailable(ConnectProblem(global_, result.error));
-  if (!first) return Found::kNothing;
-  // Without a message there it is another log.
-  options.start = Start::AtOffset(first->position().value_or(Position()).offset);
-  bool same = false;
-  backup_->Fetch(topic, options, [&](const Message& message) {
-    same = PlaceOf(message) == PlaceOf(*first);
-    return true;
-  });
-  if (same) return Found::kSameLog;
-  return first->Header(kOrigin) ? Found::kRestored : Found::kOtherLog;
+  if (!result.next) return Found::kNothing;
+  const auto ignore = [](const Message&) { return true; };
+  const FetchResult in_epoch = backup_->FetchBefore(topic, {result.next->epoch, 0}, 1, ignore);
+  if (in_epoch.ok()) return Found::kSameLog;
+  if (!first) return Found::kOtherLog;
+  const auto backup_has = [&](uint64_t offset, std::string_view place) {
+    options.start = Start::AtOffset(offset);
+    bool has = false;
+    backup_->Fetch(topic, options, [&](const Message& message) {
+      has = PlaceOf(message) == place;
+      return true;
+    });
+    return has;
+  };
+  // The log may have got another epoch since the backup.
+  if (backup_has(first->position().value_or(Position()).offset, PlaceOf(*first))) {
+    return Found::kSameLog;
+  }
+  const std::optional<uint64_t> offset = RestoredOffsetOf(*first);
+  const bool is_restored = offset && (first->Header(kOriginHeader) ||
+                                      backup_has(*offset, *first->Header(kRestoredHeader)));
+  return is_restored ? Found::kRestored : Found::kOtherLog;
 }
 
 Status RestoredTopics::Check() {
@@ -180,52 +210,111 @@ Status RestoredTopics::Check() {
   if (used.empty() || command_.append) return {};
   return FailedPrecondition(
       fmt::format("nothing was published, because there are newer messages in {}; add --append to "
-                  "restore the backup's messages after them",
+                  "restore the backup's messages after them, which keeps newer entries",
                   NamesText(used)));
 }
 
 bool RestoredTopics::Settle(Topic& topic, size_t left) {
   for (; outcomes_.size() > left; outcomes_.pop_front()) {
-    const PublishOutcome outcome = outcomes_.front().get();
-    if (outcome.ok()) ++topic.published;
-    if (!outcome.ok() && problem_.empty()) problem_ = OutcomeProblem(outcome);
+    Publishing& oldest = outcomes_.front();
+    PublishOutcome outcome = oldest.outcome.get();
+    if (oldest.is_conditional) {
+      keys_->OnPublished(oldest.message, outcome, oldest.is_removal);
+      busy_keys_.erase(std::string(oldest.message.key()));
+    }
+    if (outcome.ok()) {
+      ++topic.published;
+    } else if (outcome.error.code == Error::kConditionFailed) {
+      ++topic.superseded;
+    } else if (problem_.empty()) {
+      problem_ = OutcomeProblem(outcome);
+    }
   }
   return problem_.empty();
 }
 
-Status RestoredTopics::Publish(Topic& topic) {
+StatusOr<bool> RestoredTopics::ReadBroker(const Topic& topic) {
+  present_.clear();
+  keys_.emplace();
   FetchOptions options;
   options.patience = Millis(global_.timeout);
-  std::unordered_set<std::string> present;
   std::optional<uint64_t> floor;
-  if (topic.found != Found::kNothing) {
-    const FetchResult result = broker_->Fetch(topic.name, options, [&](const Message& message) {
-      const auto origin = message.Header(kOrigin);
-      if (origin) present.emplace(*origin);
-      if (!floor) floor = message.position().value_or(Position()).offset;
-      return !interrupt_.Ending();
-    });
-    if (!result.ok()) return Unavailable(ConnectProblem(global_, result.error));
+  bool has_restored = false;
+  const auto note_key = [&](const Message& message) {
+    if (!message.key().empty()) keys_->OnBrokerMessage(message);
+    return !interrupt_.Ending();
+  };
+  FetchResult result = broker_->Fetch(topic.name, options, [&](const Message& message) {
+    if (!floor) floor = message.position().value_or(Position()).offset;
+    if (const auto place = message.Header(kRestoredHeader)) {
+      has_restored =
+          has_restored || topic.found == Found::kRestored || message.Header(kOriginHeader);
+      present_.insert(message.Header(kOriginHeader) ? message.uid() : std::string(*place));
+    }
+    return note_key(message);
+  });
+  options.start = Start::State();
+  if (result.ok()) result = broker_->Fetch(topic.name, options, note_key);
+  if (result.error.code == Error::kNoKeys) {
+    keys_.reset();
+  } else if (!result.ok()) {
+    return Unavailable(ConnectProblem(global_, result.error));
   }
-  // Retention may have removed the oldest of those that were back: all before the first that is
-  // still there.
-  bool removed = floor.value_or(0) != 0 && !present.empty();
+  return floor.value_or(0) != 0 && has_restored;
+}
+
+void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool is_back) {
+  // Messages without a key are the topic's ordinary traffic.
+  const bool is_conditional = keys_ && !message.key().empty();
+  std::optional<std::string> condition = "";
+  if (is_conditional) {
+    // Its condition is the position of the message before it.
+    const std::string key(message.key());
+    while (busy_keys_.contains(key)) Settle(topic, outcomes_.size() - 1);
+    condition = keys_->ConditionFor(message);
+    if (!condition && !is_back) ++topic.superseded;
+  }
+  if (is_back || !condition || !problem_.empty()) return;
+  const bool has_expired = HasExpired(message);
+  const std::string_view payload = has_expired ? "" : message.payload();
+  const auto publish = [&](const std::string& only_if) {
+    return broker_->Publish(message.topic(), payload,
+                            OptionsOf(message, has_expired, only_if, global_.timeout));
+  };
+  std::future<PublishOutcome> outcome = publish(*condition);
+  if (is_conditional && keys_->MayHaveExpired(message)) {
+    PublishOutcome first = outcome.get();
+    const bool has_no_entry = first.error.code == Error::kConditionFailed && !first.position;
+    std::promise<PublishOutcome> known;
+    known.set_value(std::move(first));
+    outcome = has_no_entry ? publish("absent") : known.get_future();
+  }
+  if (is_conditional) busy_keys_.emplace(message.key());
+  outcomes_.push_back({message, std::move(outcome), payload.empty(), is_conditional});
+}
+
+Status RestoredTopics::Publish(Topic& topic) {
+  const StatusOr<bool> has_removed = ReadBroker(topic);
+  if (!has_removed.ok()) return has_removed.status();
+  // Then all messages before the first that is still there were back.
+  bool removed = *has_removed;
   const auto take = [&](const Message& message) {
     // Members and leases belong to the clients that run now, which write them again by themselves.
     const std::string_view why = message.Header(kRemovedHeader).value_or("");
     if (message.Header(kHoldHeader) || why == "left" || why == "gone") return true;
-    const std::string origin = OriginOf(message);
-    if (present.contains(origin)) {
+    const bool is_present = present_.contains(message.uid()) || present_.contains(PlaceOf(message));
+    if (is_present) {
       ++topic.present;
       removed = false;
-    } else if (!removed) {
-      outcomes_.push_back(PublishAgain(*broker_, message, origin, global_.timeout));
     }
+    PublishMessage(topic, message, is_present || removed);
     progress_.Show([&] {
       return fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
     });
     return Settle(topic, kWindow) && !interrupt_.Ending();
   };
+  FetchOptions options;
+  options.patience = Millis(global_.timeout);
   // Values of keys are there when retention has removed their messages from the log.
   options.start = Start::State();
   FetchResult result;
@@ -252,7 +341,7 @@ int RestoredTopics::Report(bool is_complete) const {
   uint64_t topics = 0;
   std::string text;
   for (const Topic& topic : topics_) {
-    if (topic.published + topic.present == 0) continue;
+    if (topic.published + topic.present + topic.superseded == 0) continue;
     messages += topic.published;
     topics += topic.published == 0 ? 0 : 1;
     if (global_.json) {
@@ -260,10 +349,15 @@ int RestoredTopics::Report(bool is_complete) const {
                   .Text("topic", topic.name)
                   .Number("messages", topic.published)
                   .Number("present", topic.present)
+                  .Number("superseded", topic.superseded)
                   .Line();
     } else {
       text += fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
       if (topic.present != 0) text += fmt::format(", {} already present", topic.present);
+      if (topic.superseded != 0) {
+        text +=
+            fmt::format(", {} left out because their keys have newer entries", topic.superseded);
+      }
     }
     text += '\n';
   }
@@ -298,8 +392,7 @@ int RestoredTopics::Run() {
     }
   }
   if (kept != 0)
-    Remark(
-        fmt::format("# skipped {} whose messages are still on the broker", Plural(kept, "topic")));
+    Remark(fmt::format("# skipped {} that the broker still has", Plural(kept, "topic")));
   const int status = Report(done.ok());
   return done.ok() ? status : Fail(MessageOf(done));
 }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // belfry restore --topic: publishes the messages of a backup to a running broker, topic by topic,
-// in their order. Each gets a header that says which message of the old log it is. By that a second
-// run knows what is back, and continues.
+// in their order. Each keeps its uid, by which a second run knows what is back, and continues.
 //
 // Lifecycle: Run once. Threads: Confined to the main thread.
 // Fails: by saying so on standard error; what was published until then stays.
@@ -12,7 +11,9 @@
 #include <deque>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 #include "belfry/client.h"
@@ -20,6 +21,7 @@
 #include "cli/interrupt.h"
 #include "cli/options.h"
 #include "cli/progress.h"
+#include "cli/restored_keys.h"
 #include "common/clock.h"
 #include "common/status.h"
 
@@ -40,7 +42,7 @@ class RestoredTopics {
     kRestored,
     // The log of the backup: the topic was not deleted.
     kSameLog,
-    // Messages that were published since it was deleted.
+    // Messages, entries or offsets that are not from the backup.
     kOtherLog,
     kNoReplay,
   };
@@ -52,6 +54,15 @@ class RestoredTopics {
     uint64_t published = 0;
     // Were back before.
     uint64_t present = 0;
+    // Left out, because the broker has a newer entry of their key.
+    uint64_t superseded = 0;
+  };
+  struct Publishing {
+    Message message;
+    std::future<PublishOutcome> outcome;
+    // Without a value, so that it removes its key's entry.
+    bool is_removal = false;
+    bool is_conditional = false;
   };
 
   Status Connect();
@@ -60,7 +71,11 @@ class RestoredTopics {
   StatusOr<Found> Look(const std::string& topic);
   // All topics, before anything is published.
   Status Check();
+  // Fills in keys_ and present_. True: retention has removed the oldest messages that were back.
+  StatusOr<bool> ReadBroker(const Topic& topic);
   Status Publish(Topic& topic);
+  // `is_back`: an earlier run has published it.
+  void PublishMessage(Topic& topic, const Message& message, bool is_back);
   // Until at most `left` publishes have no outcome. False: one has failed, now or before.
   bool Settle(Topic& topic, size_t left);
   int Report(bool is_complete) const;
@@ -72,7 +87,12 @@ class RestoredTopics {
   Progress progress_;
   std::vector<Topic> topics_;
   // In the order of the publishes.
-  std::deque<std::future<PublishOutcome>> outcomes_;
+  std::deque<Publishing> outcomes_;
+  // Of the topic that is being restored: the uids of the broker's messages; its keys, unless it is
+  // no key-value topic; and the keys that wait for an outcome.
+  std::unordered_set<std::string> present_;
+  std::optional<RestoredKeys> keys_;
+  std::unordered_set<std::string> busy_keys_;
   std::string problem_;
   LastReason last_reason_;
   std::unique_ptr<Client> backup_;

@@ -125,6 +125,68 @@ class RestoredTopics(CommandCase):
         self.assertEqual([(each["key"], each["payload"]) for each in values if each["type"] == "message"],
                          [("a", "1"), ("b", "3"), ("n", "7")])
 
+    def entries(self, topic):
+        lines = self.json_lines(self.ok("fetch", topic, "--from", "state", "--json"))
+        return {each["key"]: each["payload"] for each in lines if each["type"] == "message"}
+
+    def expire(self, topic):
+        self.ok("topic", "set", topic, "--retain-age", "1s", "--yes")
+        eventually("its messages expire", lambda: not self.payloads(topic))
+
+    def test_a_topic_without_messages_was_not_deleted(self):
+        self.ok("topic", "set", "log.>", "--keys", "10")
+        for topic in ("log.changed", "log.emptied", "log.deleted"):
+            self.ok("put", topic, "ann", "admin")
+        self.save()
+        self.ok("put", "log.changed", "ann", "guest")
+        self.ok("pub", "log.emptied", "", "--key", "ann", "--ack", "stored")
+        self.expire("log.changed")
+        self.expire("log.emptied")
+        self.delete("log.deleted")
+        self.assertEqual(self.restore("log.>", "--append"), {"log.deleted": (1, 0)})
+        self.assertEqual([self.entries(f"log.{each}") for each in ("changed", "emptied", "deleted")],
+                         [{"ann": "guest"}, {}, {"ann": "admin"}])
+
+    def test_newer_entries_of_a_deleted_topic_stay(self):
+        self.ok("topic", "set", "log.>", "--keys", "10")
+        for key, value in ("ann", "member"), ("ann", "admin"), ("bob", "member"), ("bob", "admin"), ("eve", "admin"):
+            self.ok("put", "log.a", key, value)
+        self.save()
+        self.delete("log.a")
+        self.ok("put", "log.a", "ann", "guest")
+        self.expire("log.a")
+        self.assertIn("add --append", self.fails(1, "restore", str(self.backup), "--topic", "log.a"))
+        self.ok("topic", "set", "log.a", "--retain-age", "1h")
+        self.ok("pub", "log.a", "", "--key", "eve", "--ack", "stored")
+        self.assertIn("2 messages, 3 left out because their keys have newer entries",
+                      self.ok("restore", str(self.backup), "--topic", "log.a", "--append"))
+        self.assertEqual(self.entries("log.a"), {"ann": "guest", "bob": "admin"})
+        self.ok("put", "log.a", "bob", "guest")
+        self.assertEqual(self.restore("log.a", "--append"), {"log.a": (0, 2)})
+        self.assertEqual(self.entries("log.a"), {"ann": "guest", "bob": "guest"})
+
+    def test_forwarded_headers_of_a_restored_message_make_a_new_message(self):
+        for topic in ("log.a", "log.b"):
+            self.publish(topic, "one")
+        self.publish("log.b", "two")
+        self.save()
+        self.delete("log.a")
+        self.restore("log.a")
+        self.delete("log.b")
+        (restored,) = self.messages("log.a")
+        for topic in ("log.a", "log.b"):
+            self.ok("pub", topic, "one", "--ack", "stored",
+                    *(f"--header={name}={value}" for name, value in restored["headers"].items()))
+        self.assertEqual(len({each["uid"] for each in self.messages("log.a")}), 2)
+        self.assertIn("add --append", self.fails(1, "restore", str(self.backup), "--topic", "log.b"))
+
+    def test_nobody_claims_the_uid_of_another_topic(self):
+        self.publish("log.a/b", "one")
+        (other,) = self.messages("log.a/b")
+        self.ok("pub", "log.a", "two", "--ack", "stored", "--header", "belfry-restored=0@now",
+                "--header", f"belfry-origin={other['uid'].removeprefix('log.a/')}")
+        self.assertRegex(self.messages("log.a")[0]["uid"], r"^log\.a/\d+-0$")
+
     def test_settings_of_the_backup_remove_nothing(self):
         self.publish("log.a", "one", "two")
         self.save()
