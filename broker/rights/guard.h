@@ -50,10 +50,7 @@ class Guard {
   // The client was a user of this node, and is none any more.
   bool nobody() const { return login_ != nullptr && access_->nobody(); }
   // Its token has ended.
-  bool Ended(const Clock& clock) const {
-    return login_ != nullptr && login_->identity().expires_unix_us != 0 &&
-           login_->identity().expires_unix_us <= clock.WallUnixMicros();
-  }
+  bool Ended(const Clock& clock) const { return login_ != nullptr && login_->Ended(clock); }
 
   // The rights may be others than when this was called last.
   [[nodiscard]] bool TakeChange();

@@ -18,6 +18,7 @@
 #include "broker/rights/access.h"
 #include "broker/rights/usage.h"
 #include "broker/rights/users.h"
+#include "common/clock.h"
 #include "common/mutex.h"
 #include "common/topic/filter.h"
 
@@ -63,6 +64,10 @@ class Login {
 
   const Identity& identity() const { return identity_; }
   const UsersInForce& users() const { return users_; }
+  // Its token has ended.
+  bool Ended(const Clock& clock) const {
+    return identity_.expires_unix_us != 0 && identity_.expires_unix_us <= clock.WallUnixMicros();
+  }
   // Never null: who is nobody any more may do nothing.
   std::shared_ptr<const Access> Current() const;
   // Of the user that it is now. Null: it may do everything, or nothing.

@@ -2,6 +2,7 @@
 //
 // Finds out who calls before a method's handler is made: by the client's certificate, or by the
 // metadata "authorization". The handler finds the caller in call.peer(), and asks for each topic.
+// The gate asks again when the request arrives, and for as long as an Admin stream lasts.
 //
 //     call ─▶ login ─▶ what the method takes at least ─▶ handler
 //               └─ a new password: checked elsewhere, and the call waits, unread
