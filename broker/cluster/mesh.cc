@@ -282,7 +282,7 @@ void Mesh::EndTurn() {
   AskPeers();
   TellArrivals();
   FillTrunks();
-  for (const auto& [node_id, peer] : peers_) peer->sending.EndTurn();
+  for (const auto& [node_id, peer] : peers_) peer->sending.EndTurn(node_.known_interest.relayed());
   if (logs_ != nullptr) logs_->EndTurn();
   if (own_logs_) own_logs_->EndTurn();
   if (!peers_.empty()) ShedMemory();

@@ -10,6 +10,7 @@
 
 #include "broker/cluster/wire/control_frame.h"
 #include "broker/cluster/wire/records_frame.h"
+#include "broker/core/node/known_interest.h"
 #include "broker/core/node/mutant.h"
 #include "common/random_id.h"
 
@@ -92,6 +93,7 @@ void SendingLink::OnDown(const Status& how, Instant now) {
   entry_.clear();
   is_relayed_ = false;
   owes_ack_ = false;
+  partly_acknowledged_.reset();
   interest_.Interrupt();
   if (goodbye_sent_ && how.ok()) kept_ = false;
   goodbye_sent_ = false;
@@ -126,12 +128,19 @@ void SendingLink::AskCounts(uint64_t question) {
   WriteControlFrame(*connection_, frame);
 }
 
-void SendingLink::EndTurn() {
+void SendingLink::EndTurn(uint64_t relayed) {
   if (connection_ == nullptr) return;
-  if (std::exchange(owes_ack_, false)) {
-    peer::v1::ControlFrame frame;
-    frame.mutable_interest_ack()->set_version(interest_.applied());
-    WriteControlFrame(*connection_, frame);
+  if (owes_ack_ || partly_acknowledged_) {
+    const uint64_t applied = interest_.applied();
+    const uint64_t version = relayed == core::KnownInterest::kEverything
+                                 ? applied
+                                 : interest_.VersionOf(relayed).value_or(0);
+    if (std::exchange(owes_ack_, false) || version != partly_acknowledged_) {
+      peer::v1::ControlFrame frame;
+      frame.mutable_interest_ack()->set_version(version);
+      WriteControlFrame(*connection_, frame);
+    }
+    partly_acknowledged_ = version == applied ? std::nullopt : std::optional(version);
   }
   if (entry_.empty()) queue_.SendTo(*connection_);
   if (stopping_ && !goodbye_sent_ && queue_.empty()) {

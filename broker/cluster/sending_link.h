@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -47,7 +48,8 @@ class SendingLink {
 
   void Send(std::span<core::RoutedParcel> records);
   // What the turn has brought.
-  void EndTurn();
+  // `relayed`: see core::KnownInterest. Newer interest of the peer is acknowledged later.
+  void EndTurn(uint64_t relayed);
   void Tick(Instant now);
   void ShedHalf() { queue_.ShedHalf(); }
 
@@ -120,6 +122,8 @@ class SendingLink {
   uint64_t told_link_id_ = 0;
   bool told_closed_ = false;
   bool owes_ack_ = false;
+  // The version in the last acknowledgement, if the relay has kept it below the applied one.
+  std::optional<uint64_t> partly_acknowledged_;
   // On this connection.
   uint64_t counts_asked_ = 0;
   uint64_t counts_told_ = 0;

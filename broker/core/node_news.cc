@@ -7,14 +7,25 @@
 #include "broker/core/node/mutant.h"
 
 namespace belfry::core {
+namespace {
 
-void SetKnownInterest(Node& node, uint64_t version) {
-  uint64_t waiting = node.known_interest.Set(version);
+// `waiting`: reactors, as bits.
+void WakeSubscriptions(Node& node, uint64_t waiting) {
   if (Mutated(Mutant::kWaitersNotWoken)) return;
   for (; waiting != 0; waiting &= waiting - 1) {
     node.control(static_cast<DestinationId>(std::countr_zero(waiting)),
                  [](Broker& broker) { broker.OnInterestKnown(); });
   }
+}
+
+}  // namespace
+
+void SetKnownInterest(Node& node, uint64_t version) {
+  WakeSubscriptions(node, node.known_interest.Set(version));
+}
+
+void SetRelayedInterest(Node& node, uint64_t version) {
+  WakeSubscriptions(node, node.known_interest.SetRelayed(version));
 }
 
 void TellLogsBack(const Node& node, const std::string& node_id) {

@@ -16,6 +16,8 @@ namespace belfry::core {
 // peer appears: that is to be said before the peer's first resync is read, so that a subscription
 // is in it or waits. Wakes those who wait.
 void SetKnownInterest(Node& node, uint64_t version);
+// The same for the Redis server from which this node relays. On reactor 0.
+void SetRelayedInterest(Node& node, uint64_t version);
 // A node that keeps logs is back, or sends what it commits, or may not: readers on all reactors
 // look for what they have missed there.
 void TellLogsBack(const Node& node, const std::string& node_id);

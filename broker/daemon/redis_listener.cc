@@ -35,12 +35,20 @@ Status RedisListener::Listen(const reactor::Acceptor::Options& accept, const rpc
     const auto open = [this](const auto& state, Duration pause, auto& user) {
       return server_->OpenUpstream(state, pause, user);
     };
-    relay_ = std::make_unique<frontend::redis::UpstreamRelay>(
-        *sources_.brokers.front(), *context_.upstream,
-        frontend::redis::UpstreamRelay::Options{
-            .message_bytes_max = config_.limits.frame_bytes,
-            .both_ways = config_.redis.relay == config::RedisRelay::kBoth},
-        open);
+    frontend::redis::UpstreamRelay::Options relay{
+        .message_bytes_max = config_.limits.frame_bytes,
+        .both_ways = config_.redis.relay == config::RedisRelay::kBoth};
+    if (!relay.both_ways) {
+      // Redis matches each message against every pattern.
+      constexpr size_t kPatternsMax = 1000;
+      relay.stored = [topics = sources_.topics] {
+        return topics == nullptr ? std::vector<Filter>()
+                                 : topics->rules()->ReplayFilters(kPatternsMax);
+      };
+    }
+    relay_ = std::make_unique<frontend::redis::UpstreamRelay>(*sources_.brokers.front(),
+                                                              *context_.upstream, relay, open);
+    if (sources_.topics != nullptr) sources_.topics->WatchRules(relay_->StoredChanged());
     watch_ = std::make_unique<frontend::redis::UpstreamWatch>(*context_.upstream, open,
                                                               [this](const std::string& run_id) {
                                                                 relay_->MoveTo(run_id);
@@ -59,6 +67,7 @@ Status RedisListener::Listen(const reactor::Acceptor::Options& accept, const rpc
 void RedisListener::Stop() {
   if (server_ == nullptr) return;
   if (relay_ != nullptr) {
+    if (sources_.topics != nullptr) sources_.topics->WatchRules(nullptr);
     first_reactor().Call([this] {
       watch_ = nullptr;
       relay_ = nullptr;

@@ -348,8 +348,19 @@ void TopicCatalog::RaiseVersion() {
 
 TopicCatalog::Rules TopicCatalog::Replace(TopicRules rules) {
   const auto next = std::make_shared<const TopicRules>(std::move(rules));
+  std::function<void()> changed;
+  {
+    MutexLock lock(mutex_);
+    rules_ = next;
+    changed = on_rules_;
+  }
+  if (changed) changed();
+  return next;
+}
+
+void TopicCatalog::WatchRules(std::function<void()> changed) {
   MutexLock lock(mutex_);
-  return rules_ = next;
+  on_rules_ = std::move(changed);
 }
 
 std::shared_ptr<const TopicRules> TopicCatalog::rules() const {

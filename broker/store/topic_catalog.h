@@ -95,6 +95,8 @@ class TopicCatalog final : public core::ReplayCatalog {
   bool any_replay() const { return rules()->AnyReplay(); }
   // Those that hold now.
   std::shared_ptr<const TopicRules> rules() const;
+  // `changed` is called on topic-changes whenever other rules hold. It must not call the catalog.
+  void WatchRules(std::function<void()> changed);
   // None: it is not open.
   TopicStore* disk() const { return disk_.load(std::memory_order_acquire); }
   TopicStore& memory() const { return *options_.memory; }
@@ -160,6 +162,7 @@ class TopicCatalog final : public core::ReplayCatalog {
   mutable Mutex mutex_;
   // Replaced as a whole.
   Rules rules_ BELFRY_GUARDED_BY(mutex_);
+  std::function<void()> on_rules_ BELFRY_GUARDED_BY(mutex_);
   std::optional<std::string> offline_ BELFRY_GUARDED_BY(mutex_);
 
   // Used by Start, then by changes_ alone.

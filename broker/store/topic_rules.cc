@@ -115,6 +115,23 @@ std::optional<std::string> TopicRules::Example(const Test& test) const {
   return example;
 }
 
+std::vector<Filter> TopicRules::ReplayFilters(size_t topics_max) const {
+  size_t named = 0;
+  for (const auto& [kind, count] : kinds_) named += count;
+  std::vector<Filter> found;
+  if (named > topics_max) return {Filter(FilterKind::kWildcard, ">")};
+  for (const auto* rules : {&filters(), &configuration_}) {
+    for (const FilterSettings& rule : *rules) {
+      if (rule.settings.replay != ReplayKind::kNone)
+        found.emplace_back(FilterKind::kWildcard, rule.match);
+    }
+  }
+  topics_.ForEach("", [&](const std::string& topic, const TopicSettings& settings) {
+    if (settings.replay != ReplayKind::kNone) found.emplace_back(FilterKind::kLiteral, topic);
+  });
+  return found;
+}
+
 bool TopicRules::AnyReplay() const { return Any(HasReplay); }
 
 bool TopicRules::AnyDisk() const {

@@ -60,6 +60,9 @@ class TopicRules {
   bool Any(const Test& test) const;
   // Such a topic or filter; none: there is none.
   std::optional<std::string> Example(const Test& test) const;
+  // Filters that match at least all replay topics. Beyond `topics_max` topics with settings of
+  // their own, that is ">".
+  std::vector<Filter> ReplayFilters(size_t topics_max) const;
   // Whether any topic may have replay, or replay on disk.
   bool AnyReplay() const;
   bool AnyDisk() const;

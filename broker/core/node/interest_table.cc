@@ -68,6 +68,7 @@ uint64_t InterestTable::Change(FilterView filter, DestinationId destination, Int
   const bool own = destination < reactors_;
   const uint64_t version =
       Apply(filter, own, [&](InterestEntry& entry) { entry.Change(destination, delta); });
+  TellWatcher();
   if (!own || on_change_ == nullptr) return version;
   // Read first, for it is nearly always told already.
   if (!change_told_.load(std::memory_order_relaxed) && !change_told_.exchange(true)) {
@@ -78,10 +79,12 @@ uint64_t InterestTable::Change(FilterView filter, DestinationId destination, Int
 
 uint64_t InterestTable::Set(FilterView filter, DestinationId peer, InterestCounts counts) {
   BELFRY_CHECK(on_change_ != nullptr && peer >= reactors_ && peer < DestinationSet::kMax);
-  return Apply(filter, /*own=*/false, [&](InterestEntry& entry) {
+  const uint64_t version = Apply(filter, /*own=*/false, [&](InterestEntry& entry) {
     if (entry.Set(peer, counts, resyncs_[peer])) ++filters_[peer];
     if (counts.none()) --filters_[peer];
   });
+  TellWatcher();
+  return version;
 }
 
 template <class Update>
@@ -95,13 +98,16 @@ uint64_t InterestTable::Apply(FilterView filter, bool own, Update&& update) {
     if (is_new) stripe.ordered.insert(&literal);
     const bool gather = own && gathers_.load(std::memory_order_relaxed);
     ApplyTo(entry, filter, gather ? &stripe.gathered : nullptr, update);
+    if (is_new != entry.empty()) NoteWanted(filter, is_new, stripe.wanted);
     if (entry.empty()) stripe.Erase(filter.text);
     return version_.fetch_add(1, std::memory_order_acq_rel) + 1;
   }
   WriterLock lock(patterns_mutex_);
   InterestEntry& entry = *patterns_.FindOrInsert(filter);
+  const bool is_new = entry.empty();
   const bool gather = own && gathers_.load(std::memory_order_relaxed);
   ApplyTo(entry, filter, gather ? &gathered_patterns_ : nullptr, update);
+  if (is_new != entry.empty()) NoteWanted(filter, is_new, wanted_patterns_);
   if (entry.empty()) patterns_.Erase(filter);
   pattern_count_.store(patterns_.size(), std::memory_order_release);
   return version_.fetch_add(1, std::memory_order_acq_rel) + 1;
@@ -235,7 +241,9 @@ bool InterestTable::ForgetOld(DestinationId peer, InterestWalk* walk) {
       InterestEntry& entry = *stripe.literals.Find(text);
       entry.Set(peer, {}, 0);
       --filters_[peer];
-      if (entry.empty()) stripe.Erase(text);
+      if (!entry.empty()) continue;
+      NoteWanted({FilterKind::kLiteral, text}, false, stripe.wanted);
+      stripe.Erase(text);
     }
     if (old.size() < kFiltersPerStep) ++walk->part;
     return true;
@@ -247,7 +255,9 @@ bool InterestTable::ForgetOld(DestinationId peer, InterestWalk* walk) {
     if (entry == nullptr || !is_old(*entry)) continue;
     entry->Set(peer, {}, 0);
     --filters_[peer];
-    if (entry->empty()) patterns_.Erase(filter);
+    if (!entry->empty()) continue;
+    NoteWanted(filter, false, wanted_patterns_);
+    patterns_.Erase(filter);
   }
   pattern_count_.store(patterns_.size(), std::memory_order_release);
   return !walk->patterns.empty();
@@ -309,6 +319,49 @@ void InterestTable::Take(Changes which, Gathered& gathered, std::vector<OwnInter
   };
   take(gathered.routed, &InterestEntry::routed_gathered);
   if (which == Changes::kAll) take(gathered.counts, &InterestEntry::counts_gathered);
+}
+
+// ---- for a relay
+
+void InterestTable::NoteWanted(FilterView filter, bool is_wanted,
+                               std::vector<Wanted>& changes) const {
+  if (watched_.load()) changes.push_back({Filter(filter), is_wanted});
+}
+
+void InterestTable::TellWatcher() {
+  if (watched_.load() && !watcher_told_.exchange(true)) on_watched_change_();
+}
+
+bool InterestTable::ReadWanted(InterestWalk* walk, std::vector<Wanted>* wanted) const {
+  if (walk->part < kParts) {
+    ForEachLiteral(walk->part++, "", [wanted](std::string_view text) {
+      wanted->push_back({Filter(FilterKind::kLiteral, std::string(text))});
+      return true;
+    });
+    return true;
+  }
+  for (Filter& filter : NextPatterns(walk)) wanted->push_back({std::move(filter)});
+  return !walk->patterns.empty();
+}
+
+uint64_t InterestTable::TakeWanted(std::vector<Wanted>* changes) {
+  // In this order: see TakeChanges.
+  watcher_told_.store(false);
+  const uint64_t version = version_.load(std::memory_order_acquire);
+  const auto take = [changes](std::vector<Wanted>& some) {
+    for (Wanted& change : std::exchange(some, {})) changes->push_back(std::move(change));
+  };
+  for (Stripe& stripe : stripes_) {
+    MutexLock lock(stripe.mutex);
+    take(stripe.wanted);
+  }
+  {
+    ReaderLock lock(patterns_mutex_);
+    if (wanted_patterns_.empty()) return version;
+  }
+  WriterLock lock(patterns_mutex_);
+  take(wanted_patterns_);
+  return version;
 }
 
 }  // namespace belfry::core

@@ -176,6 +176,22 @@ class InterestTable {
   enum class Changes : uint8_t { kRouted, kAll };
   uint64_t TakeChanges(Changes which, std::vector<OwnInterest>* changes);
 
+  // ---- For a relay, which subscribes elsewhere to all that any node wants.
+
+  // Before the first SetWatched, once. While the table is watched, `on_change` is called for the
+  // first change after a TakeWanted: on the thread that changes it, outside every lock.
+  void Watch(std::function<void()> on_change) { on_watched_change_ = std::move(on_change); }
+  void SetWatched(bool watched) { watched_.store(watched); }
+  struct Wanted {
+    Filter filter;
+    bool is_wanted = true;
+  };
+  // As ReadOwn, for the filters with any interest.
+  bool ReadWanted(InterestWalk* walk, std::vector<Wanted>* wanted) const;
+  // Appends the filters that have got their first interest or lost their last, each in its order.
+  // Returns a version up to which every such change is in what was taken.
+  uint64_t TakeWanted(std::vector<Wanted>* changes);
+
  private:
   // Filters whose own counts have changed, some perhaps twice.
   struct Gathered {
@@ -198,6 +214,7 @@ class InterestTable {
     // The same in order, for lists.
     absl::btree_set<const Literal*, ByText> ordered BELFRY_GUARDED_BY(mutex);
     Gathered gathered BELFRY_GUARDED_BY(mutex);
+    std::vector<Wanted> wanted BELFRY_GUARDED_BY(mutex);
 
     void Erase(std::string_view text) BELFRY_REQUIRES(mutex) {
       ordered.erase(text);
@@ -216,6 +233,9 @@ class InterestTable {
   void Take(Changes which, Gathered& gathered, std::vector<OwnInterest>* changes,
             FindEntry&& find) const;
   std::vector<Filter> NextPatterns(InterestWalk* walk) const;
+  // Under the lock of `changes`.
+  void NoteWanted(FilterView filter, bool is_wanted, std::vector<Wanted>& changes) const;
+  void TellWatcher();
   uint32_t ActiveIn(const InterestEntry& entry) const;
 
   const DestinationId reactors_;
@@ -237,6 +257,12 @@ class InterestTable {
   std::array<uint32_t, DestinationSet::kMax> filters_{};
   std::array<std::atomic<bool>, DestinationSet::kMax> away_{};
   std::atomic<Instant> link_broke_at_{Instant()};
+
+  // For a relay.
+  std::function<void()> on_watched_change_;
+  std::atomic<bool> watched_{false};
+  std::atomic<bool> watcher_told_{false};
+  std::vector<Wanted> wanted_patterns_ BELFRY_GUARDED_BY(patterns_mutex_);
 };
 
 }  // namespace belfry::core

@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <iterator>
 #include <utility>
 
+#include "broker/core/node_news.h"
 #include "broker/frontend/redis/request_writer.h"
 #include "common/topic/channel.h"
 
@@ -17,6 +19,8 @@ constexpr Duration kRetryAfter = std::chrono::seconds(1);
 // at first, and when the upstream was away for longer.
 constexpr Duration kDialsEvery = std::chrono::milliseconds(10);
 constexpr Duration kDialsAgainAfter = std::chrono::milliseconds(50);
+// Of changes of subscriptions that a stalled upstream has not read.
+constexpr size_t kUnsentBytesMax = 64 << 20;
 
 }  // namespace
 
@@ -29,15 +33,22 @@ UpstreamRelay::UpstreamRelay(core::Broker& broker, UpstreamServer& server, const
       waiter_(broker.AddWaiter(*this)),
       messages_(options.message_bytes_max) {
   broker_.JoinIntake(*this);
+  broker_.node().interest.Watch(Later(&UpstreamRelay::FollowInterest));
 }
 
 UpstreamRelay::~UpstreamRelay() {
+  StopHoldingBack();
   broker_.LeaveIntake(*this);
   broker_.RemoveWaiter(waiter_);
 }
 
 void UpstreamRelay::SetActive(bool active) {
-  if (pinged_ != 0 && std::exchange(is_late_, true)) TellWaiting(waiting_.size());
+  if (pinged_ != 0 && std::exchange(is_late_, true)) {
+    is_stalled_ = true;
+    TellWaiting(waiting_.size());
+  }
+  if (needs_everything_) SubscribeToEverything();
+  FollowInterest();
   if (std::exchange(active_, active) == active) {
     if (publisher_ != nullptr && publisher_->ended()) SendToo();
     // Its rules may have changed.
@@ -48,9 +59,21 @@ void UpstreamRelay::SetActive(bool active) {
   Connect(Duration(0));
 }
 
+std::function<void()> UpstreamRelay::Later(std::function<void(UpstreamRelay&)> step) const {
+  return [&node = broker_.node(), reactor = broker_.self(), self = std::weak_ptr(self_),
+          step = std::move(step)] {
+    node.control(reactor, [self, step](core::Broker&) {
+      if (const auto relay = self.lock()) step(**relay);
+    });
+  };
+}
+
 void UpstreamRelay::Connect(Duration pause) {
+  StopHoldingBack();
+  subscribed_ = refused_ = is_stalled_ = needs_everything_ = false;
   TellWaiting(waiting_.size());
-  subscribed_ = refused_ = false;
+  subscriptions_.reset();
+  pings_ = 0;
   publisher_ = nullptr;
   scanner_ = {};
   beginning_.clear();
@@ -59,9 +82,7 @@ void UpstreamRelay::Connect(Duration pause) {
   if (!active_) return;
   upstream_ = open_({.name = std::string(kRelayName), .dials_every = kDialsEvery}, pause, *this);
   upstream_->SetReading(broker_.intake_open());
-  constexpr std::string_view kAll[] = {"PSUBSCRIBE", "*"};
-  AppendRequest(upstream_->output(), kAll);
-  upstream_->Send();
+  SubscribeToEverything();
 }
 
 void UpstreamRelay::MoveTo(std::string_view run_id) {
@@ -78,17 +99,101 @@ void UpstreamRelay::Ping() {
   constexpr std::string_view kPing[] = {"PING"};
   AppendRequest(upstream_->output(), kPing);
   upstream_->Send();
+  ++pings_;
   pinged_ = waiting_.size();
   is_late_ = false;
 }
 
 void UpstreamRelay::TellWaiting(size_t count) {
   pinged_ = 0;
-  for (; count != 0; --count) {
-    const std::function<void()> done = std::move(waiting_.front());
-    waiting_.pop_front();
-    done();
+  // Taken out first, because they may wait again.
+  const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(count);
+  const std::vector<std::function<void()>> told(std::move_iterator(waiting_.begin()),
+                                                std::move_iterator(end));
+  waiting_.erase(waiting_.begin(), end);
+  for (const std::function<void()>& done : told) done();
+}
+
+// ---- subscriptions at the upstream
+
+std::function<void()> UpstreamRelay::StoredChanged() const {
+  return Later([](UpstreamRelay& relay) {
+    if (!relay.follows_interest_) return;
+    relay.subscriptions_->SetStored(relay.options_.stored());
+    relay.FollowInterest();
+  });
+}
+
+void UpstreamRelay::SubscribeToEverything() {
+  constexpr std::string_view kAll[] = {"PSUBSCRIBE", "*"};
+  AppendRequest(upstream_->output(), kAll);
+  upstream_->Send();
+}
+
+void UpstreamRelay::BeginToFollow() {
+  broker_.node().interest.SetWatched(true);
+  walk_.emplace();
+  SubscribeToNextPart();
+}
+
+void UpstreamRelay::SubscribeToNextPart() {
+  core::Node& node = broker_.node();
+  for (bool more = true; more;) {
+    std::vector<core::InterestTable::Wanted> part;
+    more = node.interest.ReadWanted(&*walk_, &part);
+    for (const auto& wanted : part) subscriptions_->SetWanted(wanted.filter, true);
+    if (!more || !subscriptions_->TakeWritten()) continue;
+    upstream_->Send();
+    return AwaitMessages([this, connection = connection_] {
+      if (connection == connection_) SubscribeToNextPart();
+    });
   }
+  walk_.reset();
+  follows_interest_ = true;
+  subscriptions_->SetStored(options_.stored());
+  FollowInterest();
+  if (!follows_interest_) return;
+  subscriptions_->DropEverything();
+  upstream_->Send();
+}
+
+void UpstreamRelay::FollowInterest() {
+  if (!follows_interest_) return;
+  constexpr uint64_t kEverything = core::KnownInterest::kEverything;
+  core::Node& node = broker_.node();
+  // Before the changes are taken: a subscription is among them, or waits.
+  if (is_stalled_ != (node.known_interest.relayed() == kEverything)) {
+    core::SetRelayedInterest(node, is_stalled_ ? kEverything : node.interest.version());
+  }
+  std::vector<core::InterestTable::Wanted> changes;
+  const uint64_t version = node.interest.TakeWanted(&changes);
+  for (const auto& change : changes) subscriptions_->SetWanted(change.filter, change.is_wanted);
+  const bool has_written = subscriptions_->TakeWritten();
+  if (has_written) upstream_->Send();
+  if (upstream_->output().size() > kUnsentBytesMax && is_stalled_) return Connect(kRetryAfter);
+  if (is_stalled_ || version <= node.known_interest.relayed()) return;
+  if (!has_written && unconfirmed_ == 0) return core::SetRelayedInterest(node, version);
+  ++unconfirmed_;
+  AwaitMessages([this, version, connection = connection_] {
+    if (connection != connection_) return;
+    --unconfirmed_;
+    core::Node& own = broker_.node();
+    if (version > own.known_interest.relayed()) core::SetRelayedInterest(own, version);
+  });
+}
+
+void UpstreamRelay::StopHoldingBack() {
+  core::Node& node = broker_.node();
+  ++connection_;
+  unconfirmed_ = 0;
+  const bool was_watched = walk_ || follows_interest_;
+  walk_.reset();
+  follows_interest_ = false;
+  if (!was_watched) return;
+  node.interest.SetWatched(false);
+  std::vector<core::InterestTable::Wanted> dropped;
+  node.interest.TakeWanted(&dropped);
+  core::SetRelayedInterest(node, core::KnownInterest::kEverything);
 }
 
 // ---- in
@@ -123,17 +228,50 @@ bool UpstreamRelay::OnUpstreamBytes(std::string_view bytes) {
 
 void UpstreamRelay::TakeReply(std::string_view reply) {
   if (!subscribed_) return TakeAnswer(reply);
+  if (reply.starts_with("+PONG") || reply.starts_with("*2\r\n$4\r\npong")) return TakePong();
+  if (reply.starts_with('-')) return TakeRefusal(reply);
+  const bool is_message = reply.starts_with("*4\r\n") || reply.starts_with("*3\r\n$7\r\nmessage");
+  if (!is_message) return TakeConfirmation(reply);
   // Messages have the form of requests.
   messages_.Feed(reply);
   if (messages_.Next() == RequestReader::Outcome::kRequest) {
     const auto words = messages_.arguments();
-    if (words.size() == 4 && words[0] == "pmessage") Publish(words[2], words[3]);
-    if (words.size() == 2 && words[0] == "pong") {
-      TellWaiting(pinged_);
-      if (!waiting_.empty()) Ping();
-    }
+    const std::string_view channel = words[words.size() - 2];
+    const auto pattern = words.size() == 4 ? std::optional(words[1]) : std::nullopt;
+    if (!subscriptions_->IsRepeat(channel, pattern)) Publish(channel, words.back());
   }
   messages_.Keep();
+}
+
+void UpstreamRelay::TakePong() {
+  if (pings_ == 0 || --pings_ != 0) return;
+  const bool was_stalled = std::exchange(is_stalled_, false);
+  TellWaiting(pinged_);
+  if (!waiting_.empty() && pinged_ == 0) Ping();
+  if (was_stalled) FollowInterest();
+}
+
+// Some subscription may be missing now, so the relay goes back to all channels. BUSY passes. NOPERM
+// does not: earlier releases needed no other command than PSUBSCRIBE.
+void UpstreamRelay::TakeRefusal(std::string_view reply) {
+  const bool was_following = walk_ || follows_interest_;
+  StopHoldingBack();
+  pings_ = 0;
+  TellWaiting(waiting_.size());
+  if (!was_following) return;
+  needs_everything_ = true;
+  may_follow_ = !reply.starts_with("-NOPERM");
+  if (!may_follow_) server_.NoteCountsRelay(reply.substr(1, reply.find('\r') - 1));
+  SubscribeToEverything();
+}
+
+void UpstreamRelay::TakeConfirmation(std::string_view reply) {
+  subscriptions_->OnConfirmed();
+  if (!needs_everything_ || !reply.starts_with("*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n")) return;
+  needs_everything_ = false;
+  if (!may_follow_) return;
+  subscriptions_->KeepOnlyEverything();
+  BeginToFollow();
 }
 
 void UpstreamRelay::TakeAnswer(std::string_view answer) {
@@ -146,7 +284,10 @@ void UpstreamRelay::TakeAnswer(std::string_view answer) {
     why += "; its user needs all channels: ACL SETUSER NAME allchannels";
   }
   server_.NoteRelay(true, why);
-  if (subscribed_ && options_.both_ways) SendToo();
+  if (!subscribed_) return;
+  subscriptions_.emplace(upstream_->output());
+  if (options_.both_ways) SendToo();
+  if (options_.stored) BeginToFollow();
 }
 
 void UpstreamRelay::SendToo() {

@@ -64,6 +64,11 @@ void UpstreamServer::NoteReplica(bool is_replica) {
   }
 }
 
+void UpstreamServer::NoteCountsRelay(std::string_view why) {
+  log_.Warn("redis.upstream refused a subscription, so PUBLISH in a script never returns 0",
+            {{"why", why}, {"fix", "ACL SETUSER NAME +@pubsub +ping"}});
+}
+
 void UpstreamServer::NoteRelay(bool active, std::string_view problem) {
   bool is_news = false;
   {

@@ -72,6 +72,8 @@ class UpstreamServer {
   void NoteReplica(bool is_replica);
   // Whether this node relays what is published there, and why it cannot; empty: it can.
   void NoteRelay(bool active, std::string_view problem);
+  // The upstream has refused a subscription, so the relay stays subscribed to all channels.
+  void NoteCountsRelay(std::string_view why);
   // A message that was published there was published here, or was not taken.
   void NoteHeard() { heard_count_.fetch_add(1, std::memory_order_relaxed); }
   void NoteUnheard(std::string_view why);
