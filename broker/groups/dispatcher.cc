@@ -82,19 +82,19 @@ void Dispatcher::Add(Ref<const core::Record> record, Instant now, Source source)
   } else if (const auto timeout = TimeoutOf(message)) {
     task.expires_at = now + *timeout;
   }
-  task.queue = &ready_;
-  if (by_key_) {
-    const auto [key, is_first] = keys_.try_emplace(OrderKeyOf(message));
-    if (!is_first) task.queue = &key->second;
-  }
-  if (task.queue == &ready_ && task.failed_tries != 0) {
+  if (task.failed_tries != 0) {
     const int64_t due_ms = progress_.DueOf(task.topic(), message.position());
     const int64_t now_ms = static_cast<int64_t>(ToMilliseconds(now - wall_origin_));
     if (due_ms > now_ms) {
       const auto left = std::min<uint64_t>(due_ms - now_ms, ToMilliseconds(kBackoffMax));
       due_.emplace(now + std::chrono::milliseconds(left), task.id);
-      task.queue = &delayed_;
+      task.backs_off = true;
     }
+  }
+  task.queue = task.backs_off ? &delayed_ : &ready_;
+  if (by_key_) {
+    const auto [key, is_first] = keys_.try_emplace(OrderKeyOf(message), Key{.under_way = 1});
+    if (!is_first) task.queue = &key->second.behind;
   }
   Queue& queue = *task.queue;
   bytes_ += message.memory_bytes();
@@ -132,14 +132,48 @@ std::optional<Dispatcher::TaskRef> Dispatcher::FindOpen(uint64_t receipt) {
 }
 
 void Dispatcher::MakeReady(TaskRef task) {
-  Move(task, task->suspect ? suspects_ : ready_, /*to_front=*/true);
+  Key* const key = KeyOf(*task->record);
+  const bool is_first =
+      key == nullptr || (key->under_way == 1 &&
+                         (key->behind.tasks.empty() || key->behind.tasks.front().id > task->id));
+  if (is_first) return Move(task, task->suspect ? suspects_ : ready_, /*to_front=*/true);
+  // It was sent before the order was turned on.
+  Move(task, key->behind);
+  key->behind.tasks.sort([](const Task& a, const Task& b) { return a.id < b.id; });
+  ReleaseKey(*task->record);
+}
+
+void Dispatcher::Release(TaskRef task) {
+  Move(task, task->backs_off ? delayed_ : task->suspect ? suspects_ : ready_);
+}
+
+void Dispatcher::FollowOrder() {
+  if (std::exchange(by_key_, settings_.order_by_key()) == settings_.order_by_key()) return;
+  std::map<uint64_t, TaskRef> waiting;
+  for (const auto& [id, task] : by_id_) {
+    if (task->queue->worker == nullptr && task->queue != &dead_letters_) {
+      waiting.emplace(id, task);
+    } else if (by_key_) {
+      ++keys_[OrderKeyOf(*task->record)].under_way;
+    }
+  }
+  for (const auto& [id, task] : waiting) {
+    Key* const key = by_key_ ? &keys_[OrderKeyOf(*task->record)] : nullptr;
+    if (key != nullptr && key->under_way != 0) {
+      Move(task, key->behind);
+    } else {
+      if (key != nullptr) key->under_way = 1;
+      Release(task);
+    }
+  }
+  if (!by_key_) keys_.clear();
 }
 
 void Dispatcher::Finish(TaskRef task) {
   if (task->record->has_position()) progress_.OnDone(task->topic(), task->record->position());
   const Ref<const core::Record> record = std::move(task->record);
-  const auto key = by_key_ ? keys_.find(OrderKeyOf(*record)) : keys_.end();
-  const bool was_behind = key != keys_.end() && task->queue == &key->second;
+  const Key* const key = KeyOf(*record);
+  const bool was_behind = key != nullptr && task->queue == &key->behind;
   bytes_ -= record->memory_bytes();
   budget_.used -= record->memory_bytes() + kTaskBytes;
   task->queue->bytes -= record->memory_bytes();
@@ -148,13 +182,20 @@ void Dispatcher::Finish(TaskRef task) {
   if (!was_behind) ReleaseKey(*record);
 }
 
+Dispatcher::Key* Dispatcher::KeyOf(const core::Record& record) {
+  const auto key = by_key_ ? keys_.find(OrderKeyOf(record)) : keys_.end();
+  return key == keys_.end() ? nullptr : &key->second;
+}
+
 void Dispatcher::ReleaseKey(const core::Record& record) {
   const auto key = by_key_ ? keys_.find(OrderKeyOf(record)) : keys_.end();
   if (key == keys_.end()) return;
-  if (key->second.tasks.empty()) {
+  if (key->second.under_way > 1) {
+    --key->second.under_way;
+  } else if (key->second.behind.tasks.empty()) {
     keys_.erase(key);
   } else {
-    Move(key->second.tasks.begin(), ready_);
+    Release(key->second.behind.tasks.begin());
   }
 }
 
@@ -212,7 +253,7 @@ void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instan
   const bool no_result = how != Failure::kReported;
   if (no_result && task->prefetched && IsLastTry(*task) && !Mutated(Mutant::kSuspectsPrefetched)) {
     task->suspect = true;
-    return Move(task, suspects_);
+    return MakeReady(task);
   }
   const uint32_t failed = ++task->failed_tries;
   const uint32_t tries = settings_.tries();
@@ -232,6 +273,7 @@ void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instan
   const auto due_ms = static_cast<int64_t>(ToMilliseconds(due - wall_origin_));
   progress_.OnFailed(task->topic(), record.position(), failed, pause.count() == 0 ? 0 : due_ms);
   due_.emplace(due, task->id);
+  task->backs_off = true;
   Move(task, delayed_);
 }
 
@@ -239,7 +281,8 @@ std::vector<Dispatcher::DeadLetter> Dispatcher::DeadLetters() const {
   std::vector<DeadLetter> letters;
   size_t bytes = 0;
   for (const Task& task : dead_letters_.tasks) {
-    letters.push_back({task.id, task.record, task.failed_tries, task.reason});
+    letters.push_back({task.id, task.record, task.failed_tries, task.reason,
+                       task.source == Source::kDeadLetters});
     bytes += task.record->memory_bytes();
     if (bytes >= kReadyBytesMax) break;
   }

@@ -62,10 +62,12 @@ class Dispatcher {
     Ref<const core::Record> record;
     uint32_t tries;
     std::string reason;
+    // It was a dead letter before, and belfry group retry has delivered it again.
+    bool is_retry = false;
   };
   enum class Source : uint8_t { kTopics, kDeadLetters };
 
-  // `settings` may change, but for order_by_key. The counters of `totals` are raised.
+  // `settings` may change; call FollowOrder then. The counters of `totals` are raised.
   // `first_id`: far from the ids of earlier dispatchers. `budget` may be null.
   Dispatcher(Mailboxes& mailboxes, Progress& progress, const v1::GroupSettings& settings,
              v1::GroupStatus& totals, uint64_t first_id, TaskBudget* budget = nullptr);
@@ -73,6 +75,9 @@ class Dispatcher {
   Dispatcher(const Dispatcher&) = delete;
   Dispatcher& operator=(const Dispatcher&) = delete;
 
+  // Applies order_by_key to the messages that wait. Those with workers stay there, and backoffs
+  // continue.
+  void FollowOrder();
   // Backoffs are stored by the wall clock.
   void SetWallClock(Instant now, int64_t unix_us);
 
@@ -128,6 +133,8 @@ class Dispatcher {
     uint8_t attempt = 0;
     uint32_t failed_tries = 0;
     bool suspect = false;
+    // It has an entry in due_.
+    bool backs_off = false;
     // It was sent to wait behind others, so its worker may never have begun it.
     bool prefetched = false;
     // The queue says which state the task is in.
@@ -151,6 +158,12 @@ class Dispatcher {
     size_t bytes = 0;
     // Set if these are the open messages of a worker.
     Worker* worker = nullptr;
+  };
+  struct Key {
+    // Its messages that are not `behind`. More than one only just after the order was turned on.
+    uint32_t under_way = 0;
+    // By their ids.
+    Queue behind{};
   };
   // Workers that may have room, in the order of their turns.
   using Line = std::list<Worker*>;
@@ -192,7 +205,11 @@ class Dispatcher {
   std::optional<TaskRef> FindOpen(uint64_t receipt);
   void MakeReady(TaskRef task);
   void Finish(TaskRef task);
+  // Null: the group has no order, or the key has no message.
+  Key* KeyOf(const core::Record& record);
   void ReleaseKey(const core::Record& record);
+  // Moves a task that no other one holds back any more.
+  void Release(TaskRef task);
   void Fail(TaskRef task, Failure how, std::string_view reason, Instant now);
   void LoseLive(TaskRef task, core::GapCause cause);
   void Report(const core::Gap& gap);
@@ -223,7 +240,7 @@ class Dispatcher {
   Mailboxes& mailboxes_;
   Progress& progress_;
   const v1::GroupSettings& settings_;
-  const bool by_key_;
+  bool by_key_;
   v1::GroupStatus& totals_;
   TaskBudget own_budget_;
   TaskBudget& budget_;
@@ -239,8 +256,8 @@ class Dispatcher {
   Queue dead_letters_;
   // Of delayed tasks. One that is done meanwhile keeps its entry until then.
   std::multimap<Instant, uint64_t> due_;
-  // For each topic and key with a message under way, those behind it.
-  std::unordered_map<std::string, Queue> keys_;
+  // For each topic and key with a message under way.
+  std::unordered_map<std::string, Key> keys_;
 
   // By mailbox.
   std::unordered_map<std::string, Worker> workers_;

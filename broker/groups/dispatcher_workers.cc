@@ -364,7 +364,10 @@ void Dispatcher::Tick(Instant now) {
   // Before new messages, and among themselves in their order.
   const auto end = due_.upper_bound(now);
   for (auto due = std::make_reverse_iterator(end); due != due_.rend(); ++due) {
-    if (const auto task = Find(due->second)) MakeReady(*task);
+    const auto task = Find(due->second);
+    if (!task) continue;
+    (*task)->backs_off = false;
+    if ((*task)->queue == &delayed_) MakeReady(*task);
   }
   due_.erase(due_.begin(), end);
   if (workers() != 0) return AskBack(now);

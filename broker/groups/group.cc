@@ -199,7 +199,7 @@ void Group::HandleOperator(const v1::GroupRequest& request) {
     ChangeSettings(request.settings());
     if (request.start().skip_damaged() && !store_.group().start().skip_damaged()) {
       store_.Change().mutable_start()->set_skip_damaged(true);
-      Restart();
+      if (reader_) reader_->SkipDamaged();
     }
   }
   AwaitSave(request);
@@ -249,7 +249,7 @@ void Group::ChangeSettings(const v1::GroupSettings& given) {
                     {{"group", name_}, {"settings", after.ShortDebugString()}});
   *store_.Change().mutable_settings() = after;
   next_save_ = next_dead_letters_ = {};
-  if (after.order_by_key() != before.order_by_key()) Restart();
+  dispatcher_->FollowOrder();
 }
 
 void Group::BeginAt(v1::GroupStart start, const std::vector<core::StorePosition>& now) {

@@ -59,6 +59,11 @@ void GroupReader::ReadOn() {
   if (dispatcher_.in_use()) session_->Touch();
 }
 
+void GroupReader::SkipDamaged() {
+  if (state_ == State::kReading) trouble_ = ErrorCode::kNone;
+  session_->SkipDamaged(0);
+}
+
 ErrorCode GroupReader::trouble() const {
   // Nothing reports that a node is back; belfry status shows nodes that are away.
   const bool has_passed = state_ == State::kReading && trouble_ != ErrorCode::kStoreDamaged;

@@ -41,6 +41,8 @@ class GroupReader final : private InternalSink {
   const std::vector<core::StorePosition>& as_of() const { return as_of_; }
   // The last checkpoint, once. Empty: there is no new one.
   std::vector<core::StorePosition> TakeCheckpoint() { return std::exchange(checkpoint_, {}); }
+  // From now on it skips corrupt messages, with a gap.
+  void SkipDamaged();
   // The dispatcher may want messages again.
   void ReadOn();
   // Messages that the dispatcher has not got yet. Counts those of at most so many topics.

@@ -38,7 +38,7 @@ std::optional<std::string_view> HeaderOf(const wire::MessageView& message, std::
 Ref<Record> Decided(const wire::MessageView& message, std::string_view payload,
                     const Record& request, wire::HeaderBlock decided = {}) {
   message.headers.ForEach([&](const wire::HeaderView& header) {
-    const bool asks = core::ChangesValue(header.key) && header.key != core::kValueTtlHeader;
+    const bool asks = core::ChangesValue(header.key) && header.key != kValueTtlHeader;
     if (!asks) decided.Add(header.key, header.value);
   });
   return Record::Encode(
@@ -174,7 +174,7 @@ AppendPart LatestValues::Repeat(const Record& message, Offset offset) {
 Ref<Record> RemovalOf(const core::ReplayTopic& topic, std::string_view key, Offset offset,
                       const Record::Stamp& stamp) {
   wire::HeaderBlock headers;
-  headers.Add(core::kValueIfHeader, core::IdOf({topic.epoch(), offset}));
+  headers.Add(kValueIfHeader, core::IdOf({topic.epoch(), offset}));
   headers.Add(kRemovedHeader, "expired");
   return Record::Encode(
       {.topic = topic.name(), .payload = {}, .key = key, .headers = headers.view()}, stamp);

@@ -138,6 +138,10 @@ class GroupWorld final : private groups::Mailboxes {
     }
     if (Happens(100)) worker = NewWorker();
     if (Happens(100)) Restart();
+    if (Happens(100)) {
+      settings_.set_order_by_key(!settings_.order_by_key());
+      dispatcher_->FollowOrder();
+    }
   }
 
   // ---- the group

@@ -23,6 +23,10 @@ constexpr size_t kLittleBytes = 1 << 10;
 constexpr size_t kAsideBytesMax = 1 << 20;
 // The most messages with other keys that a client reads again when it resumes.
 constexpr uint64_t kPassedMax = 1000;
+// Of the keys in one read of values. Each read repeats them, perhaps to another node.
+constexpr size_t kLookedUpBytesMax = 256 << 10;
+// A client that keeps adding keys gets its snapshot from a read of all values.
+constexpr uint8_t kStaleReadsMax = 3;
 
 }  // namespace
 
@@ -54,9 +58,32 @@ void ReplayLane::Select(const KeySelection& keys) {
   for (const auto& [topic, cursor] : cursors_) {
     if (cursor.attached) PushPassed(cursor);
   }
+  if (!keys.more.empty() && reading_ && Find(reading_->name()) != nullptr) {
+    read_is_stale_ |= Find(reading_->name())->reads_values() && stale_reads_ < kStaleReadsMax;
+  }
   if (!keys_) keys_.emplace();
   keys_->insert(keys.more.begin(), keys.more.end());
   for (const std::string& key : keys.fewer) keys_->erase(key);
+}
+
+std::vector<std::string> ReplayLane::KeysToLookUp() const {
+  if (!keys_ || stale_reads_ >= kStaleReadsMax) return {};
+  std::vector<std::string> keys;
+  size_t bytes = 0;
+  for (const auto& key : *keys_) {
+    bytes += keys.emplace_back(key).size() + sizeof(uint32_t);
+    if (bytes > kLookedUpBytesMax) return {};
+  }
+  return keys;
+}
+
+void ReplayLane::SkipDamaged() {
+  start_.skip_damaged = true;
+  read_is_stale_ = static_cast<bool>(reading_);
+  for (auto& [topic, cursor] : cursors_) {
+    if (std::exchange(cursor.damaged, false)) AwaitLog(cursor);
+  }
+  Pump();
 }
 
 void ReplayLane::Deliver(const Delivery& delivery, Instant now) {
@@ -425,7 +452,8 @@ void ReplayLane::Pump() {
                           ? kLittleBytes
                           : lanes_.ReadBytes(topic->log(), owner_.gives_way()),
          .skip_damaged = start_.skip_damaged,
-         .values = cursor->reads_values()},
+         .values = cursor->reads_values(),
+         .keys = cursor->reads_values() ? KeysToLookUp() : std::vector<std::string>()},
         lanes_.AtHome(
             key_,
             [topic, from, counted = topic->log().far() ? lanes_.CountFarRead() : nullptr](
@@ -450,6 +478,8 @@ bool ReplayLane::Rest(Cursor& cursor) {
 void ReplayLane::OnRead(const Ref<const ReplayTopic>& topic, Offset from,
                         const ReadAnswer& answer) {
   reading_ = {};
+  const bool is_stale = std::exchange(read_is_stale_, false);
+  stale_reads_ = is_stale ? stale_reads_ + 1 : 0;
   Cursor* const cursor = Find(topic->name());
   if (cursor == nullptr || cursor->topic.get() != topic.get() || refused_ != ErrorCode::kNone) {
     return Pump();
@@ -457,8 +487,8 @@ void ReplayLane::OnRead(const Ref<const ReplayTopic>& topic, Offset from,
   // Its node comes back, and then OnHintsMissed.
   if (answer.error == ErrorCode::kOwnerAway) return Pump();
   const bool no_values = answer.error == ErrorCode::kNoKeys;
-  if (cursor->next != from) {
-    // It went back meanwhile.
+  if (cursor->next != from || is_stale) {
+    // It went back meanwhile, or wants more now.
   } else if (answer.error != ErrorCode::kNone && !no_values) {
     cursor->damaged = true;
     owner_.OnReplayTrouble(*this, answer.error);

@@ -123,6 +123,8 @@ class ReplayLane final : public KeyedLane {
   bool live_too() const;
   // Changes the keys for the messages that follow.
   void Select(const KeySelection& keys);
+  // From now on it skips corrupt messages, also where a cursor has stopped at them.
+  void SkipDamaged();
   // The number of selected keys.
   size_t keys() const { return keys_ ? keys_->size() : 0; }
   // Resolves the start; after the lane's interest is registered. kNone: Owner::OnReplayResolved
@@ -245,6 +247,8 @@ class ReplayLane final : public KeyedLane {
     TopicMap<Offset> empty{};
   };
 
+  // For a read of values. None: the log sends all values, and the lane selects.
+  std::vector<std::string> KeysToLookUp() const;
   // Only a message with one of its keys would give it something to do.
   bool OnlySkips() const;
   Cursor* Find(std::string_view topic);
@@ -367,6 +371,10 @@ class ReplayLane final : public KeyedLane {
   std::deque<Ref<const ReplayTopic>> behind_;
   // Of which a read is under way.
   Ref<const ReplayTopic> reading_;
+  // The lane wants more than that read asks for, so its answer is dropped. And how often that has
+  // happened in a row.
+  bool read_is_stale_ = false;
+  uint8_t stale_reads_ = 0;
   // Consecutive newest hints of that topic.
   std::deque<Ref<const Record>> aside_;
   size_t aside_bytes_ = 0;

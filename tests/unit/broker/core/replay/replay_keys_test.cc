@@ -66,6 +66,24 @@ TEST_F(ReplayKeysTest, AKeyThatIsAddedBeginsWhereTheTopicIs) {
                                            "lane 4: log.a=c@6"));
 }
 
+TEST_F(ReplayKeysTest, TheStateOfOneKeyTakesOneRead) {
+  node_.catalog().settings().keys = 1000;
+  for (int i = 0; i < 1000; ++i) PublishKey("log.a", std::to_string(i), std::string(4096, 'x'));
+  Send("7", 1);
+  const uint64_t reads = node_.log().stats().reads;
+  Subscribe(kTopic, Start(At::kState), 1, {.more = {"7"}});
+  EXPECT_THAT(Seen(), testing::Contains("lane 4: log.a=7@1000"));
+  EXPECT_EQ(node_.log().stats().reads, reads + 1);
+}
+
+TEST_F(ReplayKeysTest, AKeyThatIsAddedDuringTheReadOfTheStateGetsItsEntry) {
+  node_.catalog().settings().keys = 1000;
+  for (const char* key : {"a", "b", "c"}) Send(key, 1);
+  Subscribe(kTopic, Start(At::kState), 1, {.more = {"a"}});
+  Subscribe(kTopic, Start(At::kState), 1, {.more = {"c"}});
+  EXPECT_THAT(Seen(), testing::IsSupersetOf({"lane 4: log.a=a@0", "lane 4: log.a=c@2"}));
+}
+
 TEST_F(ReplayKeysTest, AKeyWhoseHintWasLostComesFromTheLog) {
   SubscribeAndSkip();
   Send("other", 5);
