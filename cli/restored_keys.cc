@@ -5,6 +5,12 @@
 #include "common/message_id.h"
 
 namespace belfry::cli {
+namespace {
+
+// No message of the backup has this uid.
+constexpr char kNewerUid[] = "newer";
+
+}  // namespace
 
 void RestoredKeys::OnBrokerMessage(const Message& message) {
   Last& last = keys_[std::string(message.key())];
@@ -31,10 +37,22 @@ bool RestoredKeys::MayHaveExpired(const Message& message) const {
 void RestoredKeys::OnPublished(const Message& message, const PublishOutcome& outcome,
                                bool is_removal) {
   Last& last = keys_[std::string(message.key())];
-  // No message of the backup has this uid.
-  if (!outcome.ok()) last.awaited = "newer";
+  if (!outcome.ok()) last.awaited = kNewerUid;
   last.condition = is_removal ? "absent" : MessageId(outcome.position.value_or(Position()));
   last.expires = message.Header(kValueTtlHeader).has_value();
+}
+
+void RestoredKeys::OnLaterMessage(const Message& message) {
+  const std::string key(message.key());
+  Last& last = keys_[key];
+  revived_.erase(key);
+  if (!message.Header(kOriginHeader)) {
+    if (message.Header(kRemovedHeader) == "expired") return;
+    last.awaited = kNewerUid;
+    last.was_deleted = message.payload().empty();
+  } else if (last.was_deleted && !message.payload().empty()) {
+    revived_[key] = MessageId(message.position().value_or(Position()));
+  }
 }
 
 }  // namespace belfry::cli

@@ -55,6 +55,12 @@ std::string FirstPlaceOf(const Message& message) {
   return place && message.Header(kOriginHeader) ? std::string(*place) : PlaceOf(message);
 }
 
+// Tells a message that 0.3 has restored from one that only forwards its header.
+std::string CopyOf(std::string_view place, const Message& message) {
+  const std::hash<std::string_view> hash;
+  return fmt::format("{} {} {}", place, hash(message.key()), hash(message.payload()));
+}
+
 // What release 0.3 has restored has no origin, but a header with OFFSET@TIME of the original.
 std::optional<uint64_t> RestoredOffsetOf(const Message& message) {
   const std::string_view place = message.Header(kRestoredHeader).value_or("");
@@ -173,7 +179,7 @@ StatusOr<RestoredTopics::Found> RestoredTopics::Look(const std::string& topic) {
     options.start = Start::AtOffset(offset);
     bool has = false;
     backup_->Fetch(topic, options, [&](const Message& message) {
-      has = PlaceOf(message) == place;
+      has = CopyOf(PlaceOf(message), message) == CopyOf(place, *first);
       return true;
     });
     return has;
@@ -210,7 +216,8 @@ Status RestoredTopics::Check() {
   if (used.empty() || command_.append) return {};
   return FailedPrecondition(
       fmt::format("nothing was published, because there are newer messages in {}; add --append to "
-                  "restore the backup's messages after them, which keeps newer entries",
+                  "restore the backup's messages after them, which keeps newer entries, and newer "
+                  "deletions that retention has not removed",
                   NamesText(used)));
 }
 
@@ -249,10 +256,11 @@ StatusOr<bool> RestoredTopics::ReadBroker(const Topic& topic) {
     if (const auto place = message.Header(kRestoredHeader)) {
       has_restored =
           has_restored || topic.found == Found::kRestored || message.Header(kOriginHeader);
-      present_.insert(message.Header(kOriginHeader) ? message.uid() : std::string(*place));
+      present_.insert(message.Header(kOriginHeader) ? message.uid() : CopyOf(*place, message));
     }
     return note_key(message);
   });
+  read_to_ = result.next.value_or(Position()).offset;
   options.start = Start::State();
   if (result.ok()) result = broker_->Fetch(topic.name, options, note_key);
   if (result.error.code == Error::kNoKeys) {
@@ -260,7 +268,40 @@ StatusOr<bool> RestoredTopics::ReadBroker(const Topic& topic) {
   } else if (!result.ok()) {
     return Unavailable(ConnectProblem(global_, result.error));
   }
+  if (keys_ && topic.found == Found::kOtherLog && (!floor || *floor != 0)) {
+    Remark(
+        fmt::format("# retention has removed newer messages of {}; a key that they deleted gets "
+                    "the backup's entry again",
+                    TerminalText(topic.name)));
+  }
   return floor.value_or(0) != 0 && has_restored;
+}
+
+void RestoredTopics::CatchUp(Topic& topic) {
+  Settle(topic, 0);
+  if (!keys_) return;
+  FetchOptions options;
+  options.start = Start::AtOffset(read_to_);
+  options.patience = Millis(global_.timeout);
+  const FetchResult result = broker_->Fetch(topic.name, options, [this](const Message& message) {
+    if (!message.key().empty()) keys_->OnLaterMessage(message);
+    return true;
+  });
+  if (result.next) read_to_ = result.next->offset;
+  if (!result.ok() && problem_.empty()) problem_ = ConnectProblem(global_, result.error);
+  for (const auto& [key, condition] : keys_->TakeRevived()) {
+    PublishOptions removal;
+    removal.ack = AckLevel::kStored;
+    removal.key = key;
+    removal.headers.emplace_back(kValueIfHeader, condition);
+    const PublishOutcome outcome = broker_->Publish(topic.name, "", removal).get();
+    if (outcome.ok()) {
+      --topic.published;
+      ++topic.superseded;
+    } else if (outcome.error.code != Error::kConditionFailed && problem_.empty()) {
+      problem_ = OutcomeProblem(outcome);
+    }
+  }
 }
 
 void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool is_back) {
@@ -298,16 +339,19 @@ Status RestoredTopics::Publish(Topic& topic) {
   if (!has_removed.ok()) return has_removed.status();
   // Then all messages before the first that is still there were back.
   bool removed = *has_removed;
+  size_t taken = 0;
   const auto take = [&](const Message& message) {
     // Members and leases belong to the clients that run now, which write them again by themselves.
     const std::string_view why = message.Header(kRemovedHeader).value_or("");
     if (message.Header(kHoldHeader) || why == "left" || why == "gone") return true;
-    const bool is_present = present_.contains(message.uid()) || present_.contains(PlaceOf(message));
+    const bool is_present =
+        present_.contains(message.uid()) || present_.contains(CopyOf(PlaceOf(message), message));
     if (is_present) {
       ++topic.present;
       removed = false;
     }
     PublishMessage(topic, message, is_present || removed);
+    if (keys_ && ++taken % kWindow == 0) CatchUp(topic);
     progress_.Show([&] {
       return fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
     });
@@ -326,7 +370,7 @@ Status RestoredTopics::Publish(Topic& topic) {
   options.start = Start::Earliest().SkipDamaged();
   if (result.ok() && problem_.empty()) result = backup_->Fetch(topic.name, options, take);
   progress_.Clear();
-  Settle(topic, 0);
+  CatchUp(topic);
   if (interrupt_.Ending()) return Unavailable("interrupted; run the command again to resume");
   if (!problem_.empty()) return Unavailable(problem_);
   if (!result.ok()) {

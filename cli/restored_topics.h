@@ -74,6 +74,9 @@ class RestoredTopics {
   // Fills in keys_ and present_. True: retention has removed the oldest messages that were back.
   StatusOr<bool> ReadBroker(const Topic& topic);
   Status Publish(Topic& topic);
+  // Reads what the broker has stored of a key-value topic meanwhile, and repeats the deletions
+  // that the restore has undone.
+  void CatchUp(Topic& topic);
   // `is_back`: an earlier run has published it.
   void PublishMessage(Topic& topic, const Message& message, bool is_back);
   // Until at most `left` publishes have no outcome. False: one has failed, now or before.
@@ -93,6 +96,8 @@ class RestoredTopics {
   std::unordered_set<std::string> present_;
   std::optional<RestoredKeys> keys_;
   std::unordered_set<std::string> busy_keys_;
+  // The offset up to which keys_ knows the broker's log.
+  uint64_t read_to_ = 0;
   std::string problem_;
   LastReason last_reason_;
   std::unique_ptr<Client> backup_;

@@ -17,7 +17,7 @@ Status Denied(const Guard& guard, Right right, std::string_view what) {
 }  // namespace
 
 std::string DeniedText(std::string_view user, Right right, std::string_view topic) {
-  return fmt::format("{} may not {} {}", user, NameOf(right), topic);
+  return fmt::format("{} may not {} {}", user.empty() ? "this client" : user, NameOf(right), topic);
 }
 
 Status Ask(Guard& guard, Right right, FilterView what) {

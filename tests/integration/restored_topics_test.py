@@ -165,6 +165,20 @@ class RestoredTopics(CommandCase):
         self.assertEqual(self.restore("log.a", "--append"), {"log.a": (0, 2)})
         self.assertEqual(self.entries("log.a"), {"ann": "guest", "bob": "guest"})
 
+    def test_a_key_that_is_deleted_during_the_restore_stays_deleted(self):
+        self.ok("topic", "set", "log.>", "--keys", "10")
+        self.ok("pub", "log.a", "--lines", "--key", "busy", "--ack", "stored", stdin=b"x\n" * 900)
+        self.ok("put", "log.a", "ann", "admin")
+        self.save()
+        self.delete("log.a")
+        restoring = self.stage.run("belfry", "restore", self.backup, "--topic", "log.a", env=self.environment)
+        eventually("some are back", lambda: self.json_of("topic", "show", "log.a")["head"])
+        restoring.send_signal(signal.SIGSTOP)
+        self.ok("pub", "log.a", "", "--key", "ann", "--ack", "stored")
+        restoring.send_signal(signal.SIGCONT)
+        self.assertEqual(restoring.wait(), 0)
+        self.assertEqual(self.entries("log.a"), {"busy": "x"})
+
     def test_forwarded_headers_of_a_restored_message_make_a_new_message(self):
         for topic in ("log.a", "log.b"):
             self.publish(topic, "one")
@@ -179,6 +193,18 @@ class RestoredTopics(CommandCase):
                     *(f"--header={name}={value}" for name, value in restored["headers"].items()))
         self.assertEqual(len({each["uid"] for each in self.messages("log.a")}), 2)
         self.assertIn("add --append", self.fails(1, "restore", str(self.backup), "--topic", "log.b"))
+
+    def test_a_forwarded_header_does_not_stand_for_a_message_of_the_backup(self):
+        self.publish("log.a", "one")
+        self.save()
+        self.delete("log.a")
+        self.restore("log.a")
+        (restored,) = self.messages("log.a")
+        self.delete("log.a")
+        self.ok("pub", "log.a", "new", "--ack", "stored",
+                f"--header=belfry-restored={restored['headers']['belfry-restored']}")
+        self.assertIn("add --append", self.fails(1, "restore", str(self.backup), "--topic", "log.a"))
+        self.assertEqual(self.restore("log.a", "--append"), {"log.a": (1, 0)})
 
     def test_nobody_claims_the_uid_of_another_topic(self):
         self.publish("log.a/b", "one")
