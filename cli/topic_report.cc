@@ -163,7 +163,9 @@ std::string KeepsText(const v1::TopicSettings& settings) {
 std::string KeepsJson(const std::string& topic, const v1::TopicSettings& settings) {
   JsonObject json;
   json.Text("topic", topic);
-  return AddKeeps(json, settings).Number("replicas", ReplicasOf(settings)).Line();
+  AddKeeps(json, settings).Number("replicas", ReplicasOf(settings));
+  if (settings.unconfirmed()) json.Bool("unconfirmed", true);
+  return json.Line();
 }
 
 std::string TopicJson(const v1::TopicStatus& topic) {

@@ -53,6 +53,12 @@ int RunTopicSet(const GlobalOptions& global, const TopicSetCommand& command) {
     keeps = Set(**admin, confirmed, global.timeout);
   }
   if (!keeps.ok()) return Fail(AdminProblem(keeps.status()));
+  if (keeps->unconfirmed()) {
+    Remark(
+        "# unconfirmed: this node reaches no majority of the storage nodes; a change that they "
+        "make "
+        "to the same topics meanwhile replaces this one");
+  }
   const bool says_one = command.replicas == 1 && keeps->replicas() <= 1;
   const std::string text = fmt::format(
       "{}: {} {}: {}", command.reset ? "reset" : "set", command.wildcard ? "filter" : "topic",

@@ -42,15 +42,22 @@ class ManualClock final : public Clock {
  public:
   Instant Now() const override { return Instant(Duration(now_ns_.load())); }
   int64_t WallUnixMicros() const override { return wall_start_us_.load() + now_ns_.load() / 1000; }
+  Duration SinceBoot() const override { return Duration(now_ns_.load() + suspended_ns_.load()); }
   uint64_t BootId() const override { return boot_.load(); }
   void Advance(Duration by) { now_ns_.fetch_add(by.count()); }
   // Sets the wall clock forward, or back.
   void SetWall(Duration by) { wall_start_us_.fetch_add(by.count() / 1000); }
+  // Time passes while the machine is suspended, which Now does not count.
+  void Suspend(Duration time) {
+    suspended_ns_.fetch_add(time.count());
+    SetWall(time);
+  }
   void Reboot() { boot_.fetch_add(1); }
 
  private:
   std::atomic<int64_t> wall_start_us_{1'700'000'000'000'000};  // 2023-11-14, any fixed day
   std::atomic<int64_t> now_ns_{1'000'000'000};
+  std::atomic<int64_t> suspended_ns_{0};
   std::atomic<uint64_t> boot_{1};
 };
 

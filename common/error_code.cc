@@ -105,8 +105,8 @@ constexpr Entry kEntries[] = {
      "and belfry status shows the reason",
      true},
     {ErrorCode::kOwnerLost, "OWNER_LOST",
-     "the topic's leader became unavailable before it responded; read the topic to check whether "
-     "the message was stored",
+     "the topic's leader became unavailable before it responded, or this node has no link to the "
+     "storage nodes (see belfry status); read the topic to check whether the message was stored",
      false},
     // You can also reconnect after the node restarts.
     {ErrorCode::kShuttingDown, "SHUTTING_DOWN",

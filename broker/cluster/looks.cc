@@ -22,9 +22,10 @@ void Looks::Ask(const std::string& node_id, PeerConnection& connection,
   const std::string bytes = question.SerializeAsString();
   const bool changes = question.settings().has_nodes() || question.settings().make() ||
                        !question.remains().recover().empty();
-  const Duration patience = changes                  ? kChangePatience
-                            : question.has_leaving() ? kLogsPatience
-                                                     : kPatience;
+  const Duration patience = changes                             ? kChangePatience
+                            : question.has_leaving()            ? kLogsPatience
+                            : question.settings().ballot() != 0 ? kBallotPatience
+                                                                : kPatience;
   open_.emplace(last_id_, Open{node_id, now + patience, std::move(done)});
   connection.StartMessage(PeerStream::kLooks, bytes.size()).Append(bytes);
 }

@@ -30,6 +30,8 @@ class Looks {
  public:
   static constexpr size_t kAtOnce = 256;
   static constexpr Duration kPatience = std::chrono::seconds(1);
+  // For a promise or a confirmation, which is written to the disk first.
+  static constexpr Duration kBallotPatience = std::chrono::seconds(3);
   // For what is read from the disk, and not for an operator.
   static constexpr Duration kLogsPatience = std::chrono::seconds(10);
   // For a change that may copy all logs first.

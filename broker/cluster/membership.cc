@@ -419,6 +419,12 @@ void Membership::FillMembers(peer::v1::Members& members) const {
   }
 }
 
+void Membership::RepeatNews() {
+  for (const auto& [node_id, member] : members_) {
+    if (member.connected() && !member.left) news_.insert(node_id);
+  }
+}
+
 bool Membership::TakeNews(peer::v1::Members& members) {
   if (news_.empty()) return false;
   FillMembers(members);

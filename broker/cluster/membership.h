@@ -147,6 +147,8 @@ class Membership {
   void FillMembers(peer::v1::Members& members) const;
   // What is new since the last time, for all that have a Control call to this node. False: nothing.
   bool TakeNews(peer::v1::Members& members);
+  // The connected members are news again, for nodes that have forgotten each other during a cut.
+  void RepeatNews();
   // For itself alone: see MembershipOptions.
   bool keeps_replay() const { return options_.has_replay && options_.has_replay(); }
   // From the answering node at `address` (Dial::address).

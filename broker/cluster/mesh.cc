@@ -24,6 +24,7 @@ constexpr Duration kCountsEvery = std::chrono::milliseconds(100);
 constexpr Duration kCountsPatience = std::chrono::milliseconds(500);
 // A node that cannot connect to this one does not tell it what its logs commit.
 constexpr Duration kAskSilentLogsEvery = std::chrono::seconds(5);
+constexpr Duration kRepeatMembersEvery = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -335,6 +336,10 @@ void Mesh::EndLinks() {
 }
 
 void Mesh::TellNews() {
+  if (clock_.Now() - news_repeated_ >= kRepeatMembersEvery) {
+    news_repeated_ = clock_.Now();
+    membership_.RepeatNews();
+  }
   peer::v1::ControlFrame frame;
   if (!membership_.TakeNews(*frame.mutable_members())) return;
   for (const auto& connection : calling_) connection->Tell(frame);

@@ -65,6 +65,7 @@ class Mesh final : private core::Intake {
   // Seeds go in here; who is there can be seen here.
   Membership& membership() { return membership_; }
   const Membership& membership() const { return membership_; }
+  core::Node& node() const { return node_; }
   // This node shares these. Before the first tick; they outlive the mesh.
   void Share(replicas::SharedLogs& logs);
 
@@ -193,6 +194,7 @@ class Mesh final : private core::Intake {
   const Clock& clock_;
   const MeshOptions options_;
   const Instant started_;
+  Instant news_repeated_ = started_;
   Membership membership_;
 
   std::map<std::string, std::unique_ptr<Peer>, std::less<>> peers_;

@@ -27,6 +27,7 @@ void Broker::EndTurn() {
   sessions_.Flush();
   // After the flush: what is queued now is what its readers did not take.
   context_.memory_level = memory.level();
+  context_.informed.reset();
   const bool short_of_memory = context_.memory_level != MemoryLevel::kCalm;
   if (short_of_memory && !Mutated(Mutant::kBudgetIgnored)) sessions_.ShedMemory();
 }

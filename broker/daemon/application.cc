@@ -85,12 +85,13 @@ void TellKeptId(const config::Config& config, observability::Log& log) {
            {{"node", config.node.id}, {"machine", machine}});
 }
 
-Status RebuildTopicSettings(const config::Config& config, observability::Log& log) {
+Status DeriveTopicSettings(const config::Config& config, store::TopicCatalog& topics,
+                           observability::Log& log) {
   if (!config.cluster.any()) return {};
-  const auto rebuilt = replicas::SharedSettingsFile::RebuildTopicSettings(config.node.data_dir);
-  if (rebuilt.value_or(false))
-    log.Warn("topic-settings was missing; rebuilt it from shared-settings");
-  return rebuilt.status();
+  const auto warning =
+      replicas::SharedSettingsFile::DeriveTopicSettings(config.node.data_dir, topics);
+  if (warning.ok() && !warning->empty()) log.Warn(*warning);
+  return warning.status();
 }
 
 void WarnOfCertificate(const auth::TlsReloader& tls, observability::Log& log) {
@@ -229,7 +230,8 @@ Status Application::Start() {
   for (const auto& warning : config::UnknownVariables(command_line_.surroundings.environment)) {
     log_.Warn("unknown variable", {{"why", warning}});
   }
-  if (Status status = RebuildTopicSettings(config_, log_); !status.ok()) return status;
+  if (Status status = DeriveTopicSettings(config_, stores_.catalog(), log_); !status.ok())
+    return status;
   if (const Status status = stores_.Start(); !status.ok()) return status;
   node_.replay = &stores_.catalog();
   FillServices();
@@ -429,6 +431,9 @@ Status Application::StartCluster() {
   if (cluster_->shares_settings()) {
     services_.set_topic = [this](const v1::SetTopicRequest& request, auto done) {
       cluster_->SetTopic(request, std::move(done));
+    };
+    services_.replay_is_spreading = [this](FilterView topics) {
+      return cluster_->ReplayIsSpreading(topics);
     };
     services_.change_nodes = [this](const v1::ChangeNodesRequest& request, auto done) {
       cluster_->ChangeNodes(request, std::move(done));

@@ -94,10 +94,15 @@ Status CheckAddress(std::string_view key, const std::string& text) {
 // Reports only damage, because the user who runs the check may lack permission to read these files.
 Status CheckSettingsFiles(const config::Config& config) {
   using replicas::SharedSettingsFile;
-  store::TopicRules rules;
-  Status status = store::ReadSettingsFile(store::SettingsFilePath(config.node.data_dir), rules);
-  if (status.ok() && config.cluster.any()) {
-    status = SharedSettingsFile::Read(SharedSettingsFile::PathIn(config.node.data_dir)).status();
+  StatusOr<replicas::SharedSettings> shared = replicas::SharedSettings();
+  if (config.cluster.any()) {
+    shared = SharedSettingsFile::Read(SharedSettingsFile::PathIn(config.node.data_dir));
+  }
+  Status status = shared.status();
+  // Otherwise the start derives topic-settings from shared-settings.
+  if (shared.ok() && shared->rules_version() == 0) {
+    store::TopicRules rules;
+    status = store::ReadSettingsFile(store::SettingsFilePath(config.node.data_dir), rules);
   }
   return status.code() == StatusCode::kDataLoss ? status : Status();
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/groups/group_call.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -37,7 +38,7 @@ GroupCall::GroupCall(api::Caller& caller, v1::GroupRequest request, Duration wai
 }
 
 void GroupCall::Hurry() {
-  wait_until_ = broker_.now();
+  due_ = wait_until_ = broker_.now();
   Ask();
 }
 
@@ -52,9 +53,10 @@ void GroupCall::Ask() {
   if (caller_.token_ended()) return Fail(ErrorCode::kLoginEnded);
   core::GroupRequests* const groups = broker_.node().groups;
   if (groups == nullptr) return Fail(ErrorCode::kUnsupported);
-  if (broker_.now() >= wait_until_ + kCallPatience) return Fail(ErrorCode::kGroupUnavailable);
-  if (request_.kind() > v1::GroupRequest::KIND_SHOW &&
-      broker_.now() >= wait_until_ + kChangePatience) {
+  // The first group of a cluster may have to wait for the first shards and their leaders.
+  if (groups->is_setting_up() && refusal_.empty()) due_ = std::max(due_, broker_.now());
+  if (broker_.now() >= due_ + kCallPatience) return Fail(ErrorCode::kGroupUnavailable);
+  if (request_.kind() > v1::GroupRequest::KIND_SHOW && broker_.now() >= due_ + kChangePatience) {
     return;
   }
   if (request_.kind() == v1::GroupRequest::KIND_PULL && broker_.now() >= wait_until_) {

@@ -41,6 +41,8 @@ class GroupCall final : private InternalSink {
   api::Caller& caller_;
   v1::GroupRequest request_;
   Instant wait_until_;
+  // From then on the call counts how long it has had no reply.
+  Instant due_ = wait_until_;
   // The last refusal that may pass.
   std::string refusal_;
   bool subscribed_ = false;

@@ -128,7 +128,7 @@ void GroupHost::OnFilter(const std::string& group, ErrorCode error, const std::s
     posted_bytes_ -= submitted.bytes;
     const std::string& mailbox = submitted.request.mailbox();
     if (error == ErrorCode::kNoGroup) {
-      SendError(broker(), mailbox, error, NoGroupText(group));
+      SendNoGroup(mailbox, group);
     } else {
       SendError(broker(), mailbox, ErrorCode::kGroupUnavailable,
                 fmt::format("{} cannot be read: {}", GroupStateTopic(group), ErrorCodeText(error)));
@@ -166,10 +166,7 @@ void GroupHost::Route(v1::GroupRequest request, Origin origin) {
     if (MayCreate(request) && !(rules_.keeps_state() && rules_.keeps_dead_letters())) {
       return CompleteRules(std::move(request));
     }
-    if (!rules_.keeps_state()) {
-      return SendError(broker(), request.mailbox(), ErrorCode::kNoGroup,
-                       NoGroupText(request.group()));
-    }
+    if (!rules_.keeps_state()) return SendNoGroup(request.mailbox(), request.group());
   }
   const std::string_view node = NodeOf(request.group());
   // Workers that have joined go on asking.
@@ -192,12 +189,22 @@ void GroupHost::Route(v1::GroupRequest request, Origin origin) {
   }
 }
 
+void GroupHost::SendNoGroup(const std::string& mailbox, const std::string& group) {
+  if (rules_.keeps_state() || !broker().node().lacks_settings) {
+    return SendError(broker(), mailbox, ErrorCode::kNoGroup, NoGroupText(group));
+  }
+  SendError(broker(), mailbox, ErrorCode::kGroupUnavailable,
+            fmt::format("this node cannot tell whether the consumer group {} exists, because it "
+                        "lacks the settings of the storage nodes; see belfry status",
+                        group));
+}
+
 void GroupHost::CompleteRules(v1::GroupRequest request) {
   // The others are sent again.
   constexpr size_t kRulesWaitersMax = 100;
   if (waiting_for_rules_.size() == kRulesWaitersMax) return;
   waiting_for_rules_.push_back(std::move(request));
-  if (waiting_for_rules_.size() > 1) return;
+  if (is_setting_up_.exchange(true)) return;
   rules_.Complete([this](const Status& status) {
     const auto error = status.ok() ? std::nullopt : std::optional(MessageOf(status));
     reactor().Post([this, error] { OnRulesSet(error); });
@@ -205,6 +212,7 @@ void GroupHost::CompleteRules(v1::GroupRequest request) {
 }
 
 void GroupHost::OnRulesSet(const std::optional<std::string>& error) {
+  is_setting_up_ = false;
   if (!error) context_.log.Info("enabled replay for the topics belfry.group.> and belfry.dead.>");
   for (v1::GroupRequest& request : std::exchange(waiting_for_rules_, {})) {
     if (error) {

@@ -40,6 +40,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   void Stop();
 
   ErrorCode Submit(std::string_view encoded, std::string_view user, rights::Guard* guard) override;
+  bool is_setting_up() const override { return is_setting_up_; }
   // As of the last second, without their workers.
   std::vector<v1::GroupStatus> Statuses() const;
 
@@ -65,6 +66,8 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   // A request that another node has passed on.
   void OnRecord(Ref<const core::Record> record) override;
   void Route(v1::GroupRequest request, Origin origin);
+  // Or GROUP_UNAVAILABLE, if this node may have missed the settings of the cluster's first group.
+  void SendNoGroup(const std::string& mailbox, const std::string& group);
   void CompleteRules(v1::GroupRequest request);
   void OnRulesSet(const std::optional<std::string>& error);
   // Empty: no node does now.
@@ -96,6 +99,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
 
   // Of requests on their way to the reactor.
   std::atomic<size_t> posted_bytes_{0};
+  std::atomic<bool> is_setting_up_{false};
 
   mutable Mutex mutex_;
   std::vector<v1::GroupStatus> statuses_ BELFRY_GUARDED_BY(mutex_);

@@ -306,7 +306,7 @@ void ClusterHost::UpdateView() {
   const std::string lacks =
       topics_ == nullptr || before->ready ? "" : topics_->WaitingFor(has_joined);
   now->ready = before->ready || (has_joined && lacks.empty());
-  if (topics_ != nullptr && now->ready && !before->ready) topics_->settings().OnReady();
+  if (topics_ != nullptr && now->ready && !before->ready) topics_->changes().OnReady();
   if (!now->ready) {
     now->waiting_for = !refusal.empty()  ? refusal
                        : !mesh_->ready() ? mesh_->waiting_for()
@@ -538,6 +538,7 @@ void ClusterHost::HoldLogs() {
 void ClusterHost::Leave() {
   reactors_.front()->reactor().Post([this] {
     phase_ = Phase::kLeaving;
+    if (topics_ != nullptr) topics_->changes().Leave();
     mesh_->Stop();
     Tick();
   });

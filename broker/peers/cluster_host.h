@@ -124,6 +124,9 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   void SetTopic(const v1::SetTopicRequest& request, replicas::SettingsChanges::Done done) {
     topics_->changes().Change(request, std::move(done));
   }
+  bool ReplayIsSpreading(FilterView topics) const {
+    return topics_->settings().ReplayIsSpreading(topics);
+  }
 
   // For backups: see SettingsExchange and ReplicaHost. settled() on reactor 0, the others
   // Thread-safe.

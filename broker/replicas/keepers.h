@@ -23,10 +23,10 @@ class Keepers {
  public:
   // No `homes`: the cluster has not decided yet. No `keepers`: the homes keep the copies.
   Keepers(std::string node_id, const std::vector<std::string>& homes,
-          const std::vector<std::string>& keepers)
+          const std::vector<std::string>& keepers, const ShardMap::Zones& zones = {})
       : node_id_(std::move(node_id)),
         homes_(homes),
-        map_(std::make_shared<const ShardMap>(keepers.empty() ? homes : keepers)),
+        map_(std::make_shared<const ShardMap>(keepers.empty() ? homes : keepers, zones)),
         changed_(!keepers.empty()) {}
 
   // Only the first call with any nodes counts.

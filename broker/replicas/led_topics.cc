@@ -37,26 +37,16 @@ void LedTopics::AddCommitted(std::vector<core::StorePosition>& positions) const 
 void LedTopics::Conform(uint32_t group, const store::TopicScope& scope, bool may_end) const {
   const auto log = cluster_.LedLog(group);
   if (log == nullptr) return;
-  size_t unserved = 0;
-  std::string example;
-  scope.ForEachLog(*log,
-                   [&](const Ref<const core::ReplayTopic>& topic, const TopicSettings& settings) {
-                     const TopicSettings wanted = own_.ViewOf(topic->name()).rule.settings;
-                     if (wanted.replay != ReplayKind::kDisk) {
-                       if (may_end) {
-                         log->Delete(topic->name(), {});
-                       } else if (unserved++ == 0) {
-                         example = topic->name();
-                       }
-                     } else if (SettingsOfCopy(wanted) != settings) {
-                       log->Configure(topic->name(), SettingsOfCopy(wanted), {});
-                     }
-                   });
-  if (unserved == 0) return;
+  const auto is_here = [group](const std::string& topic) {
+    return ShardMap::ShardOf(topic) == (group - 1) % ShardMap::kShards;
+  };
+  if (!scope.all && scope.filters.empty() && std::ranges::none_of(scope.topics, is_here)) return;
+  const std::vector<std::string> unserved = settings_.at(group).Conform(*log, own_, scope, may_end);
+  if (unserved.empty()) return;
   lines_.Warn(
       "topics have replicas on disk, but their settings no longer have replay = \"disk\": the "
       "replicas are retained but not served; restore the setting to get the messages back",
-      {{"topics", unserved}, {"example", example}});
+      {{"topics", unserved.size()}, {"example", unserved.front()}});
 }
 
 // ---- in memory

@@ -22,6 +22,7 @@
 #include "broker/replicas/moves/arriving_logs.h"
 #include "broker/replicas/moves/places.h"
 #include "broker/replicas/moves/waiting_appends.h"
+#include "broker/replicas/settings/led_log_settings.h"
 #include "broker/store/topic_catalog.h"
 
 namespace belfry::replicas {
@@ -67,6 +68,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   Entry OpenFor(std::string_view topic, const Route& route) override;
   Entry Find(std::string_view topic) const override;
   bool OnlyReplay(FilterView filter) const override { return own_.OnlyReplay(filter); }
+  bool IsDeclaredLive(std::string_view topic) const override { return own_.IsDeclaredLive(topic); }
   bool IsDecided(std::string_view topic) const override {
     return cluster_.decided() || cluster_.ReplicasOf(topic).decided();
   }
@@ -116,6 +118,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   observability::Log& lines_;
   std::array<std::atomic<bool>, ShardMap::kGroups + 1> uses_memory_{};
   std::array<std::atomic<bool>, ShardMap::kGroups + 1> doubts_{};
+  mutable std::array<LedLogSettings, ShardMap::kGroups + 1> settings_;
   mutable CopyRules copies_;
   WaitingAppends waiting_;
 };

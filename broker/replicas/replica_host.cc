@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "broker/core/node/mutant.h"
@@ -23,7 +24,7 @@ constexpr Duration kFormPatience = std::chrono::seconds(30);
 
 ReplicaHost::ReplicaHost(Options options)
     : options_(std::move(options)),
-      keepers_(options_.node_id, options_.homes, options_.keepers),
+      keepers_(options_.node_id, options_.homes, options_.keepers, options_.zones),
       members_(options_.log),
       formation_({.node_id = options_.node_id,
                   .driver = {.directory = options_.directory,
@@ -447,10 +448,39 @@ RaftDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {
   return {.lacking = std::move(others)};
 }
 
-void ReplicaHost::ForEachLed(const store::TopicScope& scope,
-                             const store::TopicStore::Visit& visit) const {
+void ReplicaHost::ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const {
   for (const uint32_t group : Groups()) {
-    if (const auto log = LedLog(group)) scope.ForEachLog(*log, visit);
+    if (const auto log = LedLog(group)) visit(*log);
+  }
+}
+
+uint64_t ReplicaHost::Served() const {
+  const auto rules = options_.topics.rules();
+  uint64_t shards = arriving_.HasAllAlone() ? 1 : 0;
+  for (const uint32_t group : Groups()) {
+    if (arriving_.HasAll(group, rules) && LedLog(group) != nullptr) shards |= uint64_t{1} << group;
+  }
+  return shards;
+}
+
+void ReplicaHost::ConfirmLed(uint64_t shards, std::function<void(uint64_t)> done) {
+  if (shards == 0) return done(0);
+  struct Answers {
+    int missing;
+    uint64_t led;
+    std::function<void(uint64_t)> done;
+  };
+  const auto answers =
+      std::make_shared<Answers>(Answers{std::popcount(shards), 0, std::move(done)});
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    const uint64_t bit = uint64_t{1} << group;
+    if ((shards & bit) == 0) continue;
+    ConfirmLeadership(group, [post = options_.post, answers, bit](bool leads) {
+      post([answers, led = leads ? bit : 0] {
+        answers->led |= led;
+        if (--answers->missing == 0) std::exchange(answers->done, nullptr)(answers->led);
+      });
+    });
   }
 }
 

@@ -62,6 +62,7 @@ class ReplicaHost final : private Places,
     std::vector<std::string> homes;
     // Those that keep copies (SetKeepers). None: as these.
     std::vector<std::string> keepers;
+    ShardMap::Zones zones{};
     // Numbers of copies of the groups that this node has, be it one of them or not.
     std::set<uint64_t> here;
     // Those of [[topics]] in its file, which may hold soon.
@@ -115,12 +116,15 @@ class ReplicaHost final : private Places,
   Status Prepare(const store::TopicRules& next, bool hold);
   // No log is on its way to another place, as far as this node knows. On reactor 0.
   bool settled() const;
-  // These three are Thread-safe. Let go of a LedLog before Stop.
+  // These four are Thread-safe. Let go of a LedLog before Stop.
   using Places::LedLog;
-  // Visits the logs of the groups that this node leads.
-  void ForEachLed(const store::TopicScope& scope, const store::TopicStore::Visit& visit) const;
+  // See MovableLogs.
+  void ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const;
+  uint64_t Served() const;
   // Gives those logs the settings that hold now.
   void Conform(const store::TopicScope& scope);
+  // See MovableLogs. On reactor 0.
+  void ConfirmLed(uint64_t shards, std::function<void(uint64_t shards)> done);
   // Others shall lead what this node does.
   void StepDown();
   bool leads_any() const;

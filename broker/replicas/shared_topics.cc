@@ -75,6 +75,7 @@ void SharedTopics::OpenReplicas(const Options& options) {
   auto opened = ReplicaHost::Open({.node_id = options_.node_id,
                                    .homes = settings_->homes(),
                                    .keepers = settings_->changed_nodes(),
+                                   .zones = settings_->zones(),
                                    .here = CopiesIn(directory),
                                    .copies = CopiesNamedBy(options_.file),
                                    .directory = directory,
@@ -142,7 +143,7 @@ void SharedTopics::EndTurn() {
 
 void SharedTopics::FillService(peer::v1::Service& service) {
   if (keeps_copies()) replicas_->FillService(service);
-  settings_->FillService(service);
+  changes_->FillService(service);
   mesh_->membership().SetLogs(logs_digest(), settings_->rules_version() + 1);
 }
 
@@ -219,9 +220,10 @@ std::vector<std::string> SharedTopics::Problems() const {
           "the replay topics stored on node {} are unavailable until it returns", node_id));
     }
   }
-  for (const std::string& problem : {keeps_copies() ? replicas_->problem() : no_copies_,
-                                     settings_->problem(), changes_->file_problem()}) {
-    if (!problem.empty()) problems.push_back(problem);
+  for (const std::string& problem :
+       {keeps_copies() ? replicas_->problem() : no_copies_, settings_->problem(),
+        settings_->lacking_nodes(), changes_->file_problem(), changes_->lease_problem()}) {
+    if (!problem.empty() && std::ranges::count(problems, problem) == 0) problems.push_back(problem);
   }
   return problems;
 }
@@ -233,9 +235,13 @@ std::map<std::string, cluster::CopiesStatus> SharedTopics::copies() const {
 
 // ---- for settings
 
-void SharedTopics::ForEachLed(const store::TopicScope& scope,
-                              const store::TopicStore::Visit& visit) const {
-  if (replicas_ != nullptr) replicas_->ForEachLed(scope, visit);
+void SharedTopics::ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const {
+  if (replicas_ != nullptr) replicas_->ForEachLed(visit);
+}
+
+void SharedTopics::ConfirmLed(uint64_t shards, std::function<void(uint64_t)> done) {
+  if (replicas_ == nullptr) return done(0);
+  replicas_->ConfirmLed(shards, std::move(done));
 }
 
 void SharedTopics::Conform(const store::TopicScope& scope) {

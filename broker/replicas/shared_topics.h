@@ -85,8 +85,9 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   // Passes the homes and keepers of the settings on to the other components.
   void UseKeepers();
 
-  void ForEachLed(const store::TopicScope& scope,
-                  const store::TopicStore::Visit& visit) const override;
+  void ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const override;
+  uint64_t Served() const override { return replicas_ == nullptr ? 1 : replicas_->Served(); }
+  void ConfirmLed(uint64_t shards, std::function<void(uint64_t)> done) override;
   void Conform(const store::TopicScope& scope) override;
   Status MayMove(const std::vector<std::string>& keepers) const override;
   Status Prepare(const store::TopicRules& next, bool hold) override;

@@ -341,6 +341,13 @@ int64_t DiskKeeper::StoredAt(const DiskTopic& topic, const BatchHead& batch) con
   return batch.time_unix_us - topic.moved_ahead_us;
 }
 
+bool DiskKeeper::HasOlderThan(const DiskTopic& topic, Duration age) const {
+  const Offset floor = topic.handle->floor();
+  if (floor >= topic.handle->head()) return false;
+  const std::optional<BatchHead> oldest = reader_.HeadAt(topic, floor);
+  return !oldest || StoredAt(topic, *oldest) < times_.NowMicros() - Micros(age);
+}
+
 std::optional<int64_t> DiskKeeper::OldestOf(DiskTopic& topic) {
   if (topic.oldest_us == 0) {
     const std::optional<BatchHead> oldest = reader_.HeadAt(topic, topic.handle->floor());

@@ -51,6 +51,8 @@ class DiskKeeper final : private KeeperThread::Keeper {
   void Trim(TopicStore::Done done);
   // A deleted topic's rows are gone: its room on the disk may be given back.
   void Reclaim(Ref<DiskTopic> topic);
+  // See TopicStore::HasOlderThan. Thread-safe.
+  bool HasOlderThan(const DiskTopic& topic, Duration age) const;
   void Stop();
 
  private:

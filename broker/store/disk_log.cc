@@ -67,6 +67,8 @@ class RocksLog final : public DiskLog {
   void DropArriving(const std::function<bool(std::string_view topic)>& which) override;
   uint64_t Kept(std::string_view name) const override;
   Status Keep(std::string_view name, uint64_t number) override;
+  void KeepSoon(std::string_view name, uint64_t number) override { KeepThen(name, number, {}); }
+  bool HasOlderThan(const ReplayTopic& log, Duration age) const override;
   Status CopyTo(const std::string& path) override;
   StoreStats stats() const override;
   void ReportHeldValues() override {
@@ -79,6 +81,7 @@ class RocksLog final : public DiskLog {
  private:
   void TakeOutArriving(const std::function<bool(const DiskTopics::Entry&)>& arrives);
   void Begin();
+  void KeepThen(std::string_view name, uint64_t number, Done done);
   void ReportHeldValues(const DiskTopic& topic);
   void WriteRow(Ref<DiskTopic> topic, bool sync, Done done);
   ReadAnswer ReadValuesNow(const core::ReadRequest& request);
@@ -432,18 +435,27 @@ StatusOr<std::vector<MovingLog>> RocksLog::Import(std::string_view rows,
   return whole;
 }
 
+void RocksLog::KeepThen(std::string_view name, uint64_t number, Done done) {
+  writer_->Change(
+      [this, name = std::string(name), number](rocksdb::WriteBatch& batch) {
+        batch.Put(rocks_->state(), name, EncodeNumber(name, number));
+      },
+      /*sync=*/true, std::move(done));
+}
+
 Status RocksLog::Keep(std::string_view name, uint64_t number) {
   std::promise<void> kept;
-  writer_->Change(
-      [&](rocksdb::WriteBatch& batch) {
-        batch.Put(rocks_->state(), SliceOf(name), EncodeNumber(name, number));
-      },
-      /*sync=*/true, [&] { kept.set_value(); });
+  KeepThen(name, number, [&] { kept.set_value(); });
   kept.get_future().wait();
   return writer_->stepped_down() ? Unavailable("another node is the leader") : Status();
 }
 
 uint64_t RocksLog::Kept(std::string_view name) const { return KeptIn(*rocks_, name); }
+
+bool RocksLog::HasOlderThan(const ReplayTopic& log, Duration age) const {
+  const Ref<DiskTopic> topic = topics_.FindId(log.id());
+  return topic && keeper_->HasOlderThan(*topic, age);
+}
 
 void RocksLog::DropArriving(const std::function<bool(std::string_view topic)>& which) {
   for (const DiskTopics::Entry& entry : arriving_.All()) {

@@ -16,7 +16,24 @@ uint64_t MessagesIn(const core::ReplayTopic& log) {
   return log.head() - floor;
 }
 
+// The limits that are lower in `next`. A limit of 0 is none.
+SettingFields LowerLimits(const TopicSettings& before, const TopicSettings& next) {
+  const auto if_lower = [&](SettingFields bit, auto limit) -> SettingFields {
+    const auto none = TopicSettings().*limit;
+    return next.*limit != none && (before.*limit == none || next.*limit < before.*limit) ? bit : 0;
+  };
+  return if_lower(field::kRetainMessages, &TopicSettings::retain_messages) |
+         if_lower(field::kRetainBytes, &TopicSettings::retain_bytes) |
+         if_lower(field::kRetainAge, &TopicSettings::retain_age) |
+         (before.keys != 0 && next.keys == 0 ? field::kKeys : 0);
+}
+
 }  // namespace
+
+bool Tightens(const TopicSettings& before, const TopicSettings& next, SettingFields may_shrink) {
+  if (before.replay == ReplayKind::kNone) return false;
+  return next.replay != before.replay || (LowerLimits(before, next) & ~may_shrink) != 0;
+}
 
 void Losses::Count(const core::ReplayTopic& log, uint64_t messages, uint64_t values) {
   if (messages == 0 && values == 0) return;
@@ -27,29 +44,24 @@ void Losses::Count(const core::ReplayTopic& log, uint64_t messages, uint64_t val
 
 void Losses::Add(const core::ReplayTopic& log) { Count(log, MessagesIn(log), log.values()); }
 
-void Losses::AddShrinking(const core::ReplayTopic& log, const TopicSettings& before,
-                          const TopicSettings& next, SettingFields may_shrink) {
-  // A limit of 0 is none.
-  const auto shrinks = [&](SettingFields bit, auto limit) {
-    const auto none = TopicSettings().*limit;
-    return (may_shrink & bit) == 0 && next.*limit != none &&
-           (before.*limit == none || next.*limit < before.*limit);
-  };
+void Losses::AddShrinking(const TopicStore& store, const core::ReplayTopic& log,
+                          const TopicSettings& before, const TopicSettings& next,
+                          SettingFields may_shrink) {
+  const SettingFields lower = LowerLimits(before, next);
+  const auto shrinks = [&](SettingFields bit) { return (lower & bit & ~may_shrink) != 0; };
   const uint64_t kept = MessagesIn(log);
   uint64_t messages = 0;
-  if (shrinks(field::kRetainMessages, &TopicSettings::retain_messages)) {
-    messages = kept - std::min(kept, next.retain_messages);
-  }
-  const bool too_large =
-      shrinks(field::kRetainBytes, &TopicSettings::retain_bytes) && log.bytes() > next.retain_bytes;
-  if (kept != 0 && (too_large || shrinks(field::kRetainAge, &TopicSettings::retain_age))) {
+  if (shrinks(field::kRetainMessages)) messages = kept - std::min(kept, next.retain_messages);
+  const bool too_large = shrinks(field::kRetainBytes) && log.bytes() > next.retain_bytes;
+  if (kept != 0 &&
+      (too_large || (shrinks(field::kRetainAge) && store.HasOlderThan(log, next.retain_age)))) {
     messages = kept;
     at_most_ = true;
   }
   // --keys none alone must not delete the state of consumer groups.
   const SettingFields allows =
       log.name().starts_with(kGroupStatePrefix) ? field::kAll : field::kKeys;
-  const bool ends_values = (may_shrink & allows) != allows && before.keys != 0 && next.keys == 0;
+  const bool ends_values = (may_shrink & allows) != allows && (lower & field::kKeys) != 0;
   Count(log, messages, ends_values ? log.values() : 0);
 }
 

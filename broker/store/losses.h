@@ -12,16 +12,22 @@
 
 #include "broker/core/replay/replay_topic.h"
 #include "broker/store/partial_settings.h"
+#include "broker/store/topic_store.h"
 
 namespace belfry::store {
+
+// Whether a log may lose something by the new settings, other than by the fields `may_shrink`.
+bool Tightens(const TopicSettings& before, const TopicSettings& next, SettingFields may_shrink);
 
 class Losses {
  public:
   // The whole log goes.
   void Add(const core::ReplayTopic& log);
   // The log stays. Counts what lower limits take from it, except in the fields `may_shrink`.
-  void AddShrinking(const core::ReplayTopic& log, const TopicSettings& before,
-                    const TopicSettings& next, SettingFields may_shrink);
+  // May block on the disk.
+  void AddShrinking(const TopicStore& store, const core::ReplayTopic& log,
+                    const TopicSettings& before, const TopicSettings& next,
+                    SettingFields may_shrink);
 
   bool any() const { return !topics_.empty(); }
   // "3 messages and 1 key-value entry of 2 topics: a, b"

@@ -422,6 +422,13 @@ std::optional<core::TopicSettings> MemoryLog::SettingsOf(std::string_view name) 
   return topic ? topics_.SettingsOf(topic->handle->id()) : std::nullopt;
 }
 
+bool MemoryLog::HasOlderThan(const ReplayTopic& log, Duration age) const {
+  const Ref<Topic> topic = topics_.FindId(log.id());
+  MutexLock lock(mutex_);
+  return topic && !topic->pieces.empty() &&
+         clock_.SinceBoot() - topic->pieces.front().appended > age;
+}
+
 bool MemoryLog::Configure(std::string_view name, const core::TopicSettings& settings, Done done) {
   const Ref<Topic> topic = topics_.Configure(name, settings);
   if (!topic) return false;

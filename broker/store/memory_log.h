@@ -39,7 +39,7 @@
 
 namespace belfry::store {
 
-class MemoryLog final : public TopicStore {
+class MemoryLog : public TopicStore {
  public:
   struct Options {
     // Runs what is posted one after the other, in order.
@@ -75,6 +75,7 @@ class MemoryLog final : public TopicStore {
   void AddForgotten(FilterView filter, std::vector<core::Forgotten>& all) const override;
   // To be called about once a second: nothing here does it by itself.
   void Trim(Done done) override;
+  bool HasOlderThan(const core::ReplayTopic& log, Duration age) const override;
   StoreStats stats() const override;
 
  private:

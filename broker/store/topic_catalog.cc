@@ -54,10 +54,21 @@ TopicCatalog::TopicCatalog(Options options)
   BELFRY_CHECK(options_.memory != nullptr);
 }
 
+TopicCatalog::Consent TopicCatalog::Consent::Of(const TopicChange& change) {
+  return {[all = change.delete_messages](std::string_view) { return all; }, MayShrink(change)};
+}
+
+Status TopicCatalog::ReadSettings(TopicRules& rules) {
+  if (!recorded_) return ReadSettingsFile(options_.settings_path, rules);
+  rules.SetRunTime(recorded_->run_time());
+  rules.SetVersion(recorded_->version());
+  return {};
+}
+
 Status TopicCatalog::Start(std::vector<FilterSettings> configuration, bool disk_exists) {
   TopicRules rules;
   rules.SetConfiguration(std::move(configuration));
-  if (Status status = ReadSettingsFile(options_.settings_path, rules); !status.ok()) return status;
+  if (Status status = ReadSettings(rules); !status.ok()) return status;
   if (disk_exists || rules.AnyDisk()) {
     offline_rules_.Read();
     if (Status status = OpenDisk(rules); !status.ok() && !offline()) return status;
@@ -69,7 +80,7 @@ Status TopicCatalog::Start(std::vector<FilterSettings> configuration, bool disk_
 void TopicCatalog::StartOffline(std::vector<FilterSettings> configuration, std::string why) {
   TopicRules rules;
   rules.SetConfiguration(std::move(configuration));
-  if (!ReadSettingsFile(options_.settings_path, rules).ok()) {
+  if (!ReadSettings(rules).ok()) {
     why += fmt::format(
         "; topic settings made at run time cannot be read ({}) and are not in effect meanwhile",
         options_.settings_path);
@@ -97,7 +108,7 @@ void TopicCatalog::SetConfiguration(std::vector<FilterSettings> configuration,
   changes_([this, configuration = std::move(configuration), done = std::move(done)]() mutable {
     TopicRules next = *rules();
     next.SetConfiguration(std::move(configuration));
-    done(Adopt(std::move(next), {.persist = false, .may_go = MayGo::kServed}));
+    done(Adopt(std::move(next), {.persist = false, .ends_served = true}));
   });
 }
 
@@ -107,34 +118,18 @@ void TopicCatalog::Change(TopicChange change,
     StatusOr<TopicRules> next = Changed(*rules(), change);
     if (!next.ok()) return done(next.status());
     const Status status =
-        Adopt(*std::move(next), {.persist = true,
-                                 .may_go = change.delete_messages ? MayGo::kAll : MayGo::kNone,
-                                 .may_shrink = MayShrink(change)});
+        Adopt(*std::move(next), {.persist = true, .consent = Consent::Of(change)});
     if (!status.ok()) return done(status);
     done(AnswerOf(*rules(), change));
   });
 }
 
-void TopicCatalog::Check(Next next, bool delete_messages, std::function<void(Status)> done,
-                         SettingFields may_shrink) {
-  const Adoption how = {.may_go = delete_messages ? MayGo::kAll : MayGo::kNone,
-                        .may_shrink = may_shrink};
-  changes_([this, next = std::move(next), how, done = std::move(done)] {
-    const Rules before = rules();
-    const StatusOr<TopicRules> after = next(*before);
-    if (!after.ok()) return done(after.status());
-    done(CheckLogs(*before, *after, how));
-  });
+Status TopicCatalog::Check(const TopicRules& next, const Consent& consent) const {
+  return CheckLogs(*rules(), next, {.consent = consent});
 }
 
-void TopicCatalog::Follow(std::function<void(TopicRules&)> edit, bool delete_messages,
-                          std::function<void(Status)> done) {
-  changes_([this, edit = std::move(edit), delete_messages, done = std::move(done)] {
-    TopicRules next = *rules();
-    edit(next);
-    done(Adopt(std::move(next),
-               {.persist = true, .may_go = delete_messages ? MayGo::kAll : MayGo::kServed}));
-  });
+Status TopicCatalog::Follow(TopicRules next, const Consent& consent, const Record& record) {
+  return Adopt(std::move(next), {.persist = true, .consent = consent, .record = record});
 }
 
 void TopicCatalog::Delete(std::string topic, std::function<void(Status)> done) {
@@ -152,11 +147,12 @@ Status TopicCatalog::DeleteNow(const std::string& topic) {
   if (answer.settings.replay == ReplayKind::kDisk && answer.settings.replicas != 1) {
     return Unavailable(fmt::format("topic {} is moving to its replicas; try again", topic));
   }
-  bool known = answer.source == SettingsSource::kRunTimeTopic;
+  bool known = answer.source == SettingsSource::kRunTimeTopic && !in_cluster_;
   if (known) {
     TopicRules next = *before;
     next.ForgetTopic(topic);
-    const Status status = Adopt(std::move(next), {.persist = true, .may_go = MayGo::kAll});
+    const Status status = Adopt(
+        std::move(next), {.persist = true, .consent = Consent::Of({.delete_messages = true})});
     if (!status.ok()) return status;
   }
   Deletions deletions;
@@ -216,9 +212,8 @@ Status TopicCatalog::LockSettings() {
   if (!lock.ok()) return FailedPrecondition(MessageOf(lock.status()));
   // Until now others could write it.
   TopicRules written;
-  if (Status status = ReadSettingsFile(options_.settings_path, written); !status.ok())
-    return status;
-  if (!written.SameAtRunTime(*rules())) {
+  if (Status status = ReadSettings(written); !status.ok()) return status;
+  if (!recorded_ && !in_cluster_ && !written.SameAtRunTime(*rules())) {
     return FailedPrecondition(
         fmt::format("another broker has changed {} since this one started; restart this one, and "
                     "give each broker its own node.data_dir",
@@ -228,27 +223,47 @@ Status TopicCatalog::LockSettings() {
   return {};
 }
 
+Status TopicCatalog::Store(const TopicRules& before, const TopicRules& next, const Adoption& how) {
+  const Record& record = how.record;
+  bool is_recorded = false;
+  // Whether the change ends with this error of the disk.
+  const auto ends = [&](const Status& status) {
+    if (status.ok()) return false;
+    if (!record.is_optional && !is_recorded) return true;
+    if (record.unsaved != nullptr && record.unsaved->ok()) *record.unsaved = status;
+    return false;
+  };
+  const Status locked = how.persist ? LockSettings() : Status();
+  if (ends(locked)) return locked;
+  if (Status status = NeedDisk(next); ends(status)) return status;
+  if (offline()) {
+    if (Status status = offline_rules_.Change(before, next); ends(status)) return status;
+  }
+  // Stale logs go before anybody can get at them again, also after a crash. The store may only just
+  // be open, and publishers have gone on.
+  std::optional<Status> allowed;
+  const auto drop = [&] {
+    allowed = CheckLogs(before, next, how);
+    if (allowed->ok()) DropStaleLogs(before, next);
+    return *allowed;
+  };
+  if (how.persist && locked.ok()) {
+    const Status written = settings_writer_.Write(next, [&] {
+      if (Status dropped = drop(); !dropped.ok() || !record.write) return dropped;
+      Status status = record.write();
+      is_recorded = status.ok();
+      return status;
+    });
+    if (allowed.value_or(Status()).ok() && ends(written)) return written;
+  }
+  return allowed ? *allowed : drop();
+}
+
 Status TopicCatalog::Adopt(TopicRules next, Adoption how) {
   const Rules before = rules();
-  const auto check = [&] { return CheckLogs(*before, next, how); };
   // What is refused makes no file and opens no store.
-  if (Status status = check(); !status.ok()) return status;
-  if (how.persist) {
-    if (Status status = LockSettings(); !status.ok()) return status;
-  }
-  if (Status status = NeedDisk(next); !status.ok()) return status;
-  if (offline()) {
-    if (Status status = offline_rules_.Change(*before, next); !status.ok()) return status;
-  }
-  // Before anybody can get at them again, also after a crash. The store may only just be open, and
-  // publishers have gone on.
-  const auto drop = [&] {
-    const Status status = check();
-    if (status.ok()) DropStaleLogs(*before, next);
-    return status;
-  };
-  const Status dropped = how.persist ? settings_writer_.Write(next, drop) : drop();
-  if (!dropped.ok()) return dropped;
+  if (Status status = CheckLogs(*before, next, how); !status.ok()) return status;
+  if (Status status = Store(*before, next, how); !status.ok()) return status;
   const TopicScope scope = next.ChangedSince(*before);
   MarkUnserved(next, scope);
   const Rules shared = Replace(std::move(next));
@@ -260,7 +275,6 @@ Status TopicCatalog::Adopt(TopicRules next, Adoption how) {
 
 Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
                                const Adoption& how) const {
-  const MayGo may_go = how.may_go;
   const std::optional<std::string> why_offline = offline();
   bool needs_disk = false;
   Losses losses;
@@ -272,20 +286,20 @@ Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
                const ReplayKind wanted = next.ReplayOf(name);
                const Ref<const core::ReplayTopic> log = store.Find(name);
                if (log && served && wanted == kind) {
-                 losses.AddShrinking(*log, before.For(name).settings, next.For(name).settings,
-                                     how.may_shrink);
+                 losses.AddShrinking(store, *log, before.For(name).settings,
+                                     next.For(name).settings, how.consent.to_shrink);
                }
                if (served == (wanted == kind)) return;
                needs_disk = needs_disk || wanted == ReplayKind::kDisk;
-               if (may_go == MayGo::kAll || (served && may_go == MayGo::kServed)) return;
+               if (how.consent.AllowsDeleting(name) || (served && how.ends_served)) return;
                if (log) losses.Add(*log);
              });
   if (needs_disk && why_offline) return Offline(*why_offline);
   if (!losses.any()) return {};
   return Aborted(fmt::format("this deletes {}; {}", losses.Text(),
-                             may_go == MayGo::kNone
-                                 ? "set delete_messages to allow it"
-                                 : "restart the broker to serve them, or delete them first"));
+                             how.ends_served
+                                 ? "restart the broker to serve them, or delete them first"
+                                 : "set delete_messages to allow it"));
 }
 
 void TopicCatalog::DropStaleLogs(const TopicRules& before, const TopicRules& next) {

@@ -65,6 +65,11 @@ class TopicCatalog final : public core::ReplayCatalog {
 
   explicit TopicCatalog(Options options);
 
+  // In a cluster, before Start: the settings of run time are these, whatever the settings file
+  // says.
+  void StartFrom(TopicRules recorded) { recorded_ = std::move(recorded); }
+  // From now on only Follow changes the settings of run time. Before anybody uses the catalog.
+  void LeaveSettingsToCluster() { in_cluster_ = true; }
   // Reads the settings of run time and opens the store on disk if it is needed or `disk_exists`.
   Status Start(std::vector<FilterSettings> configuration, bool disk_exists);
   // After a Start that failed: goes on without the store on disk, for this reason.
@@ -78,17 +83,36 @@ class TopicCatalog final : public core::ReplayCatalog {
   // The settings that hold afterwards. ABORTED: messages would go that the change does not allow
   // to.
   void Change(TopicChange change, std::function<void(StatusOr<TopicRules::Answer>)> done);
-  // Whether the logs here allow these rules. It changes nothing. `delete_messages`: as of
-  // TopicChange; `may_shrink`: see MayShrink.
-  using Next = std::function<StatusOr<TopicRules>(const TopicRules&)>;
-  void Check(Next next, bool delete_messages, std::function<void(Status)> done,
-             SettingFields may_shrink = field::kAll);
-  // `edit` makes the rules what other nodes have already. `delete_messages`: as of TopicChange;
-  // without it those may go that are served now, as with SetConfiguration.
-  void Follow(std::function<void(TopicRules&)> edit, bool delete_messages,
-              std::function<void(Status)> done);
-  // The log, and what was set at run time for exactly this topic. NOT_FOUND: there is neither.
+  // The log and, unless the settings are a cluster's, what was set at run time for exactly this
+  // topic. NOT_FOUND: there is neither.
   void Delete(std::string topic, std::function<void(Status)> done) override;
+
+  // For the settings of a cluster. Check and Follow block, and are called only by work that was
+  // posted, or before anybody uses the catalog.
+  void Post(std::function<void()> work) const { changes_(std::move(work)); }
+  // What an operator has agreed to lose.
+  struct Consent {
+    // Whether the topic may lose its log. None: no topic may.
+    std::function<bool(std::string_view topic)> to_delete{};
+    // See MayShrink.
+    SettingFields to_shrink = field::kAll;
+
+    static Consent Of(const TopicChange& change);
+    bool AllowsDeleting(std::string_view topic) const { return to_delete && to_delete(topic); }
+  };
+  // Whether the logs here allow these rules. ABORTED: messages would go without consent.
+  Status Check(const TopicRules& next, const Consent& consent) const;
+  // The file that the settings file is derived from.
+  struct Record {
+    // Called when nothing else stands in the way. From then on the rules hold.
+    std::function<Status()> write{};
+    // The rules hold even if nothing can be written.
+    bool is_optional = false;
+    // Gets the first error of the disk in spite of which the rules hold.
+    Status* unsaved = nullptr;
+  };
+  // Makes `next` the rules that hold. After an error they are as they were.
+  Status Follow(TopicRules next, const Consent& consent, const Record& record);
 
   View ViewOf(std::string_view topic) const;
   // Whether any topic may have replay.
@@ -106,6 +130,9 @@ class TopicCatalog final : public core::ReplayCatalog {
   Entry Open(std::string_view topic) override;
   Entry Find(std::string_view topic) const override;
   bool OnlyReplay(FilterView filter) const override;
+  bool IsDeclaredLive(std::string_view topic) const override {
+    return rules()->IsDeclaredLive(topic);
+  }
   Placement PlacementOf(FilterView filter) const override {
     return {.replicas = rules()->ReplicasWithin(filter)};
   }
@@ -130,18 +157,21 @@ class TopicCatalog final : public core::ReplayCatalog {
   void BeginWith(TopicRules rules);
   // What the store has to learn when it is open again.
   void KeepOffline(const TopicRules& rules);
-  // Which logs with messages a change may delete.
-  enum class MayGo { kNone, kServed, kAll };
   struct Adoption {
     // In the settings file.
     bool persist = false;
-    MayGo may_go = MayGo::kNone;
-    SettingFields may_shrink = field::kAll;
+    Consent consent{};
+    // Logs that are served now may go without consent.
+    bool ends_served = false;
+    Record record{};
   };
+  Status ReadSettings(TopicRules& rules);
   // Makes `next` the rules that hold, and the logs what they say. After an error everything is as
   // it was, but that logs which were not served may be gone if the very last step of writing the
   // settings file fails.
   Status Adopt(TopicRules next, Adoption how);
+  // The part of Adopt that needs the disk.
+  Status Store(const TopicRules& before, const TopicRules& next, const Adoption& how);
   Status LockSettings();
   // Whether the logs allow it. ABORTED: one with messages would go that may not.
   Status CheckLogs(const TopicRules& before, const TopicRules& next, const Adoption& how) const;
@@ -164,6 +194,9 @@ class TopicCatalog final : public core::ReplayCatalog {
   Rules rules_ BELFRY_GUARDED_BY(mutex_);
   std::function<void()> on_rules_ BELFRY_GUARDED_BY(mutex_);
   std::optional<std::string> offline_ BELFRY_GUARDED_BY(mutex_);
+
+  std::optional<TopicRules> recorded_;
+  bool in_cluster_ = false;
 
   // Used by Start, then by changes_ alone.
   OfflineRules offline_rules_;

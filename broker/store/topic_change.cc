@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "broker/store/losses.h"
+#include "common/topic/filter_cover.h"
 #include "common/topic/topic.h"
 
 namespace belfry::store {
@@ -69,9 +71,32 @@ Status ValidateName(const TopicChange& change) {
   return ValidateFilter({kind, change.name}, kTopicBytesMax);
 }
 
+// What narrower filters say of the fields that a declaration sets, the lowest precedence first.
+std::vector<FilterPart> PartsAbove(const TopicRules& rules, const TopicChange& change,
+                                   SettingFields declared) {
+  if (!change.is_filter || !change.protect_messages || change.whole) return {};
+  const std::vector<FilterPart>& parts = rules.run_time().filters;
+  std::vector<FilterPart> above;
+  for (auto part = parts.begin(); part != parts.end(); ++part) {
+    const FilterView narrower{FilterKind::kWildcard, part->match};
+    if (part->match == change.name || !Covers(change.name, narrower)) continue;
+    if (Spares(change.name, part->match)) continue;
+    SettingFields fields = declared & part->set.fields & field::kAll;
+    // What a later filter has replaced does not come back.
+    for (auto later = parts.begin(); later != part; ++later) {
+      if (Covers(later->match, narrower) && !Spares(later->match, part->match)) {
+        fields &= ~later->set.fields;
+      }
+    }
+    if (fields != 0) above.insert(above.begin(), {part->match, part->set.Only(fields)});
+  }
+  return above;
+}
+
 }  // namespace
 
-StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change) {
+StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
+                             const OnSet& on_set) {
   if (Status status = ValidateName(change); !status.ok()) return status;
   TopicRules changed = rules;
   if (change.reset) {
@@ -85,6 +110,7 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change)
           fmt::format("nothing was set at run time for {} {}; the configuration already applies",
                       change.is_filter ? "the filter" : "the topic", change.name));
     }
+    if (on_set) on_set(change.name, change.is_filter, changed);
     return changed;
   }
   if (SaysNothing(change)) {
@@ -108,7 +134,40 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change)
   } else {
     changed.SetTopic(change.name, set.values, set.fields);
   }
+  if (on_set) on_set(change.name, change.is_filter, changed);
+  for (const FilterPart& part : PartsAbove(rules, change, set.fields)) {
+    changed.SetFilter(part.match, part.set.values, part.set.fields);
+    if (on_set) on_set(part.match, /*is_filter=*/true, changed);
+  }
   return changed;
+}
+
+std::set<uint64_t> TightenedReplicas(const TopicRules& rules, const TopicRules& next,
+                                     const TopicChange& change) {
+  std::set<uint64_t> replicas;
+  if (change.delete_messages) return replicas;
+  const auto compare = [&](const TopicSettings& before, const TopicSettings& after) {
+    if (Tightens(before, after, MayShrink(change))) replicas.insert(before.replicas);
+  };
+  if (!change.is_filter) {
+    compare(rules.For(change.name).settings, next.For(change.name).settings);
+    return replicas;
+  }
+  const auto distinct = [&](const TopicRules& some) {
+    std::vector<TopicSettings> all;
+    for (const TopicSettings& settings : some.Within(change.name)) {
+      if (std::ranges::count(all, settings) == 0) all.push_back(settings);
+    }
+    return all;
+  };
+  // After a reset, any of the settings may take the place of any other.
+  const std::vector<TopicSettings> after_reset =
+      change.reset ? distinct(next) : std::vector<TopicSettings>();
+  for (const TopicSettings& before : change.reset ? distinct(rules) : rules.Within(change.name)) {
+    if (!change.reset) compare(before, SetBy(change).Over(before));
+    for (const TopicSettings& after : after_reset) compare(before, after);
+  }
+  return replicas;
 }
 
 std::optional<TopicSettings> AlreadySet(const TopicRules& rules, const TopicChange& change) {

@@ -6,7 +6,9 @@
 // Threads: values. Errors: INVALID_ARGUMENT for settings that do not go together.
 #pragma once
 
+#include <functional>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "broker/store/topic_rules.h"
@@ -29,7 +31,8 @@ struct TopicChange {
   std::optional<uint32_t> keys{};
   // Messages may go with the log that a topic loses.
   bool delete_messages = false;
-  // Without delete_messages, not even a field that the change names may delete anything.
+  // It is a declaration (EnsureTopics). Without delete_messages, not even a field that it names may
+  // delete anything, and it goes beneath the narrower filters that were set at run time.
   bool protect_messages = false;
   // It fixes all fields, because some node of the cluster knows no other kind of setting.
   bool whole = false;
@@ -38,8 +41,15 @@ struct TopicChange {
 // The fields whose new values may delete messages or key-value entries.
 SettingFields MayShrink(const TopicChange& change);
 
-// The rules with the change in them.
-StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change);
+// The rules with the change in them. `on_set` gets each topic or filter that is set or reset, with
+// the rules as of then: first the one that the change names, then those that stay above it.
+using OnSet = std::function<void(const std::string& name, bool is_filter, const TopicRules& rules)>;
+StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
+                             const OnSet& on_set = {});
+// The replication factors of the logs from which the change may delete something without consent.
+// `next`: the rules with the change in them.
+std::set<uint64_t> TightenedReplicas(const TopicRules& rules, const TopicRules& next,
+                                     const TopicChange& change);
 // The settings of the topic or filter, if it has what the change names. Setting a filter again
 // would put it before those that were set since.
 std::optional<TopicSettings> AlreadySet(const TopicRules& rules, const TopicChange& change);

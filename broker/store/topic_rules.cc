@@ -59,6 +59,13 @@ TopicRules::Answer TopicRules::For(std::string_view topic, std::string* filter) 
   return {layer.settings(), layer.source};
 }
 
+bool TopicRules::IsDeclaredLive(std::string_view topic) const {
+  const auto table = std::ranges::find_if(configuration_, [topic](const FilterSettings& rule) {
+    return Matches({FilterKind::kWildcard, rule.match}, topic);
+  });
+  return table != configuration_.end() && !HasReplay(table->settings);
+}
+
 bool TopicRules::AnyTopic(FilterView filter, const Test& test) const {
   return topics_.Any(PrefixOf(filter),
                      [&](const std::string& topic, const TopicSettings& settings) {

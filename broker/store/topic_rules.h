@@ -41,11 +41,15 @@ class TopicRules {
   struct Answer {
     TopicSettings settings{};
     SettingsSource source = SettingsSource::kDefault;
+    // Of a change in a cluster: see v1::TopicSettings::unconfirmed.
+    bool unconfirmed = false;
   };
 
   // `filter` gets that of the rule, unless the topic itself was set or nothing was.
   Answer For(std::string_view topic, std::string* filter = nullptr) const;
   ReplayKind ReplayOf(std::string_view topic) const { return For(topic).settings.replay; }
+  // The first table of the configuration that matches the topic has no replay.
+  bool IsDeclaredLive(std::string_view topic) const;
   // Whether every topic that matches has replay; false when in doubt.
   bool OnlyReplay(FilterView filter) const;
   // That of every topic that matches, but for those set by name; none: they differ, or may.
@@ -81,6 +85,11 @@ class TopicRules {
   };
   const RunTime& run_time() const { return run_time_; }
   void SetRunTime(RunTime run_time);
+
+  // In a cluster, the highest version of the shared settings that these come from. It is neither
+  // stored nor compared.
+  uint64_t version() const { return version_; }
+  void SetVersion(uint64_t version) { version_ = version; }
 
   void SetConfiguration(std::vector<FilterSettings> rules);
   const std::vector<FilterSettings>& configuration() const { return configuration_; }
@@ -139,6 +148,7 @@ class TopicRules {
   // How many of topics_ are of each kind, and how many are partial.
   std::map<Kind, size_t> kinds_;
   size_t partial_topics_ = 0;
+  uint64_t version_ = 0;
 };
 
 }  // namespace belfry::store

@@ -88,6 +88,11 @@ class TopicStore : public core::MessageLog {
   // it is through.
   virtual void Trim(Done done) = 0;
 
+  // Whether that retention would remove a message of the log now; true when in doubt. May block.
+  virtual bool HasOlderThan(const core::ReplayTopic& /*log*/, Duration /*age*/) const {
+    return true;
+  }
+
   // Puts a copy of what it has into this folder, which is not there yet, and must be on the same
   // disk. Blocks.
   virtual Status CopyTo(const std::string& /*path*/) {
@@ -122,6 +127,8 @@ class TopicStore : public core::MessageLog {
   virtual Status Keep(std::string_view /*name*/, uint64_t /*number*/) {
     return FailedPrecondition("an in-memory store persists nothing");
   }
+  // The same without waiting. The number is stored before any later change of a log.
+  virtual void KeepSoon(std::string_view /*name*/, uint64_t /*number*/) {}
 
   virtual StoreStats stats() const = 0;
 };

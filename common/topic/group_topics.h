@@ -31,6 +31,11 @@ inline std::string GroupStateTopic(std::string_view group) {
 
 // Also of a filter.
 inline bool IsOwnTopic(std::string_view topic) { return topic.starts_with(kOwnTopicsPrefix); }
+// The state or the dead letters of groups; also of a filter.
+inline bool IsGroupTopic(std::string_view topic) {
+  return IsOwnTopic(topic) &&
+         (topic.starts_with(kGroupStatePrefix) || topic.starts_with(kDeadLetterPrefix));
+}
 
 inline Status ValidateGroupName(std::string_view name) {
   constexpr size_t kBytesMax = 128;

@@ -290,9 +290,12 @@ TEST_P(MessageLogContract, RetentionByAgeRemovesWhatIsOlder) {
   Publish(topic, "p", {{4, 2}});
   harness_.Trim();
   EXPECT_EQ(topic->floor(), 0u);
+  EXPECT_TRUE(log().HasOlderThan(*topic, std::chrono::minutes(49)));
+  EXPECT_FALSE(log().HasOlderThan(*topic, std::chrono::minutes(51)));
   harness_.clock().Advance(std::chrono::minutes(20));
   harness_.Trim();
   EXPECT_EQ(topic->floor(), 3u);
+  EXPECT_FALSE(log().HasOlderThan(*topic, std::chrono::minutes(21))) << "of those that are left";
   harness_.clock().Advance(std::chrono::minutes(60));
   harness_.Trim();
   EXPECT_EQ(topic->floor(), 5u);

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster of the last release without regions gets this version and its labels, node by node, under traffic.
 
-It needs that release's belfryd in the last folder of BELFRY_RELEASED_BIN: `./dev test --long` builds it."""
+It needs that release's belfryd in the third folder of BELFRY_RELEASED_BIN: `./dev test --long` builds it."""
 import unittest
 
 from cluster_test import ClusterCase, Node
@@ -40,7 +40,7 @@ class RegionsUpgrade(ClusterCase):
 
     def test_node_by_node(self):
         for name in REGIONS:
-            self.start_node(name, f"{RELEASED[-1]}/belfryd")
+            self.start_node(name, f"{RELEASED[2]}/belfryd")
         self.await_cluster()
         for step, (name, region) in enumerate(REGIONS.items()):
             # Only the clients of the other nodes are promised that they lose nothing.

@@ -224,17 +224,17 @@ class RestoredCluster(ClusterCase):
         self.assertRegex(done.stderr.decode(), r"corrupt.*\d+ messages? of topic log.large")
         # The empty nodes come first, and have a publisher.
         self.start_nodes("ac")
-        eventually("they serve", lambda: self.belfry("pub", "town", "hello", "--server", a.server).returncode == 0)
+        eventually("they serve", lambda: self.nodes["a"].readiness()[0])
+        self.assertIn("one of them may have a backup: start b", self.nodes["a"].readiness()[1])
+        # Only the backup says that audit.> is persistent.
+        self.assertNotEqual(self.belfry("pub", "audit.logins", "early", "--server", a.server).returncode, 0)
         for topic in EARLY:
-            self.belfry("pub", topic, "early", "--ack", "stored", "--timeout", "500ms", "--server", a.server)
+            self.assertIn("cannot be reached",
+                          self.fails(1, "pub", topic, "early", "--ack", "stored", "--server", a.server))
         self.start_nodes("b")
         self.await_replicas()
-        # A log that was begun meanwhile stands in the way of the backup's until it is deleted.
         for topic in EARLY:
-            if [each["payload"] for each in self.read("a", topic)] == ["early"]:
-                self.of(a, "topic", "delete", topic, "--yes")
-        for topic in EARLY:
-            eventually(f"{topic} is back", lambda: [each["payload"] for each in self.read("a", topic)][:1] == ["done"])
+            self.assertEqual([each["payload"] for each in self.read("a", topic)], ["done"], topic)
         for topic, messages in before.items():
             self.assertEqual(identities(self.read("a", topic)), messages, topic)
         for topic in (*REPLICATED, *ALONE, "belfry.group.indexer", "belfry.dead.indexer"):

@@ -64,6 +64,27 @@ class RollingUpgrade(ClusterCase):
             "topic", "set", "log.>", "--replay", "disk", "--server", nodes["b"].server).returncode == 0)
         self.ok("pub", "log.1", "kept", "--ack", "replicated", "--server", nodes["c"].server)
 
+    def settings_change_at_each_step(self, released, ending):
+        """Node d stores no topics. Each change is made through another node, and all of them stay."""
+        self.ports["d"] = {key: self.stage.hold_port() for key in ("grpc", "peer", "http")}
+        nodes = {name: self.start_node(name, f"{released}/belfryd") for name in self.ports}
+        for name in "dabc":
+            self.end_node(nodes[name], ending)
+            nodes[name] = self.start_node(name, "belfryd")
+            for node in nodes.values():
+                self.await_ready(node.server)
+            other = nodes["b" if name == "a" else "a"]
+            eventually(f"replay is enabled after the upgrade of {name}", lambda name=name, other=other: self.belfry(
+                "topic", "set", f"{name}.>", "--replay", "disk", "--retain-messages", "7",
+                "--server", other.server).returncode == 0)
+            for node in nodes.values():
+                self.ok("pub", "chat", "live", "--server", node.server)
+                self.ok("pub", f"{name}.1", "kept", "--ack", "stored", "--timeout", "60s", "--server", node.server)
+        for name, node in nodes.items():
+            for topic in "abcd":
+                shown = self.json_of("topic", "show", f"{topic}.1", "--server", node.server)
+                self.assertEqual((shown["retain_messages"], shown["head"]), (7, 4), f"{topic}.1 at {name}")
+
     def has_copies(self):
         return (self.stage.folder / "a" / "replicas").exists()
 
@@ -167,6 +188,10 @@ for number, folder in enumerate(RELEASED, 1):
     for how in "stopped", "killed":
         setattr(RollingUpgrade, f"test_{how}_{number}",
                 functools.partialmethod(RollingUpgrade.nothing_is_lost_or_doubled, folder, how))
+        # The first release shares no settings.
+        if number > 1:
+            setattr(RollingUpgrade, f"test_settings_{how}_{number}",
+                    functools.partialmethod(RollingUpgrade.settings_change_at_each_step, folder, how))
 
 if __name__ == "__main__":
     unittest.main()

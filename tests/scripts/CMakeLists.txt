@@ -54,7 +54,8 @@ belfry_python_tests(
   released_names replica_count replicated_topics restored_state restored_topics run_tour socketio_tour start_pages
   state_page store_formats systemd_sandbox tls_page topic_settings users users_page values values_in_cluster web_bodies
   web_listener web_resume web_resume_cluster)
-belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions topic_delete waiting)
+belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions settings_majority
+  topic_delete waiting)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
 set_tests_properties(belfry_sub_losses PROPERTIES TIMEOUT 900)
 set_tests_properties(cluster_nodes PROPERTIES TIMEOUT 900)

@@ -19,8 +19,12 @@ belfry_library(belfry_moves
   SOURCES moves/move_node.cc moves/moves.cc moves/topic_truth.cc
   DEPS belfry_fake_peer_network belfry_replicas)
 belfry_library(belfry_settings
-  SOURCES settings/settings.cc settings/settings_node.cc
+  SOURCES settings/failing_files.cc settings/settings.cc settings/settings_node.cc settings/settings_truth.cc
   DEPS belfry_fake_peer_network belfry_replicas)
+# The calls that settings/failing_files.cc takes over.
+foreach(symbol rename lseek)
+  target_link_options(belfry_settings INTERFACE "LINKER:--wrap=${symbol}" "LINKER:--undefined=__wrap_${symbol}")
+endforeach()
 belfry_library(belfry_hosts
   SOURCES hosts/host_client.cc hosts/host_node.cc hosts/hosts.cc hosts/message_truth.cc hosts/scheduler.cc
   DEPS belfry_settings)
@@ -78,7 +82,8 @@ belfry_sim_test(copies_sim_test SEEDS ${seeds}/20 TIMEOUT 300
   SOURCES copies_sim_test.cc
   DEPS belfry_copies)
 belfry_sim_test(settings_sim_test SEEDS ${seeds}/20 TIMEOUT 300
-  SOURCES settings/first_copies_test.cc settings/settings_cases_test.cc settings/settings_sim_test.cc
+  SOURCES settings/ballots_test.cc settings/first_copies_test.cc settings/settings_cases_test.cc
+          settings/settings_sim_test.cc
   DEPS belfry_settings)
 belfry_sim_test(moves_sim_test SEEDS ${seeds}/80 TIMEOUT 300
   SOURCES holders_sim_test.cc moves/moves_sim_test.cc

@@ -116,11 +116,12 @@ int RunSettings(uint64_t first, uint64_t seeds) {
     all.changes += result.changes;
     all.refusals += result.refusals;
     all.faults += result.faults;
+    all.unconfirmed += result.unconfirmed;
     return result.problem;
   };
   return RunSeeds("settings", first, seeds, run_seed, [&] {
-    return fmt::format("{} commands succeeded, {} failed, {} faults", all.changes, all.refusals,
-                       all.faults);
+    return fmt::format("{} commands succeeded ({} unconfirmed), {} failed, {} faults", all.changes,
+                       all.unconfirmed, all.refusals, all.faults);
   });
 }
 

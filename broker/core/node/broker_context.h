@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "broker/core/message/delivery_timer.h"
@@ -30,7 +31,15 @@ struct BrokerContext {
   DeliverySampler sampler{node.delivery_delays, clock};
   // As of the last turn.
   MemoryLevel memory_level = MemoryLevel::kCalm;
+  // Of IsInformed, until the turn ends.
+  std::optional<bool> informed{};
 
+  // See Node::informed_until.
+  bool IsInformed() {
+    if (node.informed_until.load(std::memory_order_relaxed) == Duration::max()) return true;
+    if (!informed) informed = clock.SinceBoot() < node.informed_until.load();
+    return *informed;
+  }
   Instant now() const { return clock.Now(); }
   // Runs the function on this reactor in a later turn, so that others have theirs in between.
   void Later(std::function<void()> function) const {

@@ -18,6 +18,8 @@ class GroupRequests {
   // refused here; other refusals go to the mailbox.
   virtual ErrorCode Submit(std::string_view request, std::string_view user,
                            rights::Guard* guard) = 0;
+  // Requests wait while this node enables replay for the topics of groups, for the first group.
+  virtual bool is_setting_up() const = 0;
 
  protected:
   ~GroupRequests() = default;

@@ -126,6 +126,22 @@ enum class Mutant : uint8_t {
   // broker/replicas: replica_host.cc, shared_topics.cc
   kOneCopyWhileForming,
   kKeepersNotPassedOn,
+  // broker/replicas/settings: ballots.cc
+  kPromiseWithOtherSettings,
+  kConfirmedBelowPromise,
+  kMinorityConfirms,
+  kEmptyNodeCounts,
+  kUnchangedNodesNotConfirmed,
+  kUnconfirmedByClock,
+  // broker/replicas/settings: the record, the logs, and leases
+  kRecordNotFirst,
+  kEdgeNodesAgree,
+  kSilenceIsConsent,
+  kStaleLeaderConforms,
+  kListNotAwaited,
+  kListNotStored,
+  kLeaseWithOtherSettings,
+  kInformedWithoutLease,
   // broker/replicas/moves, led_topics.cc; broker/store/moving_log.cc
   kSettledWithoutSource,
   kOldLeaderHasNoLogs,

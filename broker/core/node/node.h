@@ -47,6 +47,12 @@ struct Node {
   std::atomic<Instant> live_at{};
   // For a second or more, this node has not reached the leaders of some replay topics.
   std::atomic<bool> partitioned{false};
+  // Until this time (Clock::SinceBoot), no topic gets replay without this node knowing of it.
+  std::atomic<Duration> informed_until{Duration::max()};
+  // This node belongs to a cluster that stores topics.
+  std::atomic<bool> knows_storage_nodes{false};
+  // This node reaches no storage node, or has yet to take over the settings of one.
+  std::atomic<bool> lacks_settings{false};
   // None: this node has no replay topics. Set before the first broker runs.
   ReplayCatalog* replay = nullptr;
   // None: this node has no groups. Set before the first broker runs.

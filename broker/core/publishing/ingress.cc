@@ -22,7 +22,7 @@ constexpr uint32_t kAckReplicated = 3;
 constexpr size_t kOwnHeadersBytesMax = 12 << 10;
 
 // A request that was stored could run after its requester has given up.
-bool IsLiveRequest(const wire::PublishView& publish, const ReplayCatalog::Entry& topic) {
+bool IsLiveRequest(const wire::PublishView& publish, const ReplayCatalog::Entry& topic = {}) {
   if (publish.headers.empty() || publish.ack >= kAckStored || topic.keeps_values) return false;
   bool is_request = false;
   publish.headers.ForEach([&](const wire::HeaderView& header) {
@@ -156,6 +156,11 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
           : nullptr;
   const bool replay = entry != nullptr && entry->replay && !IsLiveRequest(publish, *entry);
   outcome.error = CheckPublish(publish, publisher, replay ? entry : nullptr);
+  const bool may_have_log = !replay && MayHaveLog(publish);
+  if (may_have_log &&
+      (outcome.error == ErrorCode::kNoReplay || outcome.error == ErrorCode::kNoKeys)) {
+    outcome.error = ErrorCode::kOwnerAway;
+  }
   // Workers have the right to publish to their group's state, but only through their requests.
   if (replay && entry->keeps_values && publish.topic.starts_with(kGroupStatePrefix) &&
       publisher.guard != nullptr &&
@@ -176,7 +181,21 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
   outcome.subscribers = match.subscribers;
   outcome.nodes = match.nodes;
   if (match.destinations.empty()) context_.counters.messages_without_interest.Add();
+  if (may_have_log) {
+    outcome.error = ErrorCode::kOwnerLost;
+    outcome.unknown = true;
+  }
   return outcome;
+}
+
+bool Ingress::MayHaveLog(const wire::PublishView& publish) {
+  const Node& node = context_.node;
+  if (!node.knows_storage_nodes.load(std::memory_order_relaxed)) return false;
+  // Consumer groups give their topics replay without waiting for all nodes.
+  const bool is_of_groups = IsGroupTopic(publish.topic);
+  if (!is_of_groups && context_.IsInformed()) return false;
+  if (IsHidden(publish.topic) || IsLiveRequest(publish)) return false;
+  return is_of_groups || !node.replay->IsDeclaredLive(publish.topic);
 }
 
 void Ingress::PublishInternal(std::string_view topic, std::string_view payload) {

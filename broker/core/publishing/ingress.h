@@ -75,6 +75,8 @@ class Ingress {
   void NoteLast();
   PublishOutcome Take(const wire::PublishView& publish, const Publisher& publisher,
                       uint64_t sequence);
+  // Of a message that is live by this node's settings: other nodes may know better.
+  bool MayHaveLog(const wire::PublishView& publish);
   PublishOutcome TakeForLog(const wire::PublishView& publish, const Publisher& publisher,
                             uint64_t sequence, const Ref<const ReplayTopic>& topic);
   PublishOutcome Gather(const wire::PublishView& publish, std::string_view principal,

@@ -39,6 +39,9 @@ struct PublishOutcome {
   std::optional<int64_t> sum{};
 
   bool ok() const { return error == ErrorCode::kNone; }
+  // Of a message that waits for no log: subscribers have it, but the node cannot tell whether it
+  // should have been stored (Node::informed_until).
+  bool delivered_in_doubt() const { return error == ErrorCode::kOwnerLost; }
   // Takes `next` into the run. False: it does not continue it.
   bool Join(const PublishOutcome& next);
 };

@@ -92,6 +92,8 @@ class ReplayCatalog {
   // The cluster has recorded how many replicas the topic has. Before that, nothing that is stored
   // for it may be acknowledged.
   virtual bool IsDecided(std::string_view /*topic*/) const { return true; }
+  // A [[topics]] table says that the topic is live.
+  virtual bool IsDeclaredLive(std::string_view /*topic*/) const { return false; }
   virtual Placement PlacementOf(FilterView /*filter*/) const { return {.replicas = {1}}; }
 
   // For a publish: a topic with replay gets its log now, if it has none.

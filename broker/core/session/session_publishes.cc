@@ -25,7 +25,8 @@ bool SessionPublishes::Note(const wire::PublishView& publish, const PublishOutco
     if (publish.want_outcome) outcomes_wanted_.Add(outcome.sequence);
     return false;
   }
-  const bool failed = !outcome.ok() && !Mutated(Mutant::kFailureToldAsSuccess);
+  const bool is_unasked = outcome.delivered_in_doubt() && publish.ack == kAckNone;
+  const bool failed = !outcome.ok() && !is_unasked && !Mutated(Mutant::kFailureToldAsSuccess);
   const bool overtakes = !pending_.empty() && publish.ack != kAckNone;
   const bool stands_alone = failed || publish.want_outcome || overtakes;
   if (pending_.empty()) results_.ok_through = through_;

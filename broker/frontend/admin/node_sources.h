@@ -71,6 +71,8 @@ struct NodeSources {
   std::function<void(const v1::SetTopicRequest& request,
                      std::function<void(StatusOr<store::TopicRules::Answer>)> done)>
       set_topic;
+  // Whether a change of the replay of such topics has yet to reach some node. None: as above.
+  std::function<bool(FilterView topics)> replay_is_spreading;
   // Changes which nodes keep topics with copies; as above.
   std::function<void(const v1::ChangeNodesRequest& request,
                      std::function<void(StatusOr<std::vector<std::string>>)> done)>

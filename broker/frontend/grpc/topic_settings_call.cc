@@ -88,6 +88,7 @@ void SetTopic(const ServiceContext& context, const v1::SetTopicRequest& request,
         if (!answer.ok()) return out.Fail(answer.status());
         v1::TopicSettings settings;
         api::FillSettings(answer->settings, settings);
+        settings.set_unconfirmed(answer->unconfirmed);
         out.Answer(settings);
       });
   if (context.set_topic) return context.set_topic(request, std::move(answer_home));
@@ -106,7 +107,9 @@ void EnsureTopics(const ServiceContext& context, v1::SetTopicRequest request,
   const bool may_look =
       context.topics != nullptr && MayChange(*responder.call(), {kind, change->name}).ok();
   const auto held = may_look ? store::AlreadySet(*context.topics->rules(), *change) : std::nullopt;
-  if (!held) return SetTopic(context, request, responder);
+  if (!held || (context.replay_is_spreading && context.replay_is_spreading({kind, change->name}))) {
+    return SetTopic(context, request, responder);
+  }
   v1::TopicSettings settings;
   api::FillSettings(*held, settings);
   responder.Answer(settings);

@@ -268,7 +268,10 @@ void Socket::OnClientEvent(const std::string& name, const Fields& request) {
   ++app_->state->client_events;
   // Live topics answer at once. Nobody waits for the log of a topic that has one.
   batch.Send([this](auto outcomes) {
-    if (!outcomes.front().ok()) SendError(kRefused, ErrorCodeText(outcomes.front().error));
+    const core::PublishOutcome& result = outcomes.front();
+    if (!result.ok() && !result.delivered_in_doubt()) {
+      SendError(kRefused, ErrorCodeText(result.error));
+    }
   });
 }
 

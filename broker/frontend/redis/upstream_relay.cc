@@ -305,7 +305,7 @@ void UpstreamRelay::Publish(std::string_view channel, std::string_view payload) 
   publish.payload = payload;
   const core::PublishOutcome outcome =
       broker_.PublishNamed(publish, core::Publisher::Trusted(kUpstreamPrincipal), ++last_sequence_);
-  if (!outcome.pending) Note(outcome);
+  if (!outcome.pending) Note(outcome.delivered_in_doubt() ? core::PublishOutcome() : outcome);
 }
 
 void UpstreamRelay::OnSettled(const core::SettledAppend& settled) {

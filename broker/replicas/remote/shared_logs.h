@@ -57,6 +57,7 @@ class SharedLogs final : public core::ReplayCatalog,
     return homes_.OwnerOf(topic) == options_.node_id;
   }
 
+  bool IsDeclaredLive(std::string_view topic) const override { return own_.IsDeclaredLive(topic); }
   bool shared() const override { return true; }
   std::string_view OwnerOf(std::string_view topic) const override;
   std::string_view KeeperOf(std::string_view topic) const override;

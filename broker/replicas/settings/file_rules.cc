@@ -9,11 +9,15 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/replicas/settings/change_effects.h"
+
 namespace belfry::replicas {
 namespace {
 
 // Before [[topics]] that were refused are tried again.
 constexpr Duration kTryAgain = std::chrono::seconds(5);
+// The same if nodes were not ready to vote.
+constexpr Duration kTryAgainSoon = std::chrono::milliseconds(100);
 // So long a node that starts waits for them.
 constexpr Duration kPatience = std::chrono::seconds(2);
 
@@ -34,28 +38,27 @@ void FileRules::OnReload() {
 
 bool FileRules::AllAgree() const {
   if (settings_.homes().empty() || settings_.lost() || settings_.file_holds()) return false;
-  if (!nodes_.missing(/*moves_logs=*/false).empty()) return false;
+  if (!Missing().empty()) return false;
   return std::all_of(nodes_.members().begin(), nodes_.members().end(), [this](const auto& member) {
     return member.second.left || member.second.service.file_rules() == settings_.file_digest();
   });
 }
 
-std::string FileRules::First() const {
-  std::string first = node_.node_id;
-  for (const auto& [node_id, member] : nodes_.members()) {
-    if (!member.left) first = std::min(first, node_id);
-  }
-  return first;
+std::vector<std::string> FileRules::Missing() const {
+  const bool needs_all =
+      !nodes_.lacks_ballots() && ChangesReplay(settings_.rules(), settings_.File());
+  return nodes_.missing({.stopped_storage = needs_all, .lease_holders = needs_all});
 }
 
 bool FileRules::due() const {
   // With older settings this node would undo what others have by now.
-  return agreed_since_ && node_.clock.Now() >= again_at_ && First() == node_.node_id &&
-         settings_.Others(/*ahead=*/true).empty();
+  return agreed_since_ && node_.clock.Now() >= again_at_ &&
+         nodes_.file_coordinator() == node_.node_id && settings_.Others(/*ahead=*/true).empty();
 }
 
 void FileRules::OnMade(const Status& status) {
-  again_at_ = node_.clock.Now() + kTryAgain;
+  const bool is_early = status.code() == StatusCode::kUnavailable && soon();
+  again_at_ = node_.clock.Now() + (is_early ? kTryAgainSoon : kTryAgain);
   refusal_ = MessageOf(status);
   if (status.ok()) node_.log.Info("the [[topics]] in the files of all nodes are now in effect");
 }
@@ -68,7 +71,7 @@ std::string FileRules::problem() const {
   if (settings_.file_holds()) return "";
   constexpr std::string_view kWaits = "the [[topics]] in this node's file are not in effect yet";
   if (!refusal_.empty()) return fmt::format("{}: {}", kWaits, refusal_);
-  std::vector<std::string> others = nodes_.missing(/*moves_logs=*/false);
+  std::vector<std::string> others = Missing();
   for (const auto& [node_id, member] : nodes_.members()) {
     if (nodes_.IsPresent(member) && member.service.file_rules() != settings_.file_digest())
       others.push_back(node_id);
@@ -80,10 +83,11 @@ std::string FileRules::problem() const {
         "belfry cluster add with its id, then run belfry cluster remove {}",
         fmt::join(others, ", "), others.front());
   }
-  if (others.empty() && First() == node_.node_id) {
+  const std::string coordinator = nodes_.file_coordinator();
+  if (others.empty() && coordinator == node_.node_id) {
     return fmt::format("{}: this node is about to apply them", kWaits);
   }
-  if (others.empty()) return fmt::format("{}; /readyz of node {} says why", kWaits, First());
+  if (others.empty()) return fmt::format("{}; /readyz of node {} says why", kWaits, coordinator);
   return fmt::format("{}: they take effect once all nodes have the same tables; missing: {}",
                      kWaits, fmt::join(others, ", "));
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // [[topics]] of the nodes' files. They come into force when all nodes have the same ones in their
-// files: the first node by name makes that change, as any other (settings_changes.h).
+// files: the coordinator makes that change, as any other (settings_changes.h).
 //
 // Threads: Confined to reactor 0.
 #pragma once
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/replicas/settings/participants.h"
 #include "broker/replicas/settings/settings_exchange.h"
@@ -35,8 +36,8 @@ class FileRules {
 
  private:
   bool AllAgree() const;
-  // The node that puts them in force.
-  std::string First() const;
+  // The nodes whose files are needed, and which cannot be asked.
+  std::vector<std::string> Missing() const;
 
   const SettingsExchange& settings_;
   const Participants& nodes_;

@@ -142,8 +142,9 @@ bool Founding::possible() const {
 
 void Founding::Found(const std::vector<std::string>& homes) {
   if (std::exchange(deciding_, true)) return;
-  settings_.Found(homes, [this, homes] {
+  settings_.Found(homes, [this, homes](const Status& written) {
     deciding_ = false;
+    if (!written.ok()) return;
     node_.log.Info("cluster bootstrapped: these nodes store replay topics",
                    {{"nodes", fmt::format("{}", fmt::join(homes, ", "))}});
   });

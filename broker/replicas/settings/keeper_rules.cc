@@ -94,7 +94,8 @@ Rules RulesAfter(const v1::ChangeNodesRequest& request, const SettingsExchange& 
     for (const std::string& node_id : AddedBy(request)) {
       if (Has(keepers, node_id)) continue;
       if (Status present = nodes.MustBePresent(node_id); !present.ok()) return present;
-      keepers.push_back(node_id);
+      // Majorities of the old and the new nodes must overlap, so the next change adds the others.
+      if (keepers.size() == before || nodes.lacks_ballots()) keepers.push_back(node_id);
     }
   } else if (!request.has_adopt_zones()) {
     const std::string& node_id = request.remove();

@@ -5,6 +5,8 @@
 // Threads: Confined to reactor 0, unless said otherwise.
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,9 +19,12 @@ namespace belfry::replicas {
 class MovableLogs {
  public:
   virtual ~MovableLogs() = default;
-  // Visits the logs with copies that this node leads. Thread-safe.
-  virtual void ForEachLed(const store::TopicScope& scope,
-                          const store::TopicStore::Visit& visit) const = 0;
+  // Visits the stores of the shards that this node leads. Thread-safe.
+  virtual void ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const = 0;
+  // The places of which this node has all logs, as peer::v1::SettingsVote::shards. Thread-safe.
+  virtual uint64_t Served() const = 0;
+  // `done` gets those of these shards whose majority confirms that this node leads them.
+  virtual void ConfirmLed(uint64_t shards, std::function<void(uint64_t shards)> done) = 0;
   // They get the settings that hold now. Thread-safe.
   virtual void Conform(const store::TopicScope& scope) = 0;
   // Whether these nodes may keep copies from now on. UNAVAILABLE: not yet.

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <set>
+#include <tuple>
 
 namespace belfry::replicas {
 
@@ -20,30 +22,76 @@ std::vector<std::string> Participants::present() const {
   return present;
 }
 
-std::vector<std::string> Participants::missing(bool moves_logs) const {
-  const std::vector<std::string> keepers = settings_.nodes();
-  std::set<std::string> missing(keepers.begin(), keepers.end());
-  missing.erase(self_);
+std::vector<std::string> Participants::present_storage() const {
+  const std::vector<std::string> storage = settings_.nodes();
+  std::vector<std::string> nodes = present();
+  std::erase_if(nodes, [&](const auto& id) { return std::ranges::count(storage, id) == 0; });
+  return nodes;
+}
+
+std::set<std::string> Participants::lease_holders() const {
+  return settings_.local().With([](const auto& state) { return state.leases.holders(); });
+}
+
+std::vector<std::string> Participants::missing(Needs needs) const {
+  const std::vector<std::string> storage = settings_.nodes();
+  std::set<std::string> missing(storage.begin(), storage.end());
   for (const auto& [node_id, member] : members()) {
-    if (member.left && moves_logs) continue;
-    missing.erase(node_id);
-    if (!IsPresent(member) && !member.left) missing.insert(node_id);
+    if (member.left && !needs.stopped_storage) missing.erase(node_id);
+    if (!member.left && needs.members) missing.insert(node_id);
   }
+  if (needs.lease_holders) missing.merge(lease_holders());
+  missing.erase(self_);
+  for (const std::string& node_id : present()) missing.erase(node_id);
   return {missing.begin(), missing.end()};
 }
 
+bool Participants::lacks_ballots() const {
+  return std::ranges::any_of(members(), [this](const auto& entry) {
+    const cluster::Member& node = entry.second;
+    // Of a node of another cluster only the homes are known.
+    const bool is_stranger = node.service.settings() == 0 && !node.service.homes().empty();
+    if (node.service.ballots() || node.service.version() == 0 || is_stranger) return false;
+    // A storage node that has stopped for its upgrade cannot vote meanwhile.
+    return !node.left || std::ranges::count(settings_.nodes(), node.node_id) != 0;
+  });
+}
+
+bool Participants::HasMajority(const std::vector<std::string>& nodes, bool counting) const {
+  std::set<std::string> there;
+  if (!counting || settings_.local().vote().counts) there.insert(self_);
+  for (const auto& [node_id, member] : members()) {
+    if (IsPresent(member) && (!counting || member.service.counts())) there.insert(node_id);
+  }
+  return Ballots::IsMajority(there, nodes);
+}
+
 std::string Participants::coordinator() const {
-  // One that joins may not get further.
-  const auto serves = [](const peer::v1::Service& node) {
-    return node.clients() || node.drained();
+  const std::vector<std::string> storage = settings_.nodes();
+  const bool by_ballots = !storage.empty() && !lacks_ballots();
+  // The least is the coordinator.
+  std::optional<std::tuple<bool, bool, std::string>> first;
+  const auto consider = [&](const std::string& node_id, const peer::v1::Service& node) {
+    // One that joins may not get further.
+    const bool serves = node.clients() || node.drained();
+    if (by_ballots ? std::ranges::count(storage, node_id) == 0 : !serves) return;
+    const std::tuple rank(by_ballots && !node.counts(), !serves, node_id);
+    if (!first || rank < *first) first = rank;
   };
-  std::string first = serves(mesh_->membership().service()) ? self_ : "";
+  consider(self_, mesh_->membership().service());
   for (const auto& [node_id, member] : members()) {
     // An older release has its settings for itself.
-    if (!IsPresent(member) || !serves(member.service) || member.service.settings() == 0) continue;
-    if (first.empty() || node_id < first) first = node_id;
+    if (IsPresent(member) && member.service.settings() != 0) consider(node_id, member.service);
   }
-  return first.empty() ? self_ : first;
+  return first ? std::get<std::string>(*first) : self_;
+}
+
+std::string Participants::file_coordinator() const {
+  if (!lacks_ballots()) return coordinator();
+  // Older releases expect that of the first node by name.
+  const auto first =
+      std::ranges::find_if(members(), [](const auto& one) { return !one.second.left; });
+  return first == members().end() ? self_ : std::min(self_, first->first);
 }
 
 std::string Participants::FirstWithout(

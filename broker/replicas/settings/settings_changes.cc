@@ -18,76 +18,15 @@
 namespace belfry::replicas {
 namespace {
 
-// An operator decides what comes next; an application that declares its topics tries again.
-Status NotNow(const v1::SetTopicRequest& request, const std::string& why) {
-  return request.protect_messages() ? Unavailable(why) : FailedPrecondition(why);
-}
-
-// So long a change that was made waits for the others to have it.
-constexpr Duration kSpreadPatience = std::chrono::seconds(5);
-// The same with logs that have to move, here or for an earlier change.
+// So long a change waits for logs that an earlier one moves.
 constexpr Duration kMovingPatience = std::chrono::minutes(1);
 // So long it waits for what this node lacks.
 constexpr Duration kTopicPatience = std::chrono::seconds(3);
 // A change of nodes also waits until one that was added has its groups on the disk.
 constexpr Duration kNodesPatience = std::chrono::seconds(20);
 
-constexpr std::string_view kDeletes = "this deletes ";
 constexpr char kFounding[] = "the seed nodes to bootstrap the cluster";
 constexpr char kStopping[] = "this node is stopping";
-
-// Of a refusal by TopicCatalog, what would go.
-std::string LossOf(const Status& status) {
-  std::string text = MessageOf(status);
-  text.resize(std::min(text.rfind("; "), text.size()));
-  return text.starts_with(kDeletes) ? text.substr(kDeletes.size()) : text;
-}
-
-StatusOr<store::TopicChange> ChangeIn(const peer::v1::LookSettings& what) {
-  auto change = api::ChangeOf(what.change());
-  if (change.ok()) change->whole = !what.partial();
-  return change;
-}
-
-// The rules with the change in them.
-StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
-                                    const peer::v1::LookSettings& what) {
-  if (!what.has_change()) {
-    store::TopicRules next = rules;
-    next.SetConfiguration(RulesOf(what.rules()));
-    return next;
-  }
-  const auto change = ChangeIn(what);
-  if (!change.ok()) return change.status();
-  return store::Changed(rules, *change);
-}
-
-// Whether the change moves logs to or from groups of nodes, or needs groups that there may not be.
-bool MovesLogs(const SettingsExchange& settings, const store::TopicRules& before,
-               const peer::v1::LookSettings& what) {
-  const auto next = Changed(before, what);
-  if (!next.ok()) return false;
-  const WantedCopies now = settings.Wanted(before);
-  const WantedCopies then = settings.Wanted(*next);
-  return now.places != then.places || !std::includes(now.replicas.begin(), now.replicas.end(),
-                                                     then.replicas.begin(), then.replicas.end());
-}
-
-// Whether it says how many copies topics have, or where they are kept.
-bool SaysCopies(const v1::SetTopicRequest& change) {
-  return change.reset() || change.settings().has_replicas() || change.settings().has_replay();
-}
-
-// Whether it makes or ends logs, so that a node which does not know of it loses messages.
-bool ChangesReplay(const store::TopicRules& before, const peer::v1::LookSettings& what) {
-  const auto next = Changed(before, what);
-  if (!next.ok()) return false;
-  const v1::SetTopicRequest& change = what.change();
-  if (!change.wildcard()) return before.ReplayOf(change.topic()) != next->ReplayOf(change.topic());
-  const FilterView filter{FilterKind::kWildcard, change.topic()};
-  const auto kind = before.ReplayOfAll(filter);
-  return !kind || kind != next->ReplayOfAll(filter);
-}
 
 }  // namespace
 
@@ -97,13 +36,26 @@ SettingsChanges::SettingsChanges(SettingsExchange& settings)
       logs_(settings.logs()),
       nodes_(settings),
       founding_(settings),
-      file_(settings, nodes_) {}
+      file_(settings, nodes_),
+      voter_(settings),
+      leases_(settings, nodes_) {}
 
 void SettingsChanges::Join(cluster::Mesh& mesh) {
   settings_.Join(mesh);
   nodes_.Join(mesh);
   founding_.Join(mesh);
+  leases_.Join(mesh);
   mesh_ = &mesh;
+}
+
+void SettingsChanges::FillService(peer::v1::Service& service) const {
+  settings_.FillService(service);
+  leases_.FillService(service);
+}
+
+void SettingsChanges::OnReady() {
+  settings_.OnReady();
+  leases_.OnReady();
 }
 
 void SettingsChanges::SetFile(std::vector<store::FilterSettings> file) {
@@ -118,6 +70,7 @@ void SettingsChanges::Stop() {
 
 void SettingsChanges::Tick() {
   settings_.Tick();
+  leases_.Tick();
   founding_.Tick();
   file_.Tick();
   const bool changes_rules =
@@ -128,7 +81,6 @@ void SettingsChanges::Tick() {
   }
   AdoptZones();
   Run();
-  FinishSpread();
 }
 
 void SettingsChanges::AdoptZones() {
@@ -189,10 +141,12 @@ void SettingsChanges::ReplicateOwnTopics(uint32_t copies, size_t next, const Nod
 
 void SettingsChanges::Answer(const peer::v1::LookSettings& question,
                              const std::function<void(peer::v1::LookAnswer)>& reply) {
-  const auto answer_status = [post = node_.post, reply](const Status& status) {
-    post([reply, status] {
+  const auto answer_status = [this, reply](const Status& status, bool unconfirmed = false) {
+    node_.post([reply, status, unconfirmed, version = settings_.versions().highest] {
       peer::v1::LookAnswer answer;
       cluster::SetStatus(status, answer);
+      answer.set_settings_version(version);
+      answer.set_unconfirmed(unconfirmed);
       reply(std::move(answer));
     });
   };
@@ -201,16 +155,23 @@ void SettingsChanges::Answer(const peer::v1::LookSettings& question,
                        [answer_status](const auto& nodes) { answer_status(nodes.status()); });
   }
   if (question.make()) {
-    return Change(question.change(),
-                  [answer_status](const auto& answer) { answer_status(answer.status()); });
+    return Change(question.change(), [answer_status](const auto& answer) {
+      answer_status(answer.status(), answer.ok() && answer->unconfirmed);
+    });
+  }
+  if (question.has_lease()) return leases_.Answer(question, reply);
+  if (question.has_record()) return voter_.Confirm(question, reply);
+  if (!question.removed().empty()) {
+    leases_.Remove(question.removed());
+    return answer_status({});
   }
   if (!question.has_change() && !question.has_rules()) {
     peer::v1::LookAnswer answer;
     *answer.mutable_settings() = settings_.all(question.known());
     return reply(std::move(answer));
   }
-  if (question.prepare()) return answer_status(Prepare(question));
-  Check(question, answer_status);
+  if (question.prepare()) return answer_status(voter_.Prepare(question));
+  voter_.Check(question, reply);
 }
 
 // ---- the changes that are under way
@@ -226,7 +187,7 @@ void SettingsChanges::Run() {
 }
 
 void SettingsChanges::Step(const Pointer& change) {
-  if (change->answers.missing != 0) return;
+  if (change->answers.missing != 0 || node_.clock.Now() < change->not_before) return;
   switch (change->state) {
     case State::kWaiting:
       return Begin(change);
@@ -241,6 +202,10 @@ void SettingsChanges::Step(const Pointer& change) {
     case State::kHolding:
       if (MayCopy(change)) Ask(change, change->state);
       return;
+    case State::kReplicating:
+      return Replicate(change);
+    case State::kSpreading:
+      return FinishSpread(change);
     default:
       return;
   }
@@ -257,7 +222,8 @@ void SettingsChanges::Finish(const Pointer& change, StatusOr<SettingChange::Answ
 void SettingsChanges::Wait(const Pointer& change, const Status& why) {
   const bool may_come = why.code() == StatusCode::kUnavailable && !stopped_;
   if (may_come && node_.clock.Now() < change->patient_until) return;
-  Finish(change, may_come ? FailedPrecondition(MessageOf(why)) : why);
+  Finish(change,
+         may_come && change->kind != Kind::kFile ? FailedPrecondition(MessageOf(why)) : why);
 }
 
 bool SettingsChanges::AnyOther(const Pointer& change,
@@ -275,6 +241,8 @@ void SettingsChanges::Begin(const Pointer& change) {
     if (change->kind != Kind::kFile) change->patient_until = std::max(change->patient_until, until);
     return;
   }
+  // The files have changed meanwhile, or another node coordinates.
+  if (change->kind == Kind::kFile && !file_.due()) return Finish(change, Unavailable(""));
   if (change->kind != Kind::kFile) {
     if (mesh_->ready() && !founding_.done()) {
       const bool may_found = change->kind == Kind::kNodes || founding_.possible();
@@ -286,27 +254,50 @@ void SettingsChanges::Begin(const Pointer& change) {
   const auto changes_rules = [](const SettingChange& other) {
     return other.kind != Kind::kTopic && !other.Is({State::kWaiting, State::kForwarded});
   };
-  if (change->kind == Kind::kTopic) {
-    if (ComesBeforeCopies(change->topic)) {
-      return Wait(change, Unavailable("nothing was changed: " + file_.problem()));
-    }
-    *change->what.mutable_change() = WithCopies(change->topic, *node_.topics.rules());
-    // Also nodes that are away: they take the setting over later.
-    change->what.set_partial(std::ranges::all_of(nodes_.members(), [](const auto& node) {
-      return node.second.service.version() == 0 || node.second.service.partial_settings();
-    }));
-  } else if (AnyOther(change, changes_rules)) {
+  if (change->kind != Kind::kTopic && AnyOther(change, changes_rules)) {
     return Wait(change, Unavailable("another membership change is in progress; try again"));
-  } else if (change->kind == Kind::kFile) {
-    *change->what.mutable_rules() = SharedRulesOf(settings_.File());
-  } else {
-    auto next = RulesAfter(change->nodes, settings_, nodes_, file_, mesh_->membership());
-    if (!next.ok()) return Wait(change, next.status());
-    if (!*next) return Finish(change, SettingChange::Answer());
-    *change->what.mutable_rules() = **std::move(next);
   }
+  const StatusOr<bool> is_new = Plan(*change);
+  if (!is_new.ok()) return Wait(change, is_new.status());
+  if (!*is_new && change->changes_replay) return BeginSpread(change);
+  if (!*is_new) return Succeed(change);
   if (const Status may = MayAsk(*change); !may.ok()) return Wait(change, may);
   Ask(change, State::kAsking);
+}
+
+StatusOr<bool> SettingsChanges::Plan(SettingChange& change) const {
+  change.rules_version = settings_.rules_version();
+  if (change.kind == Kind::kFile) {
+    *change.what.mutable_rules() = SharedRulesOf(settings_.File());
+    return true;
+  }
+  if (change.kind == Kind::kNodes) {
+    auto next = RulesAfter(change.nodes, settings_, nodes_, file_, mesh_->membership());
+    if (!next.ok()) return next.status();
+    if (*next) *change.what.mutable_rules() = **next;
+    return next->has_value();
+  }
+  if (ComesBeforeCopies(change.topic)) {
+    return Unavailable("nothing was changed: " + file_.problem());
+  }
+  const auto rules = node_.topics.rules();
+  *change.what.mutable_change() = WithCopies(change.topic, *rules);
+  // Also nodes that are away: they take the setting over later.
+  change.what.set_partial(std::ranges::all_of(nodes_.members(), [](const auto& node) {
+    return node.second.service.version() == 0 || node.second.service.partial_settings();
+  }));
+  change.is_of_groups = IsGroupTopic(change.topic.topic()) && !nodes_.lacks_ballots();
+  // An earlier command may have set the same, and then failed to reach some node.
+  change.changes_replay = (change.topic.settings().has_replay() || change.topic.reset()) &&
+                          settings_.ReplayIsSpreading(TopicsOf(change.topic));
+  // The servers of an application often declare the same topics at the same time.
+  const StatusOr<store::TopicChange> declared = api::ChangeOf(change.topic);
+  if (!change.topic.protect_messages() || change.topic.delete_messages() || !declared.ok() ||
+      !store::AlreadySet(*rules, *declared)) {
+    return true;
+  }
+  change.result = ResultOf(change);
+  return false;
 }
 
 Status SettingsChanges::Found(const SettingChange& change) {
@@ -367,11 +358,15 @@ void SettingsChanges::Forward(const Pointer& change) {
                 }
                 const Status made = cluster::StatusOf(*answer);
                 if (!made.ok()) return Finish(change, made);
-                Finish(change, ResultOf(*change));
+                change->was_forwarded = true;
+                change->result.unconfirmed = answer->unconfirmed();
+                BeginSpread(change);
+                change->version = answer->settings_version();
+                Step(change);
               });
 }
 
-Status SettingsChanges::MayAsk(SettingChange& change) const {
+Status SettingsChanges::CheckReleases(const SettingChange& change, bool moves) const {
   const auto rules = node_.topics.rules();
   const std::string old =
       nodes_.FirstWithout([](const auto& node) { return node.settings() != 0; });
@@ -390,7 +385,6 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
           lacks));
     }
   }
-  const bool moves = MovesLogs(settings_, *rules, change.what);
   if (moves && !settings_.Wanted(*rules).replicas.empty()) {
     const std::string keeps =
         nodes_.FirstWithout([](const auto& node) { return node.arrivals() != 0; });
@@ -401,16 +395,27 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
                       keeps));
     }
   }
-  const std::vector<std::string> missing = nodes_.missing(moves);
-  const bool needs_all = moves || ChangesReplay(*rules, change.what);
-  if (!missing.empty() && change.kind == Kind::kTopic && needs_all) {
-    return NotNow(
-        change.topic,
+  return {};
+}
+
+Status SettingsChanges::MayAsk(SettingChange& change) const {
+  const auto rules = node_.topics.rules();
+  const bool moves = MovesLogs(settings_, *rules, change.what);
+  if (Status known = CheckReleases(change, moves); !known.ok()) return known;
+  const bool begins_or_ends = change.changes_replay || ChangesReplay(*rules, change.what);
+  change.changes_replay = begins_or_ends && !change.is_of_groups && !nodes_.lacks_ballots();
+  const std::vector<std::string> missing =
+      nodes_.missing({.stopped_storage = moves || change.changes_replay,
+                      .members = !change.is_of_groups,
+                      .lease_holders = change.changes_replay});
+  if (!missing.empty() && change.kind == Kind::kTopic && (moves || begins_or_ends)) {
+    return change.NotNow(
         fmt::format("no link to {}: clients there would continue with the old setting, and "
                     "messages could be lost; bring the node back, or remove it if it is gone for "
-                    "good (belfry cluster remove). Retention can still be changed",
-                    fmt::join(missing, ", ")));
+                    "good (belfry cluster remove {}). Retention can still be changed",
+                    fmt::join(missing, ", "), missing.front()));
   }
+  if (Status found = FindMajority(change); !found.ok()) return found;
   // It waits for logs that an earlier change moves.
   if (moves && !change.moves && change.kind != Kind::kFile) {
     change.patient_until = node_.clock.Now() + kMovingPatience;
@@ -422,6 +427,40 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
   return Unavailable(
       "some shards have no leader, or are still receiving topics from an earlier change; see "
       "belfry cluster, and try again");
+}
+
+std::vector<std::string> SettingsChanges::NodesAfter(const SettingChange& change) const {
+  const auto& next = change.what.rules().nodes();
+  return next.empty() ? settings_.nodes() : std::vector<std::string>(next.begin(), next.end());
+}
+
+Status SettingsChanges::FindMajority(SettingChange& change) const {
+  using Way = SettingChange::Way;
+  change.way = nodes_.lacks_ballots() ? Way::kClock : Way::kBallot;
+  const std::vector<std::string> storage = settings_.nodes();
+  const bool has_majority = nodes_.HasMajority(storage, /*counting=*/true);
+  if (change.way == Way::kClock ||
+      (has_majority && nodes_.HasMajority(NodesAfter(change), false))) {
+    return {};
+  }
+  // Nodes that have just started count in a moment.
+  const bool may_come = change.kind != Kind::kTopic || nodes_.HasMajority(storage, false);
+  const bool waits = may_come && node_.clock.Now() < change.patient_until;
+  if (!waits && IsOnlyRetention(change.topic)) {
+    change.way = Way::kUnconfirmed;
+    return {};
+  }
+  const std::vector<std::string> missing =
+      nodes_.missing({.stopped_storage = true, .members = false});
+  const std::string why = fmt::format(
+      "nothing was changed, because {}; {}. Only belfry topic set can change retention meanwhile",
+      has_majority ? "no majority of the remaining storage nodes could be reached"
+                   : fmt::format("no majority of the storage nodes ({}) can confirm the change",
+                                 fmt::join(storage, ", ")),
+      missing.empty() ? "see /readyz of each"
+                      : fmt::format("start {}, with an empty node.data_dir if the disk is lost",
+                                    fmt::join(missing, " or ")));
+  return waits ? Unavailable(why) : change.NotNow(why);
 }
 
 v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
@@ -463,7 +502,8 @@ bool SettingsChanges::ComesBeforeCopies(const v1::SetTopicRequest& request) cons
 }
 
 Status SettingsChanges::AwaitsNodes(std::string_view so_far) const {
-  const std::vector<std::string> missing = nodes_.missing(/*moves_logs=*/true);
+  const std::vector<std::string> missing =
+      nodes_.missing({.stopped_storage = true, .members = false});
   if (missing.empty()) return {};
   return FailedPrecondition(
       fmt::format("{}, and some topics have not moved yet: node {} is unavailable and may have the "
@@ -471,257 +511,12 @@ Status SettingsChanges::AwaitsNodes(std::string_view so_far) const {
                   so_far, fmt::join(missing, ", ")));
 }
 
-// ---- what all nodes say
-
-void SettingsChanges::Ask(const Pointer& change, State state) {
-  change->state = state;
-  change->based_on = node_.topics.rules();
-  const bool prepares = change->Is({State::kCopying, State::kHolding});
-  peer::v1::LookQuestion question;
-  peer::v1::LookSettings& what = *question.mutable_settings();
-  what = change->what;
-  what.set_prepare(prepares);
-  what.set_hold(state == State::kHolding);
-  const std::vector<std::string> present = nodes_.present();
-  change->answers = {.missing = present.size() + 1};
-  for (const std::string& node_id : present) {
-    mesh_->Look(
-        node_id, question, [this, change, node_id, prepares](const peer::v1::LookAnswer* answer) {
-          if (answer == nullptr) {
-            const std::string why = fmt::format("node {} did not respond; try again", node_id);
-            return OnAnswer(change, prepares ? Unavailable(why) : FailedPrecondition(why));
-          }
-          const Status status = cluster::StatusOf(*answer);
-          // It has not heard of a setting that is to be reset.
-          const bool lacks_it = status.code() == StatusCode::kNotFound;
-          OnAnswer(change, lacks_it ? Status() : status);
-        });
-  }
-  if (prepares) return OnAnswer(change, Prepare(what));
-  Check(change->what, [this, change](const Status& status) {
-    node_.post([this, change, status] { OnAnswer(change, status); });
-  });
-}
-
-Status SettingsChanges::Prepare(const peer::v1::LookSettings& what) {
-  const auto next = Changed(*node_.topics.rules(), what);
-  // An earlier change may still be on its way here.
-  if (!next.ok()) return Unavailable(MessageOf(next.status()));
-  return logs_.Prepare(*next, what.hold());
-}
-
-void SettingsChanges::Check(const peer::v1::LookSettings& what,
-                            std::function<void(Status)> done) const {
-  // None: they stay as they are.
-  const std::vector<std::string> next_keepers(what.rules().nodes().begin(),
-                                              what.rules().nodes().end());
-  if (!next_keepers.empty() && next_keepers != settings_.nodes()) {
-    if (Status may = logs_.MayMove(next_keepers); !may.ok()) return done(may);
-  }
-  const auto next = [what](const store::TopicRules& rules) { return Changed(rules, what); };
-  const auto change = ChangeIn(what);
-  // [[topics]] say all fields.
-  const store::SettingFields may_shrink = change.ok() ? MayShrink(*change) : store::field::kAll;
-  const bool delete_messages = what.change().delete_messages();
-  const auto checked = [=, this, done = std::move(done)](const Status& status) {
-    // The cluster may have been founded since this node was asked.
-    const std::vector<std::string> keepers =
-        next_keepers.empty() ? settings_.nodes() : next_keepers;
-    // It keeps nothing before it knows who does.
-    if (!status.ok() || keepers.empty()) return done(status);
-    // The catalog's check has shown that there are such rules.
-    const store::TopicRules rules = *next(*node_.topics.rules());
-    const Status enough = settings_.CheckKeepers(rules, keepers);
-    done(enough.ok() ? settings_.CheckCopies(rules, delete_messages, may_shrink) : enough);
-  };
-  node_.topics.Check(next, delete_messages, checked, may_shrink);
-}
-
-void SettingsChanges::OnAnswer(const Pointer& change, const Status& answer) {
-  // A later change may have ended this one meanwhile.
-  if (change->state == State::kDone) return;
-  SettingChange::Answers& answers = change->answers;
-  const bool prepares = change->Is({State::kCopying, State::kHolding});
-  if (answer.code() == StatusCode::kAborted) {
-    answers.losses.push_back(LossOf(answer));
-  } else if (prepares && answer.code() == StatusCode::kUnavailable) {
-    answers.unfinished = true;
-  } else if (!answer.ok()) {
-    answers.refusal = answer;
-  }
-  if (--answers.missing != 0) return;
-  return prepares ? OnPrepared(change) : OnVerdict(change);
-}
-
-void SettingsChanges::OnPrepared(const Pointer& change) {
-  if (!change->answers.refusal.ok()) return Finish(change, change->answers.refusal);
-  // It is asked again with the next tick.
-  if (change->answers.unfinished) return;
-  if (change->state == State::kCopying) {
-    change->state = State::kHolding;
-    return Step(change);
-  }
-  const bool is_current = change->based_on == node_.topics.rules();
-  if (!is_current || AnyOther(change, [](const auto& other) { return other.is_deciding(); }))
-    return;
-  Ask(change, State::kConfirming);
-}
-
-void SettingsChanges::OnVerdict(const Pointer& change) {
-  const SettingChange::Answers& answers = change->answers;
-  const Status& refusal = answers.refusal;
-  if (stopped_) return Finish(change, Unavailable(kStopping));
-  if (change->kind == Kind::kNodes && refusal.code() == StatusCode::kUnavailable) {
-    Release(*change);
-    change->state = State::kWaiting;
-    // Others have their turn before this one asks again.
-    std::erase(changes_, change);
-    changes_.push_back(change);
-    return Wait(change, refusal);
-  }
-  // There is nothing to reset yet: an earlier change was about to set it.
-  const bool resets_nothing = refusal.code() == StatusCode::kNotFound && change->topic.reset();
-  if (resets_nothing && Overtake(*change)) return Finish(change, ResultOf(*change));
-  if (!refusal.ok()) return Finish(change, refusal);
-  if (!answers.losses.empty()) {
-    return Finish(change,
-                  Aborted(fmt::format("{}{}; {}", kDeletes, fmt::join(answers.losses, ", and "),
-                                      change->kind == Kind::kFile
-                                          ? "delete these topics first, or restore their tables"
-                                          : "set delete_messages to allow it")));
-  }
-  if (change->state == State::kConfirming) return Make(change);
-  Overtake(*change);
-  if (!change->moves) return Make(change);
-  change->state = State::kReady;
-  node_.post([this] { Run(); });
-}
-
-bool SettingsChanges::Overtake(const SettingChange& change) {
-  if (!SaysCopies(change.topic)) return false;
-  std::vector<Pointer> overtaken;
-  for (const Pointer& earlier : changes_) {
-    if (earlier.get() == &change) break;
-    const v1::SetTopicRequest& then = earlier->topic;
-    const bool is_open =
-        earlier->Is({State::kWaiting, State::kReady, State::kCopying, State::kHolding});
-    const bool same_topics =
-        then.topic() == change.topic.topic() && then.wildcard() == change.topic.wildcard();
-    if (earlier->kind != Kind::kTopic || !is_open || !same_topics) continue;
-    // Retention can change beside it.
-    if (change.topic.reset() || SaysCopies(then)) overtaken.push_back(earlier);
-  }
-  for (const Pointer& earlier : overtaken) {
-    Finish(earlier, NotNow(earlier->topic,
-                           "nothing was changed, because a later command changed the "
-                           "same topics; see belfry topic show"));
-  }
-  return !overtaken.empty();
-}
-
-bool SettingsChanges::MayCopy(const Pointer& change) {
-  if (change->kind != Kind::kFile && !nodes_.coordinates()) {
-    Forward(change);
-    return false;
-  }
-  // Another change may have taken away what this one builds on.
-  if (const auto next = Changed(*node_.topics.rules(), change->what); !next.ok()) {
-    Finish(change, next.status());
-    return false;
-  }
-  const std::vector<std::string> missing = nodes_.missing(/*moves_logs=*/true);
-  if (!stopped_ && missing.empty()) return true;
-  Finish(change,
-         FailedPrecondition(fmt::format("nothing was changed, because {} became unavailable while "
-                                        "logs were being copied; try again",
-                                        stopped_ ? "this node" : "node " + missing.front())));
-  return false;
-}
-
-void SettingsChanges::Release(const SettingChange& change) {
-  if (!change.holds()) return;
-  peer::v1::LookQuestion question;
-  peer::v1::LookSettings& what = *question.mutable_settings();
-  what = change.what;
-  what.set_prepare(true);
-  for (const std::string& node_id : nodes_.present()) {
-    mesh_->Look(node_id, question, [](const peer::v1::LookAnswer*) {});
-  }
-  // Whatever this node answers, it does not hold the logs any more.
-  (void)Prepare(what);
-}
-
-// ---- it is made
-
-void SettingsChanges::Make(const Pointer& change) {
-  if (change->kind != Kind::kFile && !nodes_.coordinates()) return Forward(change);
-  if (change->based_on != node_.topics.rules()) {
-    // Settings of another node have come in between.
-    change->state = change->holds() ? State::kHolding : State::kWaiting;
-    return Step(change);
-  }
-  change->state = State::kMaking;
-  if (change->kind == Kind::kTopic) {
-    const auto what = ChangeIn(change->what);
-    if (!what.ok()) return Finish(change, what.status());
-    return node_.topics.Change(*what,
-                               [this, change](const auto& result) { OnMade(change, result); });
-  }
-  node_.topics.Follow([rules = RulesOf(change->what.rules())](
-                          store::TopicRules& all) { all.SetConfiguration(rules); },
-                      /*delete_messages=*/false,
-                      [this, change](const Status& status) {
-                        if (!status.ok()) return OnMade(change, status);
-                        OnMade(change, SettingChange::Answer());
-                      });
-}
-
-void SettingsChanges::OnMade(const Pointer& change, const StatusOr<SettingChange::Answer>& result) {
-  if (result.ok()) settings_.Keep(change->what);
-  node_.post([this, change, result] {
-    if (!result.ok()) return Finish(change, result);
-    change->state = State::kSpreading;
-    change->result = *result;
-    change->spread_until =
-        node_.clock.Now() + (change->awaits_moves ? kMovingPatience : kSpreadPatience);
-    node_.announcer.AnnounceService();
-    Run();
-  });
-}
-
-void SettingsChanges::FinishSpread() {
-  std::vector<Pointer> spreading;
-  std::copy_if(changes_.begin(), changes_.end(), std::back_inserter(spreading),
-               [](const Pointer& change) { return change->state == State::kSpreading; });
-  if (spreading.empty()) return;
-  const std::vector<std::string> others = settings_.Others(/*ahead=*/false);
-  const bool settled = logs_.settled();
-  const Status away = settled ? Status() : AwaitsNodes("the setting was changed");
-  for (const Pointer& change : spreading) {
-    if (others.empty() && (settled || !change->awaits_moves)) {
-      Finish(change, change->result);
-    } else if (change->awaits_moves && !away.ok()) {
-      Finish(change, away);
-    } else if (node_.clock.Now() < change->spread_until) {
-      continue;
-    } else if (others.empty()) {
-      Finish(change, FailedPrecondition(
-                         "the setting was changed, and topics are still moving; see belfry cluster "
-                         "and /readyz, and repeat the command to wait for them"));
-    } else {
-      Finish(change,
-             FailedPrecondition(fmt::format(
-                 "the setting was changed, but these nodes have not applied it yet: {}; they "
-                 "keep trying, and their /readyz gives the reason",
-                 fmt::join(others, ", "))));
-    }
-  }
-}
-
 SettingChange::Answer SettingsChanges::ResultOf(const SettingChange& change) const {
   const auto what = api::ChangeOf(change.topic);
   if (change.kind != Kind::kTopic || !what.ok()) return {};
-  return store::AnswerOf(*node_.topics.rules(), *what);
+  SettingChange::Answer answer = store::AnswerOf(*node_.topics.rules(), *what);
+  answer.unconfirmed = change.result.unconfirmed;
+  return answer;
 }
 
 // ---- for people
@@ -736,6 +531,7 @@ std::string SettingsChanges::waiting_for() const {
   if (!founding_.done() && founders.soon) {
     return founders.missing.empty() ? kFounding : founders.missing;
   }
+  if (leases_.soon()) return "a lease from the storage nodes";
   return file_.soon() ? "the [[topics]] in its file, which all nodes have, to take effect" : "";
 }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Changes of what is set for topics in a cluster, and of the nodes that keep copies. One node makes
-// them all (participants.h), when all others have said that they can take the change over, and have
-// copied the logs that it moves. setting_change.h draws the states of a change.
+// Changes of what is set for topics in a cluster, and of the nodes that keep copies. The
+// coordinator (participants.h) makes a change when the other nodes have said that their logs allow
+// it, and have copied the logs that it moves. A majority of the storage nodes confirms it, and the
+// exchange spreads it. setting_change.h draws the states of a change.
 //
-//     belfry topic set ─▶ Change ─▶ coordinator ─ may you? ─▶ other nodes
-//                                    └▶ TopicCatalog ─▶ SettingsExchange ─▶ other nodes
+//     belfry topic set ─▶ Change ─▶ coordinator ─ may I? do you promise? ─▶ Voter of each node
+//                                    ├▶ SettingsExchange::Make
+//                                    └─ do you confirm? ──────────────────▶ Voter of storage nodes
 //
 // Lifecycle: Join, Tick and Stop, which do the same for the settings; Change until then. Threads:
 // Confined to reactor 0 but for Change and ChangeNodes. Ownership: what it is given outlives it.
@@ -21,9 +23,11 @@
 #include "broker/cluster/mesh.h"
 #include "broker/replicas/settings/file_rules.h"
 #include "broker/replicas/settings/founding.h"
+#include "broker/replicas/settings/leases.h"
 #include "broker/replicas/settings/participants.h"
 #include "broker/replicas/settings/setting_change.h"
 #include "broker/replicas/settings/settings_exchange.h"
+#include "broker/replicas/settings/voter.h"
 
 namespace belfry::replicas {
 
@@ -35,6 +39,11 @@ class SettingsChanges {
 
   void Join(cluster::Mesh& mesh);
   void Tick();
+  void FillService(peer::v1::Service& service) const;
+  // This node serves clients from now on.
+  void OnReady();
+  // It has no clients any more, and is about to say goodbye.
+  void Leave() { leases_.Leave(); }
   void SetSeeds(std::vector<cluster::SeedAddresses> seeds) { founding_.SetSeeds(std::move(seeds)); }
   // What another node asks.
   void Answer(const peer::v1::LookSettings& question,
@@ -56,6 +65,7 @@ class SettingsChanges {
   std::string waiting_for() const;
   // Why [[topics]] in this node's file are not in force; empty: they are.
   std::string file_problem() const;
+  std::string lease_problem() const { return leases_.problem(); }
 
  private:
   using Kind = SettingChange::Kind;
@@ -83,8 +93,15 @@ class SettingsChanges {
   // In a new cluster, decides first which nodes keep topics. UNAVAILABLE: that is under way.
   Status Found(const SettingChange& change);
   void Forward(const Pointer& change);
-  // Whether all nodes can take part.
+  // Works out `what`. False: it is so already.
+  StatusOr<bool> Plan(SettingChange& change) const;
+  // Whether all nodes that it needs can take part.
   Status MayAsk(SettingChange& change) const;
+  Status CheckReleases(const SettingChange& change, bool moves) const;
+  // Chooses the way of the change.
+  Status FindMajority(SettingChange& change) const;
+  // The storage nodes after the change.
+  std::vector<std::string> NodesAfter(const SettingChange& change) const;
   // If the change gives topics a log: with as many copies as is usual under these rules.
   v1::SetTopicRequest WithCopies(v1::SetTopicRequest request, const store::TopicRules& rules) const;
   // The change would fix its topics at the single copy that they have until the cluster is formed.
@@ -93,14 +110,21 @@ class SettingsChanges {
   // of the change.
   Status AwaitsNodes(std::string_view so_far) const;
 
-  // Asks all nodes what the state of the change is about.
+  // The rest is in change_rounds.cc. Asks all nodes what the state of the change is about.
   void Ask(const Pointer& change, State state);
-  void OnAnswer(const Pointer& change, const Status& answer);
+  std::vector<std::string> NodesToAsk(const SettingChange& change) const;
+  // `answer`: null if there is none.
+  void OnAnswer(const Pointer& change, const std::string& node_id,
+                const peer::v1::LookAnswer* answer);
+  // Returns whether the node's verdict is about the settings that the change builds on.
+  bool TakeVote(SettingChange& change, const std::string& node_id,
+                const peer::v1::LookAnswer* answer);
   void OnPrepared(const Pointer& change);
   void OnVerdict(const Pointer& change);
-  // Whether this node could make it; `done` on the catalog's thread.
-  void Check(const peer::v1::LookSettings& what, std::function<void(Status)> done) const;
-  Status Prepare(const peer::v1::LookSettings& what);
+  // What the answers lack, for people; empty: nothing.
+  std::string Lacking(const SettingChange& change) const;
+  // It begins again soon, or ends for this reason.
+  void Retry(const Pointer& change, const std::string& why);
   // Ends earlier changes that say how many copies the same topics have. False: there are none.
   bool Overtake(const SettingChange& change);
   // Between questions: it can still be made here.
@@ -109,9 +133,17 @@ class SettingsChanges {
   void Release(const SettingChange& change);
 
   void Make(const Pointer& change);
-  // On the catalog's thread.
-  void OnMade(const Pointer& change, const StatusOr<SettingChange::Answer>& result);
-  void FinishSpread();
+  void Write(const Pointer& change);
+  void Replicate(const Pointer& change);
+  peer::v1::LookSettings RecordFor(const SettingChange& change) const;
+  void OnConfirmation(const Pointer& change, const std::string& node_id, uint64_t version,
+                      const peer::v1::LookAnswer* answer);
+  void BeginSpread(const Pointer& change);
+  void FinishSpread(const Pointer& change);
+  // The nodes that have yet to take the change over.
+  std::vector<std::string> Unreached(const SettingChange& change) const;
+  // It has reached all nodes.
+  void Succeed(const Pointer& change);
   SettingChange::Answer ResultOf(const SettingChange& change) const;
 
   SettingsExchange& settings_;
@@ -120,6 +152,8 @@ class SettingsChanges {
   Participants nodes_;
   Founding founding_;
   FileRules file_;
+  Voter voter_;
+  Leases leases_;
   cluster::Mesh* mesh_ = nullptr;
   bool stopped_ = false;
   Instant zones_due_{};

@@ -7,15 +7,13 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <future>
 #include <set>
 #include <utility>
 
 #include "broker/config/kept_node_id.h"
+#include "broker/core/node/mutant.h"
 #include "broker/replicas/remote/wanted_copies.h"
 #include "broker/replicas/settings/founding.h"
-#include "broker/store/file_bytes.h"
-#include "broker/store/losses.h"
 #include "broker/store/restore_marker.h"
 
 namespace belfry::replicas {
@@ -24,10 +22,7 @@ namespace {
 // Between two questions, when the last one brought nothing.
 constexpr Duration kAskAgain = std::chrono::milliseconds(500);
 
-std::vector<std::string> KeepersOf(const peer::v1::SharedRules& rules) {
-  const auto& nodes = rules.nodes().empty() ? rules.homes() : rules.nodes();
-  return {nodes.begin(), nodes.end()};
-}
+constexpr Duration kSaveAgain = std::chrono::seconds(1);
 
 // The node runs a release that does not share settings. A node that has announced nothing yet shows
 // no settings either, nor does one of another cluster.
@@ -81,7 +76,8 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
                                                                    MovableLogs& logs) {
   std::sort(options.nodes.begin(), options.nodes.end());
   std::unique_ptr<SettingsExchange> exchange(new SettingsExchange(std::move(options), logs));
-  const auto settings = SharedSettingsFile::Read(exchange->path());
+  std::optional<peer::v1::LocalSettings> local;
+  const auto settings = SharedSettingsFile::Read(exchange->path(), &local);
   if (!settings.ok()) return settings.status();
   const bool is_older = settings->rules_version() != 0 && settings->homes().empty();
   if (is_older && exchange->options_.nodes.empty()) {
@@ -91,6 +87,7 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
                     exchange->path()));
   }
   const Options& node = exchange->options_;
+  node.topics.LeaveSettingsToCluster();
   if (!settings->rules() && node.nodes.size() > 1 && std::ranges::count(node.nodes, node.node_id)) {
     if (auto restored = store::RestoredSettings(node.data_dir, node.topics.rules()->run_time())) {
       if (Status begun = exchange->BeginRestored(*std::move(restored)); !begun.ok()) return begun;
@@ -100,9 +97,20 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
   }
   exchange->lost_file_ = !settings->rules() &&
                          (exchange->had_replicas_ || Exists(config::KeptNodeIdPath(node.data_dir)));
-  const bool is_new = exchange->Begin(*settings);
+  if (local) exchange->local_.Load(*local, node.clock.Now());
+  // It comes from a release without ballots, with all that it has ever stored.
+  const bool is_upgraded =
+      !local && !exchange->lost_file_ && (settings->rules_version() != 0 || exchange->had_logs_);
+  exchange->local_.With([&](LocalSettings::State& state) {
+    if (is_upgraded) state.ballots.Count();
+    // Only a cluster with cluster.nodes can be restored into one of several storage nodes.
+    state.met = state.met || is_upgraded || (node.nodes.empty() && settings->rules_version() != 0);
+  });
+  exchange->Begin(*settings);
   if (Status owned = exchange->CheckOwners(exchange->homes()); !owned.ok()) return owned;
-  if (is_new || !exchange->KeepsId()) exchange->Save();
+  exchange->unsaved_ = exchange->Current() != *settings || !exchange->KeepsId();
+  // After an error the node says so as its problem, and tries again.
+  (void)exchange->Save();
   // The replicas are opened after this.
   exchange->conformed_ = nullptr;
   return exchange;
@@ -116,20 +124,21 @@ SettingsExchange::SettingsExchange(Options options, MovableLogs& logs)
       had_replicas_(Exists(options_.data_dir + "/replicas")),
       file_(options_.file) {}
 
-bool SettingsExchange::Begin(const SharedSettings& stored) {
+void SettingsExchange::Begin(const SharedSettings& stored) {
   const auto rules = options_.topics.rules();
   SharedSettings settings = stored;
   settings.Begin(rules->configuration(), FirstCopiesOf(options_.nodes.size()));
   const bool is_home = std::ranges::count(options_.nodes, options_.node_id) != 0;
   if (!stored.rules() && !lost_file_ && had_logs_ && is_home)
     settings.KeepOneCopy(options_.node_id);
-  settings.Learn(*rules, This());
+  if (stored.rules_version() == 0 || core::Mutated(core::Mutant::kRecordNotFirst)) {
+    settings.Learn(*rules, options_.node_id);
+  }
   {
     MutexLock lock(mutex_);
     settings_ = settings;
   }
   TakeDigests();
-  return settings != stored;
 }
 
 Status SettingsExchange::BeginRestored(store::TopicRules::RunTime restored) {
@@ -138,25 +147,21 @@ Status SettingsExchange::BeginRestored(store::TopicRules::RunTime restored) {
   next.SetRunTime(std::move(restored));
   SharedSettings settings;
   settings.BeginRestored(options_.node_id, options_.nodes, usual, FileWith(usual));
-  // Without a time, so that it undoes no change in a cluster that is still running.
-  settings.Learn(next, {options_.node_id, 0});
+  settings.Learn(next, options_.node_id);
   settings.PutInto(next);
   if (Status enough = EnoughKeepers(Wanted(next), options_.nodes); !enough.ok()) {
     return FailedPrecondition(
         fmt::format("the backup in {} needs more nodes than cluster.nodes lists: {}",
                     options_.data_dir, MessageOf(enough)));
   }
-  std::promise<Status> followed;
-  options_.topics.Follow([&next](store::TopicRules& rules) { rules = next; },
-                         /*delete_messages=*/false,
-                         [&followed](Status status) { followed.set_value(std::move(status)); });
-  if (Status status = followed.get_future().get(); !status.ok()) return status;
-  {
-    MutexLock lock(mutex_);
-    settings_ = std::move(settings);
-  }
-  Save();
-  if (const std::string why = problem(); !why.empty()) return FailedPrecondition(why);
+  local_.With([](LocalSettings::State& state) {
+    state.ballots.Count();
+    state.met = true;
+  });
+  const Consent served = {.to_delete = [before = options_.topics.rules()](std::string_view topic) {
+    return before->ReplayOf(topic) != ReplayKind::kNone;
+  }};
+  if (Status status = Commit(settings, served, Write::kRequired); !status.ok()) return status;
   store::RemoveRestoreMarker(options_.data_dir);
   options_.log.Info("this node has a cluster's backup, and hands its topics to the other nodes");
   return {};
@@ -189,6 +194,10 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_seeds(options_.seeds);
   service.set_partial_settings(true);
   service.set_knows_zones(true);
+  service.set_ballots(true);
+  service.set_counts(local_.vote().counts);
+  service.set_met(local_.met());
+  service.set_replay_spread(local_.replay_spread());
   const std::vector<std::string> own = homes();
   service.mutable_homes()->Assign(own.begin(), own.end());
   service.set_has_logs(own.empty() && founds_alone());
@@ -308,6 +317,28 @@ peer::v1::SharedSettings SettingsExchange::all(uint64_t known) const {
   return settings_.all();
 }
 
+SettingsExchange::Versions SettingsExchange::versions() const {
+  MutexLock lock(mutex_);
+  return versions_;
+}
+
+bool SettingsExchange::HasHad(uint64_t digest) const {
+  MutexLock lock(mutex_);
+  return std::ranges::any_of(earlier_, [digest](const auto& one) { return one.first == digest; });
+}
+
+bool SettingsExchange::ReplayIsSpreading(FilterView topics) const {
+  const uint64_t spread = local_.replay_spread();
+  MutexLock lock(mutex_);
+  // The rules in force change before settings_ does.
+  return saving_ || settings_.ChangesReplayAfter(spread, topics);
+}
+
+SharedSettings SettingsExchange::Current() const {
+  MutexLock lock(mutex_);
+  return settings_;
+}
+
 std::vector<store::FilterSettings> SettingsExchange::rules() const {
   MutexLock lock(mutex_);
   return *settings_.rules();
@@ -333,31 +364,50 @@ std::vector<std::string> SettingsExchange::Others(bool ahead) const {
     const auto& theirs = member.service.homes();
     const bool is_stranger = !theirs.empty() && !std::equal(theirs.begin(), theirs.end(),
                                                             cluster.begin(), cluster.end());
-    if (is_stranger || (ahead && own == behind_of_ && behind_.contains(digest))) continue;
+    const bool is_behind =
+        ahead && ((own == behind_of_ && behind_.contains(digest)) || HasHad(digest));
+    if (is_stranger || is_behind) continue;
     others.push_back(node_id);
   }
   return others;
 }
 
+bool SettingsExchange::MayHaveLogs(const cluster::Member& node) const {
+  return std::ranges::count(nodes(), node.node_id) != 0 ||
+         std::ranges::count(homes(), node.node_id) != 0 || !node.service.leads().empty() ||
+         !node.service.leads_silently().empty();
+}
+
 void SettingsExchange::Tick() {
   const Instant now = options_.clock.Now();
   const uint64_t own = digest_;
-  agreed_ = Others(/*ahead=*/false).empty() ? own : 0;
+  const auto may_stop_logs = [this](const std::string& node_id) {
+    return MayHaveLogs(mesh_->membership().members().at(node_id)) ||
+           core::Mutated(core::Mutant::kEdgeNodesAgree);
+  };
+  agreed_ = std::ranges::none_of(Others(/*ahead=*/false), may_stop_logs) ? own : 0;
+  LearnFromOthers();
+  SaveSoon();
   if (!taking_ && FindsOlderCluster()) {
     taking_ = true;
     Edit(
         [this](SharedSettings& settings) {
           if (settings.assumes_new_cluster()) settings.KeepOneCopy(options_.node_id);
         },
-        [this] { taking_ = false; });
+        Write::kMayFail, [this](const Status&) { taking_ = false; });
   }
   if (!taking_ && AllHaveLost()) {
     taking_ = true;
-    Edit([this](SharedSettings& settings) { Establish(settings); }, [this] { taking_ = false; });
+    Edit([this](SharedSettings& settings) { Establish(settings); }, Write::kMayFail,
+         [this](const Status&) { taking_ = false; });
   }
   if (taking_ || now < ask_after_) return;
   const std::vector<std::string> ahead = Others(/*ahead=*/true);
-  if (!ahead.empty()) AskFor(ahead[next_++ % ahead.size()]);
+  if (ahead.empty()) {
+    refuses_ = false;
+  } else {
+    AskFor(ahead[next_++ % ahead.size()]);
+  }
 }
 
 void SettingsExchange::AskFor(const std::string& node_id) {
@@ -377,122 +427,55 @@ void SettingsExchange::AskFor(const std::string& node_id) {
 
 void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
                             const peer::v1::SharedSettings& others) {
-  peer::v1::SharedSettings news = others;
-  bool delete_messages = false;
-  std::vector<std::string> joins;
-  SharedSettings merged;
-  {
-    MutexLock lock(mutex_);
-    const std::vector<std::string> theirs(others.rules().homes().begin(),
-                                          others.rules().homes().end());
-    // Meanwhile this node may have joined another cluster.
-    const std::vector<std::string> own = Homes();
-    if (!own.empty() && !theirs.empty() && own != theirs) return;
-    if (own.empty()) joins = theirs;
-    merged = settings_;
-    const bool is_foreign = settings_.IsOfAnotherRestore(others.rules());
-    if (is_foreign && settings_.begins_restored()) {
-      problem_ = fmt::format(
-          "this node has a cluster's backup, but node {} has data of its own; a backup is "
-          "restored into one node, and all other nodes start with an empty node.data_dir",
-          node_id);
-      return;
-    }
-    if (is_foreign || !merged.Take(others)) {
-      // That one asks this node for what it lacks.
-      const uint64_t own = digest_;
-      if (std::exchange(behind_of_, own) != own) behind_.clear();
-      behind_.insert(digest);
-      return;
-    }
-    // What an operator has agreed to lose was not that of other topics. A node that joins has not
-    // been asked.
-    const peer::v1::SharedSettings deletions = settings_.Deletions(others);
-    delete_messages = settings_.rules_version() != 0 && !deletions.settings().empty();
-    if (delete_messages) news = deletions;
-  }
-  if (Status owned = CheckOwners(joins); !owned.ok()) return SetProblem(MessageOf(owned));
   taking_ = true;
-  std::vector<std::string> restored;
-  if (!delete_messages) restored = RestoreNeededNodes(std::move(merged), news);
-  const auto merge = [this, news](store::TopicRules rules) {
-    MutexLock lock(mutex_);
-    SharedSettings next = settings_;
-    next.Take(news);
-    next.PutInto(rules);
-    return rules;
-  };
-  const auto done = [this, node_id, news, restored](const Status& status) {
-    if (status.ok()) {
-      {
-        MutexLock lock(mutex_);
-        settings_.Take(news);
-      }
-      Save();
-      if (!restored.empty()) {
-        options_.log.Warn(
-            "a removal of nodes was undone: while the cluster was partitioned, topics were given a "
-            "replication factor that needs those nodes; add another node or lower the replication "
-            "factor, then remove them again",
-            {{"nodes", fmt::format("{}", fmt::join(restored, ", "))}});
-      }
-    } else {
-      SetProblem(fmt::format("the topic settings of node {} cannot be applied: {}", node_id,
-                             MessageOf(status)));
-    }
-    options_.post([this, taken = status.ok()] {
+  options_.topics.Post([this, node_id, digest, others] {
+    const StatusOr<bool> any = Merge(node_id, others);
+    options_.post([this, digest, any, own = digest_.load()] {
       taking_ = false;
-      if (taken) ask_after_ = options_.clock.Now();
+      if (!any.ok()) return;
+      // That node asks this one for what it lacks.
+      if (std::exchange(behind_of_, own) != own) behind_.clear();
+      if (!*any) behind_.insert(digest);
+      ask_after_ = options_.clock.Now();
       options_.announcer.AnnounceService();
     });
-  };
-  options_.topics.Check(merge, delete_messages, [=, this](const Status& status) {
-    const Status may =
-        status.ok() ? CheckCopies(merge(*options_.topics.rules()), delete_messages) : status;
-    if (!may.ok()) return done(may);
-    options_.topics.Follow([merge](store::TopicRules& rules) { rules = merge(rules); },
-                           delete_messages, done);
   });
 }
 
-std::vector<std::string> SettingsExchange::RestoreNeededNodes(
-    SharedSettings merged, peer::v1::SharedSettings& others) const {
-  // A node that joins has no say.
-  if (rules_version() == 0) return {};
-  peer::v1::SharedRules rules = merged.shared_rules();
-  std::vector<std::string> keepers = KeepersOf(rules);
-  // The later rules of the two are those of `merged`.
-  std::vector<std::string> restored = keepers == nodes() ? KeepersOf(others.rules()) : nodes();
-  for (const std::string& keeper : keepers) std::erase(restored, keeper);
-  if (keepers.empty() || restored.empty()) return {};
-  store::TopicRules next = *options_.topics.rules();
-  merged.PutInto(next);
-  // [[topics]] change together with the nodes, so only settings of run time can need others.
-  // One that names only the replicas takes its kind of replay from them.
-  const auto builds_on_file = [](const store::PartialSettings& set) {
-    return (set.fields & store::field::kReplicas) != 0 && (set.fields & store::field::kReplay) == 0;
-  };
-  const store::TopicRules::RunTime run_time = next.run_time();
-  if (std::ranges::none_of(run_time.filters, builds_on_file, &store::FilterPart::set) &&
-      !run_time.topics.Any("", [&](const auto&, const auto& set) { return builds_on_file(set); })) {
-    next.SetConfiguration({});
+void SettingsExchange::LearnFromOthers() {
+  const uint64_t own = digest_;
+  const std::vector<std::string> storage = nodes();
+  if (storage.empty()) return;
+  // A cluster whose rules have changed takes no backup any more.
+  bool met = options_.nodes.empty() || rules_version() > 1;
+  uint64_t spread = 0;
+  auto together = std::ranges::count(storage, options_.node_id);
+  for (const auto& [node_id, member] : mesh_->membership().members()) {
+    const peer::v1::Service& service = member.service;
+    if (!member.connected() || service.version() == 0) continue;
+    met = met || IsOlder(member);
+    if (service.settings() != own) continue;
+    met = met || service.met() || !service.ballots();
+    together += std::ranges::count(storage, node_id);
+    spread = std::max(spread, service.replay_spread());
   }
-  const auto suffice = [&] {
-    return EnoughKeepers(Wanted(next), keepers).ok() && CheckHomes(next, homes(), keepers).ok();
-  };
-  keepers.insert(keepers.end(), restored.begin(), restored.end());
-  if (!suffice()) return {};
-  for (const std::string& node_id : std::exchange(restored, {})) {
-    std::erase(keepers, node_id);
-    if (suffice()) continue;
-    keepers.push_back(node_id);
-    restored.push_back(node_id);
-  }
-  if (restored.empty()) return {};
-  rules.mutable_nodes()->Assign(keepers.begin(), keepers.end());
-  merged.ChangeRules(rules, This());
-  *others.mutable_rules() = merged.shared_rules();
-  return restored;
+  met = met || static_cast<size_t>(together) == storage.size();
+  const bool has_just_met = local_.With([&](LocalSettings::State& state) {
+    state.replay_spread = std::max(state.replay_spread, spread);
+    return met && !std::exchange(state.met, true);
+  });
+  if (has_just_met) TakeReplicaCounts();
+}
+
+void SettingsExchange::SaveSoon() {
+  if (options_.clock.Now() < save_after_ || (!unsaved_ && local_.is_saved())) return;
+  if (stopped_ || !IsRecord(Current())) return;
+  save_after_ = Instant::max();
+  options_.topics.Post([this] {
+    options_.post([this, saved = Save().ok()] {
+      save_after_ = options_.clock.Now() + (saved ? Duration() : kSaveAgain);
+    });
+  });
 }
 
 Status SettingsExchange::CheckKeepers(store::TopicRules rules,
@@ -502,58 +485,17 @@ Status SettingsExchange::CheckKeepers(store::TopicRules rules,
   return CheckHomes(rules, homes(), keepers);
 }
 
-Status SettingsExchange::CheckCopies(const store::TopicRules& next, bool delete_messages,
-                                     store::SettingFields may_shrink) const {
-  const auto before = options_.topics.rules();
-  // Logs move to where the settings want them; but not those that a node had before it joined.
-  const bool joins = rules_version() == 0 && !lost_file_;
-  std::string example;
-  store::Losses losses;
-  const auto check = [&](const Ref<const core::ReplayTopic>& log, const TopicSettings&) {
-    const TopicSettings now = before->For(log->name()).settings;
-    const TopicSettings wanted = next.For(log->name()).settings;
-    if (joins) {
-      if (now.replicas != wanted.replicas && log->head() != log->floor()) example = log->name();
-    } else if (now.replay != ReplayKind::kDisk || delete_messages) {
-      return;
-    } else if (wanted.replay != ReplayKind::kDisk) {
-      losses.Add(*log);
-    } else {
-      losses.AddShrinking(*log, now, wanted, may_shrink);
-    }
-  };
-  logs_.ForEachLed(next.ChangedSince(*before), check);
-  if (joins && options_.topics.disk() != nullptr) options_.topics.disk()->ForEach(check);
-  if (example.empty() && losses.any()) {
-    return Aborted(fmt::format("this deletes {}; set delete_messages to allow it", losses.Text()));
-  }
-  if (example.empty()) return {};
-  return FailedPrecondition(
-      fmt::format("topic {} has messages on this node and replicas in the cluster that it is "
-                  "joining; delete it on this node first (belfry topic delete)",
-                  example));
-}
-
-void SettingsExchange::Keep(const peer::v1::LookSettings& what) {
-  {
-    MutexLock lock(mutex_);
-    const v1::SetTopicRequest& change = what.change();
-    if (what.has_change()) {
-      settings_.Change(change.topic(), change.wildcard(), *options_.topics.rules(), This(),
-                       change.delete_messages());
-    } else {
-      settings_.ChangeRules(what.rules(), This());
-    }
-  }
-  Save();
-}
-
 void SettingsExchange::TakeDigests() {
   TakeReplicaCounts();
+  const std::vector<std::string> storage = nodes();
+  const Status enough =
+      storage.empty() ? Status() : CheckKeepers(*options_.topics.rules(), storage);
   MutexLock lock(mutex_);
+  lacking_nodes_ = MessageOf(enough);
   file_digest_ = DigestOf(FileWithCopies(UsualCopies()));
   rules_digest_ = DigestOf(*settings_.rules());
   const uint64_t digest = settings_.digest();
+  versions_ = {digest, settings_.version(), settings_.replay_version()};
   if (digest_.exchange(digest) == digest || settings_.rules_version() == 0) return;
   earlier_.emplace_back(digest, settings_);
   if (earlier_.size() > kEarlierMax) earlier_.pop_front();
@@ -561,6 +503,7 @@ void SettingsExchange::TakeDigests() {
 
 void SettingsExchange::TakeReplicaCounts() {
   MutexLock lock(mutex_);
+  met_ = options_.nodes.empty() || local_.met();
   std::vector<store::FilterSettings> file = FileWithCopies(UsualCopies());
   when_formed_.reset();
   if (settings_.awaits_copies() && DigestOf(file) != DigestOf(*settings_.rules())) {
@@ -568,10 +511,10 @@ void SettingsExchange::TakeReplicaCounts() {
     rules.SetConfiguration(std::move(file));
     when_formed_ = std::make_shared<const store::TopicRules>(std::move(rules));
   }
-  recorded_ = !Homes().empty() && !(lost_file_ && settings_.rules_version() == 0);
+  recorded_ = IsRecord(settings_);
   forming_ = when_formed_ != nullptr;
   // Publishes that wait for copies may belong elsewhere now.
-  if (!decided_.exchange(recorded_ && !forming_)) options_.topics.RaiseVersion();
+  if (!decided_.exchange(recorded_ && met_ && !forming_)) options_.topics.RaiseVersion();
 }
 
 bool SettingsExchange::FindsOlderCluster() const {
@@ -588,6 +531,8 @@ ReplicaCount SettingsExchange::ReplicasOf(std::string_view topic) const {
   MutexLock lock(mutex_);
   if (!recorded_) return {};
   const uint64_t expected = when_formed_ ? when_formed_->For(topic).settings.replicas : in_force();
+  // The log may come from a backup on a node that has not started yet.
+  if (!met_ && expected == 1) return {};
   if (expected == in_force()) return ReplicaCount::Decided(expected);
   return {ReplicaCount::State::kExpected, expected};
 }
@@ -596,44 +541,6 @@ std::shared_ptr<const store::TopicRules> SettingsExchange::RulesWhenFormed() con
   if (!forming_) return options_.topics.rules();
   MutexLock lock(mutex_);
   return when_formed_ == nullptr ? options_.topics.rules() : when_formed_;
-}
-
-void SettingsExchange::Save() {
-  // Before others hear that they hold here.
-  saving_ = true;
-  // Before logs can be made on the nodes that were just chosen.
-  TakeReplicaCounts();
-  ConformLogs();
-  TakeDigests();
-  saving_ = false;
-  SharedSettings settings;
-  {
-    MutexLock lock(mutex_);
-    // Nothing of it is shared yet.
-    if (!recorded_) return;
-    settings = settings_;
-  }
-  // The settings themselves are saved already. What fails here counts as a change of this node at
-  // its next start.
-  Status written = stored_.Write(settings);
-  if (written.ok() && !KeepsId()) {
-    written =
-        store::ReplaceFile(config::KeptNodeIdPath(options_.data_dir), options_.node_id + "\n");
-  }
-  SetProblem(written.ok() ? "" : fmt::format("topic settings: {}", MessageOf(written)));
-}
-
-void SettingsExchange::ConformLogs() {
-  SharedSettings shared;
-  {
-    MutexLock lock(mutex_);
-    shared = settings_;
-  }
-  const auto rules = options_.topics.rules();
-  const bool same_nodes = conformed_ != nullptr && shared.SameRules(conformed_shared_);
-  logs_.Conform(same_nodes ? rules->ChangedSince(*conformed_) : store::TopicScope::All());
-  conformed_ = rules;
-  conformed_shared_ = std::move(shared);
 }
 
 bool SettingsExchange::KeepsId() const {
@@ -649,30 +556,16 @@ void SettingsExchange::SetProblem(std::string problem) {
   if (!problem.empty()) options_.log.Error("topic settings", {{"why", problem}});
 }
 
-void SettingsExchange::Edit(const std::function<void(SharedSettings&)>& edit,
-                            std::function<void()> done) {
-  const auto as_they_are = [](const store::TopicRules& rules) { return rules; };
-  options_.topics.Check(as_they_are, /*delete_messages=*/false,
-                        [this, edit, done = std::move(done)](const Status&) {
-                          {
-                            MutexLock lock(mutex_);
-                            edit(settings_);
-                          }
-                          Save();
-                          options_.post([this, done] {
-                            options_.announcer.AnnounceService();
-                            done();
-                          });
-                        });
-}
-
 void SettingsExchange::OnReady() {
   {
     MutexLock lock(mutex_);
     if (!recorded_) return;
     if (settings_.rules_version() != 0 && settings_.homes() == Homes()) return;
   }
-  Edit([this](SharedSettings& settings) { Establish(settings); }, [] {});
+  // An edge node that has reached nobody joins its cluster later.
+  if (rules_version() == 0 && !stores()) return;
+  Edit([this](SharedSettings& settings) { Establish(settings); }, Write::kMayFail,
+       [](const Status&) {});
 }
 
 void SettingsExchange::Establish(SharedSettings& settings) const {
@@ -681,14 +574,22 @@ void SettingsExchange::Establish(SharedSettings& settings) const {
   if (!options_.nodes.empty()) settings.SetHomes(options_.nodes);
 }
 
-void SettingsExchange::Found(const std::vector<std::string>& homes, std::function<void()> done) {
+void SettingsExchange::Found(const std::vector<std::string>& homes,
+                             std::function<void(Status)> done) {
   if (Status owned = CheckOwners(homes); !owned.ok()) return SetProblem(MessageOf(owned));
+  const SharedSettings::By by = {options_.node_id,
+                                 static_cast<uint64_t>(options_.clock.WallUnixMicros())};
   Edit(
-      [this, homes, copies = FirstCopiesOf(homes.size())](SharedSettings& settings) {
+      [homes, by, copies = FirstCopiesOf(homes.size())](SharedSettings& settings) {
         // Another node may have done it meanwhile.
-        if (settings.homes().empty()) settings.Found(homes, copies, This());
+        if (settings.homes().empty()) settings.Found(homes, copies, by);
       },
-      std::move(done));
+      Write::kRequired, std::move(done));
+}
+
+std::string SettingsExchange::lacking_nodes() const {
+  MutexLock lock(mutex_);
+  return lacking_nodes_;
 }
 
 std::string SettingsExchange::problem() const {

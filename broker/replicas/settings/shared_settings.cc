@@ -12,13 +12,14 @@
 
 #include "broker/api/topic_settings.h"
 #include "common/fnv1a.h"
+#include "common/topic/filter_cover.h"
 
 namespace belfry::replicas {
 namespace {
 
 using peer::v1::SharedSetting;
 
-// New nodes begin with 0 or 1, and a change has the time of the wall clock.
+// New nodes begin with 0 or 1, and a change has a ballot or the time of the wall clock.
 constexpr uint64_t kRestoredVersion = 2;
 
 // Topics come first, as in the digest of older releases.
@@ -121,8 +122,11 @@ const SharedSetting* SharedSettings::Find(std::string_view name, bool is_filter)
 }
 
 SharedSetting SharedSettings::Renewed(std::string_view name, bool is_filter, const By& by) {
-  version_ = std::max(version_ + 1, static_cast<uint64_t>(by.time));
+  version_ = std::max(version_ + 1, by.version);
   SharedSetting setting;
+  const SharedSetting* const old = Find(name, is_filter);
+  if (old != nullptr) setting.set_replay_version(old->replay_version());
+  if (by.changes_replay) setting.set_replay_version(version_);
   setting.set_name(std::string(name));
   setting.set_wildcard(is_filter);
   setting.set_version(version_);
@@ -136,6 +140,7 @@ void SharedSettings::Put(const SharedSetting& setting) {
     if (!old->parts().empty()) --partial_;
   }
   hashes_ += Fnv1a(VersionText(setting));
+  replay_version_ = std::max(replay_version_, setting.replay_version());
   if (!setting.parts().empty()) ++partial_;
   settings_.Set(KeyOf(setting.name(), setting.wildcard()), setting);
   if (setting.wildcard()) return;
@@ -162,7 +167,8 @@ void SharedSettings::Change(const std::string& name, bool is_filter, const store
   Put(setting);
 }
 
-void SharedSettings::Learn(const store::TopicRules& rules, const By& by) {
+void SharedSettings::Learn(const store::TopicRules& rules, const std::string& node_id) {
+  const By by = {node_id};
   const store::TopicRules::RunTime& now = rules.run_time();
   std::set<std::string> same;
   store::PersistentMap(settings_).ForEach("",
@@ -251,7 +257,7 @@ void SharedSettings::KeepOneCopy(const std::string& node_id) {
 }
 
 void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& by) {
-  const uint64_t version = std::max(rules_version() + 1, static_cast<uint64_t>(by.time));
+  const uint64_t version = std::max(rules_version() + 1, by.version);
   const peer::v1::SharedRules before = shared_rules();
   rules_ = rules;
   if (rules.copies() == 0) rules_->set_copies(before.copies());
@@ -260,8 +266,20 @@ void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& b
   if (!rules.has_zones() && before.has_zones()) *rules_->mutable_zones() = before.zones();
   if (rules_->zones().nodes().empty()) rules_->clear_zones();
   rules_->set_restored_by(before.restored_by());
+  rules_->set_replay_version(by.changes_replay ? version : before.replay_version());
   rules_->set_version(version);
   rules_->set_node_id(by.node_id);
+}
+
+bool SharedSettings::ChangesReplayAfter(uint64_t version, FilterView topics) const {
+  if (replay_version() <= version) return false;
+  if (rules_ && rules_->replay_version() > version) return true;
+  const auto concerns = [&](const std::string&, const SharedSetting& setting) {
+    if (setting.replay_version() <= version) return false;
+    return setting.wildcard() ? Meets(setting.name(), topics) : Matches(topics, setting.name());
+  };
+  return settings_.Any(KeyOf("", true), concerns) ||
+         settings_.Any(KeyOf(PrefixOf(topics), false), concerns);
 }
 
 std::vector<std::string> SharedSettings::nodes() const {
@@ -342,6 +360,7 @@ void SharedSettings::PutInto(store::TopicRules& rules) const {
     all.restored_by = rules_->restored_by();
   }
   rules.SetRunTime(std::move(all));
+  rules.SetVersion(version());
 }
 
 uint64_t SharedSettings::digest() const {

@@ -5,9 +5,8 @@
 // the same: of each setting the later change stands, and of filters the one that was set last comes
 // first.
 //
-// The settings that hold on a node are in its TopicRules and their file. This adds the versions, in
-// a file of its own (shared_settings_file.h) that is written after that one. What the rules have
-// and this does not was set just before the node ended: it counts as a change of this node.
+// This is the record of a node's settings. It is written first (shared_settings_file.h); the
+// TopicRules in force, and their file, are derived from it.
 //
 // A node that has been in no cluster yet has nothing to tell others. It begins one with its
 // settings (Establish), or joins one and takes what that has.
@@ -15,6 +14,7 @@
 // Threads: a value; copies share their settings.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -34,18 +34,20 @@ uint64_t DigestOf(const std::vector<store::FilterSettings>& rules);
 
 class SharedSettings {
  public:
-  // Who makes a change, and when, by the wall clock in µs: the later one stands, also of nodes that
-  // were apart.
+  // Who makes a change, and the least version that it gets (ballots.h).
   struct By {
     std::string node_id;
-    int64_t time = 0;
+    uint64_t version = 0;
+    // It changes replay, and has to reach every node: see ChangesReplayAfter.
+    bool changes_replay = false;
   };
   // The setting of a topic or filter is what `rules` say now. `delete_messages`: as of
   // store::TopicChange.
   void Change(const std::string& name, bool is_filter, const store::TopicRules& rules, const By& by,
               bool delete_messages);
-  // The same for all that `rules` have otherwise.
-  void Learn(const store::TopicRules& rules, const By& by);
+  // The same for all that `rules` have otherwise, before the node is in a cluster. They get the
+  // lowest versions, so that they undo no change of a cluster.
+  void Learn(const store::TopicRules& rules, const std::string& node_id);
   // With which a cluster begins: see copies() and awaits_copies().
   struct FirstCopies {
     uint32_t usual;
@@ -73,6 +75,14 @@ class SharedSettings {
   // None before Begin.
   std::optional<std::vector<store::FilterSettings>> rules() const;
   uint64_t rules_version() const { return rules_ ? rules_->version() : 0; }
+  // The highest of all.
+  uint64_t version() const { return std::max(version_, rules_version()); }
+  // At least that of the latest change of replay.
+  uint64_t replay_version() const {
+    return std::max(replay_version_, rules_ ? rules_->replay_version() : 0);
+  }
+  // Whether a change of replay with a higher version may concern some of these topics.
+  bool ChangesReplayAfter(uint64_t version, FilterView topics) const;
   // That keep topics with copies. Empty: the homes.
   std::vector<std::string> nodes() const;
   // By node, of those that keep copies and have one.
@@ -127,6 +137,7 @@ class SharedSettings {
   store::PersistentMap<peer::v1::SharedSetting> settings_;
   std::optional<peer::v1::SharedRules> rules_;
   uint64_t version_ = 0;
+  uint64_t replay_version_ = 0;
   // These follow from settings_: what is set for topics, how many settings are partial, and the sum
   // of the hashes of their versions.
   store::PersistentMap<store::PartialSettings> topics_;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/core/node/mutant.h"
 #include "broker/store/file_bytes.h"
 #include "broker/store/settings_file.h"
 #include "common/fnv1a.h"
@@ -50,7 +51,8 @@ std::vector<std::string> MessagesIn(std::string_view file) {
 
 }  // namespace
 
-StatusOr<SharedSettings> SharedSettingsFile::Read(const std::string& path) {
+StatusOr<SharedSettings> SharedSettingsFile::Read(const std::string& path,
+                                                  std::optional<peer::v1::LocalSettings>* local) {
   SharedSettings read;
   const StatusOr<std::string> bytes = store::ReadWholeFile(path, kBytesMax);
   if (bytes.status().code() == StatusCode::kNotFound) return read;
@@ -61,6 +63,11 @@ StatusOr<SharedSettings> SharedSettingsFile::Read(const std::string& path) {
     peer::v1::SharedSettings message;
     is_intact = is_intact && message.ParseFromString(encoded);
     read.Take(message);
+    if (local == nullptr || !message.has_local()) continue;
+    if (*local && !message.local().has_leases()) {
+      *message.mutable_local()->mutable_leases() = (*local)->leases();
+    }
+    *local = message.local();
   }
   if (is_intact) return read;
   return DataLoss(
@@ -69,31 +76,53 @@ StatusOr<SharedSettings> SharedSettingsFile::Read(const std::string& path) {
                   path));
 }
 
-StatusOr<bool> SharedSettingsFile::RebuildTopicSettings(const std::string& data_dir) {
-  const std::string path = store::SettingsFilePath(data_dir);
-  std::error_code error;
-  if (std::filesystem::exists(path, error) || error) return false;
+StatusOr<std::string> SharedSettingsFile::DeriveTopicSettings(const std::string& data_dir,
+                                                              store::TopicCatalog& topics) {
   const StatusOr<SharedSettings> shared = Read(PathIn(data_dir));
   if (!shared.ok()) return shared.status();
+  if (shared->rules_version() == 0 || core::Mutated(core::Mutant::kRecordNotFirst)) return "";
   store::TopicRules rules;
   shared->PutInto(rules);
-  if (rules.SameAtRunTime({})) return false;
-  if (Status status = store::WriteSettingsFile(path, rules); !status.ok()) return status;
-  return true;
+  topics.StartFrom(rules);
+  const std::string path = store::SettingsFilePath(data_dir);
+  store::TopicRules derived;
+  if (store::ReadSettingsFile(path, derived).ok() && derived.SameAtRunTime(rules)) return "";
+  std::error_code missing;
+  std::filesystem::rename(path, path + ".old", missing);
+  std::string warning =
+      missing ? "topic-settings was missing; rebuilt it from shared-settings"
+              : "topic-settings differed from the cluster's settings, because of a crash or of "
+                "changes while this node ran standalone; rebuilt it from shared-settings, and kept "
+                "the old file as topic-settings.old";
+  if (const Status written = store::WriteSettingsFile(path, rules); !written.ok()) {
+    warning = fmt::format("topic-settings cannot be rebuilt from shared-settings: {}",
+                          MessageOf(written));
+  }
+  return warning;
 }
 
-Status SharedSettingsFile::Write(const SharedSettings& settings) {
+Status SharedSettingsFile::Write(const SharedSettings& settings,
+                                 const peer::v1::LocalSettings* local) {
   const auto before = std::exchange(written_, std::nullopt);
-  if (!settings.has_partial()) {
-    const std::string message = settings.Whole().SerializeAsString();
-    return file_.Replace(Format1Head(message) + message, /*with_mark=*/false);
-  }
   // A setting goes only when the node joins a cluster, and then the rules change too.
-  const bool appends = before && settings.SameRules(*before) && file_.takes_changes();
-  Status status = appends ? file_.Append(TextOf(settings.Since(*before)))
-                          : file_.Replace(std::string(kFormat2) +
-                                              store::JournalFile::LineOf(TextOf(settings.Whole())),
-                                          /*with_mark=*/true);
+  const bool appends =
+      settings.has_partial() && before && settings.SameRules(*before) && file_.takes_changes();
+  peer::v1::SharedSettings message = appends ? settings.Since(*before) : settings.Whole();
+  if (local != nullptr) {
+    *message.mutable_local() = *local;
+    const std::string leases = local->leases().SerializeAsString();
+    if (std::exchange(written_leases_, leases) == leases && appends) {
+      message.mutable_local()->clear_leases();
+    }
+  }
+  if (!settings.has_partial()) {
+    const std::string bytes = message.SerializeAsString();
+    return file_.Replace(Format1Head(bytes) + bytes, /*with_mark=*/false);
+  }
+  Status status =
+      appends ? file_.Append(TextOf(message))
+              : file_.Replace(std::string(kFormat2) + store::JournalFile::LineOf(TextOf(message)),
+                              /*with_mark=*/true);
   if (status.ok()) written_ = settings;
   return status;
 }

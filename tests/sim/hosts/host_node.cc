@@ -104,6 +104,7 @@ void HostNode::OpenStores() {
                                    .open_disk = open_disk,
                                    .offline_folder = directory + "/offline",
                                    .settings_path = store::SettingsFilePath(options_.folder)});
+  BELFRY_CHECK(replicas::SharedSettingsFile::DeriveTopicSettings(options_.folder, *catalog_).ok());
   const Status started = catalog_->Start(RulesAtStart(options_.folder, options_.file),
                                          std::filesystem::exists(directory));
   BELFRY_CHECK(started.ok());
@@ -137,7 +138,7 @@ void HostNode::Tick() {
   options_.scheduler.RunPreemptibly([this] { topics_->Tick(); });
   const bool joined = node_.mesh->ready();
   if (client_ == nullptr && topics_->WaitingFor(joined).empty() && joined) {
-    topics_->settings().OnReady();
+    topics_->changes().OnReady();
     ReplaceClient(options_.client);
     // At the first instant, to a topic without a log.
     client_->Publish("log.usual." + options_.client, 1);

@@ -85,6 +85,19 @@ TEST_F(FirstCopies, AreThreeInANewCluster) {
   ExpectCopies(3);
 }
 
+TEST_F(FirstCopies, AreUnknownWhileANodeThatMayHaveABackupHasNotStarted) {
+  file_.front().settings.replicas = 1;
+  Start("ab");
+  EXPECT_FALSE(nodes_.at("a")->exchange().ReplicasOf("log.1").known());
+  EXPECT_TRUE(cluster_.nodes.at("a")->Publish("orders.eu", "").unknown);
+  Start("c");
+  cluster_.Kill("c");
+  cluster_.Kill("a");
+  Start("a");
+  EXPECT_TRUE(nodes_.at("a")->exchange().ReplicasOf("log.1").decided());
+  EXPECT_TRUE(cluster_.nodes.at("a")->Publish("orders.eu", "").ok());
+}
+
 TEST_F(FirstCopies, AreOneIfANodeHasLogsAndAllStartTogether) {
   with_log_ = "b";
   Start("abc");

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Three to five nodes (settings_node.h) found a cluster. Operators change topics, copies, nodes and
-// files through any of them, while nodes are killed and links are cut. What has to hold:
+// Three to five nodes (settings_node.h) found a cluster. Operators and applications change topics,
+// copies, nodes and files through any of them, and publishers fill logs. Meanwhile nodes are killed
+// between any two writes, stop, lose their disks, fill them or are suspended; links are cut,
+// leaders change, clocks differ and hours pass. What has to hold:
 //
+//     the invariants of topic settings in docs/internals/architecture.md (settings_truth.h)
 //     all nodes have the same homes, for ever
-//     no topic has more copies than there are nodes to keep them, or one on a removed node
-//     a node has the same settings after a restart
+//     a node whose storage nodes do not suffice for its settings says so
 //     without faults every command gets an answer, and all nodes get the same settings
-//     with equal clocks, an acknowledged change of topics stays until a later or concurrent one
 //     afterwards settings and nodes can be changed, and concurrent changes do not undo each other
 //
 // Threads: Confined. The same seed does the same each time.
@@ -19,18 +20,13 @@
 
 namespace belfry::sim {
 
-// Planted bugs and broken assumptions, each of which has to be found.
+// Broken assumptions, each of which has to be found. Bugs in the product: core::Mutant.
 enum class SettingsFlaw : uint8_t {
   kNone,
-  // A restart loses the file with the topic settings, or the one with their versions.
-  kForgetsSettings,
+  // A restart loses shared-settings, on any number of nodes.
   kForgetsVersions,
-  // Every node makes changes itself.
-  kNoCoordinator,
   // The nodes disagree on who the founders are.
   kOtherFounders,
-  // The wall clocks are hours apart.
-  kClocksDiffer,
 };
 
 struct SettingsResult {
@@ -40,6 +36,10 @@ struct SettingsResult {
   size_t changes = 0;
   size_t refusals = 0;
   size_t faults = 0;
+  // Of the commands that succeeded.
+  size_t unconfirmed = 0;
+  // Live publishes that an uninformed node did not acknowledge.
+  size_t doubts = 0;
 
   bool operator==(const SettingsResult&) const = default;
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Cases that few seeds reach, step by step: commands while a cluster is founded, and changes in
-// separated parts of one.
+// Cases that few seeds reach, step by step: commands while a cluster is founded, changes in
+// separated parts of one, and leases.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -152,26 +152,11 @@ TEST_F(SettingsCases, NodesAreAddedOneByOneForAFileThatNeedsFive) {
   EXPECT_EQ(CopiesAt("b"), 5u);
 }
 
-TEST_F(SettingsCases, AFileThatIsNotInForceUndoesNoRemoval) {
-  Start({"a", "b", "c", "d"}, {"a", "b", "c"});
-  cluster_.RunUntil([this] { return nodes_.at("c")->exchange().forming(); });
-  cluster_.Kill("c");
-  cluster_.Kill("a");
-  cluster_.Run(std::chrono::seconds(5));
-  ASSERT_EQ(Add("d", "b"), "");
-  ASSERT_EQ(Remove("a", "b"), "");
-  cluster_.Start("c");
-  nodes_.at("c")->changes().SetFile({{"log.>", {.replay = ReplayKind::kDisk, .replicas = 1}}});
-  cluster_.Run(std::chrono::seconds(10));
-  EXPECT_THAT(nodes_.at("c")->exchange().nodes(), ElementsAre("b", "c", "d"));
-}
-
 // With the number of copies, and the node that it needs.
-class ARemovalInAnotherPart : public SettingsCases,
-                              public testing::WithParamInterface<std::pair<uint32_t, std::string>> {
-};
+class AnInterruptedChange : public SettingsCases,
+                            public testing::WithParamInterface<std::pair<uint32_t, std::string>> {};
 
-TEST_P(ARemovalInAnotherPart, IsUndoneIfTopicsNeedTheNode) {
+TEST_P(AnInterruptedChange, ThatNeedsARemovedNodeIsReportedUntilTheNodeIsAdded) {
   const auto& [copies, needed] = GetParam();
   const std::vector<std::string> all = {"a", "b", "c", "d", "e"};
   Start(all, {"a", "b", "c"});
@@ -181,7 +166,8 @@ TEST_P(ARemovalInAnotherPart, IsUndoneIfTopicsNeedTheNode) {
   v1::TopicSettings settings;
   settings.set_replicas(copies);
   BeginToSet(settings, "a");
-  cluster_.RunUntil([this] { return CopiesAt("a") != 3; });
+  nodes_.at("a")->DieAfterChange();
+  cluster_.RunUntil([this] { return nodes_.at("a")->is_dead(); });
   cluster_.Kill("a");
   cluster_.Run(std::chrono::seconds(1));
   ASSERT_EQ(Remove(needed, "b"), "");
@@ -189,14 +175,154 @@ TEST_P(ARemovalInAnotherPart, IsUndoneIfTopicsNeedTheNode) {
   cluster_.Start("a");
   cluster_.Run(std::chrono::seconds(10));
   for (const std::string& id : all) {
-    EXPECT_EQ(nodes_.at(id)->exchange().problem(), "") << id;
     EXPECT_EQ(CopiesAt(id), copies) << id;
-    EXPECT_THAT(nodes_.at(id)->exchange().nodes(), testing::UnorderedElementsAreArray(all)) << id;
+    EXPECT_THAT(nodes_.at(id)->exchange().nodes(), testing::Not(testing::Contains(needed))) << id;
+    EXPECT_THAT(nodes_.at(id)->exchange().lacking_nodes(), HasSubstr("belfry cluster add")) << id;
   }
+  EXPECT_EQ(Add(needed, "b"), "");
+  EXPECT_EQ(nodes_.at("a")->exchange().lacking_nodes(), "");
 }
 
-INSTANTIATE_TEST_SUITE_P(Each, ARemovalInAnotherPart,
+INSTANTIATE_TEST_SUITE_P(Each, AnInterruptedChange,
                          testing::Values(std::pair(5u, "e"), std::pair(1u, "c")));
+
+// Three storage nodes, and the edge nodes d and e.
+class WithEdgeNodes : public SettingsCases {
+ protected:
+  WithEdgeNodes() {
+    cluster_.regions = {{"d", "far"}, {"e", "far"}};
+    Start(all_, {"a", "b", "c"});
+    cluster_.Run(std::chrono::seconds(5));
+  }
+  void Isolate(const std::string& one) {
+    for (const std::string& id : all_) {
+      cluster_.Cut(one, id);
+      cluster_.Cut(id, one);
+    }
+    cluster_.Run(std::chrono::seconds(10));
+  }
+  void Reconnect() {
+    for (const std::string& one : all_) {
+      for (const std::string& other : all_) cluster_.Mend(one, other);
+    }
+    cluster_.Run(std::chrono::seconds(40));
+  }
+  // In steps, so that the nodes that reach each other go on renewing their leases.
+  void Pass(std::chrono::minutes time) {
+    for (; time.count() > 0; --time) {
+      cluster_.clock.Advance(std::chrono::seconds(55));
+      for (const auto& [id, node] : cluster_.nodes)
+        node->core.clock.Advance(std::chrono::seconds(55));
+      cluster_.Run(std::chrono::seconds(5));
+    }
+  }
+  std::string Persist(const std::string& filter, const std::string& at = "a") {
+    v1::TopicSettings settings;
+    settings.set_replay("disk");
+    BeginToSet(settings, at, filter);
+    return AwaitAnswer();
+  }
+  core::PublishOutcome Publish(const std::string& at, const std::string& topic, uint32_t ack = 1) {
+    wire::PublishView publish = test::Message(topic, "");
+    publish.ack = ack;
+    core::Broker& broker = cluster_.nodes.at(at)->core.broker();
+    broker.EndTurn();
+    return broker.Publish(publish, core::Publisher::Trusted());
+  }
+
+  const std::vector<std::string> all_ = {"a", "b", "c", "d", "e"};
+};
+
+TEST_F(WithEdgeNodes, ReplayChangesOnlyWhenTheLeaseOfACutOffNodeIsOver) {
+  Isolate("d");
+  Pass(std::chrono::minutes(45));
+  EXPECT_TRUE(Publish("d", "orders.eu").ok());
+  EXPECT_THAT(Persist("orders.>"), HasSubstr("belfry cluster remove d"));
+  Pass(std::chrono::minutes(17));
+  EXPECT_EQ(Persist("orders.>"), "");
+  EXPECT_TRUE(Publish("d", "orders.eu").unknown);
+  EXPECT_EQ(Publish("d", "orders.eu", /*ack=*/2).error, ErrorCode::kOwnerAway);
+  EXPECT_THAT(nodes_.at("d")->changes().lease_problem(), HasSubstr("restore its link"));
+  Reconnect();
+  EXPECT_TRUE(Publish("d", "chat").ok());
+}
+
+TEST_F(WithEdgeNodes, ALeaseEndsWhileItsMachineIsSuspended) {
+  Isolate("d");
+  cluster_.nodes.at("d")->core.clock.Suspend(std::chrono::hours(1));
+  EXPECT_TRUE(Publish("d", "orders.eu").unknown) << "before the node's next tick";
+}
+
+TEST_F(WithEdgeNodes, ANodeThatStartsCutOffAcknowledgesOnlyTablesWithoutReplay) {
+  for (const auto& [id, node] : nodes_) {
+    node->changes().SetFile(
+        {{"log.>", {.replay = ReplayKind::kDisk, .replicas = 0}}, {"chat.>", {}}});
+  }
+  cluster_.Run(std::chrono::seconds(2));
+  cluster_.Kill("d");
+  Isolate("d");
+  cluster_.Start("d");
+  cluster_.Run(std::chrono::seconds(10));
+  EXPECT_TRUE(Publish("d", "orders.eu").unknown);
+  EXPECT_TRUE(Publish("d", "chat.eu").ok());
+}
+
+TEST_F(WithEdgeNodes, TheListOutlivesARestartOfAllStorageNodes) {
+  Isolate("d");
+  for (const std::string id : {"a", "b", "c"}) cluster_.Kill(id);
+  for (const std::string id : {"a", "b", "c"}) cluster_.Start(id);
+  Pass(std::chrono::minutes(3));
+  EXPECT_THAT(Persist("orders.>"), HasSubstr("no link to d"));
+  EXPECT_EQ(Remove("d", "e"), "");
+  EXPECT_EQ(Persist("orders.>", "e"), "");
+}
+
+TEST_F(WithEdgeNodes, AGoodbyeReachesTheStorageNodesThroughAnotherNode) {
+  for (const std::string id : {"a", "b", "c"}) {
+    cluster_.Cut("d", id);
+    cluster_.Cut(id, "d");
+  }
+  cluster_.Run(std::chrono::seconds(10));
+  nodes_.at("d")->changes().Leave();
+  cluster_.nodes.at("d")->mesh->Stop();
+  cluster_.Run(std::chrono::seconds(5));
+  cluster_.Kill("d");
+  EXPECT_EQ(Persist("orders.>"), "");
+}
+
+TEST_F(WithEdgeNodes, TheTopicsOfGroupsWaitForNoEdgeNodeAndAreNeverAcknowledgedLive) {
+  Isolate("d");
+  EXPECT_EQ(Persist("belfry.dead.>"), "");
+  cluster_.Run(std::chrono::seconds(1));
+  EXPECT_TRUE(Publish("d", "belfry.dead.mail").unknown);
+  EXPECT_TRUE(cluster_.nodes.at("d")->core.node.lacks_settings);
+  EXPECT_FALSE(cluster_.nodes.at("e")->core.node.lacks_settings);
+}
+
+TEST_F(WithEdgeNodes, TwoOfThemLinkAgainAfterTheyHaveForgottenEachOther) {
+  cluster_.Cut("d", "e");
+  cluster_.Cut("e", "d");
+  cluster_.Run(std::chrono::seconds(80));
+  Reconnect();
+  EXPECT_TRUE(cluster_.nodes.at("d")->mesh->membership().members().at("e").connected());
+}
+
+TEST_F(WithEdgeNodes, WithoutAMajorityOnlyRetentionChangesAndTheMajorityPrevails) {
+  Isolate("c");
+  v1::TopicSettings keys;
+  keys.set_keys(100);
+  BeginToSet(keys, "a");
+  ASSERT_EQ(AwaitAnswer(), "");
+  BeginToSet(keys, "c");
+  EXPECT_THAT(AwaitAnswer(), HasSubstr("no majority of the storage nodes"));
+  v1::TopicSettings retention;
+  retention.set_retain_messages(7);
+  BeginToSet(retention, "c");
+  ASSERT_EQ(AwaitAnswer(), "");
+  EXPECT_EQ(nodes_.at("c")->rules()->For("log.1").settings.retain_messages, 7u);
+  Reconnect();
+  EXPECT_EQ(nodes_.at("c")->rules()->For("log.1").settings.keys, 100u);
+}
 
 }  // namespace
 }  // namespace belfry::sim

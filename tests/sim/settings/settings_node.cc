@@ -5,7 +5,6 @@
 
 #include "broker/store/settings_file.h"
 #include "common/check.h"
-#include "tests/sim/run_at_once.h"
 #include "tests/sim/settings/rules_at_start.h"
 
 namespace belfry::sim {
@@ -14,16 +13,25 @@ SettingsNode::SettingsNode(test::HandDrivenCluster::Node& node, const Options& o
                            Prng& random)
     : node_(node),
       random_(random),
+      id_(options.id),
       announces_clients_(options.announces_clients),
       log_(node.core.clock, observability::LogLevel::kError, observability::LogFormat::kText,
            [](std::string_view) {}),
-      memory_(*this, node.core.clock, {.dispatcher = RunAtOnce, .readers = RunAtOnce}),
+      memory_(node.core.clock),
+      own_shards_(node.core.clock),
+      shards_(options.shards != nullptr ? *options.shards : own_shards_),
+      files_(options.files != nullptr ? *options.files : own_files_),
       topics_({.memory = &memory_,
-               .open_disk = [this](const auto&) { return &memory_; },
+               .open_disk = [disk = options.disk != nullptr ? options.disk : &memory_](
+                                const auto&) { return disk; },
                .settings_path = store::SettingsFilePath(options.folder),
                .changes = ExecutorOf(catalog_)}) {
+  own_shards_.leader = id_;
+  const FailingFiles::Use use(files_);
+  BELFRY_CHECK(replicas::SharedSettingsFile::DeriveTopicSettings(options.folder, topics_).ok());
   BELFRY_CHECK(
       topics_.Start(RulesAtStart(options.folder, options.file), /*disk_exists=*/false).ok());
+  node.core.node.replay = &topics_;
   if (!options.stored_topic.empty()) BELFRY_CHECK(topics_.Open(options.stored_topic).topic);
   auto opened = replicas::SettingsExchange::Open({.node_id = options.id,
                                                   .nodes = options.nodes,
@@ -46,7 +54,7 @@ SettingsNode::SettingsNode(test::HandDrivenCluster::Node& node, const Options& o
   }
   changes_->SetSeeds(std::move(seeds));
   node.mesh->AnswerLooksBy([this](const peer::v1::LookQuestion& question, auto reply) {
-    changes_->Answer(question.settings(), reply);
+    if (!is_dead()) changes_->Answer(question.settings(), reply);
   });
   AnnounceService();
 }
@@ -61,27 +69,42 @@ void SettingsNode::RunOne(Queue& queue) {
   work();
 }
 
+uint64_t SettingsNode::Served() const {
+  return leads() ? (uint64_t{2} << replicas::ShardMap::kGroups) - 1 : 1;
+}
+
+void SettingsNode::ConfirmLed(uint64_t shards, std::function<void(uint64_t)> done) {
+  reactor_.emplace_back([this, shards, done = std::move(done)] { done(leads() ? shards : 0); });
+}
+
 bool SettingsNode::Run() {
+  if (is_dead()) return false;
   if (std::exchange(ticked_, node_.core.clock.Now()) != node_.core.clock.Now()) Tick();
   const size_t jobs = node_.core.clock.Now() < stalled_until_ ? 0 : random_.Between(1, 4);
-  for (size_t job = 0; job < jobs && !catalog_.empty(); ++job) RunOne(catalog_);
+  for (size_t job = 0; job < jobs && !catalog_.empty(); ++job) {
+    const FailingFiles::Use use(files_);
+    RunOne(catalog_);
+    if (is_dead()) return false;
+  }
   for (size_t posted = reactor_.size(); posted > 0; --posted) RunOne(reactor_);
   return !reactor_.empty();
 }
 
 void SettingsNode::Tick() {
   changes_->Tick();
-  if (serves_ || !node_.mesh->ready() || !changes_->waiting_for().empty()) return;
-  serves_ = true;
-  exchange_->OnReady();
+  if (!serves_ && node_.mesh->ready() && changes_->waiting_for().empty()) {
+    serves_ = true;
+    changes_->OnReady();
+  }
   AnnounceService();
 }
 
 void SettingsNode::AnnounceService() {
+  if (is_dead()) return;
   peer::v1::Service service;
   service.set_clients(serves_ && announces_clients_);
   service.set_arrivals(1);
-  exchange_->FillService(service);
+  changes_->FillService(service);
   node_.mesh->SetService(std::move(service));
 }
 

@@ -34,6 +34,30 @@ TEST(TopicRules, TheFirstMatchOfTheConfigurationWins) {
   EXPECT_EQ(rules.For("b").source, SettingsSource::kDefault);
 }
 
+TEST(TopicRules, ADeclarationGoesBeneathNarrowerFiltersInAnyOrder) {
+  const auto retain = [](const TopicRules& rules, const char* filter, uint64_t messages,
+                         bool is_declaration = true) {
+    return *Changed(rules, {.name = filter,
+                            .is_filter = true,
+                            .replay = ReplayKind::kDisk,
+                            .retain_messages = messages,
+                            .protect_messages = is_declaration});
+  };
+  const auto limit = [](const TopicRules& rules, std::string_view topic) {
+    return rules.For(topic).settings.retain_messages;
+  };
+  const TopicRules narrow_first = retain(retain(retain({}, "a.b.c.>", 3), "a.b.>", 2), "a.>", 1);
+  const TopicRules wide_first = retain(retain(retain({}, "a.>", 1), "a.b.>", 2), "a.b.c.>", 3);
+  for (const TopicRules& rules : {narrow_first, wide_first}) {
+    EXPECT_EQ(limit(rules, "a.x"), 1u);
+    EXPECT_EQ(limit(rules, "a.b.x"), 2u);
+    EXPECT_EQ(limit(rules, "a.b.c.x"), 3u);
+  }
+  const TopicRules by_operator = retain(wide_first, "a.>", 7, /*is_declaration=*/false);
+  EXPECT_EQ(limit(by_operator, "a.b.x"), 7u);
+  EXPECT_EQ(limit(retain(by_operator, "a.>", 8), "a.b.x"), 8u) << "what was replaced stays so";
+}
+
 TEST(TopicRules, RunTimeWinsOverTheConfigurationAndTopicsOverFilters) {
   TopicRules rules = Rules({{"a.>", kOnDisk}});
   rules.SetFilter("a.*", kInMemory);

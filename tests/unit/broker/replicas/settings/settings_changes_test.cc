@@ -88,8 +88,7 @@ class Settings final : public HandDrivenCluster::Extension,
   void OpenDisk() { disk_.set_value(); }
   void AwaitCatalog() {
     std::promise<void> done;
-    topics_.Check([](const store::TopicRules& rules) { return rules; }, /*delete_messages=*/false,
-                  [&](const Status&) { done.set_value(); });
+    topics_.Post([&] { done.set_value(); });
     done.get_future().wait();
   }
   bool Run() override {
@@ -97,9 +96,10 @@ class Settings final : public HandDrivenCluster::Extension,
       ticked_ = node_.core.clock.Now();
       if (!ready_ && node_.mesh->ready()) {
         ready_ = true;
-        exchange->OnReady();
+        changes->OnReady();
       }
       changes->Tick();
+      AnnounceService();
     }
     std::vector<std::function<void()>> posted;
     {
@@ -132,7 +132,9 @@ class Settings final : public HandDrivenCluster::Extension,
   bool stops = false;
 
  private:
-  void ForEachLed(const store::TopicScope&, const store::TopicStore::Visit&) const override {}
+  void ForEachLed(const std::function<void(const store::TopicStore&)>&) const override {}
+  uint64_t Served() const override { return (uint64_t{2} << ShardMap::kGroups) - 1; }
+  void ConfirmLed(uint64_t shards, std::function<void(uint64_t)> done) override { done(shards); }
   void Conform(const store::TopicScope&) override {}
   Status MayMove(const std::vector<std::string>&) const override {
     return may_move ? Status() : Unavailable("no leader");
@@ -147,7 +149,7 @@ class Settings final : public HandDrivenCluster::Extension,
     peer::v1::Service service;
     service.set_clients(!stops);
     service.set_arrivals(1);
-    exchange->FillService(service);
+    changes->FillService(service);
     node_.mesh->SetService(std::move(service));
   }
 
@@ -174,8 +176,9 @@ class SettingsChangesTest : public testing::Test {
     };
     town_.StartTogether({"a", "b", "c"});
     RunUntil([this] {
-      return std::all_of(nodes_.begin(), nodes_.end(),
-                         [](const auto& node) { return node.second->exchange->agreed(); });
+      return std::all_of(nodes_.begin(), nodes_.end(), [](const auto& node) {
+        return node.second->exchange->agreed() && node.second->exchange->local().vote().counts;
+      });
     });
     for (const auto& [id, node] : nodes_) {
       if (id != "a") node->OpenDisk();

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "broker/replicas/settings/local_settings.h"
 #include "broker/replicas/settings/shared_settings_file.h"
 #include "broker/store/file_bytes.h"
 #include "broker/store/settings_file.h"
@@ -29,7 +30,7 @@ TopicRules RulesOf(const SharedSettings& settings) {
 
 // Of a node, where a setting is made.
 struct Node {
-  explicit Node(std::string node_id, int64_t time = 0) : by{std::move(node_id), time} {
+  explicit Node(std::string node_id, uint64_t time = 0) : by{std::move(node_id), time} {
     settings.Begin({});
     settings.Establish();
   }
@@ -109,7 +110,7 @@ TEST(SharedSettings, OfANodeThatJoinsAreThoseOfTheCluster) {
   alone.settings = SharedSettings();
   alone.settings.Begin({{"log.>", Keeps(7)}});
   alone.rules.SetTopic("log.2", Keeps(2));
-  alone.settings.Learn(alone.rules, alone.by);
+  alone.settings.Learn(alone.rules, "b");
   EXPECT_TRUE(alone.settings.all().settings().empty());
   Node first = alone;
   alone.Hear(a);
@@ -130,13 +131,13 @@ TEST(SharedSettings, LearnWhatWasSetWithoutThem) {
   a.SetTopic("gone", 1);
   a.SetTopic("stays", 2);
   const uint64_t before = a.settings.digest();
-  a.settings.Learn(a.rules, a.by);
+  a.settings.Learn(a.rules, "a");
   EXPECT_EQ(a.settings.digest(), before);
   a.rules.ForgetTopic("gone");
   a.rules.SetTopic("new", Keeps(3));
   a.rules.SetFilter("log.>", Keeps(4));
   a.rules.SetFilter("log.*", Keeps(5));
-  a.settings.Learn(a.rules, a.by);
+  a.settings.Learn(a.rules, "a");
   EXPECT_NE(a.settings.digest(), before);
   EXPECT_EQ(RulesOf(a.settings), a.rules);
 }
@@ -239,6 +240,22 @@ TEST(SharedSettings, WithAppendedChangesAreReadWhole) {
   TopicRules own;
   ASSERT_EQ(store::ReadSettingsFile(store::SettingsFilePath(folder), own), Status());
   EXPECT_TRUE(own.SameAtRunTime(rules));
+}
+
+// As storage node a wrote it: retention for log.>, with the edge node d listed, and e after its
+// goodbye.
+TEST(SharedSettings, AreReadWithThePromiseAndTheLeases) {
+  const std::string folder = test::SourcePath("tests/unit/broker/replicas/settings/golden/ballots");
+  std::optional<peer::v1::LocalSettings> stored;
+  const auto read = SharedSettingsFile::Read(SharedSettingsFile::PathIn(folder), &stored);
+  ASSERT_TRUE(read.ok() && stored) << read.status();
+  EXPECT_EQ(RulesOf(*read).For("log.1").settings.retain_messages, 7u);
+  LocalSettings local;
+  local.Load(stored.value_or(peer::v1::LocalSettings()), Instant());
+  EXPECT_EQ(local.vote(), (Ballots::Vote{.promise = read->version(), .counts = true}));
+  EXPECT_TRUE(local.met());
+  EXPECT_EQ(local.With([](const auto& state) { return state.leases.holders(); }),
+            (std::set<std::string>{"b", "c", "d"}));
 }
 
 }  // namespace

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/replicas/settings/change_effects.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "broker/api/topic_settings.h"
+#include "broker/replicas/remote/wanted_copies.h"
+
+namespace belfry::replicas {
+
+StatusOr<store::TopicChange> ChangeIn(const peer::v1::LookSettings& what) {
+  auto change = api::ChangeOf(what.change());
+  if (change.ok()) change->whole = !what.partial();
+  return change;
+}
+
+StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
+                                    const peer::v1::LookSettings& what) {
+  if (!what.has_change()) {
+    store::TopicRules next = rules;
+    next.SetConfiguration(RulesOf(what.rules()));
+    return next;
+  }
+  const auto change = ChangeIn(what);
+  if (!change.ok()) return change.status();
+  return store::Changed(rules, *change);
+}
+
+bool MovesLogs(const SettingsExchange& settings, const store::TopicRules& before,
+               const peer::v1::LookSettings& what) {
+  const auto next = Changed(before, what);
+  if (!next.ok()) return false;
+  const WantedCopies now = settings.Wanted(before);
+  const WantedCopies then = settings.Wanted(*next);
+  return now.places != then.places || !std::ranges::includes(now.replicas, then.replicas);
+}
+
+bool SaysCopies(const v1::SetTopicRequest& request) {
+  return request.reset() || request.settings().has_replicas() || request.settings().has_replay();
+}
+
+bool ChangesReplay(const std::vector<store::FilterSettings>& before,
+                   const std::vector<store::FilterSettings>& next) {
+  const auto kinds_in = [](const std::vector<store::FilterSettings>& tables) {
+    std::vector<std::pair<std::string, ReplayKind>> kinds;
+    kinds.reserve(tables.size());
+    for (const auto& table : tables) kinds.emplace_back(table.match, table.settings.replay);
+    while (!kinds.empty() && kinds.back().second == ReplayKind::kNone) kinds.pop_back();
+    return kinds;
+  };
+  return kinds_in(before) != kinds_in(next);
+}
+
+bool ChangesReplay(const store::TopicRules& before, const peer::v1::LookSettings& what) {
+  const auto next = Changed(before, what);
+  if (!next.ok()) return false;
+  if (!what.has_change()) return ChangesReplay(before.configuration(), next->configuration());
+  const v1::SetTopicRequest& change = what.change();
+  if (!change.wildcard()) return before.ReplayOf(change.topic()) != next->ReplayOf(change.topic());
+  if (what.partial() && !change.reset() && !change.settings().has_replay()) return false;
+  const auto kind = before.ReplayOfAll(TopicsOf(change));
+  return !kind || kind != next->ReplayOfAll(TopicsOf(change));
+}
+
+bool IsOnlyRetention(const v1::SetTopicRequest& request) {
+  const v1::TopicSettings& settings = request.settings();
+  return request.has_settings() && !request.protect_messages() && !SaysCopies(request) &&
+         !settings.has_durability() && !settings.has_keys();
+}
+
+PlaceSet TightenedPlaces(const store::TopicRules& before, const peer::v1::LookSettings& what,
+                         size_t storage_nodes) {
+  const auto next = Changed(before, what);
+  if (!next.ok()) return {};
+  std::set<uint64_t> replicas;
+  if (what.has_change()) {
+    replicas = store::TightenedReplicas(before, *next, *ChangeIn(what));
+  } else if (ChangesReplay(before, what)) {
+    // [[topics]] name all fields, which is consent to lower limits.
+    replicas = before.ReplicasWithin({FilterKind::kWildcard, ">"});
+  }
+  PlaceSet places;
+  for (const uint64_t count : replicas) {
+    // Such shards have never begun.
+    if (count > storage_nodes && !what.has_change()) continue;
+    if (what.has_change() && !what.change().wildcard()) {
+      places.set(ShardMap::PlaceOf(what.change().topic(), count));
+      continue;
+    }
+    for (uint32_t place = 1; place <= ShardMap::kPlaces; ++place) {
+      if (count == (ShardMap::IsHome(place) ? 1 : ShardMap::ReplicasOf(place))) places.set(place);
+    }
+  }
+  return places;
+}
+
+}  // namespace belfry::replicas
