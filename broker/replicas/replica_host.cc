@@ -458,7 +458,8 @@ uint64_t ReplicaHost::Served() const {
   const auto rules = options_.topics.rules();
   uint64_t shards = arriving_.HasAllAlone() ? 1 : 0;
   for (const uint32_t group : Groups()) {
-    if (arriving_.HasAll(group, rules) && LedLog(group) != nullptr) shards |= uint64_t{1} << group;
+    if (!arriving_.IsSettled(group, rules) || LedLog(group) == nullptr) continue;
+    shards |= uint64_t{1} << group;
   }
   return shards;
 }

@@ -105,6 +105,11 @@ bool ArrivingLogs::HasAll(uint32_t place, const CopyRules::Rules& rules) const {
   return one.served == Served::kAll && one.settled == copies_.Of(rules)->places.at(place);
 }
 
+bool ArrivingLogs::IsSettled(uint32_t group, const CopyRules::Rules& rules) const {
+  const Place& one = places_.at(group);
+  return one.led && one.settled == copies_.Of(rules)->places.at(group);
+}
+
 bool ArrivingLogs::HasAllAlone() const {
   const CopyRules::Rules rules = topics_.rules();
   for (uint32_t home = ShardMap::kGroups + 1; home < places_.size(); ++home) {

@@ -75,7 +75,9 @@ class ArrivingLogs {
   uint64_t times_served(uint32_t place) const { return places_.at(place).times; }
   // By these settings, no log of the place is elsewhere.
   bool HasAll(uint32_t place, const CopyRules::Rules& rules) const;
-  // The same of all that this node keeps alone, by those that hold.
+  // The same of a group that this node leads, even while Hold keeps it from being served.
+  bool IsSettled(uint32_t group, const CopyRules::Rules& rules) const;
+  // As HasAll, of all that this node keeps alone, by those that hold.
   bool HasAllAlone() const;
   // Why topics wait; empty: none does.
   std::string problem() const;
