@@ -498,7 +498,13 @@ void Application::FillMetrics() {
                       "its disk is full.",
                       [this] { return static_cast<double>(log_.dropped()); });
   logins_.AddMetrics(metrics_);
-  if (cluster_ != nullptr) peers::AddClusterMetrics(metrics_, *cluster_);
+  if (cluster_ != nullptr) {
+    peers::AddClusterMetrics(metrics_, *cluster_);
+    metrics_.AddGauge(
+        "belfry_cluster_settings_known",
+        "1 if the node knows which topics have replay; 0: it reports UNKNOWN for live messages.",
+        [this] { return clock_.SinceBoot() < node_.informed_until.load() ? 1.0 : 0.0; });
+  }
   for (const auto& listener : listeners_) listener->AddMetrics(metrics_);
   metrics_.AddCounter(
       "belfry_daemon_reloads_refused_total",

@@ -34,6 +34,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no link to any node in region {{ $labels.region }}"
           description: docs/operate/alerts.md#belfryregioncutoff
+      - alert: BelfrySettingsUnknown
+        expr: belfry_cluster_settings_known == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports UNKNOWN for live messages, because it lacks the topic settings"
+          description: docs/operate/alerts.md#belfrysettingsunknown
       - alert: BelfryClocksDiffer
         expr: abs(belfry_cluster_clock_ahead_seconds) > 5
         for: 1m
