@@ -185,9 +185,11 @@ class ClusterLogs(ClusterCase):
 
     def test_a_node_that_joins_deletes_nothing(self):
         first = self.start_owner("a", nodes="a,b")
-        eventually("it is there", lambda: first.readiness()[0])
+        replaced = self.start_owner("b", first.peer, nodes="a,b", data="replaced")
+        self.await_ready(first.server)
         for topic in TOPICS:
-            self.belfry("pub", topic, "kept", "--ack", "stored", "--server", first.server)
+            self.ok("pub", topic, "kept", "--ack", "stored", "--server", first.server)
+        self.stage.end(replaced.process)
         alone = self.start_owner("b", nodes="")
         self.of(alone, "topic", "set", "log.>", "--wildcard", "--replay", "memory")
         self.stage.end(alone.process)

@@ -73,10 +73,16 @@ class EnsureTopics(ClusterCase):
         admin.EnsureTopics(request("rooms.>", replay="disk", keys=10), timeout=PATIENCE)
         for key in "abc":
             self.ok("put", "rooms.1", key, key)
-        for topic in ("rooms.>", "rooms.1", ">"):
-            for settings in ({"replay": "memory"}, {"replay": "none"}, {"keys": 0}, {"retain_messages": 1},
-                             {"retain_bytes": 1}, {"retain_age_ms": 1}):
+        declared = [{"replay": "memory"}, {"replay": "none"}, {"keys": 0}]
+        limits = [{"retain_messages": 1}, {"retain_bytes": 1}, {"retain_age_ms": 1}]
+        for topic, changes in (("rooms.>", declared + limits), ("rooms.1", declared + limits), (">", limits)):
+            for settings in changes:
                 self.assertIn("rooms.1", self.refused("ABORTED", admin, request(topic, **settings)))
+        # The narrower filter keeps the settings that it has declared.
+        for settings in declared:
+            admin.EnsureTopics(request(">", **settings), timeout=PATIENCE)
+            (shown,) = self.of(node, "topic", "show", "rooms.1")
+            self.assertEqual((shown["replay"], shown["keys"]), ("disk", 10))
         for field in ("reset", "delete_messages"):
             wanted = request("rooms.>", replay="memory")
             setattr(wanted, field, True)

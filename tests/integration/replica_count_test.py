@@ -103,13 +103,18 @@ class LostSettings(ShardsCase):
         eventually("the file is back", self.settings_file("a").exists)
         eventually("a has no complaint", lambda: "shared-settings" not in self.nodes["a"].readiness()[1])
 
-    def check_a_node_waits_for_the_others(self):
+    def check_a_node_waits_for_the_others(self, knows_storage_nodes):
         self.begin("a")
         self.await_serving("a")
         self.assertIn("shared-settings is missing", self.nodes["a"].readiness()[1])
         outcomes = self.publish("a", *(write(topic, "alone") for topic in ["before.1", "before.2", *self.bulk]))
         self.assertEqual({(each.error.code, each.error.retryable) for each in outcomes}, {(OWNER_AWAY, True)})
-        self.ok("pub", "live", "continues", "--server", self.nodes["a"].server)
+        reader = self.subscribe(self.nodes["a"], "live", "--count", "1")
+        done = self.ask("a", "pub", "live", "continues")
+        self.assertEqual(self.next_event(reader)["payload"], "continues")
+        # Without the storage nodes, it cannot tell whether the topic is still live.
+        self.assertEqual(done.returncode, int(knows_storage_nodes), done)
+        self.assertEqual(b"may or may not" in done.stderr, knows_storage_nodes, done)
         # A restart does not make it forget that it lacks the file.
         self.kill("a")
         self.begin("a")
@@ -122,7 +127,7 @@ class LostSettings(ShardsCase):
         self.config.write_text(NODES)
         self.fill_and_kill_cluster()
         self.settings_file("a").unlink()
-        self.check_a_node_waits_for_the_others()
+        self.check_a_node_waits_for_the_others(knows_storage_nodes=True)
 
     def test_with_seeds_a_damaged_file_is_moved_aside(self):
         self.config.write_text('[log]\nlevel = "info"\n')
@@ -133,7 +138,7 @@ class LostSettings(ShardsCase):
             self.begin("a")
             self.await_serving("a")
         file.rename(self.stage.folder / "damaged")
-        self.check_a_node_waits_for_the_others()
+        self.check_a_node_waits_for_the_others(knows_storage_nodes=False)
 
     def test_a_node_without_topic_settings_resets_nothing(self):
         self.fill_and_kill_cluster()

@@ -159,11 +159,12 @@ class Settings final : public HandDrivenCluster::Extension,
   store::Workers workers_{"test", 1};
   store::MemoryLog memory_;
   std::promise<void> disk_;
-  store::TopicCatalog topics_;
   bool ready_ = false;
   Instant ticked_{};
   Mutex mutex_;
   std::vector<std::function<void()>> posted_ BELFRY_GUARDED_BY(mutex_);
+  // Last: its thread posts until it is destroyed.
+  store::TopicCatalog topics_;
 };
 
 class SettingsChangesTest : public testing::Test {

@@ -255,7 +255,7 @@ TEST(SharedSettings, AreReadWithThePromiseAndTheLeases) {
   EXPECT_EQ(local.vote(), (Ballots::Vote{.promise = read->version(), .counts = true}));
   EXPECT_TRUE(local.met());
   EXPECT_EQ(local.With([](const auto& state) { return state.leases.holders(); }),
-            (std::set<std::string>{"b", "c", "d"}));
+            (std::set<std::string>{"a", "b", "c", "d"}));
 }
 
 }  // namespace
