@@ -6,7 +6,8 @@ belfry_library(belfry_replicas
           settings/ballots.cc settings/change_effects.cc settings/change_rounds.cc
           settings/file_rules.cc settings/founding.cc
           settings/keeper_rules.cc settings/lease_list.cc settings/leases.cc settings/led_log_settings.cc
-          settings/local_settings.cc settings/participants.cc settings/settings_commit.cc settings/voter.cc
+          settings/local_settings.cc settings/open_commands.cc settings/participants.cc
+          settings/settings_commit.cc settings/voter.cc
           settings/settings_changes.cc settings/settings_exchange.cc settings/shared_settings.cc
           settings/shared_settings_file.cc
   DEPS belfry_api belfry_cluster belfry_config belfry_observability belfry_replicas_disk belfry_store_catalog)

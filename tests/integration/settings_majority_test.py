@@ -3,8 +3,13 @@
 """Topic settings in a cluster with nodes that are away, restart or have run standalone, as commands show them.
 tests/sim/settings has the rules themselves."""
 import shutil
+import signal
 import unittest
+import urllib.request
 
+import grpc
+
+from admin_service_test import admin_pb2, admin_pb2_grpc, connect
 from cluster_test import ClusterCase
 from logins import table
 from processes import PATIENCE, eventually
@@ -48,6 +53,10 @@ class Majority(ClusterCase):
     def shown(self, name, topic, field):
         return self.of(self.nodes[name], "topic", "show", topic)[0][field]
 
+    def metrics(self, name):
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.ports[name]['http']}/metrics", timeout=PATIENCE) as page:
+            return page.read().decode()
+
     def test_a_minority_changes_only_retention_and_says_so(self):
         self.start_cluster("abc")
         self.kill("c")
@@ -71,8 +80,10 @@ class Majority(ClusterCase):
         self.ok(*self.at("d", "pub", "orders.eu", "three", "--ack", "none"))
         self.ok(*self.at("d", "pub", "chat.eu", "four"))
         self.assertIn("cannot tell whether", self.fails(1, *self.at("d", "group", "show", "mail")))
+        self.assertIn("\nbelfry_cluster_settings_known 0\n", self.metrics("d"))
         self.start_cluster("abc")
         eventually("it is informed", lambda: self.belfry(*self.at("d", "pub", "orders.eu", "five")).returncode == 0)
+        self.assertIn("\nbelfry_cluster_settings_known 1\n", self.metrics("d"))
 
     def test_replay_waits_for_a_vanished_node_until_it_is_removed(self):
         self.start_cluster("abcd")
@@ -107,6 +118,45 @@ class Majority(ClusterCase):
         self.assertEqual([self.shown(name, "log.1", "retain_messages") for name in "ad"], [1000, 1000])
         self.assertIn("topic-settings.old", self.nodes["d"].text())
         self.assertTrue((self.stage.folder / "d" / "topic-settings.old").exists())
+
+    def check_a_failed_command_stays_failed(self, at):
+        self.start_cluster("abc")
+        admin = admin_pb2_grpc.AdminStub(self.enterContext(connect(self.nodes[at].ports["grpc"])))
+
+        def retain(messages, timeout):
+            settings = admin_pb2.TopicSettings(retain_messages=messages)
+            admin.SetTopic(admin_pb2.SetTopicRequest(topic="log.>", wildcard=True, settings=settings), timeout=timeout)
+        retain(10, PATIENCE)
+        coordinator = self.nodes["a"].process
+        coordinator.send_signal(signal.SIGSTOP)
+        self.addCleanup(coordinator.send_signal, signal.SIGCONT)
+        self.assertRaises(grpc.RpcError, retain, 1, 1 if at == "a" else PATIENCE)
+        eventually("the majority changes it", lambda: self.belfry(
+            *self.at("b", "topic", "set", "log.>", "--retain-messages", "1000", "--keys", "9")).returncode == 0)
+        coordinator.send_signal(signal.SIGCONT)
+        self.await_ready(self.nodes["a"].server)
+        # This command queues behind the failed one.
+        eventually("a coordinates again", lambda: self.belfry(
+            *self.at("a", "topic", "set", "log.>", "--keys", "8")).returncode == 0)
+        self.assertEqual([self.shown(name, "log.1", "retain_messages") for name in "abc"], [1000] * 3)
+
+    def test_a_command_that_was_forwarded_to_a_paused_node_undoes_no_later_one(self):
+        self.check_a_failed_command_stays_failed(at="b")
+
+    def test_a_command_that_timed_out_at_a_paused_node_undoes_no_later_one(self):
+        self.check_a_failed_command_stays_failed(at="a")
+
+    def test_leaders_check_a_change_while_they_hold_their_shards_for_it(self):
+        self.config.write_text(table("topics", match="log.>", replay="disk"))
+        self.start_cluster("abc")
+        self.ok(*self.at("a", "pub", "log.1", "kept", "--ack", "replicated"))
+        for change in (("--replay", "disk"), ("--replay", "memory"), ("--replay", "disk"), ("--reset",)):
+            self.ok(*self.at("b", "topic", "set", "orders.>", *change))
+        self.config.write_text(self.config.read_text() + table("topics", match="mail.>", replay="disk"))
+        for node in self.nodes.values():
+            node.process.send_signal(signal.SIGHUP)
+        eventually("the table is in effect", lambda: self.belfry(
+            *self.at("c", "pub", "mail.1", "kept", "--ack", "replicated")).returncode == 0)
 
     def test_the_first_group_waits_for_the_first_shards(self):
         self.start_cluster("abc")

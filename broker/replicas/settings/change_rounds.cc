@@ -52,7 +52,8 @@ bool IsIn(const std::vector<std::string>& nodes, const std::string& node_id) {
 std::vector<std::string> SettingsChanges::NodesToAsk(const SettingChange& change) const {
   std::vector<std::string> nodes = nodes_.present();
   std::erase_if(nodes, [&](const std::string& node_id) {
-    return change.is_of_groups && !settings_.MayHaveLogs(nodes_.members().at(node_id));
+    return change.is_of_groups && node_id != change.command.origin &&
+           !settings_.MayHaveLogs(nodes_.members().at(node_id));
   });
   return nodes;
 }
@@ -79,9 +80,11 @@ void SettingsChanges::Ask(const Pointer& change, State state) {
   peer::v1::LookSettings what = change->what;
   what.set_prepare(change->Is({State::kCopying, State::kHolding}));
   what.set_hold(state == State::kHolding);
+  what.set_digest(own.digest);
+  what.set_origin(change->command.origin);
+  what.set_command(change->command.number);
   if (!what.prepare() && change->way == Way::kBallot) {
     change->answers.unchecked = TightenedPlaces(*rules, what, settings_.nodes().size());
-    what.set_digest(own.digest);
     what.set_shards(change->answers.unchecked.to_ullong() &
                     ((uint64_t{2} << ShardMap::kGroups) - 2));
     if (state == State::kConfirming || !change->moves) {
@@ -98,7 +101,7 @@ void SettingsChanges::Ask(const Pointer& change, State state) {
   const auto on_own = [this, change](const peer::v1::LookAnswer& answer) {
     OnAnswer(change, node_.node_id, &answer);
   };
-  if (!what.prepare()) return voter_.Check(what, on_own);
+  if (!what.prepare()) return Check(what, on_own);
   peer::v1::LookAnswer prepared;
   cluster::SetStatus(voter_.Prepare(what), prepared);
   on_own(prepared);
@@ -117,6 +120,15 @@ void SettingsChanges::OnAnswer(const Pointer& change, const std::string& node_id
   // It has not heard of a setting that is to be reset.
   if (status.code() == StatusCode::kNotFound && node_id != node_.node_id) status = {};
   if (!prepares && change->way == Way::kBallot && !TakeVote(*change, node_id, answer)) status = {};
+  if (!prepares && answer != nullptr && node_id == change->command.origin) {
+    answers.wanted = !answer->vote().withdrawn();
+    if (!answers.wanted) {
+      status = change->NotNow(fmt::format(
+          "nothing was changed, because node {} was paused and the settings have changed "
+          "meanwhile; check them, and repeat the command",
+          node_id));
+    }
+  }
   if (status.code() == StatusCode::kAborted) {
     answers.losses.push_back(LossOf(status));
   } else if (prepares && status.code() == StatusCode::kUnavailable) {
@@ -160,8 +172,11 @@ bool SettingsChanges::TakeVote(SettingChange& change, const std::string& node_id
 }
 
 std::string SettingsChanges::Lacking(const SettingChange& change) const {
-  if (change.way != Way::kBallot) return "";
   const SettingChange::Answers& answers = change.answers;
+  if (!change.command.origin.empty() && !answers.wanted) {
+    return fmt::format("node {} did not respond; try again", change.command.origin);
+  }
+  if (change.way != Way::kBallot) return "";
   const std::vector<std::string> storage = settings_.nodes();
   for (uint32_t place = 1; place <= ShardMap::kPlaces; ++place) {
     if (!answers.unchecked.test(place) || core::Mutated(core::Mutant::kSilenceIsConsent)) continue;
@@ -487,7 +502,8 @@ void SettingsChanges::Succeed(const Pointer& change) {
     *change = {.kind = Kind::kNodes,
                .nodes = request,
                .done = std::move(change->done),
-               .patient_until = node_.clock.Now() + kMovedPatience};
+               .patient_until = node_.clock.Now() + kMovedPatience,
+               .command = std::move(change->command)};
     return;
   }
   if (request.has_remove()) {

@@ -2,11 +2,10 @@
 //
 // One change of the settings that nodes share, on the node that makes it.
 //
-//     kWaiting ─▶ kAsking ───────────────────────────────────▶ kMaking ─▶ kReplicating ─▶
-//     kSpreading
-//        └▶ kForwarded └▶ kReady ─▶ kCopying ─▶ kHolding ─▶ kConfirming ┘                    └▶
-//        kDone
-//                         (if it moves logs)
+//     kWaiting ─▶ kAsking ─────────────────────────────────────▶ kMaking ─▶ kReplicating
+//        │           └▶ kReady ─▶ kCopying ─▶ kHolding ─▶ kConfirming ┘          │
+//        │              (if it moves logs)                                       ▼
+//        └▶ kForwarded ─────────────────────────────────────────────────▶ kSpreading ─▶ kDone
 //
 // The last question before kMaking carries the ballot (ballots.h).
 //
@@ -28,6 +27,7 @@
 #include "belfry/v1/admin.pb.h"
 #include "broker/replicas/settings/ballots.h"
 #include "broker/replicas/settings/change_effects.h"
+#include "broker/replicas/settings/open_commands.h"
 #include "broker/store/topic_rules.h"
 #include "common/clock.h"
 #include "common/status.h"
@@ -83,6 +83,8 @@ struct SettingChange {
   Done done;
   // Until then it waits for what can still come.
   Instant patient_until{};
+  // See OpenCommands. Without a node: the broker's own change, or one from an older release.
+  OpenCommands::Id command{};
 
   State state = State::kWaiting;
   // What follows from the request by the rules that hold.
@@ -134,6 +136,8 @@ struct SettingChange {
     std::string lacking{};
     // The places whose owner or leader has yet to report that it loses nothing.
     PlaceSet unchecked{};
+    // The node that got the command still wants it.
+    bool wanted = false;
   };
   Answers answers{};
 

@@ -69,6 +69,7 @@ void SettingsChanges::Stop() {
 }
 
 void SettingsChanges::Tick() {
+  commands_.Tick(node_.clock.SinceBoot(), settings_.digest());
   settings_.Tick();
   leases_.Tick();
   founding_.Tick();
@@ -99,26 +100,60 @@ void SettingsChanges::AdoptZones() {
 
 void SettingsChanges::Change(v1::SetTopicRequest request, Done done) {
   node_.post([this, request = std::move(request), done = std::move(done)] {
-    Add({.kind = Kind::kTopic,
-         .topic = request,
-         .done = done,
-         .patient_until = node_.clock.Now() + kTopicPatience});
+    AddTopicChange(request, done, std::nullopt);
   });
 }
 
 void SettingsChanges::ChangeNodes(const v1::ChangeNodesRequest& request, const NodesDone& done) {
-  node_.post([this, request, done] {
-    Add({.kind = Kind::kNodes,
-         .nodes = request,
-         .done =
-             [this, request, done](const auto& result) {
-               if (!result.ok()) return done(result.status());
-               if (!request.has_copies() && !request.confirm_format()) {
-                 return done(settings_.nodes());
-               }
-               ReplicateOwnTopics(request.has_copies() ? request.copies() : 3, 0, done);
-             },
-         .patient_until = node_.clock.Now() + kNodesPatience});
+  node_.post([this, request, done] { AddNodesChange(request, done, std::nullopt); });
+}
+
+void SettingsChanges::AddTopicChange(const v1::SetTopicRequest& request, Done done,
+                                     const std::optional<OpenCommands::Id>& command) {
+  AddCommand({.kind = Kind::kTopic,
+              .topic = request,
+              .done = std::move(done),
+              .patient_until = node_.clock.Now() + kTopicPatience},
+             command);
+}
+
+void SettingsChanges::AddNodesChange(const v1::ChangeNodesRequest& request, const NodesDone& done,
+                                     const std::optional<OpenCommands::Id>& command) {
+  const auto then = [this, request, done](const auto& result) {
+    if (!result.ok()) return done(result.status());
+    if (!request.has_copies() && !request.confirm_format()) return done(settings_.nodes());
+    ReplicateOwnTopics(request.has_copies() ? request.copies() : 3, 0, done);
+  };
+  AddCommand({.kind = Kind::kNodes,
+              .nodes = request,
+              .done = then,
+              .patient_until = node_.clock.Now() + kNodesPatience},
+             command);
+}
+
+void SettingsChanges::AddCommand(SettingChange change,
+                                 const std::optional<OpenCommands::Id>& command) {
+  if (command) {
+    change.command = *command;
+    return Add(std::move(change));
+  }
+  commands_.Tick(node_.clock.SinceBoot(), settings_.digest());
+  const uint64_t number = commands_.Open(mesh_->membership().options().incarnation);
+  change.command = {node_.node_id, number};
+  change.done = [this, number, done = std::move(change.done)](auto result) {
+    commands_.Close(number);
+    done(std::move(result));
+  };
+  Add(std::move(change));
+}
+
+void SettingsChanges::Check(const peer::v1::LookSettings& what, const Voter::Reply& reply) {
+  commands_.Tick(node_.clock.SinceBoot(), settings_.digest());
+  const bool withdrawn =
+      what.origin() == node_.node_id && !commands_.IsWanted(what.command(), what.digest());
+  voter_.Check(what, [reply, withdrawn](peer::v1::LookAnswer answer) {
+    answer.mutable_vote()->set_withdrawn(withdrawn);
+    reply(std::move(answer));
   });
 }
 
@@ -150,13 +185,15 @@ void SettingsChanges::Answer(const peer::v1::LookSettings& question,
       reply(std::move(answer));
     });
   };
-  if (question.has_nodes()) {
-    return ChangeNodes(question.nodes(),
-                       [answer_status](const auto& nodes) { answer_status(nodes.status()); });
-  }
-  if (question.make()) {
-    return Change(question.change(), [answer_status](const auto& answer) {
-      answer_status(answer.status(), answer.ok() && answer->unconfirmed);
+  if (question.has_nodes() || question.make()) {
+    return node_.post([this, question, answer_status] {
+      const OpenCommands::Id command = {question.origin(), question.command()};
+      const auto on_nodes = [answer_status](const auto& nodes) { answer_status(nodes.status()); };
+      if (question.has_nodes()) return AddNodesChange(question.nodes(), on_nodes, command);
+      const auto on_topic = [answer_status](const auto& answer) {
+        answer_status(answer.status(), answer.ok() && answer->unconfirmed);
+      };
+      AddTopicChange(question.change(), on_topic, command);
     });
   }
   if (question.has_lease()) return leases_.Answer(question, reply);
@@ -171,7 +208,7 @@ void SettingsChanges::Answer(const peer::v1::LookSettings& question,
     return reply(std::move(answer));
   }
   if (question.prepare()) return answer_status(voter_.Prepare(question));
-  voter_.Check(question, reply);
+  Check(question, reply);
 }
 
 // ---- the changes that are under way
@@ -347,6 +384,8 @@ void SettingsChanges::Forward(const Pointer& change) {
     *what.mutable_change() = change->topic;
     what.set_make(true);
   }
+  what.set_origin(change->command.origin);
+  what.set_command(change->command.number);
   mesh_->Look(coordinator, std::move(question),
               [this, coordinator, change](const peer::v1::LookAnswer* answer) {
                 if (answer == nullptr) {
@@ -409,11 +448,15 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
                       .members = !change.is_of_groups,
                       .lease_holders = change.changes_replay});
   if (!missing.empty() && change.kind == Kind::kTopic && (moves || begins_or_ends)) {
-    return change.NotNow(
-        fmt::format("no link to {}: clients there would continue with the old setting, and "
-                    "messages could be lost; bring the node back, or remove it if it is gone for "
-                    "good (belfry cluster remove {}). Retention can still be changed",
-                    fmt::join(missing, ", "), missing.front()));
+    const bool stores = std::ranges::count(settings_.nodes(), missing.front()) != 0;
+    return change.NotNow(fmt::format(
+        "no link to {}: clients there would continue with the old setting, and messages could be "
+        "lost; bring the node back, {}belfry cluster remove {}). Retention can still be changed",
+        fmt::join(missing, ", "),
+        stores ? "with an empty node.data_dir if its disk is lost, or replace it (belfry cluster "
+                 "add, then "
+               : "or remove it if it is gone for good (",
+        missing.front()));
   }
   if (Status found = FindMajority(change); !found.ok()) return found;
   // It waits for logs that an earlier change moves.

@@ -72,6 +72,14 @@ class SettingsChanges {
   using State = SettingChange::State;
   using Pointer = std::shared_ptr<SettingChange>;
 
+  // `command`: of a forwarded change; otherwise this node opens one.
+  void AddTopicChange(const v1::SetTopicRequest& request, Done done,
+                      const std::optional<OpenCommands::Id>& command);
+  void AddNodesChange(const v1::ChangeNodesRequest& request, const NodesDone& done,
+                      const std::optional<OpenCommands::Id>& command);
+  void AddCommand(SettingChange change, const std::optional<OpenCommands::Id>& command);
+  // As Voter::Check. The answer also says whether this node has withdrawn the command.
+  void Check(const peer::v1::LookSettings& what, const Voter::Reply& reply);
   // The topics of groups and dead letters get the cluster's new number of copies, from the `next`
   // of their filters on.
   void ReplicateOwnTopics(uint32_t copies, size_t next, const NodesDone& done);
@@ -154,6 +162,7 @@ class SettingsChanges {
   FileRules file_;
   Voter voter_;
   Leases leases_;
+  OpenCommands commands_;
   cluster::Mesh* mesh_ = nullptr;
   bool stopped_ = false;
   Instant zones_due_{};

@@ -211,7 +211,9 @@ class SettingsCluster {
     cluster_.Kill(id);
     if (shards_.leader == id) shards_.leader.clear();
     for (Command& command : truth_.commands()) {
-      if (command.node == id && !command.answer) command.answer = Status(StatusCode::kUnknown, "");
+      if (command.node != id || command.answer) continue;
+      command.answer = Status(StatusCode::kUnknown, "");
+      command.ended = Now();
     }
     if (flaw_ == SettingsFlaw::kForgetsVersions) {
       std::filesystem::remove(replicas::SharedSettingsFile::PathIn(FolderOf(id)));
@@ -279,6 +281,8 @@ class SettingsCluster {
       machines_.at(one).files.Repair();
       machines_.at(one).files.FailAfter(random_.Below(8));
       if (dice != 4) NodeOf(one).DieAtFailure();
+    } else if (dice == 7 && Runs(one)) {
+      NodeOf(one).Pause(milliseconds(random_.Below(10'000)));
     } else if (dice < 9 && Runs(one)) {
       NodeOf(one).StallDisk(milliseconds(random_.Below(4000)));
     } else if (dice < 11 && one != other) {
@@ -494,7 +498,12 @@ class SettingsCluster {
   void Heal() {
     heals_ = true;
     Repair();
-    for (const std::string& id : ids_) Reload(id);
+    for (const std::string& id : ids_) {
+      NodeOf(id).Pause({});
+      Reload(id);
+    }
+    // A node withdraws commands from the second after a pause.
+    for (const Instant until = Now() + milliseconds(1100); Now() < until;) Tick();
     TickUntil([this] { return Unfinished(); });
     if (result_.problem.empty()) Elect(NodeOf("a").exchange().nodes().front());
   }
@@ -508,16 +517,18 @@ class SettingsCluster {
     const std::string& edge = ids_.back();
     if (edge <= seeds_.back() || NodeOf(edge).exchange().stores()) return;
     const std::string id = NodeOf(edge).exchange().nodes().front();
+    if (NodeOf(id).exchange().forming()) return;
     NodeOf(edge).StallDisk(seconds(15));
     v1::SetTopicRequest request;
     request.mutable_settings()->set_retain_bytes(1 << 29);
-    SetTopics(id, "file.>", request);
+    const Command& command = SetTopics(id, "file.>", request);
     const auto lacks = [&]() -> std::string {
       const bool is_made = NodeOf(id).rules()->For("file.1").settings.retain_bytes == 1 << 29;
       const bool is_seen = NodeOf(id).node().mesh->membership().service().settings() ==
                            NodeOf(id).exchange().digest();
-      return is_made && is_seen && NodeOf(id).exchange().agreed() ? ""
-                                                                  : "an edge node stops the logs";
+      if (is_made)
+        return is_seen && NodeOf(id).exchange().agreed() ? "" : "an edge node stops the logs";
+      return "an edge node stops a change: " + MessageOf(command.answer.value_or(Status()));
     };
     TickUntil(lacks, /*steps_max=*/280);
     TickUntil([this] { return Unfinished(); });

@@ -324,5 +324,25 @@ TEST_F(WithEdgeNodes, WithoutAMajorityOnlyRetentionChangesAndTheMajorityPrevails
   EXPECT_EQ(nodes_.at("c")->rules()->For("log.1").settings.keys, 100u);
 }
 
+TEST_F(WithEdgeNodes, ACommandThatWaitsInAPausedCoordinatorUndoesNoLaterOne) {
+  const auto retain = [this](uint64_t messages) {
+    v1::TopicSettings settings;
+    settings.set_retain_messages(messages);
+    BeginToSet(settings, "d");
+  };
+  nodes_.at("a")->Pause(std::chrono::seconds(60));
+  retain(1);
+  cluster_.Run(std::chrono::seconds(1));
+  Isolate("a");
+  ASSERT_THAT(AwaitAnswer(), HasSubstr("did not respond"));
+  retain(1000);
+  ASSERT_EQ(AwaitAnswer(), "");
+  Reconnect();
+  cluster_.Run(std::chrono::seconds(30));
+  for (const std::string& id : all_) {
+    EXPECT_EQ(nodes_.at(id)->rules()->For("log.1").settings.retain_messages, 1000u) << id;
+  }
+}
+
 }  // namespace
 }  // namespace belfry::sim

@@ -78,7 +78,7 @@ void SettingsNode::ConfirmLed(uint64_t shards, std::function<void(uint64_t)> don
 }
 
 bool SettingsNode::Run() {
-  if (is_dead()) return false;
+  if (is_dead() || node_.core.clock.Now() < paused_until_) return false;
   if (std::exchange(ticked_, node_.core.clock.Now()) != node_.core.clock.Now()) Tick();
   const size_t jobs = node_.core.clock.Now() < stalled_until_ ? 0 : random_.Between(1, 4);
   for (size_t job = 0; job < jobs && !catalog_.empty(); ++job) {

@@ -49,6 +49,8 @@ class SettingsNode final : public test::HandDrivenCluster::Extension,
   bool Run() override;
   // The catalog's thread does nothing for so long.
   void StallDisk(Duration time) { stalled_until_ = node_.core.clock.Now() + time; }
+  // The same for all that concerns settings. Its links stay up, and take requests in.
+  void Pause(Duration time) { paused_until_ = node_.core.clock.Now() + time; }
   // The node stands still from the first write that fails, as if it was killed before that write.
   void DieAtFailure() { dies_at_failure_ = true; }
   // The same as soon as other settings are in force, before any other node has heard of them.
@@ -110,6 +112,7 @@ class SettingsNode final : public test::HandDrivenCluster::Extension,
   std::unique_ptr<replicas::SettingsChanges> changes_;
   Instant ticked_{};
   Instant stalled_until_{};
+  Instant paused_until_{};
   bool serves_ = false;
   bool dies_at_failure_ = false;
   std::shared_ptr<const store::TopicRules> dies_unless_;

@@ -124,7 +124,7 @@ bool SettingsTruth::MustBeStored(std::string_view filter) const {
   const auto sets = [filter](const Command& command, std::string_view replay) {
     return command.request.topic() == filter && command.request.settings().replay() == replay;
   };
-  // A command whose coordinator did not respond may be carried out at any time.
+  // A command whose coordinator did not respond may have been written, and spread at any time.
   const auto is_over = [](const Command& command) {
     return command.answer && command.answer->code() != StatusCode::kUnknown;
   };

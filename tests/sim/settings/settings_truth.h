@@ -43,7 +43,8 @@ class SettingsTruth {
 
     bool is_acknowledged() const { return answer && answer->ok(); }
     bool is_confirmed() const { return is_acknowledged() && !unconfirmed; }
-    bool Precedes(const Command& other) const { return is_acknowledged() && ended < other.began; }
+    // Also a command that has failed does not replace a later one.
+    bool Precedes(const Command& other) const { return answer && ended < other.began; }
   };
 
   explicit SettingsTruth(const Clock& clock) : clock_(clock) {}
