@@ -336,6 +336,12 @@ class SettingsCluster {
     SimLogs& logs = is_replicated ? shards_.logs : *machines_.at(id).disk;
     logs.Add(logs.Create(topic, replicas::SettingsOfCopy(settings)), 15);
   }
+  bool IsExcused(const Machine& machine) const {
+    return machine.ran_while_removed ||
+           (machine.was_removed && machine.node->exchange().stores()) ||
+           machine.node->exchange().homes().empty() ||
+           Now() - machine.knew_no_storage <= kStoppedLongEnough + seconds(1);
+  }
   // Invariant 4, by the product's Ingress.
   void Publish(const std::string& id, const std::string& filter) {
     const Machine& machine = machines_.at(id);
@@ -346,11 +352,7 @@ class SettingsCluster {
       ++result_.doubts;
       return;
     }
-    const bool is_excused = machine.ran_while_removed ||
-                            (machine.was_removed && machine.node->exchange().stores()) ||
-                            machine.node->exchange().homes().empty() ||
-                            Now() - machine.knew_no_storage <= kStoppedLongEnough + seconds(1);
-    if (!is_excused && truth_.MustBeStored(filter)) {
+    if (!IsExcused(machine) && truth_.MustBeStored(filter)) {
       Fail(fmt::format("node {} acknowledges a message of {} without storing it", id, topic));
     }
   }
@@ -448,6 +450,10 @@ class SettingsCluster {
     NodeOf(id).changes().Change(std::move(request), [this, &command](const auto& answer) {
       command.unconfirmed = answer.ok() && answer->unconfirmed;
       if (command.unconfirmed) ++result_.unconfirmed;
+      // A node answers a declaration of what it has from its own settings, which may be stale.
+      const Machine& machine = machines_.at(command.node);
+      const bool is_stale = IsExcused(machine) || !machine.node->changes().lease_problem().empty();
+      if (is_stale && command.request.protect_messages()) command.unconfirmed = true;
       End(command, answer.status());
     });
     return command;
