@@ -297,7 +297,11 @@ void SettingsChanges::Begin(const Pointer& change) {
   const StatusOr<bool> is_new = Plan(*change);
   if (!is_new.ok()) return Wait(change, is_new.status());
   if (!*is_new && change->changes_replay) return BeginSpread(change);
-  if (!*is_new) return Succeed(change);
+  if (!*is_new) {
+    // A minority knows neither whether the node stores topics now, nor who waits for it.
+    const Status found = change->nodes.has_remove() ? FindMajority(*change) : Status();
+    return found.ok() ? Succeed(change) : Wait(change, found);
+  }
   if (const Status may = MayAsk(*change); !may.ok()) return Wait(change, may);
   Ask(change, State::kAsking);
 }

@@ -543,7 +543,11 @@ class SettingsCluster {
     v1::ChangeNodesRequest all;
     all.set_add(ids_.front());
     all.mutable_add_too()->Assign(ids_.begin(), ids_.end());
-    Require(ChangeNodes(AnyId(), all), "adding all nodes");
+    const Command& first = ChangeNodes(AnyId(), all);
+    TickUntil([this] { return Unfinished(); });
+    // The last coordinator may still be making a change of [[topics]] with a higher ballot.
+    const bool is_outbid = first.answer && MessageOf(*first.answer).starts_with("no majority");
+    Require(is_outbid ? ChangeNodes(AnyId(), all) : first, "adding all nodes");
     TickUntil([this] { return NodeOf("a").changes().file_problem(); });
 
     v1::SetTopicRequest copies;

@@ -324,6 +324,11 @@ TEST_F(WithEdgeNodes, WithoutAMajorityOnlyRetentionChangesAndTheMajorityPrevails
   EXPECT_EQ(nodes_.at("c")->rules()->For("log.1").settings.keys, 100u);
 }
 
+TEST_F(WithEdgeNodes, ANodeThatIsCutOffRemovesNoEdgeNode) {
+  Isolate("c");
+  EXPECT_THAT(Remove("d", "c"), HasSubstr("no majority of the storage nodes"));
+}
+
 TEST_F(WithEdgeNodes, ACommandThatWaitsInAPausedCoordinatorUndoesNoLaterOne) {
   const auto retain = [this](uint64_t messages) {
     v1::TopicSettings settings;
