@@ -26,7 +26,6 @@
 namespace belfry::cli {
 namespace {
 
-
 // Publishes without an outcome: a disk syncs them together.
 constexpr size_t kWindow = 1000;
 // A group of nodes may get another leader meanwhile.
