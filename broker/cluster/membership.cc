@@ -114,7 +114,8 @@ std::vector<Membership::Dial> Membership::TakeDials(Instant now) {
   };
   for (auto& [node_id, attempt] : attempts_) {
     const Member& member = members_.find(node_id)->second;
-    if (!member.left && take(attempt)) dials.push_back({member.peer_address, node_id});
+    if (member.left && attempt.tried) continue;
+    if (take(attempt)) dials.push_back({member.peer_address, node_id});
   }
   for (auto& [address, seed] : seeds_) {
     if (seed.node_id == options_.node_id) continue;
@@ -445,6 +446,8 @@ void Membership::OnMembers(const peer::v1::Members& members, std::string_view ad
       Member& member = known->second;
       // What a connection shows is surer; an older life is no news.
       if (member.connected() || told.incarnation() < member.incarnation) continue;
+      // A node that was removed while it was cut off may be back, and have given this one up, too.
+      if (told.left() || member.left) attempts_.find(told.node_id())->second.tried = told.left();
       if (told.left()) member.left = true;
       if (told.left() || told.incarnation() == member.incarnation) continue;
     }

@@ -307,6 +307,20 @@ TEST_F(WithEdgeNodes, TwoOfThemLinkAgainAfterTheyHaveForgottenEachOther) {
   EXPECT_TRUE(cluster_.nodes.at("d")->mesh->membership().members().at("e").connected());
 }
 
+TEST_F(WithEdgeNodes, TwoOfThemLinkAgainAfterEachWasRemovedWhileItWasCutOff) {
+  Isolate("e");
+  ASSERT_EQ(Remove("e", "a"), "");
+  Isolate("d");
+  for (const std::string id : {"a", "b", "c"}) {
+    cluster_.Mend("e", id);
+    cluster_.Mend(id, "e");
+  }
+  cluster_.Run(std::chrono::seconds(10));
+  ASSERT_EQ(Remove("d", "a"), "");
+  Reconnect();
+  EXPECT_TRUE(cluster_.nodes.at("d")->mesh->membership().members().at("e").connected());
+}
+
 TEST_F(WithEdgeNodes, WithoutAMajorityOnlyRetentionChangesAndTheMajorityPrevails) {
   Isolate("c");
   v1::TopicSettings keys;
