@@ -99,6 +99,7 @@ class SettingsCluster {
     Heal();
     if (result_.problem.empty()) Fail(truth_.CheckFields(*NodeOf("a").rules()));
     if (result_.problem.empty() && random_.OneIn(8)) CheckStalledEdge();
+    if (result_.problem.empty() && random_.OneIn(8)) CheckCutOffEdge();
     if (result_.problem.empty()) CheckNextChanges();
     return result_;
   }
@@ -538,6 +539,39 @@ class SettingsCluster {
     };
     TickUntil(lacks, /*steps_max=*/280);
     TickUntil([this] { return Unfinished(); });
+  }
+  // Invariant 4, in the cases that random faults seldom bring about.
+  void CheckCutOffEdge() {
+    const std::string& edge = ids_.back();
+    const std::vector<std::string> storage = NodeOf(edge).exchange().nodes();
+    if (std::ranges::count(storage, edge) != 0) return;
+    const std::string filter = "edge.>";
+    v1::SetTopicRequest persist;
+    persist.mutable_settings()->set_replay("disk");
+    const auto publish_for = [&](Duration time) {
+      for (const Instant until = Now() + time; Now() < until; Tick()) Publish(edge, filter);
+    };
+    if (random_.OneIn(3)) {
+      const Command& command = SetTopics(storage.front(), filter, persist);
+      const SettingsNode& coordinator = NodeOf(storage.front());
+      while (!command.answer && coordinator.rules()->ReplayOf("edge.1") == ReplayKind::kNone)
+        Tick();
+    }
+    Isolate(edge);
+    publish_for(seconds(6));
+    if (random_.OneIn(3)) {
+      for (const std::string& id : storage) Kill(id);
+      for (const std::string& id : storage) Start(id);
+    }
+    if (random_.OneIn(2)) Pass(hours(2));
+    publish_for(seconds(6));
+    Elect(storage.front());
+    SetTopics(storage.front(), filter, persist);
+    publish_for(seconds(6));
+    NodeOf(edge).StallDisk(seconds(10));
+    Repair();
+    publish_for(seconds(10));
+    Heal();
   }
   void CheckNextChanges() {
     v1::ChangeNodesRequest all;
