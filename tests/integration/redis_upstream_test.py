@@ -250,6 +250,7 @@ class RedisUpstream(RedisCase):
             self.assertEqual(self.next(listener)["data"], b"before")
             blocked = self.connect(ports, b"XREAD BLOCK 0 STREAMS s $\r\n")
             with redis.Redis(port=new) as second, redis.Redis(port=old) as first:
+                eventually("it blocks", lambda: first.info("clients")["blocked_clients"] == 1)
                 second.replicaof("127.0.0.1", old)
                 eventually("it has a replica", lambda: second.info("replication")["master_link_status"] == "up")
                 second.replicaof("NO", "ONE")

@@ -149,7 +149,7 @@ class Majority(ClusterCase):
     def test_leaders_check_a_change_while_they_hold_their_shards_for_it(self):
         self.config.write_text(table("topics", match="log.>", replay="disk"))
         self.start_cluster("abc")
-        self.ok(*self.at("a", "pub", "log.1", "kept", "--ack", "replicated"))
+        self.ok(*self.at("a", "wait", "--replicas", "--timeout", f"{PATIENCE - 5}s"))
         for change in (("--replay", "disk"), ("--replay", "memory"), ("--replay", "disk"), ("--reset",)):
             self.ok(*self.at("b", "topic", "set", "orders.>", *change))
         self.config.write_text(self.config.read_text() + table("topics", match="mail.>", replay="disk"))
