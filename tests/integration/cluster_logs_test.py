@@ -186,9 +186,9 @@ class ClusterLogs(ClusterCase):
     def test_a_node_that_joins_deletes_nothing(self):
         first = self.start_owner("a", nodes="a,b")
         replaced = self.start_owner("b", first.peer, nodes="a,b", data="replaced")
-        self.await_ready(first.server)
         for topic in TOPICS:
-            self.ok("pub", topic, "kept", "--ack", "stored", "--server", first.server)
+            eventually("the nodes have met, and store it", lambda topic=topic: self.belfry(
+                "pub", topic, "kept", "--ack", "stored", "--server", first.server).returncode == 0)
         self.stage.end(replaced.process)
         alone = self.start_owner("b", nodes="")
         self.of(alone, "topic", "set", "log.>", "--wildcard", "--replay", "memory")
