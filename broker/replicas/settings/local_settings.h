@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What a node stores beside the shared settings, in the same file: peer::v1::LocalSettings. It is
-// changed in memory first. Whoever must not answer before it is on the disk waits for
+// changed in memory first. A caller that must not answer before it is on the disk waits for
 // SettingsExchange::Save.
 //
 // Threads: Thread-safe.
