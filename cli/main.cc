@@ -3,6 +3,7 @@
 
 #include <cstdio>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <variant>
 
@@ -98,7 +99,11 @@ int Main(int argc, const char* const* argv) {
     if (!password.ok()) return Fail(MessageOf(password.status()));
     invocation.global.password = *std::move(password);
   }
-  return std::visit(Runner{invocation.global}, invocation.command);
+  try {
+    return std::visit(Runner{invocation.global}, invocation.command);
+  } catch (const std::system_error& error) {
+    return Fail("cannot start an event loop: " + error.code().message());
+  }
 }
 
 }  // namespace

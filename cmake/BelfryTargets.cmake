@@ -113,11 +113,17 @@ function(belfry_test name)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 120)
   endif()
+  math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * ${belfry_test_slowdown}")
   gtest_discover_tests(${name} DISCOVERY_TIMEOUT 60
     PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
 endfunction()
 if(BELFRY_TESTS)
   include(GoogleTest)
+  # Multiplies the timeout of each test.
+  set(belfry_test_slowdown 1)
+  if(BELFRY_SANITIZE MATCHES "address")
+    set(belfry_test_slowdown 4)
+  endif()
   # Every test program, and what it needs.
   add_custom_target(belfry_tests)
   # What the tests in Python, shell and JavaScript run.

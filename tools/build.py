@@ -27,10 +27,11 @@ def directory_of(preset: str) -> pathlib.Path:
     return ROOT / "build" / ("release" if preset == "dev" else preset)
 
 
-def machine() -> dict[str, int]:
-    """The cores and memory_mib that this process may use, and the spare_mib that a build leaves of it."""
-    plan = subprocess.run(["cmake", "-P", ROOT / "cmake/BelfryMachine.cmake"], capture_output=True, text=True,
-                          check=True)
+def machine(directory: pathlib.Path | None = None) -> dict[str, int]:
+    """The cores and memory_mib that this process may use, and the spare_mib that the build in `directory` leaves."""
+    jobs = cached(directory, "BELFRY_JOBS") if directory else "auto"
+    plan = subprocess.run(["cmake", f"-DBELFRY_JOBS={jobs}", "-P", ROOT / "cmake/BelfryMachine.cmake"],
+                          capture_output=True, text=True, check=True)
     return {name: int(number) for name, number in re.findall(r"(\w+)=(-?\d+)", plan.stdout)}
 
 

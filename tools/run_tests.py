@@ -32,10 +32,9 @@ def scripts(name: str, directory: pathlib.Path, *selection: str) -> Suite:
     return Suite(name, directory / "tests/scripts", selection)
 
 
-def has_room_for_both() -> bool:
+def has_room_for_both(directory: pathlib.Path) -> bool:
     """Whether the memory holds the compilers and the tests at the same time."""
-    machine = build.machine()
-    return machine["spare_mib"] >= at_once() * TEST_MIB
+    return build.machine(directory)["spare_mib"] >= at_once() * TEST_MIB
 
 
 def test_behaviour(run: Run, preset: str = "dev") -> None:
@@ -43,7 +42,7 @@ def test_behaviour(run: Run, preset: str = "dev") -> None:
     directory = build.directory_of(preset)
     build.configure(preset)
     run.build(preset, "belfry_scripted")
-    if not has_room_for_both():
+    if not has_room_for_both(directory):
         run.build(preset, "belfry_tests")
     with concurrent.futures.ThreadPoolExecutor() as pool:
         programs = pool.submit(run.build, preset, "belfry_tests", nice=5)

@@ -161,7 +161,7 @@ Application::Application(CommandLine command_line, config::Config config)
                                      .resume_window_bytes = config_.session.resume_window,
                                      .parked_max = config_.limits.connections,
                                      .topics_max = config_.limits.topics};
-  ConnectionsMax(config_);  // raises the limit on descriptors, before the reactors take theirs
+  RaiseOpenFileLimit(config_);  // before the reactors take their descriptors
   for (size_t i = 0; i < ReactorCount(config_); ++i) {
     reactors_.push_back(std::make_unique<reactors::BrokerReactor>(
         static_cast<int>(i), node_, clock_, limits, LaneBoundsOf(config_.slow)));

@@ -19,6 +19,12 @@ uint64_t SpareDescriptors(const config::Config& config) {
   return std::max<uint64_t>(512, 16 * ReactorCount(config));
 }
 
+rlimit OpenFileLimit() {
+  rlimit limit;
+  BELFRY_CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+  return limit;
+}
+
 }  // namespace
 
 size_t ReactorCount(const config::Config& config) {
@@ -35,24 +41,22 @@ size_t MemoryLimit(const config::Config& config) {
   return std::min(machine, ControlGroup().memory_bytes()) / 2;
 }
 
-uint64_t ConnectionsMax(const config::Config& config) {
-  rlimit limit;
-  BELFRY_CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+void RaiseOpenFileLimit(const config::Config& config) {
+  rlimit limit = OpenFileLimit();
   // Clients of Redis may have a connection to redis.upstream each.
   const uint64_t each = config.redis.upstream.empty() ? 1 : 2;
-  const uint64_t spare = SpareDescriptors(config);
   // A shell has 1,024 by default, and allows more to those who ask.
   const rlim_t wanted =
-      std::min(each * config.limits.connections + spare, limit.rlim_max);
-  if (limit.rlim_cur < wanted) {
-    rlimit raised = limit;
-    raised.rlim_cur = wanted;
-    if (setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
-  }
-  const uint64_t may_open = limit.rlim_cur > 2 * spare
-                                ? limit.rlim_cur - spare
-                                : limit.rlim_cur / 2;
-  return std::min(config.limits.connections, may_open);
+      std::min(each * config.limits.connections + SpareDescriptors(config), limit.rlim_max);
+  if (limit.rlim_cur >= wanted) return;
+  limit.rlim_cur = wanted;
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+uint64_t ConnectionsMax(const config::Config& config) {
+  const uint64_t limit = OpenFileLimit().rlim_cur;
+  const uint64_t spare = SpareDescriptors(config);
+  return std::min(config.limits.connections, limit > 2 * spare ? limit - spare : limit / 2);
 }
 
 }  // namespace belfry::daemon

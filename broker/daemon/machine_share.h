@@ -2,7 +2,7 @@
 //
 // How much of the machine this process takes: what the configuration says, within what there is.
 //
-// Threads: functions of what they read of the system; ConnectionsMax changes it.
+// Threads: functions of what they read of the system; RaiseOpenFileLimit changes it.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,9 @@ namespace belfry::daemon {
 
 size_t ReactorCount(const config::Config& config);
 size_t MemoryLimit(const config::Config& config);
-// Of clients, within what the process may open, which is raised as far as the system allows.
+// To what the configuration needs, as far as the system allows.
+void RaiseOpenFileLimit(const config::Config& config);
+// Of clients, within what the process may open.
 uint64_t ConnectionsMax(const config::Config& config);
 
 }  // namespace belfry::daemon

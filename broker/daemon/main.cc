@@ -8,7 +8,9 @@
 #include <algorithm>
 #include <cstdio>
 #include <iterator>
+#include <optional>
 #include <string>
+#include <system_error>
 #include <variant>
 
 #include "broker/auth/authenticator.h"
@@ -99,8 +101,14 @@ int main(int argc, char** argv) {
     return 0;
   }
   KeepFreedMemory();
-  daemon::Signals::Block();
-  daemon::Application application(command_line, *config);
-  if (const Status status = application.Start(); !status.ok()) return Fail(status);
-  return application.Run();
+  std::optional<daemon::Application> application;
+  try {
+    daemon::Signals::Block();
+    application.emplace(command_line, *config);
+  } catch (const std::system_error& error) {
+    return Fail(ResourceExhausted("cannot start the event loops: " + error.code().message() +
+                                  "; raise LimitNOFILE or lower io.threads"));
+  }
+  if (const Status status = application->Start(); !status.ok()) return Fail(status);
+  return application->Run();
 }

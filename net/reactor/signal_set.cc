@@ -8,8 +8,6 @@
 #include <csignal>
 #include <map>
 #include <set>
-#include <system_error>
-#include <utility>
 
 #include "common/check.h"
 #include "net/reactor/private_asio.h"
@@ -17,7 +15,12 @@
 namespace belfry::reactor {
 
 struct SignalSet::State {
-  void Mask(int how) const { BELFRY_CHECK(pthread_sigmask(how, &blocked, nullptr) == 0); }
+  void Mask(int how) const {
+    sigset_t numbers;
+    sigemptyset(&numbers);
+    for (const auto& [number, action] : before) sigaddset(&numbers, number);
+    BELFRY_CHECK(pthread_sigmask(how, &numbers, nullptr) == 0);
+  }
   void Await() {
     set.async_wait([this](const asio::error_code& error, int number) {
       if (error) return;
@@ -28,24 +31,17 @@ struct SignalSet::State {
 
   // What the process did with each signal before, such as ignoring it under nohup.
   std::map<int, struct sigaction> before;
-  sigset_t blocked = {};
   // As in the kernel, a signal that arrives again before it was taken counts once.
   std::set<int> arrived;
   asio::io_context io;
   asio::basic_signal_set<IoExecutor> set{io};
 };
 
-SignalSet::SignalSet(const std::vector<int>& numbers) try : state_(std::make_unique<State>()) {
-  sigemptyset(&state_->blocked);
-  for (const int number : numbers) sigaddset(&state_->blocked, number);
+SignalSet::SignalSet(const std::vector<int>& numbers) : state_(std::make_unique<State>()) {
+  for (const int number : numbers) sigaction(number, nullptr, &state_->before[number]);
   state_->Mask(SIG_BLOCK);
-  for (const int number : numbers) {
-    sigaction(number, nullptr, &state_->before[number]);
-    state_->set.add(number);
-  }
+  for (const int number : numbers) state_->set.add(number);
   state_->Await();
-} catch (const std::system_error& error) {
-  CheckFailed(__FILE__, __LINE__, error.what());
 }
 
 SignalSet::~SignalSet() { RestoreActions(); }
@@ -77,15 +73,13 @@ void SignalSet::Poll(std::span<pollfd> descriptors, std::optional<Duration> at_m
 void SignalSet::RestoreActions() {
   asio::error_code ignored;
   state_->set.clear(ignored);
-  for (const auto& [number, action] : std::exchange(state_->before, {})) {
-    sigaction(number, &action, nullptr);
-  }
+  for (const auto& [number, action] : state_->before) sigaction(number, &action, nullptr);
 }
 
 void SignalSet::Release() {
   RestoreActions();
   state_->Mask(SIG_UNBLOCK);
-  sigemptyset(&state_->blocked);
+  state_->before.clear();
 }
 
 }  // namespace belfry::reactor

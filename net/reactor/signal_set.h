@@ -5,7 +5,7 @@
 //
 // Lifecycle: construct before any other thread starts, which then inherits the block. The signals
 // stay blocked after the destructor. Threads: Confined to the constructing thread. Fails: the
-// constructor ends the process if the system gives no descriptors.
+// constructor throws std::system_error if the system gives no descriptors.
 #pragma once
 
 #include <poll.h>

@@ -140,6 +140,7 @@ class Top(CommandCase):
         self.assert_restored()
 
     def test_signals_restore_the_terminal(self):
+        self.environment["ASAN_OPTIONS"] = "handle_segv=0"  # the command leaves alone what another handler has
         for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGABRT, signal.SIGSEGV,
                        signal.SIGALRM, signal.SIGPIPE, signal.SIGRTMAX):
             with self.subTest(number):

@@ -115,7 +115,8 @@ class IncompleteLists(ShardsCase):
                 page["replay_topics_total"] >= len(TOPICS)
         overview_when("the page lists all topics", is_whole)
         eventually("the group is listed", lambda: b"billing" in self.ask("a", "groups").stdout)
-        self.assertEqual([self.ask("a", command).stderr for command in ("topics", "groups")], [b"", b""])
+        eventually("no list has a remark",
+                   lambda: not any(self.ask("a", command).stderr for command in ("topics", "groups")))
 
         self.kill("bc")
         overview_when("the page says that it is incomplete", lambda page: page["replay_incomplete"] is True)

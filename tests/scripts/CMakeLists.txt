@@ -8,6 +8,12 @@ if(POLICY CMP0174)
   cmake_policy(SET CMP0174 NEW)
 endif()
 
+# belfry_script_timeout(SECONDS NAME...)
+function(belfry_script_timeout seconds)
+  math(EXPR seconds "${seconds} * ${belfry_test_slowdown}")
+  set_tests_properties(${ARGN} PROPERTIES TIMEOUT ${seconds})
+endfunction()
+
 # belfry_script_test(NAME [TIER t] COMMAND...): one test; BELFRY_BIN tells it where the binaries are. Without a TIER it
 # is a test of behaviour.
 function(belfry_script_test name)
@@ -17,8 +23,9 @@ function(belfry_script_test name)
     list(APPEND labels long)
   endif()
   add_test(NAME ${name} COMMAND ${ARG_UNPARSED_ARGUMENTS} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 600
-    ENVIRONMENT "BELFRY_BIN=${CMAKE_BINARY_DIR}/bin")
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}"
+    ENVIRONMENT "BELFRY_BIN=${CMAKE_BINARY_DIR}/bin;BELFRY_SANITIZER=${BELFRY_SANITIZE}")
+  belfry_script_timeout(600 ${name})
 endfunction()
 
 # belfry_python_tests([TIER t] NAME...): tests/integration/NAME_test.py
@@ -50,7 +57,7 @@ endfunction()
 
 belfry_python_tests(
   addresses chat_history ensure_topics environment
-  admin_service bad_days belfry_admin_command belfry_backup belfry_command belfry_pages belfry_replay_command
+  admin_service bad_days belfry_admin_command belfry_backup belfry_command belfry_replay_command
   belfry_sub_losses belfry_top bench_docs check_config clocks cluster cluster_logs cluster_nodes copies_in_sight
   cut_off_node dev_install error_codes examples expiry_in_moves founding group_events groups incomplete_lists
   listener_contract log_reader manual mercure mercure_presence metrics_listener moving_topics other_languages
@@ -59,10 +66,12 @@ belfry_python_tests(
   state_page store_formats systemd_sandbox tls_page topic_settings users users_page values values_in_cluster web_bodies
   web_listener web_resume web_resume_cluster)
 belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions settings_majority
-  topic_delete waiting)
+  open_files topic_delete waiting)
+if(BELFRY_INSTALL)
+  belfry_python_tests(belfry_pages)
+endif()
 # It moves hundreds of megabytes, which takes a busy machine minutes.
-set_tests_properties(belfry_sub_losses PROPERTIES TIMEOUT 900)
-set_tests_properties(cluster_nodes PROPERTIES TIMEOUT 900)
+belfry_script_timeout(900 belfry_sub_losses cluster_nodes)
 # The slowest start first, so that others run beside them.
 set_tests_properties(cluster_nodes moving_topics replicated_topics PROPERTIES COST 500)
 belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_smoke.py)
