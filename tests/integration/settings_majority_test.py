@@ -160,7 +160,7 @@ class Majority(ClusterCase):
 
     def test_the_first_group_waits_for_the_first_shards(self):
         self.start_cluster("abc")
-        self.ok(*self.at("a", "group", "set", "billing", "--filter", "log.>"))
+        self.ok(*self.at("a", "group", "set", "billing", "--filter", "log.>", "--timeout", f"{PATIENCE - 5}s"))
 
     def test_a_restart_keeps_the_replicas_in_different_zones(self):
         self.storage = "abcd"

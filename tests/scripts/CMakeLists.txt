@@ -63,7 +63,7 @@ belfry_python_tests(
   listener_contract log_reader manual mercure mercure_presence metrics_listener moving_topics other_languages
   presence_command proxies recover redis_difference redis_door redis_faults redis_tools redis_upstream reference_docs
   released_names replica_count replicated_topics restored_state restored_topics run_tour socketio_tour start_pages
-  state_page store_formats systemd_sandbox tls_page topic_settings users users_page values values_in_cluster web_bodies
+  state_page store_formats tls_page topic_settings users users_page values values_in_cluster web_bodies
   web_listener web_resume web_resume_cluster)
 belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions settings_majority
   open_files topic_delete waiting)
@@ -78,7 +78,11 @@ belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_sm
 foreach(test metrics shows stopped_reader systemd_unit)
   belfry_script_test(${test} tests/integration/${test}_test.sh)
 endforeach()
-belfry_script_test(portable_packages /usr/bin/python3 tests/package/portable_packages_test.py)
+# A sanitizer's runtime makes system calls of its own, and is not in the packages.
+if(NOT BELFRY_SANITIZE)
+  belfry_python_tests(systemd_sandbox)
+  belfry_script_test(portable_packages /usr/bin/python3 tests/package/portable_packages_test.py)
+endif()
 foreach(test build_plan release)
   belfry_script_test(${test} /usr/bin/python3 tests/systems/${test}_test.py)
 endforeach()

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstring>
 #include <iterator>
 #include <utility>
 
@@ -18,10 +17,8 @@ namespace {
 // Payloads from there on are referenced where they are.
 constexpr size_t kReferenceFrom = 4 << 10;
 
-char* Copy(std::string_view bytes, char* to) {
-  std::memcpy(to, bytes.data(), bytes.size());
-  return to + bytes.size();
-}
+// Not memcpy: an empty payload has no address.
+char* Copy(std::string_view bytes, char* to) { return std::copy(bytes.begin(), bytes.end(), to); }
 
 // All that stands before the payload's length.
 void WriteHead(const SharedPushes::Voice& voice, Resp resp, std::string& head) {
