@@ -17,6 +17,7 @@ using std::chrono::seconds;
 
 constexpr uint32_t kFinalReader = 1'000;
 constexpr uint32_t kFinalFetch = 1'001;
+constexpr uint32_t kFloorReader = 1'002;
 constexpr uint32_t kLastWords = 1'000;
 
 }  // namespace
@@ -121,8 +122,24 @@ bool ReplayTraffic::ReadAll(const std::vector<Position>& ends) {
       return false;
     }
     const TopicAttached attached = *reader.attached(name);
-    history_.Floor(topic, attached.next.epoch, attached.floor);
     if (!Fetch(*client, topic, attached, end)) return false;
+  }
+  reader.Close();
+  return NoteFloors();
+}
+
+// After the last read, because retention may remove messages until then.
+bool ReplayTraffic::NoteFloors() {
+  ReplayReader reader(history_, client_, {.actor = kFloorReader});
+  const bool subscribed = reader.Subscribe();
+  for (uint32_t topic = 1; topic <= history_.topics().size(); ++topic) {
+    const std::string& name = history_.TopicName(topic);
+    if (!subscribed || !WaitFor([&] { return reader.attached(name).has_value(); })) {
+      ADD_FAILURE() << "no reader learns the floor of " << name;
+      return false;
+    }
+    const TopicAttached attached = *reader.attached(name);
+    history_.Floor(topic, attached.next.epoch, attached.floor);
   }
   reader.Close();
   return true;

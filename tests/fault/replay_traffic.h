@@ -50,6 +50,7 @@ class ReplayTraffic {
   // All readers have had everything up to `ends`, by topic.
   bool WaitForReaders(const std::vector<Position>& ends);
   bool ReadAll(const std::vector<Position>& ends);
+  bool NoteFloors();
   bool Fetch(Client& client, uint32_t topic, const TopicAttached& attached, const Position& end);
 
   RunHistory& history_;

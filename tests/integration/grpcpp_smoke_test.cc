@@ -239,6 +239,7 @@ TEST_F(GrpcppSmoke, AStoppingNodeTellsSessionsAndLetsThemGo) {
 }
 
 TEST(GrpcppTls, AClientCertificateIsThePublisher) {
+  setenv("GRPC_DNS_RESOLVER", "native", 1);  // c-ares leaks when it looks up localhost
   TestCertificates certificates;
   const auto authority = certificates.MakeAuthority("ca");
   const auto server = certificates.Issue(authority, "localhost");

@@ -113,6 +113,9 @@ TEST_F(SharedLoops, AForkedChildHasLoopsOfItsOwn) {
 
 // With each number of free descriptors up to more than a loop needs.
 TEST_F(SharedLoops, AClientWithoutDescriptorsIsRefusedOrRecovers) {
+#if defined(__SANITIZE_ADDRESS__)
+  GTEST_SKIP() << "UBSan needs a pipe to check a type";
+#endif
   for (int left = 0; left <= 7; ++left) {
     const pid_t child = fork();
     ASSERT_GE(child, 0);
