@@ -109,6 +109,8 @@ void Index::ReadFinals() {
     FinalRead read;
     for (const uint32_t number : stream.events) {
       const Event& event = events_[number];
+      // Retention overtook the reader: what it read before lies below the floor.
+      if (event.kind == Kind::kGap && event.is(kRetention)) read.pubs.clear();
       if (event.kind != Kind::kDeliver) continue;
       if (read.pubs.empty()) read.first = event.offset;
       read.epoch = event.epoch;
