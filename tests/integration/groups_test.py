@@ -227,7 +227,8 @@ class Teams:
 
     def create_group(self):
         eventually("the group is created", lambda: self.run_as(
-            "shop", self.nodes[0], "group", "set", "billing", "--filter", "orders.>").returncode == 0)
+            "shop", self.nodes[0], "group", "set", "billing", "--filter", "orders.>", "--deadline", "1h"
+        ).returncode == 0)
 
     def test_permissions(self):
         """One test, because a cluster takes ten seconds to form."""
