@@ -31,6 +31,7 @@
 #define BELFRY_RELEASE(...) __attribute__((release_capability(__VA_ARGS__)))
 #define BELFRY_RELEASE_SHARED(...) __attribute__((release_shared_capability(__VA_ARGS__)))
 #define BELFRY_RELEASE_GENERIC(...) __attribute__((release_generic_capability(__VA_ARGS__)))
+#define BELFRY_NO_LOCK_ANALYSIS __attribute__((no_thread_safety_analysis))
 #else
 #define BELFRY_CAPABILITY(x)
 #define BELFRY_SCOPED_CAPABILITY
@@ -44,6 +45,7 @@
 #define BELFRY_RELEASE(...)
 #define BELFRY_RELEASE_SHARED(...)
 #define BELFRY_RELEASE_GENERIC(...)
+#define BELFRY_NO_LOCK_ANALYSIS
 #endif
 
 namespace belfry {

@@ -39,6 +39,7 @@
 #include "common/topic/group_topics.h"
 #include "common/version.h"
 #include "net/reactor/narrow_paths.h"
+#include "net/rpc/growing_window.h"
 
 namespace belfry::daemon {
 namespace {
@@ -55,6 +56,9 @@ constexpr char kMoreTime[] = "EXTEND_TIMEOUT_USEC=30000000";
 constexpr int kEndLooksMax = 25;
 // How long a stop may wait for the store, and then for peers to take what waits for them.
 constexpr Duration kLeaveTime = std::chrono::seconds(3);
+// For the growth of all publishers' windows: so much, and at most a sixteenth of limits.memory.
+constexpr size_t kWindowAllowanceBytes = size_t{64} << 20;
+constexpr size_t kWindowAllowanceShare = 16;
 // Connections to listen.grpc beyond limits.connections and limits.connections_per_address, so that
 // operators can look at a node that is full.
 constexpr size_t kOperatorPlaces = 32;
@@ -341,6 +345,10 @@ Status Application::StartGrpc(const reactor::Acceptor::Options& accept) {
   // A session is dead after three heartbeats, its connection not before.
   options.limits.AllowSilence(3 * config_.session.heartbeat);
   options.limits.idle_connections = true;
+  // Returned on receipt, so it holds no memory; it only must not limit a grown stream window.
+  options.limits.connection_window_bytes = 2 * reactors::BrokerReactor::kBacklogBytesMax;
+  options.limits.window_allowance = std::make_shared<rpc::GrowingWindow::Allowance>(
+      std::min(kWindowAllowanceBytes, node_.memory.limit() / kWindowAllowanceShare));
   options.accept = accept;
   options.tls_context = tls_.Source();
   options.on_tls_failure = [this](const std::string& address, const std::string& why) {
@@ -721,7 +729,7 @@ void Application::Reload() {
     for (const auto& reactor : reactors_) {
       reactor->reactor().Post(
           [this, &reactor = *reactor, askers, bounds = LaneBoundsOf(config_.slow)] {
-            reactor.broker().set_lane_bounds(bounds);
+            reactor.SetLaneBounds(bounds);
             for (const auto& listener : listeners_)
               listener->OnLaneBounds(reactor.reactor().index());
           });

@@ -62,7 +62,11 @@ void AddNodeMetrics(observability::MetricsPage& page, const NodeMeter& meter,
          "Times the gRPC listener paused accepting connections because it ran out of file "
          "descriptors or reached limits.accept_rate.",
          accepts.pauses);
-  server("belfry_rpc_calls_total", "gRPC calls started.", rpc_counters.calls_started);
+  const auto traffic = [&grpc_server](rpc::TrafficCounter counter) {
+    return [&grpc_server, counter] { return static_cast<double>(grpc_server.traffic(counter)); };
+  };
+  page.AddCounter("belfry_rpc_calls_total", "gRPC calls started.",
+                  traffic(&rpc::TrafficCounters::calls_started));
   server("belfry_rpc_floods_cut_total", "gRPC connections closed by flood protection.",
          rpc_counters.floods_cut);
   server("belfry_rpc_timeouts_total",
@@ -79,9 +83,10 @@ void AddNodeMetrics(observability::MetricsPage& page, const NodeMeter& meter,
   server("belfry_rpc_protocol_errors_total",
          "gRPC connections closed because of an HTTP/2 protocol error by the client.",
          rpc_counters.protocol_errors);
-  server("belfry_rpc_received_bytes_total", "Bytes received on gRPC connections.",
-         rpc_counters.bytes_received);
-  server("belfry_rpc_sent_bytes_total", "Bytes sent on gRPC connections.", rpc_counters.bytes_sent);
+  page.AddCounter("belfry_rpc_received_bytes_total", "Bytes received on gRPC connections.",
+                  traffic(&rpc::TrafficCounters::bytes_received));
+  page.AddCounter("belfry_rpc_sent_bytes_total", "Bytes sent on gRPC connections.",
+                  traffic(&rpc::TrafficCounters::bytes_sent));
   observability::AddProcessMetrics(page);
 }
 

@@ -31,9 +31,10 @@ using PeerInbox = reactor::Inbox<RecordToPeer, reactors::WeighMessages>;
 
 // As Destination::Offer. `offering` is room for it, and is empty afterwards.
 inline size_t OfferTo(PeerInbox& inbox, core::DestinationId peer,
-                      std::span<core::RoutedParcel> records, std::vector<RecordToPeer>& offering) {
+                      std::span<core::RoutedParcel> records, std::vector<RecordToPeer>& offering,
+                      reactor::Reactor* from = nullptr) {
   for (core::RoutedParcel& routed : records) offering.push_back({peer, std::move(routed)});
-  const size_t taken = inbox.Offer(offering);
+  const size_t taken = inbox.Offer(offering, from);
   for (size_t i = taken; i < records.size(); ++i) records[i] = std::move(offering[i].routed);
   offering.clear();
   return taken;
@@ -45,7 +46,7 @@ class PeerDestination final : public core::Destination {
       : peer_(peer), producer_(producer), inbox_(inbox) {}
 
   size_t Offer(std::span<core::RoutedParcel> records) override {
-    return OfferTo(inbox_, peer_, records, offering_);
+    return OfferTo(inbox_, peer_, records, offering_, reactors::ServerOf(records, producer_));
   }
   void NotifyWhenRoom(std::function<void()> callback) override {
     inbox_.NotifyWhenRoom(

@@ -22,6 +22,7 @@ BrokerReactor::BrokerReactor(int index, core::Node& node, const Clock& clock,
              [this](core::RoutedParcel&& routed) { broker_.Receive(std::move(routed)); }),
       tick_(reactor_, [this] { broker_.Tick(); }),
       wake_(reactor_, [this] { wake_at_.reset(); }) {
+  SetLaneBounds(lane_bounds);
   reactor_.AddProducer(this);
   reactor_.WriteBy(reactor::OpenUringWrites());
 }
@@ -31,6 +32,16 @@ BrokerReactor::~BrokerReactor() { reactor_.RemoveProducer(this); }
 void BrokerReactor::Connect(BrokerReactor& other) {
   destinations_.push_back(std::make_unique<ReactorDestination>(reactor_, other.inbox_));
   broker_.Connect(static_cast<core::DestinationId>(other.reactor_.index()), *destinations_.back());
+}
+
+void BrokerReactor::SetLaneBounds(const core::LaneBounds& bounds) {
+  broker_.set_lane_bounds(bounds);
+  // All that one turn reads may be for one lane, and must leave most of that free.
+  constexpr size_t kPartOfLane = 4;
+  constexpr size_t kMessageBytesMin = 24;
+  reactor_.read_budget().set_backlog_bytes_max(
+      std::min({kBacklogBytesMax, bounds.bytes_max / kPartOfLane,
+                bounds.messages_max / kPartOfLane * kMessageBytesMin}));
 }
 
 void BrokerReactor::OnTurnEnd() {

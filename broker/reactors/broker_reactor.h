@@ -21,12 +21,16 @@ namespace belfry::reactors {
 
 class BrokerReactor final : private reactor::TurnEnd {
  public:
+  // See reactor::ReadBudget.
+  static constexpr size_t kBacklogBytesMax = 4 << 20;
+
   BrokerReactor(int index, core::Node& node, const Clock& clock, const core::BrokerLimits& limits,
                 const core::LaneBounds& lane_bounds);
   ~BrokerReactor();
 
   // Records that match on the other reactor go there.
   void Connect(BrokerReactor& other);
+  void SetLaneBounds(const core::LaneBounds& bounds);
   void Start();
   void Stop() { reactor_.Stop(); }
 

@@ -26,12 +26,30 @@ struct WeighMessages {
 };
 using RecordInbox = reactor::Inbox<core::RoutedParcel, WeighMessages>;
 
+// For Inbox::Offer: `producer`, if the records are so little work that a wake-up would cost more.
+inline reactor::Reactor* ServerOf(std::span<const core::RoutedParcel> records,
+                                  reactor::Reactor& producer) {
+  constexpr size_t kMessagesMax = 8;
+  constexpr size_t kBytesMax = 8 << 10;
+  size_t messages = 0;
+  size_t bytes = 0;
+  for (const core::RoutedParcel& routed : records) {
+    if (routed.loss) return nullptr;
+    messages += routed.messages();
+    bytes += routed.parcel.framed_bytes();
+    if (messages > kMessagesMax || bytes > kBytesMax) return nullptr;
+  }
+  return &producer;
+}
+
 class ReactorDestination final : public core::Destination {
  public:
   ReactorDestination(reactor::Reactor& producer, RecordInbox& inbox)
       : producer_(producer), inbox_(inbox) {}
 
-  size_t Offer(std::span<core::RoutedParcel> records) override { return inbox_.Offer(records); }
+  size_t Offer(std::span<core::RoutedParcel> records) override {
+    return inbox_.Offer(records, ServerOf(records, producer_));
+  }
   void NotifyWhenRoom(std::function<void()> callback) override {
     inbox_.NotifyWhenRoom(
         [&producer = producer_, callback = std::move(callback)] { producer.Post(callback); });

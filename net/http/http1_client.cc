@@ -120,9 +120,17 @@ void Http1Client::Finish() {
   })();
 }
 
+bool Http1Client::writable() const {
+  const bool is_full = connection_.output().size() >= rpc::kHighWaterBytes;
+  was_full_ = was_full_ || is_full;
+  return !is_full;
+}
+
 bool Http1Client::OnRoom() {
-  if (handler_ != nullptr) handler_->OnRoom();
-  return handler_ != nullptr;
+  if (handler_ == nullptr || !was_full_ || !writable()) return false;
+  was_full_ = false;
+  handler_->OnRoom();
+  return true;
 }
 
 void Http1Client::GoAway() {

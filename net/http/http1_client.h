@@ -51,7 +51,7 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   void BeginStream(const Response& response) override;
   void Stream(std::string_view part) override;
   void EndStream() override;
-  bool writable() const override { return connection_.output().size() < rpc::kHighWaterBytes; }
+  bool writable() const override;
   bool Upgrade(const Response& response, const Opener& open) override;
   void SetReading(bool reading) override;
 
@@ -68,6 +68,7 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   bool keep_alive_ = true;
 
   bool input_ended_ = false;
+  mutable bool was_full_ = false;  // writable() was false
   bool reading_ = true;
   const std::unique_ptr<HandlerFactory> handlers_;
   std::unique_ptr<Handler> handler_;

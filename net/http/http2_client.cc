@@ -30,6 +30,7 @@ Http2Client::Http2Client(const ConnectionContext& context, stream::Connection& c
 void Http2Client::OnInput(std::string_view bytes) {
   if (broken_) return;
   broken_ = !session_.Receive(bytes);
+  connection_.Send();  // OnTurnEnd keeps the time
   if (broken_) return connection_.LeaveBy(connection_.reactor().now() + kLastWordsTime);
   if (leaving_ == Leaving::kNotified && session_.drain_notice_answered()) TakeNoMore();
 }

@@ -44,8 +44,9 @@ class Inbox final : private Reactor::Drain {
   Inbox& operator=(const Inbox&) = delete;
 
   // Moves as many entries as fit, from the front; returns their number. The last may be heavier than
-  // the room that is left.
-  size_t Offer(std::span<Entry> entries) {
+  // the room that is left. `from`: the producer's reactor, if the entries are little work; it may
+  // then take the target's turn (Reactor::WakeOrServe).
+  size_t Offer(std::span<Entry> entries, Reactor* from = nullptr) {
     size_t taken = 0;
     {
       MutexLock lock(mutex_);
@@ -54,7 +55,7 @@ class Inbox final : private Reactor::Drain {
         queue_.push_back(std::move(entries[taken]));
       }
     }
-    if (taken > 0) target_.Wake();
+    if (taken > 0) from == nullptr ? target_.Wake() : from->WakeOrServe(target_);
     return taken;
   }
 

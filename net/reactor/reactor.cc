@@ -20,6 +20,10 @@
 namespace belfry::reactor {
 namespace {
 
+// The writes of all turns that one thread takes in a row. Beyond this, waking another thread is
+// faster.
+constexpr size_t kServedTransmittersMax = 16;
+
 // As epoll_wait takes it.
 int TimeoutUntil(Instant deadline) {
   if (deadline == Instant::max()) return -1;
@@ -89,6 +93,19 @@ void Reactor::Run() {
   }
 }
 
+bool Reactor::TakeTurn() {
+  const MutexLock turn(turn_);
+  waits_ = false;
+  if (stopping_.load(std::memory_order_acquire)) return false;
+  owner_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+  removed_ = false;
+  Await(Instant::max());
+  FinishTurn();
+  owner_.store(std::thread::id(), std::memory_order_relaxed);
+  waits_ = true;
+  return true;
+}
+
 void Reactor::RunTurn(Instant deadline) {
   BELFRY_CHECK(InThread());
   const MutexLock turn(turn_);
@@ -148,10 +165,13 @@ void Reactor::FinishTurn() {
   work_pending_.exchange(false, std::memory_order_acq_rel);
   DrainControl();
   CatchUp();
+  may_serve_ = true;
   RunProducers();
+  may_serve_ = false;
+  if (!served_.empty()) ServeOthers();
   RunTransmitters();
   now_known_ = false;
-  turns_.fetch_add(1, std::memory_order_relaxed);
+  turns_.store(turns() + 1, std::memory_order_relaxed);
 }
 
 void Reactor::Post(std::function<void()> function) {
@@ -176,28 +196,61 @@ void Reactor::Call(const std::function<void()>& function) {
 
 void Reactor::Wake() {
   if (work_pending_.exchange(true)) return;
-  // DrainHere runs on another thread while the loop is asleep, and looks at the flag itself.
+  // A borrower runs on another thread while the loop is asleep, and looks at the flag itself.
   if (asleep_.load() && !InThread()) eventfd_write(wake_, 1);
 }
 
-void Reactor::DrainHere() {
-  if (stopping_.load() || !turn_.try_lock()) return Wake();
-  bool wake = true;
-  if (waits_) {
-    const std::thread::id loop = owner_.exchange(std::this_thread::get_id());
-    lent_ = true;
-    CatchUp();
-    RunTransmitters();
-    now_known_ = false;
-    lent_ = false;
-    owner_.store(loop);
-    wake = work_pending_.load() || !transmitters_.empty();
+// The loan holds `turn_` from one function to the other, which the analysis cannot follow.
+BELFRY_NO_LOCK_ANALYSIS std::optional<std::thread::id> Reactor::BeginLoan() {
+  if (stopping_.load() || !turn_.try_lock()) return std::nullopt;
+  if (!waits_) {
+    turn_.unlock();
+    return std::nullopt;
   }
+  lent_ = true;
+  return owner_.exchange(std::this_thread::get_id());
+}
+
+BELFRY_NO_LOCK_ANALYSIS void Reactor::EndLoan(std::thread::id lender) {
+  // Many writes are left to the loop's own thread.
+  if (transmitters_.size() <= kServedTransmittersMax) RunTransmitters();
+  now_known_ = false;
+  lent_ = false;
+  owner_.store(lender);
+  const bool wake = work_pending_.load() || !transmitters_.empty();
   turn_.unlock();
-  if (wake) {
-    work_pending_.store(true);
-    eventfd_write(wake_, 1);
+  if (!wake) return;
+  work_pending_.store(true);
+  eventfd_write(wake_, 1);
+}
+
+void Reactor::DrainHere() {
+  if (!Borrow([this] { CatchUp(); })) Wake();
+}
+
+void Reactor::WakeOrServe(Reactor& other) {
+  if (std::find(served_.begin(), served_.end(), &other) != served_.end()) return;
+  const size_t transmitters =
+      served_transmitters_ + std::max<size_t>(other.recent_transmitters(), 1);
+  if (!may_serve_ || recent_transmitters() + transmitters > kServedTransmittersMax) {
+    return other.Wake();
   }
+  served_transmitters_ = transmitters;
+  served_.push_back(&other);
+}
+
+void Reactor::ServeOthers() {
+  for (Reactor* const other : served_) {
+    const bool served = other->Borrow([other] {
+      // Its own thread is on the way, and posted functions come before the inboxes.
+      if (other->work_pending_.load()) return;
+      other->CatchUp();
+      other->RunProducers();
+    });
+    if (!served) other->Wake();
+  }
+  served_.clear();
+  served_transmitters_ = 0;
 }
 
 void Reactor::DrainControl() {
@@ -251,11 +304,13 @@ void Reactor::CancelTransmit(TurnEnd* transmitter) {
 }
 
 void Reactor::RunTransmitters() {
-  // With fewer, a batch saves less than it delays the first write.
-  constexpr size_t kBatchFrom = 16;
+  if (transmitters_.empty()) return read_budget_.EndTurn();
   transmitting_.swap(transmitters_);
-  size_t offered =
-      batch_ != nullptr && transmitting_.size() >= kBatchFrom ? transmitting_.size() : 0;
+  if (recent_transmitters() != transmitting_.size()) {
+    recent_transmitters_.store(transmitting_.size(), std::memory_order_relaxed);
+  }
+  // Even two: the reader that the first write wakes may take this thread's processor.
+  size_t offered = batch_ != nullptr && transmitting_.size() > 1 ? transmitting_.size() : 0;
   for (size_t i = transmitting_.size(); i-- > 0;) {
     if (i < offered) offered = WriteAhead(i + 1);
     TurnEnd* transmitter = transmitting_[i];
@@ -265,6 +320,7 @@ void Reactor::RunTransmitters() {
     transmitter->OnTurnEnd();
   }
   transmitting_.clear();
+  read_budget_.EndTurn();
 }
 
 size_t Reactor::WriteAhead(size_t end) {
@@ -290,7 +346,7 @@ void Reactor::AddDrain(Drain* drain) {
 }
 
 void Reactor::RemoveDrain(Drain* drain) {
-  BELFRY_CHECK(InThread());
+  BELFRY_CHECK(InThread() || stopping_.load());
   std::erase(drains_, drain);
 }
 

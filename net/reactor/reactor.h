@@ -3,18 +3,18 @@
 // One event loop with its asio::io_context, on one named thread ("reactor-N"). A *turn* is
 //   wait for something to do; ready connections, then Asio's handlers (at most 256 of each)
 //   -> drain: control functions, then each inbox
-//   -> end of turn: every producer in order of addition, then the transmitters scheduled so far,
-//      the last one first: subscribers get a message before its publisher, who was read first, gets
-//      the outcome.
+//   -> end of turn: every producer in order of addition, then the turns that it takes for other
+//      reactors (WakeOrServe), then the transmitters scheduled so far, the last one first:
+//      subscribers get a message before its publisher, who was read first, gets the outcome.
 // What is posted, offered or scheduled after its phase is done in the next turn, which then does
 // not wait.
 //
-// Lifecycle: construct, add inboxes and producers, Start(), Stop(). Or never Start(): Run() turns
-// it on the calling thread until Stop(), RunTurn() by hand from the constructing thread (tests).
+// Lifecycle: construct, add inboxes and producers, Start(), Stop(). Or never Start(): threads of
+// the owner call TakeTurn() until Stop(), or a test calls RunTurn() from the constructing thread.
 // Functions still queued when it stops are destroyed without being run. Threads: Post, Stop,
-// InThread, turns and index are Thread-safe; all else is Confined to the reactor's thread (before
-// Start and after Stop: to the thread that constructs or stops it). Fails: the constructor throws
-// std::system_error if the system does not give it five descriptors.
+// Borrow, InThread, turns and index are Thread-safe; all else is Confined to the thread that has
+// the turn (before Start and after Stop: to the thread that constructs or stops it). Fails: the
+// constructor throws std::system_error if the system does not give it five descriptors.
 #pragma once
 
 #include <sys/epoll.h>
@@ -24,12 +24,14 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "net/reactor/read_budget.h"
 #include "net/reactor/turn_end.h"
 #include "net/reactor/write_batch.h"
 
@@ -67,6 +69,9 @@ class Reactor {
   void Stop();
   // Instead of Start: until Stop, on this thread.
   void Run();
+  // The same for one turn, on one thread at a time. Between two turns the reactor counts as
+  // waiting. False: it has stopped.
+  bool TakeTurn();
 
   int index() const { return index_; }
   const Clock& clock() const { return clock_; }
@@ -94,8 +99,13 @@ class Reactor {
   // Once, at the end of the current turn; again is harmless.
   void ScheduleTransmit(TurnEnd* transmitter);
   void CancelTransmit(TurnEnd* transmitter);
-  // For turns with many transmitters. Null: each one writes by itself.
+  // For turns with several transmitters. Null: each one writes by itself.
   void WriteBy(std::unique_ptr<WriteBatch> batch);
+  ReadBudget& read_budget() { return read_budget_; }
+  // Whether a connection reads again in this turn.
+  bool ReadsAgain(const ReadBudget::Read& read) {
+    return read_budget_.ReadsAgain(read, clock_, now());
+  }
   // The next turn does not wait. For work made at the end of a turn that a producer must see.
   void RequestTurn() { work_pending_.store(true, std::memory_order_relaxed); }
 
@@ -118,7 +128,20 @@ class Reactor {
   // The same for a thread that has left something for a drain and has time: if the loop waits, the
   // caller takes it from there and sends what comes of it, which saves a switch of threads.
   void DrainHere();
-  // Inside DrainHere. What must not happen on a caller's thread is posted.
+  // Wakes `other`, for which this turn has left a few messages. If both have few connections to
+  // write to and the other one waits, this thread takes its turn instead.
+  void WakeOrServe(Reactor& other);
+  // If the loop waits, runs `work` on this thread as if on the reactor's, and then the
+  // transmitters. False: the loop is busy, and nothing was done.
+  template <class Work>
+  bool Borrow(const Work& work) {
+    const std::optional<std::thread::id> lender = BeginLoan();
+    if (!lender) return false;
+    work();
+    EndLoan(*lender);
+    return true;
+  }
+  // Inside Borrow. What must not happen on a caller's thread is posted.
   bool lent() const { return lent_; }
 
   // One turn by hand; waits for something to do at most until `deadline` on the real monotonic
@@ -128,6 +151,12 @@ class Reactor {
  private:
   void Await(Instant deadline) BELFRY_REQUIRES(turn_);
   void FinishTurn();
+  std::optional<std::thread::id> BeginLoan();
+  void EndLoan(std::thread::id lender);
+  void ServeOthers();
+  size_t recent_transmitters() const {
+    return recent_transmitters_.load(std::memory_order_relaxed);
+  }
   void DrainControl();
   void RunProducers();
   void RunTransmitters();
@@ -140,8 +169,8 @@ class Reactor {
 
   // Held through a turn, but not while it waits.
   Mutex turn_;
-  // For DrainHere: the loop waits; whether a descriptor has left since, about which there may be
-  // an event.
+  // For Borrow: the loop waits; whether a descriptor has left since, about which there may be an
+  // event.
   bool waits_ = false;
   bool removed_ = false;
   bool lent_ = false;
@@ -176,6 +205,15 @@ class Reactor {
   std::vector<TurnEnd*> transmitting_;  // kept for its capacity
   std::unique_ptr<WriteBatch> batch_;
   std::vector<SocketWrite> writes_;
+  ReadBudget read_budget_;
+
+  // Of the last turn that had any. Other reactors read it.
+  std::atomic<size_t> recent_transmitters_{0};
+  // Those whose turn this one takes, and their recent transmitters.
+  std::vector<Reactor*> served_;
+  size_t served_transmitters_ = 0;
+  // In a turn of its own, until it has served them.
+  bool may_serve_ = false;
 
   Mutex thread_mutex_;
   std::thread thread_ BELFRY_GUARDED_BY(thread_mutex_);

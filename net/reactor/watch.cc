@@ -31,6 +31,19 @@ void Watch::Wait(uint32_t event) {
   reactor_.Change(fd_, asked_, *this);
 }
 
+bool Watch::Mute() {
+  if (fd_ < 0 || (waited_ & asked_ & kReadable) == 0) return false;
+  asked_ &= ~kReadable;
+  reactor_.Change(fd_, asked_, *this);
+  return true;
+}
+
+void Watch::Unmute(bool readable) {
+  if ((waited_ & kReadable) == 0) return;
+  // The waiter's next wait asks the kernel again.
+  readable ? OnReady(kReadable) : Wait(kReadable);
+}
+
 void Watch::OnReady(uint32_t events) {
   constexpr uint32_t kBroken = EPOLLERR | EPOLLHUP;
   bool gone = false;

@@ -43,6 +43,12 @@ class Watch final : private Reactor::Watched {
   void WaitWritable() { Wait(kWritable); }
   bool waiting_writable() const { return (waited_ & kWritable) != 0; }
 
+  // For a thread that has borrowed the reactor and then waits for input by itself: until Unmute,
+  // input does not wake the loop. False: nobody waits for input.
+  bool Mute();
+  // `readable`: the waiter hears of it now.
+  void Unmute(bool readable);
+
  private:
   static constexpr uint32_t kReadable = EPOLLIN;
   static constexpr uint32_t kWritable = EPOLLOUT;

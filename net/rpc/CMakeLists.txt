@@ -10,6 +10,7 @@ belfry_library(belfry_rpc
           connection_host.cc
           connection_seat.cc
           connection_timeouts.cc
+          direct_frames.cc
           flood_guard.cc
           grpc_status.cc
           grpc_timeout.cc

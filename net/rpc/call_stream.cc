@@ -29,6 +29,11 @@ void CallStream::OnData(std::string_view bytes) {
   if (handler_ == nullptr || ended_) return ReturnTaken();
   reader_->Add(bytes);
   TakeMessages();
+  if (window_ == nullptr || !reading() || ended_ || !window_->OnTaken(bytes.size(), reactor())) {
+    return;
+  }
+  SetWindow(window_->bytes());
+  session_.NoteGrownWindow();
 }
 
 // Calls the handler with every whole message, as long as it wants them.

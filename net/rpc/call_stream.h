@@ -24,6 +24,7 @@
 #include "net/reactor/timer.h"
 #include "net/rpc/byte_chain.h"
 #include "net/rpc/call.h"
+#include "net/rpc/growing_window.h"
 #include "net/rpc/http2_session.h"
 #include "net/rpc/http2_stream.h"
 #include "net/rpc/message_reader.h"
@@ -84,6 +85,7 @@ class CallStream : public Http2Stream, public Call {
 
   std::unique_ptr<CallHandler> handler_;
   std::optional<MessageReader> reader_;
+  std::unique_ptr<GrowingWindow> window_;  // null: it keeps its size
   Status status_;  // how the call ended
   bool headers_sent_ = false;
   bool ended_ = false;

@@ -227,6 +227,12 @@ void ClientConnection::Flush() {
   if (link_->open()) link_->connection()->Flush();
 }
 
+int ClientConnection::TakeInput() { return link_->open() ? link_->connection()->TakeInput() : -1; }
+
+void ClientConnection::ReturnInput(bool readable) {
+  if (link_->open()) link_->connection()->ReturnInput(readable);
+}
+
 const PeerInfo& ClientConnection::peer() const {
   BELFRY_CHECK(link_->connection() != nullptr);
   return link_->connection()->peer();

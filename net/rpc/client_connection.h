@@ -107,6 +107,11 @@ class ClientConnection {
 
   // Sends now what would go out at the end of the turn. Not from a callback, except OnOpen's.
   void Flush();
+  // For a thread that has borrowed the reactor (Reactor::Borrow): a descriptor on which it waits
+  // for input in the loop's place, or -1. In a later loan it calls ReturnInput, which reads if the
+  // descriptor was readable.
+  int TakeInput();
+  void ReturnInput(bool readable);
 
   // Between OnOpen and OnClosed: the address that was reached, and whom its certificate names.
   const PeerInfo& peer() const;

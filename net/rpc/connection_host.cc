@@ -20,8 +20,13 @@ ConnectionHost::ConnectionHost(reactor::Reactor& reactor, const ServiceTable& ta
                                TlsFailureObserver on_tls_failure)
     : callbacks_(limits),
       read_buffer_(new char[kReadBufferBytes]),
-      environment_{reactor,  &table,     limits,
-                   counters, callbacks_, {read_buffer_.get(), kReadBufferBytes}},
+      environment_{.reactor = reactor,
+                   .table = &table,
+                   .limits = limits,
+                   .counters = counters,
+                   .callbacks = callbacks_,
+                   .read_buffer = {read_buffer_.get(), kReadBufferBytes},
+                   .traffic = &traffic_},
       tls_context_(std::move(tls_context)),
       on_closed_(std::move(on_closed)),
       on_tls_failure_(std::move(on_tls_failure)) {}

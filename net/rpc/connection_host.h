@@ -6,7 +6,7 @@
 // then; one whose post is never run dies with it.
 //
 // Lifecycle: made by the server; StopAll on its reactor before it is destroyed.
-// Threads: Confined to its reactor, except load and AssignOne, which are Thread-safe.
+// Threads: Confined to its reactor, except load, AssignOne and traffic, which are Thread-safe.
 // Fails: a descriptor that cannot become a connection (no TLS context, or the kernel's limit of
 // epoll watches) is closed and reported as closed.
 #pragma once
@@ -54,6 +54,8 @@ class ConnectionHost final : public Http2Connection::Host {
   size_t load() const { return load_.load(std::memory_order_relaxed); }
   void AssignOne() { load_.fetch_add(1, std::memory_order_relaxed); }
 
+  const TrafficCounters& traffic() const { return traffic_; }
+
   // Takes a connected descriptor for which AssignOne was called.
   void Adopt(int fd, std::string peer_address);
   void DrainAll();
@@ -81,6 +83,7 @@ class ConnectionHost final : public Http2Connection::Host {
 
   const Http2Callbacks callbacks_;
   const std::unique_ptr<char[]> read_buffer_;
+  TrafficCounters traffic_;
   const Http2Environment environment_;
   const TlsContextSource tls_context_;
   const OnClosed on_closed_;

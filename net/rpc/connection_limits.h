@@ -7,9 +7,11 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "common/clock.h"
 
@@ -19,6 +21,9 @@ struct ConnectionLimits {
   uint32_t streams_max = 100;  // as Envoy
   uint32_t stream_window_bytes = 64 * 1024;
   uint32_t connection_window_bytes = 1024 * 1024;
+  // By how much the windows of all streams together may still grow (growing_window.h). Null: none
+  // grows.
+  std::shared_ptr<std::atomic<size_t>> window_allowance{};
   // Bytes of messages that have begun and are not whole, over all streams: the call that crosses it
   // is refused. (Withholding a window instead could never end: only more bytes make them whole.)
   // Room for some 40 messages of the default largest payload, 3 MiB; the session takes twice

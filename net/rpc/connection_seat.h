@@ -42,6 +42,9 @@ class ConnectionSeat final : public std::enable_shared_from_this<ConnectionSeat>
   void WaitReadable() { watch_.WaitReadable(); }
   void WaitWritable() { watch_.WaitWritable(); }
   bool waiting_writable() const { return watch_.waiting_writable(); }
+  // See reactor::Watch.
+  bool Mute() { return watch_.Mute(); }
+  void Unmute(bool readable) { watch_.Unmute(readable); }
   // OnReadable without asking the descriptor.
   void ReadNextTurn();
 

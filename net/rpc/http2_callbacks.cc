@@ -135,8 +135,9 @@ int SendData(nghttp2_session*, nghttp2_frame* frame, const uint8_t* frame_head, 
 }
 
 ssize_t ReadStreamData(nghttp2_session*, int32_t, uint8_t*, size_t length, uint32_t* data_flags,
-                       nghttp2_data_source* source, void*) {
-  return static_cast<Http2Stream*>(source->ptr)->OnReadData(length, data_flags);
+                       nghttp2_data_source* source, void* user_data) {
+  return SessionOf(user_data).OnReadData(*static_cast<Http2Stream*>(source->ptr), length,
+                                         data_flags);
 }
 
 }  // namespace

@@ -17,8 +17,6 @@ namespace {
 // Output beyond the streams' own buffers: one write's worth. More would only wait here, out of the
 // reach of every queue that can drop or account for it.
 constexpr size_t kOutputBytesMax = 256 * 1024;
-// Fairness: a busy connection gets so many buffers full per turn, then the others.
-constexpr int kReadsPerTurn = 2;
 // Then the kernel has repeated a lost packet three times. The next connection sends small ones.
 constexpr Duration kLostPacketsPatience = std::chrono::seconds(2);
 
@@ -134,11 +132,18 @@ void Http2Connection::AwaitInput() {
   }
 }
 
+int Http2Connection::TakeInput() { return state_ == State::kOpen && seat_->Mute() ? fd_ : -1; }
+
+void Http2Connection::ReturnInput(bool readable) {
+  const auto self = shared_from_this();
+  if (seat_ != nullptr) seat_->Unmute(readable);
+}
+
 // ---- in ----
 
 void Http2Connection::Read() {
   const std::span<char> buffer = environment().read_buffer;
-  for (int i = 0; i < kReadsPerTurn; ++i) {
+  for (int number = 1;; ++number) {
     const IoResult result = transport_->Read(buffer);
     if (result.outcome != IoOutcome::kDone) {
       if (!OnIoTrouble(result.outcome)) return;
@@ -149,7 +154,9 @@ void Http2Connection::Read() {
     reading_ = false;
     if (state_ == State::kOpen) OnReceived(result.bytes);
     if (state_ == State::kClosed || state_ == State::kMoving) return;
-    if (result.bytes < buffer.size()) break;  // drained, most likely
+    // Without a backlog to read, a grown window brings no more in a turn than it did before.
+    const int fair_reads = session_->has_grown_window() ? 1 : reactor::ReadBudget::kFairReads;
+    if (!reactor().ReadsAgain({number, result.bytes, buffer.size(), fair_reads})) break;
   }
   AwaitInput();
   // A TLS write may have waited for what was read.
@@ -162,7 +169,7 @@ std::unique_ptr<Http2Stream> Http2Connection::Accept(int32_t stream_id) {
 }
 
 void Http2Connection::OnReceived(size_t bytes) {
-  environment().counters.bytes_received.fetch_add(bytes, std::memory_order_relaxed);
+  environment().Count(&TrafficCounters::bytes_received, bytes);
   timeouts_.OnReceived(reactor().now());
   OnInputTaken(session_->Receive(std::string_view(environment().read_buffer.data(), bytes)));
 }
@@ -243,7 +250,8 @@ void Http2Connection::Transmit() {
   const bool filled = output_.size() >= kOutputBytesMax;
   if (!output_.empty()) {
     const IoResult result = transport_->Write(output_);
-    environment().counters.bytes_sent.fetch_add(result.bytes, std::memory_order_relaxed);
+    environment().Count(&TrafficCounters::bytes_sent, result.bytes);
+    reactor().read_budget().NoteWrite(result.bytes);
     if (!look_at_ && result.bytes != 0) {
       look_at_ = reactor().now() + kLookEvery;
       seat_->TickBy(*look_at_);
@@ -361,6 +369,7 @@ bool Http2Connection::Arrive(Host& host) {
 
 void Http2Connection::Resume() {
   const auto self = shared_from_this();
+  OnWork();
   Deliver();
   if (state_ == State::kOpen) OnInputTaken(session_->ReceiveHeld());
   if (state_ != State::kMoving) AwaitInput();

@@ -74,6 +74,9 @@ class Http2Connection final : public reactor::TurnEnd,
   void Drain();
   // Sends now what would go out at the end of the turn. Not from a callback of its calls.
   void Flush();
+  // See ClientConnection.
+  int TakeInput();
+  void ReturnInput(bool readable);
   // GOAWAY if it can still be written, then closed at once. If it is about to move it leaves, and
   // its new host does the rest.
   void Stop(const Status& how);

@@ -58,6 +58,8 @@ Http2Session::Http2Session(const Http2Environment& environment, const PeerInfo& 
 }
 
 Http2Session::~Http2Session() {
+  closed_ = true;
+  direct_.Abandon();
   streams_.clear();  // handlers may still use their calls
   // nghttp2 does not call back while it is deleted, so nothing looks at the streams any more.
   nghttp2_session_del(native_);
@@ -66,8 +68,10 @@ Http2Session::~Http2Session() {
 bool Http2Session::Receive(std::string_view bytes) {
   BELFRY_CHECK(!closed_ && !silent_);
   if (!greeted_ && !serves()) Recognise(bytes);
-  const ssize_t taken = nghttp2_session_mem_recv(native_, Bytes(bytes), bytes.size());
-  owner_.OnWork();
+  receiving_ = heard_ = true;
+  const ssize_t taken = nghttp2_session_mem_recv(native(), Bytes(bytes), bytes.size());
+  receiving_ = false;
+  TouchIfDue();
   if (taken < 0) {
     broken_ = true;
     // FLOODED: it does not read the acknowledgements that it makes us write.
@@ -81,6 +85,15 @@ bool Http2Session::Receive(std::string_view bytes) {
 
 void Http2Session::Fill(ByteChain& output, size_t output_bytes_max) {
   if (closed_) return;
+  if (direct_.active()) {
+    const size_t before = output.size();
+    if (before < output_bytes_max && direct_.Write(native_, output)) {
+      if (output.size() != before) guard_.OnDataSent();
+      return;
+    }
+    SettleDirectFrames();
+  }
+  if (nghttp2_session_want_write(native_) == 0) return;
   output_ = &output;
   output_bytes_max_ = output_bytes_max;
   while (output.size() < output_bytes_max) {
@@ -91,6 +104,10 @@ void Http2Session::Fill(ByteChain& output, size_t output_bytes_max) {
     output.Append({reinterpret_cast<const char*>(bytes), static_cast<size_t>(size)});
   }
   output_ = nullptr;
+}
+
+void Http2Session::SettleDirectFrames() {
+  if (!direct_.Settle(native_)) Terminate(NGHTTP2_INTERNAL_ERROR);
 }
 
 bool Http2Session::Deliver() {
@@ -120,25 +137,25 @@ bool Http2Session::finished() const {
 }
 
 void Http2Session::SendPing() {
-  nghttp2_submit_ping(native_, NGHTTP2_FLAG_NONE, Bytes(kKeepalivePing));
+  nghttp2_submit_ping(native(), NGHTTP2_FLAG_NONE, Bytes(kKeepalivePing));
   owner_.OnWork();
 }
 
 void Http2Session::SendDrainNotice() {
-  nghttp2_submit_shutdown_notice(native_);
+  nghttp2_submit_shutdown_notice(native());
   nghttp2_submit_ping(native_, NGHTTP2_FLAG_NONE, Bytes(kDrainPing));
   owner_.OnWork();
 }
 
 void Http2Session::SendDrainGoaway() {
-  nghttp2_submit_goaway(native_, NGHTTP2_FLAG_NONE,
+  nghttp2_submit_goaway(native(), NGHTTP2_FLAG_NONE,
                         nghttp2_session_get_last_proc_stream_id(native_), NGHTTP2_NO_ERROR, nullptr,
                         0);
   owner_.OnWork();
 }
 
 void Http2Session::Terminate(uint32_t error_code) {
-  nghttp2_session_terminate_session(native_, error_code);
+  nghttp2_session_terminate_session(native(), error_code);
   owner_.OnWork();
 }
 
@@ -149,7 +166,6 @@ bool Http2Session::Open(std::string_view path, const CallOptions& options,
   }
   AdmitMessagesOf(options.receive_bytes_max);
   guard_.OnStreamOpened(environment_->reactor.now());
-  environment_->counters.calls_started.fetch_add(1, std::memory_order_relaxed);
   auto stream = std::make_unique<ClientStream>(*this, path, options);
   ClientStream& opened = *stream;
   streams_.push_back(std::move(stream));
@@ -189,9 +205,16 @@ bool Http2Session::ReceiveHeld() {
 
 void Http2Session::CloseAll(const Status& how) {
   closed_ = true;
+  direct_.Abandon();
   for (const auto& stream : streams_) stream->Close(how);
   while (Deliver()) {
   }
+}
+
+void Http2Session::TouchIfDue() {
+  // Receive looks at its end.
+  if (receiving_) return;
+  if (nghttp2_session_want_write(native_) != 0 || nghttp2_session_want_read(native_) == 0) Touch();
 }
 
 void Http2Session::DeliverLater(Http2Stream& stream) {
@@ -257,7 +280,6 @@ void Http2Session::OnStreamOpened(int32_t stream_id) {
 void Http2Session::OnData(Http2Stream* stream, std::string_view bytes) {
   if (stream != nullptr) stream->OnData(bytes);
   nghttp2_session_consume_connection(native_, bytes.size());
-  owner_.OnWork();
 }
 
 void Http2Session::OnEmptyData() { Guard(guard_.OnEmptyData(environment_->reactor.now())); }
@@ -286,7 +308,18 @@ void Http2Session::OnResetSent() {
   if (serves()) Guard(guard_.OnReset(environment_->reactor.now()));
 }
 
+ssize_t Http2Session::OnReadData(Http2Stream& stream, size_t length, uint32_t* data_flags) {
+  if (direct_.uncounted_bytes() == 0) return stream.OnReadData(length, data_flags);
+  *data_flags |= NGHTTP2_DATA_FLAG_NO_COPY;
+  return static_cast<ssize_t>(std::min(length, direct_.uncounted_bytes()));
+}
+
 int Http2Session::OnSendData(Http2Stream& stream, std::string_view frame_head, size_t length) {
+  if (direct_.uncounted_bytes() != 0) {
+    direct_.OnCounted(length);
+    return NGHTTP2_ERR_PAUSE;
+  }
+  heard_ = false;
   guard_.OnDataSent();
   output_->Append(frame_head);
   stream.MoveData(length, *output_);

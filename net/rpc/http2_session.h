@@ -10,6 +10,9 @@
 // the others, nor an unfinished message itself. What unfinished messages hold is bounded by
 // refusing the call that crosses partial_bytes_max.
 //
+// Direct frames. While nghttp2 has nothing to send and the peer says nothing, small DATA frames of
+// one stream are written without it (direct_frames.h).
+//
 // Silence. From the sole stream's MoveTo until Arrive handlers hear nothing, and nghttp2 is stopped
 // at the first place where it can be: what is due and the rest of the input wait for Deliver and
 // ReceiveHeld on the other reactor. After Silence it stays so until the session dies.
@@ -36,6 +39,7 @@
 #include "net/rpc/call.h"
 #include "net/rpc/connection_counters.h"
 #include "net/rpc/connection_limits.h"
+#include "net/rpc/direct_frames.h"
 #include "net/rpc/flood_guard.h"
 #include "net/rpc/http2_callbacks.h"
 #include "net/rpc/service_table.h"
@@ -57,6 +61,11 @@ struct Http2Environment {
   // Of a client's requests.
   std::string_view scheme = {};
   std::string_view authority = {};
+  TrafficCounters* traffic = nullptr;  // null: not counted
+
+  void Count(TrafficCounter counter, uint64_t by) const {
+    if (traffic != nullptr) (traffic->*counter).fetch_add(by, std::memory_order_relaxed);
+  }
 };
 
 class Http2Session {
@@ -126,18 +135,31 @@ class Http2Session {
   size_t partial_messages() const { return partial_messages_; }
   // Finished, and their last output has not left.
   size_t finishing_calls() const { return finishing_calls_; }
+  bool has_grown_window() const { return has_grown_window_; }
   // Between MoveTo and Arrive, and after Silence.
   bool silent() const { return silent_; }
 
   // For Http2Stream.
   const Http2Environment& environment() const { return *environment_; }
   bool MoveTo(reactor::Reactor& target);
-  nghttp2_session* native() const { return native_; }
+  // For a call that may change nghttp2's state.
+  nghttp2_session* native() {
+    if (direct_.active()) SettleDirectFrames();
+    return native_;
+  }
+  // The stream has new output. False: it must resume its data with nghttp2.
+  bool OfferDirect(Http2Stream& stream) {
+    // A stream that answers its peer would be settled after each frame.
+    return !heard_ && !receiving_ && output_ == nullptr && !closed_ && direct_.Offer(stream);
+  }
   bool serves() const { return environment_->table != nullptr; }
   const PeerInfo& peer() const { return peer_; }
   size_t open_streams() const { return streams_.size(); }
   std::span<const std::unique_ptr<Http2Stream>> streams() const { return streams_; }
   void Touch() { owner_.OnWork(); }
+  // The same if nghttp2 has a frame to send or is done.
+  void TouchIfDue();
+  void NoteGrownWindow() { has_grown_window_ = true; }
   void DeliverLater(Http2Stream& stream);
   // Whether a stream may hold `after` bytes of an unfinished message instead of `before`.
   bool PartialFits(size_t before, size_t after) const {
@@ -158,10 +180,12 @@ class Http2Session {
   void OnGoaway(uint32_t error_code, std::string_view reason);
   void OnResetSent();
   void OnGoawaySent(uint32_t error_code, std::string_view reason);
+  ssize_t OnReadData(Http2Stream& stream, size_t length, uint32_t* data_flags);
   int OnSendData(Http2Stream& stream, std::string_view frame_head, size_t length);
   void OnStreamClosed(Http2Stream& stream, uint32_t error_code);
 
  private:
+  void SettleDirectFrames();
   void Guard(bool within_limits);
   void SetTrouble(std::string trouble);
   void Recognise(std::string_view bytes);
@@ -175,6 +199,7 @@ class Http2Session {
   Owner& owner_;
   nghttp2_session* native_ = nullptr;
   FloodGuard guard_;
+  DirectFrames direct_;
   std::vector<std::unique_ptr<Http2Stream>> streams_;
   std::vector<Http2Stream*> deliveries_;
   std::vector<Http2Stream*> delivering_;  // kept for its capacity
@@ -193,6 +218,9 @@ class Http2Session {
   bool ping_answered_ = false;
   bool greeted_ = false;
   bool draining_ = false;
+  bool has_grown_window_ = false;
+  bool receiving_ = false;
+  bool heard_ = false;  // input has come since the last DATA frame was sent
   bool cut_ = false;
   bool broken_ = false;  // by the peer or a guard: no more input is taken
   bool silent_ = false;

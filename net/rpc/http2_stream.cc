@@ -42,8 +42,12 @@ void Http2Stream::SendInterimFields(std::span<const Field> fields) {
 }
 
 void Http2Stream::Resume() {
-  if (std::exchange(deferred_, false)) nghttp2_session_resume_data(session_.native(), id_);
+  if (deferred_ && (finished_ || !session_.OfferDirect(*this))) Undefer(session_.native());
   session_.Touch();
+}
+
+void Http2Stream::Undefer(nghttp2_session* native) {
+  if (std::exchange(deferred_, false)) nghttp2_session_resume_data(native, id_);
 }
 
 ssize_t Http2Stream::OnReadData(size_t length, uint32_t* data_flags) {
@@ -70,10 +74,16 @@ void Http2Stream::MoveData(size_t length, ByteChain& output) {
 
 // ---- windows, endings ----
 
+void Http2Stream::SetWindow(size_t bytes) {
+  nghttp2_session_set_local_window_size(session_.native(), NGHTTP2_FLAG_NONE, id_,
+                                        static_cast<int32_t>(bytes));
+  session_.Touch();
+}
+
 void Http2Stream::ReturnWindow(size_t bytes) {
   if (bytes == 0 || wire_closed_) return;
   nghttp2_session_consume_stream(session_.native(), id_, bytes);
-  session_.Touch();
+  session_.TouchIfDue();
 }
 
 void Http2Stream::Reset(uint32_t error_code) {

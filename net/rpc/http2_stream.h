@@ -10,6 +10,7 @@
 // Threads: Confined to its connection's reactor. Units: bytes.
 #pragma once
 
+#include <nghttp2/nghttp2.h>
 #include <sys/types.h>
 
 #include <cstddef>
@@ -57,6 +58,12 @@ class Http2Stream {
   virtual bool over() const = 0;
   size_t unsent_bytes() const { return chain_.size(); }
 
+  // For DirectFrames.
+  int32_t id() const { return id_; }
+  bool finished() const { return finished_; }
+  // nghttp2 asks for its data again.
+  void Undefer(nghttp2_session* native);
+
  protected:
   using Field = std::pair<std::string_view, std::string_view>;
 
@@ -67,6 +74,7 @@ class Http2Stream {
   // There is more in the chain, or it is finished.
   void Resume();
   void Reset(uint32_t error_code);
+  void SetWindow(size_t bytes);
   void ReturnWindow(size_t bytes);
   // Deliver is due.
   void Queue();

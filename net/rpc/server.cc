@@ -101,6 +101,14 @@ void Server::Stop() {
   reactors_.front()->Call([] {});
 }
 
+uint64_t Server::traffic(TrafficCounter counter) const {
+  uint64_t sum = 0;
+  ForEachHost([&](const ConnectionHost& host) {
+    sum += (host.traffic().*counter).load(std::memory_order_relaxed);
+  });
+  return sum;
+}
+
 void Server::PauseAccepting() {
   reactors_.front()->Post([this] {
     if (acceptor_ != nullptr) acceptor_->Pause();

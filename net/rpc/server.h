@@ -67,6 +67,8 @@ class Server {
 
   uint64_t connections() const { return counters_.connections.load(std::memory_order_relaxed); }
   const ConnectionCounters& counters() const { return counters_; }
+  // Of all reactors.
+  uint64_t traffic(TrafficCounter counter) const;
   const reactor::Acceptor::Counters& accept_counters() const { return accept_counters_; }
 
  private:

@@ -24,7 +24,7 @@ void ServerStream::OnHeader(std::string_view name, std::string_view value) {
 
 void ServerStream::OnHeaders() {
   head_.Finish();
-  session_.environment().counters.calls_started.fetch_add(1, std::memory_order_relaxed);
+  session_.environment().Count(&TrafficCounters::calls_started, 1);
   if (const auto refusal = head_.Judge()) return Refuse(*refusal);
   const ServiceTable& table = *session_.environment().table;
   const ServiceTable::Method* method = table.Find(head_.path());
@@ -61,8 +61,11 @@ void ServerStream::Start(const ServiceTable::Method& method) {
   // Most clients accept gzip by default, so only one that sends it gets it.
   if (head_.Find("grpc-encoding") == "gzip") UseGzip();
   if (options.stream_window_bytes > session_.environment().limits.stream_window_bytes) {
-    nghttp2_session_set_local_window_size(session_.native(), NGHTTP2_FLAG_NONE, id_,
-                                          static_cast<int32_t>(options.stream_window_bytes));
+    SetWindow(options.stream_window_bytes);
+  }
+  const auto& allowance = session_.environment().limits.window_allowance;
+  if (options.window_grows && allowance != nullptr) {
+    window_ = std::make_unique<GrowingWindow>(options.stream_window_bytes, allowance);
   }
   if (const auto timeout = head_.timeout()) StartDeadline(*timeout);
   handler_ = method.make_handler(*this);

@@ -28,6 +28,8 @@ struct MethodOptions {
   bool long_lived = false;
   // How much a client may send ahead of what the handler has taken; 64 KiB is HTTP/2's default.
   uint32_t stream_window_bytes = 64 * 1024;
+  // See growing_window.h.
+  bool window_grows = false;
 };
 
 class ServiceTable {

@@ -22,8 +22,6 @@ constexpr Duration kSilence = std::chrono::seconds(60);
 constexpr Duration kLookEvery = kSilence / 3;
 // For a path that loses large packets: their bytes are sent again in smaller ones by then.
 constexpr Duration kLostPacketsPatience = std::chrono::seconds(2);
-// Fairness: then the others.
-constexpr int kReadsPerTurn = 2;
 
 }  // namespace
 
@@ -78,7 +76,7 @@ void Connection::OnReadable() {
 }
 
 void Connection::Read() {
-  for (int i = 0; i < kReadsPerTurn; ++i) {
+  for (int number = 1;; ++number) {
     if (Holds() || input_ended_) return;
     const rpc::IoResult result = transport_->Read(host_.read_buffer());
     if (result.outcome != rpc::IoOutcome::kDone) {
@@ -91,7 +89,7 @@ void Connection::Read() {
       talk_->OnInput({host_.read_buffer().data(), result.bytes});
       HandOver();
     }
-    if (result.bytes < host_.read_buffer().size()) break;  // drained, most likely
+    if (!host_.reactor().ReadsAgain({number, result.bytes, host_.read_buffer().size()})) break;
   }
   if (!Holds()) AwaitInput();
 }
@@ -194,6 +192,7 @@ void Connection::Transmit() {
   if (seat_->waiting_writable()) return ReadOn();
   if (!output_.empty()) {
     const rpc::IoResult result = Write();
+    host_.reactor().read_budget().NoteWrite(result.bytes);
     if (!look_at_ && result.bytes != 0) {
       look_at_ = host_.reactor().now() + kLookEvery;
       seat_->TickBy(*look_at_);

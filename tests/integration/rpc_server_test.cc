@@ -36,7 +36,7 @@ TEST(RpcServer, KeepsTheIdleConnectionsOfARoundRobinClient) {
   const auto end = now() + std::chrono::seconds(60);
   ASSERT_TRUE(channel->WaitForConnected(end));
   const auto held_for_long = [](RunningServer& server) {
-    return server.server().counters().bytes_received >= kBytesOfTwentyPings;
+    return server.server().traffic(&rpc::TrafficCounters::bytes_received) >= kBytesOfTwentyPings;
   };
   while (now() < end && !std::all_of(servers.begin(), servers.end(), held_for_long)) {
     // It reads its connections while it waits for something.

@@ -13,9 +13,6 @@ namespace {
 // Filters forgotten, and patterns looked at, while a lock is held: well below a millisecond.
 constexpr size_t kFiltersPerStep = 1024;
 
-// The top bits: the stripe's own table uses the low ones.
-size_t StripeOf(uint64_t hash) { return hash >> 58; }
-
 // Of what is locked where they are made; of a lambda the compiler could not tell.
 struct LiteralFinder {
   LiteralIndex<InterestEntry>* literals;
@@ -90,7 +87,8 @@ uint64_t InterestTable::Set(FilterView filter, DestinationId peer, InterestCount
 template <class Update>
 uint64_t InterestTable::Apply(FilterView filter, bool own, Update&& update) {
   if (filter.kind == FilterKind::kLiteral) {
-    Stripe& stripe = stripes_[StripeOf(TopicHash(filter.text))];
+    const size_t part = StripeOf(TopicHash(filter.text));
+    Stripe& stripe = stripes_[part];
     MutexLock lock(stripe.mutex);
     bool is_new = false;
     auto& literal = *stripe.literals.FindOrInsertEntry(filter.text, &is_new);
@@ -100,9 +98,10 @@ uint64_t InterestTable::Apply(FilterView filter, bool own, Update&& update) {
     ApplyTo(entry, filter, gather ? &stripe.gathered : nullptr, update);
     if (is_new != entry.empty()) NoteWanted(filter, is_new, stripe.wanted);
     if (entry.empty()) stripe.Erase(filter.text);
+    Renew(generations_[part]);
     return version_.fetch_add(1, std::memory_order_acq_rel) + 1;
   }
-  WriterLock lock(patterns_mutex_);
+  ShardedMutex::Writer lock(patterns_mutex_);
   InterestEntry& entry = *patterns_.FindOrInsert(filter);
   const bool is_new = entry.empty();
   const bool gather = own && gathers_.load(std::memory_order_relaxed);
@@ -110,6 +109,7 @@ uint64_t InterestTable::Apply(FilterView filter, bool own, Update&& update) {
   if (is_new != entry.empty()) NoteWanted(filter, is_new, wanted_patterns_);
   if (entry.empty()) patterns_.Erase(filter);
   pattern_count_.store(patterns_.size(), std::memory_order_release);
+  Renew(common_generation_);
   return version_.fetch_add(1, std::memory_order_acq_rel) + 1;
 }
 
@@ -138,7 +138,7 @@ InterestTable::Match InterestTable::Find(std::string_view topic, uint64_t hash) 
       gatherer.Add(*entry);
   }
   if (pattern_count_.load(std::memory_order_acquire) != 0) {
-    ReaderLock lock(patterns_mutex_);
+    ShardedMutex::Reader lock(patterns_mutex_, StripeOf(hash));
     patterns_.Match(topic, [&](const InterestEntry& entry) { gatherer.Add(entry); });
   }
   gatherer.Finish();
@@ -163,7 +163,7 @@ uint32_t InterestTable::ActiveOf(FilterView filter) const {
     MutexLock lock(stripe.mutex);
     return active(stripe.literals.Find(filter.text));
   }
-  ReaderLock lock(patterns_mutex_);
+  ShardedMutex::Reader lock(patterns_mutex_);
   return active(patterns_.Find(filter));
 }
 
@@ -182,7 +182,7 @@ InterestTable::Subscribers InterestTable::SubscribersOf(std::string_view topic) 
 
 size_t InterestTable::CountActive(FilterKind kind) const {
   size_t count = 0;
-  ReaderLock lock(patterns_mutex_);
+  ShardedMutex::Reader lock(patterns_mutex_);
   patterns_.ForEach([&](FilterView filter, const InterestEntry& entry) {
     if (filter.kind == kind && ActiveIn(entry) != 0) ++count;
   });
@@ -210,7 +210,7 @@ void InterestTable::JoinCluster(std::function<void()> on_change) {
 std::vector<Filter> InterestTable::NextPatterns(InterestWalk* walk) const {
   if (walk->part == kParts) {
     ++walk->part;
-    ReaderLock lock(patterns_mutex_);
+    ShardedMutex::Reader lock(patterns_mutex_);
     patterns_.ForEach(
         [&](FilterView filter, const InterestEntry&) { walk->patterns.emplace_back(filter); });
   }
@@ -245,11 +245,12 @@ bool InterestTable::ForgetOld(DestinationId peer, InterestWalk* walk) {
       NoteWanted({FilterKind::kLiteral, text}, false, stripe.wanted);
       stripe.Erase(text);
     }
+    Renew(generations_[walk->part]);
     if (old.size() < kFiltersPerStep) ++walk->part;
     return true;
   }
   const std::vector<Filter> patterns = NextPatterns(walk);
-  WriterLock lock(patterns_mutex_);
+  ShardedMutex::Writer lock(patterns_mutex_);
   for (const Filter& filter : patterns) {
     InterestEntry* const entry = patterns_.Find(filter);
     if (entry == nullptr || !is_old(*entry)) continue;
@@ -260,6 +261,7 @@ bool InterestTable::ForgetOld(DestinationId peer, InterestWalk* walk) {
     patterns_.Erase(filter);
   }
   pattern_count_.store(patterns_.size(), std::memory_order_release);
+  Renew(common_generation_);
   return !walk->patterns.empty();
 }
 
@@ -278,7 +280,7 @@ bool InterestTable::ReadOwn(InterestWalk* walk, std::vector<OwnInterest>* own) {
     return true;
   }
   const std::vector<Filter> patterns = NextPatterns(walk);
-  ReaderLock lock(patterns_mutex_);
+  ShardedMutex::Reader lock(patterns_mutex_);
   for (const Filter& filter : patterns) {
     if (const InterestEntry* const entry = patterns_.Find(filter)) read(filter, *entry);
   }
@@ -296,10 +298,10 @@ uint64_t InterestTable::TakeChanges(Changes which, std::vector<OwnInterest>* cha
   }
   {
     // Nearly always there is nothing, and publishers need not wait.
-    ReaderLock lock(patterns_mutex_);
+    ShardedMutex::Reader lock(patterns_mutex_);
     if (!gathered_patterns_.Has(which)) return version;
   }
-  WriterLock lock(patterns_mutex_);
+  ShardedMutex::Writer lock(patterns_mutex_);
   Take(which, gathered_patterns_, changes, PatternFinder{&patterns_});
   return version;
 }
@@ -356,10 +358,10 @@ uint64_t InterestTable::TakeWanted(std::vector<Wanted>* changes) {
     take(stripe.wanted);
   }
   {
-    ReaderLock lock(patterns_mutex_);
+    ShardedMutex::Reader lock(patterns_mutex_);
     if (wanted_patterns_.empty()) return version;
   }
-  WriterLock lock(patterns_mutex_);
+  ShardedMutex::Writer lock(patterns_mutex_);
   take(wanted_patterns_);
   return version;
 }

@@ -26,6 +26,7 @@
 #include "broker/core/node/interest_entry.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/sharded_mutex.h"
 #include "common/topic/filter.h"
 #include "common/topic/filter_index.h"
 #include "common/topic/topic.h"
@@ -99,6 +100,12 @@ class InterestTable {
   Match Find(std::string_view topic) const { return Find(topic, TopicHash(topic)); }
   // The same for a caller that has the TopicHash of the topic already.
   Match Find(std::string_view topic, uint64_t hash) const;
+  // While this number stays, Find gives the same for topics with that hash, but for the version.
+  // Takes no lock. It has changed by the time that the version has.
+  uint64_t Generation(uint64_t hash) const {
+    return generations_[StripeOf(hash)].load(std::memory_order_acquire) +
+           common_generation_.load(std::memory_order_acquire);
+  }
 
   // The literal filters with any interest, in kParts parts of about the same size: visit(text) in
   // order, from `first` on, while it returns true. Publishers to topics of that part wait
@@ -151,7 +158,7 @@ class InterestTable {
   // The peer is away: its subscribers are not counted as active, though messages still gather for
   // it.
   void SetAway(DestinationId peer, bool away) {
-    away_[peer].store(away, std::memory_order_relaxed);
+    if (away_[peer].exchange(away, std::memory_order_relaxed) != away) Renew(common_generation_);
   }
   // A link has broken. Its peer may have subscribers since a little earlier that the table lacks.
   void NoteBrokenLink(Instant now) { link_broke_at_.store(now, std::memory_order_relaxed); }
@@ -224,6 +231,13 @@ class InterestTable {
 
   class Gatherer;
 
+  // The top bits: the stripe's own table uses the low ones.
+  static size_t StripeOf(uint64_t hash) { return hash >> 58; }
+  // After the change.
+  static void Renew(std::atomic<uint64_t>& generation) {
+    generation.fetch_add(1, std::memory_order_acq_rel);
+  }
+
   // `own`: it is own interest that changes.
   template <class Update>
   uint64_t Apply(FilterView filter, bool own, Update&& update);
@@ -240,11 +254,15 @@ class InterestTable {
 
   const DestinationId reactors_;
   std::array<Stripe, kParts> stripes_;
-  mutable SharedMutex patterns_mutex_;
+  mutable ShardedMutex patterns_mutex_;
   FilterIndex<InterestEntry> patterns_ BELFRY_GUARDED_BY(patterns_mutex_);
   std::atomic<size_t> pattern_count_{0};
   // Counts changes. Raised under the lock of what changes, read after the last lock of a Find.
   std::atomic<uint64_t> version_{0};
+  // Count the changes of each stripe, and of what concerns all topics: patterns, peers that are
+  // away.
+  std::array<std::atomic<uint64_t>, kParts> generations_{};
+  std::atomic<uint64_t> common_generation_{0};
 
   // In a cluster.
   std::function<void()> on_change_;

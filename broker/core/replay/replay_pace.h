@@ -31,9 +31,9 @@ class ReplayPace {
 
   // A message goes to a reader that keeps up.
   void NoteLive(Instant now) { here_at_ = now; }
-  // At the end of a turn: other reactors may know.
+  // At the end of a turn: other reactors may know. Seldom, because all of them write there.
   void Share() {
-    if (live_at_.load(std::memory_order_relaxed) < here_at_) {
+    if (live_at_.load(std::memory_order_relaxed) + kLiveFor / 10 < here_at_) {
       live_at_.store(here_at_, std::memory_order_relaxed);
     }
   }

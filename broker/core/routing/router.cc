@@ -29,7 +29,7 @@ void Router::Gather(std::string_view topic, uint64_t hash, std::optional<uint64_
   gathered_.topic = topic;
   gathered_.peer_version = peer_version;
   gathered_.asked_at = version;
-  gathered_.match = interest.Find(topic, hash);
+  gathered_.match = matches_.Find(topic, hash);
   if (!peer_version) return;
   // Its sender has served the other peers.
   gathered_.match.destinations = gathered_.match.destinations.Below(interest.reactors());

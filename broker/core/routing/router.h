@@ -28,6 +28,7 @@
 #include "broker/core/node/broker_context.h"
 #include "broker/core/node/interest_table.h"
 #include "broker/core/routing/fanout.h"
+#include "broker/core/routing/match_cache.h"
 #include "broker/core/routing/outboxes.h"
 #include "broker/core/routing/pending_subscriptions.h"
 #include "broker/core/routing/subscription.h"
@@ -47,6 +48,7 @@ class Router {
       : context_(context),
         on_unknown_loss_(std::move(on_unknown_loss)),
         is_late_(std::move(is_late)),
+        matches_(context.node.interest),
         builder_(context.node.memory),
         outboxes_(context.counters.spills) {}
 
@@ -111,6 +113,7 @@ class Router {
   const std::function<void(uint64_t known_through)> on_unknown_loss_;
   const std::function<bool(const Record&)> is_late_;
   Fanout fanout_;
+  MatchCache matches_;
   Gathered gathered_;
   ParcelBuilder builder_;
   // Records of one topic that came one by one, on their way to the fan-out together.

@@ -41,7 +41,8 @@ void AddBrokerService(rpc::ServiceTable& table, const ServiceContext& context) {
   table.Add("/belfry.v1.Broker/Session",
             {.receive_bytes_max = context.frame_bytes_max,
              .long_lived = true,
-             .stream_window_bytes = kSessionWindowBytes},
+             .stream_window_bytes = kSessionWindowBytes,
+             .window_grows = true},
             [&context](rpc::Call& call) -> Handler {
               const ErrorCode closed = context.shared.closed.load(std::memory_order_relaxed);
               if (closed != ErrorCode::kNone) return RefuseSession(context, call, closed);

@@ -267,7 +267,8 @@ void Conversation::PaceUpstream() {
 
 bool Conversation::OnRoom() {
   PaceUpstream();
-  if (session_ == nullptr || !takes_results()) return false;
+  if (session_ == nullptr || !was_full_ || !takes_results()) return false;
+  was_full_ = false;
   session_->Touch();
   return true;
 }
@@ -336,13 +337,18 @@ void Conversation::DeliverFirst() {
 }
 
 bool Conversation::writable() const {
-  if (forwarding_ != nullptr && forwarding_->halfway()) return false;
-  return !ending_ && (delivering_first_ || unread_bytes() < kOutputBytesMax);
+  const bool halfway = forwarding_ != nullptr && forwarding_->halfway();
+  return NoteRoom(!halfway && !ending_ && (delivering_first_ || unread_bytes() < kOutputBytesMax));
 }
 
 // What waits in the line waits for them, so it does not count.
 bool Conversation::takes_results() const {
-  return delivering_first_ || output_.size() < kOutputBytesMax;
+  return NoteRoom(delivering_first_ || output_.size() < kOutputBytesMax);
+}
+
+bool Conversation::NoteRoom(bool room) const {
+  was_full_ = was_full_ || !room;
+  return room;
 }
 
 bool Conversation::Overrun() {

@@ -218,6 +218,7 @@ class Conversation final : public core::SessionSink,
   // one.
   void DeliverFirst();
   size_t unread_bytes() const { return output_.size() + line_.waiting_bytes(); }
+  bool NoteRoom(bool room) const;
   // True: it has left so much unread that it gets no more, and is cut.
   bool Overrun();
   void Cut(ErrorCode reason, std::string_view why);
@@ -372,6 +373,8 @@ class Conversation final : public core::SessionSink,
   bool input_ended_ = false;
   bool in_exec_ = false;
   bool delivering_first_ = false;
+  // The session has found no room since it was last told that there is some.
+  mutable bool was_full_ = false;
   // There may be commands that OnInput did not come to.
   bool behind_ = false;
   // The command is to run again: it waits for an answer.

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
-#include <utility>
 
 #include "common/check.h"
 #include "common/wire/message_view.h"
@@ -91,15 +90,21 @@ SharedPushes::Bytes::Bytes(std::string_view head, Parcels parcels) {
 }
 
 void SharedPushes::Append(const Voice& voice, Resp resp, Parcels parcels, rpc::ByteChain& out) {
-  WriteHead(voice, resp, head_);
+  if (voice.pattern || voice.verb != head_verb_ || resp != head_resp_ ||
+      voice.channel != head_channel_) {
+    WriteHead(voice, resp, head_);
+    head_verb_ = voice.pattern ? std::string_view() : voice.verb;
+    head_resp_ = resp;
+    head_channel_ = voice.channel;
+  }
   Run& run = RunOf(head_, parcels);
   const bool known = run.head == head_ && std::equal(run.parcels.begin(), run.parcels.end(),
                                                      parcels.begin(), parcels.end());
   if (!known) {
+    if (run.parcels.empty()) used_.push_back(&run);
     run.head = head_;
     run.parcels.assign(parcels.begin(), parcels.end());
     run.bytes = {};
-    used_ = true;
     return Write(head_, parcels, out);
   }
   // Its payload lies in it, once for all.
@@ -119,12 +124,12 @@ SharedPushes::Run& SharedPushes::RunOf(const std::string& head, Parcels parcels)
 }
 
 void SharedPushes::OnTurnEnd() {
-  if (!std::exchange(used_, false)) return;
-  for (Run& run : runs_) {
-    run.head.clear();
-    run.parcels.clear();
-    run.bytes = {};
+  for (Run* const run : used_) {
+    run->head.clear();
+    run->parcels.clear();
+    run->bytes = {};
   }
+  used_.clear();
 }
 
 }  // namespace belfry::frontend::redis

@@ -46,7 +46,7 @@ class SharedPushes final : public reactor::TurnEnd {
   // What is said of these messages, all of that channel.
   void Append(const Voice& voice, Resp resp, Parcels parcels, rpc::ByteChain& out);
 
-  bool empty() const { return !used_; }
+  bool empty() const { return used_.empty(); }
   void OnTurnEnd() override;
 
  private:
@@ -71,9 +71,12 @@ class SharedPushes final : public reactor::TurnEnd {
   Run& RunOf(const std::string& head, Parcels parcels);
 
   std::array<Run, kRuns> runs_;
-  bool used_ = false;
-  // Kept for its capacity.
+  std::vector<Run*> used_;
+  // Of the last client, and what it is made of. No verb: it has a pattern, and is not used again.
   std::string head_;
+  std::string head_verb_;
+  std::string head_channel_;
+  Resp head_resp_ = Resp::k2;
 };
 
 }  // namespace belfry::frontend::redis

@@ -114,7 +114,7 @@ TEST_F(Abuse, RapidResetInOneBurstIsCut) {
       client.Wait([&] { return client.goaway_code().has_value() || client.connection_lost(); }));
   EXPECT_TRUE(server_.WaitUntil([&] { return server_.server().connections() == 0; }));
   EXPECT_EQ(server_.server().counters().floods_cut, 1u);
-  EXPECT_LE(server_.server().counters().calls_started, 1'100u);
+  EXPECT_LE(server_.server().traffic(&rpc::TrafficCounters::calls_started), 1'100u);
   ExpectHealthy();
 }
 

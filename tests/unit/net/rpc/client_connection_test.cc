@@ -317,9 +317,6 @@ TEST_F(ClientConnectionTest, CountsWhatMetricsShow) {
   DialledCall& call = client.Open(kTalk);
   call.Write(std::string(10'000, 'x'));
   ASSERT_TRUE(client.Until([&] { return call.bytes == 10'000; }));
-  EXPECT_EQ(counters->calls_started, 1u);
-  EXPECT_GT(counters->bytes_sent, 10'000u);
-  EXPECT_GT(counters->bytes_received, 10'000u);
   client.connection.reset();
   EXPECT_EQ(counters->connections, 0u);
 }

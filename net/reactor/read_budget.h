@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// How much the connections of one reactor read in a turn. Each gets a fair share. After a turn of
+// many small writes they also read their backlog, for about as long as those writes took: the next
+// writes then carry more messages each, and a write costs the same for one message as for ten.
+//
+// Threads: Confined to its reactor. Units: bytes.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <utility>
+
+#include "common/clock.h"
+
+namespace belfry::reactor {
+
+class ReadBudget {
+ public:
+  // Of a connection in a turn.
+  static constexpr int kFairReads = 2;
+
+  // Of all connections in a turn, beyond their fair shares. 0: no backlog is read.
+  size_t backlog_bytes_max() const { return backlog_bytes_max_; }
+  void set_backlog_bytes_max(size_t bytes) { backlog_bytes_max_ = bytes; }
+  bool wants_backlog() const { return backlog_time_ > Duration(0); }
+
+  struct Read {
+    int number = 1;  // of this connection in this turn
+    size_t bytes = 0;
+    size_t buffer_bytes = 0;
+    int fair_reads = kFairReads;
+  };
+  // Whether the connection reads again after this read. `turn`: when the turn began.
+  bool ReadsAgain(const Read& read, const Clock& clock, Instant turn) {
+    if (read.number < read.fair_reads && read.bytes == read.buffer_bytes) return true;
+    // After a shorter read the socket is most likely empty.
+    if (!wants_backlog() || read.bytes < kBacklogReadBytesMin) return false;
+    if (read.number >= read.fair_reads) backlog_bytes_ += read.bytes;
+    return backlog_bytes_ + read.buffer_bytes <= backlog_bytes_max_ &&
+           clock.Now() - turn < backlog_time_;
+  }
+
+  void NoteWrite(size_t bytes) {
+    ++writes_;
+    wrote_much_ = wrote_much_ || bytes >= kLargeWriteBytes;
+  }
+  void EndTurn() {
+    backlog_bytes_ = 0;
+    const int writes = std::exchange(writes_, 0);
+    if (writes == 0) return;
+    // More input would only lengthen the queue of a subscriber that gets large writes already.
+    const bool gains = !std::exchange(wrote_much_, false) && writes >= kManyWrites;
+    backlog_time_ = gains && backlog_bytes_max_ != 0
+                        ? std::min(writes * kWriteTime, kBacklogTimeMax)
+                        : Duration(0);
+  }
+
+ private:
+  static constexpr size_t kBacklogReadBytesMin = 16 << 10;
+  static constexpr size_t kLargeWriteBytes = 128 << 10;
+  static constexpr int kManyWrites = 128;
+  static constexpr Duration kWriteTime = std::chrono::microseconds(4);
+  static constexpr Duration kBacklogTimeMax = std::chrono::milliseconds(10);
+
+  size_t backlog_bytes_max_ = 0;
+  Duration backlog_time_{0};
+  // Of this turn.
+  size_t backlog_bytes_ = 0;
+  int writes_ = 0;
+  bool wrote_much_ = false;
+};
+
+}  // namespace belfry::reactor
