@@ -51,6 +51,8 @@ belfry_library(belfry_client_core
     src/local_subscription.cc
     src/login.cc
     src/login_caller.cc
+    src/loop_runner.cc
+    src/loop_threads.cc
     src/message.cc
     src/mirror.cc
     src/mirror_table.cc

@@ -21,12 +21,14 @@ std::thread StartQuietThread(const char* name, Function function) {
   sigfillset(&all);
   // A thread begins with the mask of the one that makes it.
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  std::thread thread([name, function = std::move(function)]() mutable {
+  const struct Restore {
+    const sigset_t& signals;
+    ~Restore() { pthread_sigmask(SIG_SETMASK, &signals, nullptr); }
+  } restore{before};
+  return std::thread([name, function = std::move(function)]() mutable {
     pthread_setname_np(pthread_self(), name);
     function();
   });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  return thread;
 }
 
 }  // namespace belfry

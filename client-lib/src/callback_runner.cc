@@ -3,97 +3,88 @@
 
 #include <utility>
 
+#include "client-lib/src/thread_pool.h"
+
 namespace belfry::client {
-namespace {
 
-// The tasks that this thread runs or is posting, innermost first: with an executor that runs tasks
-// in place, one client's task may run inside another's.
-struct Frame {
-  const CallbackRunner* runner;
-  bool running;
-  const Frame* outer;
-};
-thread_local const Frame* innermost = nullptr;
+thread_local const CallbackRunner::Scope* CallbackRunner::innermost_ = nullptr;
 
-class Scope {
+CallbackRunner::Scope::Scope(const CallbackRunner* runner, bool running)
+    : runner_(runner), running_(running), outer_(std::exchange(innermost_, this)) {}
+
+CallbackRunner::Scope::~Scope() { innermost_ = outer_; }
+
+// A task, which is counted as long as this lives.
+class CallbackRunner::Posted {
  public:
-  Scope(const CallbackRunner* runner, bool running) : frame_{runner, running, innermost} {
-    innermost = &frame_;
+  Posted(std::shared_ptr<CallbackRunner> runner, Task task)
+      : runner_(std::move(runner)), task_(std::move(task)) {
+    runner_->Retain();
   }
-  ~Scope() { innermost = frame_.outer; }
-  Scope(const Scope&) = delete;
-  Scope& operator=(const Scope&) = delete;
-
- private:
-  const Frame frame_;
-};
-
-}  // namespace
-
-// Lives as long as any copy of a task.
-class CallbackRunner::Count {
- public:
-  explicit Count(std::shared_ptr<CallbackRunner> runner) : runner_(std::move(runner)) {
-    MutexLock lock(runner_->mutex_);
-    ++runner_->outstanding_;
+  ~Posted() {
+    task_ = {};
+    runner_->Release();
   }
-  ~Count() {
-    MutexLock lock(runner_->mutex_);
-    if (--runner_->outstanding_ == 0) runner_->idle_.notify_all();
-  }
-  Count(const Count&) = delete;
-  Count& operator=(const Count&) = delete;
+  Posted(const Posted&) = delete;
+  Posted& operator=(const Posted&) = delete;
 
-  const CallbackRunner* runner() const { return runner_.get(); }
+  void Run() {
+    const Scope scope(runner_.get(), /*running=*/true);
+    task_.RunOnce();
+  }
 
  private:
   const std::shared_ptr<CallbackRunner> runner_;
+  Task task_;
 };
 
 CallbackRunner::CallbackRunner(std::shared_ptr<Executor> executor)
-    : executor_(std::move(executor)) {}
+    : executor_(std::move(executor)), is_inline_(IsInline(*executor_)) {}
 
-void CallbackRunner::Post(std::function<void()> task) {
-  // Counted until the executor has returned, too: the task may be done before that, and the
-  // application may then destroy the executor's threads or context.
-  const auto posting = std::make_shared<Count>(shared_from_this());
-  Scope scope(this, /*running=*/false);
-  executor_->Post([count = posting, task = std::move(task)]() mutable {
-    {
-      Scope scope(count->runner(), /*running=*/true);
-      task();
-      // What the task holds may end with it, and is then still inside.
-      task = nullptr;
-    }
-    count.reset();
-  });
+// Counted until the executor has returned, too: the task may be done before that, and the
+// application may then destroy the executor's threads or context.
+void CallbackRunner::Submit(Task task) {
+  if (is_inline_ && !InsideInlineTask()) {
+    Posted posted(shared_from_this(), std::move(task));
+    const Scope scope(this, /*running=*/false);
+    return executor_->Post([&posted] { posted.Run(); });
+  }
+  const auto posted = std::make_shared<Posted>(shared_from_this(), std::move(task));
+  const Scope scope(this, /*running=*/false);
+  executor_->Post([running = posted]() mutable { std::exchange(running, nullptr)->Run(); });
+}
+
+void CallbackRunner::Release() {
+  if (outstanding_.fetch_sub(1) != 1 || waiters_.load() == 0) return;
+  const MutexLock lock(mutex_);
+  idle_.notify_all();
 }
 
 bool CallbackRunner::Inside() const {
-  for (const Frame* frame = innermost; frame != nullptr; frame = frame->outer) {
-    if (frame->running && frame->runner == this) return true;
+  for (const Scope* scope = innermost_; scope != nullptr; scope = scope->outer_) {
+    if (scope->running_ && scope->runner_ == this) return true;
   }
   return false;
 }
 
 bool CallbackRunner::InsideExecutor() const {
-  for (const Frame* frame = innermost; frame != nullptr; frame = frame->outer) {
-    if (frame->runner->executor_ == executor_) return true;
+  for (const Scope* scope = innermost_; scope != nullptr; scope = scope->outer_) {
+    if (scope->runner_->executor_ == executor_) return true;
   }
   return false;
 }
 
 bool CallbackRunner::WaitUntilIdle(std::chrono::steady_clock::time_point deadline) {
   MutexLock lock(mutex_);
-  while (outstanding_ != 0) {
-    if (idle_.wait_until(lock, deadline) == std::cv_status::timeout) break;
+  ++waiters_;
+  bool idle = outstanding_ == 0;
+  for (bool over = false; !idle && !over; idle = outstanding_ == 0) {
+    over = idle_.wait_until(lock, deadline) == std::cv_status::timeout;
   }
-  return outstanding_ == 0;
+  --waiters_;
+  return idle;
 }
 
-void CallbackRunner::WaitUntilIdle() {
-  MutexLock lock(mutex_);
-  while (outstanding_ > 0) idle_.wait(lock);
-}
+void CallbackRunner::WaitUntilIdle() { WaitUntilIdle(std::chrono::steady_clock::time_point::max()); }
 
 }  // namespace belfry::client

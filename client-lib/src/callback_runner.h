@@ -8,11 +8,12 @@
 // Threads: Thread-safe. A task that the executor destroys unrun counts as done.
 #pragma once
 
+#include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "belfry/executor.h"
 #include "common/mutex.h"
@@ -22,8 +23,17 @@ namespace belfry::client {
 class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
  public:
   explicit CallbackRunner(std::shared_ptr<Executor> executor);
+  virtual ~CallbackRunner() = default;
+  CallbackRunner(const CallbackRunner&) = delete;
+  CallbackRunner& operator=(const CallbackRunner&) = delete;
 
-  void Post(std::function<void()> task);
+  // `owner` lives until the task has run. A task that captures only two pointers or numbers needs
+  // no allocation.
+  void Post(std::function<void()> task, std::shared_ptr<void> owner = nullptr) {
+    Submit({std::move(task), std::move(owner)});
+  }
+  // A queue is filling up: tasks that are posted must not wait until the connection has been read.
+  virtual void Hurry() {}
 
   // Whether this thread runs one of our tasks, so that waiting for them would wait for itself.
   bool Inside() const;
@@ -36,13 +46,50 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   // False: the time was over first.
   bool WaitUntilIdle(std::chrono::steady_clock::time_point deadline);
 
+ protected:
+  struct Task {
+    // What the task holds may end with it, and is then still inside.
+    void RunOnce() {
+      call();
+      *this = {};
+    }
+
+    std::function<void()> call{};
+    std::shared_ptr<void> owner{};
+  };
+  // While it lives, this thread runs or posts a task.
+  class Scope {
+   public:
+    Scope(const CallbackRunner* runner, bool running);
+    ~Scope();
+    Scope(const Scope&) = delete;
+    Scope& operator=(const Scope&) = delete;
+
+   private:
+    friend class CallbackRunner;
+
+    const CallbackRunner* const runner_;
+    const bool running_;
+    // With an executor that runs tasks in place, one client's task may run inside another's.
+    const Scope* const outer_;
+  };
+
+  virtual void Submit(Task task);
+  // Between the two, it is not idle.
+  void Retain() { outstanding_.fetch_add(1); }
+  void Release();
+
  private:
-  class Count;
+  class Posted;
+
+  static thread_local const Scope* innermost_;
 
   const std::shared_ptr<Executor> executor_;
+  const bool is_inline_;
+  std::atomic<size_t> outstanding_{0};
+  std::atomic<int> waiters_{0};
   Mutex mutex_;
-  std::condition_variable_any idle_;
-  size_t outstanding_ BELFRY_GUARDED_BY(mutex_) = 0;
+  Condition idle_;
 };
 
 }  // namespace belfry::client

@@ -16,6 +16,7 @@
 #include "client-lib/src/held_values.h"
 #include "client-lib/src/history_call.h"
 #include "client-lib/src/history_reader.h"
+#include "client-lib/src/loop_runner.h"
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/member_events.h"
 #include "client-lib/src/mirror_table.h"
@@ -76,6 +77,7 @@ std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error
   if (error != nullptr) *error = wrong;
   if (wrong) return nullptr;
   if (options.client_id.empty()) options.client_id = client::DefaultClientId();
+  const bool runs_on_loop = options.executor == nullptr && options.handler_threads == 1;
   if (options.executor == nullptr) options.executor = MakeThreadPool(options.handler_threads);
   const bool in_place = !client::HasThreads(*options.executor);
   const bool shares = options.event_loop == EventLoop::kShared ||
@@ -88,8 +90,10 @@ std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error
   const auto connections = std::make_shared<const client::ConnectionOptions>(options);
   auto connector = client::MakeSessionConnector(loop, connections);
   const std::vector<std::string> endpoints = options.endpoints;
+  std::shared_ptr<client::CallbackRunner> runner;
+  if (runs_on_loop) runner = std::make_shared<client::LoopRunner>(options.executor, loop->threads());
   auto core = std::make_shared<client::ClientCore>(
-      std::move(options), std::make_unique<SystemClock>(), std::move(connector));
+      std::move(options), std::make_unique<SystemClock>(), std::move(connector), std::move(runner));
   core->UsePositionStore();
   if (login) core->UseLogin(std::move(login), MakeThreadPool(1));
   auto history = std::make_shared<client::HistoryReader>(
@@ -155,8 +159,14 @@ std::future<PublishOutcome> Client::Publish(std::string_view topic, std::string_
     promise.set_value(RefusedInChild());
   } else {
     core_->Publish(topic, payload, options, std::move(promise));
+    client::LoopRunner::BeforeWait();
   }
   return future;
+}
+
+PublishOutcome Client::PublishAndWait(std::string_view topic, std::string_view payload,
+                                      const PublishOptions& options) {
+  return core_->forked() ? RefusedInChild() : core_->PublishAndWait(topic, payload, options);
 }
 
 void Client::Publish(std::string_view topic, std::string_view payload,
@@ -195,6 +205,7 @@ std::future<AddOutcome> Client::Add(std::string_view topic, std::string_view key
     promise.set_value({RefusedInChild(), {}});
   } else {
     core_->Publish(topic, "", client::ChangeOf(key, options, number), std::move(promise));
+    client::LoopRunner::BeforeWait();
   }
   return future;
 }
@@ -267,6 +278,7 @@ std::future<Replies> Client::Request(std::string_view topic, std::string_view pa
   } else {
     core_->requests().Ask(topic, payload, options,
                           [promise](Replies replies) { promise->set_value(std::move(replies)); });
+    client::LoopRunner::BeforeWait();
   }
   return future;
 }

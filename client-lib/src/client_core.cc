@@ -13,8 +13,10 @@
 #include "client-lib/src/deadline.h"
 #include "client-lib/src/group_worker.h"
 #include "client-lib/src/held_values.h"
+#include "client-lib/src/loop_runner.h"
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/requests.h"
+#include "client-lib/src/thread_pool.h"
 #include "common/topic/topic.h"
 
 namespace belfry::client {
@@ -66,13 +68,14 @@ class ClientCore::Attempt final : public TransportEvents {
 };
 
 ClientCore::ClientCore(ClientOptions options, std::unique_ptr<const Clock> clock,
-                       std::unique_ptr<Connector> connector)
+                       std::unique_ptr<Connector> connector, std::shared_ptr<CallbackRunner> runner)
     : options_(std::move(options)),
       clock_(std::move(clock)),
       connector_(std::move(connector)),
-      runner_(std::make_shared<CallbackRunner>(options_.executor)),
+      runner_(runner ? std::move(runner) : std::make_shared<CallbackRunner>(options_.executor)),
       in_place_(std::make_shared<CallbackRunner>(MakeInlineExecutor())),
       counts_(std::make_shared<DeliveryCounts>()),
+      publishers_read_(HasThreads(*options_.executor)),
       machine_(SettingsOf(options_, *clock_)) {}
 
 ClientCore::~ClientCore() = default;
@@ -201,6 +204,8 @@ void ClientCore::Publish(Error wrong, std::string_view topic, std::string_view p
   const Instant deadline = DeadlineAfter(now, options.timeout);
   // A callback must not run inside this call.
   const bool ends_with_write = options.ack == AckLevel::kNone && done.index() != 0;
+  const AwaitedOutcome* const awaited =
+      std::holds_alternative<AwaitedOutcome*>(done) ? std::get<AwaitedOutcome*>(done) : nullptr;
   std::optional<SettledPublish> refused;
   Work work;
   {
@@ -217,11 +222,29 @@ void ClientCore::Publish(Error wrong, std::string_view topic, std::string_view p
       refused = queue.Refuse(std::move(done), std::move(error));
     }
     Collect(&work);
-    work.write_here = now - busy_at_ >= kPublishesApart && !ends_with_write;
+    work.write_here = (awaited || now - busy_at_ >= kPublishesApart) && !ends_with_write;
     busy_at_ = now;
   }
+  // Before the write, which the result may follow at once.
+  const bool reads = awaited && publishers_read_ && !refused && work.frame && work.write_here &&
+                     work.transport->TakeInput();
   Perform(work);
   if (refused) TellRefused(*refused);
+  if (!reads) return;
+  work.transport->ReadUntil([this, awaited] {
+    const MutexLock lock(mutex_);
+    return awaited->outcome.has_value();
+  });
+}
+
+PublishOutcome ClientCore::PublishAndWait(std::string_view topic, std::string_view payload,
+                                          const PublishOptions& options) {
+  AwaitedOutcome awaited;
+  Publish(topic, payload, options, &awaited);
+  MutexLock lock(mutex_);
+  if (!awaited.outcome) LoopRunner::BeforeWait();
+  while (!awaited.outcome) awaited.told.wait(lock);
+  return *std::move(awaited.outcome);
 }
 
 void ClientCore::TellRefused(SettledPublish& refused) {
@@ -268,6 +291,7 @@ bool ClientCore::Await(MutexLock& lock, std::chrono::milliseconds timeout, Done 
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
   ++waiters_;
   bool in_time = done();
+  if (!in_time) LoopRunner::BeforeWait();
   while (!in_time) {
     const bool over = changed_.wait_until(lock, until) == std::cv_status::timeout;
     in_time = done();
@@ -338,6 +362,7 @@ void ClientCore::AwaitEnd() {
   if (runner_->InsideExecutor() || in_place_->Inside() || (login_ != nullptr && login_->Inside()))
     return;
   if (timer_ != nullptr && timer_->InThread()) return;
+  LoopRunner::BeforeWait();
   {
     MutexLock lock(mutex_);
     while (!machine_.over()) changed_.wait(lock);
@@ -448,8 +473,8 @@ void ClientCore::Perform(Work& work) {
     fanout_.Refuse(id, MakeError(ErrorCode::kResumeTooLarge));
   }
   for (SettledPublish& settled : work.effects.settled) settled.Tell();
-  if (work.observe) runner_->Post([self = shared_from_this()] { self->RunObservers(); });
-  if (work.call_back) runner_->Post([self = shared_from_this()] { self->RunCallbacks(); });
+  if (work.observe) runner_->Post([this] { RunObservers(); }, shared_from_this());
+  if (work.call_back) runner_->Post([this] { RunCallbacks(); }, shared_from_this());
   if (written) OnWriteDone(work.transport.get());
 }
 
@@ -473,7 +498,7 @@ void ClientCore::RunObservers() {
                   ++traffic_.handlers_threw;
                 });
   }
-  runner_->Post([self = shared_from_this()] { self->RunObservers(); });
+  runner_->Post([this] { RunObservers(); }, shared_from_this());
 }
 
 void ClientCore::Observe(const Observation& observation) {
@@ -514,7 +539,7 @@ void ClientCore::RunCallbacks() {
     if (room_wanted_ > 0) Collect(&work);
   }
   Perform(work);
-  if (again) runner_->Post([self = shared_from_this()] { self->RunCallbacks(); });
+  if (again) runner_->Post([this] { RunCallbacks(); }, shared_from_this());
 }
 
 }  // namespace belfry::client

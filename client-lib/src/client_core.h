@@ -14,7 +14,6 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -50,9 +49,10 @@ class Requests;
 
 class ClientCore : public std::enable_shared_from_this<ClientCore> {
  public:
-  // `options` were checked, and filled in where they may be empty.
+  // `options` were checked, and filled in where they may be empty. No `runner`: one that posts to
+  // their executor.
   ClientCore(ClientOptions options, std::unique_ptr<const Clock> clock,
-             std::unique_ptr<Connector> connector);
+             std::unique_ptr<Connector> connector, std::shared_ptr<CallbackRunner> runner = nullptr);
   ~ClientCore();
 
   // Once, before any other call, if the options have one.
@@ -76,6 +76,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   Subscription Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table);
   void Publish(std::string_view topic, std::string_view payload, const PublishOptions& options,
                Completion done);
+  PublishOutcome PublishAndWait(std::string_view topic, std::string_view payload,
+                                const PublishOptions& options);
 
   // ---- for the parts that are built on the above (library_part.h)
   Requests& requests();
@@ -182,8 +184,9 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   bool OnSubscribed(std::string_view body);
   bool OnGap(std::string_view body);
   bool OnAttached(std::string_view body);
+  bool OnPublished(std::string_view body);
   bool OnControl(const ServerFrameHead& head);
-  void CountReceived(const FrameBytes& frame, bool numbered);
+  void CountReceived(size_t bytes, bool numbered, size_t messages);
 
   // Why a publish cannot be taken; none if it can.
   Error CheckOpen(std::string_view payload) const BELFRY_REQUIRES(mutex_);
@@ -223,7 +226,11 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   std::shared_ptr<PositionSaver> saver_;
   // Null without a login.
   std::shared_ptr<LoginCaller> login_;
+  // A thread that waits for an outcome may read the connection: no handler would run on it.
+  const bool publishers_read_;
   FanoutTable fanout_;
+  // Of the connection's reader; kept for its memory.
+  v1::PublishResults published_;
   Serving serving_{*this};
   // Null before Start.
   std::shared_ptr<StepTimer> timer_;
@@ -231,7 +238,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
 
   mutable Mutex mutex_;
   // Anything that somebody may wait for: state, room, outcomes, the end.
-  std::condition_variable_any changed_;
+  Condition changed_;
   int waiters_ BELFRY_GUARDED_BY(mutex_) = 0;
   // Outcomes when the waiters were last woken.
   uint64_t outcomes_told_ BELFRY_GUARDED_BY(mutex_) = 0;

@@ -22,6 +22,7 @@ void ClientCore::OnFrame(FrameBytes frame) {
   ServerFrameHead head;
   bool sense = ReadServerFrameHead(frame.bytes, &head);
   bool numbered = false;
+  size_t messages = 0;
   if (sense) {
     numbered = head.numbered();
     {
@@ -38,11 +39,13 @@ void ClientCore::OnFrame(FrameBytes frame) {
         sense = batch != nullptr;
         if (sense) {
           if (const auto full = fanout_.Deliver(batch)) GiveUpLane(full);
-          MutexLock lock(mutex_);
-          traffic_.messages_received += batch->records.size();
+          messages = batch->records.size();
         }
         break;
       }
+      case ServerFrameKind::kPublished:
+        sense = OnPublished(head.body);
+        break;
       case ServerFrameKind::kSubscribed:
         sense = OnSubscribed(head.body);
         break;
@@ -61,7 +64,7 @@ void ClientCore::OnFrame(FrameBytes frame) {
     }
   }
   if (sense) {
-    CountReceived(frame, numbered);
+    CountReceived(frame.bytes.size(), numbered, messages);
     return;
   }
   Work work;
@@ -73,13 +76,17 @@ void ClientCore::OnFrame(FrameBytes frame) {
   Perform(work);
 }
 
-void ClientCore::CountReceived(const FrameBytes& frame, bool numbered) {
-  Work work;
+void ClientCore::CountReceived(size_t bytes, bool numbered, size_t messages) {
   {
     MutexLock lock(mutex_);
     ++traffic_.frames_received;
-    traffic_.bytes_received += frame.bytes.size();
-    if (numbered) machine_.OnNumbered(frame.bytes.size());
+    traffic_.bytes_received += bytes;
+    traffic_.messages_received += messages;
+    if (numbered && !machine_.OnNumbered(bytes)) return;
+  }
+  Work work;
+  {
+    MutexLock lock(mutex_);
     Collect(&work);
   }
   Perform(work);
@@ -159,8 +166,21 @@ bool ClientCore::OnAttached(std::string_view body) {
   return true;
 }
 
+bool ClientCore::OnPublished(std::string_view body) {
+  if (!ParseBody(body, &published_)) return false;
+  Work work;
+  {
+    MutexLock lock(mutex_);
+    machine_.OnPublished(published_, &work.effects);
+    Collect(&work);
+  }
+  constexpr int kKeptOutcomes = 4;
+  if (published_.outcomes_size() > kKeptOutcomes) v1::PublishResults().Swap(&published_);
+  Perform(work);
+  return true;
+}
+
 bool ClientCore::OnControl(const ServerFrameHead& head) {
-  v1::PublishResults published;
   v1::GoAway go_away;
   v1::Notice notice;
   v1::Heartbeat heartbeat;
@@ -171,13 +191,6 @@ bool ClientCore::OnControl(const ServerFrameHead& head) {
       MutexLock lock(mutex_);
       machine_.OnHeartbeat(heartbeat, clock_->Now());
       return true;
-    }
-    case ServerFrameKind::kPublished: {
-      if (!ParseBody(head.body, &published)) return false;
-      MutexLock lock(mutex_);
-      machine_.OnPublished(published, &work.effects);
-      Collect(&work);
-      break;
     }
     case ServerFrameKind::kGoAway: {
       if (!ParseBody(head.body, &go_away)) return false;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <condition_variable>
 #include <csignal>
 #include <cstddef>
 #include <deque>
@@ -27,9 +26,12 @@ class TaskQueue {
  public:
   // False: no thread is free for it.
   bool Push(std::function<void()> task) {
-    MutexLock lock(mutex_);
-    tasks_.push_back(std::move(task));
-    if (tasks_.size() > free_) return false;
+    {
+      MutexLock lock(mutex_);
+      tasks_.push_back(std::move(task));
+      if (tasks_.size() > free_) return false;
+    }
+    // Without the lock, which the woken thread needs at once.
     ready_.notify_one();
     return true;
   }
@@ -57,7 +59,7 @@ class TaskQueue {
 
  private:
   Mutex mutex_;
-  std::condition_variable_any ready_;
+  Condition ready_;
   std::deque<std::function<void()>> tasks_ BELFRY_GUARDED_BY(mutex_);
   size_t free_ BELFRY_GUARDED_BY(mutex_) = 0;
   bool stopped_ BELFRY_GUARDED_BY(mutex_) = false;
@@ -112,11 +114,13 @@ class ThreadPool final : public Executor {
   std::vector<std::thread> threads_ BELFRY_GUARDED_BY(mutex_);
 };
 
+// While this thread runs a task of an inline executor: those that are posted meanwhile.
+thread_local constinit RingQueue<std::function<void()>>* waiting = nullptr;
+
 // A task posted by a task runs after it, not inside it, so that handlers never nest.
 class InlineExecutor final : public Executor {
  public:
   void Post(std::function<void()> task) override {
-    thread_local RingQueue<std::function<void()>>* waiting = nullptr;
     if (waiting != nullptr) {
       waiting->push_back(std::move(task));
       return;
@@ -150,5 +154,11 @@ namespace belfry::client {
 bool HasThreads(const Executor& executor) {
   return dynamic_cast<const ThreadPool*>(&executor) != nullptr;
 }
+
+bool IsInline(const Executor& executor) {
+  return dynamic_cast<const InlineExecutor*>(&executor) != nullptr;
+}
+
+bool InsideInlineTask() { return waiting != nullptr; }
 
 }  // namespace belfry::client

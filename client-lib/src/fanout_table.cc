@@ -2,6 +2,7 @@
 #include "client-lib/src/fanout_table.h"
 
 #include <iterator>
+#include <span>
 #include <unordered_map>
 #include <utility>
 
@@ -17,6 +18,8 @@ namespace {
 // How many matches are gathered before they are handed over: bounds memory when one frame of many
 // messages meets thousands of local subscriptions.
 constexpr size_t kGatherMax = 16'384;
+// Of groups, and of the runs of each, between two frames.
+constexpr size_t kKeptMax = 16;
 // Below it a lane has the number of its policy, and is live.
 constexpr uint32_t kReplayLanesBegin = 4;
 
@@ -156,13 +159,20 @@ std::shared_ptr<LocalSubscription> FanoutTable::Deliver(
     auto local = ReplayInLane(batch->lane);
     return local == nullptr || local->PushReplay(batch) ? nullptr : local;
   }
-  std::vector<Group> groups;
   for (size_t next = 0; next < batch->records.size();) {
-    groups.clear();
-    next = MatchSome(*batch, next, &groups);
-    for (Group& group : groups) group.local->PushMessages(batch, group.runs);
+    next = MatchSome(*batch, next);
+    PushGroups(batch);
   }
   return nullptr;
+}
+
+void FanoutTable::PushGroups(const std::shared_ptr<const DeliverBatch>& batch) {
+  for (Group& group : std::span(groups_).first(std::exchange(groups_used_, 0))) {
+    std::exchange(group.local, nullptr)->PushMessages(batch, group.runs);
+    group.runs.clear();
+    if (group.runs.capacity() > kKeptMax) group.runs = std::vector<TopicRun>();
+  }
+  if (groups_.size() > kKeptMax) groups_ = std::vector<Group>();
 }
 
 std::shared_ptr<LocalSubscription> FanoutTable::OnAttached(uint32_t lane, TopicAttached attached) {
@@ -202,11 +212,10 @@ uint32_t FanoutTable::IdOf(const std::shared_ptr<LocalSubscription>& local) cons
   return local->seat().broker_id;
 }
 
-size_t FanoutTable::MatchSome(const DeliverBatch& batch, size_t begin, std::vector<Group>* groups) {
+size_t FanoutTable::MatchSome(const DeliverBatch& batch, size_t begin) {
   MutexLock lock(mutex_);
   ++last_batch_;
   const std::vector<Record>& records = batch.records;
-  std::vector<Entry*> matched;
   size_t gathered = 0;
   size_t next = begin;
   while (next < records.size() && gathered < kGatherMax) {
@@ -216,26 +225,27 @@ size_t FanoutTable::MatchSome(const DeliverBatch& batch, size_t begin, std::vect
            records[run.end].position.has_value() == first.position.has_value()) {
       ++run.end;
     }
-    matched.clear();
+    matched_.clear();
     MatchInLane(first.view.topic, batch.lane, !first.position,
-                [&matched](Entry* entry) { matched.push_back(entry); });
-    for (Entry* const entry : matched) {
-      if (entry->confirmed) Gather(*entry, run, groups, &gathered);
+                [this](Entry* entry) { matched_.push_back(entry); });
+    for (Entry* const entry : matched_) {
+      if (entry->confirmed) Gather(*entry, run, &gathered);
     }
     next = run.end;
   }
   return next;
 }
 
-void FanoutTable::Gather(Entry& entry, TopicRun run, std::vector<Group>* groups, size_t* gathered) {
+void FanoutTable::Gather(Entry& entry, TopicRun run, size_t* gathered) {
   for (const auto& local : entry.locals) {
     FanoutSeat& seat = local->seat();
     if (seat.batch != last_batch_) {
       seat.batch = last_batch_;
-      seat.group = groups->size();
-      groups->push_back(Group{local, {}});
+      seat.group = groups_used_++;
+      if (seat.group == groups_.size()) groups_.emplace_back();
+      groups_[seat.group].local = local;
     }
-    (*groups)[seat.group].runs.push_back(run);
+    groups_[seat.group].runs.push_back(run);
   }
   *gathered += entry.locals.size();
 }

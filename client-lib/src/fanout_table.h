@@ -100,9 +100,9 @@ class FanoutTable {
   };
 
   // Matches records from `begin` until enough are gathered; returns where to go on.
-  size_t MatchSome(const DeliverBatch& batch, size_t begin, std::vector<Group>* groups);
-  void Gather(Entry& entry, TopicRun run, std::vector<Group>* groups, size_t* gathered)
-      BELFRY_REQUIRES(mutex_);
+  size_t MatchSome(const DeliverBatch& batch, size_t begin);
+  void Gather(Entry& entry, TopicRun run, size_t* gathered) BELFRY_REQUIRES(mutex_);
+  void PushGroups(const std::shared_ptr<const DeliverBatch>& batch);
   // All of an entry leave the table at once, and are added to *out.
   void TakeOut(Entries::iterator entry, Locals* out) BELFRY_REQUIRES(mutex_);
   FilterIndex<Entry*>& IndexOf(const LocalSubscription& local) BELFRY_REQUIRES(mutex_) {
@@ -130,6 +130,11 @@ class FanoutTable {
   static bool MissesNothing(const Entry& entry, const Gap& gap);
   void GapFor(Entry& entry, const Gap& gap, std::vector<Notice>* notices) BELFRY_REQUIRES(mutex_);
   static void Tell(std::vector<Notice>& notices);
+
+  // Of the connection's reader, and kept for their memory. The first `groups_used_` are filled.
+  std::vector<Group> groups_;
+  size_t groups_used_ = 0;
+  std::vector<Entry*> matched_;
 
   mutable Mutex mutex_;
   // One for each policy that was used. Most clients use one.

@@ -10,6 +10,7 @@
 #include "client-lib/src/connect_failure.h"
 #include "client-lib/src/deadline.h"
 #include "client-lib/src/fetch_connection.h"
+#include "client-lib/src/loop_runner.h"
 #include "client-lib/src/make_error.h"
 #include "common/mutex.h"
 #include "net/rpc/client_connection.h"
@@ -58,6 +59,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
 
   // Waits for a batch or the end; false if there is neither in time.
   bool Await(Instant deadline) {
+    LoopRunner::BeforeWait();
     MutexLock lock(mutex_);
     while (!batch_ && !ended_) {
       if (deadline == Instant::max()) {

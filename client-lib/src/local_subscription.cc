@@ -9,6 +9,7 @@
 #include "client-lib/src/call_guarded.h"
 #include "client-lib/src/deadline.h"
 #include "client-lib/src/filter_convert.h"
+#include "client-lib/src/loop_runner.h"
 #include "client-lib/src/make_error.h"
 
 namespace belfry::client {
@@ -16,6 +17,8 @@ namespace {
 
 // Enough to make the hand-over cheap, few enough that neighbours on the same thread wait little.
 constexpr size_t kDrainBatch = 128;
+// Room for more is not kept: a client may have thousands of subscriptions.
+constexpr size_t kSpareEventsMax = 4;
 
 // For live messages between those of the log, which must not make room for them.
 OverflowPolicy ReplayQueuePolicy(OverflowPolicy policy) {
@@ -70,7 +73,9 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
 void LocalSubscription::PushMessages(const std::shared_ptr<const DeliverBatch>& batch,
                                      const std::vector<TopicRun>& runs) {
   EventQueue::Pushed pushed;
-  StrandSet::Posts posts;
+  StrandSet::Posts& posts = posts_;
+  posts.clear();
+  bool fills_up = false;
   {
     MutexLock lock(mutex_);
     if (stage_ != Stage::kConfirmed) return;
@@ -79,12 +84,14 @@ void LocalSubscription::PushMessages(const std::shared_ptr<const DeliverBatch>& 
       strands_.PushMessages(batch, *run, &pushed, &posts);
     }
     dropped_ += pushed.dropped;
+    fills_up = !strands_.HalfFree();
     if (pushed.refused) BecomeRefused(MakeError(ErrorCode::kSlowSubscriber), &posts);
   }
   counts_->delivered.fetch_add(pushed.taken, std::memory_order_relaxed);
   if (pushed.dropped > 0) counts_->dropped.fetch_add(pushed.dropped, std::memory_order_relaxed);
   if (pushed.replaced > 0) counts_->replaced.fetch_add(pushed.replaced, std::memory_order_relaxed);
   PostDrains(posts);
+  if (fills_up) runner_->Hurry();
   if (pushed.refused) LeaveTable();
 }
 
@@ -94,6 +101,7 @@ bool LocalSubscription::PushReplay(const std::shared_ptr<const DeliverBatch>& ba
   StrandSet::Posts posts;
   // Runs of one topic are the rule.
   std::string_view matched;
+  bool fills_up = false;
   {
     MutexLock lock(mutex_);
     if (stage_ != Stage::kConfirmed || flow_ != Flow::kFlowing) return true;
@@ -106,9 +114,11 @@ bool LocalSubscription::PushReplay(const std::shared_ptr<const DeliverBatch>& ba
       room = TakeReplay(batch, index, &posts, &delivered);
     }
     if (!room) flow_ = Flow::kGivingUp;
+    fills_up = !strands_.HalfFree();
   }
   counts_->delivered.fetch_add(delivered, std::memory_order_relaxed);
   PostDrains(posts);
+  if (fills_up) runner_->Hurry();
   return room;
 }
 
@@ -241,6 +251,7 @@ void LocalSubscription::PushComplete(StrandSet::Posts* posts) {
 }
 
 bool LocalSubscription::WaitUntilComplete(std::chrono::milliseconds timeout) {
+  LoopRunner::BeforeWait();
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
   MutexLock lock(mutex_);
   while (!complete_ && (stage_ == Stage::kWaiting || stage_ == Stage::kConfirmed)) {
@@ -363,6 +374,7 @@ bool LocalSubscription::confirmed() const {
 }
 
 bool LocalSubscription::WaitUntilConfirmed(std::chrono::milliseconds timeout) {
+  LoopRunner::BeforeWait();
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
   MutexLock lock(mutex_);
   while (stage_ == Stage::kWaiting) {
@@ -460,7 +472,7 @@ void LocalSubscription::Decline(const QueuedEvent& event, uint32_t first) {
 
 void LocalSubscription::PostDrains(const StrandSet::Posts& posts) {
   for (const size_t strand : posts) {
-    runner_->Post([self = shared_from_this(), strand] { self->Drain(strand); });
+    runner_->Post([this, strand] { Drain(strand); }, shared_from_this());
   }
 }
 
@@ -468,6 +480,7 @@ void LocalSubscription::Drain(size_t strand) {
   std::vector<QueuedEvent> events;
   {
     MutexLock lock(mutex_);
+    events.swap(spare_events_);
     strands_.Begin(strand, kDrainBatch, &events);
   }
   size_t handled = 0;
@@ -484,6 +497,7 @@ void LocalSubscription::Drain(size_t strand) {
   if (!replay_) events.clear();
   StrandSet::Posts posts;
   bool room = false;
+  bool ended = false;
   {
     MutexLock lock(mutex_);
     if (replay_) {
@@ -492,12 +506,14 @@ void LocalSubscription::Drain(size_t strand) {
     strands_.End(strand, &posts);
     room = flow_ == Flow::kPaused && stage_ == Stage::kConfirmed && strands_.HalfFree();
     if (room) flow_ = Flow::kFlowing;
-    changed_.notify_all();
+    ended = stage_ == Stage::kEnded;
+    if (ended || replay_) changed_.notify_all();
+    if (events.empty() && events.capacity() <= kSpareEventsMax) events.swap(spare_events_);
   }
   events.clear();
   PostDrains(posts);
   if (room) on_room_(shared_from_this());
-  DropHandlersIfEnded();
+  if (ended) DropHandlersIfEnded();
 }
 
 void LocalSubscription::NoteHandled(const QueuedEvent& event) {

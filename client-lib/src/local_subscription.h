@@ -17,7 +17,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -198,14 +197,18 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   MessageHandler handler_;
   SubscribeOptions options_;
   FanoutSeat seat_;
+  // Of PushMessages; kept for its memory.
+  StrandSet::Posts posts_;
   // Lets a batch that is being handled stop between two events.
   std::atomic<bool> silent_{false};
   std::atomic<bool> had_live_{false};
   std::atomic<bool> live_too_{false};
 
   mutable Mutex mutex_;
-  std::condition_variable_any changed_;
+  Condition changed_;
   StrandSet strands_ BELFRY_GUARDED_BY(mutex_);
+  // Empty, for the next drain.
+  std::vector<QueuedEvent> spare_events_ BELFRY_GUARDED_BY(mutex_);
   Stage stage_ BELFRY_GUARDED_BY(mutex_) = Stage::kWaiting;
   Error error_ BELFRY_GUARDED_BY(mutex_);
   uint64_t dropped_ BELFRY_GUARDED_BY(mutex_) = 0;

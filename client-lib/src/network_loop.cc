@@ -12,7 +12,6 @@
 #include "client-lib/src/process_origin.h"
 #include "common/clock.h"
 #include "common/mutex.h"
-#include "common/quiet_thread.h"
 
 namespace belfry::client {
 namespace {
@@ -44,11 +43,13 @@ size_t Processors() { return std::max(1U, std::thread::hardware_concurrency()); 
 
 struct NetworkLoop::Inside final : private reactor::Reactor::Drain {
   Inside() { reactor.AddDrain(this); }
-
-  void Run() {
-    reactor.Run();
+  ~Inside() {
+    reactor.Stop();
     reactor.RemoveDrain(this);
   }
+  Inside(const Inside&) = delete;
+  Inside& operator=(const Inside&) = delete;
+
   void DrainOnce() override {
     {
       MutexLock lock(mutex);
@@ -101,22 +102,24 @@ std::shared_ptr<NetworkLoop> NetworkLoop::Share() {
 
 NetworkLoop::NetworkLoop()
     : inside_(std::make_shared<Inside>()),
-      thread_(StartQuietThread("belfry-network", [inside = inside_] { inside->Run(); })) {}
+      threads_(std::make_shared<LoopThreads>(
+          [inside = inside_] { return inside->reactor.TakeTurn(); })) {
+  inside_->reactor.Release();
+  threads_->Start();
+}
 
 NetworkLoop::~NetworkLoop() {
   inside_->reactor.Stop();
-  if (InThread()) {
-    thread_.detach();
-  } else {
-    thread_.join();
-  }
+  threads_->Join();
 }
+
+bool NetworkLoop::InThread() const { return inside_->reactor.InThread(); }
 
 reactor::Reactor& NetworkLoop::reactor() { return inside_->reactor; }
 void NetworkLoop::AwaitTurn() {
   // Tasks are destroyed at the end of their turn, and the second call runs in the next one.
   reactor().Call([] {});
-  reactor().Call([] {});
+  reactor().Call(&LoopThreads::BlockSignals);
 }
 std::span<char> NetworkLoop::read_buffer() { return {inside_->buffer.get(), kReadBufferBytes}; }
 

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An event loop and its thread, "belfry-network": everything of a client that touches a socket
-// happens there. Clients share them, one for each processor at most.
+// An event loop and its threads (loop_threads.h): everything of a client that touches a socket
+// happens there. Clients share the loops, one for each processor at most.
 //
-// Lifecycle: made, and it runs; ends with its last reference, which may be dropped on the thread
-// itself: then the thread finishes its turn and cleans up behind it.
+// Lifecycle: made, and it runs; ends with its last reference, which may be dropped on one of its
+// threads: then that thread finishes its turn and cleans up behind it.
 // Threads: Thread-safe; what lives on the reactor is confined to it.
 #pragma once
 
 #include <memory>
 #include <span>
-#include <thread>
 
 #include "belfry/error.h"
+#include "client-lib/src/loop_threads.h"
 #include "net/reactor/reactor.h"
 
 namespace belfry::client {
@@ -29,9 +29,11 @@ class NetworkLoop {
   NetworkLoop& operator=(const NetworkLoop&) = delete;
 
   reactor::Reactor& reactor();
-  // This is the loop's thread, which must not wait for itself.
-  bool InThread() const { return thread_.get_id() == std::this_thread::get_id(); }
-  // Waits until all that was posted has run and is destroyed. Not on the loop's thread.
+  const LoopThreads& threads() const { return *threads_; }
+  // This thread has the loop's turn, and must not wait for it.
+  bool InThread() const;
+  // For a client that ends: waits until all that was posted has run and is destroyed, and the loop
+  // has let go of the client's signal mask. Not in a turn.
   void AwaitTurn();
   // Of its connections (rpc::ClientOptions::read_buffer).
   std::span<char> read_buffer();
@@ -55,8 +57,8 @@ class NetworkLoop {
   // processors and none is free.
   static std::shared_ptr<NetworkLoop> Share();
 
-  const std::shared_ptr<Inside> inside_;  // also the thread's
-  std::thread thread_;
+  const std::shared_ptr<Inside> inside_;  // also the threads'
+  const std::shared_ptr<LoopThreads> threads_;
 };
 
 }  // namespace belfry::client

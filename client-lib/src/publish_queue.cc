@@ -76,6 +76,9 @@ void SettledPublish::Tell() {
     using Told = std::decay_t<decltype(told)>;
     if constexpr (std::is_same_v<Told, std::monostate>) {
       // Nobody wants to know.
+    } else if constexpr (std::is_same_v<Told, AwaitedOutcome*>) {
+      told->outcome = std::move(outcome);
+      told->told.notify_one();
     } else if constexpr (std::is_invocable_v<Told, const AddOutcome&>) {
       told(outcome);
     } else {
@@ -474,8 +477,10 @@ void PublishQueue::Settle(Pending& pending, AddOutcome outcome,
   const bool calls_back = std::holds_alternative<PublishCallback>(pending.done);
   if (!calls_back) bytes_ -= cost;
   if (std::holds_alternative<std::monostate>(pending.done)) return;
-  settled->push_back(SettledPublish{std::exchange(pending.done, Completion()), std::move(outcome),
-                                    calls_back ? cost : 0});
+  SettledPublish one{std::exchange(pending.done, Completion()), std::move(outcome),
+                     calls_back ? cost : 0};
+  std::holds_alternative<AwaitedOutcome*>(one.done) ? one.Tell()
+                                                    : settled->push_back(std::move(one));
 }
 
 void PublishQueue::SettleOk(Pending& pending, std::vector<SettledPublish>* settled) {

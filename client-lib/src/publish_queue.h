@@ -36,6 +36,7 @@
 #include "belfry/v1/broker.pb.h"
 #include "client-lib/src/transport.h"
 #include "common/clock.h"
+#include "common/mutex.h"
 
 namespace belfry::client {
 
@@ -45,9 +46,15 @@ struct InPlaceCallback {
   AddCallback call;
 };
 
-// Who is told. Nobody, a future, or a callback.
+// Of a thread that waits with ClientCore's mutex, which guards it.
+struct AwaitedOutcome {
+  std::optional<PublishOutcome> outcome;
+  Condition told;
+};
+
+// Who is told. Nobody, a future, a callback, or a thread that waits.
 using Completion = std::variant<std::monostate, std::promise<PublishOutcome>, PublishCallback,
-                                std::promise<AddOutcome>, InPlaceCallback>;
+                                std::promise<AddOutcome>, InPlaceCallback, AwaitedOutcome*>;
 
 struct SettledPublish {
   // Once.

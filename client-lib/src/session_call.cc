@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client-lib/src/session_call.h"
 
+#include <poll.h>
+
+#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,6 +21,9 @@ namespace {
 constexpr std::string_view kSessionMethod = "/belfry.v1.Broker/Session";
 // Smaller frames are copied into what the connection writes.
 constexpr size_t kReferredBytes = 4096;
+// Beside a longer wait, a switch of threads does not count. Also how long it may take a reader to
+// notice that the loop has ended the connection or the publish.
+constexpr std::chrono::milliseconds kReadHereTime{5};
 
 // Keeps a frame's bytes while the connection writes them.
 class HeldBuffer final : public RefCounted {
@@ -61,6 +67,33 @@ class SessionCall final : public Transport,
     loop_->Write(shared_from_this(), /*here=*/true);
     MutexLock lock(mutex_);
     return std::exchange(here_, Here::kNobody) == Here::kWritten;
+  }
+
+  bool TakeInput() override {
+    bool taken = false;
+    reactor().Borrow([&] {
+      if (call_ == nullptr || input_ >= 0) return;
+      input_ = connection_->TakeInput();
+      taken = input_ >= 0;
+    });
+    return taken;
+  }
+
+  void ReadUntil(const std::function<bool()>& done) override {
+    const Instant until = std::chrono::steady_clock::now() + kReadHereTime;
+    for (bool reads = true; reads;) {
+      pollfd waiting = {input_, POLLIN, 0};
+      const bool readable = poll(&waiting, 1, kReadHereTime.count()) > 0;
+      const bool borrowed = reactor().Borrow([&] {
+        ReturnInput(readable);
+        if (call_ != nullptr && !done() && std::chrono::steady_clock::now() < until) {
+          input_ = connection_->TakeInput();
+        }
+        reads = input_ >= 0;
+      });
+      if (borrowed) continue;
+      return reactor().Post([self = shared_from_this()] { self->ReturnInput(/*readable=*/true); });
+    }
   }
 
   void Cancel() override {
@@ -134,6 +167,11 @@ class SessionCall final : public Transport,
     std::exchange(events_, nullptr)->OnClosed(std::move(reason));
   }
 
+  void ReturnInput(bool readable) {
+    input_ = -1;
+    if (connection_) connection_->ReturnInput(readable);
+  }
+
   void Hear(FrameBytes frame) {
     heard_ = true;
     events_->OnFrame(std::move(frame));
@@ -186,6 +224,8 @@ class SessionCall final : public Transport,
   std::shared_ptr<SessionCall> self_;  // from Dial to End
   std::optional<rpc::ClientConnection> connection_;
   rpc::Call* call_ = nullptr;
+  // The descriptor on which another thread waits for input. Only that thread has it changed.
+  int input_ = -1;
   bool cancelled_ = false;
   bool heard_ = false;
   bool writing_ = false;

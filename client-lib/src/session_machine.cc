@@ -187,11 +187,12 @@ void SessionMachine::OnWriteDone(SessionEffects* effects) {
   if (std::exchange(publishes_in_flight_, false)) publishes_.OnWritten(&effects->settled);
 }
 
-void SessionMachine::OnNumbered(size_t bytes) {
+bool SessionMachine::OnNumbered(size_t bytes) {
   contact_.OnFrame(last_heard_);
   ++frames_received_;
   unacknowledged_bytes_ += bytes;
   if (unacknowledged_bytes_ >= kAckBytes) ack_due_ = true;
+  return ack_due_;
 }
 
 void SessionMachine::OnDial(Instant now) {

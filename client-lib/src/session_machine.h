@@ -103,8 +103,8 @@ class SessionMachine {
   void OnReached(std::string address);
   // Anything was heard.
   void OnHeard(Instant now) { last_heard_ = now; }
-  // A numbered frame of `bytes` was taken in.
-  void OnNumbered(size_t bytes);
+  // A numbered frame of `bytes` was taken in. True: an acknowledgement is due.
+  bool OnNumbered(size_t bytes);
   // Whether the session is resumed; nothing if no Welcome was waited for, and it is not taken.
   std::optional<bool> OnWelcome(const v1::Welcome& welcome, Instant now, SessionEffects* effects);
   // True if the application is to hear of it. A refusal that may not last is a notice, and the

@@ -21,6 +21,7 @@ constexpr size_t kBarriersMax = 64;
 
 StrandSet::StrandSet(OverflowPolicy policy, size_t strands, size_t messages_max, size_t bytes_max) {
   BELFRY_CHECK(strands > 0);
+  strands_.reserve(strands);
   for (size_t i = 0; i < strands; ++i) {
     strands_.emplace_back(policy, std::max<size_t>(1, messages_max / strands), bytes_max / strands);
   }

@@ -59,6 +59,7 @@ class StrandSet {
   struct Strand {
     Strand(OverflowPolicy policy, size_t messages_max, size_t bytes_max)
         : queue(policy, messages_max, bytes_max) {}
+    Strand(Strand&&) = default;
 
     EventQueue queue;
     // A drain is posted or running.
@@ -71,7 +72,7 @@ class StrandSet {
   void PostIfDue(size_t strand, Posts* posts);
   void PushToAll(QueuedEvent event, Posts* posts);
 
-  std::deque<Strand> strands_;
+  std::vector<Strand> strands_;
   // In order; every strand's queue has a kBarrier for each that it has not passed.
   std::deque<QueuedEvent> barriers_;
   size_t waiting_ = 0;

@@ -154,6 +154,7 @@ void SubscriptionLedger::QueueAll() {
 std::optional<OutFrame> SubscriptionLedger::NextFrame(size_t frame_bytes_max, size_t broker_reads,
                                                       std::vector<uint32_t>* too_large) {
   if (!unsent_removals_.empty()) return NextRemovals(frame_bytes_max);
+  if (unsent_.empty()) return std::nullopt;
   return NextSubscribes(frame_bytes_max, broker_reads, too_large);
 }
 

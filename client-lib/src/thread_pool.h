@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which executors are those of MakeThreadPool.
+// Which executors are those of MakeThreadPool and MakeInlineExecutor.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -11,5 +11,8 @@ namespace belfry::client {
 
 // Its tasks run on threads of its own, never where they are posted.
 bool HasThreads(const Executor& executor);
+// It runs a task before Post returns, unless the thread is inside such a task already.
+bool IsInline(const Executor& executor);
+bool InsideInlineTask();
 
 }  // namespace belfry::client

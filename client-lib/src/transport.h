@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -83,6 +84,10 @@ class Transport {
     Write(std::move(frame));
     return false;
   }
+  // True: input does not wake the transport's thread, and this thread must call ReadUntil next.
+  virtual bool TakeInput() { return false; }
+  // OnFrame comes on this thread, until `done` says so or for a few milliseconds.
+  virtual void ReadUntil(const std::function<bool()>& /*done*/) {}
   // Ends the stream at once; OnClosed follows.
   virtual void Cancel() = 0;
 };

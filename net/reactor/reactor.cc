@@ -67,7 +67,7 @@ Reactor::~Reactor() {
 void Reactor::Start() {
   MutexLock lock(thread_mutex_);
   BELFRY_CHECK(!thread_.joinable() && !stopping_.load());
-  owner_.store(std::thread::id());
+  Release();
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), ("reactor-" + std::to_string(index_)).c_str());
     Run();

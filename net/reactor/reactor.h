@@ -69,7 +69,9 @@ class Reactor {
   void Stop();
   // Instead of Start: until Stop, on this thread.
   void Run();
-  // The same for one turn, on one thread at a time. Between two turns the reactor counts as
+  // Before other threads take its turns: the constructing thread is not the reactor's any more.
+  void Release() { owner_.store(std::thread::id()); }
+  // Run for one turn, on one thread at a time. Between two turns the reactor counts as
   // waiting. False: it has stopped.
   bool TakeTurn();
 

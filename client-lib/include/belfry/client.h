@@ -120,6 +120,10 @@ class BELFRY_API Client {
   // wait, until their deadline, within publish_in_flight_bytes_max.
   std::future<PublishOutcome> Publish(std::string_view topic, std::string_view payload,
                                       const PublishOptions& options = {});
+  // The same as Publish(...).get(), but faster: if the connection is idle, this thread reads the
+  // result itself.
+  PublishOutcome PublishAndWait(std::string_view topic, std::string_view payload,
+                                const PublishOptions& options = {});
   // The callback runs on the executor, but before Publish returns and on the calling thread if the
   // message is refused at once (a bad topic, too large, no room, closed): do not call Publish from
   // there over and over, nor hold a lock that the callback takes. Null: nobody wants to know.

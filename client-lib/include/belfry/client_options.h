@@ -39,8 +39,8 @@ enum class WhenFull {
 
 // The thread on which a client reads, writes and keeps time.
 enum class EventLoop {
-  // As kShared, if handlers run on threads of a pool (MakeThreadPool). Any other executor may run
-  // them in place, where a slow one would delay other clients: then as kOwn.
+  // As kShared with the default executor or a pool (MakeThreadPool). Any other executor may run
+  // handlers in place, where a slow one would delay other clients: then as kOwn.
   kAuto,
   // One of the threads that the clients of this process share: one for each processor at most.
   kShared = 0x5e1f0001,
@@ -73,7 +73,9 @@ struct ClientOptions {
   // or callback has thrown an exception.
   std::function<void(const Error&)> on_notice;
 
-  // Where handlers run; null: a pool of the client's own with handler_threads threads.
+  // Where handlers run. Null: at most handler_threads of them at a time, on threads of the library.
+  // With 1, quick handlers run on the thread that has read their message, so the thread may change
+  // from one call to the next; MakeThreadPool(1) keeps them on one.
   std::shared_ptr<Executor> executor;
   int handler_threads = 1;
   EventLoop event_loop = EventLoop::kAuto;
