@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "cli/option_values.h"
+#include "common/unix_address.h"
 
 namespace belfry::cli {
 namespace {
@@ -53,7 +54,7 @@ StatusOr<BrokerUrl> ParseBrokerUrl(std::string_view text) {
     }
     if (text.ends_with('/')) text.remove_suffix(1);
     servers = WithDefaultPorts(text);
-  } else if (text.find('@') != std::string_view::npos) {
+  } else if (text.find('@') != std::string_view::npos && !IsUnixAddress(text)) {
     return InvalidArgument("a URL must begin with belfry://; use belfry://user:secret@host:7450");
   }
   auto parsed = ParseServers(servers);

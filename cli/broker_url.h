@@ -21,7 +21,7 @@ struct BrokerUrl {
   std::optional<std::string> password{};
 };
 
-// Also a plain list of HOST:PORT.
+// Also a plain list of HOST:PORT and unix:PATH.
 StatusOr<BrokerUrl> ParseBrokerUrl(std::string_view text);
 
 }  // namespace belfry::cli

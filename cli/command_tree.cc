@@ -108,8 +108,8 @@ void AddGlobalOptions(CLI::App& app, Parsed& parsed) {
   });
   options
       .Add("--server", "ADDRESS", *url, ParseBrokerUrl,
-           "broker addresses, HOST:PORT[,HOST:PORT] or a belfry:// URL (default: BELFRY_URL, or "
-           "127.0.0.1:7450)")
+           "broker addresses, HOST:PORT[,HOST:PORT], unix:PATH or a belfry:// URL (default: "
+           "BELFRY_URL, or 127.0.0.1:7450)")
       ->envname("BELFRY_SERVER");
   const auto add_file = [&app](const char* name, std::string& file, const char* variable,
                                const char* description) {

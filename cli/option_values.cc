@@ -16,6 +16,7 @@
 #include "common/topic/channel.h"
 #include "common/topic/topic.h"
 #include "common/topic/topic_settings.h"
+#include "common/unix_address.h"
 
 namespace belfry::cli {
 namespace {
@@ -95,7 +96,11 @@ StatusOr<std::vector<std::string>> ParseServers(std::string_view text) {
   while (true) {
     const size_t comma = text.find(',');
     const std::string_view server = text.substr(0, comma);
-    if (!IsServer(server)) {
+    const auto path = UnixPathOf(server);
+    if (path && !IsUnixPath(*path)) {
+      return InvalidArgument(fmt::format("'{}': {}", TerminalText(server), kUnixPathRule));
+    }
+    if (!path && !IsServer(server)) {
       return InvalidArgument(
           fmt::format("'{}' is not a server address; use HOST:PORT, such as 127.0.0.1:7450",
                       TerminalText(server)));

@@ -423,7 +423,7 @@ std::vector<std::string> Authenticator::DoubtsAbout(const config::Config& config
   const std::pair<std::string_view, const std::string&> listeners[] = {
       {"listen.grpc", config.listen.grpc}, {"listen.redis", config.listen.redis}};
   for (const auto& [key, text] : listeners) {
-    const auto address = config::ParseAddress(text);
+    const auto address = config::TcpAddressOf(text);
     if (!has_default || hashes.Has(std::string(rights::kDefaultUser)) || !address.ok() ||
         config::IsLoopback(*address) || !config.security.redis_password_file.empty()) {
       continue;

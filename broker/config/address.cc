@@ -70,6 +70,10 @@ StatusOr<Address> ParseAddress(std::string_view text) {
   return address;
 }
 
+StatusOr<Address> TcpAddressOf(std::string_view listener) {
+  return ParseAddress(ListenAddresses::Of(listener).tcp);
+}
+
 StatusOr<Address> ParseHostPort(std::string_view text) {
   const size_t colon = std::min(text.rfind(':'), text.size());
   const std::string_view host = text.substr(0, colon);

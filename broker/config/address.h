@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "common/status.h"
+#include "common/unix_address.h"
 
 namespace belfry::config {
 
@@ -24,6 +25,9 @@ struct Address {
 };
 
 StatusOr<Address> ParseAddress(std::string_view text);
+
+// The TCP address of a listener that may also have a Unix socket. Fails if it has none.
+StatusOr<Address> TcpAddressOf(std::string_view listener);
 
 // Where to connect to: as above, or with a name for a host ("belfry.internal:7451"); port 0 is
 // none.

@@ -59,6 +59,8 @@ struct ListenConfig {
   std::string redis;
   // Applications that speak HTTP. Empty: no such listener.
   std::string web;
+  // Of the Unix sockets that `grpc` and `redis` may name (ListenAddresses), in octal.
+  std::string socket_mode = "660";
 };
 
 // Where others reach a node behind NAT or a port mapping. Empty: where it listens.

@@ -8,13 +8,19 @@
 
 #include "broker/config/kept_node_id.h"
 #include "common/fnv1a.h"
+#include "common/unix_address.h"
 
 namespace belfry::config {
 namespace {
 
 constexpr size_t kBytesMax = 64;
 
-std::string PortOf(const std::string& address) { return address.substr(address.rfind(':') + 1); }
+// Of a listener with only a Unix socket: a hash of its path.
+std::string PortOf(const std::string& listener) {
+  const auto [tcp, path] = ListenAddresses::Of(listener);
+  if (path && tcp.empty()) return fmt::format("{:08x}", static_cast<uint32_t>(Fnv1a(*path)));
+  return std::string(tcp.substr(tcp.rfind(':') + 1));
+}
 
 // Several nodes of one machine differ by the port of their clients, or (port 0) by their process.
 std::string SuffixFor(const Config& config) {

@@ -45,9 +45,9 @@ const Key kKeys[] = {
      .doc = "Directory in which failed starts of the store are counted; empty: "
             "$RUNTIME_DIRECTORY, or a temporary directory"},
 
-    {.name = "listen.grpc", .kind = KeyKind::kAddress,
+    {.name = "listen.grpc", .kind = KeyKind::kListener,
      .field = +[](Config& c) { return &c.listen.grpc; },
-     .doc = "Address for gRPC clients"},
+     .doc = "Address for gRPC clients, unix:PATH, or one of each"},
     {.name = "listen.peer", .kind = KeyKind::kAddress,
      .field = +[](Config& c) { return &c.listen.peer; }, .may_be_empty = true,
      .doc = "Address for other cluster nodes; empty: disabled, and the node runs standalone"},
@@ -58,13 +58,16 @@ const Key kKeys[] = {
      .field = +[](Config& c) { return &c.listen.metrics; }, .may_be_empty = true,
      .doc = "Address that serves only /metrics, /healthz and /readyz, for Prometheus and probes "
             "on other machines; empty: disabled"},
-    {.name = "listen.redis", .kind = KeyKind::kAddress,
+    {.name = "listen.redis", .kind = KeyKind::kListener,
      .field = +[](Config& c) { return &c.listen.redis; }, .may_be_empty = true,
-     .doc = "Address for Redis Pub/Sub clients; empty: disabled"},
+     .doc = "Address for Redis Pub/Sub clients, unix:PATH, or one of each; empty: disabled"},
     {.name = "listen.web", .kind = KeyKind::kAddress,
      .field = +[](Config& c) { return &c.listen.web; }, .may_be_empty = true,
      .doc = "Address for applications and browsers that publish and subscribe over HTTP/1.1 or "
             "HTTP/2; empty: disabled"},
+    {.name = "listen.socket_mode", .kind = KeyKind::kFileMode,
+     .field = +[](Config& c) { return &c.listen.socket_mode; },
+     .doc = "Permissions of the Unix sockets of listen.grpc and listen.redis"},
 
     {.name = "advertise.grpc", .kind = KeyKind::kHost,
      .field = +[](Config& c) { return &c.advertise.grpc; }, .may_be_empty = true,

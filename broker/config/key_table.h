@@ -23,6 +23,8 @@ enum class KeyKind {
   kName,      // 1 to 64 of A-Z a-z 0-9 . _ -
   kPath,      // a file or folder; relative to the working directory
   kAddress,   // host:port, numeric
+  kListener,  // kAddress, unix:PATH, or one of each
+  kFileMode,  // three octal digits
   kHost,      // host:port to connect to; a name is allowed
   kHosts,     // a list of them
   kNames,     // a list of kName

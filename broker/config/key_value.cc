@@ -51,6 +51,14 @@ bool TextIsAllowed(const Key& key, std::string_view text) {
       return IsName(text);
     case KeyKind::kAddress:
       return ParseAddress(text).ok();
+    case KeyKind::kListener: {
+      const auto [tcp, path] = ListenAddresses::Of(text);
+      return (tcp.empty() || ParseAddress(tcp).ok()) &&
+             (!path || (IsUnixPath(*path) && IsPlainText(*path)));
+    }
+    case KeyKind::kFileMode:
+      if (text.size() == 4 && text.front() == '0') text.remove_prefix(1);
+      return text.size() == 3 && text.find_first_not_of("01234567") == std::string_view::npos;
     case KeyKind::kHost:
     case KeyKind::kHosts:
       return ParseHostPort(text).ok();
@@ -202,6 +210,12 @@ std::string AllowedNonEmpty(const Key& key) {
     case KeyKind::kAddress:
       return "a numeric address such as \"127.0.0.1:7450\" (use this instead of localhost), "
              "\"[::1]:7450\" or \"0.0.0.0:7450\", port 0 to 65535";
+    case KeyKind::kListener:
+      return "a numeric address such as \"127.0.0.1:7450\" (use this instead of localhost), "
+             "\"[::1]:7450\" or \"0.0.0.0:7450\", port 0 to 65535; or \"unix:PATH\" with a path of "
+             "at most 107 bytes; or one of each, separated by a comma";
+    case KeyKind::kFileMode:
+      return "three octal digits as a string, such as \"660\"";
     case KeyKind::kHost:
       return "an address or host name with a port, such as \"10.0.0.1:6379\" or "
              "\"redis.internal:6379\"";

@@ -176,7 +176,7 @@ Status ValidateUpstream(const Config& config) {
                     "listen.redis = \"127.0.0.1:6379\"",
                     Quoted(redis.upstream)));
   }
-  const StatusOr<Address> own = ParseAddress(config.listen.redis);
+  const StatusOr<Address> own = TcpAddressOf(config.listen.redis);
   const StatusOr<Address> upstream = ParseHostPort(redis.upstream);
   if (own.ok() && upstream.ok() && own->port == upstream->port &&
       (own->host == upstream->host || (IsAnyInterface(*own) && IsLoopback(*upstream)))) {
@@ -252,7 +252,8 @@ Status ValidateListener(const Config& config, const Listener& listener) {
   const std::string& text = config.listen.*listener.address;
   // All but listen.grpc can be turned off.
   if (text.empty() && listener.address != &ListenConfig::grpc) return {};
-  const StatusOr<Address> address = ParseAddress(text);
+  if (const auto [tcp, path] = ListenAddresses::Of(text); path && tcp.empty()) return {};
+  const StatusOr<Address> address = TcpAddressOf(text);
   if (!address.ok()) {
     return InvalidArgument(
         fmt::format("{} = {}: {}", listener.key, Quoted(text), MessageOf(address.status())));
@@ -267,8 +268,8 @@ bool Collide(const Config& config, const Listener& one, const Listener& other) {
       return false;
     }
   }
-  const StatusOr<Address> a = ParseAddress(config.listen.*one.address);
-  const StatusOr<Address> b = ParseAddress(config.listen.*other.address);
+  const StatusOr<Address> a = TcpAddressOf(config.listen.*one.address);
+  const StatusOr<Address> b = TcpAddressOf(config.listen.*other.address);
   if (!a.ok() || !b.ok() || a->port != b->port || a->port == 0) return false;
   const bool same_family =
       (a->host.find(':') == std::string::npos) == (b->host.find(':') == std::string::npos);
@@ -286,6 +287,14 @@ Status ValidatePorts(const Config& config) {
     }
   }
   return {};
+}
+
+Status ValidateSockets(const ListenConfig& listen) {
+  const auto path = ListenAddresses::Of(listen.grpc).path;
+  if (!path || path != ListenAddresses::Of(listen.redis).path) return {};
+  return InvalidArgument(fmt::format(
+      "listen.grpc and listen.redis cannot have the same Unix socket, {}; change one of them",
+      Quoted(*path)));
 }
 
 Status ValidateReach(const Config& config) {
@@ -364,6 +373,7 @@ Status Validate(const Config& config) {
   }
   if (Status status = ValidateReach(config); !status.ok()) return status;
   if (Status status = ValidatePorts(config); !status.ok()) return status;
+  if (Status status = ValidateSockets(config.listen); !status.ok()) return status;
   return ValidateSizes(config);
 }
 

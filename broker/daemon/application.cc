@@ -38,6 +38,7 @@
 #include "common/random_id.h"
 #include "common/topic/group_topics.h"
 #include "common/version.h"
+#include "common/unix_address.h"
 #include "net/reactor/narrow_paths.h"
 #include "net/rpc/growing_window.h"
 
@@ -124,12 +125,24 @@ std::string Joined(const std::vector<std::string>& names) {
 
 reactor::HostPort Advertised(const config::Config& config, const reactor::HostPort& listening) {
   const auto address = config::ParseHostPort(config.advertise.grpc);
-  if (!address.ok()) return listening;
+  // Other nodes send no clients to port 0.
+  if (!address.ok()) return listening.is_unix ? reactor::HostPort{.host = "0.0.0.0"} : listening;
   // Other nodes take a numeric loopback address for one that only this machine can use.
   if (config::IsLoopback(*address)) return {.host = "localhost", .port = address->port};
   return {.host = address->host,
           .port = address->port,
           .v6 = address->host.find(':') != std::string::npos};
+}
+
+std::optional<uint16_t> TcpPortOf(const reactor::HostPort& listening) {
+  return listening.is_unix ? std::nullopt : std::optional(listening.port);
+}
+
+// The setting, with the port that the system has chosen.
+std::string ListeningText(std::string_view setting, const reactor::HostPort& listening) {
+  const auto path = ListenAddresses::Of(setting).path;
+  if (!path || listening.is_unix) return listening.ToString();
+  return fmt::format("{},{}{}", listening.ToString(), kUnixScheme, *path);
 }
 
 }  // namespace
@@ -248,10 +261,10 @@ Status Application::Start() {
   StartReactors();
   if (const Status status = StartHttp(); !status.ok()) return status;
   Ports ports;
-  ports.grpc = grpc_server_->local_address().port;
+  ports.grpc = TcpPortOf(grpc_server_->local_address());
   if (cluster_ != nullptr) ports.peer = cluster_->address().port;
   if (http_server_ != nullptr) ports.http = http_server_->port();
-  if (redis_ != nullptr) ports.redis = redis_->address().port;
+  if (redis_ != nullptr) ports.redis = TcpPortOf(redis_->address());
   if (web_ != nullptr) ports.web = web_->address().port;
   if (metrics_listener_ != nullptr) ports.metrics = metrics_listener_->port();
   if (command_line_.ports_path) {
@@ -307,10 +320,10 @@ void Application::TellReady() {
   log_.Info("ready",
             {{"node", config_.node.id},
              {"version", kVersionText},
-             {"grpc", grpc_server_->local_address().ToString()},
+             {"grpc", ListeningText(config_.listen.grpc, grpc_server_->local_address())},
              {"tls", tls_.on()},
              {"peer", cluster_ == nullptr ? "" : cluster_->address().ToString()},
-             {"redis", redis_ == nullptr ? "" : redis_->address().ToString()},
+             {"redis", redis_ == nullptr ? "" : ListeningText(config_.listen.redis, redis_->address())},
              {"web", web_ == nullptr ? "" : web_->address().ToString()},
              {"http_port", http_server_ == nullptr ? 0 : http_server_->port()},
              {"metrics_port", metrics_listener_ == nullptr ? 0 : metrics_listener_->port()},
@@ -328,6 +341,7 @@ reactor::Acceptor::Options Application::AcceptOptions() {
   accept.connections_per_address_max = config_.limits.connections_per_address;
   accept.accepts_per_second = static_cast<double>(config_.limits.accept_rate);
   accept.accept_burst = 2 * accept.accepts_per_second;
+  accept.socket_mode = static_cast<mode_t>(std::stoul(config_.listen.socket_mode, nullptr, 8));
   accept.on_full = [this](const reactor::Acceptor::Full& full) { connection_limits_.OnFull(full); };
   return accept;
 }
@@ -420,8 +434,9 @@ Status Application::StartCluster() {
     }
     frontend::admin::AnswerLook(services_, overview_, question, std::move(reply));
   });
+  const bool has_redis_port = redis_ != nullptr && !redis_->address().is_unix;
   if (const Status status =
-          cluster_->Join(endpoint, redis_ == nullptr ? "" : redis_->address().ToString(),
+          cluster_->Join(endpoint, has_redis_port ? redis_->address().ToString() : "",
                          stores_.catalog(), services_.endpoints, shared_.closed);
       !status.ok()) {
     return status;

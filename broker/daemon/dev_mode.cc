@@ -10,6 +10,7 @@
 
 #include "broker/daemon/start_check.h"
 #include "broker/store/file_bytes.h"
+#include "common/unix_address.h"
 
 namespace belfry::daemon {
 namespace {
@@ -81,9 +82,11 @@ std::string AddressesOf(const config::Config& config, const Ports& ports) {
   std::string text = "Belfry is ready for development.\n";
   const auto add = [&text](std::string_view what, std::string_view scheme, std::string_view listen,
                            std::optional<uint16_t> port) {
-    if (!port) return;
-    text += fmt::format("  {:<13}{}://{}:{}\n", what, scheme, listen.substr(0, listen.rfind(':')),
-                        *port);
+    const auto [tcp, path] = ListenAddresses::Of(listen);
+    if (port) {
+      text += fmt::format("  {:<13}{}://{}:{}\n", what, scheme, tcp.substr(0, tcp.rfind(':')), *port);
+    }
+    if (path) text += fmt::format("  {:<13}{}{}\n", what, kUnixScheme, *path);
   };
   const bool tls = !config.security.tls.cert.empty();
   add("clients", "belfry", config.listen.grpc, ports.grpc);

@@ -20,6 +20,7 @@
 #include "broker/frontend/pusher/apps.h"
 #include "broker/replicas/settings/shared_settings_file.h"
 #include "broker/store/settings_file.h"
+#include "common/unix_address.h"
 
 namespace belfry::daemon {
 namespace {
@@ -82,13 +83,27 @@ Status CheckFolders(const config::Config& config) {
 }
 
 // A port that is taken is most likely taken by the broker whose configuration this is.
-Status CheckAddress(std::string_view key, const std::string& text) {
+Status CheckAddress(std::string_view key, std::string_view text) {
   if (text.empty()) return {};
   const StatusOr<reactor::HostPort> address = reactor::HostPort::Parse(text);
   if (!address.ok()) return address.status();
   const int error = BindError(*address);
   if (error == 0 || error == EADDRINUSE) return {};
   return Unavailable(fmt::format("{}: cannot listen on {}: {}", key, text, std::strerror(error)));
+}
+
+// A missing directory is no fault under /run, where systemd creates it when the service starts.
+Status CheckSocket(std::string_view key, std::string_view text) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  const fs::path path = fs::absolute(text, ignored);
+  const bool is_other_file = fs::exists(path, ignored) && !fs::is_socket(path, ignored);
+  const bool has_folder =
+      fs::is_directory(path.parent_path(), ignored) || text.starts_with("/run/");
+  if (has_folder && !is_other_file) return {};
+  return Unavailable(
+      fmt::format("{}: cannot listen on {}{}: {}", key, kUnixScheme, text,
+                  is_other_file ? "the path exists and is not a socket" : std::strerror(ENOENT)));
 }
 
 // Reports only damage, because the user who runs the check may lack permission to read these files.
@@ -113,7 +128,9 @@ Status CheckAddresses(const config::Config& config) {
       {"listen.web", config.listen.web},         {"listen.peer", config.listen.peer},
       {"listen.metrics", config.listen.metrics}, {"listen.http", config.listen.http}};
   for (const auto& [key, address] : listeners) {
-    if (Status status = CheckAddress(key, address); !status.ok()) return status;
+    const auto [tcp, path] = ListenAddresses::Of(address);
+    if (Status status = CheckAddress(key, tcp); !status.ok()) return status;
+    if (Status status = path ? CheckSocket(key, *path) : Status(); !status.ok()) return status;
   }
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/tls_files.h"
+#include "common/unix_address.h"
 #include "net/reactor/host_port.h"
 #include "net/rpc/tls_context.h"
 
@@ -26,7 +27,7 @@ constexpr Duration kConnectTimeout = std::chrono::hours(24);
 ConnectionOptions::ConnectionOptions(const ClientOptions& options)
     : tls_(options.tls), compression_(options.compression) {
   for (const std::string& endpoint : options.endpoints) {
-    hosts_.emplace_back(reactor::HostOf(endpoint));
+    if (!IsUnixAddress(endpoint)) hosts_.emplace_back(reactor::HostOf(endpoint));
   }
 }
 

@@ -8,6 +8,7 @@
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/tls_files.h"
 #include "common/topic/topic.h"
+#include "common/unix_address.h"
 
 namespace belfry::client {
 namespace {
@@ -49,8 +50,12 @@ Error CheckOptions(const ClientOptions& options) {
   if (options.endpoints.empty())
     return InvalidOption("endpoints: at least one HOST:PORT is needed");
   for (const std::string& endpoint : options.endpoints) {
-    if (!IsEndpoint(endpoint))
-      return InvalidOption("endpoints: \"" + endpoint + "\" is not HOST:PORT");
+    const auto path = UnixPathOf(endpoint);
+    if (path && !IsUnixPath(*path)) {
+      return InvalidOption("endpoints: \"" + endpoint + "\": " + std::string(kUnixPathRule));
+    }
+    if (!path && !IsEndpoint(endpoint))
+      return InvalidOption("endpoints: \"" + endpoint + "\" is not HOST:PORT or unix:PATH");
   }
   if (options.client_id.size() > kClientIdBytesMax || !IsPlainText(options.client_id)) {
     return InvalidOption(

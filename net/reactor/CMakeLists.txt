@@ -9,6 +9,7 @@ belfry_library(belfry_reactor
           reactor.cc
           shared_lookup.cc
           signal_set.cc
+          socket_file.cc
           timer.cc
           watch.cc
   DEPS belfry_common Threads::Threads)

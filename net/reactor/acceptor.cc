@@ -3,13 +3,16 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <utility>
 
 #include "common/check.h"
+#include "common/unix_address.h"
 #include "net/reactor/context.h"
+#include "net/reactor/socket_file.h"
 
 namespace belfry::reactor {
 namespace {
@@ -24,8 +27,8 @@ struct Acceptor::Listener {
   explicit Listener(const IoExecutor& executor) : socket(executor) {}
 
   // A non-blocking descriptor, or -1 and the cause.
-  int Accept(Tcp::endpoint& from, asio::error_code& error) {
-    TcpSocket accepted(socket.get_executor());
+  int Accept(Stream::endpoint& from, asio::error_code& error) {
+    StreamSocket accepted(socket.get_executor());
     socket.accept(accepted, from, error);
     if (!error) accepted.native_non_blocking(true, error);
     if (error) return -1;
@@ -33,7 +36,9 @@ struct Acceptor::Listener {
     return accepted.release();
   }
 
-  asio::basic_socket_acceptor<Tcp, IoExecutor> socket;
+  asio::basic_socket_acceptor<Stream, IoExecutor> socket;
+  HostPort address;
+  std::optional<SocketFile> file;
   bool waiting = false;
 };
 
@@ -52,41 +57,71 @@ Acceptor::Acceptor(Reactor& reactor, Options options, Counters& counters, OnAcce
 
 Acceptor::~Acceptor() { Close(); }
 
-Status Acceptor::Listen(std::string_view address) {
-  StatusOr<HostPort> parsed = HostPort::Parse(address);
-  if (!parsed.ok()) return parsed.status();
-  const Tcp::endpoint endpoint = EndpointOf(*parsed);
+Status Acceptor::Listen(std::string_view addresses) {
+  const auto [tcp, path] = ListenAddresses::Of(addresses);
+  if (path && !IsUnixPath(*path)) return InvalidArgument(kUnixPathRule);
+  if (!tcp.empty() || !path) {
+    const StatusOr<HostPort> parsed = HostPort::Parse(tcp);
+    if (Status status = parsed.ok() ? ListenOn(*parsed) : parsed.status(); !status.ok()) {
+      return status;
+    }
+  }
+  if (Status status = path ? ListenOn(HostPort::Unix(*path)) : Status(); !status.ok()) {
+    listeners_.clear();
+    return status;
+  }
+  local_address_ = listeners_.front()->address;
+  OpenSpare();
+  WaitReadable();
+  return Status();
+}
+
+Status Acceptor::ListenOn(const HostPort& address) {
+  const auto cannot = [&](StatusCode code, std::string_view why) {
+    return MakeStatus(code, fmt::format("cannot listen on {}: {}", address.ToString(), why));
+  };
+  if (const Status free = address.is_unix ? SocketFile::RemoveStale(address.host) : Status();
+      !free.ok()) {
+    return cannot(free.code(), MessageOf(free));
+  }
+  const Stream::endpoint endpoint = EndpointOf(address);
   auto listener = std::make_shared<Listener>(reactor_.context().executor());
   auto& socket = listener->socket;
   asio::error_code error = OpenSocket(socket, endpoint.protocol());
   const auto failed = [&](std::string_view what) {
-    return MakeStatus(
+    return cannot(
         error.value() == EADDRINUSE ? StatusCode::kAlreadyExists : StatusCode::kUnavailable,
-        fmt::format("cannot listen on {}: {}: {}", address, what, error.message()));
+        fmt::format("{}: {}", what, error.message()));
   };
   if (!error) socket.non_blocking(true, error);
   if (!error) socket.set_option(asio::socket_base::reuse_address(true), error);
   // Otherwise `accept` blocks after a connection that was aborted, even on a non-blocking socket.
   if (!error) socket.set_option(asio::socket_base::enable_connection_aborted(true), error);
   // An IPv6 listener serves IPv6 only: "[::]:7450" and "0.0.0.0:7450" then mean what they say.
-  if (!error && parsed->v6 && !options_.dual_stack)
+  if (!error && address.v6 && !options_.dual_stack)
     socket.set_option(asio::ip::v6_only(true), error);
   if (error) return failed("socket");
   socket.bind(endpoint, error);
   if (error) return failed("bind");
+  if (address.is_unix) {
+    listener->file.emplace(address.host);
+    // Until it listens, nobody can connect.
+    if (chmod(address.host.c_str(), options_.socket_mode) != 0) {
+      error.assign(errno, asio::error::get_system_category());
+      return failed("chmod");
+    }
+  }
   socket.listen(options_.backlog, error);
   if (error) return failed("listen");
-  local_address_ = HostPortOf(socket.local_endpoint(error));
+  listener->address = HostPortOf(socket.local_endpoint(error));
   if (error) return failed("getsockname");
-  listener_ = std::move(listener);
-  OpenSpare();
-  WaitReadable();
+  listeners_.push_back(std::move(listener));
   return Status();
 }
 
 void Acceptor::Close() {
   rest_.Cancel();
-  listener_ = nullptr;
+  listeners_.clear();
   if (spare_descriptor_ >= 0) close(std::exchange(spare_descriptor_, -1));
 }
 
@@ -114,40 +149,42 @@ void Acceptor::Resume() {
 }
 
 void Acceptor::WaitReadable() {
-  if (!MayAccept() || std::exchange(listener_->waiting, true)) return;
-  // Not async_accept: a pause must leave the next connection in the backlog.
-  listener_->socket.async_wait(
-      asio::socket_base::wait_read,
-      [this, listener = std::weak_ptr(listener_)](const asio::error_code&) {
-        if (!listener.expired()) OnReadable();
-      });
+  if (!MayAccept()) return;
+  for (const std::shared_ptr<Listener>& listener : listeners_) {
+    if (std::exchange(listener->waiting, true)) continue;
+    // Not async_accept: a pause must leave the next connection in the backlog.
+    listener->socket.async_wait(asio::socket_base::wait_read,
+                                [this, open = std::weak_ptr(listener)](const asio::error_code&) {
+                                  if (const auto readable = open.lock()) OnReadable(readable);
+                                });
+  }
 }
 
-void Acceptor::OnReadable() {
+void Acceptor::OnReadable(const std::shared_ptr<Listener>& listener) {
   for (int i = 0; i < kAcceptsPerTurn && MayAccept(); ++i) {
     const Duration wait = rate_.Wait(reactor_.now());
     if (wait > Duration(0)) {
       PauseFor(wait);
       break;
     }
-    const Accepted accepted = AcceptOne();
+    const Accepted accepted = AcceptOne(*listener);
     if (accepted == Accepted::kNone) break;
-    if (accepted == Accepted::kExhausted) OnExhausted();
+    if (accepted == Accepted::kExhausted) OnExhausted(*listener);
   }
   // After Asio's handlers: among them, the next wait could end in the same turn.
-  reactor_.Post([this, listener = std::weak_ptr(listener_)] {
-    if (listener.expired()) return;
-    listener_->waiting = false;
+  reactor_.Post([this, open = std::weak_ptr(listener)] {
+    if (open.expired()) return;
+    open.lock()->waiting = false;
     WaitReadable();
   });
 }
 
-Acceptor::Accepted Acceptor::AcceptOne() {
-  Tcp::endpoint from;
+Acceptor::Accepted Acceptor::AcceptOne(Listener& listener) {
+  Stream::endpoint from;
   asio::error_code error;
-  if (const int fd = listener_->Accept(from, error); fd >= 0) {
+  if (const int fd = listener.Accept(from, error); fd >= 0) {
     rate_.Take(reactor_.now());
-    Admit(fd, HostPortOf(from).ToString());
+    Admit(fd, (listener.address.is_unix ? listener.address : HostPortOf(from)).ToString());
     return Accepted::kOne;
   }
   switch (error.value()) {
@@ -197,12 +234,12 @@ std::optional<Acceptor::Full> Acceptor::Reached(size_t of_host, size_t spare) co
   return std::nullopt;
 }
 
-void Acceptor::OnExhausted() {
+void Acceptor::OnExhausted(Listener& listener) {
   if (spare_descriptor_ >= 0) {
     close(std::exchange(spare_descriptor_, -1));
-    Tcp::endpoint from;
+    Stream::endpoint from;
     asio::error_code error;
-    if (const int fd = listener_->Accept(from, error); fd >= 0) {
+    if (const int fd = listener.Accept(from, error); fd >= 0) {
       if (options_.on_full) options_.on_full({.limit = Limit::kDescriptors, .fd = fd});
       counters_.refused.fetch_add(1, std::memory_order_relaxed);
       close(fd);

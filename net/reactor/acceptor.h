@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A listening socket of our own, so that we decide what happens when it gets crowded:
+// Listening sockets of our own (TCP, Unix or one of each), so that we decide what happens when it gets crowded:
 //   too many connections, or too many from one address: accepted and closed at once, counted as
 //   refused, but for a few that get a spare place; too many per second: left in the kernel's
 //   backlog until the rate allows them; no descriptor left (EMFILE, ENFILE, ENOBUFS): the spare
@@ -13,6 +13,8 @@
 // Listen names the address and the cause (ALREADY_EXISTS: somebody else listens there).
 #pragma once
 
+#include <sys/types.h>
+
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -21,6 +23,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "common/status.h"
 #include "net/reactor/host_port.h"
@@ -33,7 +36,7 @@ namespace belfry::reactor {
 class Acceptor final {
  public:
   // A connected, non-blocking, close-on-exec descriptor that now belongs to the receiver, and where
-  // it comes from ("10.0.0.7:51234").
+  // it comes from ("10.0.0.7:51234"; of a Unix socket, that socket's address).
   using OnAccept = std::function<void(int fd, std::string peer_address)>;
   enum class Limit : uint8_t { kConnections, kPerAddress, kDescriptors };
   // A connection that came when a limit was reached.
@@ -63,6 +66,8 @@ class Acceptor final {
     std::function<void(const Full&)> on_full{};
     // Whether "[::]" also serves IPv4 is left to the system.
     bool dual_stack = false;
+    // Of a Unix socket's file.
+    mode_t socket_mode = 0660;
   };
   struct Counters {
     std::atomic<uint64_t> accepted{0};
@@ -76,8 +81,9 @@ class Acceptor final {
   Acceptor(const Acceptor&) = delete;
   Acceptor& operator=(const Acceptor&) = delete;
 
-  Status Listen(std::string_view address);
-  // With the real port where port 0 was asked for.
+  // See ListenAddresses.
+  Status Listen(std::string_view addresses);
+  // With the real port where port 0 was asked for. The Unix socket only if there is no other.
   const HostPort& local_address() const { return local_address_; }
   // No more connections ever; those open stay.
   void Close();
@@ -93,22 +99,23 @@ class Acceptor final {
   struct Listener;
   enum class Accepted { kOne, kNone, kExhausted };
 
+  Status ListenOn(const HostPort& address);
   void WaitReadable();
-  void OnReadable();
-  Accepted AcceptOne();
+  void OnReadable(const std::shared_ptr<Listener>& listener);
+  Accepted AcceptOne(Listener& listener);
   void Admit(int fd, std::string peer_address);
   // Which limit is reached with so many connections of that host, if it is raised by `spare`.
   std::optional<Full> Reached(size_t of_host, size_t spare) const;
-  void OnExhausted();
+  void OnExhausted(Listener& listener);
   void PauseFor(Duration duration);
   void OpenSpare();
-  bool MayAccept() const { return !paused_ && !resting_ && listener_ != nullptr; }
+  bool MayAccept() const { return !paused_ && !resting_ && !listeners_.empty(); }
 
   Reactor& reactor_;
   const Options options_;
   const OnAccept on_accept_;
   HostPort local_address_;
-  std::shared_ptr<Listener> listener_;
+  std::vector<std::shared_ptr<Listener>> listeners_;
   int spare_descriptor_ = -1;
   TokenBucket rate_;
   Timer rest_;

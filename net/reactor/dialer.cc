@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <utility>
 
@@ -23,7 +24,7 @@ constexpr size_t kAddressesMax = 32;
 
 // A port in the range that the system gives to clients may be given to this very connection: it
 // then reaches itself.
-bool ReachedItself(const TcpSocket& socket) {
+bool ReachedItself(const StreamSocket& socket) {
   asio::error_code error;
   return socket.local_endpoint(error) == socket.remote_endpoint(error) && !error;
 }
@@ -34,7 +35,7 @@ struct Dialer::Attempt {
   Attempt(const IoExecutor& executor, HostPort to) : address(std::move(to)), socket(executor) {}
 
   const HostPort address;
-  TcpSocket socket;  // closed once it has failed
+  StreamSocket socket;  // closed once it has failed
   asio::error_code error;
 };
 
@@ -79,13 +80,13 @@ void Dialer::TryNext() {
                                 [](const auto& attempt) { return attempt->socket.is_open(); });
   if (open || more_) return;
   const bool nobody = std::all_of(attempts_.begin(), attempts_.end(), [](const auto& attempt) {
-    return attempt->error == asio::error::connection_refused;
+    return attempt->error == asio::error::connection_refused || attempt->error.value() == ENOENT;
   });
   Finish(MakeStatus(nobody ? StatusCode::kNotFound : StatusCode::kUnavailable, Story()));
 }
 
 bool Dialer::Begin(const std::shared_ptr<Attempt>& attempt) {
-  const Tcp::endpoint endpoint = EndpointOf(attempt->address);
+  const Stream::endpoint endpoint = EndpointOf(attempt->address);
   attempt->error = OpenSocket(attempt->socket, endpoint.protocol());
   if (attempt->error) return false;
   // The other end hears of this in the first packet, and keeps to it as well.

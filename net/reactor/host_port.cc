@@ -4,11 +4,13 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <netinet/in.h>
+#include <sys/un.h>
 
 #include <charconv>
 #include <cstring>
 
 #include "common/check.h"
+#include "common/unix_address.h"
 
 namespace belfry::reactor {
 namespace {
@@ -45,10 +47,15 @@ StatusOr<HostPort> HostPort::Parse(std::string_view text) {
 }
 
 std::string HostPort::ToString() const {
+  if (is_unix) return std::string(kUnixScheme) + host;
   return v6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
 HostPort HostPort::FromSockaddr(const sockaddr_storage& storage) {
+  if (storage.ss_family == AF_UNIX) {
+    const auto& local = reinterpret_cast<const sockaddr_un&>(storage);
+    return Unix({local.sun_path, strnlen(local.sun_path, sizeof(local.sun_path))});
+  }
   HostPort parsed;
   char text[INET6_ADDRSTRLEN] = "";
   if (storage.ss_family == AF_INET6) {
@@ -67,6 +74,13 @@ HostPort HostPort::FromSockaddr(const sockaddr_storage& storage) {
 
 socklen_t HostPort::ToSockaddr(sockaddr_storage& storage) const {
   std::memset(&storage, 0, sizeof(storage));
+  if (is_unix) {
+    auto* address = reinterpret_cast<sockaddr_un*>(&storage);
+    address->sun_family = AF_UNIX;
+    BELFRY_CHECK(IsUnixPath(host));
+    host.copy(address->sun_path, host.size());
+    return sizeof(*address);
+  }
   if (v6) {
     auto* address = reinterpret_cast<sockaddr_in6*>(&storage);
     address->sin6_family = AF_INET6;
@@ -95,6 +109,10 @@ bool IsLoopback(std::string_view host) {
   if (inet_pton(AF_INET6, terminated.c_str(), &v6) != 1) return false;
   if (IN6_IS_ADDR_LOOPBACK(&v6)) return true;
   return IN6_IS_ADDR_V4MAPPED(&v6) && v6.s6_addr[12] == 127;
+}
+
+bool IsOnThisMachine(std::string_view address) {
+  return IsUnixAddress(address) || IsLoopback(HostOf(address));
 }
 
 }  // namespace belfry::reactor

@@ -21,6 +21,7 @@
 
 #include <asio/basic_signal_set.hpp>
 #include <asio/executor_work_guard.hpp>
+#include <asio/generic/stream_protocol.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 #include <asio/ip/v6_only.hpp>
@@ -36,13 +37,18 @@ namespace belfry::reactor {
 // The default executor is type-erased, which costs memory in each object and time in each handler.
 using IoExecutor = asio::io_context::executor_type;
 using Tcp = asio::ip::tcp;
-using TcpSocket = asio::basic_stream_socket<Tcp, IoExecutor>;
+// TCP, or a Unix socket.
+using Stream = asio::generic::stream_protocol;
+using StreamSocket = asio::basic_stream_socket<Stream, IoExecutor>;
 
-inline Tcp::endpoint EndpointOf(const HostPort& address) {
-  return {asio::ip::make_address(address.host), address.port};
+inline Stream::endpoint EndpointOf(const HostPort& address) {
+  sockaddr_storage storage;
+  const socklen_t size = address.ToSockaddr(storage);
+  return {&storage, size};
 }
 
-inline HostPort HostPortOf(const Tcp::endpoint& endpoint) {
+template <class Endpoint>
+HostPort HostPortOf(const Endpoint& endpoint) {
   sockaddr_storage storage = {};
   std::memcpy(&storage, endpoint.data(), endpoint.size());
   return HostPort::FromSockaddr(storage);
@@ -50,7 +56,7 @@ inline HostPort HostPortOf(const Tcp::endpoint& endpoint) {
 
 // Asio's own `open` would let child processes inherit the socket.
 template <class Socket>
-asio::error_code OpenSocket(Socket& socket, const Tcp& protocol) {
+asio::error_code OpenSocket(Socket& socket, const Stream& protocol) {
   const int fd = ::socket(protocol.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return {errno, asio::error::get_system_category()};
   asio::error_code error;

@@ -20,6 +20,7 @@
 #include "net/rpc/tls_transport.h"
 #include "common/check.h"
 #include "common/duration.h"
+#include "common/unix_address.h"
 
 namespace belfry::rpc {
 namespace {
@@ -37,12 +38,20 @@ ConnectionLimits LimitsOf(const ClientOptions& options) {
   return limits;
 }
 
+// A Unix socket is one node, and has no TLS.
+ClientOptions ForItsAddress(ClientOptions options) {
+  if (!IsUnixAddress(options.address)) return options;
+  options.shortcuts.clear();
+  options.tls_context = nullptr;
+  return options;
+}
+
 }  // namespace
 
 class ClientConnection::Link final : public Http2Connection::Host {
  public:
   Link(reactor::Reactor& reactor, ClientOptions options, Owner& owner)
-      : options_(std::move(options)),
+      : options_(ForItsAddress(std::move(options))),
         limits_(LimitsOf(options_)),
         counters_(options_.counters != nullptr ? options_.counters
                                                : std::make_shared<ConnectionCounters>()),
@@ -57,7 +66,9 @@ class ClientConnection::Link final : public Http2Connection::Host {
                                         ? options_.read_buffer
                                         : std::span(own_buffer_.get(), kReadBufferBytes),
                      .scheme = options_.tls_context == nullptr ? "http" : "https",
-                     .authority = options_.address},
+                     .authority = IsUnixAddress(options_.address)
+                                      ? "localhost"
+                                      : std::string_view(options_.address)},
         owner_(&owner),
         patience_(reactor, [this] { OnConnectTimeout(); }) {
     patience_.StartOnce(options_.connect_timeout);
@@ -83,6 +94,9 @@ class ClientConnection::Link final : public Http2Connection::Host {
 
   void LookUp(const std::string& address) {
     ++unanswered_;
+    if (const auto path = UnixPathOf(options_.address); path && IsUnixPath(*path)) {
+      return OnAddresses(std::vector{reactor::HostPort::Unix(*path)});
+    }
     lookups_.push_back(std::make_unique<reactor::NameLookup>(
         environment_.reactor, address, [this](const auto& found) { OnAddresses(found); }));
   }
@@ -110,7 +124,7 @@ class ClientConnection::Link final : public Http2Connection::Host {
   // Its text begins with the address if that is numeric.
   Status NotReached(const Status& why) const {
     const std::string story = MessageOf(why);
-    if (story.starts_with(options_.address)) {
+    if (story.starts_with(options_.address) || IsUnixAddress(options_.address)) {
       return MakeStatus(why.code(), fmt::format("cannot connect to {}", story));
     }
     return MakeStatus(why.code(),

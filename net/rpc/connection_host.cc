@@ -11,6 +11,7 @@
 #include "net/rpc/socket_transport.h"
 #include "net/rpc/tls_transport.h"
 #include "common/check.h"
+#include "common/unix_address.h"
 
 namespace belfry::rpc {
 
@@ -33,13 +34,13 @@ ConnectionHost::ConnectionHost(reactor::Reactor& reactor, const ServiceTable& ta
 
 ConnectionHost::~ConnectionHost() { BELFRY_CHECK(connections_.empty()); }
 
-std::unique_ptr<Transport> ConnectionHost::MakeTransport(int fd) {
-  if (!tls_context_) return std::make_unique<SocketTransport>(fd);
+std::unique_ptr<Transport> ConnectionHost::MakeTransport(int fd, std::string_view peer_address) {
+  if (!tls_context_ || IsUnixAddress(peer_address)) return std::make_unique<SocketTransport>(fd);
   return TlsTransport::Make(tls_context_(), fd);
 }
 
 void ConnectionHost::Adopt(int fd, std::string peer_address) {
-  std::unique_ptr<Transport> transport = MakeTransport(fd);
+  std::unique_ptr<Transport> transport = MakeTransport(fd, peer_address);
   if (transport == nullptr) {
     environment_.counters.tls_failures.fetch_add(1, std::memory_order_relaxed);
     close(fd);

@@ -75,7 +75,7 @@ class ConnectionHost final : public Http2Connection::Host {
 
   // Null if there is none.
   ConnectionHost* SiblingOn(const reactor::Reactor& reactor) const;
-  std::unique_ptr<Transport> MakeTransport(int fd);
+  std::unique_ptr<Transport> MakeTransport(int fd, std::string_view peer_address);
   void Drop(const std::string& peer_address);
   Http2Connection& Keep(std::shared_ptr<Http2Connection> connection);
   std::shared_ptr<Http2Connection> Forget(Http2Connection& connection);

@@ -36,7 +36,7 @@ Http2Connection::Http2Connection(Host& host, int fd, std::unique_ptr<Transport> 
       path_(fd, peer_address, reactor().now()) {
   transport_->LimitPackets(path_.packet_bytes());
   peer_.packet_bytes = path_.packet_bytes();
-  peer_.loopback = reactor::IsLoopback(reactor::HostOf(peer_address));
+  peer_.loopback = reactor::IsOnThisMachine(peer_address);
   peer_.address = std::move(peer_address);
 }
 

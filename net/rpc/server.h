@@ -37,7 +37,7 @@ struct ServerOptions {
   const ServiceTable* spare_table = nullptr;
   ConnectionLimits limits = {};
   // The TLS context for the next connection: a new one per generation of certificates. Empty:
-  // plaintext. Called on any reactor's thread.
+  // plaintext, as a Unix socket always is. Called on any reactor's thread.
   std::function<std::shared_ptr<SSL_CTX>()> tls_context = {};
   // Why the server refuses a client in the TLS handshake, or that one the server. Called on any
   // reactor's thread.

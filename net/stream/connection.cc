@@ -32,7 +32,7 @@ Connection::Connection(Host& host, int fd, std::unique_ptr<rpc::Transport> trans
       transport_(std::move(transport)),
       path_(fd, peer_address, host.reactor().now()) {
   transport_->LimitPackets(path_.packet_bytes());
-  peer_.loopback = reactor::IsLoopback(reactor::HostOf(peer_address));
+  peer_.loopback = reactor::IsOnThisMachine(peer_address);
   peer_.address = std::move(peer_address);
 }
 

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/unix_address.h"
 #include "net/reactor/placement.h"
 #include "net/rpc/socket_transport.h"
 #include "net/stream/silent_peer.h"
@@ -80,11 +81,13 @@ Server::~Server() { Stop(); }
 Status Server::Listen() {
   Status status;
   reactor::Acceptor::Options accept = options_.accept;
-  if (!options_.tls_context && !options_.full.empty()) {
+  if (!options_.full.empty()) {
     accept.on_full = [this, tell = accept.on_full](const reactor::Acceptor::Full& full) {
-      send(full.fd, options_.full.data(), options_.full.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-      // Unread input would make the kernel reset the connection, which can overtake the answer.
-      recv(full.fd, nullptr, kReadBufferBytes, MSG_DONTWAIT | MSG_TRUNC);
+      if (!UsesTls(full.peer_address)) {
+        send(full.fd, options_.full.data(), options_.full.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+        // Unread input would make the kernel reset the connection, which can overtake the answer.
+        recv(full.fd, nullptr, kReadBufferBytes, MSG_DONTWAIT | MSG_TRUNC);
+      }
       if (tell) tell(full);
     };
   }
@@ -96,6 +99,10 @@ Status Server::Listen() {
     local_address_ = acceptor_->local_address();
   });
   return status;
+}
+
+bool Server::UsesTls(std::string_view peer_address) const {
+  return options_.tls_context && !IsUnixAddress(peer_address);
 }
 
 void Server::OnAccept(int fd, std::string peer_address) {
@@ -111,7 +118,7 @@ void Server::OnAccept(int fd, std::string peer_address) {
 void Server::Adopt(Hall& hall, int fd, std::string peer_address) {
   std::unique_ptr<rpc::Transport> transport;
   if (service_.open() && !stopped_) {
-    if (options_.tls_context) {
+    if (UsesTls(peer_address)) {
       transport =
           rpc::TlsTransport::Make(options_.tls_context(), fd, rpc::TlsTransport::Inside::kOther);
     } else {

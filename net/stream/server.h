@@ -73,6 +73,7 @@ class Server {
  private:
   class Hall;
 
+  bool UsesTls(std::string_view peer_address) const;
   void OnAccept(int fd, std::string peer_address);
   void Adopt(Hall& hall, int fd, std::string peer_address);
   void Leave(Hall& hall, const std::string& peer_address);

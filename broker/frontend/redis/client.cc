@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/frontend/redis/upstream_connection.h"
+#include "common/unix_address.h"
 
 namespace belfry::frontend::redis {
 
@@ -54,6 +55,12 @@ std::unique_ptr<Upstream> Client::OpenUpstream(const UpstreamState& state, Durat
   return std::make_unique<UpstreamConnection>(connection_.reactor(), host_.read_buffer,
                                               *host_.context.upstream, host_.part.upstream_lookup,
                                               state, pause, user);
+}
+
+// Sentinel's answers have a host and a port.
+std::string Client::OwnAddress() const {
+  if (!IsUnixAddress(connection_.peer().address)) return connection_.OwnAddress();
+  return "127.0.0.1:" + std::to_string(host_.context.port);
 }
 
 }  // namespace belfry::frontend::redis

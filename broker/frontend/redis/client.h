@@ -47,7 +47,7 @@ class Client final : public stream::Talk, private Conversation::Owner {
   bool AskArrival() override;
   void AskRelayed() override;
   void AskInfo(std::vector<std::string> sections) override;
-  std::string OwnAddress() const override { return connection_.OwnAddress(); }
+  std::string OwnAddress() const override;
   std::unique_ptr<Upstream> OpenUpstream(const UpstreamState& state, Duration pause,
                                          Upstream::User& user) override;
 

@@ -3,8 +3,10 @@
 // One gRPC call: POST over HTTP/2, whose body is messages with a prefix of five bytes, both ways. It has a connection of its own,
 // or one that it shares with others.
 import http2 from 'node:http2';
+import net from 'node:net';
 import tls from 'node:tls';
 import { explainConnectFailure } from './connect-failure.js';
+import { unixPath } from './endpoints.js';
 import { BelfryError, errorOfStatus } from './errors.js';
 import { compress, inflate, refusalOfGzip } from './gzip.js';
 import { Status } from './wire.js';
@@ -27,7 +29,7 @@ export interface CallEvents {
 }
 
 export interface CallTarget {
-  /** HOST:PORT */
+  /** HOST:PORT or unix:PATH */
   address: string;
   tls?: tls.ConnectionOptions;
   /** Other names that the certificate may be for. */
@@ -95,7 +97,9 @@ export class SharedConnections {
 }
 
 function open({ address, tls, names }: CallTarget): http2.ClientHttp2Session {
-  const session = http2.connect(`${tls ? 'https' : 'http'}://${address}`, {
+  const path = unixPath(address);
+  const session = http2.connect(`${tls ? 'https' : 'http'}://${path === undefined ? address : 'localhost'}`, {
+    ...(path !== undefined && { createConnection: () => net.connect({ path }) }),
     settings: { enablePush: false, initialWindowSize: WINDOW, maxFrameSize: 64 << 10 },
     // MB. With more than that to be written, Node drops what headers come: the status of the call.
     maxSessionMemory: 1024,

@@ -242,7 +242,7 @@ export class Connection {
     this.problem = why;
     if (why.code === 'SLOW_SUBSCRIBER') this.routes.endSlow(why);
     if (why.code === 'TAKEN_OVER' || (this.isGzipRefused && this.#connects > 0)) this.notices.report(why);
-    if (wasLive && !this.#moving) this.#endpoints.prefer([this.#nodeAddress, this.#endpoint]);
+    if (wasLive && !this.#moving) this.#endpoints.preferSame(this.#endpoint, this.#nodeAddress);
     let wait = this.#attempts.next();
     if (wasLive) {
       this.#attempts.reset();

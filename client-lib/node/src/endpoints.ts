@@ -7,10 +7,22 @@ import { InvalidOption } from './errors.js';
 const DEFAULT_PORT = 7450;
 // More than a cluster has nodes. Their addresses may change with each restart.
 const FORMER_MAX = 16;
+const PATH_BYTES_MAX = 107;
 
-/** HOST:PORT of what people write: a port can be left out, an IPv6 address has brackets or no port. */
+/** Of unix:PATH, unix://PATH or an absolute path. "unix:7450" is a port of a host named unix. */
+export function unixPath(address: string): string | undefined {
+  const [, afterScheme, alone] = /^(?:unix:(?:\/\/)?(?!\d+$)(.*)|(\/.*))$/s.exec(address) ?? [];
+  return alone ?? afterScheme;
+}
+
+/** HOST:PORT or unix:PATH of what people write: a port can be left out, an IPv6 address has brackets or no port. */
 export function checkAddress(address: unknown): string {
   const text = String(address).trim();
+  const path = unixPath(text);
+  if (path !== undefined) {
+    if (path !== '' && Buffer.byteLength(path) <= PATH_BYTES_MAX && !path.includes('\0')) return `unix:${path}`;
+    throw new InvalidOption(`servers: ${JSON.stringify(address)}: the path of a Unix socket has 1 to ${PATH_BYTES_MAX} bytes`);
+  }
   const [, name, port] = /^(\[[0-9a-f:.%]+\]|[^\s:/@]+)(?::(\d{1,5}))?$/i.exec(text) ?? [];
   if (name !== undefined && (port === undefined || (Number(port) > 0 && Number(port) < 65_536))) return `${name}:${port ?? DEFAULT_PORT}`;
   if (/^[0-9a-f:]+$/i.test(text) && text.split(':').length > 2) return `[${text}]:${DEFAULT_PORT}`;
@@ -43,14 +55,24 @@ export class Endpoints {
   }
   /** These are tried next, once. */
   prefer(addresses: string[]): void {
-    this.#preferred = [...new Set(addresses.filter(address => address !== ''))];
+    this.#preferred = [...new Set(this.#allowed(addresses))];
+  }
+  /** The node that was reached at `address`. A name may stand for all nodes, but a Unix socket is one. */
+  preferSame(address: string, nodeAddress: string): void {
+    this.prefer(unixPath(address) === undefined ? [nodeAddress, address] : [address]);
   }
   /** What a node says of its cluster. One that says nothing takes nothing back. */
-  learn(told: string[]): void {
+  learn(said: string[]): void {
+    const told = this.#allowed(said);
     if (told.length === 0) return;
     this.#all = [...new Set([...this.#named, ...told])];
     this.#former = [...this.#told, ...this.#former].filter(address => !this.#all.includes(address)).slice(0, FORMER_MAX);
     this.#told = told;
+  }
+
+  // Only the application names Unix sockets.
+  #allowed(addresses: string[]): string[] {
+    return addresses.filter(address => address !== '' && (unixPath(address) === undefined || this.#named.includes(address)));
   }
 }
 

@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { createSecureContext, type ConnectionOptions } from 'node:tls';
 import { checkAboveZero, checkFunctions, checkNames, checkSignal, describe, isGiven } from './arguments.js';
 import type { CallTarget } from './call.js';
+import { unixPath } from './endpoints.js';
 import { InvalidOption, toError, type BelfryError } from './errors.js';
 import { whyNoTopic } from './filter.js';
 import type { PositionStore } from './positions.js';
@@ -117,8 +118,9 @@ function nameOfProcess(): string {
 
 /** A node, as a connection finds it that begins now. */
 export async function targetOf(address: string, options: CheckedOptions): Promise<CallTarget> {
-  const names = options.servers.map(server => server.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''));
-  return { address, tls: tlsOf(options.tls), names, gzip: options.compression === 'gzip', authorization: await authorizationOf(options) };
+  const isTcp = (server: string): boolean => unixPath(server) === undefined;
+  const names = options.servers.filter(isTcp).map(server => server.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''));
+  return { address, tls: isTcp(address) ? tlsOf(options.tls) : undefined, names, gzip: options.compression === 'gzip', authorization: await authorizationOf(options) };
 }
 
 function tlsOf(tls: boolean | TlsFiles | undefined): ConnectionOptions | undefined {

@@ -3,7 +3,7 @@
 // The option `servers`: addresses, or belfry://[USER[:PASSWORD]@]HOST[:PORT][,HOST[:PORT]...]. No error quotes a URL, because any part
 // of a mistyped one may be the password.
 import { describe } from './arguments.js';
-import { checkAddress } from './endpoints.js';
+import { checkAddress, unixPath } from './endpoints.js';
 import { InvalidOption } from './errors.js';
 
 export interface Servers {
@@ -32,8 +32,9 @@ export function checkServers(given: unknown): Servers {
 function parse(name: string, given: string): Servers {
   const text = given.trim();
   const isUrl = text.startsWith(SCHEME);
-  if (!isUrl && /[@/]/.test(text)) throw new InvalidOption(`${name}: not an address; use HOST:PORT, or a URL of the form ${EXAMPLE}`);
-  if (!isUrl && name === 'servers') return { addresses: text.split(',').map(checkAddress) };
+  const hosts = text.split(',').filter(part => unixPath(part.trim()) === undefined).join();
+  if (!isUrl && /[@/]/.test(hosts)) throw new InvalidOption(`${name}: not an address; use HOST:PORT, or a URL of the form ${EXAMPLE}`);
+  if (!isUrl && (name === 'servers' || hosts !== text)) return { addresses: text.split(',').map(checkAddress) };
   const rest = isUrl ? text.slice(SCHEME.length) : text;
   const at = rest.lastIndexOf('@');
   let addresses;

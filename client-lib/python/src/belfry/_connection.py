@@ -195,7 +195,7 @@ class Connection:
         self.problem = why
         self._failures += 1
         if lived is not None and not self._moving:
-            self._endpoints.prefer([self._node_address, self._endpoint])
+            self._endpoints.prefer_same(self._endpoint, self._node_address)
         self._timers.set("retry", self._wait_after(why, lived), self._attempt)
         self._moving = False
         if why.code == "STALE_INCARNATION" and not self._ever_live:

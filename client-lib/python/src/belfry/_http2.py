@@ -13,7 +13,7 @@ from urllib.parse import unquote
 import hpack
 
 from . import _tls
-from ._endpoints import split_address
+from ._endpoints import split_address, unix_path
 from ._errors import BelfryError, describe, error_of_status
 from ._gzip import compress, refusal_of_gzip
 
@@ -180,6 +180,7 @@ class Call:
 class Http2Connection(asyncio.BufferedProtocol):
     def __init__(self, address: str, secure: bool, gzip: bool) -> None:
         self.address = address
+        self._authority = address if unix_path(address) is None else "localhost"
         self.gzip = gzip
         """Its calls compress large messages, in both directions."""
         self.calls: dict[int, Call] = {}
@@ -214,7 +215,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         self._next_stream += 2
         self.usable = self.usable and stream < 1 << 30
         headers = [(":method", "POST"), (":scheme", "https" if self._secure else "http"),
-                   (":path", f"/belfry.v1.{method}"), (":authority", self.address),
+                   (":path", f"/belfry.v1.{method}"), (":authority", self._authority),
                    ("content-type", "application/grpc"), ("te", "trailers")]
         if self.gzip:
             headers += [("grpc-encoding", "gzip"), ("grpc-accept-encoding", "gzip")]
@@ -372,7 +373,8 @@ def _failure_of(address: str, error: BaseException | None, secure: bool) -> Belf
         hint = ("it may need a client certificate, or not use TLS on this port" if secure
                 else "if it uses TLS on this port, set `tls`")
         return BelfryError("CONNECTION_LOST", f"{address} closed the connection; {hint}", retryable=True, cause=error)
-    why = os.strerror(error.errno) if isinstance(error, ConnectionError) and error.errno else describe(error)
+    is_plain = isinstance(error, (ConnectionError, FileNotFoundError, PermissionError))
+    why = os.strerror(error.errno) if is_plain and isinstance(error, OSError) and error.errno else describe(error)
     return BelfryError("CONNECTION_LOST", f"{address}: {why}", retryable=True, advise=True, cause=error)
 
 
@@ -381,8 +383,13 @@ async def dial(address: str, tls: ssl.SSLContext | None, servers: Sequence[str],
     each other's plain addresses."""
     failures: list[Exception] = []
     try:
+        if (path := unix_path(address)) is not None:
+            tls = None
+            return (await asyncio.get_running_loop().create_unix_connection(
+                lambda: Http2Connection(address, False, gzip), path))[1]
         host, port = split_address(address)
-        for name in dict.fromkeys([host, *(split_address(server)[0] for server in servers)]):
+        others = [split_address(server)[0] for server in servers if unix_path(server) is None]
+        for name in dict.fromkeys([host, *others]):
             try:
                 return (await asyncio.get_running_loop().create_connection(
                     lambda: Http2Connection(address, tls is not None, gzip), host, port, ssl=tls,

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 from urllib.parse import unquote
 
-from ._endpoints import check_address, unique
+from ._endpoints import check_address, unique, unix_path
 from ._errors import InvalidOption
 
 _SCHEME = "belfry://"
@@ -36,10 +36,14 @@ def check_servers(given: object) -> Servers:
 def _parse(name: str, given: str) -> Servers:
     text = given.strip()
     if not text.startswith(_SCHEME):
-        if "@" in text or "/" in text:
+        parts = [part.strip() for part in text.split(",")]
+        hosts = "".join(part for part in parts if unix_path(part) is None)
+        if "@" in hosts or "/" in hosts:
             raise InvalidOption(f"{name}: not an address; use HOST:PORT, or a URL of the form {_FORM}")
         if name == "servers":
             return Servers(unique(map(check_address, text.split(","))))
+        if unix_path(text) is not None:
+            return Servers(unique(map(check_address, parts)))
     login, at, hosts = text.removeprefix(_SCHEME).rpartition("@")
     try:
         addresses = unique(map(check_address, hosts.removesuffix("/").split(",")))
