@@ -11,7 +11,8 @@ belfry_library(belfry_load_client
 # Only `./dev bench` and `./dev test --long` need it: without the packages of [bench] it is not built.
 if(TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
   set(sources idle_clients.cc main.cc nats_connect.cc nats_replay.cc nats_system.cc process_cpu.cc readers.cc
-              redis_connection.cc redis_publisher.cc redis_replay.cc redis_subscribers.cc redis_system.cc web_system.cc)
+              redis_connection.cc redis_publisher.cc redis_replay.cc redis_subscribers.cc redis_system.cc
+              result_load.cc small_load.cc web_system.cc)
   # Two systems of one kind have the same helpers.
   set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   belfry_executable(belfry_peer_bench SOURCES ${sources}
@@ -20,6 +21,9 @@ if(TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
     DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
   belfry_executable(belfry_counts_bench SOURCES counts_main.cc nats_connect.cc redis_connection.cc small_load.cc
     DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
+  # A comparison loads the client library of an older revision, which may lack functions that it does not call then.
+  target_link_options(belfry_peer_bench PRIVATE -Wl,-z,lazy)
+  target_link_options(belfry_counts_bench PRIVATE -Wl,-z,lazy)
   add_dependencies(belfry_benchmarks belfry_peer_bench belfry_presence_bench belfry_counts_bench)
   if(TARGET PkgConfig::RABBITMQ)
     belfry_executable(belfry_groups_bench SOURCES groups_main.cc nats_connect.cc redis_connection.cc small_load.cc

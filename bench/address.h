@@ -12,7 +12,7 @@ namespace belfry::bench {
 
 struct Address {
   std::string host;
-  uint16_t port = 0;
+  uint16_t port = 0;  // 0: `host` is the path of a Unix socket
 };
 
 }  // namespace belfry::bench

@@ -26,7 +26,9 @@
 #include "bench/process_cpu.h"
 #include "bench/redis_replay.h"
 #include "bench/redis_system.h"
+#include "bench/result_load.h"
 #include "bench/web_system.h"
+#include "common/unix_address.h"
 #include "common/version.h"
 
 namespace belfry::bench {
@@ -45,6 +47,10 @@ struct Invocation {
   Load load;
   // Subscribers connect, and nothing is published.
   bool idle = false;
+  bool inline_executor = false;
+  // See ResultLoad.
+  bool result = false;
+  bool future = false;
   // Instead of `load`.
   bool replay = false;
   bool only_read = false;
@@ -66,6 +72,7 @@ Duration FromSeconds(double seconds) {
 }
 
 std::optional<Address> ParseAddress(const std::string& text) {
+  if (const auto path = UnixPathOf(text)) return Address{std::string(*path)};
   const size_t colon = text.rfind(':');
   if (colon == std::string::npos || colon == 0) return std::nullopt;
   char* end = nullptr;
@@ -155,6 +162,10 @@ std::optional<int> Parse(int argc, char** argv, Invocation& invocation) {
       ->check(CLI::Range(0.0, 3600.0));
   app.add_flag("--idle", invocation.idle,
                "publish nothing: say when all subscribers are connected, and stay until ended");
+  app.add_flag("--inline", invocation.inline_executor, "belfry: with the inline executor");
+  CLI::Option* const result =
+      app.add_flag("--result", invocation.result, "no subscribers: wait for each publish's result");
+  app.add_flag("--future", invocation.future, "belfry: wait on a future")->needs(result);
   AddReplayOptions(app, invocation);
   app.footer(
       "Example:\n  belfry_peer_bench redis --server 127.0.0.1:6379 --subscribers 10 --seconds 2");
@@ -171,8 +182,8 @@ std::optional<int> Parse(int argc, char** argv, Invocation& invocation) {
     Fail("SYSTEM and --server HOST:PORT are needed; see belfry_peer_bench --help");
     return 2;
   }
-  if (invocation.replay && invocation.system == "web") {
-    Fail("--replay is for belfry, redis and nats");
+  if ((invocation.replay || invocation.result) && invocation.system == "web") {
+    Fail("--replay and --result are for belfry, redis and nats");
     return 2;
   }
   for (const std::string& address : invocation.listen) {
@@ -216,6 +227,10 @@ BelfryDoor DoorOf(const Invocation& invocation) {
   door.options = [&invocation](size_t client) {
     ClientOptions options;
     options.endpoints = {ServerOf(invocation, client)};
+    if (invocation.inline_executor) {
+      options.executor = MakeInlineExecutor();
+      options.event_loop = EventLoop::kShared;
+    }
     return options;
   };
   door.explain_options = [](const Error& error) {
@@ -258,6 +273,11 @@ std::unique_ptr<ReplaySystem> MakeReplaySystem(const Invocation& invocation) {
 
 // JSON.
 StatusOr<std::string> Run(const Invocation& invocation) {
+  if (invocation.result) {
+    const Load& load = invocation.load;
+    return RunResultLoad({invocation.system, invocation.server, load.payload_bytes, load.warmup,
+                          load.measured, invocation.future});
+  }
   if (invocation.replay) {
     const ReplayPlan plan(invocation.replay_load, invocation.topic);
     const std::unique_ptr<ReplaySystem> system = MakeReplaySystem(invocation);

@@ -36,7 +36,8 @@ StatusOr<std::unique_ptr<RedisConnection>> RedisConnection::Open(const Address& 
                                                                  Duration patience) {
   const timeval timeout = ToTimeval(patience);
   redisContext* const context =
-      redisConnectWithTimeout(address.host.c_str(), address.port, timeout);
+      address.port == 0 ? redisConnectUnixWithTimeout(address.host.c_str(), timeout)
+                        : redisConnectWithTimeout(address.host.c_str(), address.port, timeout);
   BELFRY_CHECK(context != nullptr);  // out of memory
   std::unique_ptr<RedisConnection> connection(new RedisConnection(context));
   if (context->err != 0) {

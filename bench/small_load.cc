@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "common/unix_address.h"
+
 namespace belfry::bench {
 
 void Require(bool holds, std::string_view problem) {
@@ -31,6 +33,7 @@ double ScheduledSeconds(pid_t pid) {
 }
 
 Address AddressOf(const SmallLoad& options) {
+  if (const auto path = UnixPathOf(options.server)) return {std::string(*path)};
   const size_t colon = options.server.rfind(':');
   const auto port = static_cast<uint16_t>(std::atoi(options.server.c_str() + colon + 1));
   return {options.server.substr(0, colon), port};

@@ -31,7 +31,7 @@ import bench_websocket
 from bench_common import (add_seconds, bench_parser, check_programs, commit_to_compare, cpu_model, first_line, number,
                           raise_open_files, read_options, run_with_servers, server_version)
 from bench_scenarios import (ALL_LABELS, BEHIND_STEPS, CROWDS, GROUPS, METRICS, NEWER_REDIS, RATES, SCENARIOS, SHAPES,
-                             USUAL)
+                             TUNED, USUAL)
 from bench_servers import newer_redis
 from programs import answer_of
 
@@ -83,12 +83,15 @@ Examples:
                         help="maximum number of subscribers (%(default)s); idle uses fewer if the machine requires it")
     parser.add_argument("--compare", metavar="REV", help="compare with belfryd of this revision, which is built once")
     parser.add_argument("--both-ends", action="store_true", help="with --compare: also use its client library")
+    parser.add_argument("--unix", action="store_true", help="over Unix sockets, and so without NATS")
     options = read_options(parser, names, arguments, [each.name for each in USUAL], SCENARIOS)
     wanted = [GROUPS[name][1] if name in GROUPS else [SCENARIOS[name]] for name in options.names]
     options.scenarios = list({each.name: each for several in wanted for each in several}.values())
     options.commit = commit_to_compare(parser, options.compare)
     if options.both_ends and options.commit is None:
         parser.error("--both-ends needs --compare")
+    if options.unix and options.commit is not None:
+        parser.error("--unix compares with Redis; leave out --compare")
     return options
 
 
@@ -101,8 +104,10 @@ class Bench:
         self.with_peers = options.commit is None
         self.theirs = None if self.with_peers else options.commit[:12]
         self.systems = ["belfry", "redis", "nats"] if self.with_peers else ["belfry", self.theirs]
+        self.systems = [each for each in self.systems if each != "nats" or not options.unix]
         self.newer_redis = newer_redis() if self.with_peers else None
         self.systems += [NEWER_REDIS] if self.newer_redis else []
+        self.systems += [TUNED] if self.with_peers else []
         self.labels = {**ALL_LABELS, self.theirs: options.compare}
         self.binaries = {"belfry": options.bin}
         # The folders of other client libraries than this tree's.
@@ -120,16 +125,24 @@ class Bench:
         print(text, flush=True)
 
     def start_one(self, servers, system):
+        socket = self.folder / f"{system}.sock" if self.options.unix else None
         if system in self.binaries:
             # Today's default; of older revisions it is less than some scenarios need.
-            return servers.belfry(system, self.binaries[system], ["--set", "limits.connections_per_address=10000"])
-        if system == NEWER_REDIS:
-            return servers.redis(system, self.newer_redis)
-        return servers.redis() if system == "redis" else servers.nats()
+            words = ["--set", "limits.connections_per_address=10000"]
+            words += ["--set", f"listen.grpc=127.0.0.1:0,unix:{socket}"] if socket else []
+            server = servers.belfry(system, self.binaries[system], words)
+        elif system == "nats":
+            server = servers.nats()
+        else:
+            server = servers.redis(system, self.newer_redis if system == NEWER_REDIS else None,
+                                   ["--unixsocket", socket] if socket else [])
+        server.address = f"unix:{socket}" if socket else server.address
+        return server
 
     def start(self, servers):
         raise_open_files()
-        self.servers = {system: self.start_one(servers, system) for system in self.systems}
+        for system in self.systems:
+            self.servers[system] = self.servers["belfry"] if system == TUNED else self.start_one(servers, system)
 
     def machine(self):
         found = {"type": "machine", "command": self.command(), "cores": os.cpu_count(), "cpu": cpu_model(),
@@ -138,8 +151,8 @@ class Bench:
         versions = json.loads(first_line(self.options.bin / "belfry_peer_bench", "--versions"))
         found["clients"] = versions if self.with_peers else {"belfry": versions["belfry"]}
         found["servers"] = {
-            system: {"version": server_version(system, self.binaries.get(system)), "pid": server.pid,
-                     "address": server.address, "settings": server.settings}
+            system: {"version": server_version(self.server_of(system), self.binaries.get(self.server_of(system))),
+                     "pid": server.pid, "address": server.address, "settings": server.settings}
             for system, server in self.servers.items()}
         return found
 
@@ -152,24 +165,31 @@ class Bench:
         words += ["--clients", str(options.clients)] if options.clients != SCENARIOS["idle"].subscribers else []
         words += ["--compare", options.compare] if options.compare else []
         words += ["--both-ends"] if options.both_ends else []
+        words += ["--unix"] if options.unix else []
         words += ["--markdown"] if options.markdown else ["--json"] if options.json else []
         return shlex.join(words)
+
+    @staticmethod
+    def server_of(system):
+        return "belfry" if system == TUNED else system
 
     def protocol(self, system):
         if system == NEWER_REDIS:
             return "redis"
-        return system if self.with_peers else "belfry"
+        return self.server_of(system) if self.with_peers else "belfry"
 
     def generator(self, system):
         return [*bench_revision.with_library(self.libraries.get(system)), self.options.bin / "belfry_peer_bench",
-                self.protocol(system)]
+                self.protocol(system), *(["--inline"] if system == TUNED else [])]
 
     def words(self, system, scenario):
         server = self.servers[system]
         words = [*self.generator(system), "--server", server.address, "--server-pid", server.pid]
         words += ["--rate", scenario.rate] if scenario.rate else []
-        return [*words, "--publishers", scenario.publishers, "--subscribers", scenario.subscribers, "--topics",
-                scenario.topics, "--size", scenario.size, "--seconds", self.options.seconds, "--warmup",
+        words += scenario.words or ["--publishers", scenario.publishers, "--subscribers", scenario.subscribers,
+                                    "--topics", scenario.topics]
+        words += ["--future"] if "--result" in words and "--future" not in words and system in self.libraries else []
+        return [*words, "--size", scenario.size, "--seconds", self.options.seconds, "--warmup",
                 min(1.0, self.options.seconds / 5)]
 
     def run(self, system, scenario, servers):
@@ -223,6 +243,7 @@ class Bench:
         """(scenario, results) as each is done."""
         for scenario in self.options.scenarios:
             systems = [each for each in self.systems if scenario not in RATES or self.behind[each] < BEHIND_STEPS]
+            systems = [each for each in systems if each != TUNED or (scenario in USUAL and not scenario.words)]
             if not systems:
                 continue
             results = self.measure(scenario, systems, servers)

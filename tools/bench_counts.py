@@ -84,6 +84,7 @@ Examples:
   ./dev bench counts 1-to-10 --compare HEAD~1""", PROGRAMS, rounds=False)
     parser.add_argument("--messages", type=number(int, 1, 10_000), default=150, metavar="N",
                         help="average over so many messages (%(default)s)")
+    parser.add_argument("--threads", type=number(int, 1, 64), metavar="N", help="io.threads of Belfry (one per core)")
     parser.add_argument("--compare", metavar="REV",
                         help="compare with the broker and the client library of this revision, instead of Redis")
     options = read_options(parser, names, arguments)
@@ -119,16 +120,18 @@ class CountsBench:
         for file in files.values():
             file.unlink(missing_ok=True)
         self.servers.wrapper = tool.words(files["broker"]) if tool else []
+        threads = ["--set", f"io.threads={self.options.threads}"] if self.options.threads else []
         if system.binaries is None:
             server = self.servers.redis()
         elif system.client == "hiredis":
-            server = self.servers.belfry_as_redis(system.binaries)
+            server = self.servers.belfry_as_redis(system.binaries, threads)
         else:
-            server = self.servers.belfry("belfry", system.binaries, ["--set", "listen.peer="])
+            server = self.servers.belfry("belfry", system.binaries, ["--set", "listen.peer=", *threads])
         words = [*bench_revision.with_library(system.library), *(tool.words(files["client"]) if tool else []),
                  self.options.bin / "belfry_counts_bench", system.client, "--server", server.address, "--server-pid",
                  server.pid, "--subscribers", subscribers, "--messages", self.options.messages,
-                 *(["--period-us", tool.period_us] if tool else []), *(["--idle"] if idle else [])]
+                 *(["--period-us", tool.period_us] if tool else []), *(["--idle"] if idle else []),
+                 *(["--future"] if system.library else [])]
         said = answer_of("load", words, self.folder, RUN_PATIENCE_SECONDS, f"the load on {system.label}")
         self.servers.stop(server)
         if tool is None:
@@ -155,7 +158,8 @@ class CountsBench:
         check_programs(options.bin, PROGRAMS)
         systems = systems_of(options)
         title = headline(["counts", *(options.names if len(options.names) < len(SCENARIOS) else []), "--messages",
-                          str(options.messages), *(["--compare", options.compare] if options.compare else [])])
+                          str(options.messages), *(["--threads", str(options.threads)] if options.threads else []),
+                          *(["--compare", options.compare] if options.compare else [])])
         print(json.dumps({"type": "machine", "command": title}) if options.json else f"{title}.\n", flush=True)
         rows = []
         for name in options.names:

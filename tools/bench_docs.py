@@ -13,7 +13,7 @@ import bench_report
 from bench_plots import COLOURS, Line, Panel, svg
 from bench_replay_stores import STORES
 from bench_report import Results
-from bench_scenarios import ALL_LABELS, LABELS, METRICS, RATES, SCENARIOS, SIZES, Scenario
+from bench_scenarios import ALL_LABELS, LABELS, METRICS, RATES, SCENARIOS, SIZES, TUNED, Scenario
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = "benchmarks.md"
@@ -95,7 +95,7 @@ def time(micros: float) -> str:
 def lines_of(measured: dict[str, Results], scenarios: tuple[Scenario, ...], x: str, metric: str) -> list[Line]:
     """For each system the medians over the scenarios' field `x`; a round with a flaw leaves a system without."""
     found = []
-    for system, label in ALL_LABELS.items():
+    for system, label in ((system, label) for system, label in ALL_LABELS.items() if system != TUNED):
         spreads = [(getattr(each, x), bench_report.spread(METRICS[metric], measured[each.name][system]))
                    for each in scenarios if system in measured.get(each.name, {})]
         points = [(value, spread.median) for value, spread in spreads if spread is not None and spread.median > 0]

@@ -5,7 +5,7 @@ import statistics
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 
-from bench_scenarios import BEHIND_US, METRICS, Metric, Result, Scenario
+from bench_scenarios import BEHIND_US, METRICS, TUNED, Metric, Result, Scenario
 
 # system -> what it got in each round. Nothing: it was not measured.
 Results = dict[str, list[Result]]
@@ -87,7 +87,7 @@ def ratio(ours: Spread | None, theirs: float | None) -> float | None:
 
 def rows(scenario: Scenario, results: Results, systems: Sequence[str]) -> Iterator[Row]:
     """One Row for each metric. The first of `systems` is ours."""
-    ours, *peers = systems
+    ours, *peers = (system for system in systems if system != TUNED)
     for name in scenario.metrics:
         metric = METRICS[name]
         spreads = {system: spread(metric, results[system]) for system in systems}
@@ -124,7 +124,7 @@ def flaw_cell(flaw: Flaw, results: list[Result]) -> str:
 def table(measured: Iterable[tuple[Scenario, Results]], systems: Sequence[str], labels: dict[str, str],
           each_peer: bool = False) -> Table:
     """`measured`: in order. `each_peer`: a ratio to each peer, instead of one to the best."""
-    ours, *peers = systems
+    ours, *peers = (system for system in systems if system != TUNED)
     against = [labels[peer] for peer in peers] if each_peer or len(peers) == 1 else ["best peer"]
     header = ["scenario", "median (min–max)", *(labels[system] for system in systems),
               *(f"{labels[ours]} / {label}" for label in against)]

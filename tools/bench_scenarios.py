@@ -7,7 +7,9 @@ PAYLOAD_BYTES = 128
 LABELS = {"belfry": "Belfry", "redis": "Redis", "nats": "NATS"}
 # A further peer, where it is installed.
 NEWER_REDIS = "newer-redis"
-ALL_LABELS = {**LABELS, NEWER_REDIS: "Newer Redis"}
+# Belfry with the client's inline executor. It stands beside the defaults, and is no peer.
+TUNED = "belfry-inline"
+ALL_LABELS = {**LABELS, NEWER_REDIS: "Newer Redis", TUNED: "Belfry, inline executor"}
 
 # What one run found, as belfry_peer_bench says it.
 Result = dict[str, Any]
@@ -23,7 +25,8 @@ class Metric(NamedTuple):
 
 class Scenario(NamedTuple):
     """`rate`: messages a second, None: as fast as the window allows. `metrics`: names of METRICS, in order.
-    `idle`: nothing is published, and the subscribers are as many as the machine allows."""
+    `idle`: nothing is published, and the subscribers are as many as the machine allows. `words`: for a load
+    without subscribers."""
     name: str
     about: str
     subscribers: int
@@ -33,6 +36,7 @@ class Scenario(NamedTuple):
     topics: int = 1
     size: int = PAYLOAD_BYTES
     idle: bool = False
+    words: tuple[str, ...] = ()
 
 
 def told(field: str) -> Callable[[Result], float | None]:
@@ -101,6 +105,7 @@ METRICS = {metric.name: metric for metric in (
 
 FAST = ("deliveries_per_s", "server_cpu_us", "client_cpu_us")
 LATE = ("deliveries_per_s", "p50_us", "p99_us", "p999_us", "server_cpu_us", "client_cpu_us")
+ROUND_TRIP = ("p50_us", "p99_us")
 IDLE = ("clients", "idle_server_kib", "idle_server_cpu_us", "idle_client_kib", "idle_client_cpu_us")
 
 USUAL = (
@@ -108,8 +113,12 @@ USUAL = (
     Scenario("fanout-10", "1 → 10, at full speed", 10, None, FAST),
     Scenario("fanout-100", "1 → 100, at full speed", 100, None, FAST),
     Scenario("latency", "1 → 10 at 10,000 messages/s", 10, 10_000, LATE),
+    Scenario("latency-1", "1 → 1 at 10,000 messages/s", 1, 10_000, ROUND_TRIP),
+    Scenario("result", "a publish that waits for its result", 0, None, ROUND_TRIP, words=("--result",)),
 )
 SHAPES = (
+    Scenario("result-future", "a publish that waits for its result, with Belfry on a future", 0, None, ROUND_TRIP,
+             words=("--result", "--future")),
     Scenario("fanout-1000", "1 → 1,000, at full speed", 1000, None, FAST),
     Scenario("fanin-50", "50 → 1, at full speed", 1, None, FAST, publishers=50),
 )

@@ -178,10 +178,10 @@ class Servers:
         server.web = f"127.0.0.1:{ports.get('web')}"
         return server
 
-    def belfry_as_redis(self, binaries):
+    def belfry_as_redis(self, binaries, words=()):
         """Its address is that of the Redis listener."""
         return self.belfry("belfry", binaries, ["--set", "listen.redis=127.0.0.1:0", "--set", "listen.peer=", "--set",
-                                                "limits.connections_per_address=10000"])
+                                                "limits.connections_per_address=10000", *words])
 
     def belfry_with_replay(self, name, binaries):
         """Of the same name: with what was stored before."""
@@ -316,8 +316,8 @@ class Servers:
             self.await_all("JetStream", lambda: all(map(led, servers)))
         return servers
 
-    def redis(self, name="redis", path=None):
-        words = [path or find("redis-server"), "--bind", "127.0.0.1", *REDIS_SETTINGS]
+    def redis(self, name="redis", path=None, more=()):
+        words = [path or find("redis-server"), "--bind", "127.0.0.1", *REDIS_SETTINGS, *more]
         program, port = self.start_on_free_port(name, lambda port: [*words, "--port", str(port)], b"PING\r\n", b"+PONG")
         return Server(name, program, port, "save '', appendonly no, client-output-buffer-limit pubsub 0 0 0")
 

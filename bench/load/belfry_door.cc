@@ -6,9 +6,6 @@
 namespace belfry::bench {
 
 StatusOr<std::unique_ptr<Client>> MakeClient(const BelfryDoor& door, ClientOptions options) {
-  // Its handlers count, and do nothing else.
-  options.executor = MakeInlineExecutor();
-  options.event_loop = EventLoop::kShared;
   Error wrong;
   std::unique_ptr<Client> client = Client::Create(std::move(options), door.login, &wrong);
   if (client == nullptr) return InvalidArgument(door.explain_options(wrong));

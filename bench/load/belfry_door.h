@@ -39,7 +39,6 @@ struct BelfryDoor {
   std::function<std::optional<double>()> cpu_seconds;
 };
 
-// Its handlers run on the connection's reading thread, so that no hand-over is measured.
 StatusOr<std::unique_ptr<Client>> MakeClient(const BelfryDoor& door, ClientOptions options);
 
 }  // namespace belfry::bench
