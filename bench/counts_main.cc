@@ -47,7 +47,8 @@ class Clients {
 
 class BelfryClients final : public Clients {
  public:
-  explicit BelfryClients(const Options& options) : future_(options.future), publisher_(Connect(options)) {
+  explicit BelfryClients(const Options& options)
+      : future_(options.future), publisher_(Connect(options)) {
     for (size_t i = 0; i < options.subscribers; ++i) {
       subscribers_.push_back(Connect(options));
       subscriptions_.push_back(subscribers_.back()->Subscribe(Literal(std::string(kTopic)),

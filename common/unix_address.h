@@ -37,8 +37,9 @@ inline bool IsUnixPath(std::string_view path) {
 struct ListenAddresses {
   static ListenAddresses Of(std::string_view text) {
     const size_t comma = text.find(',');
-    if (comma == text.npos) return IsUnixAddress(text) ? ListenAddresses{{}, UnixPathOf(text)}
-                                                       : ListenAddresses{text, {}};
+    if (comma == text.npos)
+      return IsUnixAddress(text) ? ListenAddresses{{}, UnixPathOf(text)}
+                                 : ListenAddresses{text, {}};
     const std::string_view first = Trimmed(text.substr(0, comma));
     const std::string_view second = Trimmed(text.substr(comma + 1));
     const bool is_pair = !first.empty() && !second.empty() && second.find(',') == text.npos &&

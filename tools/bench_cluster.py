@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares three-node clusters of Belfry, NATS and Redis. All run on this machine, on loopback, and get the same load
 from the same program in alternating rounds. Further scenarios measure replication, a change of topic settings, the
-traffic between ten nodes, and how fast a restarted node learns the subscriptions of its peers.
+traffic between ten nodes, the limit of that traffic, and how fast a restarted node learns the subscriptions of its
+peers.
 docs/reference/benchmarks.md explains the method."""
 import time
 
+import bench_ceiling
 import bench_copies
 import bench_refill
 import bench_report
@@ -27,6 +29,7 @@ ALONE = {"replicas": "persistent topics with three replicas, compared with JetSt
          "refill": "re-replication to a node that restarts with an empty disk",
          "settings": "time until a new retention setting takes effect on three nodes",
          "rooms": "one message for each of 1,000 users on ten nodes",
+         "ceiling": "the CPU time of the reactor that carries the traffic between two nodes",
          "rejoin": "a restarted node that has to learn 100,000 subscriptions"}
 ALIASES = {"copies": "replicas"}
 ROOM_NODES, USERS = 10, 1000
@@ -57,11 +60,11 @@ class ClusterBench(ComparisonAndMore):
     alone = ALONE
     about = "; three nodes each"
 
-    def load(self, system, nodes, listen, *words):
+    def load(self, system, nodes, listen, *words, size=PAYLOAD_BYTES):
         """One run's result. Publishers are on the first node, subscribers on those of `listen`, in turns."""
         protocol = "redis" if system.startswith("redis") else system
         given = [self.options.bin / "belfry_peer_bench", protocol, "--server", nodes[0].address,
-                 "--size", PAYLOAD_BYTES]
+                 "--size", size]
         given += ["--sharded"] if system == "redis-sharded" else []
         for node in nodes:
             given += ["--server-pid", node.pid]
@@ -105,6 +108,9 @@ class ClusterBench(ComparisonAndMore):
 
     def replicas(self):
         return bench_copies.measure(self)
+
+    def ceiling(self):
+        return bench_ceiling.measure(self)
 
     def refill(self):
         return bench_refill.measure(self)

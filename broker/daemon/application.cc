@@ -37,8 +37,8 @@
 #include "common/check.h"
 #include "common/random_id.h"
 #include "common/topic/group_topics.h"
-#include "common/version.h"
 #include "common/unix_address.h"
+#include "common/version.h"
 #include "net/reactor/narrow_paths.h"
 #include "net/rpc/growing_window.h"
 
@@ -317,18 +317,19 @@ void Application::TellReady() {
   stores_.holders().Start();
   for (const auto& listener : listeners_) listener->LookAround();
   TellStatus();
-  log_.Info("ready",
-            {{"node", config_.node.id},
-             {"version", kVersionText},
-             {"grpc", ListeningText(config_.listen.grpc, grpc_server_->local_address())},
-             {"tls", tls_.on()},
-             {"peer", cluster_ == nullptr ? "" : cluster_->address().ToString()},
-             {"redis", redis_ == nullptr ? "" : ListeningText(config_.listen.redis, redis_->address())},
-             {"web", web_ == nullptr ? "" : web_->address().ToString()},
-             {"http_port", http_server_ == nullptr ? 0 : http_server_->port()},
-             {"metrics_port", metrics_listener_ == nullptr ? 0 : metrics_listener_->port()},
-             {"reactors", reactors_.size()},
-             {"memory_limit", node_.memory.limit()}});
+  log_.Info(
+      "ready",
+      {{"node", config_.node.id},
+       {"version", kVersionText},
+       {"grpc", ListeningText(config_.listen.grpc, grpc_server_->local_address())},
+       {"tls", tls_.on()},
+       {"peer", cluster_ == nullptr ? "" : cluster_->address().ToString()},
+       {"redis", redis_ == nullptr ? "" : ListeningText(config_.listen.redis, redis_->address())},
+       {"web", web_ == nullptr ? "" : web_->address().ToString()},
+       {"http_port", http_server_ == nullptr ? 0 : http_server_->port()},
+       {"metrics_port", metrics_listener_ == nullptr ? 0 : metrics_listener_->port()},
+       {"reactors", reactors_.size()},
+       {"memory_limit", node_.memory.limit()}});
 }
 
 reactor::Acceptor::Options Application::AcceptOptions() {

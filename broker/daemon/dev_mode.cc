@@ -84,7 +84,8 @@ std::string AddressesOf(const config::Config& config, const Ports& ports) {
                            std::optional<uint16_t> port) {
     const auto [tcp, path] = ListenAddresses::Of(listen);
     if (port) {
-      text += fmt::format("  {:<13}{}://{}:{}\n", what, scheme, tcp.substr(0, tcp.rfind(':')), *port);
+      text +=
+          fmt::format("  {:<13}{}://{}:{}\n", what, scheme, tcp.substr(0, tcp.rfind(':')), *port);
     }
     if (path) text += fmt::format("  {:<13}{}{}\n", what, kUnixScheme, *path);
   };

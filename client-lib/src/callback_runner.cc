@@ -85,6 +85,8 @@ bool CallbackRunner::WaitUntilIdle(std::chrono::steady_clock::time_point deadlin
   return idle;
 }
 
-void CallbackRunner::WaitUntilIdle() { WaitUntilIdle(std::chrono::steady_clock::time_point::max()); }
+void CallbackRunner::WaitUntilIdle() {
+  WaitUntilIdle(std::chrono::steady_clock::time_point::max());
+}
 
 }  // namespace belfry::client

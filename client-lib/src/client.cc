@@ -91,7 +91,8 @@ std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error
   auto connector = client::MakeSessionConnector(loop, connections);
   const std::vector<std::string> endpoints = options.endpoints;
   std::shared_ptr<client::CallbackRunner> runner;
-  if (runs_on_loop) runner = std::make_shared<client::LoopRunner>(options.executor, loop->threads());
+  if (runs_on_loop)
+    runner = std::make_shared<client::LoopRunner>(options.executor, loop->threads());
   auto core = std::make_shared<client::ClientCore>(
       std::move(options), std::make_unique<SystemClock>(), std::move(connector), std::move(runner));
   core->UsePositionStore();

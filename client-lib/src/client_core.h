@@ -52,7 +52,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // `options` were checked, and filled in where they may be empty. No `runner`: one that posts to
   // their executor.
   ClientCore(ClientOptions options, std::unique_ptr<const Clock> clock,
-             std::unique_ptr<Connector> connector, std::shared_ptr<CallbackRunner> runner = nullptr);
+             std::unique_ptr<Connector> connector,
+             std::shared_ptr<CallbackRunner> runner = nullptr);
   ~ClientCore();
 
   // Once, before any other call, if the options have one.

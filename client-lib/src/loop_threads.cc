@@ -94,9 +94,9 @@ void LoopThreads::BlockSignals() {
 
 void LoopThreads::AddThread(bool leads) {
   std::list<Member> added(1);
-  added.front().thread =
-      StartQuietThread("belfry-network", [threads = shared_from_this(), self = added.begin(),
-                                          leads] { threads->Main(self, leads); });
+  added.front().thread = StartQuietThread(
+      "belfry-network",
+      [threads = shared_from_this(), self = added.begin(), leads] { threads->Main(self, leads); });
   members_.splice(members_.end(), added);
   if (!leads) ++standbys_;
 }
@@ -154,7 +154,8 @@ bool LoopThreads::RunJobs(Member& self) {
     if (BeginJob(self, now)) {
       AdoptSignals(job->signals());
       this_thread.in_job = this;
-      now = job->Run(now);
+      // The system calls above are not the job's time.
+      now = job->Run(Now());
       this_thread.in_job = nullptr;
       // A handler has forked, and has returned in the child: the sockets are the parent's.
       while (origin_.forked()) pause();

@@ -44,9 +44,9 @@ struct Acceptor::Listener {
 
 Acceptor::Acceptor(Reactor& reactor, Options options, Counters& counters, OnAccept on_accept)
     : reactor_(reactor),
-      options_(options),
+      options_(std::move(options)),
       on_accept_(std::move(on_accept)),
-      rate_(options.accepts_per_second, options.accept_burst),
+      rate_(options_.accepts_per_second, options_.accept_burst),
       rest_(reactor,
             [this] {
               resting_ = false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Listening sockets of our own (TCP, Unix or one of each), so that we decide what happens when it gets crowded:
+// Listening sockets of our own (TCP, Unix or one of each), so that we decide what happens when it
+// gets crowded:
 //   too many connections, or too many from one address: accepted and closed at once, counted as
 //   refused, but for a few that get a spare place; too many per second: left in the kernel's
 //   backlog until the rate allows them; no descriptor left (EMFILE, ENFILE, ENOBUFS): the spare

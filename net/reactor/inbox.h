@@ -43,9 +43,9 @@ class Inbox final : private Reactor::Drain {
   Inbox(const Inbox&) = delete;
   Inbox& operator=(const Inbox&) = delete;
 
-  // Moves as many entries as fit, from the front; returns their number. The last may be heavier than
-  // the room that is left. `from`: the producer's reactor, if the entries are little work; it may
-  // then take the target's turn (Reactor::WakeOrServe).
+  // Moves as many entries as fit, from the front; returns their number. The last may be heavier
+  // than the room that is left. `from`: the producer's reactor, if the entries are little work; it
+  // may then take the target's turn (Reactor::WakeOrServe).
   size_t Offer(std::span<Entry> entries, Reactor* from = nullptr) {
     size_t taken = 0;
     {

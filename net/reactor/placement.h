@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Which reactor a new connection goes to: the one that has the fewest. But the first few stay
-// together, because a message that crosses from one reactor to another takes a wake-up more, half
-// as long again as all of its way.
+// together, because a message that crosses to another reactor costs a second turn, and a wake-up
+// unless its own reactor takes that turn (Reactor::WakeOrServe).
 //
 // Threads: any.
 #pragma once

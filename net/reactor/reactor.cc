@@ -304,11 +304,13 @@ void Reactor::CancelTransmit(TurnEnd* transmitter) {
 }
 
 void Reactor::RunTransmitters() {
-  if (transmitters_.empty()) return read_budget_.EndTurn();
+  if (transmitters_.empty()) return read_budget_.EndTurn(Duration(0));
   transmitting_.swap(transmitters_);
   if (recent_transmitters() != transmitting_.size()) {
     recent_transmitters_.store(transmitting_.size(), std::memory_order_relaxed);
   }
+  const bool is_timed = transmitting_.size() >= ReadBudget::kManyWrites;
+  const Instant began = is_timed ? clock_.Now() : Instant();
   // Even two: the reader that the first write wakes may take this thread's processor.
   size_t offered = batch_ != nullptr && transmitting_.size() > 1 ? transmitting_.size() : 0;
   for (size_t i = transmitting_.size(); i-- > 0;) {
@@ -320,7 +322,7 @@ void Reactor::RunTransmitters() {
     transmitter->OnTurnEnd();
   }
   transmitting_.clear();
-  read_budget_.EndTurn();
+  read_budget_.EndTurn(is_timed ? clock_.Now() - began : Duration(0));
 }
 
 size_t Reactor::WriteAhead(size_t end) {

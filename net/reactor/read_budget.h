@@ -20,6 +20,7 @@ class ReadBudget {
  public:
   // Of a connection in a turn.
   static constexpr int kFairReads = 2;
+  static constexpr int kManyWrites = 128;
 
   // Of all connections in a turn, beyond their fair shares. 0: no backlog is read.
   size_t backlog_bytes_max() const { return backlog_bytes_max_; }
@@ -46,23 +47,21 @@ class ReadBudget {
     ++writes_;
     wrote_much_ = wrote_much_ || bytes >= kLargeWriteBytes;
   }
-  void EndTurn() {
+  // `write_time` matters only after kManyWrites.
+  void EndTurn(Duration write_time) {
     backlog_bytes_ = 0;
     const int writes = std::exchange(writes_, 0);
     if (writes == 0) return;
     // More input would only lengthen the queue of a subscriber that gets large writes already.
     const bool gains = !std::exchange(wrote_much_, false) && writes >= kManyWrites;
-    backlog_time_ = gains && backlog_bytes_max_ != 0
-                        ? std::min(writes * kWriteTime, kBacklogTimeMax)
-                        : Duration(0);
+    backlog_time_ =
+        gains && backlog_bytes_max_ != 0 ? std::min(write_time, kBacklogTimeMax) : Duration(0);
   }
 
  private:
   static constexpr size_t kBacklogReadBytesMin = 16 << 10;
   static constexpr size_t kLargeWriteBytes = 128 << 10;
-  static constexpr int kManyWrites = 128;
-  static constexpr Duration kWriteTime = std::chrono::microseconds(4);
-  static constexpr Duration kBacklogTimeMax = std::chrono::milliseconds(10);
+  static constexpr Duration kBacklogTimeMax = std::chrono::milliseconds(50);
 
   size_t backlog_bytes_max_ = 0;
   Duration backlog_time_{0};

@@ -9,6 +9,9 @@
 #include <string>
 #include <utility>
 
+#include "common/check.h"
+#include "common/duration.h"
+#include "common/unix_address.h"
 #include "net/reactor/dialer.h"
 #include "net/reactor/host_port.h"
 #include "net/reactor/name_lookup.h"
@@ -18,9 +21,6 @@
 #include "net/rpc/http2_session.h"
 #include "net/rpc/socket_transport.h"
 #include "net/rpc/tls_transport.h"
-#include "common/check.h"
-#include "common/duration.h"
-#include "common/unix_address.h"
 
 namespace belfry::rpc {
 namespace {
@@ -57,18 +57,17 @@ class ClientConnection::Link final : public Http2Connection::Host {
                                                : std::make_shared<ConnectionCounters>()),
         callbacks_(limits_),
         own_buffer_(options_.read_buffer.empty() ? new char[kReadBufferBytes] : nullptr),
-        environment_{.reactor = reactor,
-                     .table = nullptr,
-                     .limits = limits_,
-                     .counters = *counters_,
-                     .callbacks = callbacks_,
-                     .read_buffer = own_buffer_ == nullptr
-                                        ? options_.read_buffer
-                                        : std::span(own_buffer_.get(), kReadBufferBytes),
-                     .scheme = options_.tls_context == nullptr ? "http" : "https",
-                     .authority = IsUnixAddress(options_.address)
-                                      ? "localhost"
-                                      : std::string_view(options_.address)},
+        environment_{
+            .reactor = reactor,
+            .table = nullptr,
+            .limits = limits_,
+            .counters = *counters_,
+            .callbacks = callbacks_,
+            .read_buffer = own_buffer_ == nullptr ? options_.read_buffer
+                                                  : std::span(own_buffer_.get(), kReadBufferBytes),
+            .scheme = options_.tls_context == nullptr ? "http" : "https",
+            .authority =
+                IsUnixAddress(options_.address) ? "localhost" : std::string_view(options_.address)},
         owner_(&owner),
         patience_(reactor, [this] { OnConnectTimeout(); }) {
     patience_.StartOnce(options_.connect_timeout);

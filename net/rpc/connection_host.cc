@@ -8,10 +8,10 @@
 
 #include <utility>
 
-#include "net/rpc/socket_transport.h"
-#include "net/rpc/tls_transport.h"
 #include "common/check.h"
 #include "common/unix_address.h"
+#include "net/rpc/socket_transport.h"
+#include "net/rpc/tls_transport.h"
 
 namespace belfry::rpc {
 

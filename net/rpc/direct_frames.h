@@ -5,8 +5,8 @@
 //
 // nghttp2 stays the owner of the send windows. A direct frame is written only if it fits them
 // together with all earlier ones. Before nghttp2 does anything else, Settle lets it send as many
-// bytes in frames that are thrown away. So it never sees input, or queues a frame, while its windows
-// are wrong.
+// bytes in frames that are thrown away. So it never sees input, or queues a frame, while its
+// windows are wrong.
 //
 // Threads: Confined to its session's reactor. Units: bytes.
 #pragma once

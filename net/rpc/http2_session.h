@@ -34,6 +34,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/status.h"
 #include "net/reactor/reactor.h"
 #include "net/rpc/byte_chain.h"
 #include "net/rpc/call.h"
@@ -43,7 +44,6 @@
 #include "net/rpc/flood_guard.h"
 #include "net/rpc/http2_callbacks.h"
 #include "net/rpc/service_table.h"
-#include "common/status.h"
 
 namespace belfry::rpc {
 

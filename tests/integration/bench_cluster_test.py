@@ -9,6 +9,7 @@ from bench_case import BenchCase
 from processes import ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
+import bench_ceiling  # noqa: E402
 import bench_cluster  # noqa: E402
 
 
@@ -29,6 +30,10 @@ class Cluster(BenchCase):
         self.assertEqual(rooms["redis_delivered"], 10 * rooms["redis_published"])
         settings, = (each for each in found if each["type"] == "settings")
         self.assertEqual(len(settings["seconds"]), bench_cluster.SETTINGS)
+        ceilings = [each for each in found if each["type"] == "ceiling"]
+        self.assertEqual([each["bytes"] for each in ceilings], list(bench_ceiling.SIZES))
+        for each in ceilings:
+            self.assertGreater(min(each["messages_per_s"], each["sending_us"], each["receiving_us"]), 0, each)
         rejoin, = (each for each in found if each["type"] == "rejoin")
         self.assertEqual(len(rejoin["seconds"]), 1)
 

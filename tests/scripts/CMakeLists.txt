@@ -66,7 +66,7 @@ belfry_python_tests(
   state_page store_formats tls_page topic_settings users users_page values values_in_cluster web_bodies
   web_listener web_resume web_resume_cluster)
 belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions settings_majority
-  open_files topic_delete waiting)
+  open_files topic_delete unix_sockets waiting)
 if(BELFRY_INSTALL)
   belfry_python_tests(belfry_pages)
 endif()
@@ -130,12 +130,12 @@ belfry_node_tests(client-lib/node/test node_client_ chat-page
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
   checkpoints compression contact conveniences deadlines ended-requests groups growth held-faults history leases
-  partitions presence refused-holds requests testing waiting)
+  partitions presence refused-holds requests testing unix-sockets waiting)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_
   rooms questions recovery traffic presence parity outages limits)
 
 belfry_python_client_tests(arguments blocking channel_layer compression faults growth history keys package
-  publish_subscribe replay security waiting workers)
+  publish_subscribe replay security unix_sockets waiting workers)
 
 # ---- ./dev check
 

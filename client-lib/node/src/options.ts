@@ -24,8 +24,8 @@ export interface TlsFiles {
 
 export interface ConnectOptions {
   /**
-   * HOST:PORT of any nodes, or a URL such as 'belfry://user:secret@a,b'; the other nodes are learned from them. If left out, BELFRY_URL
-   * from the environment, or '127.0.0.1:7450'.
+   * HOST:PORT or unix:PATH of any nodes, or a URL such as 'belfry://user:secret@a,b'; the other nodes are learned from them. If left
+   * out, BELFRY_URL from the environment, or '127.0.0.1:7450'.
    */
   servers?: string | string[];
   /** A name for this process, for logs and operators. Give each process its own: a newer one takes the name over. */

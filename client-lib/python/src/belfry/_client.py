@@ -463,7 +463,7 @@ async def open_client(options: Options) -> Client:
 
 @taking(Options)
 def connect(options: Options) -> Opening[Client]:
-    """Connects to a cluster, given the HOST:PORT of any of its nodes or a belfry:// URL; by default BELFRY_URL. Await
-    the result, or use it with `async with`. Raises a ConnectError if no node accepts the client in time. From then on,
-    the client reconnects by itself."""
+    """Connects to a cluster, given the HOST:PORT or unix:PATH of any of its nodes, or a belfry:// URL; by default
+    BELFRY_URL. Await the result, or use it with `async with`. Raises a ConnectError if no node accepts the client in
+    time. From then on, the client reconnects by itself."""
     return Opening(open_client(options))

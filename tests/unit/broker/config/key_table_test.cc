@@ -31,7 +31,7 @@ TEST(KeyTable, EachKeySetsAMemberOfItsOwn) {
   for (const Key& key : Keys()) {
     Config config;
     const std::string before = ValueText(config, key);
-    for (const char* text : {"zz", "127.0.0.9:9", "123KiB", "123MiB", "777ms", "63", "true",
+    for (const char* text : {"zz", "127.0.0.9:9", "123KiB", "123MiB", "777ms", "63", "640", "true",
                              "false", "error", "json", "both"}) {
       if (SetValue(config, key, {Literal::Type::kAny, text}) && ValueText(config, key) != before)
         break;

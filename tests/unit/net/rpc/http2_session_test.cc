@@ -8,6 +8,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -115,6 +116,72 @@ TEST_F(Http2SessionTest, FillsNoMoreThanAskedAndGoesOnWhereItStopped) {
   EXPECT_GE(total, large.size());
   EXPECT_LT(total, large.size() + 10'000);
   EXPECT_GE(fills, 30);
+}
+
+// Most of these frames are direct ones. The client's side of the windows is kept here.
+TEST_F(Http2SessionTest, SendsExactlyAsMuchAsBothWindowsAllow) {
+  const auto number = [](int64_t value) {
+    std::string bytes;
+    for (int shift = 24; shift >= 0; shift -= 8) bytes += static_cast<char>(value >> shift);
+    return bytes;
+  };
+  const auto update = [&](uint32_t stream, int64_t bytes) {
+    return Http2Client::FrameHead(4, NGHTTP2_WINDOW_UPDATE, 0, stream) + number(bytes);
+  };
+  limits_.control_burst = 1e6;
+  Begin();
+  rpc::Call* call = nullptr;
+  method_.on_start = [&](rpc::Call& started) { call = &started; };
+  ASSERT_TRUE(session_->Receive("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" +
+                                Http2Client::FrameHead(0, NGHTTP2_SETTINGS, 0, 0) + Request(1)));
+  int64_t initial = 65'535;
+  int64_t stream_window = initial;
+  int64_t connection_window = initial;
+  int64_t unsent = 0;
+  uint32_t next_stream = 3;
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
+  for (int step = 0; step < 20'000; ++step) {
+    const auto amount = static_cast<int64_t>(1 + random() % 60'000);
+    if (const auto what = random() % 100; what == 0) {
+      ASSERT_TRUE(session_->Receive(update(0, amount)));
+      connection_window += amount;
+    } else if (what == 1) {
+      ASSERT_TRUE(session_->Receive(update(1, amount)));
+      stream_window += amount;
+    } else if (what == 2) {
+      ASSERT_TRUE(session_->Receive(Http2Client::FrameHead(6, NGHTTP2_SETTINGS, 0, 0) +
+                                    std::string("\0\4", 2) + number(amount)));
+      stream_window += amount - std::exchange(initial, amount);
+    } else if (what == 3) {
+      session_->SendPing();
+    } else if (what == 4) {
+      // A call that is reset with direct frames out has used the connection's window, too.
+      rpc::Call* const first = call;
+      ASSERT_TRUE(session_->Receive(Request(next_stream)));
+      for (int i = 0; i < 3; ++i) {
+        Write(*call, "x");
+        rpc::ByteChain output;
+        session_->Fill(output, 1 << 20);
+        connection_window -= static_cast<int64_t>(DataSent(output)[next_stream % 256]);
+      }
+      ASSERT_TRUE(session_->Receive(Reset(std::exchange(next_stream, next_stream + 2))));
+      session_->Deliver();
+      call = first;
+      if (next_stream % 256 == 1) next_stream += 2;
+    } else if (unsent < 20'000) {
+      const size_t bytes = random() % (what == 5 ? 20'000 : 500);
+      Write(*call, std::string(bytes, 'x'));
+      unsent += static_cast<int64_t>(bytes) + 5;
+    }
+    rpc::ByteChain output;
+    session_->Fill(output, 1 << 20);
+    const auto sent = static_cast<int64_t>(DataSent(output)[1]);
+    ASSERT_EQ(sent, std::max<int64_t>(0, std::min({unsent, stream_window, connection_window})))
+        << "step " << step;
+    unsent -= sent;
+    stream_window -= sent;
+    connection_window -= sent;
+  }
 }
 
 TEST_F(Http2SessionTest, TellsOfAResetOnlyWhenAskedToDeliver) {

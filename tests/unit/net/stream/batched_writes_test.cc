@@ -136,8 +136,8 @@ TEST_P(BatchedWrites, EachClientGetsItsBytesOnceInOneTurn) {
   EXPECT_EQ(batched_, each * kClients);
 }
 
-TEST_P(BatchedWrites, AFewClientsNeedNoBatch) {
-  for (size_t i = 0; i < 3; ++i) Send(i, "hello");
+TEST_P(BatchedWrites, OneClientNeedsNoBatch) {
+  Send(2, "hello");
   Turn();
   Receive();
   EXPECT_EQ(received_[2], "hello");
