@@ -13,32 +13,9 @@
 
 #include "broker/core/replay/replay_lane.h"
 #include "broker/core/replay/replay_lanes.h"
+#include "broker/core/replay/store_succession.h"
 
 namespace belfry::core {
-namespace {
-
-// Which of a checkpoint's stores a complete listing has, unless they have ended.
-enum class Expected : uint8_t { kServing, kAllMemory, kAll };
-
-// Whether a store that the checkpoint names has been replaced, and may have had matching topics.
-bool LacksStore(const ReplayCatalog::Listing& listing, const std::vector<StorePosition>& checkpoint,
-                Expected expected) {
-  bool lacks_memory = false;
-  bool lacks_disk = false;
-  for (const StorePosition& known : checkpoint) {
-    if (SequenceOf(listing.committed, known.store)) continue;
-    (IsMemoryStore(known.store) ? lacks_memory : lacks_disk) = true;
-  }
-  return std::ranges::any_of(listing.serving, [&](uint64_t store) {
-    const bool is_new = !SequenceOf(checkpoint, store);
-    if (!IsMemoryStore(store)) return lacks_disk && is_new;
-    // The in-memory stores of 0.4 have no tag, and look like disks.
-    if (is_new || expected == Expected::kAll) return lacks_memory || lacks_disk;
-    return lacks_memory && expected == Expected::kAllMemory;
-  });
-}
-
-}  // namespace
 
 // ---- logs without a position
 
@@ -61,18 +38,18 @@ void ReplayLane::TellLostLogs(const Listing& listing) {
       is_expired = is_expired || std::max(one.last.commit, has_backlog_ ? one.since : 0) > known;
     }
   }
-  Expected expected = Expected::kAll;
+  ExpectedStores expected = ExpectedStores::kAll;
   if (filter_.kind == FilterKind::kLiteral) {
     const bool has_one_home = lanes_.catalog().Find(filter_.text).replicas == 1;
-    expected = has_one_home ? Expected::kServing : Expected::kAllMemory;
+    expected = has_one_home ? ExpectedStores::kServing : ExpectedStores::kAllMemory;
   }
   std::vector<StorePosition> checkpoint = reviewed_;
   // After a partial first listing, the other nodes' stores look like successors of a missing disk.
   if (incomplete_ && start_.at == ReplayStart::At::kEarliest) {
     std::erase_if(checkpoint, [](const StorePosition& one) { return !IsMemoryStore(one.store); });
   }
-  is_lost = is_lost ||
-            (LacksStore(listing, checkpoint, expected) && !Mutated(Mutant::kMissingStoreIgnored));
+  is_lost = is_lost || (ShowsReplacedStore(listing, checkpoint, expected) &&
+                        !Mutated(Mutant::kMissingStoreIgnored));
   if (!is_lost && !is_expired) return;
   begins_with_gap_ = begins_with_gap_ || !resolved_;
   PushItem(Gap::OfUnknownCount(is_lost ? GapCause::kTopicReset : GapCause::kRetention));

@@ -8,6 +8,7 @@
 
 #include "broker/core/broker.h"
 #include "broker/core/node_news.h"
+#include "broker/core/replay/store_succession.h"
 #include "common/check.h"
 
 namespace belfry::replicas {
@@ -295,6 +296,7 @@ void SharedLogs::List(FilterView filter, Query query, std::function<void(Listing
   const auto gathering = std::make_shared<Gathering>();
   gathering->ups = ups_;
   gathering->placement = own_.PlacementOf(filter);
+  gathering->checkpoint = query.after;
   const auto others = OtherKeepers();
   gathering->missing = others.size() + 1;
   gathering->done = std::move(done);
@@ -342,10 +344,23 @@ void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id, Listin
   gathering.done(std::move(all));
 }
 
+std::set<uint64_t> SharedLogs::ReplicasToCover(const Gathering& gathering) const {
+  std::set<uint64_t> replicas = gathering.placement.replicas;
+  if (!core::LacksStore(gathering.all, gathering.checkpoint, /*in_memory=*/false) ||
+      !core::ShowsReplacedStore(gathering.all, gathering.checkpoint, core::ExpectedStores::kAll)) {
+    return replicas;
+  }
+  // The missing store may be that of a shard between two leaders, which has lost nothing.
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    if (!groups_.ServerOf(group).empty()) replicas.insert(ShardMap::ReplicasOf(group));
+  }
+  return replicas;
+}
+
 ErrorCode SharedLogs::WhyIncomplete(const Gathering& gathering) const {
   const Placement& placement = gathering.placement;
   if (!placement.decided && !placement.replicas.empty()) return ErrorCode::kOwnerAway;
-  for (const auto& [place, node_id] : ServersOf(placement.replicas)) {
+  for (const auto& [place, node_id] : ServersOf(ReplicasToCover(gathering))) {
     const auto found = gathering.parts.find(node_id);
     if (found == gathering.parts.end()) return ErrorCode::kOwnerAway;
     const Listing& part = found->second;

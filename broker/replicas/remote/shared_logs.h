@@ -111,6 +111,7 @@ class SharedLogs final : public core::ReplayCatalog,
     uint64_t ups = 0;
     size_t missing = 0;
     Placement placement{};
+    std::vector<core::StorePosition> checkpoint{};
     Listing all{};
     // What each node has answered, without its logs.
     std::map<std::string, Listing, std::less<>> parts{};
@@ -132,6 +133,8 @@ class SharedLogs final : public core::ReplayCatalog,
   void ListFormerStores(const Filter& topic, const Query& query,
                         std::function<void(Listing)> done) const;
   void OnPart(Gathering& gathering, const std::string& node_id, Listing part) const;
+  // The numbers of replicas whose places a complete listing covers.
+  std::set<uint64_t> ReplicasToCover(const Gathering& gathering) const;
   // kNone: each place that may have such logs was listed by the node that serves it.
   ErrorCode WhyIncomplete(const Gathering& gathering) const;
   // The places that have topics with these numbers of replicas, as bits of Coverage::shards, and

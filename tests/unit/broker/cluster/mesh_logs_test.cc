@@ -180,6 +180,28 @@ TEST_F(MeshLogsTest, ALogThatGoesAwayDuringAListingIsNotReportedAsMissing) {
   EXPECT_EQ(error, ErrorCode::kStoreOffline);
 }
 
+TEST_F(MeshLogsTest, TheStoreOfAShardWithoutALeaderIsNotReportedAsReplaced) {
+  town_.StartTogether({"a", "b", "c"});
+  replicas::SharedLogs& logs = logs_["c"]->shared();
+  const auto list_after = [&](const std::vector<core::StorePosition>& checkpoint) {
+    std::optional<ErrorCode> error;
+    logs.List(Wildcard("log.>"), {core::ReplayCatalog::Want::kForReader, checkpoint},
+              [&](const auto& listing) { error = listing.error; });
+    town_.Settle();
+    return error;
+  };
+  const std::vector<core::StorePosition> with_a_disk = {{.store = 7}};
+  EXPECT_EQ(list_after(with_a_disk), ErrorCode::kNone) << "no shard exists: the disk is gone";
+
+  peer::v1::Service service;
+  peer::v1::LedGroup& only_led = *service.add_leads();
+  only_led.set_group(1);
+  only_led.set_term(1);
+  logs.OnService("b", service, node("c").core.clock.Now());
+  EXPECT_EQ(list_after(with_a_disk), ErrorCode::kOwnerAway);
+  EXPECT_EQ(list_after(logs.committed()), ErrorCode::kNone);
+}
+
 TEST_F(MeshLogsTest, NowIsTheSameOnAllNodes) {
   town_.StartTogether({"a", "b", "c"});
   const auto ann = ClientOf("a");
