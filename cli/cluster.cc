@@ -33,6 +33,7 @@ constexpr int kLacksAfterLooks = 6;
 constexpr int kWholeAfterLooks = 4;
 // The broker waits for a change before this one.
 constexpr Duration kTurnPatience = std::chrono::seconds(30);
+constexpr Duration kFormingPatience = std::chrono::seconds(30);
 // Logs that one node has had move meanwhile.
 constexpr Duration kMovePatience = std::chrono::hours(24);
 constexpr char kNoCopies[] = "no topic is replicated; see the replicas setting in [[topics]]";
@@ -164,13 +165,24 @@ struct CopyProgress {
 int Follow(const GlobalOptions& global,
            const std::function<std::optional<int>(const Cluster&, CopyProgress&)>& look) {
   const auto end = std::chrono::steady_clock::now() + global.timeout;
+  const auto formed_by =
+      global.timeout_given ? end : std::chrono::steady_clock::now() + kFormingPatience;
   std::string said;
   while (true) {
     const auto cluster = AskCluster(global);
     if (!cluster.ok()) return Fail(MessageOf(cluster.status()));
-    if (!AnyCopies(*cluster)) return Fail(kNoCopies);
     CopyProgress progress;
-    if (const std::optional<int> status = look(*cluster, progress)) return *status;
+    if (AnyCopies(*cluster)) {
+      if (const std::optional<int> status = look(*cluster, progress)) return *status;
+    } else {
+      // A node that is not ready may be forming the first shards.
+      const std::string problem = TerminalText(cluster->answer.nodes(0).problem());
+      if (problem.empty()) return Fail(kNoCopies);
+      if (std::chrono::steady_clock::now() >= formed_by) {
+        return Fail("no shard exists, and the node is not ready: " + problem);
+      }
+      progress.now = "# waiting for the first shards";
+    }
     const std::string news = progress.now + progress.away;
     if (!progress.now.empty() && news != said) {
       if (said.empty())

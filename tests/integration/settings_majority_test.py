@@ -171,8 +171,6 @@ class Majority(ClusterCase):
             self.of(self.nodes["b"], "cluster", "balance", "--timeout", f"{PATIENCE - 5}s")
             return sum(each["copies"]["groups"] for each in self.of(self.nodes["b"], "cluster") if each["node"] in "ad")
         self.start_cluster("abcd")
-        eventually("the first shards exist", lambda: any(
-            each["copies"]["groups"] for each in self.of(self.nodes["b"], "cluster")))
         eventually("each shard has one replica in zone x", lambda: in_zone_x() == 16)
         self.kill("abcd")
         self.start_cluster("abcd")
