@@ -8,6 +8,7 @@
 #include <chrono>
 #include <csignal>
 #include <optional>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -193,7 +194,12 @@ Admin::Admin(std::unique_ptr<Servers> servers) : servers_(std::move(servers)) {}
 Admin::~Admin() = default;
 
 StatusOr<std::unique_ptr<Admin>> Admin::Create(const GlobalOptions& global) {
-  auto servers = std::make_unique<Servers>();
+  std::unique_ptr<Servers> servers;
+  try {
+    servers = std::make_unique<Servers>();
+  } catch (const std::system_error& error) {
+    return Internal("cannot start an event loop: " + error.code().message());
+  }
   servers->tls = !global.tls_ca.empty();
   servers->login = LoginFor(global);
   rpc::ClientOptions options;

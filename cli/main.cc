@@ -3,7 +3,6 @@
 
 #include <cstdio>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <variant>
 
@@ -99,11 +98,7 @@ int Main(int argc, const char* const* argv) {
     if (!password.ok()) return Fail(MessageOf(password.status()));
     invocation.global.password = *std::move(password);
   }
-  try {
-    return std::visit(Runner{invocation.global}, invocation.command);
-  } catch (const std::system_error& error) {
-    return Fail("cannot start an event loop: " + error.code().message());
-  }
+  return std::visit(Runner{invocation.global}, invocation.command);
 }
 
 }  // namespace

@@ -149,19 +149,19 @@ bool ReplayTraffic::Fetch(Client& client, uint32_t topic, const TopicAttached& a
                           const Position& end) {
   history_.Opened(kFinalFetch, topic, topic, oracle::kFinal);
   history_.Attached(kFinalFetch, topic, attached, oracle::kFinal);
-  Position next = attached.next;
+  uint64_t next = attached.next.offset;
   const FetchResult result =
       client.Fetch(history_.TopicName(topic), {.patience = seconds(60)}, [&](const Message& each) {
         // A fetch shows what retention has removed by its offsets. The oracle checks the claim.
         const uint64_t offset = each.position()->offset;
-        if (offset > next.offset) {
-          const uint64_t count = offset - next.offset;
+        if (offset > next) {
+          const uint64_t count = offset - next;
           history_.Lost(kFinalFetch, topic,
                         {.cause = GapCause::kRetention,
-                         .topics = {{attached.topic, count, next.epoch, next.offset, offset}},
+                         .topics = {{attached.topic, count, attached.next.epoch, next, offset}},
                          .count = count});
         }
-        next.offset = offset + 1;
+        next = offset + 1;
         history_.Delivered(kFinalFetch, topic, each);
         return true;
       });
