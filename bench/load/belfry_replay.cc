@@ -45,6 +45,9 @@ class BelfryReplaySystem::Wire final : public DurableWire {
   void Publish(uint32_t topic, uint64_t number, std::string_view payload) override {
     PublishOptions& options = number == 0 ? first_ : options_;
     if (plan_.load().keys != 0) options.key = plan_.KeyOf(index_, number);
+    if (plan_.Window() == 1) {
+      return Take(number, client_->PublishAndWait(topics_[topic], payload, options));
+    }
     // Small enough to need no allocation in a std::function.
     client_->Publish(topics_[topic], payload, options,
                      [this, number](const PublishOutcome& outcome) { Take(number, outcome); });

@@ -209,6 +209,7 @@ bool Http2Connection::OnIoTrouble(IoOutcome outcome) {
 // ---- out ----
 
 void Http2Connection::OnWork() {
+  filled_ahead_ = false;
   if (state_ != State::kClosed) reactor().ScheduleTransmit(this);
 }
 
@@ -216,6 +217,7 @@ void Http2Connection::Flush() {
   // A write that fails would close the connection before what was read is heard.
   if (reading_) return OnWork();
   reactor().CancelTransmit(this);
+  filled_ahead_ = false;
   OnTurnEnd();
 }
 
@@ -236,6 +238,7 @@ void Http2Connection::OnTurnEnd() {
 bool Http2Connection::OfferWrite(reactor::SocketWrite& write) {
   if (state_ != State::kOpen || seat_->waiting_writable()) return false;
   session_->Fill(output_, kOutputBytesMax);
+  filled_ahead_ = true;
   return transport_->Offer(output_, write);
 }
 
@@ -245,8 +248,9 @@ void Http2Connection::Deliver() {
 }
 
 void Http2Connection::Transmit() {
+  const bool has_all = std::exchange(filled_ahead_, false);
   if (seat_->waiting_writable()) return;
-  session_->Fill(output_, kOutputBytesMax);
+  if (!has_all) session_->Fill(output_, kOutputBytesMax);
   const bool filled = output_.size() >= kOutputBytesMax;
   if (!output_.empty()) {
     const IoResult result = transport_->Write(output_);

@@ -151,6 +151,7 @@ class Http2Connection final : public reactor::TurnEnd,
   bool draining_ = false;  // asked to
   bool drained_ = false;   // the second GOAWAY is out
   bool write_shut_ = false;
+  bool filled_ahead_ = false;  // by OfferWrite, and the session has had no work since
   bool reading_ = false;  // bytes are in the buffer that the session has not had
 };
 

@@ -16,6 +16,9 @@ using wire::WireWriter;
 
 // Field numbers of belfry.v1; a test compares these frames with generated code.
 constexpr uint32_t kServerFrameDeliverField = 4;
+constexpr uint32_t kServerFramePublishedField = 6;
+constexpr uint32_t kPublishResultsProducerField = 1;
+constexpr uint32_t kPublishResultsOkThroughField = 2;
 constexpr uint32_t kDeliverLaneField = 1;
 constexpr uint32_t kDeliverRunsField = 3;
 constexpr uint32_t kSubscribeResponseBatchField = 2;
@@ -156,6 +159,16 @@ void WriteDeliverFrame(rpc::Call& call, uint32_t lane, const Ref<const core::Rec
     out.AppendReference(chunk, bytes);
   }
   AppendRuns(out, kDeliverRunsField, {&run, 1});
+}
+
+void WriteOkThroughFrame(rpc::Call& call, std::string_view producer_id, uint64_t ok_through) {
+  const size_t body = BytesFieldSize(kPublishResultsProducerField, producer_id.size()) +
+                      wire::VarintFieldSize(kPublishResultsOkThroughField, ok_through);
+  const size_t whole = BytesFieldSize(kServerFramePublishedField, body);
+  WireWriter writer(call.StartMessage(whole).Extend(whole));
+  writer.BytesHead(kServerFramePublishedField, body);
+  writer.BytesField(kPublishResultsProducerField, producer_id);
+  writer.VarintField(kPublishResultsOkThroughField, ok_through);
 }
 
 void WriteBatchResponse(rpc::Call& call, std::span<const core::Parcel> parcels) {

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string_view>
 
 #include "broker/core/message/parcel.h"
 #include "broker/core/replay/record_batch.h"
@@ -20,6 +21,8 @@ namespace belfry::frontend::grpc {
 void WriteDeliverFrame(rpc::Call& call, uint32_t lane,
                        std::span<const core::Parcel> parcels);
 void WriteDeliverFrame(rpc::Call& call, uint32_t lane, const Ref<const core::RecordBatch>& chunk);
+// ServerFrame{published: PublishResults{producer_id, ok_through}}
+void WriteOkThroughFrame(rpc::Call& call, std::string_view producer_id, uint64_t ok_through);
 // SubscribeResponse{batch: MessageBatch{messages, runs}}
 void WriteBatchResponse(rpc::Call& call, std::span<const core::Parcel> parcels);
 void WriteBatchResponse(rpc::Call& call, const core::RecordBatch& chunk);

@@ -394,6 +394,9 @@ void SessionStream::SendSubscribeResults(std::span<const core::SubscribeResult> 
 }
 
 void SessionStream::SendPublishResults(const core::PublishResults& results) {
+  if (results.outcomes.empty() && !ended_) {
+    return WriteOkThroughFrame(call_, session_->producer_id(), results.ok_through);
+  }
   v1::ServerFrame frame;
   auto* out = frame.mutable_published();
   out->set_producer_id(session_->producer_id());

@@ -289,9 +289,8 @@ function deframer(events: CallEvents, gzip: boolean, fail: (error: BelfryError) 
         deliver(whole, 0, filled);
         continue;
       }
-      const taken = chunk.copy(prefix, known, at, at + 5 - known);
-      known += taken;
-      at += taken;
+      // Buffer.copy would allocate a view for these five bytes.
+      while (known < 5 && at < chunk.length) prefix[known++] = chunk[at++];
       if (known < 5) return;
       known = 0;
       if (prefix[0] > (gzip ? 1 : 0)) return stop(new BelfryError('PROTOCOL_ERROR', 'the broker sent a compressed message'));

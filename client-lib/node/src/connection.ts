@@ -469,7 +469,7 @@ export class Connection {
     if (this.#phase !== 'live') return;
     for (let frame; (frame = this.routes.nextFrame(this.#frameMax)) !== undefined; ) this.#send(withRoom(frame));
     this.#leaveIfIdle();
-    this.#probeAfterStandstill();
+    if (this.publishes.hasUnsent) this.#probeAfterStandstill();
     while (!this.#moving && this.#probe === undefined) {
       const next = this.publishes.nextFrame(this.#writing > 0);
       if (next === undefined) break;

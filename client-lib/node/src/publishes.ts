@@ -135,6 +135,9 @@ export class Publishes {
   get #unsettled(): number {
     return Math.min(this.#inFlight[0]?.first ?? Infinity, this.#waiting[0]?.first ?? Infinity, this.#sequence + 1);
   }
+  get hasUnsent(): boolean {
+    return this.#waiting.length > 0 || this.#resolves.length > 0;
+  }
   get inFlight(): boolean {
     return this.#inFlight.length > 0;
   }

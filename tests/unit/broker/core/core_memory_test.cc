@@ -130,6 +130,9 @@ TEST_P(StoppedSubscriber, CostsNoMoreThanItsBound) {
   Session session(node.broker().session_host(), sink, {});
   session.Subscribe(1, {FilterKind::kWildcard, ">"}, GetParam());
   node.Settle();
+  // The first publish allocates the reactor's match cache.
+  node.broker().Publish(test::Message("first", "0"), Publisher::Trusted());
+  node.Settle();
   sink.set_writable(false);
   const int64_t before = test::HeapBytes();
   // Many topics and keys, small messages: the worst case for what is not payload.

@@ -56,5 +56,17 @@ RC_GTEST_PROP(DeliverWriter, EqualsGeneratedCode, ()) {
   RC_ASSERT(written[1] == response.SerializeAsString());
 }
 
+RC_GTEST_PROP(DeliverWriter, WritesPublishResultsAsGeneratedCodeReadsThem,
+              (const std::string& producer_id, uint64_t ok_through)) {
+  const ManualClock clock;
+  reactor::Reactor reactor(0, clock);
+  test::FakeCall call(reactor);
+  WriteOkThroughFrame(call, producer_id, ok_through);
+  v1::ServerFrame frame;
+  RC_ASSERT(frame.ParseFromString(call.TakeMessages().at(0)));
+  RC_ASSERT(frame.published().producer_id() == producer_id);
+  RC_ASSERT(frame.published().ok_through() == ok_through);
+}
+
 }  // namespace
 }  // namespace belfry::frontend::grpc
