@@ -41,6 +41,13 @@ std::string ConnectFailure(std::string_view text, bool tls) {
   return explained;
 }
 
+std::string NoClientAddress(std::string_view node_id) {
+  return fmt::format(
+      "node {} does not advertise a client address; if it listens only on a Unix socket, give that "
+      "socket to --server, or add a TCP address to its listen.grpc",
+      TerminalText(node_id));
+}
+
 std::string AdminProblem(const Status& status) {
   const std::string text = TerminalText(MessageOf(status));
   switch (status.code()) {

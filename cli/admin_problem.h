@@ -15,6 +15,9 @@ namespace belfry::cli {
 // Why a call found no connection and, after a semicolon, what that mostly means for the options.
 std::string ConnectFailure(std::string_view text, bool tls);
 
+// Why a command cannot call this node of the cluster, and what to do.
+std::string NoClientAddress(std::string_view node_id);
+
 // "what is wrong; what to do", safe to show, without "belfry: ".
 std::string AdminProblem(const Status& status);
 

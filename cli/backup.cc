@@ -197,11 +197,16 @@ Status Backup::TakeAll() {
     moving_ = false;
     problem_.clear();
     const size_t had = has_.size();
+    std::vector<const v1::ClusterNode*> unaddressed;
     for (const v1::ClusterNode& node : cluster->nodes()) {
       const bool is_self = node.state() == "self";
       if (has_all() || !(is_self || node.state() == "up" || node.state() == "drained")) continue;
       const auto known = named.find(node.node_id());
       const std::string& other = known == named.end() ? node.client_address() : known->second;
+      if (!is_self && other.empty()) {
+        unaddressed.push_back(&node);
+        continue;
+      }
       const Status taken = Take({is_self ? server : other}, /*cluster=*/true);
       if (!taken.ok()) return taken;
     }
@@ -209,6 +214,11 @@ Status Backup::TakeAll() {
     if (has_.size() != had) deadline = clock_.Now() + kProgressPatience;
     if (cluster->nodes_size() == 1 && !problem_.empty()) return Unavailable(problem_);
     std::vector<std::string> only_on = AloneOn(Missing());
+    for (const v1::ClusterNode* node : unaddressed) {
+      if (node->copies().leads() == 0 && std::ranges::count(only_on, node->node_id()) == 0)
+        continue;
+      return Unavailable("nothing was saved: " + NoClientAddress(node->node_id()));
+    }
     std::vector<std::string> keepers = only_on;
     for (const v1::ClusterNode& node : cluster->nodes()) {
       if (node.copies().groups() != 0) keepers.push_back(node.node_id());

@@ -72,8 +72,7 @@ StatusOr<std::unique_ptr<Admin>> AdminOf(const GlobalOptions& global, const Clus
                                          const v1::ClusterNode& node) {
   GlobalOptions there = global;
   there.servers = {AddressOf(cluster, node)};
-  if (there.servers.front().empty())
-    return Unavailable("the node does not advertise a client address");
+  if (there.servers.front().empty()) return FailedPrecondition(NoClientAddress(node.node_id()));
   return Admin::Create(there);
 }
 
@@ -163,7 +162,8 @@ struct CopyProgress {
 
 // Looks at the cluster again and again, until `look` has the exit status.
 int Follow(const GlobalOptions& global,
-           const std::function<std::optional<int>(const Cluster&, CopyProgress&)>& look) {
+           const std::function<std::optional<int>(const Cluster&, CopyProgress&)>& look,
+           bool awaits_shards = true) {
   const auto end = std::chrono::steady_clock::now() + global.timeout;
   const auto formed_by =
       global.timeout_given ? end : std::chrono::steady_clock::now() + kFormingPatience;
@@ -178,10 +178,10 @@ int Follow(const GlobalOptions& global,
       // A node that is not ready may be forming the first shards.
       const std::string problem = TerminalText(cluster->answer.nodes(0).problem());
       if (problem.empty()) return Fail(kNoCopies);
-      if (std::chrono::steady_clock::now() >= formed_by) {
+      if (!awaits_shards || std::chrono::steady_clock::now() >= formed_by) {
         return Fail("no shard exists, and the node is not ready: " + problem);
       }
-      progress.now = "# waiting for the first shards";
+      progress.now = "# waiting for the first shards: " + problem;
     }
     const std::string news = progress.now + progress.away;
     if (!progress.now.empty() && news != said) {
@@ -374,7 +374,7 @@ int RunClusterCopies(const GlobalOptions& global, const ClusterCopiesCommand& co
 }
 
 int RunClusterBalance(const GlobalOptions& global, const ClusterBalanceCommand& command) {
-  return Follow(global, [&](const Cluster& cluster, CopyProgress& progress) -> std::optional<int> {
+  const auto look = [&](const Cluster& cluster, CopyProgress& progress) -> std::optional<int> {
     if (command.dry_run) {
       ListPrinter list(global, BalanceColumns());
       for (const v1::ClusterNode& node : cluster.answer.nodes()) {
@@ -403,7 +403,8 @@ int RunClusterBalance(const GlobalOptions& global, const ClusterBalanceCommand& 
                              : "# replicas are still moving; see belfry cluster";
     progress.away = AwayText(away);
     return std::nullopt;
-  });
+  };
+  return Follow(global, look, /*awaits_shards=*/!command.dry_run);
 }
 
 int RunNodeShow(const GlobalOptions& global, const NodeShowCommand& command) {

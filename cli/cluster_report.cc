@@ -170,9 +170,12 @@ std::string ClusterNodeJson(const v1::ClusterNode& node) { return JsonOf(node).L
 
 std::string NodeShowText(const v1::ClusterNode& node, const std::string& own,
                          const std::string& seen_from, const Style& style) {
-  std::string text = !own.empty() ? own
-                                  : fmt::format("node          {}, not responding\n",
-                                                style.Bold(TerminalText(node.node_id())));
+  const bool has_only_socket = node.state() == "up" && node.client_address().empty();
+  std::string text = own;
+  if (own.empty()) {
+    text = fmt::format("node          {}, {}\n", style.Bold(TerminalText(node.node_id())),
+                       has_only_socket ? "up" : "not responding");
+  }
   text += fmt::format("addresses     {} for clients, {} for peers\n", OrDash(node.client_address()),
                       OrDash(node.peer_address()));
   if (!node.region().empty() || !node.zone().empty()) {

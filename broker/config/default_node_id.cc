@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "broker/config/kept_node_id.h"
 #include "common/fnv1a.h"
@@ -18,7 +19,11 @@ constexpr size_t kBytesMax = 64;
 // Of a listener with only a Unix socket: a hash of its path.
 std::string PortOf(const std::string& listener) {
   const auto [tcp, path] = ListenAddresses::Of(listener);
-  if (path && tcp.empty()) return fmt::format("{:08x}", static_cast<uint32_t>(Fnv1a(*path)));
+  if (path && tcp.empty()) {
+    std::error_code ignored;
+    const std::string absolute = std::filesystem::absolute(*path, ignored).lexically_normal();
+    return fmt::format("{:08x}", static_cast<uint32_t>(Fnv1a(absolute)));
+  }
   return std::string(tcp.substr(tcp.rfind(':') + 1));
 }
 

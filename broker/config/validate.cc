@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <string_view>
 #include <utility>
 
@@ -291,7 +292,11 @@ Status ValidatePorts(const Config& config) {
 
 Status ValidateSockets(const ListenConfig& listen) {
   const auto path = ListenAddresses::Of(listen.grpc).path;
-  if (!path || path != ListenAddresses::Of(listen.redis).path) return {};
+  const auto other = ListenAddresses::Of(listen.redis).path;
+  const auto normal = [](std::string_view text) {
+    return std::filesystem::path(text).lexically_normal();
+  };
+  if (!path || !other || normal(*path) != normal(*other)) return {};
   return InvalidArgument(fmt::format(
       "listen.grpc and listen.redis cannot have the same Unix socket, {}; change one of them",
       Quoted(*path)));

@@ -97,7 +97,8 @@ Status CheckSocket(std::string_view key, std::string_view text) {
   namespace fs = std::filesystem;
   std::error_code ignored;
   const fs::path path = fs::absolute(text, ignored);
-  const bool is_other_file = fs::exists(path, ignored) && !fs::is_socket(path, ignored);
+  const fs::file_status file = fs::symlink_status(path, ignored);
+  const bool is_other_file = fs::exists(file) && !fs::is_socket(file);
   const bool has_folder =
       fs::is_directory(path.parent_path(), ignored) || text.starts_with("/run/");
   if (has_folder && !is_other_file) return {};

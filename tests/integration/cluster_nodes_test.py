@@ -250,6 +250,16 @@ class ClusterNodes(ClusterCase):
             self.stage.end(node.process)
         self.assertIn("node.id is not set, so the node uses the ID recorded", node.text())
 
+    def test_balance_waits_for_the_first_shards_and_its_dry_run_does_not(self):
+        first = self.start_keeper("a")
+        self.start_keeper("b", first.peer)
+        balance = ("cluster", "balance", "--server", first.server)
+        for more in ("--dry-run",), ("--timeout", "1s"):
+            eventually("it says why no shard exists", lambda more=more: (
+                b"no shard exists, and the node is not ready" in self.belfry(*balance, *more).stderr))
+        self.start_keeper("c", first.peer)
+        self.assertIn("balanced", self.ok(*balance))
+
     def test_nodes_that_were_there_once_keep_nothing(self):
         nodes = self.town("abcd", topics="[cluster]\n")
         server = ("--server", nodes["b"].server)

@@ -90,6 +90,14 @@ class UnixSockets(CommandCase):
         for more in (), ("--check-config",):
             self.assertIn("is not a socket", self.refusal(f"listen.grpc=unix:{file}", more=more))
         self.assertEqual(file.read_text(), "mine")
+        link = self.stage.folder / "link"
+        link.symlink_to("nowhere")
+        self.assertIn("is not a socket", self.refusal(f"listen.grpc=unix:{link}", more=["--check-config"]))
+
+    def test_sentinel_needs_a_port(self):
+        self.start()
+        with self.assertRaisesRegex(redis.ResponseError, "TCP address"):
+            self.redis_client().execute_command("SENTINEL", "get-master-addr-by-name", "mymaster")
 
     def test_bad_settings_are_refused(self):
         for setting, said in (("listen.grpc=unix:", "unix:PATH"), (f"listen.grpc=unix:/{'x' * 107}", "107 bytes"),
@@ -111,6 +119,26 @@ class UnixSockets(CommandCase):
         self.ok("pub", "town", "far", *other)
         events = map(json.loads, subscriber.communicate(timeout=PATIENCE)[0].splitlines())
         self.assertEqual([each["payload"] for each in events if each["type"] == "message"], ["far"])
+        self.assertIn(b"give that socket to --server", self.belfry("node", "drain", "b", *other).stderr)
+        self.assertNotIn(b"not responding", self.belfry("node", "show", "b", *other).stdout)
+
+    def test_a_backup_names_the_node_that_it_cannot_address(self):
+        config = self.stage.folder / "topics.toml"
+        config.write_text('[[topics]]\nmatch = "log.>"\nreplay = "disk"\nreplicas = 1\n')
+
+        def start(name, *sets):
+            sets = (f"node.id={name}", f"node.data_dir={self.stage.folder}/{name}", "cluster.nodes=a,b",
+                    "store.ballast=0B", "listen.redis=", *sets)
+            return self.stage.start(name, "belfryd", "--config", config, *self.settings(*sets))[1]
+        first = start("a", "listen.grpc=127.0.0.1:0")
+        start("b", f"cluster.seeds=127.0.0.1:{first['peer']}")
+        for number in range(8):
+            eventually("it takes messages", lambda number=number: self.belfry(
+                "pub", f"log.{number}", "x", "--ack", "stored").returncode == 0)
+        tcp = f"127.0.0.1:{first['grpc']}"
+        self.assertIn(b"node b does not advertise a client address",
+                      self.belfry("backup", str(self.stage.folder / "none"), "--server", tcp).stderr)
+        self.ok("backup", str(self.stage.folder / "whole"), "--server", f"{tcp},unix:{self.grpc}")
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ std::unique_ptr<Upstream> Client::OpenUpstream(const UpstreamState& state, Durat
 // Sentinel's answers have a host and a port.
 std::string Client::OwnAddress() const {
   if (!IsUnixAddress(connection_.peer().address)) return connection_.OwnAddress();
-  return "127.0.0.1:" + std::to_string(host_.context.port);
+  return host_.context.port == 0 ? "" : "127.0.0.1:" + std::to_string(host_.context.port);
 }
 
 }  // namespace belfry::frontend::redis

@@ -65,8 +65,17 @@ void Conversation::Role(Arguments) {
   reply.Array(0);
 }
 
+std::vector<RedisNode> Conversation::SentinelNodesOrRefuse() {
+  const std::string own = owner_.OwnAddress();
+  if (!own.empty()) return LivingNodes(*context_.sources, own);
+  Reply().Error(
+      "ERR SENTINEL needs a TCP address in listen.redis; this node has only a Unix socket");
+  return {};
+}
+
 void Conversation::SentinelAddress(Arguments) {
-  const std::vector<RedisNode> nodes = LivingNodes(*context_.sources, owner_.OwnAddress());
+  const std::vector<RedisNode> nodes = SentinelNodesOrRefuse();
+  if (nodes.empty()) return;
   ReplyWriter reply = Reply();
   reply.Array(2);
   reply.Bulk(reactor::HostOf(nodes.front().address));
@@ -74,25 +83,29 @@ void Conversation::SentinelAddress(Arguments) {
 }
 
 void Conversation::SentinelMaster(Arguments arguments) {
-  const std::vector<RedisNode> nodes = LivingNodes(*context_.sources, owner_.OwnAddress());
+  const std::vector<RedisNode> nodes = SentinelNodesOrRefuse();
+  if (nodes.empty()) return;
   ReplyWriter reply = Reply();
   Tell(nodes.front(), arguments[2], "master", nodes.size() - 1, reply);
 }
 
 void Conversation::SentinelMasters(Arguments) {
-  const std::vector<RedisNode> nodes = LivingNodes(*context_.sources, owner_.OwnAddress());
+  const std::vector<RedisNode> nodes = SentinelNodesOrRefuse();
+  if (nodes.empty()) return;
   ReplyWriter reply = Reply();
   reply.Array(1);
   Tell(nodes.front(), context_.master_name, "master", nodes.size() - 1, reply);
 }
 
 void Conversation::SentinelReplicas(Arguments) {
-  const std::vector<RedisNode> nodes = LivingNodes(*context_.sources, owner_.OwnAddress());
+  const std::vector<RedisNode> nodes = SentinelNodesOrRefuse();
+  if (nodes.empty()) return;
   TellAllBut(nodes.front().node_id, nodes, "slave", Reply());
 }
 
 void Conversation::SentinelSentinels(Arguments) {
-  const std::vector<RedisNode> nodes = LivingNodes(*context_.sources, owner_.OwnAddress());
+  const std::vector<RedisNode> nodes = SentinelNodesOrRefuse();
+  if (nodes.empty()) return;
   TellAllBut(context_.sources->node_id, nodes, "sentinel", Reply());
 }
 
@@ -100,6 +113,7 @@ void Conversation::SentinelSentinels(Arguments) {
 void Conversation::TellMaster(const RedisNode& before, const RedisNode& now) {
   // A client in the middle of a long reply is none that waits for this.
   if (subscriptions_ == nullptr || ending_ || !writable()) return;
+  if (owner_.OwnAddress().empty()) return;
   const auto address_of = [this](const RedisNode& node) {
     const std::string address = node.address.empty() ? owner_.OwnAddress() : node.address;
     return fmt::format("{} {}", reactor::HostOf(address), PortOf(address));

@@ -81,7 +81,7 @@ class Conversation final : public core::SessionSink,
     // OnInfo follows, once for each call, with what the upstream says to INFO. Only if the context
     // has an upstream.
     virtual void AskInfo(std::vector<std::string> sections) = 0;
-    // By which address the client has reached this node.
+    // By which address the client has reached this node. Empty: the listener has no TCP address.
     virtual std::string OwnAddress() const = 0;
     // Only if the context has an upstream. It begins after `pause`.
     virtual std::unique_ptr<Upstream> OpenUpstream(const UpstreamState& state, Duration pause,
@@ -336,6 +336,7 @@ class Conversation final : public core::SessionSink,
 
   // ---- commands_sentinel.cc
   void Role(Arguments arguments);
+  std::vector<RedisNode> SentinelNodesOrRefuse();
   void SentinelAddress(Arguments arguments);
   void SentinelMaster(Arguments arguments);
   void SentinelMasters(Arguments arguments);
