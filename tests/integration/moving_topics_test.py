@@ -200,6 +200,7 @@ class MovingTopics(ClusterCase):
         for name in "abc":
             self.stage.end(nodes[name].process)
             nodes[name] = self.start_keeper(name, nodes["b" if name == "a" else "a"].peer, copies="replicas = 3\n")
+        self.await_ready(nodes["c"].server)
         for topic in TOPICS:
             eventually("it has copies", lambda topic=topic: self.replicas(nodes["b"], topic) == 3)
             eventually("it takes messages", lambda topic=topic: self.belfry(
