@@ -36,13 +36,18 @@ SharedLoops& LoopsOfThisProcess() {
 
 // What is never filled is never touched.
 constexpr size_t kReadBufferBytes = 256 << 10;
+// Handlers run between turns.
+constexpr size_t kTurnBytes = 256 << 10;
 
 size_t Processors() { return std::max(1U, std::thread::hardware_concurrency()); }
 
 }  // namespace
 
 struct NetworkLoop::Inside final : private reactor::Reactor::Drain {
-  Inside() { reactor.AddDrain(this); }
+  Inside() {
+    reactor.AddDrain(this);
+    reactor.read_budget().set_turn_bytes(kTurnBytes);
+  }
   ~Inside() {
     reactor.Stop();
     reactor.RemoveDrain(this);

@@ -123,8 +123,10 @@ void Reactor::Await(Instant deadline) {
     if (work_pending_.load()) timeout = 0;
   }
   waits_ = timeout != 0;
+  // epoll reports the others first in the next turn.
+  const int events_max = read_budget_.TakeConnectionsMax(kEventsPerTurn);
   turn_.unlock();
-  const int ready = epoll_wait(epoll_, events_.data(), kEventsPerTurn, timeout);
+  const int ready = epoll_wait(epoll_, events_.data(), events_max, timeout);
   asleep_.store(false, std::memory_order_relaxed);
   turn_.lock();
   waits_ = false;

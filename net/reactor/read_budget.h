@@ -27,6 +27,18 @@ class ReadBudget {
   void set_backlog_bytes_max(size_t bytes) { backlog_bytes_max_ = bytes; }
   bool wants_backlog() const { return backlog_time_ > Duration(0); }
 
+  // For a loop that uses what it has read after each turn: fewer connections get to read in a turn
+  // if they bring more than this, so that their bytes are still in the cache. 0: no limit.
+  void set_turn_bytes(size_t bytes) { turn_bytes_ = bytes; }
+  // For the next turn, going by the last one.
+  int TakeConnectionsMax(int most) {
+    const size_t bytes = std::exchange(read_bytes_, 0);
+    const size_t connections = std::exchange(readers_, 0);
+    if (turn_bytes_ == 0 || bytes == 0) return most;
+    return static_cast<int>(
+        std::clamp<size_t>(turn_bytes_ * connections / bytes, 1, static_cast<size_t>(most)));
+  }
+
   struct Read {
     int number = 1;  // of this connection in this turn
     size_t bytes = 0;
@@ -35,6 +47,8 @@ class ReadBudget {
   };
   // Whether the connection reads again after this read. `turn`: when the turn began.
   bool ReadsAgain(const Read& read, const Clock& clock, Instant turn) {
+    read_bytes_ += read.bytes;
+    readers_ += read.number == 1 ? 1 : 0;
     if (read.number < read.fair_reads && read.bytes == read.buffer_bytes) return true;
     // After a shorter read the socket is most likely empty.
     if (!wants_backlog() || read.bytes < kBacklogReadBytesMin) return false;
@@ -64,8 +78,11 @@ class ReadBudget {
   static constexpr Duration kBacklogTimeMax = std::chrono::milliseconds(50);
 
   size_t backlog_bytes_max_ = 0;
+  size_t turn_bytes_ = 0;
   Duration backlog_time_{0};
   // Of this turn.
+  size_t read_bytes_ = 0;
+  size_t readers_ = 0;
   size_t backlog_bytes_ = 0;
   int writes_ = 0;
   bool wrote_much_ = false;

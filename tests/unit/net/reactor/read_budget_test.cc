@@ -58,5 +58,21 @@ TEST_F(ReadBudgetTest, NoBacklogIsReadForASubscriberThatGetsLargeWrites) {
   EXPECT_EQ(Reads(), ReadBudget::kFairReads);
 }
 
+TEST(ReadBudgetOfAClient, FewerConnectionsReadInATurnIfEachBringsMuch) {
+  const ManualClock clock;
+  ReadBudget budget;
+  const auto after_ten_reads_of = [&](size_t bytes) {
+    for (int i = 0; i < 10; ++i) {
+      budget.ReadsAgain({.bytes = bytes, .buffer_bytes = 1 << 20}, clock, clock.Now());
+    }
+    return budget.TakeConnectionsMax(256);
+  };
+  EXPECT_EQ(after_ten_reads_of(500'000), 256) << "no limit is set";
+  budget.set_turn_bytes(400'000);
+  EXPECT_EQ(after_ten_reads_of(100'000), 4);
+  EXPECT_EQ(after_ten_reads_of(500'000), 1);
+  EXPECT_EQ(after_ten_reads_of(100), 256);
+}
+
 }  // namespace
 }  // namespace belfry::reactor
