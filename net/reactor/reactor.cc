@@ -22,7 +22,7 @@ namespace {
 
 // The writes of all turns that one thread takes in a row. Beyond this, waking another thread is
 // faster.
-constexpr size_t kServedTransmittersMax = 16;
+constexpr size_t kServedTransmittersMax = 24;
 
 // As epoll_wait takes it.
 int TimeoutUntil(Instant deadline) {
