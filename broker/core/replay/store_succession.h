@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Compares the stores of a listing with those of a reader's checkpoint.
+//
+// Threads: pure functions.
 #pragma once
 
 #include <algorithm>
