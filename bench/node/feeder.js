@@ -17,7 +17,7 @@ async function belfry(address, written) {
   const { Call } = await import('../../client-lib/node/dist/call.js');
   const { encode, putVarint, ROOM } = await import('../../client-lib/node/dist/protobuf.js');
   const { PublishWriter } = await import('../../client-lib/node/dist/publish-writer.js');
-  const call = new Call('Session', { address }, {
+  const call = new Call('Broker/Session', { address }, {
     onFrame() {},
     onEnd: error => {
       if (!done.stopped) throw error;

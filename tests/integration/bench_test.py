@@ -21,7 +21,7 @@ import bench_idle  # noqa: E402
 import bench_report  # noqa: E402
 import bench_revision  # noqa: E402
 import bench_servers  # noqa: E402
-from bench_scenarios import BEHIND_US, LABELS, METRICS, RATES, SCENARIOS, USUAL  # noqa: E402
+from bench_scenarios import BEHIND_US, LABELS, METRICS, RATES, SCENARIOS, TUNED, USUAL  # noqa: E402
 from programs import Trouble  # noqa: E402
 
 SYSTEMS = ["belfry", "redis", "nats"]
@@ -49,15 +49,19 @@ class SideBySide(unittest.TestCase):
         lines = [json.loads(line) for line in done.stdout.splitlines()]
         machine, *rest = lines
         self.assertEqual(machine["type"], "machine")
-        self.assertEqual(list(machine["servers"]), SYSTEMS)
+        self.assertEqual(list(machine["servers"]), [*SYSTEMS, TUNED])
         for server in machine["servers"].values():
             self.assertTrue(server["version"] and server["address"].startswith("127.0.0.1:"), server)
             self.assertTrue(gone(server["pid"]), server)
 
         runs = [line for line in rest if line["type"] == "run"]
         self.assertEqual([(run["scenario"], run["system"]) for run in runs],
-                         [(scenario.name, system) for scenario in USUAL for system in SYSTEMS])
+                         [(scenario.name, system) for scenario in USUAL
+                          for system in ([*SYSTEMS, TUNED] if scenario.subscribers else SYSTEMS)])
         for run in runs:
+            if run["scenario"] == "result":
+                self.assertGreater(run["p50_us"], 0, run)
+                continue
             self.assertGreater(run["delivered"], 0, run)
             self.assertEqual((run["delivered"], run["lost"]), (run["expected"], 0), run)
             self.assertIsNotNone(run["broker_cpu_s"], run)
