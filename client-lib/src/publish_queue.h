@@ -52,7 +52,7 @@ struct AwaitedOutcome {
   Condition told;
 };
 
-// Who is told. Nobody, a future, a callback, or a thread that waits.
+// What receives the outcome: nothing, a future, a callback, or a waiting thread.
 using Completion = std::variant<std::monostate, std::promise<PublishOutcome>, PublishCallback,
                                 std::promise<AddOutcome>, InPlaceCallback, AwaitedOutcome*>;
 
