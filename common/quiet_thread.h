@@ -31,4 +31,10 @@ std::thread StartQuietThread(const char* name, Function function) {
   });
 }
 
+// For an owner that may end on the thread itself, which then finishes on its own.
+inline void JoinOrDetach(std::thread& thread) {
+  if (!thread.joinable()) return;
+  thread.get_id() == std::this_thread::get_id() ? thread.detach() : thread.join();
+}
+
 }  // namespace belfry

@@ -15,6 +15,7 @@
 
 #include "client-lib/src/thread_pool.h"
 #include "common/mutex.h"
+#include "common/quiet_thread.h"
 #include "common/ring_queue.h"
 
 namespace belfry {
@@ -74,14 +75,8 @@ class ThreadPool final : public Executor {
   }
   ~ThreadPool() override {
     queue_->Stop();
-    for (std::thread& thread : threads_) {
-      // The last owner may let go inside a task: that thread ends by itself.
-      if (thread.get_id() == std::this_thread::get_id()) {
-        thread.detach();
-      } else {
-        thread.join();
-      }
-    }
+    // The last owner may let go inside a task: that thread ends by itself.
+    for (std::thread& thread : threads_) JoinOrDetach(thread);
   }
   void Post(std::function<void()> task) override {
     if (!queue_->Push(std::move(task)) && !complete_.load(std::memory_order_relaxed)) AddThread();

@@ -43,11 +43,6 @@ void AdoptSignals(const sigset_t& signals) {
   pthread_sigmask(SIG_SETMASK, &signals, nullptr);
 }
 
-void JoinOrDetach(std::thread& thread) {
-  if (!thread.joinable()) return;
-  thread.get_id() == std::this_thread::get_id() ? thread.detach() : thread.join();
-}
-
 }  // namespace
 
 LoopThreads::~LoopThreads() {

@@ -44,13 +44,6 @@ void TimerThread::Wake() {
   signal_->changed.notify_all();
 }
 
-void TimerThread::Join() {
-  if (!thread_.joinable()) return;
-  if (thread_.get_id() == std::this_thread::get_id()) {
-    thread_.detach();
-  } else {
-    thread_.join();
-  }
-}
+void TimerThread::Join() { JoinOrDetach(thread_); }
 
 }  // namespace belfry::client
