@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/address.h"
 #include "bench/idle_clients.h"
 #include "bench/load/belfry_replay.h"
 #include "bench/load/belfry_system.h"
@@ -28,7 +29,6 @@
 #include "bench/redis_system.h"
 #include "bench/result_load.h"
 #include "bench/web_system.h"
-#include "common/unix_address.h"
 #include "common/version.h"
 
 namespace belfry::bench {
@@ -69,16 +69,6 @@ uint64_t RunNumber() { return std::random_device()(); }
 
 Duration FromSeconds(double seconds) {
   return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
-}
-
-std::optional<Address> ParseAddress(const std::string& text) {
-  if (const auto path = UnixPathOf(text)) return Address{std::string(*path)};
-  const size_t colon = text.rfind(':');
-  if (colon == std::string::npos || colon == 0) return std::nullopt;
-  char* end = nullptr;
-  const long port = std::strtol(text.c_str() + colon + 1, &end, 10);
-  if (*end != '\0' || port < 1 || port > 65535) return std::nullopt;
-  return Address{text.substr(0, colon), static_cast<uint16_t>(port)};
 }
 
 void AddReplayOptions(CLI::App& app, Invocation& invocation) {

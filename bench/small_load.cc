@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/unix_address.h"
+#include "bench/address.h"
 
 namespace belfry::bench {
 
@@ -33,10 +33,9 @@ double ScheduledSeconds(pid_t pid) {
 }
 
 Address AddressOf(const SmallLoad& options) {
-  if (const auto path = UnixPathOf(options.server)) return {std::string(*path)};
-  const size_t colon = options.server.rfind(':');
-  const auto port = static_cast<uint16_t>(std::atoi(options.server.c_str() + colon + 1));
-  return {options.server.substr(0, colon), port};
+  const std::optional<Address> address = ParseAddress(options.server);
+  Require(address.has_value(), "the server's address is not HOST:PORT or unix:PATH");
+  return address.value_or(Address());
 }
 
 std::unique_ptr<Client> ConnectBelfry(const SmallLoad& options, ClientOptions client_options) {
