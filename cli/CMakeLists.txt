@@ -2,7 +2,7 @@
 # The pure parts, for the unit tests.
 belfry_library(belfry_cli_core
   SOURCES admin_problem.cc amount_text.cc cluster_report.cc command_line.cc command_reference.cc
-          broker_url.cc command_tree.cc completion.cc connect_problem.cc display_width.cc event_format.cc file_copy.cc
+          command_tree.cc completion.cc connect_problem.cc display_width.cc event_format.cc file_copy.cc
           group_report.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc progress.cc
           pub_summary.cc rights_report.cc session_report.cc start_text.cc style.cc table.cc text.cc text_lines.cc top_view.cc
           topic_report.cc value_format.cc

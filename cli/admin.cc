@@ -18,6 +18,8 @@
 #include "cli/client_setup.h"
 #include "cli/question.h"
 #include "common/authorization.h"
+#include "common/unix_address.h"
+#include "net/reactor/host_port.h"
 #include "net/rpc/tls_context.h"
 
 namespace belfry::cli {
@@ -216,6 +218,9 @@ StatusOr<std::unique_ptr<Admin>> Admin::Create(const GlobalOptions& global) {
                                         "check the path and its permissions"));
     }
     options.tls_context = *std::move(context);
+    for (const std::string& server : global.named_servers) {
+      if (!IsUnixAddress(server)) options.tls_other_names.emplace_back(reactor::HostOf(server));
+    }
   }
   // Signals are for the command's own threads; a new thread has the mask of its maker.
   sigset_t all;

@@ -61,6 +61,9 @@ Exit FromUnknown(const CommandTree& tree, const std::vector<std::string>& left) 
     unknown.replace(url + 3, std::string::npos, "...");
   }
   const bool is_option = unknown.starts_with('-');
+  if (const size_t value = unknown.find('='); is_option && value != std::string::npos) {
+    unknown.resize(value);
+  }
   const bool is_command = tree.GivenIsGroup() && !is_option;
   const std::string given = is_command && !tree.Given().empty() ? tree.Given() + " " : "";
   const std::string what = fmt::format("unknown {} '{}{}'", is_command ? "command" : "argument",

@@ -11,7 +11,6 @@
 #include <memory>
 #include <utility>
 
-#include "cli/broker_url.h"
 #include "cli/command_options.h"
 #include "cli/help_text.h"
 #include "cli/option_values.h"
@@ -19,6 +18,7 @@
 #include "cli/text.h"
 #include "common/help_layout.h"
 #include "common/right.h"
+#include "common/system_authorities.h"
 #include "common/topic/group_topics.h"
 #include "common/topic/mqtt_wildcard.h"
 #include "common/version_line.h"
@@ -81,7 +81,8 @@ Status CheckLogin(const GlobalOptions& global) {
 
 // Options win over the URL's login.
 void UseUrl(const BrokerUrl& url, GlobalOptions& global) {
-  global.servers = url.servers;
+  global.servers = global.named_servers = url.servers;
+  if (url.tls && global.tls_ca.empty()) global.tls_ca = SystemAuthoritiesFile();
   if (url.user.empty() || !global.token_file.empty()) return;
   if (global.user.empty()) global.user = url.user;
   global.has_password = url.password && global.user == url.user && global.password_file.empty();
@@ -108,8 +109,8 @@ void AddGlobalOptions(CLI::App& app, Parsed& parsed) {
   });
   options
       .Add("--server", "ADDRESS", *url, ParseBrokerUrl,
-           "broker addresses, HOST:PORT[,HOST:PORT], unix:PATH or a belfry:// URL (default: "
-           "BELFRY_URL, or 127.0.0.1:7450)")
+           "broker addresses, HOST:PORT[,HOST:PORT], unix:PATH, or a belfry:// URL (belfrys:// for "
+           "TLS) (default: BELFRY_URL, or 127.0.0.1:7450)")
       ->envname("BELFRY_SERVER");
   const auto add_file = [&app](const char* name, std::string& file, const char* variable,
                                const char* description) {

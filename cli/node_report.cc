@@ -105,6 +105,9 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
   for (const std::string& reason : node.reasons()) {
     text += fmt::format("reason        {}\n", TerminalText(reason));
   }
+  for (const std::string& warning : node.warnings()) {
+    text += fmt::format("warning       {}\n", TerminalText(warning));
+  }
   text +=
       fmt::format("clients       {}, {}, {}\n", Plural(node.connections(), "connection"),
                   Plural(node.sessions(), "session"), Plural(node.subscriptions(), "subscription"));
@@ -136,10 +139,11 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
 
 std::string NodeJson(const v1::NodeStatus& node, const std::string& server,
                      const v1::NodeCopies* copies) {
-  std::string reasons;
-  for (const std::string& reason : node.reasons()) {
-    reasons += (reasons.empty() ? "" : ",") + JsonString(reason);
-  }
+  const auto list_of = [](const auto& texts) {
+    std::string list;
+    for (const std::string& text : texts) list += (list.empty() ? "" : ",") + JsonString(text);
+    return "[" + list + "]";
+  };
   JsonObject json;
   json.Text("node", node.node_id())
       .Text("cluster", node.cluster_id())
@@ -148,7 +152,8 @@ std::string NodeJson(const v1::NodeStatus& node, const std::string& server,
       .Text("server", server)
       .Text("version", node.version())
       .Bool("ready", node.ready())
-      .Raw("reasons", "[" + reasons + "]")
+      .Raw("reasons", list_of(node.reasons()))
+      .Raw("warnings", list_of(node.warnings()))
       .Number("uptime_ms", node.uptime_ms())
       .Number("reactors", node.reactors())
       .Number("connections", node.connections())

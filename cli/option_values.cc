@@ -16,7 +16,6 @@
 #include "common/topic/channel.h"
 #include "common/topic/topic.h"
 #include "common/topic/topic_settings.h"
-#include "common/unix_address.h"
 
 namespace belfry::cli {
 namespace {
@@ -38,16 +37,6 @@ std::optional<uint64_t> NumberIn(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
   return number;
-}
-
-bool IsServer(std::string_view text) {
-  const size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos || colon == 0) return false;
-  const std::string_view host = text.substr(0, colon);
-  const uint64_t port = NumberIn(text.substr(colon + 1)).value_or(0);
-  if (port == 0 || port > 65535) return false;
-  if (host.front() == '[') return host.size() > 2 && host.back() == ']';
-  return host.find_first_of(": \t") == std::string_view::npos;
 }
 
 StatusOr<std::string> IfValid(const Status& valid, const std::string& text) {
@@ -91,24 +80,10 @@ StatusOr<std::optional<uint64_t>> ParseRate(std::string_view text) {
                                      TerminalText(text), kHighestRate));
 }
 
-StatusOr<std::vector<std::string>> ParseServers(std::string_view text) {
-  std::vector<std::string> servers;
-  while (true) {
-    const size_t comma = text.find(',');
-    const std::string_view server = text.substr(0, comma);
-    const auto path = UnixPathOf(server);
-    if (path && !IsUnixPath(*path)) {
-      return InvalidArgument(fmt::format("'{}': {}", TerminalText(server), kUnixPathRule));
-    }
-    if (!path && !IsServer(server)) {
-      return InvalidArgument(
-          fmt::format("'{}' is not a server address; use HOST:PORT, such as 127.0.0.1:7450",
-                      TerminalText(server)));
-    }
-    servers.emplace_back(server);
-    if (comma == std::string_view::npos) return servers;
-    text.remove_prefix(comma + 1);
-  }
+StatusOr<BrokerUrl> ParseBrokerUrl(const std::string& text) {
+  StatusOr<BrokerUrl> url = ParseBrokerUrls({&text, 1});
+  if (url.ok()) return url;
+  return InvalidArgument(TerminalText(MessageOf(url.status())));
 }
 
 StatusOr<TopicCount> ParseTopicCount(std::string_view text) {
@@ -129,9 +104,11 @@ StatusOr<std::string> ParseFolder(const std::string& text) {
 StatusOr<std::string> ParseUser(const std::string& text) {
   const Status wrong = PasswordAuthorization(text, "").status();
   if (wrong.ok()) return text;
+  const size_t colon = text.find(':');
   return InvalidArgument(
       fmt::format("'{}' is not a valid user name: {}; check for an unset shell variable",
-                  TerminalText(text), MessageOf(wrong)));
+                  TerminalText(colon == std::string::npos ? text : text.substr(0, colon) + ":***"),
+                  MessageOf(wrong)));
 }
 
 bool LooksLikeFilter(std::string_view topic) {

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "belfry/position.h"
+#include "common/broker_url.h"
 #include "common/clock.h"
 #include "common/status.h"
 #include "common/topic/filter.h"
@@ -30,8 +31,7 @@ StatusOr<uint64_t> ParseSize(std::string_view text);
 // Messages a second, at least 1; "max" is an empty optional.
 StatusOr<std::optional<uint64_t>> ParseRate(std::string_view text);
 
-// HOST:PORT[,HOST:PORT]…; an IPv6 host stands in brackets.
-StatusOr<std::vector<std::string>> ParseServers(std::string_view text);
+StatusOr<BrokerUrl> ParseBrokerUrl(const std::string& text);
 
 struct TopicCount {
   std::string topic;

@@ -32,6 +32,8 @@ namespace belfry::cli {
 struct GlobalOptions {
   // HOST:PORT each; never empty.
   std::vector<std::string> servers = {"127.0.0.1:7450"};
+  // As the user has given them. A node's certificate may name one of these instead of the node.
+  std::vector<std::string> named_servers{};
   // PEM files; all empty for plaintext.
   std::string tls_ca;
   std::string tls_cert;

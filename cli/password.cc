@@ -14,6 +14,7 @@
 #include "cli/interrupt.h"
 #include "cli/text.h"
 #include "cli/text_lines.h"
+#include "common/setting_file.h"
 
 namespace belfry::cli {
 namespace {
@@ -104,7 +105,7 @@ StatusOr<std::string> ReadPassword(const GlobalOptions& global) {
   if (global.has_password) return global.password;
   if (global.password_file.empty()) return Ask(global.user);
   if (global.password_file == "-") return FirstLine(stdin, "standard input");
-  const std::string name = TerminalText(global.password_file);
+  const std::string name = TerminalText(ShownPath(global.password_file));
   const std::unique_ptr<std::FILE, CloseFile> file(std::fopen(global.password_file.c_str(), "rb"));
   if (file == nullptr) {
     return NotFound(fmt::format("cannot read {}; check the path and its permissions", name));

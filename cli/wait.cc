@@ -51,6 +51,7 @@ Look NotYet(const Status& status) {
 
 // Why some topics have fewer copies than they are to have; empty: none has.
 std::string LackOf(const v1::ListNodesResponse& cluster, const v1::NodeStatus& node) {
+  if (!node.forming().empty()) return TerminalText(node.forming());
   bool any = false;
   for (const v1::ClusterNode& one : cluster.nodes()) {
     any = any || one.copies().groups() != 0;

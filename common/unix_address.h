@@ -10,6 +10,8 @@
 #include <optional>
 #include <string_view>
 
+#include "common/trimmed.h"
+
 namespace belfry {
 
 inline constexpr std::string_view kUnixScheme = "unix:";
@@ -52,13 +54,6 @@ struct ListenAddresses {
 
   std::string_view tcp;  // empty: none
   std::optional<std::string_view> path;
-
- private:
-  static std::string_view Trimmed(std::string_view text) {
-    while (text.starts_with(' ')) text.remove_prefix(1);
-    while (text.ends_with(' ')) text.remove_suffix(1);
-    return text;
-  }
 };
 
 }  // namespace belfry

@@ -15,8 +15,8 @@ from reference_markdown import ROOT, inline, table
 
 # The part of the page for each word after "belfry_".
 PARTS = {"core": "messages", "store": "store", "holders": "store", "group": "consumer groups", "cluster": "cluster",
-         "copies": "replication", "rpc": "grpc", "small": "grpc", "web": "http", "redis": "redis", "auth": "auth",
-         "region": "cluster", "pusher": "websockets", "daemon": "process", "process": "process"}
+         "copies": "replication", "rpc": "grpc", "small": "grpc", "tls": "auth", "web": "http", "redis": "redis",
+         "auth": "auth", "region": "cluster", "pusher": "websockets", "daemon": "process", "process": "process"}
 
 
 class Metric(NamedTuple):
@@ -88,7 +88,10 @@ def collect(binaries: pathlib.Path) -> dict[str, Metric]:
         secret.write_text(secrets.token_hex(16))
         single = start_node(stack, binaries, folder, "single", f"redis.upstream=127.0.0.1:{upstream.getsockname()[1]}",
                             tables=f'[[pusher]]\nid = "shop"\nkey = "shop"\nsecret_file = "{secret}"\n')
-        first = start_node(stack, binaries, folder, "first", "node.region=ams")
+        output_of("openssl", ["openssl", "req", "-x509", "-newkey", "ed25519", "-noenc", "-subj", "/CN=localhost",
+                              "-keyout", folder / "key", "-out", folder / "cert"], folder, START_SECONDS)
+        first = start_node(stack, binaries, folder, "first", "node.region=ams", f"security.tls.cert={folder}/cert",
+                           f"security.tls.key={folder}/key")
         start_node(stack, binaries, folder, "second", "node.region=syd", f"cluster.seeds=127.0.0.1:{first['peer']}")
         belfry = [binaries / "belfry", "--server", f"127.0.0.1:{single['grpc']}"]
         for words in ("wait",), ("group", "set", "billing", "--filter", "orders.>"):

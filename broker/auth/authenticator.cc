@@ -168,7 +168,7 @@ Authenticator::Result Authenticator::LoginOf(rights::Identity identity) const {
       return Refuse(login->identity().issuer.empty()
                         ? "the user is not in [[users]]"
                         : "the token's user is also in [[users]], or its name cannot be used in "
-                          "rules with {user}, for example because it contains a dot");
+                          "rules with {user}, for example because it contains a *");
   }
 }
 
@@ -202,7 +202,11 @@ Authenticator::Result Authenticator::LoginByToken(const Known& known, const std:
     return LoginOf(std::move(identity));
   }
   if (known.issuers.empty() || !IsSigned(token)) return Refuse("unknown token");
-  const StatusOr<Jwt> jwt = Jwt::Parse(token);
+  const StatusOr<Jwt> jwt = Jwt::Parse(token, [&known](const std::string& issuer) {
+    const auto found = known.issuers.find(issuer);
+    return found == known.issuers.end() ? std::string_view("sub")
+                                        : std::string_view(found->second.user_claim);
+  });
   if (!jwt.ok()) return Refuse(MessageOf(jwt.status()));
   StatusOr<TokenClaims> claims = Verify(known, *jwt, may_be_shared, identity.issuer);
   if (!claims.ok()) {
@@ -335,8 +339,8 @@ Status Authenticator::OpenIssuers(const config::Config& config, Known& known,
       if (!opened.ok()) return opened.status();
       keys = *std::move(opened);
     }
-    known.issuers.emplace(issuer.issuer,
-                          TokenIssuer{issuer.audiences, std::move(keys), *std::move(secret)});
+    known.issuers.emplace(issuer.issuer, TokenIssuer{issuer.audiences, std::move(keys),
+                                                     *std::move(secret), issuer.user_claim});
   }
   return {};
 }

@@ -79,6 +79,7 @@ class Authenticator {
     std::shared_ptr<KeySource> keys;
     // Empty if the issuer has none.
     std::string secret;
+    std::string user_claim;
   };
   // What the files say.
   struct Known {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/auth/jwks.h"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,7 +22,9 @@ std::string Shown(std::string_view text) { return observability::JsonField(text,
 
 // Empty if the field is missing or malformed; no key accepts that.
 std::string BytesOf(const nlohmann::json& key, std::string_view name) {
-  return DecodeBase64Url(TextOf(key, name)).value_or("");
+  // Some providers write plain base64 with padding, against RFC 7518.
+  const std::string text = absl::StrReplaceAll(TextOf(key, name), {{"+", "-"}, {"/", "_"}});
+  return DecodeBase64Url(text.substr(0, text.find_last_not_of('=') + 1)).value_or("");
 }
 
 StatusOr<PublicKey> KeyOf(const nlohmann::json& json) {

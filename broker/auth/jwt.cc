@@ -68,6 +68,18 @@ std::optional<int64_t> DateIn(const nlohmann::json& claims, std::string_view nam
   return static_cast<int64_t>(std::clamp(claim->get<double>(), 0.0, kLastSecond) * 1000);
 }
 
+// A string or a whole number. Empty: the claim is neither.
+std::string NameIn(const nlohmann::json& claims, std::string_view name) {
+  const nlohmann::json* const claim = FieldOf(claims, name);
+  return claim != nullptr && claim->is_number_unsigned() ? claim->dump() : TextOf(claims, name);
+}
+
+// Anybody can sign up with another's address. Amazon Cognito writes the flag as a string.
+bool IsUnverifiedEmail(const nlohmann::json& claims) {
+  const nlohmann::json* const verified = FieldOf(claims, "email_verified");
+  return verified != nullptr && *verified != true && *verified != "true";
+}
+
 // The claim is one string, or a list of them; none: it is neither.
 std::optional<std::vector<std::string>> AudiencesIn(const nlohmann::json& claims) {
   const nlohmann::json* const claim = FieldOf(claims, "aud");
@@ -78,7 +90,7 @@ std::optional<std::vector<std::string>> AudiencesIn(const nlohmann::json& claims
 
 }  // namespace
 
-StatusOr<Jwt> Jwt::Parse(std::string_view token) {
+StatusOr<Jwt> Jwt::Parse(std::string_view token, const UserClaimOf& user_claim_of) {
   if (token.size() > kBytesMax) return Refused("the token is longer than 16 KiB");
   const size_t dots = static_cast<size_t>(std::count(token.begin(), token.end(), '.'));
   if (dots == 4) return Refused("the token is encrypted; use one that is only signed");
@@ -97,7 +109,7 @@ StatusOr<Jwt> Jwt::Parse(std::string_view token) {
   jwt.signed_text_ = token.substr(0, signature_at - 1);
   jwt.signature_ = *std::move(signature);
   if (Status status = jwt.ReadHeader(*header); !status.ok()) return status;
-  if (Status status = jwt.ReadClaims(*claims); !status.ok()) return status;
+  if (Status status = jwt.ReadClaims(*claims, user_claim_of); !status.ok()) return status;
   return jwt;
 }
 
@@ -116,7 +128,7 @@ Status Jwt::ReadHeader(std::string_view text) {
   return {};
 }
 
-Status Jwt::ReadClaims(std::string_view text) {
+Status Jwt::ReadClaims(std::string_view text, const UserClaimOf& user_claim_of) {
   const std::optional<nlohmann::json> claims = ParseJsonObject(text);
   if (!claims.has_value()) return Refused("the token's claims are not a JSON object");
   issuer_ = TextOf(*claims, "iss");
@@ -135,9 +147,15 @@ Status Jwt::ReadClaims(std::string_view text) {
   claims_.mercure = *std::move(mercure);
   const bool is_of_hub = is_shared() && claims_.mercure.has_value();
   const bool is_old = is_of_hub && claims_.mercure->is_old;
-  claims_.user = TextOf(*claims, "sub");
+  const std::string_view user_claim = user_claim_of ? user_claim_of(issuer_) : "sub";
+  claims_.user = NameIn(*claims, user_claim);
   if (claims_.user.empty() && is_of_hub) claims_.user = kNoName;
-  if (claims_.user.empty()) return Refused("the token names no user (claim \"sub\")");
+  if (claims_.user.empty()) {
+    return Refused(fmt::format("the token names no user (claim {})", Excerpt(user_claim)));
+  }
+  if (user_claim == "email" && IsUnverifiedEmail(*claims)) {
+    return Refused("the token's email address is not verified (claim \"email_verified\")");
+  }
   if (!is_old || claims->contains("exp")) {
     const std::optional<int64_t> expires = DateIn(*claims, "exp");
     if (!expires.has_value()) return Refused("the token has no expiry (claim \"exp\")");

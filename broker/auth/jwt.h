@@ -21,6 +21,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,7 +36,7 @@
 namespace belfry::auth {
 
 struct TokenClaims {
-  // The claim "sub".
+  // The claim "sub", or the one that the issuer's table names.
   std::string user;
   // When it stops being accepted, in milliseconds of Unix time: "exp" and the minute for clocks. 0:
   // never, as some tokens of Mercure 0.x.
@@ -50,7 +51,9 @@ class Jwt {
  public:
   static constexpr size_t kBytesMax = size_t{16} << 10;
 
-  static StatusOr<Jwt> Parse(std::string_view token);
+  // The claim that has the user's name in the tokens of an issuer. None: always "sub".
+  using UserClaimOf = std::function<std::string_view(const std::string& issuer)>;
+  static StatusOr<Jwt> Parse(std::string_view token, const UserClaimOf& user_claim_of = {});
 
   // Not verified; empty if it names none.
   const std::string& issuer() const { return issuer_; }
@@ -71,7 +74,7 @@ class Jwt {
  private:
   Jwt() = default;
   Status ReadHeader(std::string_view text);
-  Status ReadClaims(std::string_view text);
+  Status ReadClaims(std::string_view text, const UserClaimOf& user_claim_of);
   Status CheckSignature(const Jwks& keys) const;
   Status CheckIssuer(std::string_view issuer) const;
   Status CheckAudience(const std::vector<std::string>& wanted) const;

@@ -3,15 +3,14 @@
 
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
 #include <utility>
 
 #include "broker/auth/web_address.h"
 #include "broker/observability/escape.h"
 #include "common/quantity.h"
 #include "common/saved_text.h"
+#include "common/setting_file.h"
+#include "common/url.h"
 
 namespace belfry::auth {
 namespace {
@@ -22,20 +21,15 @@ constexpr size_t kKeyFileBytesMax = size_t{1} << 20;
 constexpr size_t kMissedMax = 64;
 
 Status BadKeys(const std::string& place, std::string_view problem) {
-  return FailedPrecondition(fmt::format("issuers.keys = \"{}\" {}", place, problem));
+  return FailedPrecondition(
+      fmt::format("issuers.keys = \"{}\" {}", WithoutSecrets(place), problem));
 }
 
 // Errors are the end of a sentence about the file.
 StatusOr<std::string> ReadText(const std::string& path) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"),
-                                                             &std::fclose);
-  std::string text(kKeyFileBytesMax + 1, '\0');
-  if (file != nullptr) text.resize(std::fread(text.data(), 1, text.size(), file.get()));
-  if (file == nullptr || std::ferror(file.get()) != 0) {
-    return Unavailable(fmt::format("cannot be read: {}", std::strerror(errno)));
-  }
-  if (text.size() > kKeyFileBytesMax) return Unavailable("is larger than 1 MiB");
-  return DecodeSavedText(text);
+  const StatusOr<std::string> text = ReadSettingFile(path, kKeyFileBytesMax);
+  if (!text.ok()) return Unavailable(fmt::format("cannot be read: {}", MessageOf(text.status())));
+  return DecodeSavedText(*text);
 }
 
 StatusOr<Jwks> ReadKeyFile(const std::string& path) {

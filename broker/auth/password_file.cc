@@ -5,25 +5,26 @@
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
-#include <cerrno>
 #include <charconv>
-#include <cstring>
-#include <fstream>
+#include <sstream>
+
+#include "common/setting_file.h"
 
 namespace belfry::auth {
 namespace {
 
 Status Wrong(const std::string& path, std::string_view what) {
-  return FailedPrecondition(fmt::format("security.redis_password_file = \"{}\": {}", path, what));
+  return FailedPrecondition(
+      fmt::format("security.redis_password_file = \"{}\": {}", ShownPath(path), what));
 }
 
 }  // namespace
 
 StatusOr<PasswordFile> PasswordFile::Read(const std::string& path) {
-  std::ifstream file(path);
+  const StatusOr<std::string> text = ReadSettingFile(path, /*bytes_max=*/size_t{1} << 20);
+  if (!text.ok()) return Wrong(path, MessageOf(text.status()));
   std::string word;
-  if (!file) return Wrong(path, std::strerror(errno));
-  file >> word;
+  std::istringstream(*text) >> word;
   PasswordFile password;
   bool good = word.size() == 2 * password.digest_.size();
   for (size_t i = 0; good && i < password.digest_.size(); ++i) {

@@ -9,14 +9,13 @@
 #include <openssl/sha.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <memory>
-#include <sstream>
 
 #include "broker/auth/password_file.h"
 #include "common/saved_text.h"
+#include "common/setting_file.h"
+#include "common/trimmed.h"
 
 namespace belfry::auth {
 namespace {
@@ -41,22 +40,15 @@ std::string Crypt(const std::string& password, const std::string& hash) {
   return result == nullptr ? std::string() : std::string(result);
 }
 
-std::string_view Trimmed(std::string_view line) {
-  const auto first = std::min(line.find_first_not_of(" \t\r"), line.size());
-  return line.substr(first, line.find_last_not_of(" \t\r") + 1 - first);
-}
-
 }  // namespace
 
 StatusOr<PasswordHashes> PasswordHashes::Read(const std::string& path) {
-  std::ifstream file(path);
-  std::stringstream bytes;
-  bytes << file.rdbuf();
-  if (!file) {
-    return FailedPrecondition(
-        fmt::format("security.password_file = \"{}\": {}", path, std::strerror(errno)));
+  const StatusOr<std::string> bytes = ReadSettingFile(path, /*bytes_max=*/size_t{1} << 30);
+  if (!bytes.ok()) {
+    return FailedPrecondition(fmt::format("security.password_file = \"{}\": {}", ShownPath(path),
+                                          MessageOf(bytes.status())));
   }
-  const StatusOr<std::string> text = DecodeSavedText(bytes.str());
+  const StatusOr<std::string> text = DecodeSavedText(*bytes);
   if (!text.ok()) {
     return FailedPrecondition(
         fmt::format("security.password_file = \"{}\" {}", path, MessageOf(text.status())));

@@ -3,20 +3,22 @@
 
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <cstring>
-#include <fstream>
+#include "common/setting_file.h"
 
 namespace belfry::auth {
+namespace {
+
+constexpr size_t kSecretFileBytesMax = size_t{1} << 20;
+
+}  // namespace
 
 StatusOr<std::string> ReadSecret(std::string_view key, const std::string& path) {
   const auto wrong = [&](std::string_view what) {
-    return FailedPrecondition(fmt::format("{} = \"{}\": {}", key, path, what));
+    return FailedPrecondition(fmt::format("{} = \"{}\": {}", key, ShownPath(path), what));
   };
-  std::ifstream file(path);
-  if (!file) return wrong(std::strerror(errno));
-  std::string secret;
-  std::getline(file, secret);
+  const StatusOr<std::string> text = ReadSettingFile(path, kSecretFileBytesMax);
+  if (!text.ok()) return wrong(MessageOf(text.status()));
+  std::string secret = text->substr(0, text->find('\n'));
   if (secret.ends_with('\r')) secret.pop_back();
   if (secret.empty()) return wrong("its first line is empty; write the secret there");
   return secret;

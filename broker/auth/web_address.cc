@@ -6,14 +6,11 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "broker/config/value_text.h"
+#include "common/url.h"
 #include "net/reactor/host_port.h"
 
 namespace belfry::auth {
 namespace {
-
-constexpr std::string_view kSecure = "https://";
-constexpr std::string_view kPlain = "http://";
 
 // What could end the line of a request, or begin another one.
 bool IsVisible(char c) { return c > ' ' && c < '\x7f'; }
@@ -23,37 +20,27 @@ bool IsVisible(char c) { return c > ' ' && c < '\x7f'; }
 bool IsWebAddress(std::string_view text) { return text.find("://") != std::string_view::npos; }
 
 StatusOr<WebAddress> WebAddress::Parse(std::string_view text, Plain plain) {
-  WebAddress address;
-  address.plain = plain;
-  address.tls = text.starts_with(kSecure);
-  if (!address.tls && !text.starts_with(kPlain)) {
+  const std::optional<Url> url = Url::Split(text, Url::Login::kBeforePath);
+  if (!url || (url->scheme != "https" && url->scheme != "http")) {
     return InvalidArgument("does not start with https://");
   }
   if (!std::all_of(text.begin(), text.end(), &IsVisible) || text.find('#') != text.npos) {
     return InvalidArgument(
         "has characters that are not allowed in a URL; percent-encode them, as in %20");
   }
-  text.remove_prefix(address.tls ? kSecure.size() : kPlain.size());
-  const size_t end = std::min(text.find_first_of("/?"), text.size());
-  address.target = text.substr(end);
-  if (!address.target.starts_with('/')) address.target.insert(0, "/");
-
-  const std::string_view server = text.substr(0, end);
-  address.server = server;
-  if (server.find('@') != server.npos) {
-    return InvalidArgument("contains a user name or password, which is not supported");
-  }
-  // The colons of an IPv6 address stand in brackets.
-  const size_t colon = server.find(':', server.find(']') == server.npos ? 0 : server.find(']'));
-  const std::string_view bare = server.substr(0, colon);
-  std::string port = address.tls ? "443" : "80";
-  if (colon != server.npos) port = server.substr(colon + 1);
-  const uint64_t number = config::ParseInteger(port).value_or(0);
-  address.host_port = fmt::format("{}:{}", bare, number);
-  const bool sound = bare.find_first_of("[]") == bare.npos
-                         ? !bare.empty()
+  if (url->user) return InvalidArgument("contains a user name or password, which is not supported");
+  WebAddress address;
+  address.plain = plain;
+  address.tls = url->scheme == "https";
+  address.target = url->rest.starts_with('/') ? url->rest : "/" + url->rest;
+  address.server = url->hosts;
+  const UrlHost server = UrlHost::Split(url->hosts);
+  const uint16_t port = server.PortOr(address.tls ? 443 : 80).value_or(0);
+  address.host_port = fmt::format("{}:{}", server.host, port);
+  const bool sound = server.host.find_first_of("[]") == std::string::npos
+                         ? !server.host.empty()
                          : reactor::HostPort::Parse(address.host_port).ok();
-  if (!sound || number == 0 || number > UINT16_MAX) {
+  if (!sound || port == 0) {
     return InvalidArgument(
         "has no valid host and port, as in https://login.example:8443/keys.json");
   }

@@ -71,7 +71,7 @@ struct AdvertiseConfig {
 
 // For clients of listen.web.
 struct WebConfig {
-  // Web sites whose pages may use it, as browsers name them: "https://shop.example"; "*": all.
+  // Web sites whose pages may use it, as they were written; see origin.h.
   std::vector<std::string> origins;
   // A proxy ends TLS, and names each client in X-Forwarded-For.
   bool behind_proxy = false;
@@ -90,6 +90,8 @@ struct RedisConfig {
   std::string upstream_user;
   // The password itself.
   std::string upstream_password_file;
+  // From a URL in `upstream`. It has no key, so it is never shown.
+  std::string upstream_password;
   uint64_t upstream_database = 0;
   // PEM files. An empty authority: no TLS; an empty certificate: none is shown.
   std::string upstream_ca;
@@ -275,6 +277,8 @@ struct IssuerConfig {
   std::string keys{};
   // Of tokens that are signed with a secret, for listen.web alone.
   std::string secret_file{};
+  // The claim that has the user's name.
+  std::string user_claim = "sub";
   std::vector<std::string> groups{};
   // What its users may do at most.
   GrantsConfig grants{};

@@ -6,9 +6,6 @@
 //     BELFRYD_NODE__ID=a                node.id
 //     BELFRYD_TOPICS__0__MATCH=chat.>   match, of a [[topics]] after those of the file
 //
-// Variables without two underscores in a row, as BELFRYD_PORT of Kubernetes, are not settings. They
-// are reported only if nothing else is wrong with their name.
-//
 // Threads: pure functions.
 #pragma once
 
@@ -22,10 +19,10 @@
 namespace belfry::config {
 
 struct Variable {
-  std::string name;
-  std::string value;
+  std::string name{};
+  std::string value{};
   // Without the number, as "topics.match".
-  std::string key_name;
+  std::string key_name{};
   // Null: it names no setting.
   const Key* key = nullptr;
   // Null: it is not of a list.
@@ -33,9 +30,11 @@ struct Variable {
   uint64_t element = 0;
 };
 
-// Those of each table of a list stand together, in the order of the tables.
+// The variables that name a setting. Those of each table of a list stand together, in the order of
+// the tables.
 std::vector<Variable> SettingsIn(std::span<const std::string> environment);
-// A warning for each variable that looks like a setting and names none.
+// A warning for each variable that looks like a setting and names none. Those that Kubernetes sets,
+// as BELFRYD_PORT, get none.
 std::vector<std::string> UnknownVariables(std::span<const std::string> environment);
 
 }  // namespace belfry::config

@@ -27,6 +27,7 @@ enum class KeyKind {
   kFileMode,  // three octal digits
   kHost,      // host:port to connect to; a name is allowed
   kHosts,     // a list of them
+  kRedis,     // kHost, or a redis:// URL
   kNames,     // a list of kName
   kTexts,     // a text, or a list of texts
   kSize,      // bytes

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/config/key_value.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -9,12 +10,14 @@
 #include <span>
 
 #include "broker/config/address.h"
+#include "broker/config/upstream_url.h"
 #include "broker/config/value_text.h"
 #include "common/check.h"
 #include "common/quantity.h"
 #include "common/topic/filter.h"
 #include "common/topic/topic.h"
 #include "common/topic/topic_pattern.h"
+#include "common/trimmed.h"
 
 namespace belfry::config {
 namespace {
@@ -62,6 +65,8 @@ bool TextIsAllowed(const Key& key, std::string_view text) {
     case KeyKind::kHost:
     case KeyKind::kHosts:
       return ParseHostPort(text).ok();
+    case KeyKind::kRedis:
+      return IsRedisServer(text);
     case KeyKind::kFilter:
       return ValidateFilter({FilterKind::kWildcard, text}, kTopicBytesMax).ok();
     case KeyKind::kTopicPatterns:
@@ -94,10 +99,7 @@ std::vector<std::string> SplitList(std::string_view text) {
   std::vector<std::string> items;
   while (!text.empty()) {
     const size_t comma = std::min(text.find(','), text.size());
-    std::string_view item = text.substr(0, comma);
-    const size_t first = std::min(item.find_first_not_of(" \"'"), item.size());
-    item = item.substr(first, item.find_last_not_of(" \"'") + 1 - first);
-    items.emplace_back(item);
+    items.emplace_back(Trimmed(text.substr(0, comma), " \"'"));
     text.remove_prefix(std::min(comma + 1, text.size()));
   }
   return items;
@@ -135,7 +137,10 @@ bool SetMember(const Key& key, const Literal& literal, uint64_t& member) {
     value = ParseSize(literal.text);
   } else {
     if (!Accepts(literal.type, {Literal::Type::kInteger})) return false;
-    value = ParseInteger(literal.text);
+    // As TOML has them: 10_000.
+    std::string digits = literal.text;
+    std::erase(digits, '_');
+    value = ParseInteger(digits);
   }
   if (!value || !InBounds(key, *value)) return false;
   member = *value;
@@ -156,8 +161,12 @@ bool SetMember(const Key& key, const Literal& literal, Duration& member) {
 
 bool SetMember(const Key&, const Literal& literal, bool& member) {
   if (!Accepts(literal.type, {Literal::Type::kBoolean})) return false;
-  if (literal.text != "true" && literal.text != "false") return false;
-  member = literal.text == "true";
+  constexpr std::string_view kTrue[] = {"true", "1", "yes", "on"};
+  constexpr std::string_view kFalse[] = {"false", "0", "no", "off"};
+  const std::string word = absl::AsciiStrToLower(literal.text);
+  const bool is_true = std::ranges::count(kTrue, word) != 0;
+  if (!is_true && std::ranges::count(kFalse, word) == 0) return false;
+  member = is_true;
   return true;
 }
 
@@ -165,7 +174,9 @@ template <class Enum>
 bool SetMember(const Key&, const Literal& literal, Enum& member) {
   if (!Accepts(literal.type, {Literal::Type::kString})) return false;
   const auto words = Words<Enum>();
-  const auto found = std::find(words.begin(), words.end(), literal.text);
+  std::string word = absl::AsciiStrToLower(literal.text);
+  if (word == "warning") word = "warn";
+  const auto found = std::find(words.begin(), words.end(), word);
   if (found == words.end()) return false;
   member = static_cast<Enum>(found - words.begin());
   return true;
@@ -217,8 +228,12 @@ std::string AllowedNonEmpty(const Key& key) {
     case KeyKind::kFileMode:
       return "three octal digits as a string, such as \"660\"";
     case KeyKind::kHost:
+      return "an address or host name with a port, such as \"10.0.0.1:7450\" or "
+             "\"belfry.internal:7450\"";
+    case KeyKind::kRedis:
       return "an address or host name with a port, such as \"10.0.0.1:6379\" or "
-             "\"redis.internal:6379\"";
+             "\"redis.internal:6379\", or a URL of the form "
+             "\"redis://USER:PASSWORD@HOST:PORT/DATABASE\" (rediss:// for TLS)";
     case KeyKind::kHosts:
       return fmt::format(
           "a list of at most {} addresses or host names with ports, such as [\"10.0.0.1:7451\", "

@@ -18,10 +18,14 @@
 #include "broker/config/key_value.h"
 #include "broker/config/list_check.h"
 #include "broker/config/toml_entries.h"
+#include "broker/config/upstream_url.h"
 #include "broker/config/validate.h"
 #include "broker/config/value_text.h"
 #include "common/quantity.h"
 #include "common/saved_text.h"
+#include "common/setting_file.h"
+#include "common/trimmed.h"
+#include "common/url.h"
 
 namespace belfry::config {
 namespace {
@@ -85,14 +89,21 @@ StatusOr<std::string> ReadFile(const std::string& path) {
   return text;
 }
 
+bool IsPem(std::string_view text) { return text.find("-----BEGIN ") != std::string_view::npos; }
+
 Status UnknownKey(const std::string& where, std::string_view name, std::string_view nearest) {
   return InvalidArgument(fmt::format("{}: unknown key {}; the nearest known key is {}", where,
-                                     Quoted(name, kShownBytesMax), nearest));
+                                     Quoted(WithoutSecrets(name), kShownBytesMax), nearest));
 }
 
 // "topics", "topics.match" and "topics[0].match" are of the list [[topics]].
 const TableList* ListOf(std::string_view name) {
   return FindTableList(CurrentSpelling(name.substr(0, name.find_first_of(".["))));
+}
+
+std::string ShownText(std::string_view text) {
+  if (IsPem(text)) return "\"-----BEGIN...\"";
+  return Quoted(WithoutSecrets(text), kShownBytesMax);
 }
 
 std::string Shown(const Literal& literal) {
@@ -101,13 +112,13 @@ std::string Shown(const Literal& literal) {
       std::string text = "[";
       for (const std::string& item : literal.items) {
         if (text.size() > kShownBytesMax) return text + ", ...]";
-        text += (text.size() > 1 ? ", " : "") + Quoted(item, kShownBytesMax);
+        text += (text.size() > 1 ? ", " : "") + ShownText(item);
       }
       return text + "]";
     }
     case Literal::Type::kAny:
     case Literal::Type::kString:
-      return Quoted(literal.text, kShownBytesMax);
+      return ShownText(literal.text);
     default:
       return literal.text;
   }
@@ -158,17 +169,18 @@ Status CheckOneSpelling(const std::vector<TomlEntry>& entries, const std::string
   return {};
 }
 
-std::string_view Trimmed(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
+// A value of --set or of a variable.
+Literal UntypedLiteral(const Key& key, std::string_view text) {
+  text = Trimmed(text);
+  // A node may have stored its data under the name with the quotes. IgnoredSettings warns of that.
+  const bool is_in_use = key.kind == KeyKind::kPath && access(std::string(text).c_str(), F_OK) == 0;
+  return {Literal::Type::kAny, std::string(is_in_use ? text : Unquoted(text))};
 }
 
 Status ApplySet(std::string_view set, Config& config) {
   const size_t equals = set.find('=');
   if (equals == std::string_view::npos) {
-    return InvalidArgument(
-        fmt::format("--set {}: write it as key=value", Quoted(set, kShownBytesMax)));
+    return InvalidArgument(fmt::format("--set {}: write it as key=value", ShownText(set)));
   }
   const std::string_view name = Trimmed(set.substr(0, equals));
   const Key* key = FindKey(name);
@@ -179,22 +191,24 @@ Status ApplySet(std::string_view set, Config& config) {
                     Quoted(name, kShownBytesMax), list->name));
   }
   if (key == nullptr) return UnknownKey("--set", name, NearestKey(name));
-  const Literal literal{Literal::Type::kAny, std::string(Trimmed(set.substr(equals + 1)))};
-  return SetKey("--set", *key, literal, config);
+  return SetKey("--set", *key, UntypedLiteral(*key, set.substr(equals + 1)), config);
 }
 
 Status ApplyEnvironment(std::span<const std::string> environment, Config& config,
                         ElementPlaces& places) {
   std::pair<const TableList*, uint64_t> table;
   for (const Variable& variable : SettingsIn(environment)) {
-    if (variable.key == nullptr) continue;
     const std::pair own(variable.list, variable.element);
     if (variable.list != nullptr && std::exchange(table, own) != own) {
       variable.list->add(config);
       places.variables[std::string(variable.list->name)].push_back(
           variable.name.substr(0, variable.name.rfind("__")));
     }
-    const Literal literal{Literal::Type::kAny, std::string(Trimmed(variable.value))};
+    Literal literal = UntypedLiteral(*variable.key, variable.value);
+    const bool is_key_set = variable.key->name == "issuers.keys" && literal.text.starts_with('{');
+    if (is_key_set || (variable.key->kind == KeyKind::kPath && IsPem(literal.text))) {
+      literal.text = std::string(kVariableScheme) + variable.name;
+    }
     if (Status status = SetKey(variable.name, *variable.key, literal, config); !status.ok()) {
       return status;
     }
@@ -249,6 +263,7 @@ StatusOr<Config> LoadText(std::string_view text, const std::string& file,
   for (const std::string& set : sets) {
     if (Status status = ApplySet(set, config); !status.ok()) return status;
   }
+  if (Status status = ExpandUpstreamUrl(config.redis); !status.ok()) return status;
   GiveNodeId(config);
   FillSizes(config);
   if (Status status = Validate(config); !status.ok()) return status;

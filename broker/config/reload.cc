@@ -33,6 +33,10 @@ StatusOr<ReloadPlan> PlanReload(const Config& running, const Config& loaded) {
     CopyValue(loaded, plan.config, key);
     plan.changed.emplace_back(key.name);
   }
+  if (running.redis.upstream_password != loaded.redis.upstream_password &&
+      running.redis.upstream == loaded.redis.upstream) {
+    plan.kept.emplace_back("redis.upstream");
+  }
   // As a whole: their order is their meaning.
   for (const TableList& list : TableLists()) {
     if (list.same(running, loaded)) continue;

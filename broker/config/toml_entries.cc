@@ -156,8 +156,11 @@ StatusOr<std::vector<TomlEntry>> ParseTomlEntries(std::string_view text, const s
     return entries;
   } catch (const toml::parse_error& error) {
     const uint32_t line = error.source().begin.line;
+    // toml++ quotes the text that it saw, up to and including a line break.
+    std::string description(error.description());
+    std::erase_if(description, [](char c) { return c == '\n' || c == '\r'; });
     return InvalidArgument(fmt::format(
-        "{}:{}: {}{}", file, line, std::string(error.description()),
+        "{}:{}: {}{}", file, line, description,
         LacksQuotes(text, line)
             ? "; words and numbers with a unit need quotes, as in \"disk\" and \"64KiB\""
             : ""));

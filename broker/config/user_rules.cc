@@ -13,9 +13,19 @@ namespace {
 
 constexpr std::string_view kPlace = "{user}";
 // Those that would mean something in a rule.
-constexpr std::string_view kSigns = ".*>?[]\\";
+constexpr std::string_view kSigns = "*>?[]\\";
 
 bool HasPlace(std::string_view rule) { return rule.find(kPlace) != std::string_view::npos; }
+
+// A dot would let ann@example.co reach into the topics of ann@example.co.uk, so it becomes %2E.
+// Names that have this escape themselves stay distinct.
+std::string NameInRule(std::string_view user, std::string_view rule) {
+  const bool has_segments =
+      !rule.starts_with(kGlobMark) || rule.find('.') != std::string_view::npos;
+  if (!has_segments) return std::string(user);
+  return absl::StrReplaceAll({user.data(), user.size()},
+                             {{".", "%2E"}, {"%2E", "%252E"}, {"%25", "%2525"}});
+}
 
 Status CheckName(std::string_view user, std::string_view rule) {
   if (!HasPlace(rule)) {
@@ -33,13 +43,13 @@ Status CheckName(std::string_view user, std::string_view rule) {
   if (rule.starts_with(kGlobMark)) {
     const size_t behind = rule.find(kPlace) + kPlace.size();
     const char separator = behind < rule.size() ? rule[behind] : '\0';
-    if (separator != '\0' && kSigns.find(separator) != std::string_view::npos && separator != '.') {
+    if (separator != '\0' && kSigns.find(separator) != std::string_view::npos) {
       return InvalidArgument(
           fmt::format("the rule {} would also match the topics of users with longer names; put a "
                       "separator after {{user}}, as in \"glob:chat:{{user}}:*\"",
                       Quoted(rule)));
     }
-    if (separator != '\0' && user.find(separator) != std::string_view::npos) {
+    if (separator != '\0' && NameInRule(user, rule).find(separator) != std::string::npos) {
       return InvalidArgument(
           fmt::format("the rule {} cannot be used with the name {}, which contains the rule's "
                       "separator; rename the user",
@@ -55,7 +65,7 @@ StatusOr<TopicPattern> PatternFor(std::string_view user, std::string_view rule) 
   if (Status status = CheckName(user, rule); !status.ok()) return status;
   if (!HasPlace(rule)) return TopicPattern::Parse(rule);
   return TopicPattern::Parse(
-      absl::StrReplaceAll({rule.data(), rule.size()}, {{"{user}", {user.data(), user.size()}}}));
+      absl::StrReplaceAll({rule.data(), rule.size()}, {{"{user}", NameInRule(user, rule)}}));
 }
 
 bool DependOnUser(const GrantsConfig& grants) {

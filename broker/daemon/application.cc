@@ -6,15 +6,16 @@
 
 #include <algorithm>
 #include <future>
+#include <iterator>
 #include <thread>
 
 #include "broker/auth/tls_files.h"
 #include "broker/config/address.h"
 #include "broker/config/default_node_id.h"
-#include "broker/config/environment.h"
 #include "broker/config/load.h"
 #include "broker/config/reload.h"
 #include "broker/config/validate.h"
+#include "broker/daemon/advertised_address.h"
 #include "broker/daemon/dev_mode.h"
 #include "broker/daemon/machine_share.h"
 #include "broker/daemon/node_backup.h"
@@ -73,15 +74,6 @@ core::LaneBounds LaneBoundsOf(const config::SlowConfig& slow) {
 // So that a session's number from before a restart is not another session's now.
 core::SessionId RandomSessionId() { return RandomId() >> 1; }
 
-void WarnOfDoubts(const config::Config& config, observability::Log& log) {
-  for (const std::string& doubt : config::DoubtsAbout(config)) {
-    log.Warn("check the configuration", {{"why", doubt}});
-  }
-  for (const std::string& doubt : auth::Authenticator::DoubtsAbout(config)) {
-    log.Warn("check the users", {{"why", doubt}});
-  }
-}
-
 // People look for a node by the name of its machine.
 void TellKeptId(const config::Config& config, observability::Log& log) {
   if (config.node.id_from != config::NodeIdFrom::kDataDirectory) return;
@@ -100,14 +92,6 @@ Status DeriveTopicSettings(const config::Config& config, store::TopicCatalog& to
   return warning.status();
 }
 
-void WarnOfCertificate(const auth::TlsReloader& tls, observability::Log& log) {
-  if (!tls.on() || rpc::MayServe(*tls.Current())) return;
-  log.Warn(
-      "clients will refuse this node's certificate",
-      {{"why",
-        "security.tls.cert is not a server certificate; it needs extendedKeyUsage serverAuth"}});
-}
-
 template <class Message>
 StatusOr<std::string> JsonOf(const StatusOr<Message>& message) {
   if (!message.ok()) return message.status();
@@ -121,17 +105,6 @@ config::Config WithTopicsInForce(config::Config config) {
 
 std::string Joined(const std::vector<std::string>& names) {
   return fmt::format("{}", fmt::join(names, ", "));
-}
-
-reactor::HostPort Advertised(const config::Config& config, const reactor::HostPort& listening) {
-  const auto address = config::ParseHostPort(config.advertise.grpc);
-  // Other nodes send no clients to port 0.
-  if (!address.ok()) return listening.is_unix ? reactor::HostPort{.host = "0.0.0.0"} : listening;
-  // Other nodes take a numeric loopback address for one that only this machine can use.
-  if (config::IsLoopback(*address)) return {.host = "localhost", .port = address->port};
-  return {.host = address->host,
-          .port = address->port,
-          .v6 = address->host.find(':') != std::string::npos};
 }
 
 std::optional<uint16_t> TcpPortOf(const reactor::HostPort& listening) {
@@ -150,6 +123,7 @@ std::string ListeningText(std::string_view setting, const reactor::HostPort& lis
 Application::Application(CommandLine command_line, config::Config config)
     : command_line_(std::move(command_line)),
       file_topics_(config.topics),
+      loaded_topics_(config.topics),
       config_(WithTopicsInForce(std::move(config))),
       settings_(config_),
       log_(clock_, config_.log.level, config_.log.format),
@@ -240,15 +214,13 @@ void Application::AwaitReactors() {
 
 Status Application::Start() {
   const LongStart long_start;
-  WarnOfDoubts(config_, log_);
+  warnings_.Take(config_, command_line_.surroundings.environment);
+  warnings_.LogNews(log_);
   TellKeptId(config_, log_);
   const auto take_users = logins_.authenticator().Prepare(config_);
   if (!take_users.ok()) return take_users.status();
   (*take_users)();
   NotifySystemdStatus("opening the store");
-  for (const auto& warning : config::UnknownVariables(command_line_.surroundings.environment)) {
-    log_.Warn("unknown variable", {{"why", warning}});
-  }
   if (Status status = DeriveTopicSettings(config_, stores_.catalog(), log_); !status.ok())
     return status;
   if (const Status status = stores_.Start(); !status.ok()) return status;
@@ -350,7 +322,6 @@ reactor::Acceptor::Options Application::AcceptOptions() {
 Status Application::StartGrpc(const reactor::Acceptor::Options& accept) {
   if (!config_.security.tls.cert.empty()) {
     if (Status status = tls_.Open(auth::ClientTlsFiles(config_)); !status.ok()) return status;
-    WarnOfCertificate(tls_, log_);
   }
   frontend::grpc::AddServices(methods_, services_);
   frontend::grpc::AddServicesOfFullNode(full_methods_, services_);
@@ -417,7 +388,7 @@ void Application::StartReactors() {
 }
 
 Status Application::StartCluster() {
-  const reactor::HostPort endpoint = Advertised(config_, grpc_server_->local_address());
+  const reactor::HostPort endpoint = AdvertisedAddress(config_, grpc_server_->local_address());
   if (config_.listen.peer.empty()) {
     if (!endpoint.any_interface()) services_.endpoints.Set({endpoint.ToString(), {}});
     return Status();
@@ -450,6 +421,10 @@ Status Application::StartCluster() {
     const auto view = cluster_->view();
     if (!view->file_problem.empty()) return view->file_problem;
     return view->own_clock_problem.empty() ? view->region_problem : view->own_clock_problem;
+  };
+  services_.forming = [this] {
+    const auto view = cluster_->view();
+    return view->forming ? view->file_problem : "";
   };
   services_.ask_node = [this](const std::string& node_id, const peer::v1::LookQuestion& question,
                               auto done) { cluster_->Look(node_id, question, std::move(done)); };
@@ -496,6 +471,7 @@ void Application::FillServices() {
   services_.clock = &clock_;
   services_.started_at = clock_.Now();
   services_.readiness = [this] { return Readiness(); };
+  services_.warnings = [this] { return warnings_.All(); };
   services_.count = [this](v1::NodeStatus& status) {
     meter_.Count(node_, Connections(), status);
     if (web_ != nullptr) status.set_websockets(web_->websockets());
@@ -523,6 +499,7 @@ void Application::FillMetrics() {
                       "its disk is full.",
                       [this] { return static_cast<double>(log_.dropped()); });
   logins_.AddMetrics(metrics_);
+  warnings_.AddMetrics(metrics_);
   if (cluster_ != nullptr) {
     peers::AddClusterMetrics(metrics_, *cluster_);
     metrics_.AddGauge(
@@ -542,7 +519,11 @@ void Application::FillMetrics() {
 frontend::http::HttpServer::Pages Application::Pages() {
   frontend::http::HttpServer::Pages pages;
   pages.healthy = [this] { return reactors_turn_.load(); };
-  pages.readiness = [this] { return Readiness(); };
+  pages.readiness = [this] {
+    observability::Readiness readiness = Readiness();
+    std::ranges::move(warnings_.OfCertificates(), std::back_inserter(readiness.reasons));
+    return readiness;
+  };
   using frontend::admin::Permission;
   using frontend::http::Caller;
   pages.metrics = [this](const Caller& caller) {
@@ -669,6 +650,7 @@ int Application::Run() {
 
 void Application::LookAround() {
   node_.wall_history.Look(clock_);
+  warnings_.LogNews(log_);
   memory_watch_.Observe();
   meter_.Observe(node_.memory.used());
   stores_.LookAround();
@@ -697,8 +679,10 @@ void Application::Reload() {
   reload_socket_.TakeAskers(*askers);
   const auto loaded =
       config::Load(command_line_.config_path, command_line_.sets, command_line_.surroundings);
+  config::Config running = config_;
+  running.topics = loaded_topics_;
   const StatusOr<config::ReloadPlan> plan =
-      loaded.ok() ? config::PlanReload(config_, *loaded) : loaded.status();
+      loaded.ok() ? config::PlanReload(running, *loaded) : loaded.status();
   Status status = plan.status();
   // Nothing changes before all is read and judged. The topics come last: they are judged and taken
   // over in one.
@@ -728,7 +712,7 @@ void Application::Reload() {
   } else {
     const std::string needs_restart = Joined(plan->kept);
     std::string answer = "reloaded";
-    if (shares_topics && plan->config.topics != config_.topics) {
+    if (shares_topics && plan->config.topics != loaded_topics_) {
       constexpr std::string_view kWait =
           "[[topics]] changes take effect once every node in the cluster has them";
       answer += fmt::format("; {}", kWait);
@@ -737,6 +721,7 @@ void Application::Reload() {
     if (!needs_restart.empty()) answer += fmt::format("; needs a restart: {}", needs_restart);
     askers->SetAnswer(true, answer);
     config_ = plan->config;
+    loaded_topics_ = config_.topics;
     for (const auto& take : take_over) take();
     if (shares_topics) config_.topics = cluster_->topics();
     settings_.Set(config_);
@@ -750,8 +735,8 @@ void Application::Reload() {
               listener->OnLaneBounds(reactor.reactor().index());
           });
     }
-    WarnOfDoubts(config_, log_);
-    WarnOfCertificate(tls_, log_);
+    warnings_.Take(plan->config, command_line_.surroundings.environment);
+    warnings_.LogNews(log_);
     log_.Info("reloaded", {{"changed", Joined(plan->changed)},
                            {"needs_restart", needs_restart},
                            {"certificates", tls_.on() ? "read again" : "none"}});

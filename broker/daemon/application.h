@@ -19,6 +19,7 @@
 #include "broker/core/commit_dispatcher.h"
 #include "broker/core/node/node.h"
 #include "broker/daemon/command_line.h"
+#include "broker/daemon/config_warnings.h"
 #include "broker/daemon/connection_limit_watch.h"
 #include "broker/daemon/logins.h"
 #include "broker/daemon/memory_watch.h"
@@ -92,11 +93,13 @@ class Application {
 
   const CommandLine command_line_;
   const std::vector<config::TopicRule> file_topics_;  // as at the start
+  std::vector<config::TopicRule> loaded_topics_;      // as at the last reload
   // With the [[topics]] that hold; replaced by a reload, on the main thread.
   config::Config config_;
   SettingsInForce settings_;
   SystemClock clock_;
   observability::Log log_;
+  ConfigWarnings warnings_{clock_};
   observability::RepeatedWarning tls_failures_;
   observability::RepeatedWarning narrow_paths_;
   // Apart, because a probe that speaks plain HTTP fails all the time.

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "common/help_layout.h"
+#include "common/url.h"
 #include "common/version_line.h"
 
 namespace belfry::daemon {
@@ -51,7 +52,8 @@ std::variant<CommandLine, int> ParseCommandLine(int argc, char** argv) {
   } catch (const CLI::Success& success) {
     return app.exit(success);
   } catch (const CLI::ParseError& error) {
-    std::fprintf(stderr, "belfryd: %s; see belfryd --help\n", error.what());
+    std::fprintf(stderr, "belfryd: %s; see belfryd --help\n",
+                 WordsWithoutSecrets(error.what()).c_str());
     return 2;
   }
   for (char** entry = environ; *entry != nullptr; ++entry) {

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <thread>
 
 #include "broker/core/message/memory_budget.h"
 #include "broker/daemon/control_group.h"
 #include "common/check.h"
+#include "common/processors.h"
 
 namespace belfry::daemon {
 namespace {
@@ -29,16 +29,18 @@ rlimit OpenFileLimit() {
 
 size_t ReactorCount(const config::Config& config) {
   if (config.io.threads != 0) return config.io.threads;
-  const size_t processors =
-      std::min<size_t>(std::thread::hardware_concurrency(), ControlGroup().processors());
+  const size_t processors = std::min<size_t>(AllowedProcessors(), ControlGroup().processors());
   return std::clamp<size_t>(processors, 1, core::MemoryBudget::kReactorsMax);
 }
 
-size_t MemoryLimit(const config::Config& config) {
-  if (config.limits.memory != 0) return config.limits.memory;
+size_t AvailableMemory() {
   const size_t machine =
       static_cast<size_t>(sysconf(_SC_PHYS_PAGES)) * static_cast<size_t>(sysconf(_SC_PAGESIZE));
-  return std::min(machine, ControlGroup().memory_bytes()) / 2;
+  return std::min(machine, ControlGroup().memory_bytes());
+}
+
+size_t MemoryLimit(const config::Config& config) {
+  return config.limits.memory != 0 ? config.limits.memory : AvailableMemory() / 2;
 }
 
 void RaiseOpenFileLimit(const config::Config& config) {

@@ -13,6 +13,8 @@
 namespace belfry::daemon {
 
 size_t ReactorCount(const config::Config& config);
+// Of the machine, or of its control group if that has less.
+size_t AvailableMemory();
 size_t MemoryLimit(const config::Config& config);
 // To what the configuration needs, as far as the system allows.
 void RaiseOpenFileLimit(const config::Config& config);

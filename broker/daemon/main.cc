@@ -12,14 +12,14 @@
 #include <string>
 #include <system_error>
 #include <variant>
+#include <vector>
 
-#include "broker/auth/authenticator.h"
 #include "broker/config/environment.h"
 #include "broker/config/load.h"
 #include "broker/config/print.h"
-#include "broker/config/validate.h"
 #include "broker/daemon/application.h"
 #include "broker/daemon/command_line.h"
+#include "broker/daemon/config_warnings.h"
 #include "broker/daemon/dev_mode.h"
 #include "broker/daemon/reload_socket.h"
 #include "broker/daemon/signals.h"
@@ -38,6 +38,12 @@ int Fail(const belfry::Status& status) {
     return std::string();
   }).Write("belfryd: " + belfry::MessageOf(status));
   return status.code() == belfry::StatusCode::kDataLoss ? 3 : 1;
+}
+
+void PrintWarnings(const std::vector<std::string>& warnings) {
+  for (const std::string& warning : warnings) {
+    std::fprintf(stderr, "belfryd: warning: %s\n", warning.c_str());
+  }
 }
 
 // Prints how many topics the folder has and, after a space, what is damaged.
@@ -79,11 +85,8 @@ int main(int argc, char** argv) {
     std::ranges::copy(*variables, std::back_inserter(command_line.surroundings.environment));
     config = load();
   }
-  // A broker that starts writes them to its log.
-  if (!config.ok() || command_line.print_config || command_line.check_config) {
-    for (const auto& warning : config::UnknownVariables(command_line.surroundings.environment)) {
-      std::fprintf(stderr, "belfryd: warning: %s\n", warning.c_str());
-    }
+  if (!config.ok() || command_line.print_config) {
+    PrintWarnings(config::UnknownVariables(command_line.surroundings.environment));
   }
   if (!config.ok()) return Fail(config.status());
   if (command_line.print_config) {
@@ -91,11 +94,10 @@ int main(int argc, char** argv) {
     return 0;
   }
   if (command_line.check_config) {
-    for (const auto doubts : {&config::DoubtsAbout, &auth::Authenticator::DoubtsAbout}) {
-      for (const std::string& doubt : doubts(*config)) {
-        std::fprintf(stderr, "belfryd: warning: %s\n", doubt.c_str());
-      }
-    }
+    const SystemClock clock;
+    daemon::ConfigWarnings warnings(clock);
+    warnings.Take(*config, command_line.surroundings.environment);
+    PrintWarnings(warnings.All());
     if (const Status status = daemon::CheckStart(*config); !status.ok()) return Fail(status);
     std::puts("configuration ok");
     return 0;

@@ -36,7 +36,7 @@ StatusOr<std::unique_ptr<RedisUpstream>> RedisUpstream::Open(const config::Confi
 }
 
 StatusOr<std::string> RedisUpstream::ReadPassword(const config::RedisConfig& config) {
-  if (config.upstream_password_file.empty()) return std::string();
+  if (config.upstream_password_file.empty()) return config.upstream_password;
   return auth::ReadSecret("redis.upstream_password_file", config.upstream_password_file);
 }
 

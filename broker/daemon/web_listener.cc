@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/auth/tls_files.h"
+#include "broker/config/origin.h"
 
 namespace belfry::daemon {
 
@@ -23,7 +24,7 @@ Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::
   }
   context_.has_tls = tls_.on();
   context_.body_bytes_max = config_.limits.frame_bytes;
-  context_.origins = config_.web.origins;
+  context_.origins = config::ValidOrigins(config_.web.origins);
   server_ = std::make_unique<frontend::web::WebServer>(
       stream::Server::Options{config_.listen.web, accept, tls_.Source()}, context_);
   return OfListener("web", server_->Listen());

@@ -110,7 +110,6 @@ Status ClusterHost::Listen() {
     const rpc::TlsFiles files = auth::PeerTlsFiles(config_.security.peer_tls);
     if (Status status = server_tls_.Open(files); !status.ok()) return status;
     if (Status status = client_tls_.Open(files); !status.ok()) return status;
-    WarnOfCertificate();
   }
   rpc::ServerOptions options;
   options.address = config_.listen.peer;
@@ -353,6 +352,7 @@ void ClusterHost::DescribeTopics(View& now) const {
   AddNeverSeen(config_.node.id, settings.nodes(), now.peers);
   now.log_problems = topics_->Problems();
   now.file_problem = topics_->changes().file_problem();
+  now.forming = settings.forming();
   const auto& members = mesh_->membership().members();
   for (PeerStatus& peer : now.peers) {
     const auto member = members.find(peer.node_id);
@@ -477,18 +477,7 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
     take_settings();
     server();
     client();
-    WarnOfCertificate();
   };
-}
-
-void ClusterHost::WarnOfCertificate() const {
-  const std::shared_ptr<SSL_CTX> tls = server_tls_.Current();
-  if (rpc::MayServe(*tls) && rpc::MayConnect(*tls)) return;
-  log_.Warn(
-      "other nodes will refuse this node's certificate",
-      {{"why",
-        "security.peer_tls.cert must be valid as both a server and a client certificate; issue it "
-        "with extendedKeyUsage = serverAuth, clientAuth and keyUsage = digitalSignature"}});
 }
 
 bool ClusterHost::AskCounts(std::function<void()> done) {

@@ -64,6 +64,8 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
     std::vector<cluster::PeerStatus> peers;
     // Why [[topics]] of this node's file do not hold; empty: they do.
     std::string file_problem;
+    // They are the first of a new cluster, whose topics have no replicas until then.
+    bool forming = false;
     // Nodes whose clock is wrong, and this node's own problem if it is one of them.
     std::vector<std::string> clock_problems;
     std::string own_clock_problem;
@@ -193,7 +195,6 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   void EndQuiet();
   void DescribeTopics(View& now) const;
   void AnnounceService() override;
-  void WarnOfCertificate() const;
   void LogRefusals();
   void CompareClocks(View& now) const;
   void LogChanges(const View& before, const View& now);

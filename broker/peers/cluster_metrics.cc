@@ -43,7 +43,8 @@ observability::MetricSamplesReader OfCopies(const ClusterHost& host, Value value
   };
 }
 
-// `value` of each peer in another region.
+// `value` of each peer in another region. Fly.io and others overwrite the label "region" with that
+// of the scraped node, so "far_region" repeats it.
 template <class Value>
 observability::MetricSamplesReader OfFarPeers(const ClusterHost& host, Value value) {
   return [&host, value] {
@@ -52,7 +53,8 @@ observability::MetricSamplesReader OfFarPeers(const ClusterHost& host, Value val
     for (const PeerStatus& peer : view->peers) {
       if (!cluster::IsFar(host.region(), peer.region)) continue;
       samples.push_back(
-          {{{"peer", peer.node_id}, {"region", peer.region}}, static_cast<double>(value(peer))});
+          {{{"peer", peer.node_id}, {"region", peer.region}, {"far_region", peer.region}},
+           static_cast<double>(value(peer))});
     }
     return samples;
   };
@@ -63,7 +65,8 @@ observability::MetricSamplesReader OfRegions(const ClusterHost& host, size_t Reg
   return [&host, value] {
     std::vector<observability::MetricSample> samples;
     for (const auto& [region, nodes] : FarRegions(host.region(), host.view()->peers)) {
-      samples.push_back({{{"region", region}}, static_cast<double>(nodes.*value)});
+      samples.push_back(
+          {{{"region", region}, {"far_region", region}}, static_cast<double>(nodes.*value)});
     }
     return samples;
   };

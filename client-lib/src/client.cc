@@ -73,7 +73,8 @@ std::unique_ptr<Client> Client::Create(ClientOptions options, Error* error) {
 }
 
 std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error* error) {
-  Error wrong = client::CheckOptions(options);
+  Error wrong = client::ApplyUrls(options, login);
+  if (!wrong) wrong = client::CheckOptions(options);
   if (error != nullptr) *error = wrong;
   if (wrong) return nullptr;
   if (options.client_id.empty()) options.client_id = client::DefaultClientId();

@@ -7,6 +7,7 @@
 
 #include "client-lib/src/make_error.h"
 #include "common/saved_text.h"
+#include "common/setting_file.h"
 
 namespace belfry {
 namespace {
@@ -17,7 +18,7 @@ constexpr size_t kSecretBytesMax = size_t{64} << 10;
 Credentials Nothing(const std::string& path, std::string_view what) {
   Credentials none;
   none.error = client::MakeError(ErrorCode::kInvalidOption,
-                                 "the token file \"" + path + "\" " + std::string(what));
+                                 "the token file \"" + ShownPath(path) + "\" " + std::string(what));
   return none;
 }
 

@@ -12,6 +12,7 @@
 #include "client-lib/src/process_origin.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/processors.h"
 
 namespace belfry::client {
 namespace {
@@ -39,7 +40,6 @@ constexpr size_t kReadBufferBytes = 256 << 10;
 // Handlers run between turns.
 constexpr size_t kTurnBytes = 256 << 10;
 
-size_t Processors() { return std::max(1U, std::thread::hardware_concurrency()); }
 
 }  // namespace
 
@@ -94,7 +94,7 @@ std::shared_ptr<NetworkLoop> NetworkLoop::Share() {
   for (const auto& known : shared.loops) {
     if (auto loop = known.lock()) there.push_back(std::move(loop));
   }
-  if (there.size() < Processors()) {
+  if (there.size() < AllowedProcessors()) {
     least = std::make_shared<NetworkLoop>();
     shared.loops.push_back(least);
     return least;

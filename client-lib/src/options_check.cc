@@ -7,8 +7,9 @@
 
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/tls_files.h"
+#include "common/broker_url.h"
+#include "common/system_authorities.h"
 #include "common/topic/topic.h"
-#include "common/unix_address.h"
 
 namespace belfry::client {
 namespace {
@@ -46,17 +47,20 @@ bool IsEndpoint(std::string_view endpoint) {
          number <= 65'535;
 }
 
+Error ApplyUrls(ClientOptions& options, Login& login) {
+  StatusOr<BrokerUrl> url = ParseBrokerUrls(options.endpoints);
+  if (!url.ok()) return InvalidOption("endpoints: " + MessageOf(url.status()));
+  options.endpoints = std::move(url->servers);
+  if (url->tls && options.tls.ca_file.empty()) options.tls.ca_file = SystemAuthoritiesFile();
+  if (url->user.empty() || login) return Error();
+  if (!url->password) return InvalidOption("endpoints: the URL has a user, but no password");
+  login = PasswordLogin(url->user, *url->password);
+  return Error();
+}
+
 Error CheckOptions(const ClientOptions& options) {
   if (options.endpoints.empty())
     return InvalidOption("endpoints: at least one HOST:PORT is needed");
-  for (const std::string& endpoint : options.endpoints) {
-    const auto path = UnixPathOf(endpoint);
-    if (path && !IsUnixPath(*path)) {
-      return InvalidOption("endpoints: \"" + endpoint + "\": " + std::string(kUnixPathRule));
-    }
-    if (!path && !IsEndpoint(endpoint))
-      return InvalidOption("endpoints: \"" + endpoint + "\" is not HOST:PORT or unix:PATH");
-  }
   if (options.client_id.size() > kClientIdBytesMax || !IsPlainText(options.client_id)) {
     return InvalidOption(
         "client_id: must be at most 128 bytes of UTF-8 without control characters");

@@ -9,12 +9,17 @@
 
 #include "belfry/client_options.h"
 #include "belfry/error.h"
+#include "belfry/login.h"
 
 namespace belfry::client {
 
 // HOST:PORT, an IPv6 address in brackets.
 bool IsEndpoint(std::string_view endpoint);
 
+// Replaces the endpoints by HOST:PORT and unix:PATH. The TLS and the login of their URLs apply
+// unless the application has given its own.
+Error ApplyUrls(ClientOptions& options, Login& login);
+// After ApplyUrls.
 Error CheckOptions(const ClientOptions& options);
 
 }  // namespace belfry::client

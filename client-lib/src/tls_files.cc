@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "client-lib/src/make_error.h"
+#include "common/setting_file.h"
 
 namespace belfry::client {
 namespace {
@@ -15,8 +16,8 @@ namespace {
 Error CheckTlsFile(std::string_view field, const std::string& path) {
   if (path.empty()) return Error();
   const auto wrong = [&](std::string_view what) {
-    return MakeError(ErrorCode::kInvalidOption,
-                     std::string(field) + ": " + std::string(what) + " \"" + path + "\"");
+    return MakeError(ErrorCode::kInvalidOption, std::string(field) + ": " + std::string(what) +
+                                                    " \"" + ShownPath(path) + "\"");
   };
   std::error_code unknown;
   // Opening a directory succeeds, and only reading it fails.

@@ -2,6 +2,10 @@
 #
 # Prometheus alerting rules. docs/operate/alerts.md explains each alert and how to fix it. The rules expect one scrape
 # job per cluster, with a name that starts with "belfry", as in ../prometheus.yml.
+#
+# increase() does not see the first value of a series, and a series can begin above zero: after a restart, or when a
+# consumer group moves to another node. So each rule on a counter also fires if the counter is above zero and was not
+# in the hour before.
 
 groups:
   - name: belfry
@@ -20,6 +24,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not accepting clients"
           description: docs/operate/alerts.md#belfrynodenotready
+      - alert: BelfryCertificateExpiring
+        expr: belfry_tls_certificate_expiring == 1 and belfry_tls_certificate_left_seconds > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate in {{ $labels.setting }} of {{ $labels.instance }} expires soon"
+          description: docs/operate/alerts.md#belfrycertificateexpiring
+      - alert: BelfryCertificateExpired
+        expr: belfry_tls_certificate_left_seconds <= 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate in {{ $labels.setting }} of {{ $labels.instance }} has expired"
+          description: docs/operate/alerts.md#belfrycertificateexpired
       - alert: BelfryLinkDown
         expr: belfry_cluster_link_up == 0
         for: 5m
@@ -32,7 +48,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has no link to any node in region {{ $labels.region }}"
+          summary: "{{ $labels.instance }} has no link to any node in region {{ $labels.far_region }}"
           description: docs/operate/alerts.md#belfryregioncutoff
       - alert: BelfrySettingsUnknown
         expr: belfry_cluster_settings_known == 0
@@ -56,7 +72,10 @@ groups:
           summary: "Large packets from {{ $labels.instance }} to {{ $labels.peer }} are being dropped"
           description: docs/operate/alerts.md#belfrylargepacketslost
       - alert: BelfryMessagesLostBetweenNodes
-        expr: increase(belfry_cluster_lost_total[10m]) > 0
+        expr: >-
+          increase(belfry_cluster_lost_total[10m]) > 0
+          or (max_over_time(belfry_cluster_lost_total[10m]) > 0
+            unless max_over_time(belfry_cluster_lost_total[1h] offset 10m) > 0)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lost messages bound for {{ $labels.peer }}"
@@ -83,7 +102,10 @@ groups:
           summary: "{{ $labels.instance }} is using more than 60% of limits.memory"
           description: docs/operate/alerts.md#belfrymemoryhigh
       - alert: BelfryMemoryShed
-        expr: increase(belfry_core_shed_total[10m]) > 0
+        expr: >-
+          increase(belfry_core_shed_total[10m]) > 0
+          or (max_over_time(belfry_core_shed_total[10m]) > 0
+            unless max_over_time(belfry_core_shed_total[1h] offset 10m) > 0)
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is dropping messages to stay within limits.memory"
@@ -96,19 +118,34 @@ groups:
           summary: "{{ $labels.instance }} cannot keep up with the publish rate"
           description: docs/operate/alerts.md#belfryreactorbusy
       - alert: BelfryConnectionsRefused
-        expr: increase(belfry_rpc_connections_refused_total[10m]) > 0 or increase(belfry_redis_connections_refused_total[10m]) > 0 or increase(belfry_web_connections_refused_total[10m]) > 0
+        expr: >-
+          increase(belfry_rpc_connections_refused_total[10m]) > 0
+          or (max_over_time(belfry_rpc_connections_refused_total[10m]) > 0
+            unless max_over_time(belfry_rpc_connections_refused_total[1h] offset 10m) > 0)
+          or increase(belfry_redis_connections_refused_total[10m]) > 0
+          or (max_over_time(belfry_redis_connections_refused_total[10m]) > 0
+            unless max_over_time(belfry_redis_connections_refused_total[1h] offset 10m) > 0)
+          or increase(belfry_web_connections_refused_total[10m]) > 0
+          or (max_over_time(belfry_web_connections_refused_total[10m]) > 0
+            unless max_over_time(belfry_web_connections_refused_total[1h] offset 10m) > 0)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is rejecting connections"
           description: docs/operate/alerts.md#belfryconnectionsrefused
       - alert: BelfryReloadRefused
-        expr: increase(belfry_daemon_reloads_refused_total[10m]) > 0
+        expr: >-
+          increase(belfry_daemon_reloads_refused_total[10m]) > 0
+          or (max_over_time(belfry_daemon_reloads_refused_total[10m]) > 0
+            unless max_over_time(belfry_daemon_reloads_refused_total[1h] offset 10m) > 0)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} failed to reload its configuration"
           description: docs/operate/alerts.md#belfryreloadrefused
       - alert: BelfryLogLinesLost
-        expr: increase(belfry_daemon_log_lines_dropped_total[10m]) > 0
+        expr: >-
+          increase(belfry_daemon_log_lines_dropped_total[10m]) > 0
+          or (max_over_time(belfry_daemon_log_lines_dropped_total[10m]) > 0
+            unless max_over_time(belfry_daemon_log_lines_dropped_total[1h] offset 10m) > 0)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} dropped log lines"
@@ -126,7 +163,10 @@ groups:
           summary: "The store of {{ $labels.instance }} is offline"
           description: docs/operate/alerts.md#belfrystoreoffline
       - alert: BelfryStoreDamaged
-        expr: increase(belfry_store_damaged_reads_total[1h]) > 0
+        expr: >-
+          increase(belfry_store_damaged_reads_total[1h]) > 0
+          or (max_over_time(belfry_store_damaged_reads_total[1h]) > 0
+            unless max_over_time(belfry_store_damaged_reads_total[1h] offset 1h) > 0)
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has corrupt messages on disk"
@@ -154,7 +194,13 @@ groups:
           summary: "{{ $labels.job }} is not relaying messages from redis.upstream"
           description: docs/operate/alerts.md#belfryredisnotheard
       - alert: BelfryRedisMessagesLost
-        expr: increase(belfry_redis_upstream_messages_refused_total[10m]) > 0 or increase(belfry_redis_upstream_messages_unsent_total[10m]) > 0
+        expr: >-
+          increase(belfry_redis_upstream_messages_refused_total[10m]) > 0
+          or (max_over_time(belfry_redis_upstream_messages_refused_total[10m]) > 0
+            unless max_over_time(belfry_redis_upstream_messages_refused_total[1h] offset 10m) > 0)
+          or increase(belfry_redis_upstream_messages_unsent_total[10m]) > 0
+          or (max_over_time(belfry_redis_upstream_messages_unsent_total[10m]) > 0
+            unless max_over_time(belfry_redis_upstream_messages_unsent_total[1h] offset 10m) > 0)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} lost messages from or to redis.upstream"
@@ -167,13 +213,19 @@ groups:
           summary: "Consumer group {{ $labels.group }} is more than 15 minutes behind"
           description: docs/operate/alerts.md#belfrygrouplags
       - alert: BelfryGroupDeadLetters
-        expr: increase(belfry_group_dead_letters_total[1h]) > 0
+        expr: >-
+          increase(belfry_group_dead_letters_total[1h]) > 0
+          or (max_over_time(belfry_group_dead_letters_total[1h]) > 0
+            unless max_over_time(belfry_group_dead_letters_total[1h] offset 1h) > 0)
         labels: {severity: warning}
         annotations:
           summary: "Consumer group {{ $labels.group }} has new dead letters"
           description: docs/operate/alerts.md#belfrygroupdeadletters
       - alert: BelfryGroupLosesMessages
-        expr: increase(belfry_group_gaps_total[1h]) > 0
+        expr: >-
+          increase(belfry_group_gaps_total[1h]) > 0
+          or (max_over_time(belfry_group_gaps_total[1h]) > 0
+            unless max_over_time(belfry_group_gaps_total[1h] offset 1h) > 0)
         labels: {severity: critical}
         annotations:
           summary: "Consumer group {{ $labels.group }} has lost messages"

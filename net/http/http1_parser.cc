@@ -76,7 +76,8 @@ size_t RequestReader::Read(std::string_view bytes) {
 }
 
 bool RequestReader::keep_alive() const {
-  return http_should_keep_alive(&parser_) != 0 && parser_.upgrade == 0;
+  // An offer to upgrade that is not taken up leaves the connection as it is (RFC 9110, 7.8).
+  return http_should_keep_alive(&parser_) != 0 && parser_.method != HTTP_CONNECT;
 }
 
 Request RequestReader::Take() {

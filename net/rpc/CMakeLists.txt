@@ -22,6 +22,7 @@ belfry_library(belfry_rpc
           message_reader.cc
           metadata.cc
           path_watch.cc
+          relayed_call.cc
           request_head.cc
           response_head.cc
           server.cc

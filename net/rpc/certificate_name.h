@@ -9,10 +9,22 @@
 
 #include <openssl/types.h>
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 namespace belfry::rpc {
 
 std::string CertificateName(const X509& certificate);
+
+struct CertificateFacts {
+  // When it is valid, in seconds of Unix time.
+  int64_t begins = 0;
+  int64_t ends = 0;
+  // Its subject alternative names.
+  std::vector<std::string> hosts{};
+  std::vector<std::string> addresses{};
+};
+CertificateFacts FactsOf(const X509& certificate);
 
 }  // namespace belfry::rpc

@@ -29,7 +29,8 @@ struct ConnectionLimits {
   // Room for some 40 messages of the default largest payload, 3 MiB; the session takes twice
   // the largest message of any method if that is more.
   size_t partial_bytes_max = 128 * 1024 * 1024;
-  size_t metadata_bytes_max = 8 * 1024;  // as gRPC
+  // gRPC's usual 8 KiB, and a token of 16 KiB, also in the base64 of a password.
+  size_t metadata_bytes_max = 32 * 1024;
   size_t metadata_entries_max = 64;
   // Streams get equal shares of the connection, and the client's priorities are ignored: with those
   // of a browser, one stream waits until another has nothing to send.
@@ -64,7 +65,7 @@ struct ConnectionLimits {
   Duration drain_notice_timeout = std::chrono::seconds(1);
 
   // Resets in either direction: burst, then a rate; also more than half of `churn_streams` within a
-  // second.
+  // second. See FloodGuard::Resets.
   double reset_burst = 1000;
   double resets_per_second = 33;
   uint32_t churn_streams = 500;

@@ -19,7 +19,8 @@ FloodGuard::FloodGuard(const ConnectionLimits& limits)
       resets_(limits.resets_per_second, limits.reset_burst),
       ping_(limits.controls_per_second, limits.control_burst),
       settings_(limits.controls_per_second, limits.control_burst),
-      empty_data_(limits.controls_per_second, limits.control_burst) {}
+      empty_data_(limits.controls_per_second, limits.control_burst),
+      grace_(static_cast<int64_t>(limits.reset_burst)) {}
 
 void FloodGuard::RollWindow(Instant now) {
   if (now - window_start_ < std::chrono::seconds(1)) return;
@@ -31,6 +32,7 @@ void FloodGuard::OnStreamOpened(Instant now) {
   RollWindow(now);
   ++window_opened_;
   ++streams_opened_;
+  ping_.Return();
 }
 
 void FloodGuard::OnDataSent() {
@@ -38,11 +40,13 @@ void FloodGuard::OnDataSent() {
   ping_.Return();
 }
 
-bool FloodGuard::OnReset(Instant now) {
+FloodGuard::Resets FloodGuard::OnReset(Instant now) {
+  if (retired_) return TakeGrace() ? Resets::kWithinLimits : Resets::kCut;
   RollWindow(now);
   ++window_resets_;
-  if (window_opened_ > churn_streams_ && window_resets_ > window_opened_ / 2) return false;
-  return resets_.Take(now);
+  const bool churns = window_opened_ > churn_streams_ && window_resets_ > window_opened_ / 2;
+  retired_ = churns || !resets_.Take(now);
+  return retired_ ? Resets::kRetire : Resets::kWithinLimits;
 }
 
 bool FloodGuard::OnWindowUpdate() {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Counts what a peer may do for free on one connection, and says when it is too much. nghttp2
-// bounds only the resets a peer sends (CVE-2023-44487) and unsent acknowledgements; these are ours
-// on top:
-//   resets in both directions, so also those that a peer provokes from us ("MadeYouReset",
-//   CVE-2025-8671); stream churn: more than half of more than 500 streams reset within a second;
-//   PING, SETTINGS, empty DATA: 10 a second after a burst of 100. Every DATA frame of ours earns
-//   one PING back,
-//     because gRPC libraries measure their bandwidth with PINGs while they receive;
+// bounds unsent acknowledgements; these are ours on top:
+//   resets (CVE-2023-44487) in both directions, so also those that a peer provokes from us
+//   ("MadeYouReset", CVE-2025-8671); stream churn: more than half of more than 500 streams reset
+//   within a second; PING, SETTINGS, empty DATA: 10 a second after a burst of 100. Every DATA frame
+//   of ours earns one PING back,
+//     because gRPC libraries measure their bandwidth with PINGs while they receive; so does every
+//     stream, because Go's proxies send one with each reset;
 //   WINDOW_UPDATE and PRIORITY in proportion to streams opened and DATA sent, as Envoy bounds them.
 //
 // Threads: Confined to its connection. Fails: each method returns false once the connection must be
@@ -28,7 +28,12 @@ class FloodGuard {
 
   void OnStreamOpened(Instant now);
   void OnDataSent();
-  [[nodiscard]] bool OnReset(Instant now);  // RST_STREAM, received or sent
+  // A proxy carries the calls of many clients on one connection, and their cancels add up. So too
+  // many resets only retire the connection: its open streams go on, and new ones need another. It
+  // is cut after another burst of resets and requests.
+  enum class Resets : uint8_t { kWithinLimits, kRetire, kCut };
+  [[nodiscard]] Resets OnReset(Instant now);  // RST_STREAM, received or sent; kRetire comes once
+  [[nodiscard]] bool OnHeaders() { return !retired_ || TakeGrace(); }
   [[nodiscard]] bool OnPing(Instant now) { return ping_.Take(now); }
   [[nodiscard]] bool OnSettings(Instant now) { return settings_.Take(now); }
   [[nodiscard]] bool OnEmptyData(Instant now) { return empty_data_.Take(now); }
@@ -37,12 +42,15 @@ class FloodGuard {
 
  private:
   void RollWindow(Instant now);
+  bool TakeGrace() { return --grace_ >= 0; }
 
   const uint32_t churn_streams_;
   reactor::TokenBucket resets_;
   reactor::TokenBucket ping_;
   reactor::TokenBucket settings_;
   reactor::TokenBucket empty_data_;
+  int64_t grace_;
+  bool retired_ = false;
   Instant window_start_;
   uint32_t window_opened_ = 0;
   uint32_t window_resets_ = 0;

@@ -92,7 +92,7 @@ int OnFrameReceived(nghttp2_session* session, const nghttp2_frame* frame, void* 
 
 int OnFrameSent(nghttp2_session* session, const nghttp2_frame* frame, void* user_data) {
   if (frame->hd.type == NGHTTP2_RST_STREAM) {
-    SessionOf(user_data).OnResetSent();
+    SessionOf(user_data).OnResetSent(frame->rst_stream.error_code);
     if (Http2Stream* stream = StreamOf(session, frame->hd.stream_id)) stream->OnResetSent();
   }
   if (frame->hd.type == NGHTTP2_GOAWAY) {
@@ -169,7 +169,8 @@ Http2Callbacks::Http2Callbacks(const ConnectionLimits& limits) {
   nghttp2_option_set_no_auto_window_update(option, 1);
   nghttp2_option_set_no_closed_streams(option,
                                        1);  // else kept for the priority tree: memory for nothing
-  nghttp2_option_set_stream_reset_rate_limit(option, static_cast<uint64_t>(limits.reset_burst),
+  // Beyond those of FloodGuard, which acts first.
+  nghttp2_option_set_stream_reset_rate_limit(option, 4 * static_cast<uint64_t>(limits.reset_burst),
                                              static_cast<uint64_t>(limits.resets_per_second));
 }
 

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::string_view kKeepalivePing = "belfryka";
 constexpr std::string_view kDrainPing = "belfrydr";
+constexpr std::string_view kRetirePing = "belfryrt";
 
 const uint8_t* Bytes(std::string_view text) {
   return reinterpret_cast<const uint8_t*>(text.data());
@@ -251,7 +252,9 @@ void Http2Session::OnFrameBegins(uint8_t type, uint8_t flags) {
   const Instant now = environment_->reactor.now();
   switch (type) {
     case NGHTTP2_RST_STREAM:
-      return Guard(guard_.OnReset(now));
+      return CountReset();
+    case NGHTTP2_HEADERS:
+      return Guard(guard_.OnHeaders());
     case NGHTTP2_PING:
       return Guard((flags & NGHTTP2_FLAG_ACK) != 0 || guard_.OnPing(now));
     case NGHTTP2_SETTINGS:
@@ -286,6 +289,7 @@ void Http2Session::OnEmptyData() { Guard(guard_.OnEmptyData(environment_->reacto
 
 void Http2Session::OnPingAcknowledged(std::string_view payload) {
   if (payload == kDrainPing) drain_notice_answered_ = true;
+  if (payload == kRetirePing && serves()) SendDrainGoaway();
   if (payload == kKeepalivePing) ping_answered_ = true;
 }
 
@@ -303,9 +307,20 @@ void Http2Session::OnGoawaySent(uint32_t error_code, std::string_view reason) {
   environment_->counters.protocol_errors.fetch_add(1, std::memory_order_relaxed);
 }
 
-// A server's own resets are its clients' doing; a client's are its own.
-void Http2Session::OnResetSent() {
-  if (serves()) Guard(guard_.OnReset(environment_->reactor.now()));
+// A server's own resets are its clients' doing; a client's are its own. NO_ERROR follows the
+// status of a call that was refused, or has ended, while its client could still send.
+void Http2Session::OnResetSent(uint32_t error_code) {
+  if (serves() && error_code != NGHTTP2_NO_ERROR) CountReset();
+}
+
+void Http2Session::CountReset() {
+  const FloodGuard::Resets verdict = guard_.OnReset(environment_->reactor.now());
+  Guard(verdict != FloodGuard::Resets::kCut &&
+        (serves() || verdict != FloodGuard::Resets::kRetire));
+  if (verdict != FloodGuard::Resets::kRetire || !serves()) return;
+  nghttp2_submit_shutdown_notice(native());
+  nghttp2_submit_ping(native_, NGHTTP2_FLAG_NONE, Bytes(kRetirePing));
+  owner_.OnWork();
 }
 
 ssize_t Http2Session::OnReadData(Http2Stream& stream, size_t length, uint32_t* data_flags) {

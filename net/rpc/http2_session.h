@@ -178,7 +178,7 @@ class Http2Session {
   void OnPingAcknowledged(std::string_view payload);
   void OnSettings() { greeted_ = true; }
   void OnGoaway(uint32_t error_code, std::string_view reason);
-  void OnResetSent();
+  void OnResetSent(uint32_t error_code);
   void OnGoawaySent(uint32_t error_code, std::string_view reason);
   ssize_t OnReadData(Http2Stream& stream, size_t length, uint32_t* data_flags);
   int OnSendData(Http2Stream& stream, std::string_view frame_head, size_t length);
@@ -187,6 +187,7 @@ class Http2Session {
  private:
   void SettleDirectFrames();
   void Guard(bool within_limits);
+  void CountReset();
   void SetTrouble(std::string trouble);
   void Recognise(std::string_view bytes);
   // Room for two messages of that size at least.

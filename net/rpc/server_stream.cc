@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <iterator>
 #include <string>
 
@@ -13,6 +14,15 @@ namespace belfry::rpc {
 namespace {
 
 constexpr std::string_view kContentType = "application/grpc";
+
+bool ListsGzip(std::string_view encodings) {
+  while (!encodings.empty()) {
+    const std::string_view first = encodings.substr(0, encodings.find_first_of(", "));
+    if (first == "gzip") return true;
+    encodings.remove_prefix(std::min(first.size() + 1, encodings.size()));
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -58,8 +68,10 @@ void ServerStream::Refuse(const RequestHead::Refusal& refusal) {
 void ServerStream::Start(const ServiceTable::Method& method) {
   const MethodOptions& options = method.options;
   reader_.emplace(options.receive_bytes_max);
-  // Most clients accept gzip by default, so only one that sends it gets it.
-  if (head_.Find("grpc-encoding") == "gzip") UseGzip();
+  if (head_.Find("grpc-encoding") == "gzip") {
+    // Most clients accept gzip by default, so only one that also sends it gets it.
+    ListsGzip(head_.Find("grpc-accept-encoding")) ? UseGzip() : reader_->AcceptCompressed();
+  }
   if (options.stream_window_bytes > session_.environment().limits.stream_window_bytes) {
     SetWindow(options.stream_window_bytes);
   }

@@ -8,10 +8,9 @@
 #include <openssl/tls1.h>
 #include <openssl/x509v3.h>
 
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
 #include <vector>
+
+#include "common/setting_file.h"
 
 namespace belfry::rpc {
 namespace {
@@ -50,17 +49,12 @@ std::string LastReason() {
 
 // `key` is the whole one: "security.tls.cert".
 Status FileError(std::string_view key, const std::string& path, std::string_view problem) {
-  return FailedPrecondition(fmt::format("{} = \"{}\": {}", key, path, problem));
+  return FailedPrecondition(fmt::format("{} = \"{}\": {}", key, ShownPath(path), problem));
 }
 
 StatusOr<std::string> ReadFile(std::string_view key, const std::string& path) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"),
-                                                             &std::fclose);
-  if (file == nullptr) return FileError(key, path, std::strerror(errno));
-  std::string text(kFileBytesMax + 1, '\0');
-  text.resize(std::fread(text.data(), 1, text.size(), file.get()));
-  if (std::ferror(file.get()) != 0) return FileError(key, path, std::strerror(errno));
-  if (text.size() > kFileBytesMax) return FileError(key, path, "is larger than 1 MiB");
+  StatusOr<std::string> text = ReadSettingFile(path, kFileBytesMax);
+  if (!text.ok()) return FileError(key, path, MessageOf(text.status()));
   return text;
 }
 
@@ -212,6 +206,15 @@ StatusOr<std::shared_ptr<SSL_CTX>> MakeContext(const SSL_METHOD* method, const T
 }
 
 }  // namespace
+
+StatusOr<std::vector<CertificateFacts>> ReadCertificateFacts(const std::string& key,
+                                                             const std::string& path) {
+  const StatusOr<std::vector<X509Ptr>> certificates = ReadCertificates(key, path);
+  if (!certificates.ok()) return certificates.status();
+  std::vector<CertificateFacts> facts;
+  for (const X509Ptr& certificate : *certificates) facts.push_back(FactsOf(*certificate));
+  return facts;
+}
 
 bool MayServe(const SSL_CTX& context) {
   return MayBe(X509_PURPOSE_SSL_SERVER, SSL_CTX_get0_certificate(&context));

@@ -22,8 +22,10 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/status.h"
+#include "net/rpc/certificate_name.h"
 
 namespace belfry::rpc {
 
@@ -54,6 +56,10 @@ StatusOr<std::shared_ptr<SSL_CTX>> LoadClientTls(const TlsFiles& files);
 StatusOr<std::shared_ptr<SSL_CTX>> LoadPlainClientTls(const TlsFiles& files);
 // The same for servers of others: it trusts the authorities that the system trusts now.
 StatusOr<std::shared_ptr<SSL_CTX>> LoadSystemClientTls();
+
+// Of each certificate in a PEM file, in its order. `key`: the setting that names the file.
+StatusOr<std::vector<CertificateFacts>> ReadCertificateFacts(const std::string& key,
+                                                             const std::string& path);
 
 // Whether the certificate is for servers, and for clients, by what it says of its uses. The other
 // side refuses it otherwise.

@@ -33,8 +33,10 @@ PEACE = {
     "up": STEADY.format(1),
     "belfry_daemon_ready": STEADY.format(1),
     'belfry_cluster_link_up{peer="b"}': STEADY.format(1),
-    'belfry_region_nodes_up{region="syd"}': STEADY.format(1),
+    'belfry_region_nodes_up{far_region="syd"}': STEADY.format(1),
     "belfry_cluster_settings_known": STEADY.format(1),
+    'belfry_tls_certificate_expiring{setting="cert"}': STEADY.format(0),
+    'belfry_tls_certificate_left_seconds{setting="cert"}': STEADY.format(60),
     'belfry_cluster_lost_total{peer="b"}': STEADY.format(7),
     'belfry_cluster_clock_ahead_seconds{peer="b"}': STEADY.format(0),
     "belfry_core_dropped_total": STEADY.format(7),
@@ -62,8 +64,10 @@ PEACE = {
 TROUBLE = {
     "BelfryNodeGone": ("up", STEADY.format(0)),
     "BelfryNodeNotReady": ("belfry_daemon_ready", STEADY.format(0)),
+    "BelfryCertificateExpiring": ('belfry_tls_certificate_expiring{setting="cert"}', STEADY.format(1)),
+    "BelfryCertificateExpired": ('belfry_tls_certificate_left_seconds{setting="cert"}', STEADY.format(-1)),
     "BelfryLinkDown": ('belfry_cluster_link_up{peer="b"}', STEADY.format(0)),
-    "BelfryRegionCutOff": ('belfry_region_nodes_up{region="syd"}', STEADY.format(0)),
+    "BelfryRegionCutOff": ('belfry_region_nodes_up{far_region="syd"}', STEADY.format(0)),
     "BelfrySettingsUnknown": ("belfry_cluster_settings_known", STEADY.format(0)),
     "BelfryLargePacketsLost": ('belfry_cluster_small_packets{peer="b"}', STEADY.format(1)),
     "BelfryMessagesLostBetweenNodes": ('belfry_cluster_lost_total{peer="b"}', RISING),
@@ -117,7 +121,10 @@ class Alerts(unittest.TestCase):
 
     def test_each_comes_when_it_should(self):
         tests = []
-        for trouble, (series, values) in [(None, ("", "")), *TROUBLE.items()]:
+        # A counter may also begin above zero, and never rise.
+        born = [(rule["alert"], (TROUBLE[rule["alert"]][0], "_x115 1+0x35")) for rule in ALERTS
+                if "increase(" in rule["expr"]]
+        for trouble, (series, values) in [(None, ("", "")), *TROUBLE.items(), *born]:
             now = {**PEACE, series: values} if trouble else PEACE
             tests.append({
                 "interval": "1m",
@@ -141,7 +148,10 @@ class Metrics(unittest.TestCase):
         self.stage = self.enterContext(processes.Stage())
         first = self.start("a", "--set", "listen.web=127.0.0.1:0", "--set", "listen.redis=127.0.0.1:0", "--set",
                            "redis.upstream=127.0.0.1:6400", "--set", "node.region=ams")
-        second = self.start("b", "--set", f"cluster.seeds=127.0.0.1:{first['peer']}", "--set", "node.region=syd")
+        key, cert = self.stage.folder / "key", self.stage.folder / "cert"
+        run("openssl", "req", "-x509", "-newkey", "ed25519", "-noenc", "-subj", "/CN=b", "-keyout", key, "-out", cert)
+        second = self.start("b", "--set", f"cluster.seeds=127.0.0.1:{first['peer']}", "--set", "node.region=syd",
+                            "--set", f"security.tls.cert={cert}", "--set", f"security.tls.key={key}")
         # These two have no shared logs, which groups need in a cluster.
         alone = self.start("c", "--set", "node.data_dir=alone")
         run(processes.BIN / "belfry", "group", "set", "g", "--filter", "a", "--server", f"127.0.0.1:{alone['grpc']}")

@@ -36,7 +36,7 @@ class Command(CommandCase):
                       ["node"], ["node", "drain"],
                       ["topic", "set", "t"], ["topic", "show", "a.*"], ["wait", "--subscribers", "a.*=1"],
                       ["session", "kick", "1"], ["status", "--password", "f"], ["wait", "--timeout", "5"],
-                      ["bench", "replay", "--ack", "none"], ["status", "--server", "nowhere"]]:
+                      ["bench", "replay", "--ack", "none"], ["status", "--server", "nowhere:x"]]:
             self.fails(2, *words)
 
     def test_help_and_version_are_exit_0(self):

@@ -44,6 +44,43 @@ class DaemonCase(CommandCase):
         return path
 
 
+class Warnings(DaemonCase):
+    def test_the_check_the_log_and_the_status_have_the_same(self):
+        variables = {"BELFRYD_USERS_0_NAME": "chat", "BELFRYD_WEB__ORIGINS": "https://*"}
+        self.start(**variables)
+        warnings = self.json_of("status")["warnings"]
+        self.assertEqual(len(warnings), 2, warnings)
+        checked = self.belfryd("--check-config", **FREE, **variables).stderr
+        self.assertEqual(checked.splitlines(), [f"belfryd: warning: {each}" for each in warnings])
+        for text in self.log(), self.ok("status"):
+            self.assertIn("BELFRYD_USERS__0__NAME", text)
+            self.assertIn("matches no page", text)
+
+    def test_data_under_a_name_with_quotes_is_still_found(self):
+        quoted = {"BELFRYD_NODE__DATA_DIR": '"data"'}
+        self.assertEqual(self.settings(**quoted)["node"]["data_dir"], "data")
+        (self.stage.folder / '"data"').mkdir()
+        self.assertEqual(self.settings(**quoted)["node"]["data_dir"], '"data"')
+        self.assertIn("as it is written", self.belfryd("--check-config", **quoted).stderr)
+
+    def test_a_reload_without_a_change_reports_none(self):
+        peer = f"127.0.0.1:{self.stage.hold_port()}"
+        self.start("--config", self.config('[[topics]]\nmatch = "a"\nreplay = "disk"\nkeys = 5\n'),
+                   BELFRYD_LISTEN__PEER=peer, BELFRYD_CLUSTER__SEEDS=peer, BELFRYD_STORE__BALLAST="0")
+        self.ok("wait")
+        for count in 1, 2:
+            self.broker.send_signal(signal.SIGHUP)
+            eventually("it has reloaded", lambda count=count: self.log().count("reloaded") == count)
+        self.assertNotIn("changed=topics", self.log())
+
+    def test_the_threads_are_those_of_the_allowed_cpus(self):
+        allowed = os.sched_getaffinity(0)
+        self.addCleanup(os.sched_setaffinity, 0, allowed)
+        os.sched_setaffinity(0, {min(allowed)})
+        self.start()
+        self.assertEqual(self.json_of("status")["reactors"], 1)
+
+
 class Environment(DaemonCase):
     def test_values_as_users_type_them(self):
         two = ["a.example:7451", "[::1]:7451"]
@@ -96,7 +133,7 @@ class Environment(DaemonCase):
                 ({"BELFRYD_LOG__LEVEL": "loud"}, 'BELFRYD_LOG__LEVEL.*"debug"'),
                 ({"BELFRYD_LOG__LEVEL": ""}, "BELFRYD_LOG__LEVEL"),
                 ({"BELFRYD_LISTEN__GRPC": "7450"}, "BELFRYD_LISTEN__GRPC.*127.0.0.1:7450"),
-                ({"BELFRYD_SECURITY__INSECURE": "1"}, "BELFRYD_SECURITY__INSECURE.*true or false"),
+                ({"BELFRYD_SECURITY__INSECURE": "maybe"}, "BELFRYD_SECURITY__INSECURE.*true or false"),
                 ({"BELFRYD_TOPICS__3__REPLAY": "disk"}, "BELFRYD_TOPICS__3.*match"),
                 ({"BELFRYD_TOPICS__3__REPLAY": "disk", "BELFRYD_TOPICS__3__MACH": "a"}, "BELFRYD_TOPICS__3__MACH"),
                 ({"BELFRYD_TOPICS__0__MATCH": "file"}, "BELFRYD_TOPICS__0.*line 1"),

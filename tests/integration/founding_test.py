@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Nodes that have nothing in common but cluster.seeds become a cluster that keeps topics."""
+import signal
 import unittest
 
 from cluster_test import ClusterCase, Node
@@ -64,6 +65,23 @@ class Founding(ClusterCase):
         while (event := self.next_event(reader))["type"] != "message":
             pass
         self.assertEqual(event["payload"], "late")
+
+    def test_the_wait_for_replicas_lasts_until_a_node_may_fail(self) -> None:
+        nodes = {name: self.begin(name, *"abc") for name in "ab"}
+        self.config = self.stage.folder / "other.toml"
+        self.config.write_text(TOPICS + 'retain_age = "1h"\n')
+        nodes["c"] = self.begin("c", *"abc")
+        at_a = ("--server", nodes["a"].server)
+        eventually("the shards exist", lambda: self.belfry(
+            "topic", "set", "chat", "--replay", "disk", "--replicas", "3", *at_a).returncode == 0)
+        eventually("they are in sync", lambda: all(
+            node["copies"]["whole"] == node["copies"]["groups"] for node in self.of(nodes["a"], "cluster")))
+        self.assertIn("missing: c", self.fails(1, "wait", "--replicas", "--timeout", "1s", *at_a))
+        self.config.write_text(TOPICS)
+        nodes["c"].process.send_signal(signal.SIGHUP)
+        self.ok("wait", "--replicas", *at_a)
+        nodes["c"].process.kill()
+        eventually("it takes a message", lambda: self.stored(nodes["a"], "log.1", "first"))
 
     def test_nodes_with_other_seeds_wait(self) -> None:
         nodes = {"a": self.begin("a", *"ab", timeout="1s"), "b": self.begin("b", *"abc", timeout="1s")}

@@ -5,26 +5,32 @@ proxy that cuts sessions repeatedly."""
 import json
 import pathlib
 import re
-import shutil
 import socket
 import subprocess
+import sys
 import unittest
 
 from pages import blocks
-from processes import BIN, PATIENCE, Stage, eventually
+from processes import BIN, PATIENCE, ROOT, Stage, eventually
+from shared_connection import SharedConnectionChecks
+
+sys.path.insert(0, str(ROOT / "tests/systems"))
+import conda_forge  # noqa: E402
 
 PAGE = "docs/operate/proxies.md"
 LINE = "x" * 60_000
 
 
-class Proxies(unittest.TestCase):
+class ProxyCase(unittest.TestCase):
+    SETTING = "session.heartbeat=100ms"
+
     def setUp(self):
         self.stage = self.enterContext(Stage())
         self.folder = self.stage.folder
         self.port = self.stage.hold_port()
         _, ports = self.stage.start("a", "belfryd", "--set", "listen.grpc=127.0.0.1:0", "--set", "listen.http=",
                                     "--set", "listen.peer=", "--set", "listen.redis=127.0.0.1:0",
-                                    "--set", "session.heartbeat=100ms")
+                                    "--set", self.SETTING)
         self.server, self.redis = f"127.0.0.1:{ports['grpc']}", f"127.0.0.1:{ports['redis']}"
 
     def here(self, text):
@@ -60,6 +66,22 @@ class Proxies(unittest.TestCase):
         config.write_text(text)
         self.start("haproxy", "-f", config)
 
+    def start_traefik(self):
+        traefik = conda_forge.program("traefik")
+        if not traefik:
+            self.skipTest("neither traefik nor micromamba is on the PATH")
+        static, dynamic = map(self.here, blocks(PAGE, "yaml"))
+        (self.folder / "dynamic.yml").write_text(dynamic)
+        (self.folder / "traefik.yml").write_text(
+            f"{static}providers: {{file: {{filename: dynamic.yml}}}}\n"
+            "global: {checkNewVersion: false, sendAnonymousUsage: false}\n")
+        self.start(traefik, "--configFile=traefik.yml")
+        eventually("it has its routes", lambda: subprocess.run(
+            [BIN / "belfry", "--server", f"127.0.0.1:{self.port}", "status"], capture_output=True,
+            check=False).returncode == 0)
+
+
+class Proxies(ProxyCase):
     def belfry(self, *words, **options):
         return subprocess.run([BIN / "belfry", "--server", f"127.0.0.1:{self.port}", *words], text=True, check=True,
                               capture_output=True, timeout=PATIENCE, **options).stdout
@@ -92,17 +114,8 @@ class Proxies(unittest.TestCase):
         self.start_haproxy(self.here(blocks(PAGE, "haproxy")[0]))
         self.check_sessions()
 
-    @unittest.skipUnless(shutil.which("traefik"), "Debian has no Traefik")
     def test_traefik(self):
-        static, dynamic = map(self.here, blocks(PAGE, "yaml"))
-        (self.folder / "dynamic.yml").write_text(dynamic)
-        (self.folder / "traefik.yml").write_text(
-            f"{static}providers: {{file: {{filename: dynamic.yml}}}}\n"
-            "global: {checkNewVersion: false, sendAnonymousUsage: false}\n")
-        self.start("traefik", "--configFile=traefik.yml")
-        eventually("it has its routes", lambda: subprocess.run(
-            [BIN / "belfry", "--server", f"127.0.0.1:{self.port}", "status"], capture_output=True,
-            check=False).returncode == 0)
+        self.start_traefik()
         self.check_sessions()
 
     def test_silent_redis_subscribers(self):
@@ -126,6 +139,18 @@ class Proxies(unittest.TestCase):
         log = pathlib.Path(self.folder) / "a.log"
         eventually("the log names it",
                    lambda: re.search(r'docs/operate/proxies\.md.* after="1 MiB" times=\d', log.read_text()))
+
+
+class SharedConnection(SharedConnectionChecks, ProxyCase):
+    SETTING = "io.threads=4"
+
+    def test_sessions_resume_on_the_connection_of_traefik(self):
+        self.start_traefik()
+        self.check_sessions_resume()
+
+    def test_a_stream_outlives_what_other_clients_of_traefik_cancel(self):
+        self.start_traefik()
+        self.check_cancelled_calls()
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """A broker makes no system call that systemd/belfry.service forbids: a node of a cluster with copies of topics on disk
-is watched by strace, because no systemd runs here."""
+is watched by strace, which also shows calls whose failure the broker would ignore."""
 import json
 import os
 import pathlib

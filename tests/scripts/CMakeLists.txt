@@ -66,7 +66,7 @@ belfry_python_tests(
   state_page store_formats tls_page topic_settings users users_page values values_in_cluster web_bodies
   web_listener web_resume web_resume_cluster)
 belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions settings_majority
-  open_files topic_delete unix_sockets waiting)
+  certificates open_files shared_connection topic_delete unix_sockets waiting)
 if(BELFRY_INSTALL)
   belfry_python_tests(belfry_pages)
 endif()
@@ -104,10 +104,12 @@ if(BELFRY_INSTALL)
     "${CMAKE_BINARY_DIR}/CPackConfig.cmake" "${packages}")
   # What is in deploy/: ../deploy/README.md.
   belfry_script_test(deploy_image /usr/bin/python3 tests/deploy/image_test.py "${packages}")
+  belfry_script_test(deploy_systemd /usr/bin/python3 tests/deploy/systemd_test.py "${packages}")
   belfry_script_test(deploy_clusters /usr/bin/python3 tests/deploy/clusters_test.py)
+  belfry_script_test(deploy_alerts /usr/bin/python3 tests/deploy/alerts_test.py)
   belfry_script_test(deploy_monitoring /usr/bin/python3 tests/deploy/monitoring_test.py)
   set_tests_properties(make_debian_packages PROPERTIES FIXTURES_SETUP debian_packages)
-  set_tests_properties(debian_packages deploy_image PROPERTIES FIXTURES_REQUIRED debian_packages)
+  set_tests_properties(debian_packages deploy_image deploy_systemd PROPERTIES FIXTURES_REQUIRED debian_packages)
 endif()
 
 belfry_node_tests(tests/integration/node js_
@@ -135,7 +137,7 @@ belfry_node_tests(client-lib/socketio/test socketio_adapter_
   rooms questions recovery traffic presence parity outages limits)
 
 belfry_python_client_tests(arguments blocking channel_layer compression faults growth history keys package
-  publish_subscribe replay security unix_sockets waiting workers)
+  publish_subscribe replay security spellings unix_sockets waiting workers)
 
 # ---- ./dev check
 

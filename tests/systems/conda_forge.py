@@ -20,3 +20,11 @@ def install(name, *packages):
     shutil.rmtree(prefix, ignore_errors=True)
     micromamba("create", prefix, *packages)
     return prefix
+
+
+def program(name):
+    """From the PATH, or else from the package of that name. None: there is no micromamba either."""
+    installed = FOLDER / name / "bin" / name
+    if not shutil.which(name) and not installed.exists() and MICROMAMBA:
+        install(name, name)
+    return shutil.which(name) or shutil.which(installed)

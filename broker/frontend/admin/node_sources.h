@@ -56,6 +56,8 @@ struct NodeSources {
   Instant started_at;
   const Clock* clock = nullptr;
   std::function<observability::Readiness()> readiness;
+  // About the configuration. None: there are none.
+  std::function<std::vector<std::string>()> warnings;
   // Fills in what the node has done and holds, at about this moment. None: nothing (tests).
   std::function<void(v1::NodeStatus&)> count;
   // None: nobody keeps it (tests).
@@ -90,6 +92,8 @@ struct NodeSources {
   // What is wrong with this node alone: [[topics]] of its file do not hold, or its clock is wrong.
   // Empty: nothing. None: as above.
   std::function<std::string()> own_problem;
+  // As v1::NodeStatus::forming. None: as above.
+  std::function<std::string()> forming;
   // Asks one of them what an operator wants to see; `done` is called on reactor 0. None: as above.
   std::function<void(const std::string& node_id, const peer::v1::LookQuestion& question,
                      cluster::Looks::Done done)>

@@ -46,6 +46,10 @@ v1::NodeStatus NodeStatusOf(const NodeSources& sources) {
   const observability::Readiness readiness = sources.readiness();
   status.set_ready(readiness.ready);
   for (const std::string& reason : readiness.reasons) status.add_reasons(reason);
+  if (sources.forming) status.set_forming(sources.forming());
+  if (sources.warnings) {
+    for (const std::string& warning : sources.warnings()) status.add_warnings(warning);
+  }
   status.set_uptime_ms(ToMilliseconds(sources.clock->Now() - sources.started_at));
   status.set_reactors(static_cast<uint32_t>(sources.brokers.size()));
   if (sources.count) sources.count(status);

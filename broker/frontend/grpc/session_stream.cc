@@ -14,6 +14,7 @@
 #include "broker/frontend/grpc/resume_token.h"
 #include "common/duration.h"
 #include "common/topic/topic.h"
+#include "net/rpc/relayed_call.h"
 #include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
@@ -45,6 +46,7 @@ SessionStream::~SessionStream() {
 }
 
 void SessionStream::OnMessage(std::string_view message) {
+  if (relay_ != nullptr) return relay_->OnMessage(message);
   if (ended_) return;
   received_bytes_ += message.size();
   if (session_ != nullptr) session_->Heard(broker_->now());
@@ -251,9 +253,21 @@ std::unique_ptr<core::Session> SessionStream::Resume(const v1::Hello& hello, boo
   if (place->reactor == broker_->self()) {
     return broker_->Claim(place->session, hello.received_through());
   }
-  // If it cannot move, the client gets a new session here.
-  *moving = call_.MoveTo(*context_.shared.reactors[place->reactor]);
-  if (*moving) moving_hello_ = hello;
+  *moving = true;
+  reactor::Reactor& target = *context_.shared.reactors[place->reactor];
+  if (call_.MoveTo(target)) {
+    moving_hello_ = hello;
+    return nullptr;
+  }
+  ended_ = true;
+  relay_ = rpc::RelayCall(call_, target, [&context = context_, hello](rpc::Call& relayed) {
+    auto stream = std::make_unique<SessionStream>(context, relayed);
+    stream->hello_timer_.reset();
+    stream->client_id_ = hello.client_id();
+    stream->BeginSession(hello);
+    stream->UpdateReading();
+    return stream;
+  });
   return nullptr;
 }
 
@@ -362,6 +376,7 @@ void SessionStream::OnPublish(std::string_view batch) {
 }
 
 void SessionStream::OnHalfClose() {
+  if (relay_ != nullptr) return relay_->OnHalfClose();
   if (ended_) return;
   if (session_ != nullptr) session_->Flush(broker_->now());
   session_.reset();
@@ -369,11 +384,13 @@ void SessionStream::OnHalfClose() {
 }
 
 void SessionStream::OnWritable() {
+  if (relay_ != nullptr) return relay_->OnWritable();
   if (session_ != nullptr) session_->Touch();
   UpdateReading();
 }
 
 void SessionStream::OnClosed(const Status& how) {
+  if (relay_ != nullptr) return relay_->OnClosed(how);
   const bool may_return = session_ != nullptr && !session_->retired();
   LogDebug(may_return ? "session parked" : "session closed", MessageOf(how));
   if (may_return) {

@@ -6,7 +6,9 @@
 //
 //     OnMessage → Hello → (Welcome) → subscribe | unsubscribe | publish | ping | … → Goodbye
 //
-// A Hello that resumes a session of another reactor moves the whole connection there first.
+// A Hello that resumes a session of another reactor moves the whole connection there first. A
+// proxy's connection has other calls, and stays: then a stream on that reactor serves the call
+// through a relay.
 // When the stream breaks, the session is parked for its client to come back.
 //
 // Reading stops while the stream's output is full or while the reactor's intake is closed, so that
@@ -73,7 +75,7 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   uint64_t LoginEndsMs() const;
   void BeginSession(const v1::Hello& hello);
   // The session that the Hello asks for, if this reactor has it. Null with `*moving` set: it is on
-  // another, and the connection is on its way there.
+  // another, and the connection or a relay is on its way there.
   std::unique_ptr<core::Session> Resume(const v1::Hello& hello, bool* moving);
   void SendWelcome(bool resumed);
   // Where clients reach the cluster, if it was not told since it has changed.
@@ -100,6 +102,8 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   std::optional<reactor::Timer> hello_timer_;
   // While the connection moves to the reactor of the session that it resumes.
   std::optional<v1::Hello> moving_hello_;
+  // If another reactor serves the call. This stream has ended then.
+  std::unique_ptr<rpc::CallHandler> relay_;
   // From the Hello on.
   std::unique_ptr<core::Session> session_;
   // While the client is outside its own region.

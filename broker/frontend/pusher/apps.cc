@@ -8,6 +8,7 @@
 
 #include "broker/auth/digests.h"
 #include "broker/auth/secret_file.h"
+#include "common/url.h"
 
 namespace belfry::frontend::pusher {
 namespace {
@@ -20,7 +21,8 @@ StatusOr<App> ReadApp(const config::PusherConfig& config) {
   if (config.webhook_url.empty()) return app;
   auto address = auth::WebAddress::Parse(config.webhook_url, auth::WebAddress::Plain::kAnywhere);
   if (!address.ok()) {
-    return InvalidArgument(fmt::format("pusher.webhook_url = \"{}\" {}", config.webhook_url,
+    return InvalidArgument(fmt::format("pusher.webhook_url = \"{}\" {}",
+                                       WithoutSecrets(config.webhook_url),
                                        MessageOf(address.status())));
   }
   app.webhook = *std::move(address);

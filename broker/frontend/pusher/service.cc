@@ -278,7 +278,9 @@ void Service::AddMetrics(observability::MetricsPage& page) const {
       std::vector<observability::MetricSample> samples;
       const auto apps = apps_.all();
       for (const auto& app : *apps) {
-        samples.push_back({{{"app", app->id}}, static_cast<double>(((*app->state).*value).load())});
+        // Fly.io and others overwrite the label "app".
+        samples.push_back({{{"app", app->id}, {"pusher_app", app->id}},
+                           static_cast<double>(((*app->state).*value).load())});
       }
       return samples;
     };

@@ -86,8 +86,9 @@ std::string UpstreamGreeting::ProblemWith(Question question, std::string_view an
   switch (question) {
     case Question::kLogin:
       // The rest of the answer may repeat the password.
-      return fmt::format("it rejects the password in redis.upstream_password_file ({})",
-                         error.substr(0, error.find(' ')));
+      return fmt::format(
+          "it rejects the password in redis.upstream_password_file or in the URL ({})",
+          error.substr(0, error.find(' ')));
     case Question::kProtocol:
       refusal_ = UpstreamLoss::Kind::kStateRefused;
       return fmt::format("RESP3, which this client speaks, needs Redis 6 or later: {}", error);

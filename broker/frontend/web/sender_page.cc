@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "broker/config/origin.h"
 #include "common/local_host.h"
 
 namespace belfry::frontend::web {
@@ -14,14 +15,9 @@ std::string_view HostOf(std::string_view origin) {
   return scheme == std::string_view::npos ? origin : origin.substr(scheme + 3);
 }
 
-// "http://localhost:*" stands for any port of that site.
-bool Allows(std::string_view allowed, std::string_view origin) {
-  if (!allowed.ends_with(":*")) return allowed == origin;
-  allowed.remove_suffix(2);
-  if (!origin.starts_with(allowed)) return false;
-  const std::string_view port = origin.substr(allowed.size());
-  return port.empty() ||
-         (port.front() == ':' && port.find_first_not_of("0123456789", 1) == std::string_view::npos);
+// The port of a page on localhost says nothing about the host of this node.
+bool NamesHost(std::string_view allowed, std::string_view host) {
+  return !allowed.ends_with(":*") && config::OriginMatches(HostOf(allowed), host);
 }
 
 }  // namespace
@@ -35,7 +31,7 @@ SenderPage SenderOf(const Request& request, bool loopback, const WebContext& con
   };
   const Trust of_others =
       has([](const std::string& each) { return each == "*"; }) ? Trust::kGuest : Trust::kNone;
-  const bool is_named = has([host](const std::string& each) { return HostOf(each) == host; });
+  const bool is_named = has([host](const std::string& each) { return NamesHost(each, host); });
   // Any site can have a host name that resolves to this machine. Behind a proxy, the host is the
   // name of the site.
   if (loopback && !is_named && !IsLocalOrAddress(std::string(host))) return {of_others, host};
@@ -48,8 +44,9 @@ SenderPage SenderOf(const Request& request, bool loopback, const WebContext& con
   // known if web.origins names the site.
   const bool is_own =
       HostOf(origin) == host && !is_named && (!context.has_tls || origin.starts_with("https://"));
-  const bool is_known =
-      is_own || has([origin](const std::string& each) { return Allows(each, origin); });
+  const bool is_known = is_own || has([origin](const std::string& each) {
+                          return config::OriginMatches(each, origin);
+                        });
   return {is_known ? Trust::kFull : of_others, origin};
 }
 

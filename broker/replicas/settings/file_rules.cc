@@ -26,6 +26,7 @@ constexpr Duration kPatience = std::chrono::seconds(2);
 void FileRules::Tick() {
   if (!AllAgree()) {
     agreed_since_.reset();
+    refusal_.clear();
   } else if (!agreed_since_) {
     agreed_since_ = node_.clock.Now();
   }
@@ -57,8 +58,10 @@ bool FileRules::due() const {
 }
 
 void FileRules::OnMade(const Status& status) {
-  const bool is_early = status.code() == StatusCode::kUnavailable && soon();
-  again_at_ = node_.clock.Now() + (is_early ? kTryAgainSoon : kTryAgain);
+  // While the cluster is forming, publishes wait for this change, and it needs every storage node.
+  const bool is_urgent =
+      status.code() == StatusCode::kUnavailable && (soon() || settings_.forming());
+  again_at_ = node_.clock.Now() + (is_urgent ? kTryAgainSoon : kTryAgain);
   refusal_ = MessageOf(status);
   if (status.ok()) node_.log.Info("the [[topics]] in the files of all nodes are now in effect");
 }

@@ -59,7 +59,8 @@ enum class Compression {
 
 struct ClientOptions {
   // HOST:PORT of any nodes of the cluster, tried in random order; the others are learned from it.
-  // "unix:PATH" is a Unix socket, which never uses TLS.
+  // "unix:PATH" is a Unix socket, which never uses TLS. "belfry://user:secret@a,b" also has a
+  // login; "belfrys://a" uses TLS, with the system's authorities unless tls.ca_file is set.
   std::vector<std::string> endpoints = {"127.0.0.1:7450"};
   // A stable name of this process slot, for logs and operators. Give each process its own: a newer
   // process with the same name takes the slot over, and the older one is refused while the newer is

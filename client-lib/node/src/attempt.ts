@@ -4,7 +4,7 @@
 import { isGiven } from './arguments.js';
 import { BelfryError } from './errors.js';
 import type { Message } from './message.js';
-import { millisecondsOf } from './start.js';
+import { millisecondsOf } from './quantity.js';
 
 /** The second argument of a worker's handler. */
 export interface Attempt {

@@ -9,7 +9,7 @@ import { BelfryError, InvalidOption, isShortage, toError } from './errors.js';
 import { Lease, Member, type AcquireOptions, type JoinOptions } from './holds.js';
 import { encodePayload } from './payload.js';
 import type { RequestHandler } from './serving.js';
-import { millisecondsOf } from './start.js';
+import { millisecondsOf } from './quantity.js';
 import { checkKey } from './values.js';
 import { limitWait, timeoutOf } from './wait-limit.js';
 

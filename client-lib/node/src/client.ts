@@ -22,7 +22,8 @@ import { memberEvents, type PresenceHandler } from './presence.js';
 import { ACKS, type Published, type PublishOptions } from './publishes.js';
 import { Requests, type RequestAllOptions, type RequestOptions } from './requests.js';
 import { checkServe, Serving, type RequestHandler, type ServeOptions } from './serving.js';
-import { checkStart, millisecondsOf, type Start } from './start.js';
+import { millisecondsOf } from './quantity.js';
+import { checkStart, type Start } from './start.js';
 import { Subscription, type Handler, type SubscribeOptions, type SubscriptionOwner } from './subscription.js';
 import { changeOf, checkKey, type AddOptions, type PutOptions, type RemoveOptions, type Stored } from './values.js';
 import { timeoutOf, within } from './wait-limit.js';
@@ -360,9 +361,12 @@ export class Client implements AsyncDisposable {
    * and until positions are saved, but at most `timeout` (5 s) in all. Then releases its leases. Its members leave at once; with
    * `handOver` they stay for their `leaveAfter`, so that they can join through another server without leaving first.
    */
-  close({ timeout: given = 5000, handOver = false }: { timeout?: number | string; handOver?: boolean } = {}): Promise<void> {
+  close(options: { timeout?: number | string; handOver?: boolean } = {}): Promise<void> {
+    const { timeout: given = 5000, handOver = false } = options;
     let timeout;
     try {
+      // As a listener of a signal, it gets the signal's name.
+      if (Object.getPrototypeOf(options) === Object.prototype) checkNames('close', options, new Set(['timeout', 'handOver']));
       timeout = typeof given === 'string' ? millisecondsOf('timeout', given) : given;
     } catch (error) {
       return Promise.reject(toError(error));

@@ -24,12 +24,12 @@ const FINAL = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED', 'VERSION_MISMATCH
 const FINAL_THERE = new Set(['PROTOCOL_ERROR', 'CONNECTION_LOST']);
 
 /**
- * Connects to a cluster. `servers`: HOST:PORT of any of its nodes, several as a list, or a belfry:// URL; by default BELFRY_URL. Resolves
- * when a node has welcomed this client, and rejects with a ConnectError if none does in time. From then on the client keeps up the
+ * Connects to a cluster. `servers`: HOST:PORT of any of its nodes, several as a list, or a belfry:// URL (belfrys:// for TLS); by
+ * default BELFRY_URL. Resolves when a node has welcomed this client, and rejects with a ConnectError if none does in time. From then on the client keeps up the
  * connection by itself.
  */
-export async function connect(servers?: string | string[] | ConnectOptions): Promise<Client> {
-  const options = checkOptions(servers);
+export async function connect(servers?: string | string[] | URL | ConnectOptions, more?: ConnectOptions): Promise<Client> {
+  const options = checkOptions(servers, more);
   const shared = acquire(options);
   const client = new Client(shared.connection, options, () => release(shared));
   try {

@@ -10,7 +10,7 @@ import { CheckedFilter, type Topic } from './filter.js';
 import type { FetchContext } from './history.js';
 import { targetOf } from './options.js';
 import { encode, withRoom, type Field } from './protobuf.js';
-import { millisecondsOf } from './start.js';
+import { bytesOf, millisecondsOf } from './quantity.js';
 import { limitWait, onAbort, timeoutOf } from './wait-limit.js';
 import * as wire from './wire.js';
 
@@ -18,10 +18,10 @@ import * as wire from './wire.js';
 export interface TopicOptions {
   replay?: 'memory' | 'disk';
   durability?: 'sync' | 'async';
-  /** Retention limits; 0 means no limit. The age is in ms, or for instance '30d'. */
+  /** Retention limits; 0 or 'none' means no limit. The age is in ms or as '30d', the size in bytes or as '1GB'. */
   retainAge?: number | string;
-  retainBytes?: number;
-  retainMessages?: number;
+  retainBytes?: number | string;
+  retainMessages?: number | 'none';
   /** 1, 3 or 5. */
   replicas?: number;
   /** So many keys may have a value. */
@@ -66,12 +66,13 @@ function settingsOf(options: TopicOptions): Field[] {
     fields.push([TopicSettings[name], word]);
   }
   if (isGiven(options.retainAge)) {
-    const age = Math.ceil(millisecondsOf('retainAge', options.retainAge));
+    const age = options.retainAge === 'none' ? 0 : Math.ceil(millisecondsOf('retainAge', options.retainAge));
     fields.push([TopicSettings.retainAge, age === Infinity ? 0 : checkWhole('retainAge', age)]);
   }
   for (const name of ['retainBytes', 'retainMessages', 'replicas', 'keys'] as const) {
-    if (!isGiven(options[name])) continue;
-    const number = checkWhole(name, options[name]);
+    const given = options[name] === 'none' && name !== 'replicas' ? 0 : options[name];
+    if (!isGiven(given)) continue;
+    const number = name === 'retainBytes' ? bytesOf(name, given) : checkWhole(name, given);
     if (number > NUMBERS_MAX[name]) throw new InvalidOption(`${name}: ${number} is too large`);
     fields.push([TopicSettings[name], number]);
   }

@@ -10,6 +10,7 @@ import { unixPath } from './endpoints.js';
 import { InvalidOption, toError, type BelfryError } from './errors.js';
 import { whyNoTopic } from './filter.js';
 import type { PositionStore } from './positions.js';
+import { bytesOf } from './quantity.js';
 import { checkServers } from './servers.js';
 import { timeoutOf } from './wait-limit.js';
 
@@ -30,7 +31,7 @@ export interface ConnectOptions {
   servers?: string | string[];
   /** A name for this process, for logs and operators. Give each process its own: a newer one takes the name over. */
   name?: string;
-  /** true: with the authorities that Node trusts. */
+  /** true, which a belfrys:// URL implies: with the authorities that Node trusts. */
   tls?: boolean | TlsFiles;
   user?: string;
   password?: string;
@@ -40,8 +41,8 @@ export interface ConnectOptions {
   positions?: string | PositionStore;
   /** How long connect() waits for a first connection, in ms or as '10s': 10,000. */
   timeout?: number | string;
-  /** Bytes of publishes without an outcome: 64 MiB. */
-  publishBytes?: number;
+  /** Bytes of publishes without an outcome, as a number or as '64MiB', the default. */
+  publishBytes?: number | string;
   /** Compresses frames above 1 KiB, in both directions, for slow or metered links. The broker must be of version 0.4 or later. */
   compression?: 'gzip';
   /** Problems that belong to no single call: a handler that threw, lost messages that nobody listens for. Without it they
@@ -64,14 +65,30 @@ export interface CheckedOptions extends ConnectOptions {
 }
 
 const NAME_BYTES_MAX = 128;
+const PATH_LENGTH_MAX = 150;
 const KNOWN = new Set(['servers', 'name', 'tls', 'user', 'password', 'token', 'positions', 'timeout', 'publishBytes', 'compression',
   'onNotice', 'onState', 'shared', 'signal']);
 
-export function checkOptions(given: string | string[] | ConnectOptions | undefined): CheckedOptions {
-  const options: ConnectOptions = typeof given === 'string' || Array.isArray(given) ? { servers: given } : (given ?? {});
+function joined(first: string | string[] | URL | ConnectOptions | undefined, more: ConnectOptions | undefined): ConnectOptions {
+  if (first instanceof URL) return joined(first.href, more);
+  const options = typeof first === 'string' || Array.isArray(first) ? { servers: first } : (first ?? {});
   checkNames('connect', options, KNOWN);
-  const { publishBytes = 64 << 20, token, tls, name, compression } = options;
+  if (!isGiven(more)) return options;
+  checkNames('connect', more, KNOWN);
+  const given = Object.entries(more).filter(([, value]) => value !== undefined);
+  const twice = given.find(([name]) => (options as Record<string, unknown>)[name] !== undefined);
+  if (twice !== undefined) throw new InvalidOption(`${twice[0]}: is given in both arguments of connect()`);
+  return { ...options, ...Object.fromEntries(given) };
+}
+
+export function checkOptions(given: string | string[] | URL | ConnectOptions | undefined, more?: ConnectOptions): CheckedOptions {
+  const options = joined(given, more);
+  const { token, name, compression } = options;
   const url = checkServers(options.servers);
+  if (url.tls && options.tls === false) throw new InvalidOption('tls: is false, but the URL begins with belfrys://');
+  const tls = url.tls ? (options.tls ?? true) : options.tls;
+  const { publishBytes: room = 64 << 20 } = options;
+  const publishBytes = typeof room === 'string' ? bytesOf('publishBytes', room) : room;
   // Options win over the URL's login.
   const user = options.user === undefined && token === undefined ? url.user : options.user;
   const password = options.password === undefined && user === url.user ? url.password : options.password;
@@ -92,7 +109,7 @@ export function checkOptions(given: string | string[] | ConnectOptions | undefin
   if ((user === undefined) !== (password === undefined)) throw new InvalidOption('user: user and password must be set together');
   if (user?.includes(':')) throw new InvalidOption('user: cannot contain ":"');
   if (tls !== undefined && typeof tls !== 'boolean') checkTls(tls);
-  return { ...options, servers: url.addresses, user, password, timeout, publishBytes, name: name ?? nameOfProcess(), named: name !== undefined };
+  return { ...options, servers: url.addresses, tls, user, password, timeout, publishBytes, name: name ?? nameOfProcess(), named: name !== undefined };
 }
 
 // As the broker accepts it.
@@ -104,6 +121,7 @@ function checkName(name: unknown): void {
 function checkTls(tls: TlsFiles): void {
   if (typeof tls !== 'object' || tls === null) throw new InvalidOption(`tls: must be true or { ca, cert, key }, not ${describe(tls)}`);
   checkNames('tls', tls, new Set(['ca', 'cert', 'key']));
+  if ((tls.cert === undefined) !== (tls.key === undefined)) throw new InvalidOption('tls: cert and key go together; give both or neither');
   const files = tlsOf(tls);
   try {
     createSecureContext(files);
@@ -133,6 +151,8 @@ function tlsOf(tls: boolean | TlsFiles | undefined): ConnectionOptions | undefin
     try {
       text = readFileSync(value, 'utf8');
     } catch (error) {
+      // The value may be a key in another encoding.
+      if (value.length > PATH_LENGTH_MAX) throw new InvalidOption(`tls.${name}: is neither a PEM text nor the path of a file`);
       throw new InvalidOption(`tls.${name}: cannot read ${value}: ${toError(error).message}`);
     }
     if (!text.includes('-----BEGIN')) throw new InvalidOption(`tls.${name}: ${value} is not a PEM file`);

@@ -5,6 +5,7 @@ import { checkWhole, describe } from './arguments.js';
 import { InvalidOption } from './errors.js';
 import { checkId, checkPositions, type Positions } from './positions.js';
 import { idOf, type Field } from './protobuf.js';
+import { millisecondsOf } from './quantity.js';
 import * as wire from './wire.js';
 
 /** `age` and `time`: the first message published so long ago (in ms, or as '90s', '15m', '2h', '7d'), or at that time. */
@@ -29,19 +30,6 @@ export interface CheckedStart {
   kind: 'now' | 'earliest' | 'state' | 'last' | 'lastMatching' | 'offset' | 'time' | 'resume';
   positions: Positions;
   fields(): Field[];
-}
-
-const UNITS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
-
-/** Of `name`, for an error message. */
-export function millisecondsOf(name: string, age: number | string): number {
-  if (typeof age === 'number' && age >= 0) return age;
-  const [, number, unit] = /^\s*(\d+(?:\.\d+)?)\s*([a-z]*)\s*$/i.exec(String(age)) ?? [];
-  const scale = UNITS[(unit || 'ms').toLowerCase()];
-  if (number === undefined || typeof scale !== 'number') {
-    throw new InvalidOption(`${name}: ${describe(age)} is not a duration; use milliseconds, or a string such as '90s', '15m' or '2h'`);
-  }
-  return Number(number) * scale;
 }
 
 export function checkStart(start: Start, topic: string, literal: boolean): CheckedStart {

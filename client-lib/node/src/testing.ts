@@ -9,8 +9,9 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import timers from 'node:timers';
-import { checkAboveZero, checkNames, checkSignal, describe, isGiven } from './arguments.js';
+import { checkNames, checkSignal, describe, isGiven } from './arguments.js';
 import { InvalidOption, toError } from './errors.js';
+import { timeoutOf } from './wait-limit.js';
 
 export type Setting = string | number | boolean | undefined | readonly string[] | Settings | readonly Settings[];
 
@@ -70,7 +71,6 @@ const KNOWN = new Set(['topics', 'settings', 'belfryd', 'timeout', 'signal']);
 const LOOK_MS = 5;
 const STOP_MS = 10_000;
 const LOG_LINES_SHOWN = 10;
-const UNIT_MS: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
 const DEFAULTS: Settings = {
   'listen.grpc': '127.0.0.1:0',
@@ -94,7 +94,7 @@ export async function startBroker(options: StartBrokerOptions = {}): Promise<Tes
   checkNames('startBroker', options, KNOWN);
   const { topics, settings, belfryd, timeout, signal } = options ?? {};
   checkSignal(signal);
-  const patience = millisecondsOf(timeout ?? 30_000);
+  const patience = timeoutOf(timeout ?? 30_000);
   const given = flattened(checkObject('settings', settings ?? {}));
   const tables = topicTables(topics ?? {}) + takeTables(given);
   const program = findBelfryd(belfryd);
@@ -235,13 +235,6 @@ function environment(): NodeJS.ProcessEnv {
 function hostOf(listen: string): string {
   const host = listen.slice(0, listen.lastIndexOf(':')).trim();
   return { '0.0.0.0': '127.0.0.1', '[::]': '[::1]' }[host] ?? host;
-}
-
-function millisecondsOf(timeout: number | string): number {
-  const [, number, unit] = /^(\d+(?:\.\d+)?) ?(ms|s|m|h)$/.exec(String(timeout)) ?? [];
-  const milliseconds = unit === undefined ? timeout : Number(number) * UNIT_MS[unit];
-  checkAboveZero('timeout', milliseconds);
-  return milliseconds as number;
 }
 
 // ---- Finding belfryd

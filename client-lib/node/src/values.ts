@@ -5,7 +5,7 @@ import { checkNames, describe, isGiven } from './arguments.js';
 import { InvalidOption } from './errors.js';
 import type { Position } from './positions.js';
 import type { Published, PublishOptions } from './publishes.js';
-import { millisecondsOf } from './start.js';
+import { millisecondsOf } from './quantity.js';
 
 export interface ChangeOptions {
   headers?: PublishOptions['headers'];

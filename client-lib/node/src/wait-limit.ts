@@ -2,7 +2,7 @@
 //
 // The options `timeout` and `signal` of a call that waits.
 import { checkAboveZero } from './arguments.js';
-import { millisecondsOf } from './start.js';
+import { millisecondsOf } from './quantity.js';
 
 // Of a timer: 24 days.
 const LONGEST = 2 ** 31 - 1;

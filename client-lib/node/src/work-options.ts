@@ -6,7 +6,8 @@ import { InvalidOption, type BelfryError } from './errors.js';
 import { CheckedFilter } from './filter.js';
 import type { Gap } from './gap.js';
 import type { Field } from './protobuf.js';
-import { checkStart, millisecondsOf } from './start.js';
+import { millisecondsOf } from './quantity.js';
+import { checkStart } from './start.js';
 import * as wire from './wire.js';
 
 /**

@@ -22,6 +22,25 @@ function parsed(given) {
   return [servers.join(), user, password];
 }
 
+test('options follow a URL, and a URL asks for TLS', async () => {
+  assert.equal(checkOptions('belfry://a', { tls: true }).tls, true);
+  assert.equal(checkOptions(new URL('belfrys://a')).tls, true);
+  assert.deepEqual(parsed('belfrys://ann:secret@a, belfrys://ann:secret@b'), ['a:7450,b:7450', 'ann', 'secret']);
+  for (const wrong of [['belfrys://a', { tls: false }], ['belfrys://a,belfry://b'], ['a', { servers: 'b' }], ['a', 7450], ['a', { tsl: true }]]) {
+    assert.throws(() => checkOptions(...wrong), InvalidOption);
+  }
+  await assert.rejects(connect(broker.address, { tls: true, timeout: 500 }), /does not use TLS/);
+});
+
+test('durations and sizes are spelled as in the configuration', async () => {
+  for (const [text, ms] of [['1h30m', 5_400_000], [' 10 min ', 600_000], ['1.5 Seconds', 1500], ['250', 250]]) {
+    assert.equal(checkOptions({ timeout: text }).timeout, ms);
+  }
+  assert.equal(checkOptions({ publishBytes: '1.5 GB' }).publishBytes, 1.5 * 2 ** 30);
+  for (const timeout of ['30m1h', '1 month', '1h30', '']) assert.throws(() => checkOptions({ timeout }), InvalidOption);
+  await client.ensureTopics('sized', { replay: 'memory', retainBytes: '1GB', retainAge: '1h30m', retainMessages: 'none' });
+});
+
 test('a URL has servers and a login, and options win over it', () => {
   assert.deepEqual(parsed('belfry://ann:secret@a,b:1,[::1]/'), ['a:7450,b:1,[::1]:7450', 'ann', 'secret']);
   assert.deepEqual(parsed('belfry://a%40b:p@:/,%C3%A9%2@a'), ['a:7450', 'a@b', 'p@:/,é%2']);

@@ -76,8 +76,9 @@ test('a slow handler can ask for more keys', async () => {
   await Promise.all(Array.from({ length: 300 }, (_, i) => publish('a', `${i}`)));
   const client = await stage.connect(broker);
   let handled = 0;
-  const messages = await client.subscribe(topic, async () => {
-    await messages.addKeys([`room ${++handled}`]);
+  // The first message may be handled before the caller of subscribe() continues.
+  const subscribed = client.subscribe(topic, async () => {
+    await (await subscribed).addKeys([`room ${++handled}`]);
   }, { start: 'earliest', keys: ['a'], queueMessages: 20 });
   await eventually('all are handled', () => handled === 300);
 });

@@ -145,7 +145,7 @@ test('wrong options, and what the broker says of wrong settings', async () => {
   for (const [options, message] of [
     [{ topic: {} }, /no option "topic"/], ['rooms.>', /must be an object/], [{ topics: ['a'] }, /topics: must be an object/],
     [{ topics: { a: 'disk' } }, /topics\["a"\]: must be an object/], [{ settings: new Map() }, /settings: must be an object/],
-    [{ settings: { users: ['ann'] } }, /settings.users\[\]: must be an object/], [{ timeout: 'soon' }, /timeout: must be/],
+    [{ settings: { users: ['ann'] } }, /settings.users\[\]: must be an object/], [{ timeout: 'soon' }, /timeout: "soon" is not a duration/],
     [{ belfryd: bin }, /belfryd: .* is not an executable file/],
     [{ settings: { 'log.levle': 'info' } }, /exited with status 1\n.*log\.level/], [{ topics: { a: { replay: 'tape' } } }, /tape/],
   ]) await assert.rejects(startBroker(options), { message });

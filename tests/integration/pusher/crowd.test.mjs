@@ -48,7 +48,7 @@ test("no event is missing or repeated, and members are exact", async (t) => {
   };
 
   await progress();
-  const displaced = await nodes[2].metric('belfry_pusher_sockets{app="shop"}');
+  const displaced = await nodes[2].metric('belfry_pusher_sockets{app="shop",pusher_app="shop"}');
   assert.ok(displaced > SOCKETS / 4);
   alive = balancer.nodes = nodes.slice(0, 2);
   await nodes[2].kill();

@@ -14,7 +14,7 @@ let visits = 0;
 // A user visits a new channel at each node. A change of leader may lose webhooks, so there are several attempts; a fault that
 // makes two nodes post fails them all. Returns the node that has posted.
 async function postsOnce(nodes, receiver) {
-  const counts = () => Promise.all(nodes.map((node) => node.metric('belfry_pusher_webhooks_total{app="shop"}')));
+  const counts = () => Promise.all(nodes.map((node) => node.metric('belfry_pusher_webhooks_total{app="shop",pusher_app="shop"}')));
   let names;
   for (let attempt = 0; attempt < 4; ++attempt) {
     const probe = `private-probe-${++visits}`;

@@ -125,7 +125,7 @@ test("sessions, status and metrics show sockets, and a kick closes one", async (
   await node.server().trigger(["private-a", "b"], "e", "");
   await assert.rejects(node.server({ ...SHOP, secret: "wrong" }).trigger("a", "e", ""));
   const metrics = (app) => Promise.all(["sockets", "events_total", "client_events_total", "refused_total"].map((name) =>
-    node.metric(`belfry_pusher_${name}{app="${app}"}`)));
+    node.metric(`belfry_pusher_${name}{app="${app}",pusher_app="${app}"}`)));
   await becomes(() => metrics("shop"), [1, 2, 1, 1]);
   assert.deepEqual(await metrics("blog"), [0, 0, 0, 0]);
   assert.equal((await node.belfry("status"))[0].websockets, 1);
@@ -181,7 +181,7 @@ test("nothing remains of sockets, however they leave", async (t) => {
     socket.send("pusher:subscribe", socket.signed("presence-late", memberOf(socket.id)));
     [() => socket.ws.close(), () => socket.ws._socket.resetAndDestroy(), () => socket.ws.send(Buffer.from("binary"))][index % 3]();
   }
-  const gauges = ['belfry_pusher_sockets{app="shop"}', "belfry_core_sessions", "belfry_core_subscriptions"];
+  const gauges = ['belfry_pusher_sockets{app="shop",pusher_app="shop"}', "belfry_core_sessions", "belfry_core_subscriptions"];
   await becomes(() => Promise.all(gauges.map((name) => node.metric(name))), [0, 0, 0]);
   await becomes(async () => (await node.belfry("topics", "shop.>")).filter(({ subscribers, values }) => subscribers || values), []);
   await becomes(async () => (await node.belfry("status"))[0].store.holders, 0);

@@ -70,7 +70,7 @@ describe("webhooks", { concurrency: true }, () => {
     assert.deepEqual(numbers, range(0, 250));
     for (const { url, rawBody } of receiver.requests) assert.ok(url === "/hooks?from=belfry" && JSON.parse(rawBody).events.length <= 100);
     const metrics = () => Promise.all(["webhooks", "webhook_failures", "webhook_events_lost"].map((name) =>
-      node.metric(`belfry_pusher_${name}_total{app="shop"}`)));
+      node.metric(`belfry_pusher_${name}_total{app="shop",pusher_app="shop"}`)));
     await becomes(metrics, [receiver.requests.length - 3, 3, 0]);
   });
 

@@ -62,14 +62,6 @@ TEST(OptionValues, Rates) {
   }
 }
 
-TEST(OptionValues, Servers) {
-  EXPECT_EQ(*ParseServers("a:1,[::1]:2"), (std::vector<std::string>{"a:1", "[::1]:2"}));
-  for (const char* text :
-       {"", "a", "a:", ":1", "a:0", "a:65536", "a:1,", ",a:1", "::1:2", "[]:1", "a b:1", "a:1x"}) {
-    EXPECT_FALSE(ParseServers(text).ok()) << text;
-  }
-}
-
 TEST(OptionValues, HeaderPairsSplitAtTheFirstEqualsSign) {
   using Headers = std::vector<std::pair<std::string, std::string>>;
   EXPECT_EQ(*ParseHeaders({"a=b=c", "a="}), (Headers{{"a", "b=c"}, {"a", ""}}));

@@ -19,7 +19,9 @@ namespace {
 std::string FieldRefused(const std::function<void(ClientOptions&)>& change) {
   ClientOptions options;
   change(options);
-  const Error error = CheckOptions(options);
+  Login login;
+  Error error = ApplyUrls(options, login);
+  if (error.ok()) error = CheckOptions(options);
   if (error.ok()) return "";
   EXPECT_EQ(error.code, Error::kInvalidOption);
   return error.text.substr(0, error.text.find(':'));
@@ -34,11 +36,28 @@ TEST(OptionsCheck, Endpoints) {
   for (const char* good : {"localhost:1", "10.0.0.1:7450", "[::1]:65535", "broker.example:80"}) {
     EXPECT_EQ(with(good), "") << good;
   }
-  for (const char* bad : {"", "localhost", ":7450", "host:", "host:0", "host:65536", "host:80x",
-                          "::1:80", "http://host:80", "[]:80"}) {
+  for (const char* bad : {"", "belfry://ann@host", ":7450", "host:", "host:0", "host:65536",
+                          "host:80x", "::1:80", "http://host:80", "[]:80"}) {
     EXPECT_EQ(with(bad), "endpoints") << bad;
   }
   EXPECT_EQ(FieldRefused([](ClientOptions& options) { options.endpoints.clear(); }), "endpoints");
+}
+
+TEST(OptionsCheck, AUrlGivesTlsAndALoginUnlessTheApplicationHas) {
+  ClientOptions options;
+  options.endpoints = {"belfrys://ann:secret@a,b:1"};
+  ClientOptions own = options;
+  Login login;
+  ASSERT_TRUE(ApplyUrls(options, login).ok());
+  EXPECT_EQ(options.endpoints, (std::vector<std::string>{"a:7450", "b:1"}));
+  EXPECT_NE(options.tls.ca_file, "");
+  EXPECT_EQ(login().password, "secret");
+
+  own.tls.ca_file = "own.pem";
+  login = PasswordLogin("bob", "other");
+  ASSERT_TRUE(ApplyUrls(own, login).ok());
+  EXPECT_EQ(own.tls.ca_file, "own.pem");
+  EXPECT_EQ(login().user, "bob");
 }
 
 TEST(OptionsCheck, NamesTheField) {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_test(common_test
-  SOURCES authorization_test.cc backoff_test.cc base64_test.cc quantity_test.cc ranking_test.cc ring_queue_test.cc saved_text_test.cc spelling_test.cc wall_history_test.cc
+  SOURCES authorization_test.cc backoff_test.cc base64_test.cc quantity_test.cc ranking_test.cc ring_queue_test.cc saved_text_test.cc spelling_test.cc url_test.cc wall_history_test.cc
           topic/mqtt_wildcard_test.cc topic/topic_test.cc topic/filter_test.cc topic/filter_cover_test.cc
           topic/glob_test.cc topic/group_topics_test.cc topic/topic_pattern_test.cc topic/literal_index_test.cc topic/wildcard_index_test.cc topic/glob_index_test.cc
           topic/filter_index_test.cc topic/match_cost_test.cc topic/mercure_subscriptions_test.cc topic/url_pattern_test.cc

@@ -9,9 +9,10 @@ from typing import Any
 
 from ._errors import BelfryError, InvalidOption
 from ._protobuf import to_bytes
+from ._quantity import parse_bytes, parse_seconds
 
-Duration = float | timedelta
-"""Seconds, or a timedelta."""
+Duration = float | timedelta | str
+"""Seconds, a timedelta, or a string such as '1h30m'."""
 Payload = str | bytes | bytearray | memoryview | Mapping[str, Any] | Sequence[Any] | float | None
 """Text, bytes, or a value that is sent as JSON. None is an empty payload."""
 Key = str | int
@@ -25,9 +26,12 @@ _JSON = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=Fa
 
 def seconds_of(name: str, duration: object, *, zero: bool = False) -> float:
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    if isinstance(duration, str):
+        seconds = parse_seconds(duration)
     if isinstance(seconds, (int, float)) and not isinstance(seconds, bool) and (seconds > 0 or zero and seconds == 0):
         return seconds
-    raise InvalidOption(f"{name}: must be seconds or a timedelta{'' if zero else ' above 0'}, not {duration!r}")
+    raise InvalidOption(f"{name}: must be seconds or a timedelta{'' if zero else ' above 0'}, or a string such as "
+                        f"'1h30m', not {duration!r}")
 
 
 def limit_of(name: str, duration: object) -> float:
@@ -45,6 +49,14 @@ def check_integer(name: str, value: object, least: int = 0, most: int = 2**63 - 
         return value
     bounds = f"of at least {least}" if most == 2**63 - 1 else f"from {least} to {most}"
     raise InvalidOption(f"{name}: must be an integer {bounds}, not {value!r}")
+
+
+def size_of(name: str, size: object, least: int = 0) -> int:
+    """In bytes."""
+    parsed = parse_bytes(size) if isinstance(size, str) else size
+    if parsed is None:
+        raise InvalidOption(f"{name}: must be bytes, or a string such as '64KiB' or '1GB', not {size!r}")
+    return check_integer(name, parsed, least)
 
 
 def check_choice(name: str, value: object, choices: Sequence[str]) -> int:

@@ -91,7 +91,7 @@ class Client(Resource):
 
     async def ensure_topics(self, topics: str | Topic, *, replay: Replay | None = None,
                             durability: Durability | None = None, retain_age: Duration | None = None,
-                            retain_bytes: int | None = None, retain_messages: int | None = None,
+                            retain_bytes: int | str | None = None, retain_messages: int | None = None,
                             replicas: int | None = None, keys: int | None = None,
                             timeout: Duration | None = 30) -> None:
         """Gives a topic, or the topics of a wildcard, these settings unless they have them. Every server may call it at

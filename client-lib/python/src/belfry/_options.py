@@ -11,7 +11,7 @@ import ssl
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Literal, ParamSpec, TypeVar
 
-from ._arguments import NOT_PLAIN, Duration, check_callbacks, check_integer, limit_of, why_no_topic
+from ._arguments import NOT_PLAIN, Duration, check_callbacks, limit_of, size_of, why_no_topic
 from ._errors import BelfryError, InvalidOption
 from ._position_store import PositionStore
 from ._servers import check_servers
@@ -32,7 +32,7 @@ class Options:
                  password: str | None = None,
                  token: str | Callable[[], str | Awaitable[str]] | None = None,
                  timeout: Duration | None = 10,
-                 publish_bytes: int = 64 << 20,
+                 publish_bytes: int | str = 64 << 20,
                  compression: Literal["gzip"] | None = None,
                  positions: str | PositionStore | None = None,
                  on_state: Callable[[State, BelfryError | None], object] | None = None,
@@ -47,12 +47,12 @@ class Options:
             raise InvalidOption(f"name: must be 1 to {NAME_BYTES_MAX} bytes without control characters, not {name!r}")
         self._name = name
         self._pid = os.getpid()
-        context_of(tls)
-        self.tls = tls
+        self.tls = True if named.tls and tls is False else tls
+        context_of(self.tls)
         self.login = _login_of(user, password, token)
         """The metadata "authorization", or a function that returns a token."""
         self.timeout = limit_of("timeout", timeout)
-        self.publish_bytes = check_integer("publish_bytes", publish_bytes, 1)
+        self.publish_bytes = size_of("publish_bytes", publish_bytes, 1)
         if compression not in (None, "gzip"):
             raise InvalidOption(f"compression: must be 'gzip' or None, not {compression!r}")
         self.gzip = compression is not None

@@ -32,6 +32,8 @@ def _load(tls: object) -> ssl.SSLContext:
         raise InvalidOption(f"tls: must be True, a belfry.Tls or an ssl.SSLContext, not {type(tls).__name__}")
     if tls.key is not None and tls.cert is None:
         raise InvalidOption("tls: a key needs a cert")
+    if any(isinstance(path, str) and "-----BEGIN" in path for path in (tls.cert, tls.key)):
+        raise InvalidOption("tls: `cert` and `key` must be paths of files, not PEM texts")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     try:
         if tls.ca is None:

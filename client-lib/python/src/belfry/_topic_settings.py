@@ -5,7 +5,7 @@ import itertools
 from typing import Literal
 
 from . import _wire as wire
-from ._arguments import Duration, check_choice, check_integer, milliseconds_of
+from ._arguments import Duration, check_choice, check_integer, milliseconds_of, size_of
 from ._connection import Connection
 from ._errors import BelfryError, InvalidOption, closed_error, too_old_for
 from ._filter import GLOB, CheckedFilter
@@ -23,7 +23,7 @@ _INVALID_ARGUMENT, _FAILED_PRECONDITION, _ABORTED, _UNIMPLEMENTED = 3, 9, 10, 12
 
 
 def check_settings(replay: Replay | None, durability: Durability | None, retain_age: Duration | None,
-                   retain_bytes: int | None, retain_messages: int | None, replicas: int | None,
+                   retain_bytes: int | str | None, retain_messages: int | None, replicas: int | None,
                    keys: int | None) -> Record:
     """A belfry.v1.TopicSettings."""
     def number(name: str, value: int | None, bits: int) -> int | None:
@@ -33,11 +33,13 @@ def check_settings(replay: Replay | None, durability: Durability | None, retain_
         check_choice("replay", replay, ("memory", "disk"))
     if durability is not None:
         check_choice("durability", durability, ("sync", "async"))
+    age = 0 if retain_age == "none" else retain_age
+    size = 0 if retain_bytes == "none" else retain_bytes
     field = wire.TopicSettings
     settings = {
         field.replay: replay, field.durability: durability,
-        field.retain_age_ms: None if retain_age is None else milliseconds_of("retain_age", retain_age, zero=True),
-        field.retain_bytes: number("retain_bytes", retain_bytes, 63),
+        field.retain_age_ms: None if age is None else milliseconds_of("retain_age", age, zero=True),
+        field.retain_bytes: None if size is None else size_of("retain_bytes", size),
         field.retain_messages: number("retain_messages", retain_messages, 63),
         field.replicas: number("replicas", replicas, 32), field.keys: number("keys", keys, 32)}
     if all(value is None for value in settings.values()):

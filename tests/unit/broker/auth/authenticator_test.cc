@@ -128,6 +128,26 @@ TEST_F(EmptyAuthenticator, ThePasswordOfRedisClientsIsThatOfTheDefaultUser) {
       "default");
 }
 
+TEST_F(EmptyAuthenticator, AnIssuerChoosesTheClaimThatNamesTheUser) {
+  const test::TempFolder folder;
+  const test::TokenKey key("EdDSA", "k1");
+  std::ofstream(folder.Path("keys")) << test::JwksOf({key});
+  config::Config config;
+  config.issuers = {
+      {.issuer = "okta", .audiences = {"a"}, .keys = folder.Path("keys"), .user_claim = "email"}};
+  config.issuers[0].grants.allow[static_cast<size_t>(Right::kPublish)] = {"inbox.{user}"};
+  Take(config);
+  const auto user_of = [&](const std::string& claims) {
+    return UserOf(authenticator_.Authenticate(
+        {.token = key.Sign(R"({"iss":"okta","aud":"a","exp":9999999999,)" + claims + "}")}, "",
+        nullptr));
+  };
+  EXPECT_EQ(user_of(R"("email":"ann@example.com")"), "ann@example.com");
+  EXPECT_THAT(user_of(R"("sub":"ann")"), HasSubstr("names no user (claim \"email\")"));
+  EXPECT_THAT(user_of(R"("email":"ann@example.com","email_verified":false)"),
+              HasSubstr("not verified"));
+}
+
 TEST_F(EmptyAuthenticator, AnIssuersTokenBringsAUserAndNarrowsItsRights) {
   const test::TempFolder folder;
   const test::TokenKey key("EdDSA", "k1");
@@ -166,7 +186,7 @@ TEST_F(EmptyAuthenticator, AnIssuersTokenBringsAUserAndNarrowsItsRights) {
 
   EXPECT_THAT(UserOf(log_in("ann", R"(,"belfry":{"fly":["a"]})")), HasSubstr("unknown key"));
   // Names that would reach further, or are another's.
-  EXPECT_FALSE(log_in("ann.b", "").ok());
+  EXPECT_FALSE(log_in("ann*", "").ok());
   EXPECT_FALSE(log_in("root", "").ok());
   // Rights that the issuer loses are gone.
   config.issuers[0].grants.allow[static_cast<size_t>(Right::kPublish)] = {"lobby"};

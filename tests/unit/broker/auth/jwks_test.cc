@@ -33,6 +33,12 @@ TEST(Jwks, HasTheKeysOfAllAlgorithms) {
   EXPECT_EQ(set->keys()[2].key.algorithm(), SignatureAlgorithm::kEdDsa);
 }
 
+TEST(Jwks, TakesKeysWithPadding) {
+  std::string json = JwksOf({TokenKey("EdDSA", "a")});
+  json.insert(json.find('"', json.find(R"("x":")") + 5), "=");
+  EXPECT_EQ(Problem(json), "");
+}
+
 TEST(Jwks, TakesOneKeyInPem) {
   for (const char* const algorithm : {"RS256", "ES256", "EdDSA"}) {
     const TokenKey key(algorithm, "a");

@@ -112,7 +112,7 @@ TEST_F(JwtTest, SaysWhichClaimIsWrong) {
   EXPECT_THAT(Refusal(iss + R"("sub":"c","exp":1900000000})"), HasSubstr("no audience"));
   EXPECT_THAT(Refusal(iss + R"("aud":7,"sub":"c","exp":1900000000})"), HasSubstr("\"aud\""));
   EXPECT_THAT(Refusal(iss + R"("aud":"belfry","exp":1900000000})"), HasSubstr("no user"));
-  EXPECT_THAT(Refusal(iss + R"("aud":"belfry","sub":7,"exp":1900000000})"), HasSubstr("no user"));
+  EXPECT_THAT(Refusal(iss + R"("aud":"belfry","sub":[7],"exp":1900000000})"), HasSubstr("no user"));
   EXPECT_THAT(Refusal(iss + R"("aud":"belfry","sub":"c"})"), HasSubstr("no expiry"));
   EXPECT_THAT(Refusal(iss + R"("aud":"belfry","sub":"c","exp":"1900000000"})"),
               HasSubstr("no expiry"));

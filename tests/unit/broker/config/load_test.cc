@@ -211,7 +211,7 @@ TEST(Load, RefusesWrongTypesAndSaysWhatIsAllowed) {
                            "[cluster]\nid = \"\"",
                            "[listen]\ngrpc = \"\"",
                            "[listen]\ngrpc = \"nowhere\"",
-                           "[log]\nlevel = \"INFO\"",
+                           "[log]\nlevel = \"loud\"",
                            "[security.tls]\ncert = \"a\\u0000b\"",
                            "[security.tls]\ncert = \"a\\nb\""}) {
     EXPECT_THAT(ErrorOf(text), AllOf(StartsWith("belfry.toml:2: "), HasSubstr("allowed: ")))
@@ -296,6 +296,10 @@ TEST(Load, RefusesDeepNestingInsteadOfRecursing) {
 }
 
 // faults.md B12: whatever stands in a file, it loads or is refused with one line that says where.
+TEST(Load, ASyntaxErrorTakesOneLine) {
+  EXPECT_THAT(ErrorOf("[security]\ninsecure = fa\nlse"), HasSubstr("saw 'fa'"));
+}
+
 RC_GTEST_PROP(LoadText, SurvivesAnyDamage, ()) {
   std::string text = Print(Config{});
   const auto edits = *rc::gen::inRange(0, 8);

@@ -6,6 +6,6 @@ belfry_test(rpc_test
           growing_window_test.cc
           message_reader_test.cc request_head_test.cc service_table_test.cc socket_transport_test.cc tls_context_test.cc
   THREADS abuse_test.cc client_connection_test.cc client_tls_test.cc client_trouble_test.cc flow_control_test.cc
-          http2_connection_test.cc server_move_test.cc server_test.cc tls_transport_test.cc typed_method_test.cc
+          http2_connection_test.cc relayed_call_test.cc server_move_test.cc server_test.cc tls_transport_test.cc typed_method_test.cc
   DEPS belfry_typed_methods belfry_test_support
   LABELS unit)

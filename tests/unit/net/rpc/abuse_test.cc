@@ -67,9 +67,10 @@ class Abuse : public ::testing::Test {
   RunningServer server_;
 };
 
-TEST_F(Abuse, RapidResetIsCut) {
+TEST_F(Abuse, RapidResetEndsNewCallsAndLeavesTheOpenOnes) {
   server_.Start();
   Http2Client client(server_.port());
+  const int32_t bystander = client.Open(kTalk);
   int opened = 0;
   for (; opened < 50'000 && !client.goaway_code().has_value() && !client.connection_lost();
        ++opened) {
@@ -80,12 +81,16 @@ TEST_F(Abuse, RapidResetIsCut) {
     if (!client.Flush()) break;
     client.Wait([] { return false; }, milliseconds(0));
   }
-  EXPECT_TRUE(client.Wait([&] { return client.goaway_code().has_value(); }));
-  EXPECT_EQ(client.goaway_code(), uint32_t{NGHTTP2_ENHANCE_YOUR_CALM});
-  EXPECT_LE(echo_.started, 1'100);
+  EXPECT_TRUE(client.Wait([&] { return client.goaways() == 2; }));
+  EXPECT_EQ(client.goaway_code(), uint32_t{NGHTTP2_NO_ERROR});
+  EXPECT_LE(echo_.started, 1'600);
+  client.Send(bystander, "still there");
+  client.HalfClose(bystander);
+  ASSERT_TRUE(client.WaitClosed(bystander));
+  EXPECT_EQ(client.reply(bystander).Status(), "0");
+  EXPECT_TRUE(client.WaitLost());
   EXPECT_TRUE(server_.WaitUntil([&] { return server_.server().connections() == 0; }));
   EXPECT_EQ(echo_.started, echo_.closed);
-  EXPECT_EQ(server_.server().counters().floods_cut, 1u);
   ExpectHealthy();
 }
 
@@ -114,12 +119,12 @@ TEST_F(Abuse, RapidResetInOneBurstIsCut) {
       client.Wait([&] { return client.goaway_code().has_value() || client.connection_lost(); }));
   EXPECT_TRUE(server_.WaitUntil([&] { return server_.server().connections() == 0; }));
   EXPECT_EQ(server_.server().counters().floods_cut, 1u);
-  EXPECT_LE(server_.server().traffic(&rpc::TrafficCounters::calls_started), 1'100u);
+  EXPECT_LE(server_.server().traffic(&rpc::TrafficCounters::calls_started), 1'600u);
   ExpectHealthy();
 }
 
 // Resets that the server is made to send ("MadeYouReset"): windows that overflow.
-TEST_F(Abuse, ResetsThatAPeerProvokesAreCut) {
+TEST_F(Abuse, ResetsThatAPeerProvokesEndNewCalls) {
   server_.Start();
   Http2Client client(server_.port());
   int opened = 0;
@@ -134,7 +139,6 @@ TEST_F(Abuse, ResetsThatAPeerProvokesAreCut) {
     client.Wait([&] { return client.reply(call).reset || client.connection_lost(); });
   }
   EXPECT_TRUE(client.Wait([&] { return client.goaway_code().has_value(); }));
-  EXPECT_EQ(client.goaway_code(), uint32_t{NGHTTP2_ENHANCE_YOUR_CALM});
   EXPECT_LE(opened, 1'100);
   ExpectHealthy();
 }
@@ -243,7 +247,7 @@ TEST_F(Abuse, MoreStreamsThanAllowedAreRefused) {
   ASSERT_TRUE(client.Wait(
       [&] { return client.remote_setting(NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS) == 100; }));
   EXPECT_EQ(client.remote_setting(NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE), 65536u);
-  EXPECT_EQ(client.remote_setting(NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE), 8192u);
+  EXPECT_EQ(client.remote_setting(NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE), 32768u);
 }
 
 TEST_F(Abuse, GarbageInsteadOfAPrefaceIsCut) {

@@ -18,19 +18,30 @@ class FloodGuardTest : public ::testing::Test {
   Instant now() const { return clock_.Now(); }
 };
 
+using Resets = FloodGuard::Resets;
+
 TEST_F(FloodGuardTest, TakesThousandResetsThen33ASecond) {
-  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(guard_.OnReset(now())) << i;
-  EXPECT_FALSE(guard_.OnReset(now()));
+  for (int i = 0; i < 1000; ++i) ASSERT_EQ(guard_.OnReset(now()), Resets::kWithinLimits) << i;
   clock_.Advance(seconds(1));
-  for (int i = 0; i < 33; ++i) ASSERT_TRUE(guard_.OnReset(now())) << i;
-  EXPECT_FALSE(guard_.OnReset(now()));
+  for (int i = 0; i < 33; ++i) ASSERT_EQ(guard_.OnReset(now()), Resets::kWithinLimits) << i;
+  EXPECT_EQ(guard_.OnReset(now()), Resets::kRetire);
 }
 
-TEST_F(FloodGuardTest, CutsChurnEarlierThanTheBurst) {
+TEST_F(FloodGuardTest, CutsARetiredConnectionAfterThousandMoreResetsAndRequests) {
+  while (guard_.OnReset(now()) != Resets::kRetire) ASSERT_TRUE(guard_.OnHeaders());
+  for (int i = 0; i < 500; ++i) {
+    ASSERT_TRUE(guard_.OnHeaders());
+    ASSERT_EQ(guard_.OnReset(now()), Resets::kWithinLimits);
+  }
+  EXPECT_FALSE(guard_.OnHeaders());
+  EXPECT_EQ(guard_.OnReset(now()), Resets::kCut);
+}
+
+TEST_F(FloodGuardTest, RetiresAtChurnEarlierThanTheBurst) {
   int resets = 0;
   for (int i = 0; i < 1000; ++i) {
     guard_.OnStreamOpened(now());
-    if (!guard_.OnReset(now())) break;
+    if (guard_.OnReset(now()) != Resets::kWithinLimits) break;
     ++resets;
   }
   EXPECT_EQ(resets, 500);
@@ -40,7 +51,7 @@ TEST_F(FloodGuardTest, ToleratesResetsOfFewerThanHalfTheStreams) {
   for (int i = 0; i < 2000; ++i) {
     guard_.OnStreamOpened(now());
     if (i % 3 == 0) {
-      ASSERT_TRUE(guard_.OnReset(now())) << i;
+      ASSERT_EQ(guard_.OnReset(now()), Resets::kWithinLimits) << i;
     }
   }
 }
@@ -48,11 +59,11 @@ TEST_F(FloodGuardTest, ToleratesResetsOfFewerThanHalfTheStreams) {
 TEST_F(FloodGuardTest, ForgetsChurnAfterASecond) {
   for (int i = 0; i < 500; ++i) {
     guard_.OnStreamOpened(now());
-    ASSERT_TRUE(guard_.OnReset(now()));
+    ASSERT_EQ(guard_.OnReset(now()), Resets::kWithinLimits);
   }
   clock_.Advance(seconds(1));
   guard_.OnStreamOpened(now());
-  EXPECT_TRUE(guard_.OnReset(now()));
+  EXPECT_EQ(guard_.OnReset(now()), Resets::kWithinLimits);
 }
 
 TEST_F(FloodGuardTest, BoundsControlFramesEachByItself) {

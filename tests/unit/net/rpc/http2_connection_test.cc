@@ -244,7 +244,7 @@ TEST(Http2Connection, RefusesWhatIsNotGrpc) {
   EXPECT_EQ(compressed.Status(), "12");
   EXPECT_EQ(compressed.headers["grpc-accept-encoding"], "identity,gzip");
   EXPECT_EQ(ask({{"grpc-timeout", "soon"}}).Status(), "3");
-  EXPECT_EQ(ask({{"x-large", std::string(9000, 'x')}}).Status(), "8");
+  EXPECT_EQ(ask({{"x-large", std::string(33000, 'x')}}).Status(), "8");
   EXPECT_EQ(method.started, 0);
   EXPECT_EQ(ask({}).Status(), "0");  // and the connection is as good as before
 }

@@ -94,7 +94,7 @@ TEST(RequestHead, BoundsTheMetadataInBytes) {
                            "content-typeapplication/grpc", "tetrailers"}) {
     used += std::string_view(text).size();
   }
-  const size_t room = 8 * 1024 - used - 1;
+  const size_t room = 32 * 1024 - used - 1;
   EXPECT_EQ(Code(Head({{"x", std::string(room, 'v')}})), StatusCode::kOk);
   EXPECT_EQ(Code(Head({{"x", std::string(room + 1, 'v')}})), StatusCode::kResourceExhausted);
 }

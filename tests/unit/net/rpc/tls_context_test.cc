@@ -209,7 +209,7 @@ TEST_F(TlsContext, NamesTheFileThatCannotBeRead) {
   EXPECT_THAT(ErrorOf({certs().folder.Path("."), certs().node.key, ""}),
               HasSubstr("Is a directory"));
   EXPECT_THAT(ErrorOf({Write("big.pem", std::string(2 << 20, 'x')), certs().node.key, ""}),
-              HasSubstr("is larger than 1 MiB"));
+              HasSubstr("is larger than 1MiB"));
 }
 
 TEST_F(TlsContext, NamesTheFileThatIsNotWhatItShouldBe) {

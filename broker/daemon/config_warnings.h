@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// All that is probably wrong with a configuration that starts, for --check-config, the log and
+// belfry status alike. Certificates are judged at each call, so that one that ends while the node
+// runs is reported too.
+//
+// Threads: Thread-safe, but Take and LogNews are Confined to the main thread.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "broker/config/config.h"
+#include "broker/daemon/certificate_ends.h"
+#include "broker/observability/logging.h"
+#include "broker/observability/metrics.h"
+#include "common/clock.h"
+#include "common/mutex.h"
+
+namespace belfry::daemon {
+
+class ConfigWarnings {
+ public:
+  explicit ConfigWarnings(const Clock& clock) : clock_(clock) {}
+
+  // Reads the files that it names.
+  void Take(const config::Config& config, std::span<const std::string> environment);
+
+  std::vector<std::string> All() const;
+  std::vector<std::string> OfCertificates() const;
+  // Each warning once after Take, and those of certificates again every day.
+  void LogNews(observability::Log& log);
+  void AddMetrics(observability::MetricsPage& page) const;
+
+ private:
+  struct Warning {
+    // Of its line in the log.
+    std::string_view heading;
+    std::string text;
+  };
+  struct Findings {
+    std::vector<Warning> warnings;
+    std::vector<CertificateEnd> certificates;
+  };
+  std::shared_ptr<const Findings> findings() const;
+  int64_t UnixSeconds() const { return clock_.WallUnixMicros() / 1'000'000; }
+
+  const Clock& clock_;
+  mutable Mutex mutex_;
+  std::shared_ptr<const Findings> findings_ BELFRY_GUARDED_BY(mutex_) =
+      std::make_shared<Findings>();
+  bool settings_logged_ = false;
+  std::vector<std::string> certificates_logged_;
+  Instant certificates_logged_at_;
+};
+
+}  // namespace belfry::daemon

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Lets a handler on one reactor serve a call whose connection stays on another, because it carries
+// other calls too. Messages are copied and posted in both directions.
+//
+//     Call ─▶ near handler ═ Post ═▶ far Call ─▶ handler
+//
+// Each direction has at most about kHighWaterBytes under way, so back-pressure passes through.
+// The far Call has the peer and the deadline of the real one, but no metadata, and cannot move.
+//
+// Threads: each end is Confined to its reactor. Ownership: the far end is destroyed on its reactor,
+// after the near handler has closed or is gone. Both reactors run until then.
+#pragma once
+
+#include <memory>
+
+#include "net/reactor/reactor.h"
+#include "net/rpc/call.h"
+
+namespace belfry::rpc {
+
+// The handler that is to get all further callbacks of `call`. `make_handler` runs on `target`.
+std::unique_ptr<CallHandler> RelayCall(Call& call, reactor::Reactor& target,
+                                       HandlerFactory make_handler);
+
+}  // namespace belfry::rpc
