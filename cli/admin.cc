@@ -18,6 +18,7 @@
 #include "cli/client_setup.h"
 #include "cli/question.h"
 #include "common/authorization.h"
+#include "common/client_names.h"
 #include "common/unix_address.h"
 #include "net/reactor/host_port.h"
 #include "net/rpc/tls_context.h"
@@ -296,11 +297,11 @@ StatusOr<v1::TopicStatus> Admin::GetTopic(const std::string& topic, bool cluster
 
 StatusOr<v1::TopicSettings> Admin::SetTopic(const TopicSetCommand& command, Duration patience) {
   v1::SetTopicRequest request;
-  request.set_topic(command.topic);
+  *(command.glob ? request.mutable_glob() : request.mutable_topic()) = command.topic;
   request.set_wildcard(command.wildcard);
   request.set_reset(command.reset);
   request.set_delete_messages(command.yes);
-  request.set_protect_messages(CanAsk());
+  request.set_protect_messages(command.protect);
   v1::TopicSettings& settings = *request.mutable_settings();
   if (command.replay) settings.set_replay(std::string(ReplayKindName(*command.replay)));
   if (command.durability) settings.set_durability(std::string(DurabilityName(*command.durability)));
@@ -323,10 +324,10 @@ StatusOr<v1::TopicSettings> Admin::SetTopic(const TopicSetCommand& command, Dura
       "the nodes may still be working on it; run the command again to wait for them");
 }
 
-StatusOr<v1::Overview> Admin::GetClusterOverview(Duration patience) {
+StatusOr<v1::Overview> Admin::GetClusterOverview(Duration patience, std::string* server) {
   v1::GetOverviewRequest request;
   request.set_cluster(true);
-  return AskOnce<v1::Overview>(*servers_, "GetOverview", request, patience);
+  return AskOnce<v1::Overview>(*servers_, "GetOverview", request, patience, server);
 }
 
 StatusOr<v1::GroupStatus> Admin::GetGroup(const std::string& group, Duration patience) {
@@ -342,10 +343,10 @@ StatusOr<v1::GroupStatus> Admin::ChangeGroup(const v1::ChangeGroupRequest& reque
       "the change may have been applied: check with belfry group show");
 }
 
-Status Admin::DeleteTopic(const std::string& topic, Duration patience) {
+StatusOr<v1::DeleteTopicResponse> Admin::DeleteTopic(const std::string& topic, Duration patience) {
   v1::DeleteTopicRequest request;
   request.set_topic(topic);
-  return ChangeOnce<v1::DeleteTopicResponse>(*servers_, "DeleteTopic", request, patience).status();
+  return ChangeOnce<v1::DeleteTopicResponse>(*servers_, "DeleteTopic", request, patience);
 }
 
 StatusOr<v1::WhoAmIResponse> Admin::WhoAmI(Duration patience) {
@@ -373,20 +374,66 @@ Status Admin::KickSession(const std::string& session_id, Duration patience) {
   return AskOnce<v1::KickSessionResponse>(*servers_, "KickSession", request, patience).status();
 }
 
-Status Admin::ListTopics(const std::string& filter, bool cluster, Duration patience,
-                         const std::function<bool(const v1::TopicStatus&)>& take) {
-  v1::ListTopicsRequest request;
-  request.set_filter(filter);
-  request.set_cluster(cluster);
-  return AskList(*servers_, "ListTopics", request, patience, take);
+StatusOr<v1::FindHoldersResponse> Admin::FindHolders(const v1::FindHoldersRequest& request,
+                                                     Duration patience) {
+  return AskOnce<v1::FindHoldersResponse>(*servers_, "FindHolders", request, patience);
 }
 
-Status Admin::ListSessions(bool slow_only, bool cluster, Duration patience,
-                           const std::function<bool(const v1::SessionStatus&)>& take) {
-  v1::ListSessionsRequest request;
-  request.set_slow_only(slow_only);
-  request.set_cluster(cluster);
-  return AskList(*servers_, "ListSessions", request, patience, take);
+StatusOr<v1::DeliveryExplanation> Admin::ExplainDelivery(const WhyCommand& command,
+                                                         Duration patience) {
+  v1::ExplainDeliveryRequest request;
+  request.set_client(command.client);
+  request.set_topic(command.topic);
+  return AskOnce<v1::DeliveryExplanation>(*servers_, "ExplainDelivery", request, patience);
+}
+
+StatusOr<v1::DiskUse> Admin::GetDiskUse(Duration patience) {
+  return AskOnce<v1::DiskUse>(*servers_, "GetDiskUse", v1::GetDiskUseRequest(), patience);
+}
+
+v1::ListTopicsRequest TopicsMatching(const std::string& filter, bool is_glob) {
+  v1::ListTopicsRequest request;
+  *(is_glob ? request.mutable_glob() : request.mutable_filter()) = filter;
+  request.set_cluster(true);
+  return request;
+}
+
+// An older broker ignores `glob`, `after` and `client`, and lists more than was asked for.
+Status Admin::ListTopics(const v1::ListTopicsRequest& request, Duration patience,
+                         const Take<v1::TopicStatus>& take) {
+  return AskList<v1::TopicStatus>(
+      *servers_, "ListTopics", request, patience, [&](const v1::TopicStatus& topic) {
+        const bool is_wanted =
+            topic.topic() > request.after() &&
+            (request.glob().empty() || Matches({FilterKind::kGlob, request.glob()}, topic.topic()));
+        return (!is_wanted && topic.missing_nodes().empty()) || take(topic);
+      });
+}
+
+Status Admin::ListSessions(const v1::ListSessionsRequest& request, Duration patience,
+                           const Take<v1::SessionStatus>& take) {
+  return AskList<v1::SessionStatus>(
+      *servers_, "ListSessions", request, patience, [&](const v1::SessionStatus& session) {
+        const bool is_wanted = IsSessionOf(request.client(), session);
+        return (!is_wanted && session.missing_nodes().empty()) || take(session);
+      });
+}
+
+Status Admin::ListSubscriptions(const std::string& topic, const std::string& client,
+                                Duration patience, const Take<v1::SubscriptionStatus>& take) {
+  v1::ListSubscriptionsRequest request;
+  request.set_topic(topic);
+  request.set_client(client);
+  return AskList(*servers_, "ListSubscriptions", request, patience, take);
+}
+
+Status Admin::ListTopicRules(Duration patience, const Take<v1::TopicRuleStatus>& take) {
+  return AskList(*servers_, "ListTopicRules", v1::ListTopicRulesRequest(), patience, take);
+}
+
+Status Admin::ListDeadLetters(const v1::ListDeadLettersRequest& request, Duration patience,
+                              const Take<v1::DeadLetter>& take) {
+  return AskList(*servers_, "ListDeadLetters", request, patience, take);
 }
 
 Status Admin::Backup(const v1::BackupRequest& request, Duration patience, std::string* node_id,

@@ -29,7 +29,7 @@ class Admin {
   // gets its address.
   StatusOr<v1::NodeStatus> GetNode(Duration patience, std::string* server = nullptr);
   StatusOr<v1::Overview> GetOverview(Duration patience, std::string* server = nullptr);
-  StatusOr<v1::Overview> GetClusterOverview(Duration patience);
+  StatusOr<v1::Overview> GetClusterOverview(Duration patience, std::string* server = nullptr);
   // The one that answers stands first.
   StatusOr<v1::ListNodesResponse> ListNodes(Duration patience, std::string* server = nullptr);
   // The ids of the nodes that keep topics with replay for all (cluster.nodes). Empty: none do.
@@ -47,21 +47,32 @@ class Admin {
   // Changes of topics are for the first server that answers, whatever it says, and later ones for
   // the same. What holds afterwards; ABORTED: messages would go, and command.yes does not allow it.
   StatusOr<v1::TopicSettings> SetTopic(const TopicSetCommand& command, Duration patience);
-  Status DeleteTopic(const std::string& topic, Duration patience);
+  StatusOr<v1::DeleteTopicResponse> DeleteTopic(const std::string& topic, Duration patience);
   StatusOr<v1::GroupStatus> GetGroup(const std::string& group, Duration patience);
   StatusOr<v1::GroupStatus> ChangeGroup(const v1::ChangeGroupRequest& request, Duration patience);
   StatusOr<v1::WhoAmIResponse> WhoAmI(Duration patience);
   StatusOr<v1::CheckRightResponse> CheckRight(const CanCommand& command, Duration patience);
   StatusOr<v1::SessionStatus> GetSession(const std::string& session_id, Duration patience);
+  StatusOr<v1::FindHoldersResponse> FindHolders(const v1::FindHoldersRequest& request,
+                                                Duration patience);
+  StatusOr<v1::DeliveryExplanation> ExplainDelivery(const WhyCommand& command, Duration patience);
+  StatusOr<v1::DiskUse> GetDiskUse(Duration patience);
   Status KickSession(const std::string& session_id, Duration patience);
 
   // Lists are of the whole cluster. They come one by one and are not held: `take` gets each, and
   // ends it by returning false. If nodes are missing, the last one only says which.
   // `patience` is for each of them.
-  Status ListTopics(const std::string& filter, bool cluster, Duration patience,
-                    const std::function<bool(const v1::TopicStatus&)>& take);
-  Status ListSessions(bool slow_only, bool cluster, Duration patience,
-                      const std::function<bool(const v1::SessionStatus&)>& take);
+  template <class Item>
+  using Take = std::function<bool(const Item&)>;
+  Status ListTopics(const v1::ListTopicsRequest& request, Duration patience,
+                    const Take<v1::TopicStatus>& take);
+  Status ListSessions(const v1::ListSessionsRequest& request, Duration patience,
+                      const Take<v1::SessionStatus>& take);
+  Status ListSubscriptions(const std::string& topic, const std::string& client, Duration patience,
+                           const Take<v1::SubscriptionStatus>& take);
+  Status ListTopicRules(Duration patience, const Take<v1::TopicRuleStatus>& take);
+  Status ListDeadLetters(const v1::ListDeadLettersRequest& request, Duration patience,
+                         const Take<v1::DeadLetter>& take);
 
   // Pieces of files, as ListTopics, of the first server that answers at all; its id is left in
   // `node_id`.
@@ -78,5 +89,8 @@ class Admin {
 
   const std::unique_ptr<Servers> servers_;
 };
+
+// For all topics of the cluster that match; all of them, if the filter is empty.
+v1::ListTopicsRequest TopicsMatching(const std::string& filter, bool is_glob = false);
 
 }  // namespace belfry::cli

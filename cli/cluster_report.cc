@@ -19,7 +19,6 @@ bool IsFine(const v1::ClusterNode& node) {
          node.state() == "drained";
 }
 
-std::string OrDash(const std::string& text) { return text.empty() ? "-" : TerminalText(text); }
 
 std::string RoundTripText(uint64_t micros) {
   return micros == 0 ? "-" : fmt::format("{:.1f} ms", static_cast<double>(micros) / 1000);

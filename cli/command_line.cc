@@ -113,8 +113,8 @@ bool ChangesSomething(const Command& command) {
 }  // namespace
 
 std::variant<Invocation, Exit> ParseCommandLine(int argc, const char* const* argv) {
-  CommandTree tree;
   const std::vector<std::string> given(argv + 1, argv + argc);
+  CommandTree tree(given);
   const std::vector<std::string> words =
       InOurWords(given, [&](const std::string& name) { return tree.TakesValue(name); });
   std::vector<const char*> arguments = {argv[0]};

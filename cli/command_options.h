@@ -19,6 +19,7 @@
 #include "cli/command_tree.h"
 #include "cli/text.h"
 #include "common/status.h"
+#include "common/topic/mqtt_wildcard.h"
 
 namespace belfry::cli {
 
@@ -28,6 +29,23 @@ inline CLI::App* AddCommand(CLI::App& above, const char* name, const char* descr
   command->footer(std::string(help) +
                   "\n\nOptions for every command (--server, --json, ...): belfry --help");
   return command;
+}
+
+// More than anybody waits for; above it stands what a negative number would be taken for.
+inline constexpr uint64_t kCountMax = 1'000'000'000'000;
+
+// Allowed, and probably not what is meant.
+inline void DoubtWildcard(Parsed& parsed, const std::string& filter) {
+  if (!parsed.invocation.remark.empty() || !HasMqttWildcard(filter)) return;
+  parsed.invocation.remark =
+      fmt::format("# {} has no wildcard: {}", TerminalText(filter), kMqttWildcardAdvice);
+}
+
+inline CLI::App* AddGroup(CLI::App& app, const char* name, const char* description,
+                          const char* help) {
+  CLI::App* group = AddCommand(app, name, description, help);
+  group->require_subcommand(1);
+  return group;
 }
 
 class CommandOptions {
@@ -83,9 +101,13 @@ class CommandOptions {
   }
 
   template <class Value>
-  void AddNumber(const char* name, Value& value, const CLI::Range& range,
-                 const std::string& description) const {
-    command_->add_option(name, value, description)->check(range)->type_name("N");
+  CLI::Option* AddNumber(const char* name, Value& value, const CLI::Range& range,
+                         const std::string& description) const {
+    return command_->add_option(name, value, description)->check(range)->type_name("N");
+  }
+
+  void AddLimit(Limit& limit) const {
+    AddNumber("--limit", limit, {uint64_t{1}, kCountMax}, "list at most N (default: all)");
   }
 
   CLI::Option* AddFlag(const char* name, bool& value, const char* description) const {
@@ -98,11 +120,12 @@ class CommandOptions {
 
   // TOPIC, and --literal for one that looks like a filter; `parse` gets both.
   template <class Parse>
-  CLI::Option* AddTopic(std::string& topic, const char* description, const Parse& parse) const {
+  CLI::Option* AddTopic(std::string& topic, const char* description, const Parse& parse,
+                        bool required = true) const {
     const auto read = [options = *this, parse](const std::string& text) {
       return parse(text, options.IsOn("--literal"));
     };
-    Add("TOPIC", "TEXT", topic, read, description)->required();
+    Add("TOPIC", "TEXT", topic, read, description)->required(required);
     return AddFlag("--literal", "treat TOPIC as a literal name, even if it contains * or >");
   }
 

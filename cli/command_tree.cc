@@ -6,21 +6,21 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cstdlib>
 #include <functional>
 #include <memory>
 #include <utility>
 
 #include "cli/command_options.h"
+#include "cli/connection_options.h"
 #include "cli/help_text.h"
+#include "cli/inspection_commands.h"
 #include "cli/option_values.h"
 #include "cli/start_text.h"
 #include "cli/text.h"
 #include "common/help_layout.h"
+#include "common/message_id.h"
 #include "common/right.h"
-#include "common/system_authorities.h"
 #include "common/topic/group_topics.h"
-#include "common/topic/mqtt_wildcard.h"
 #include "common/version_line.h"
 
 namespace belfry::cli {
@@ -28,114 +28,16 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr char kLocal[] = "show only this node, not the whole cluster";
-
 // As many as a command line can hold.
 constexpr int kFiltersMax = 1 << 20;
-// More than anybody waits for; above it stands what a negative number would be taken for.
-constexpr uint64_t kCountMax = 1'000'000'000'000;
 // What the wire can ask for.
 constexpr uint64_t kFetchCountMax = UINT32_MAX;
-
-CLI::App* AddGroup(CLI::App& app, const char* name, const char* description, const char* help) {
-  CLI::App* group = AddCommand(app, name, description, help);
-  group->require_subcommand(1);
-  return group;
-}
-
-// Allowed, and probably not what is meant.
-void DoubtWildcard(Parsed& parsed, const std::string& filter) {
-  if (!parsed.invocation.remark.empty() || !HasMqttWildcard(filter)) return;
-  parsed.invocation.remark =
-      fmt::format("# {} has no wildcard: {}", TerminalText(filter), kMqttWildcardAdvice);
-}
 
 // `instead` says what to do with a filter.
 auto OneTopic(const char* instead) {
   return [instead](const std::string& text, bool literal) {
     return ParseTopic(text, literal, instead);
   };
-}
-
-Status CheckTls(const GlobalOptions& global) {
-  if (global.tls_cert.empty() != global.tls_key.empty()) {
-    return InvalidArgument("--tls-cert and --tls-key must be used together; pass both or neither");
-  }
-  if (global.tls_ca.empty() && !global.tls_cert.empty()) {
-    return InvalidArgument("--tls-cert needs --tls-ca; pass the CA certificates to trust");
-  }
-  return Status();
-}
-
-Status CheckLogin(const GlobalOptions& global) {
-  if (!global.user.empty() && !global.token_file.empty()) {
-    return InvalidArgument(
-        "--user (BELFRY_USER) and --token-file (BELFRY_TOKEN_FILE) are mutually exclusive; use "
-        "only one");
-  }
-  if (global.user.empty() && !global.password_file.empty()) {
-    return InvalidArgument("--password-file needs --user; pass both");
-  }
-  return Status();
-}
-
-// Options win over the URL's login.
-void UseUrl(const BrokerUrl& url, GlobalOptions& global) {
-  global.servers = global.named_servers = url.servers;
-  if (url.tls && global.tls_ca.empty()) global.tls_ca = SystemAuthoritiesFile();
-  if (url.user.empty() || !global.token_file.empty()) return;
-  if (global.user.empty()) global.user = url.user;
-  global.has_password = url.password && global.user == url.user && global.password_file.empty();
-  if (global.has_password) global.password = *url.password;
-}
-
-Status UseServer(const std::optional<BrokerUrl>& given, GlobalOptions& global) {
-  const char* const variable = std::getenv("BELFRY_URL");
-  if (!given && (variable == nullptr || *variable == '\0')) return Status();
-  const StatusOr<BrokerUrl> url = given ? *given : ParseBrokerUrl(variable);
-  if (!url.ok()) return InvalidArgument("BELFRY_URL: " + MessageOf(url.status()));
-  UseUrl(*url, global);
-  return Status();
-}
-
-void AddGlobalOptions(CLI::App& app, Parsed& parsed) {
-  const CommandOptions options(app, parsed);
-  GlobalOptions& global = parsed.invocation.global;
-  const auto url = std::make_shared<std::optional<BrokerUrl>>();
-  app.callback([&parsed, url] {
-    parsed.Note(UseServer(*url, parsed.invocation.global));
-    parsed.Note(CheckTls(parsed.invocation.global));
-    parsed.Note(CheckLogin(parsed.invocation.global));
-  });
-  options
-      .Add("--server", "ADDRESS", *url, ParseBrokerUrl,
-           "broker addresses, HOST:PORT[,HOST:PORT], unix:PATH, or a belfry:// URL (belfrys:// for "
-           "TLS) (default: BELFRY_URL, or 127.0.0.1:7450)")
-      ->envname("BELFRY_SERVER");
-  const auto add_file = [&app](const char* name, std::string& file, const char* variable,
-                               const char* description) {
-    // An empty name must not switch TLS or the login off.
-    const auto check = [](const std::string& text) {
-      return text.empty() ? "the file name is empty" : "";
-    };
-    app.add_option(name, file, description)
-        ->check(CLI::Validator(check, ""))
-        ->envname(variable)
-        ->type_name("FILE");
-  };
-  add_file("--tls-ca", global.tls_ca, "BELFRY_TLS_CA", "CA certificates to trust; enables TLS");
-  add_file("--tls-cert", global.tls_cert, "BELFRY_TLS_CERT", "client certificate for mutual TLS");
-  add_file("--tls-key", global.tls_key, "BELFRY_TLS_KEY", "private key for the client certificate");
-  options.Add("--user", "NAME", global.user, ParseUser, "log in as this user")
-      ->envname("BELFRY_USER");
-  add_file(
-      "--password-file", global.password_file, "BELFRY_PASSWORD_FILE",
-      "read the password from the first line of FILE, or - for standard input (default: prompt)");
-  add_file("--token-file", global.token_file, "BELFRY_TOKEN_FILE",
-           "read a token from the first line of FILE, on every connection");
-  options.Add("--timeout", "DUR", global.timeout, ParseDuration,
-              "how long to wait for a response (default 10s)");
-  options.AddFlag("--json", global.json, "print one JSON object per line");
 }
 
 Status CheckPub(const PubCommand& pub) {
@@ -181,6 +83,20 @@ constexpr char kSkipDamaged[] = "skip corrupt parts of a log";
 void AddKeys(const CommandOptions& options, Words& keys, const char* help) {
   const auto as_they_are = [](const Words& given) { return StatusOr<Words>(given); };
   options.Add<Words>("--key", "K", keys, as_they_are, help)->allow_extra_args(false);
+}
+
+void AddForm(const CommandOptions& options, MessageForm& form) {
+  CLI::Option* const time =
+      options.AddFlag("--time", form.time, "begin each line with the time of its message");
+  CLI::Option* const offset =
+      options.AddFlag("--offsets", form.offset, "begin each line with its message's offset, or -");
+  options.AddFlag("--raw", form.raw, "print only the payloads, unescaped, each with a line break")
+      ->excludes(time, offset);
+}
+
+Status CheckForm(const MessageForm& form, const GlobalOptions& global) {
+  if (!form.raw || !global.json) return {};
+  return InvalidArgument("--raw and --json are mutually exclusive; use only one");
 }
 
 StatusOr<std::string> ParseGroupName(const std::string& name) {
@@ -261,7 +177,8 @@ Status CheckSub(SubCommand& sub) {
 void AddSub(CLI::App& app, Parsed& parsed) {
   const CommandOptions options(app, parsed, "sub", "subscribe to topics and print their messages",
                                kSubHelp);
-  auto& sub = options.Fill<SubCommand>([&app](SubCommand& given) {
+  auto& sub = options.Fill<SubCommand>([&app, &parsed](SubCommand& given) {
+    parsed.Note(CheckForm(given.form, parsed.invocation.global));
     given.ends_by_time = app.count("--timeout") > 0;
     return CheckSub(given);
   });
@@ -294,6 +211,7 @@ void AddSub(CLI::App& app, Parsed& parsed) {
   options.AddFlag("--glob", "treat FILTER as a glob pattern with *, ? and [a-c]")
       ->excludes(literal);
   options.AddNumber("--count", sub.count, {uint64_t{1}, kCountMax}, "exit after N messages");
+  AddForm(options, sub.form);
   options.AddChoice<OverflowPolicy>(
       "--overflow", "POLICY", sub.overflow,
       {{"drop-oldest", OverflowPolicy::kDropOldest},
@@ -318,7 +236,10 @@ Status CheckFetch(FetchCommand& fetch) {
 void AddFetch(CLI::App& app, Parsed& parsed) {
   const CommandOptions options(app, parsed, "fetch", "print the stored messages of a replay topic",
                                kFetchHelp);
-  auto& fetch = options.Fill<FetchCommand>(CheckFetch);
+  auto& fetch = options.Fill<FetchCommand>([&parsed](FetchCommand& given) {
+    parsed.Note(CheckForm(given.form, parsed.invocation.global));
+    return CheckFetch(given);
+  });
   options.AddTopic(fetch.topic, "replay topic to read",
                    OneTopic("to read several topics, use belfry sub FILTER --from"));
   CLI::Option* const from = options.Add("--from", "START", fetch.from, ParseStart,
@@ -333,6 +254,7 @@ void AddFetch(CLI::App& app, Parsed& parsed) {
            "print the last 50 messages, or --count, before the one with this id")
       ->excludes(from, to, skip);
   options.AddNumber("--count", fetch.count, {uint64_t{1}, kFetchCountMax}, "exit after N messages");
+  AddForm(options, fetch.form);
 }
 
 Status CheckPut(const PutCommand& put) {
@@ -370,6 +292,8 @@ void AddPut(CLI::App& app, Parsed& parsed) {
       ->allow_extra_args(false);
 }
 
+constexpr char kNameHolders[] = "name the clients that hold each entry (default on a terminal)";
+
 void AddGet(CLI::App& app, Parsed& parsed) {
   const CommandOptions options(app, parsed, "get", "read key-value entries", kGetHelp);
   auto& get = options.Fill<GetCommand>([](GetCommand& given) {
@@ -381,6 +305,7 @@ void AddGet(CLI::App& app, Parsed& parsed) {
                    OneTopic("to read several topics, use belfry sub FILTER --from state"));
   options.Add("KEY", "TEXT", get.key, AsItIs, "key to read (default: all keys)");
   options.AddFlag("--count", get.count, "print only the number of entries");
+  options.AddFlag("--holders", get.holders, kNameHolders)->excludes("--count");
 }
 
 void AddPresence(CLI::App& app, Parsed& parsed) {
@@ -390,6 +315,7 @@ void AddPresence(CLI::App& app, Parsed& parsed) {
   list.AddTopic(members.topic, "topic whose members to list", OneTopic("specify a single topic"));
   list.AddFlag("--watch", members.watch, "keep printing joins and leaves until you press Ctrl-C");
   list.AddFlag("--count", members.count, "print only the number of members");
+  list.AddFlag("--holders", members.holders, kNameHolders)->excludes("--count", "--watch");
 
   const CommandOptions options(app, parsed, "join", "join a topic as a member", kJoinHelp);
   auto& join = options.Fill<JoinCommand>([](JoinCommand& given) {
@@ -470,6 +396,34 @@ void AddGroupSettings(const CommandOptions& options, GroupSettings& settings) {
   AddExpiry(options, settings);
 }
 
+// An offset in the dead-letter topic, or the id of a message there.
+StatusOr<Position> ParseLetterId(const std::string& text) {
+  std::optional<Position> id = ParseMessageId<Position>(text);
+  if (!id && (id = ParseMessageId<Position>("1-" + text))) id->epoch = 0;
+  if (id) return *id;
+  return InvalidArgument(fmt::format("'{}' is not a dead letter; copy one from belfry group dead",
+                                     TerminalText(text)));
+}
+
+void AddLetters(const CommandOptions& options, GroupCommand& command, const char* description) {
+  const auto parse = [](const Words& words) -> StatusOr<std::vector<Position>> {
+    std::vector<Position> ids;
+    for (const std::string& word : words) {
+      const StatusOr<Position> id = ParseLetterId(word);
+      if (!id.ok()) return id.status();
+      ids.push_back(*id);
+    }
+    return ids;
+  };
+  CLI::Option* const ids = options.Add<Words>("ID", "TEXT", command.letters, parse, description);
+  options.AddFlag("--all", command.all, "all dead letters that wait")->excludes(ids);
+}
+
+Status CheckDiscard(const GroupCommand& discard) {
+  if (discard.all || !discard.letters.empty()) return {};
+  return InvalidArgument("nothing to discard; name dead letters by their ids, or pass --all");
+}
+
 void AddWorkerGroups(CLI::App& app, Parsed& parsed) {
   using Action = GroupCommand::Action;
   CommandOptions(app, parsed, "groups", "list consumer groups and their lag", kGroupsHelp)
@@ -506,114 +460,25 @@ void AddWorkerGroups(CLI::App& app, Parsed& parsed) {
       ->required();
   replay.AddFlag("--yes", again.yes, "skip the confirmation prompt");
 
-  fill({*group, parsed, "retry", "deliver a consumer group's dead letters again", kGroupRetryHelp},
-       Action::kRetry, nullptr);
+  const CommandOptions dead(*group, parsed, "dead",
+                            "list the dead letters that wait in a consumer group", kGroupDeadHelp);
+  auto& letters = dead.Fill<DeadLettersCommand>();
+  dead.Add("NAME", "TEXT", letters.group, ParseGroupName, "consumer group name")->required();
+  dead.Add("--after", "ID", letters.after, ParseLetterId, "begin after this dead letter");
+  dead.AddLimit(letters.limit);
+
+  const CommandOptions retry(*group, parsed, "retry",
+                             "deliver a consumer group's dead letters again", kGroupRetryHelp);
+  AddLetters(retry, fill(retry, Action::kRetry, nullptr), "dead letters to retry (default: all)");
+
+  const CommandOptions discard(*group, parsed, "discard",
+                               "give up on a consumer group's dead letters", kGroupDiscardHelp);
+  GroupCommand& discarded = fill(discard, Action::kDiscard, CheckDiscard);
+  AddLetters(discard, discarded, "dead letters to discard");
+  discard.AddFlag("--yes", discarded.yes, "skip the confirmation prompt of --all");
 
   const CommandOptions erase(*group, parsed, "delete", "delete a consumer group", kGroupDeleteHelp);
   erase.AddFlag("--yes", fill(erase, Action::kDelete, nullptr).yes, "skip the confirmation prompt");
-}
-
-Status CheckTopicSet(const TopicSetCommand& set) {
-  const bool any = set.replay || set.durability || set.retain_age || set.retain_bytes ||
-                   set.retain_messages || set.replicas || set.keys;
-  if (any && set.reset) {
-    return InvalidArgument("--reset cannot be combined with settings; use one or the other");
-  }
-  if (!any && !set.reset) {
-    return InvalidArgument(
-        "nothing to set; pass --replay, --durability, --retain-age, --retain-bytes, "
-        "--retain-messages, --replicas, --keys or --reset (you do not need to create topics)");
-  }
-  return Status();
-}
-
-void AddTopicSet(CLI::App& app, CLI::App& topic, Parsed& parsed) {
-  const CommandOptions options(topic, parsed, "set",
-                               "change a topic's replay, retention and replication settings",
-                               kTopicSetHelp);
-  auto& set = options.Fill<TopicSetCommand>([&app, &parsed](TopicSetCommand& given) {
-    if (app.count("--timeout") > 0) given.at_most = parsed.invocation.global.timeout;
-    return CheckTopicSet(given);
-  });
-  const auto parse = [options, &parsed, &set](const std::string& text, bool literal) {
-    set.wildcard = options.IsOn("--wildcard") || (!literal && LooksLikeFilter(text));
-    if (!set.wildcard) return ParseTopic(text, literal, "");
-    DoubtWildcard(parsed, text);
-    return ParseWildcard(text);
-  };
-  CLI::Option* literal =
-      options.AddTopic(set.topic, "topic to change, or a filter with --wildcard", parse);
-  options
-      .AddFlag("--wildcard", set.wildcard,
-               "apply to all topics that match TOPIC (default if TOPIC contains * or >)")
-      ->excludes(literal);
-  options.AddChoice<ReplayKind>(
-      "--replay", "WHERE", set.replay,
-      {{"none", ReplayKind::kNone}, {"memory", ReplayKind::kMemory}, {"disk", ReplayKind::kDisk}},
-      "where to store messages for replay: none, memory or disk");
-  options.AddChoice<Durability>("--durability", "HOW", set.durability,
-                                {{"sync", Durability::kSync}, {"async", Durability::kAsync}},
-                                "durability of a persistent topic: sync or async");
-  options.Add("--retain-age", "DUR", set.retain_age, ParseRetainAge,
-              "maximum age of stored messages, or none for no limit");
-  options.Add("--retain-bytes", "SIZE", set.retain_bytes, ParseRetainBytes,
-              "maximum size of stored messages, or none for no limit");
-  options.Add("--retain-messages", "N", set.retain_messages, ParseRetainMessages,
-              "maximum number of stored messages, or none for no limit");
-  options.Add("--replicas", "N", set.replicas, ParseReplicas, "replication factor: 1, 3 or 5");
-  options.Add("--keys", "N", set.keys, ParseKeys,
-              "maximum number of keys in the topic's key-value store, or none to disable it");
-  options.AddFlag("--reset", set.reset,
-                  "remove these settings and revert to the configuration file");
-  options.AddFlag("--yes", set.yes, "delete stored messages without asking for confirmation");
-}
-
-void AddTopics(CLI::App& app, Parsed& parsed) {
-  const CommandOptions list(app, parsed, "topics", "list active topics and replay topics",
-                            kTopicsHelp);
-  const auto parse = [&parsed](const std::string& filter) {
-    DoubtWildcard(parsed, filter);
-    return ParseWildcard(filter);
-  };
-  auto& topics = list.Fill<TopicsCommand>();
-  list.Add("FILTER", "TEXT", topics.filter, parse,
-           "list only topics that match this wildcard filter");
-  list.AddFlag("--local", topics.local, kLocal);
-  CLI::App* topic = AddGroup(app, "topic", "manage a topic", kTopicHelp);
-  const CommandOptions show(*topic, parsed, "show",
-                            "show a topic's subscribers, traffic and stored messages",
-                            kTopicShowHelp);
-  show.AddTopic(show.Fill<TopicShowCommand>().topic, "topic to show", ParseShownTopic);
-  AddTopicSet(app, *topic, parsed);
-  const CommandOptions erase(*topic, parsed, "delete",
-                             "delete a topic's stored messages and settings", kTopicDeleteHelp);
-  auto& erased = erase.Fill<TopicDeleteCommand>();
-  erase.AddTopic(erased.topic, "topic to delete, or a wildcard filter",
-                 [&erased](const std::string& text, bool literal) {
-                   erased.wildcard = !literal && LooksLikeFilter(text);
-                   return erased.wildcard ? ParseWildcard(text) : ParseTopic(text, literal, "");
-                 });
-  erase.AddFlag("--yes", erased.yes, "skip the confirmation prompt");
-}
-
-void AddSessions(CLI::App& app, Parsed& parsed) {
-  const CommandOptions list(app, parsed, "sessions",
-                            "list client sessions with their queues and lost messages",
-                            kSessionsHelp);
-  auto& sessions = list.Fill<SessionsCommand>();
-  list.AddFlag("--slow", sessions.slow_only, "list only slow consumers");
-  list.AddFlag("--local", sessions.local, kLocal);
-  CLI::App* session = AddGroup(app, "session", "manage a client session", kSessionHelp);
-  const auto add_id = [](const CommandOptions& options, std::string& id) {
-    options.Add("ID", "TEXT", id, ParseSessionId, "session id, as shown by belfry sessions")
-        ->required();
-  };
-  const CommandOptions show(*session, parsed, "show", "show the details of a session",
-                            kSessionShowHelp);
-  add_id(show, show.Fill<SessionShowCommand>().session_id);
-  const CommandOptions kick(*session, parsed, "kick", "end a session and disconnect its client",
-                            kSessionKickHelp);
-  add_id(kick, kick.Fill<SessionKickCommand>().session_id);
 }
 
 void AddNodes(CLI::App& app, Parsed& parsed) {
@@ -710,6 +575,7 @@ void AddTop(CLI::App& app, Parsed& parsed) {
   options.Add("--interval", "DUR", top.interval, ParseInterval,
               "time between updates (default 1s)");
   options.AddNumber("--count", top.count, {uint64_t{1}, kCountMax}, "exit after N updates");
+  options.AddFlag("--cluster", top.cluster, "cover all nodes, not only the one that answers");
 }
 
 StatusOr<Duration> FromSeconds(double seconds) {
@@ -834,8 +700,9 @@ void AddCompletion(CLI::App& app, Parsed& parsed) {
                                kCompletionHelp);
   auto& completion = options.Fill<CompletionCommand>();
   options
-      .AddChoice<std::string>("SHELL", "TEXT", completion.shell, {{"bash", "bash"}},
-                              "shell to complete for: bash")
+      .AddChoice<std::string>("SHELL", "TEXT", completion.shell,
+                              {{"bash", "bash"}, {"zsh", "zsh"}, {"fish", "fish"}},
+                              "shell to complete for: bash, zsh or fish")
       ->required();
 }
 
@@ -847,8 +714,9 @@ const CLI::App* Innermost(const CLI::App* at) {
 
 }  // namespace
 
-CommandTree::CommandTree()
-    : app_(std::make_unique<CLI::App>("Command-line client for the Belfry broker", "belfry")) {
+CommandTree::CommandTree(std::vector<std::string> words)
+    : parsed_{.invocation = {}, .problem = {}, .words = std::move(words)},
+      app_(std::make_unique<CLI::App>("Command-line client for the Belfry broker", "belfry")) {
   app_->formatter(std::make_shared<HelpLayout>());
   app_->require_subcommand(1);
   app_->fallthrough();  // global options may stand after the command, too
@@ -865,12 +733,14 @@ CommandTree::CommandTree()
   AddWorkerGroups(*app_, parsed_);
   AddTopics(*app_, parsed_);
   AddSessions(*app_, parsed_);
+  AddDiagnoses(*app_, parsed_);
   AddNodes(*app_, parsed_);
   AddWait(*app_, parsed_);
   AddTop(*app_, parsed_);
   AddBench(*app_, parsed_);
   AddBackup(*app_, parsed_);
   AddRights(*app_, parsed_);
+  AddContexts(*app_, parsed_);
   AddCompletion(*app_, parsed_);
 }
 

@@ -25,6 +25,8 @@ struct Parsed {
   Invocation invocation;
   // The first thing that is wrong, and what to write instead.
   Status problem;
+  // The command line, for what a variable must not stand in for.
+  std::vector<std::string> words;
 
   void Note(const Status& status) {
     if (problem.ok()) problem = status;
@@ -33,7 +35,8 @@ struct Parsed {
 
 class CommandTree {
  public:
-  CommandTree();
+  // `words`: those that it is about to parse.
+  explicit CommandTree(std::vector<std::string> words = {});
   ~CommandTree();
 
   CLI::App& app() { return *app_; }

@@ -22,13 +22,23 @@ int RunRequest(const GlobalOptions& global, const RequestCommand& command);
 int RunReply(const GlobalOptions& global, const ReplyCommand& command);
 int RunGroups(const GlobalOptions& global);
 int RunGroup(const GlobalOptions& global, const GroupCommand& command);
+int RunDeadLetters(const GlobalOptions& global, const DeadLettersCommand& command);
 int RunTopics(const GlobalOptions& global, const TopicsCommand& command);
 int RunTopicShow(const GlobalOptions& global, const TopicShowCommand& command);
-int RunTopicSet(const GlobalOptions& global, const TopicSetCommand& command);
+int RunTopicSet(const GlobalOptions& global, TopicSetCommand command);
 int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& command);
 int RunSessions(const GlobalOptions& global, const SessionsCommand& command);
 int RunSessionShow(const GlobalOptions& global, const SessionShowCommand& command);
 int RunSessionKick(const GlobalOptions& global, const SessionKickCommand& command);
+int RunRules(const GlobalOptions& global, const RulesCommand& command);
+int RunDisk(const GlobalOptions& global);
+int RunSubscriptions(const GlobalOptions& global, const SubscriptionsCommand& command);
+// 3: the message would not reach the client.
+int RunWhy(const GlobalOptions& global, const WhyCommand& command);
+int RunContext(const GlobalOptions& global, const ContextCommand& command, const Context& given);
+int RunCompletion(const CompletionCommand& command);
+// See completion.h.
+int RunComplete(const std::vector<std::string>& words);
 int RunStatus(const GlobalOptions& global);
 int RunCluster(const GlobalOptions& global);
 int RunNodeShow(const GlobalOptions& global, const NodeShowCommand& command);

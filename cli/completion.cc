@@ -4,8 +4,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <set>
+#include <sstream>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace belfry::cli {
@@ -36,10 +39,46 @@ constexpr std::string_view kValues = R"(    esac
 constexpr std::string_view kWords = R"(  esac
   case $path in
 )";
-constexpr std::string_view kScriptEnd = R"(  esac
+constexpr std::string_view kScriptEnd = R"sh(  esac
+  [[ $word == -* ]] || _belfry_names
+}
+_belfry_names() {
+  local line=${COMP_LINE-} words name typed
+  line=${line:0:${COMP_POINT-0}}
+  read -ra words <<<"$line"
+  ((${#words[@]} > 0)) || return 0
+  [[ $line == *[[:space:]] ]] && words+=("")
+  typed=${words[-1]}
+  words=("${words[@]//[\'\"\\]/}")
+  type -P "${words[0]}" >/dev/null || words[0]=belfry
+  local found=()
+  while IFS= read -r name; do
+    # bash replaces only what follows the last : or = of a word without quotes.
+    if [[ $typed != [\'\"]* ]]; then
+      local kept=${words[-1]%"${words[-1]##*[:=]}"}
+      printf -v name %q "${name#"$kept"}"
+    fi
+    found+=("$name")
+  done < <("${words[0]}" __complete "${words[@]:1}" 2>/dev/null)
+  ((${#found[@]} == 0)) || COMPREPLY=("${found[@]}")
 }
 complete -F _belfry belfry
-)";
+)sh";
+
+struct ValueChoices {
+  std::string_view option;
+  std::string_view values;
+};
+constexpr ValueChoices kValueChoices[] = {
+    {"--ack", "none accepted stored replicated"},
+    {"--overflow", "drop-oldest drop-newest conflate disconnect"},
+    {"--from", "now earliest state last: offset: time: age:"},
+    {"--server", "127.0.0.1:7450"},
+    {"--replay", "none memory disk"},
+    {"--durability", "sync async"},
+    {"--sort", "name size rate subscribers idle"},
+    {"SHELL", "bash zsh fish"},
+};
 
 void CollectValueOptions(const CommandReference& command, std::set<std::string>& names) {
   for (const OptionReference& option : command.options) {
@@ -62,8 +101,16 @@ void AddPaths(const CommandReference& command, const CommandReference& belfry,
   }
 }
 
-void AddWords(const CommandReference& command, const CommandReference& belfry,
-              std::string& script) {
+void AddChoices(std::string_view option, std::vector<std::string>& words) {
+  for (const ValueChoices& choices : kValueChoices) {
+    if (choices.option != option) continue;
+    std::istringstream values{std::string(choices.values)};
+    for (std::string value; values >> value;) words.push_back(value);
+  }
+}
+
+// Its commands and options.
+std::vector<std::string> WordsOf(const CommandReference& command, const CommandReference& belfry) {
   std::vector<std::string> words;
   for (const CommandReference& each : command.commands) words.push_back(each.name);
   for (const OptionReference& option : command.options) words.push_back(option.name);
@@ -72,9 +119,32 @@ void AddWords(const CommandReference& command, const CommandReference& belfry,
       if (option.name != "--version" && option.name != "--help") words.push_back(option.name);
     }
   }
-  if (command.name == "completion") words.push_back("bash");
+  for (const OptionReference& positional : command.positionals) AddChoices(positional.name, words);
+  return words;
+}
+
+const OptionReference* FindOption(const CommandReference& command, std::string_view name) {
+  const auto found = std::ranges::find(command.options, name, &OptionReference::name);
+  return found == command.options.end() ? nullptr : &*found;
+}
+
+// Of the value of an option, or of a positional.
+Completions::Names NamesOf(const OptionReference& option, const CommandReference& command) {
+  using Names = Completions::Names;
+  if (option.value == "FILE" || option.value == "DIR") return Names::kFiles;
+  if (option.name == "--context") return Names::kContexts;
+  if (option.name == "--group") return Names::kGroups;
+  if (option.name == "NAME") {
+    return command.path.starts_with("belfry group") ? Names::kGroups : Names::kContexts;
+  }
+  const auto is_topic = [](std::string_view text) { return text == "TOPIC" || text == "FILTER"; };
+  return is_topic(option.name) || is_topic(option.value) ? Names::kTopics : Names::kNone;
+}
+
+void AddWords(const CommandReference& command, const CommandReference& belfry,
+              std::string& script) {
   script += fmt::format("    \"{}\") COMPREPLY=($(compgen -W '{}' -- \"$word\")) ;;\n",
-                        PathOf(command, belfry), fmt::join(words, " "));
+                        PathOf(command, belfry), fmt::join(WordsOf(command, belfry), " "));
   for (const CommandReference& each : command.commands) AddWords(each, belfry, script);
 }
 
@@ -91,19 +161,101 @@ std::string BashCompletion(const CommandReference& belfry) {
   script += kValues;
   script +=
       "    --tls-ca|--tls-cert|--tls-key|--password-file|--token-file) COMPREPLY=($(compgen -f -- "
-      "\"$word\")); return ;;\n"
-      "    --ack) COMPREPLY=($(compgen -W 'none accepted stored replicated' -- \"$word\")); return "
-      ";;\n"
-      "    --overflow) COMPREPLY=($(compgen -W 'drop-oldest drop-newest conflate disconnect' -- "
-      "\"$word\")); return ;;\n"
-      "    --from) COMPREPLY=($(compgen -W 'now earliest state last: offset: time: age:' -- \"$word\")); "
-      "return ;;\n"
-      "    --server) COMPREPLY=($(compgen -W \"127.0.0.1:7450\" -- \"$word\")); return ;;\n";
-  script += fmt::format("    {}) return ;;\n", values);
+      "\"$word\")); return ;;\n";
+  for (const auto& [option, choices] : kValueChoices) {
+    script += fmt::format("    {}) COMPREPLY=($(compgen -W '{}' -- \"$word\")); return ;;\n",
+                          option, choices);
+  }
+  script += fmt::format("    {}) _belfry_names; return ;;\n", values);
   script += kWords;
   AddWords(belfry, belfry, script);
   script += kScriptEnd;
   return script;
+}
+
+std::string ZshCompletion() {
+  return fmt::format(R"sh(#compdef belfry
+# zsh completion for belfry; made by: belfry completion zsh
+_belfry() {{
+  local program=${{words[1]}} found
+  whence -p $program >/dev/null || program=belfry
+  found=$($program {} "${{(@Q)words[2,CURRENT-1]}}" "${{(Q)PREFIX}}" 2>/dev/null)
+  if (( $? == {} )); then
+    _files
+  else
+    compadd -- ${{(f)found}}
+  fi
+}}
+if [[ $funcstack[1] == _belfry ]]; then
+  _belfry "$@"
+else
+  (( $+functions[compdef] )) || {{ autoload -Uz compinit && compinit }}
+  compdef _belfry belfry
+fi
+)sh",
+                     kCompleteCommand, kCompleteFiles);
+}
+
+std::string FishCompletion() {
+  return fmt::format(R"sh(# fish completion for belfry; made by: belfry completion fish
+function __belfry_complete
+    set -l words (commandline -opc)
+    set -l typed (commandline -ct)
+    set -l word (string trim --chars "'\"" -- "$typed")
+    set -l program $words[1]
+    set -e words[1]
+    command -q $program; or set program belfry
+    command $program {} $words "$word" 2>/dev/null
+    if test $status = {}
+        __fish_complete_path "$typed"
+    end
+end
+complete --command belfry --no-files --arguments '(__belfry_complete)'
+)sh",
+                     kCompleteCommand, kCompleteFiles);
+}
+
+Completions Complete(const CommandReference& belfry, const std::vector<std::string>& words) {
+  Completions found;
+  if (words.empty()) return found;
+  const CommandReference* command = &belfry;
+  // The option whose value comes next.
+  const OptionReference* open = nullptr;
+  size_t positionals = 0;
+  for (auto word = words.begin(); word + 1 != words.end(); ++word) {
+    if (const OptionReference* const option = std::exchange(open, nullptr)) {
+      if (option != FindOption(belfry, option->name)) continue;
+      found.global_options.insert(found.global_options.end(), {option->name, *word});
+    } else if (word->starts_with('-')) {
+      const std::string name = word->substr(0, word->find('='));
+      const OptionReference* const global = FindOption(belfry, name);
+      const OptionReference* const own = global != nullptr ? global : FindOption(*command, name);
+      if (own != nullptr && !own->value.empty() && name == *word) open = own;
+      if (global != nullptr && name != *word) found.global_options.push_back(*word);
+    } else if (const auto below =
+                   std::ranges::find(command->commands, *word, &CommandReference::name);
+               below != command->commands.end()) {
+      command = &*below;
+    } else {
+      ++positionals;
+    }
+  }
+  const std::string& typed = words.back();
+  const auto& wanted = command->positionals;
+  if (open == nullptr && !typed.starts_with('-') && !wanted.empty() &&
+      (positionals < wanted.size() || wanted.back().repeated)) {
+    open = &wanted[std::min(positionals, wanted.size() - 1)];
+  }
+  if (open != nullptr) {
+    found.names = NamesOf(*open, *command);
+    AddChoices(open->name, found.words);
+  } else {
+    found.words = WordsOf(*command, belfry);
+  }
+  std::erase_if(found.words, [&](const std::string& word) {
+    return !word.starts_with(typed) || (word.starts_with('-') && typed.empty());
+  });
+  return found;
 }
 
 }  // namespace belfry::cli

@@ -171,22 +171,23 @@ std::string MessageText(const MessageFields& message, const Style& style) {
   return line;
 }
 
+std::string MessageLine(const MessageFields& message, const MessageForm& form, const Style& style) {
+  if (form.raw) return std::string(message.payload);
+  std::string line = form.time ? Rfc3339(message.time_unix_us) + ' ' : "";
+  if (form.offset) line += message.position ? fmt::format("{} ", message.position->offset) : "- ";
+  return line + MessageText(message, style);
+}
+
 std::string MessageJson(const MessageFields& message) {
   JsonObject json;
   json.Text("type", "message").Text("topic", message.topic);
-  if (IsUtf8(message.payload)) {
-    json.Text("payload", message.payload);
-  } else {
-    json.Text("payload_base64", Base64(message.payload));
-  }
+  json.Bytes("payload", message.payload);
   json.Raw("headers", HeadersJson(message, true));
   if (HasBinaryHeader(message)) json.Raw("headers_base64", HeadersJson(message, false));
   if (message.key.empty()) {
     json.Null("key");
-  } else if (IsUtf8(message.key)) {
-    json.Text("key", message.key);
   } else {
-    json.Text("key_base64", Base64(message.key));
+    json.Bytes("key", message.key);
   }
   AddPosition(json, message.position);
   if (message.position) json.Text("id", MessageId(*message.position));

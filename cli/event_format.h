@@ -17,6 +17,7 @@
 #include "belfry/publish.h"
 #include "belfry/state.h"
 #include "belfry/topic_attached.h"
+#include "cli/options.h"
 #include "cli/style.h"
 
 namespace belfry::cli {
@@ -39,6 +40,7 @@ struct MessageFields {
 };
 
 std::string MessageText(const MessageFields& message, const Style& style = Style());
+std::string MessageLine(const MessageFields& message, const MessageForm& form, const Style& style);
 // Bytes that are not UTF-8 stand in payload_base64, key_base64 and headers_base64 instead. A header
 // that occurs more than once is an array.
 std::string MessageJson(const MessageFields& message);

@@ -58,7 +58,11 @@ bool FetchRun::OnHole(uint64_t from, uint64_t to) {
 
 bool FetchRun::Show(const Gap& gap) {
   for (const std::string& line : global_.json ? GapJson(gap) : GapText(gap, style_)) {
-    if (!printer_.Buffer(line)) return false;
+    if (command_.form.raw) {
+      Remark(line);
+    } else if (!printer_.Buffer(line)) {
+      return false;
+    }
   }
   return true;
 }
@@ -71,7 +75,8 @@ bool FetchRun::OnMessage(const Message& message) {
     next_ = position->offset + 1;
   }
   const MessageFields fields = FieldsOf(message);
-  if (!printer_.Buffer(global_.json ? MessageJson(fields) : MessageText(fields, style_))) {
+  if (!printer_.Buffer(global_.json ? MessageJson(fields)
+                                    : MessageLine(fields, command_.form, style_))) {
     output_failed_ = true;
   }
   return !output_failed_;

@@ -7,8 +7,11 @@
 #include <chrono>
 
 #include "cli/amount_text.h"
+#include "cli/display_width.h"
+#include "cli/event_format.h"
 #include "cli/json_writer.h"
 #include "cli/text.h"
+#include "common/message_id.h"
 #include "common/quantity.h"
 
 namespace belfry::cli {
@@ -47,15 +50,17 @@ std::string WorkersText(const v1::GroupStatus& group, const Style& style) {
 }  // namespace
 
 std::vector<Table::Column> GroupColumns() {
-  return {{"GROUP"},           {"FILTER"},       {"WORKERS", true}, {"LAG", true},
-          {"IN FLIGHT", true}, {"OLDEST", true}, {"DEAD", true},    {"NODE"}};
+  return {{"GROUP"},        {"FILTER"},     {"WORKERS", true}, {"LAG", true}, {"IN FLIGHT", true},
+          {"OLDEST", true}, {"DEAD", true}, {"WAITING", true}, {"NODE"}};
 }
 
 void AddTo(Table& table, const v1::GroupStatus& group) {
   table.Add({TerminalText(group.group()), TerminalText(group.filter()),
              fmt::format("{}", group.workers_total()), fmt::format("{}", group.lag()),
              fmt::format("{}", group.open()), group.lag() == 0 ? "-" : AgeText(group.oldest_ms()),
-             fmt::format("{}", group.dead()), TerminalText(group.node_id())},
+             fmt::format("{}", group.dead()),
+             group.has_dead_waiting() ? fmt::format("{}", group.dead_waiting()) : "?",
+             TerminalText(group.node_id())},
             !group.problem().empty());
 }
 
@@ -77,6 +82,11 @@ std::string GroupText(const v1::GroupStatus& group, const Style& style) {
   text += fmt::format("\nacked      {}; {} failed {}, {}, since this node took over the group\n",
                       group.done(), group.failed(), group.failed() == 1 ? "attempt" : "attempts",
                       Plural(group.dead(), "dead letter"));
+  if (group.dead_waiting() != 0) {
+    text += fmt::format("waiting    {}; see belfry group dead {}\n",
+                        style.Yellow(Plural(group.dead_waiting(), "dead letter")),
+                        TerminalText(group.group()));
+  }
   if (group.dead_retrying() != 0) {
     text += fmt::format("retrying   {}\n", Plural(group.dead_retrying(), "dead letter"));
   }
@@ -109,6 +119,8 @@ std::string GroupJson(const v1::GroupStatus& group) {
                           .Line());
   }
   const v1::GroupSettings& settings = group.settings();
+  JsonObject changed;
+  if (group.has_letters_changed()) changed.Number("letters_changed", group.letters_changed());
   return JsonObject()
       .Text("group", group.group())
       .Text("filter", group.filter())
@@ -122,6 +134,9 @@ std::string GroupJson(const v1::GroupStatus& group) {
       .Number("done", group.done())
       .Number("failed", group.failed())
       .Number("dead", group.dead())
+      .OptionalNumber("dead_waiting",
+                      group.has_dead_waiting() ? std::optional(group.dead_waiting()) : std::nullopt)
+      .Fields(changed.Line())
       .Number("lost", group.lost())
       .Number("gaps", group.gaps())
       .Number("deadline_ms", settings.deadline_ms())
@@ -133,6 +148,34 @@ std::string GroupJson(const v1::GroupStatus& group) {
       .Number("unused_ms", group.unused_ms())
       .Number("workers_total", group.workers_total())
       .Raw("workers", fmt::format("[{}]", fmt::join(workers, ",")))
+      .Line();
+}
+
+std::vector<Table::Column> DeadLetterColumns() {
+  return {{"ID", true}, {"TIME"}, {"ATTEMPTS", true}, {"TOPIC"}, {"REASON"}, {"PAYLOAD"}};
+}
+
+void AddTo(Table& table, const v1::DeadLetter& letter) {
+  constexpr size_t kColumnsMax = 80;
+  const auto cut = [](std::string_view bytes) {
+    return CutToWidth(TerminalText(bytes.substr(0, 4 * kColumnsMax)), kColumnsMax);
+  };
+  const std::string time = Rfc3339(letter.time_unix_us());
+  table.Add({fmt::format("{}", letter.id().offset()), time.substr(0, time.rfind('.')) + "Z",
+             fmt::format("{}", letter.attempts()), TerminalText(letter.topic()),
+             cut(letter.reason()), cut(letter.payload())});
+}
+
+std::string DeadLetterJson(const v1::DeadLetter& letter) {
+  return JsonObject()
+      .Text("id", MessageId(Position{letter.id().epoch(), letter.id().offset()}))
+      .Number("offset", letter.id().offset())
+      .Text("time", Rfc3339(letter.time_unix_us()))
+      .Text("topic", letter.topic())
+      .Number("attempts", letter.attempts())
+      .Text("reason", letter.reason())
+      .Bytes("key", letter.key())
+      .Bytes("payload", letter.payload())
       .Line();
 }
 

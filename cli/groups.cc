@@ -9,6 +9,7 @@
 
 #include "cli/admin.h"
 #include "cli/admin_problem.h"
+#include "cli/amount_text.h"
 #include "cli/commands.h"
 #include "cli/group_report.h"
 #include "cli/json_writer.h"
@@ -19,6 +20,8 @@
 
 namespace belfry::cli {
 namespace {
+
+constexpr Duration kShowPatience = std::chrono::seconds(2);
 
 void FillSettings(const GroupSettings& given, v1::GroupSettings& settings) {
   const auto ms = [](std::chrono::milliseconds time) {
@@ -45,14 +48,31 @@ void FillStart(const Start& given, v1::GroupStart& start) {
   }
 }
 
-v1::ChangeGroupRequest ChangeOf(const GroupCommand& command) {
+v1::ChangeGroupRequest::Action ActionOf(const GroupCommand& command) {
   using Change = v1::ChangeGroupRequest;
-  Change change;
+  switch (command.action) {
+    case GroupCommand::Action::kReplay:
+      return Change::ACTION_REPLAY;
+    case GroupCommand::Action::kRetry:
+      return command.letters.empty() ? Change::ACTION_RETRY : Change::ACTION_RETRY_LETTERS;
+    case GroupCommand::Action::kDiscard:
+      return command.all ? Change::ACTION_DISCARD_ALL : Change::ACTION_DISCARD_LETTERS;
+    case GroupCommand::Action::kDelete:
+      return Change::ACTION_DELETE;
+    default:
+      return Change::ACTION_SET;
+  }
+}
+
+v1::ChangeGroupRequest ChangeOf(const GroupCommand& command) {
+  v1::ChangeGroupRequest change;
   change.set_group(command.group);
-  change.set_action(command.action == GroupCommand::Action::kSet      ? Change::ACTION_SET
-                    : command.action == GroupCommand::Action::kReplay ? Change::ACTION_REPLAY
-                    : command.action == GroupCommand::Action::kRetry  ? Change::ACTION_RETRY
-                                                                      : Change::ACTION_DELETE);
+  change.set_action(ActionOf(command));
+  for (const Position& letter : command.letters) {
+    v1::DeadLetterId& id = *change.add_letters();
+    id.set_epoch(letter.epoch);
+    id.set_offset(letter.offset);
+  }
   change.set_filter(command.filter);
   FillSettings(command.settings, *change.mutable_settings());
   if (command.from) FillStart(*command.from, *change.mutable_start());
@@ -63,12 +83,14 @@ v1::ChangeGroupRequest ChangeOf(const GroupCommand& command) {
 // None: go on. Otherwise the exit code.
 std::optional<int> AskFirst(const GroupCommand& command) {
   const bool deletes = command.action == GroupCommand::Action::kDelete;
-  if (command.yes || (!deletes && command.action != GroupCommand::Action::kReplay)) {
+  const bool discards = command.action == GroupCommand::Action::kDiscard && command.all;
+  if (command.yes || (!deletes && !discards && command.action != GroupCommand::Action::kReplay)) {
     return std::nullopt;
   }
-  const std::string what =
-      fmt::format("consumer group {} will {}", TerminalText(command.group),
-                  deletes ? "be deleted along with its positions" : "discard its acknowledgements");
+  const std::string what = fmt::format("consumer group {} will {}", TerminalText(command.group),
+                                       deletes    ? "be deleted along with its positions"
+                                       : discards ? "discard all dead letters that wait"
+                                                  : "discard its acknowledgements");
   if (!CanAsk()) {
     Fail(fmt::format("{}, but there is no terminal to confirm on; add --yes", what));
     return kCannotAsk;
@@ -86,9 +108,7 @@ int RunGroups(const GlobalOptions& global) {
   if (!overview.ok()) return Fail(AdminProblem(overview.status()));
   ListPrinter list(global, GroupColumns());
   for (const v1::GroupStatus& group : overview->groups()) {
-    const bool printed = global.json ? list.Json(GroupJson(group))
-                                     : list.Row([&](Table& table) { AddTo(table, group); });
-    if (!printed) break;
+    if (!list.Add(group, GroupJson)) break;
   }
   if (!list.End()) return Fail(kCannotWrite);
   if (overview->replay_incomplete()) {
@@ -107,6 +127,10 @@ int RunGroup(const GlobalOptions& global, const GroupCommand& command) {
   if (const std::optional<int> exit_code = AskFirst(command)) return *exit_code;
   auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
+  const bool deletes = command.action == GroupCommand::Action::kDelete;
+  // A group that cannot be shown may still be deleted.
+  const StatusOr<v1::GroupStatus> before =
+      deletes ? (*admin)->GetGroup(command.group, kShowPatience) : NotFound("");
   const StatusOr<v1::GroupStatus> group =
       command.action == GroupCommand::Action::kShow
           ? (*admin)->GetGroup(command.group, global.timeout)
@@ -118,14 +142,40 @@ int RunGroup(const GlobalOptions& global, const GroupCommand& command) {
   }
   if (!group.ok()) return Fail(AdminProblem(group.status()));
   std::string text;
-  if (command.action != GroupCommand::Action::kDelete) {
+  if (!deletes) {
     text = global.json ? GroupJson(*group) : GroupText(*group, Style::For(STDOUT_FILENO, global));
   } else if (global.json) {
-    text = JsonObject().Text("group", command.group).Bool("deleted", true).Line();
+    JsonObject json;
+    json.Text("group", command.group).Bool("deleted", true);
+    text = (before.ok() ? json.Number("lag", before->lag()) : json).Line();
   } else {
-    text = fmt::format("deleted: group {}", TerminalText(command.group));
+    text = "deleted: group " + TerminalText(command.group);
+    if (before.ok()) Remark("# the group had " + Plural(before->lag(), "unacknowledged message"));
+  }
+  if (group->has_letters_changed() && !global.json) {
+    text = fmt::format("{}: {}\n{}",
+                       command.action == GroupCommand::Action::kRetry ? "retried" : "discarded",
+                       Plural(group->letters_changed(), "dead letter"), text);
   }
   return PrintBlock(text) ? 0 : Fail(kCannotWrite);
+}
+
+int RunDeadLetters(const GlobalOptions& global, const DeadLettersCommand& command) {
+  auto admin = Admin::Create(global);
+  if (!admin.ok()) return Fail(MessageOf(admin.status()));
+  v1::ListDeadLettersRequest request;
+  request.set_group(command.group);
+  if (command.after) {
+    request.set_from_offset(std::max(command.after->offset, command.after->offset + 1));
+  }
+  ListPrinter list(global, DeadLetterColumns(), command.limit);
+  const Status status = (*admin)->ListDeadLetters(
+      request, global.timeout,
+      [&](const v1::DeadLetter& letter) { return list.Add(letter, DeadLetterJson); });
+  if (!list.End()) return Fail(kCannotWrite);
+  if (!status.ok()) return Fail(AdminProblem(status));
+  if (!global.json && list.count() == 0) Remark("# no dead letters wait");
+  return 0;
 }
 
 }  // namespace belfry::cli

@@ -14,7 +14,7 @@ inline constexpr char kExamples[] =
     "  belfry sub 'town.>' &\n"
     "  belfry pub town.square 'market day'\n"
     "\n"
-    "Exit codes: 0 success, 1 failure, 2 usage error, 3 permission denied (belfry can only).\n"
+    "Exit codes: 0 success, 1 failure, 2 usage error, 3 no (belfry can and belfry why only).\n"
     "Aliases from other tools also work: publish, subscribe, consume, topic list, info, help, ...";
 inline constexpr char kPubHelp[] =
     "Prints the publish result. With --json, prints one object per message, or one summary\n"
@@ -122,6 +122,9 @@ inline constexpr char kMembersHelp[] =
     "does not return. With both --count and --watch, the command polls once per second and\n"
     "prints the count whenever it changes.\n"
     "\n"
+    "On a terminal, with --json or with --holders, each member also names the clients that\n"
+    "hold it, if you may see their sessions.\n"
+    "\n"
     "Without a topic, belfry members lists the nodes, like belfry cluster.\n"
     "\n"
     "Examples:\n"
@@ -154,7 +157,9 @@ inline constexpr char kReplyHelp[] =
 inline constexpr char kGroupsHelp[] =
     "Lists the consumer groups in the cluster. The figures can be slightly out of date. LAG\n"
     "is the number of unacknowledged messages, IN FLIGHT is how many of them workers are\n"
-    "processing, and OLDEST is the age of the oldest unacknowledged message.\n"
+    "processing, and OLDEST is the age of the oldest unacknowledged message. DEAD counts the\n"
+    "dead letters since the node took over the group, and WAITING those that were neither\n"
+    "retried nor discarded.\n"
     "\n"
     "Examples:\n"
     "  belfry groups\n"
@@ -196,10 +201,26 @@ inline constexpr char kGroupRetryHelp[] =
     "once, and stays in the dead-letter topic.\n"
     "\n"
     "Examples:\n"
-    "  belfry group retry billing";
+    "  belfry group retry billing\n"
+    "  belfry group retry billing 17 18";
+inline constexpr char kGroupDeadHelp[] =
+    "Lists the dead letters that were neither retried nor discarded, oldest first. ID is the\n"
+    "offset in the dead-letter topic. Long payloads are cut; --json has all of them.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry group dead billing\n"
+    "  belfry group dead billing --after 17 --limit 100 --json";
+inline constexpr char kGroupDiscardHelp[] =
+    "Discarded dead letters no longer wait, and belfry group retry skips them. They stay in\n"
+    "the dead-letter topic until its retention removes them. With --all, the command asks for\n"
+    "confirmation; without a terminal, pass --yes.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry group discard billing 17\n"
+    "  belfry group discard billing --all --yes";
 inline constexpr char kGroupDeleteHelp[] =
     "Deletes a group's settings and positions. The group must have no workers. Its topics and\n"
-    "its dead-letter topic are not deleted.\n"
+    "its dead-letter topic are not deleted; for a new group of that name, all its letters wait.\n"
     "\n"
     "Examples:\n"
     "  belfry group delete billing\n"
@@ -211,8 +232,14 @@ inline constexpr char kTopicsHelp[] =
     "EPOCH changes when a topic is deleted and recreated. In a cluster, the figures cover all\n"
     "nodes, and the output names any node that is unavailable.\n"
     "\n"
+    "--sort idle begins with the topics that had no message in the last ten minutes, the\n"
+    "largest first.\n"
+    "\n"
     "Examples:\n"
     "  belfry topics\n"
+    "  belfry topics --sort size --limit 10\n"
+    "  belfry topics --by-prefix\n"
+    "  belfry topics --glob 'chat:*'\n"
     "  belfry topics 'town.>' --json";
 inline constexpr char kTopicHelp[] = "Example:\n  belfry topic show town.square";
 inline constexpr char kTopicSetHelp[] =
@@ -233,6 +260,7 @@ inline constexpr char kTopicSetHelp[] =
     "  belfry topic set orders.eu --replay disk --retain-age 7d\n"
     "  belfry topic set 'log.>' --replicas 3\n"
     "  belfry topic set 'status.*' --wildcard --replay memory --retain-messages 100\n"
+    "  belfry topic set --glob 'chat:*' --replay disk\n"
     "  belfry topic set orders.eu --reset";
 inline constexpr char kTopicDeleteHelp[] =
     "Deletes the topic's stored messages and any settings made with belfry topic set. If the\n"
@@ -245,11 +273,65 @@ inline constexpr char kTopicDeleteHelp[] =
     "\n"
     "Examples:\n"
     "  belfry topic delete orders.eu --yes\n"
-    "  belfry topic delete 'answers.>' --yes";
+    "  belfry topic delete 'answers.>' --yes\n"
+    "  belfry topic delete --glob 'chat:*' --yes";
+inline constexpr char kRulesHelp[] =
+    "Lists what belfry topic set, applications and [[topics]] in the configuration have set.\n"
+    "A topic takes each setting from the first rule in the list that matches it and names\n"
+    "that setting.\n"
+    "\n"
+    "Example:\n"
+    "  belfry rules";
+inline constexpr char kDiskHelp[] =
+    "Measures the data directory of every node, compares the total with the sizes of the\n"
+    "topics, and explains the difference.\n"
+    "\n"
+    "Example:\n"
+    "  belfry disk";
+inline constexpr char kSubscriptionsHelp[] =
+    "Lists the subscriptions of clients of every protocol, and those of consumer groups, on\n"
+    "all nodes. With TOPIC, it lists those that would receive a message published to it.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry subscriptions town.square\n"
+    "  belfry subscriptions --client web-1 --json";
+inline constexpr char kWhyHelp[] =
+    "Says whether a message published to TOPIC now would reach each session of CLIENT. If not,\n"
+    "it gives the first reason and its fix: the client is not connected, lacks the permission,\n"
+    "has no matching subscription, has dropped messages in the last minute, or is on a node\n"
+    "that is cut off. Nothing is published.\n"
+    "\n"
+    "The exit code is 0 if the message would reach a session, 3 if not, and 1 if the broker\n"
+    "did not respond.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry why web-1 chat.eu.lobby\n"
+    "  belfry why ann inbox.ann --json";
+inline constexpr char kContextsHelp[] = "Example:\n  belfry contexts";
+inline constexpr char kContextHelp[] =
+    "A context holds --server, --tls-ca, --tls-cert, --tls-key, --user, --password-file and\n"
+    "--token-file. Options on the command line override it. With --context or BELFRY_CONTEXT,\n"
+    "the variables of these options do not apply. The current context applies unless --server,\n"
+    "BELFRY_SERVER or BELFRY_URL names a server.\n"
+    "\n"
+    "Example:\n"
+    "  belfry context add local --server 127.0.0.1:7450";
+inline constexpr char kContextAddHelp[] =
+    "Saves the connection options on this command line, but not those from variables, in\n"
+    "~/.config/belfry/contexts/NAME. Only you can read the file. It has the paths of keys and\n"
+    "passwords, not their contents; but a password in a belfry:// URL is saved with the URL.\n"
+    "\n"
+    "Example:\n"
+    "  belfry context add local --server 127.0.0.1:7450";
+inline constexpr char kContextUseHelp[] =
+    "Examples:\n  belfry context use local\n  belfry context use --none";
+inline constexpr char kContextShowHelp[] = "Example:\n  belfry context show local";
+inline constexpr char kContextDeleteHelp[] = "Example:\n  belfry context delete local";
 inline constexpr char kTopicShowHelp[] =
     "The subscriber count includes every active subscription that would receive a message\n"
     "published now, including wildcards and glob patterns. For a replay topic, the output\n"
     "also shows the retention, where that setting comes from, and the available offsets.\n"
+    "Each subscriber is listed with its filter, client, user and node.\n"
     "\n"
     "Example:\n"
     "  belfry topic show town.square";
@@ -257,18 +339,20 @@ inline constexpr char kSessionsHelp[] =
     "Lists the sessions on all nodes, in no particular order. A session that is waiting for\n"
     "its client has lost its connection; its queued messages do not age while it waits. A\n"
     "session is slow if it has reached half of a queue limit or lost messages in the last 60\n"
-    "s.\n"
+    "s. IN CLIENT and LOST THERE are the messages that wait for handlers in the client library,\n"
+    "and those that it has dropped, as of its last heartbeat.\n"
     "\n"
     "Examples:\n"
     "  belfry sessions\n"
     "  belfry sessions --slow --json";
 inline constexpr char kSessionHelp[] = "Example:\n  belfry session show 00c5a80f3b9e2d17";
 inline constexpr char kSessionShowHelp[] =
-    "Looks up the session on any node in the cluster. The exit code is 1 if the session does\n"
-    "not exist or has ended.\n"
+    "Looks up the session on any node in the cluster, or all sessions of a client or user. The\n"
+    "exit code is 1 if there is none.\n"
     "\n"
-    "Example:\n"
-    "  belfry session show 00c5a80f3b9e2d17";
+    "Examples:\n"
+    "  belfry session show 00c5a80f3b9e2d17\n"
+    "  belfry session show web-1";
 inline constexpr char kSessionKickHelp[] =
     "By the time the command returns, the session has ended and receives no more messages.\n"
     "The client can reconnect with a new session. The exit code is 1 if the node has no such\n"
@@ -383,6 +467,7 @@ inline constexpr char kTopHelp[] =
     "\n"
     "Examples:\n"
     "  belfry top\n"
+    "  belfry top --cluster\n"
     "  belfry top --json --interval 5s --count 12";
 inline constexpr char kBackupHelp[] =
     "Copies all persistent topics and the settings made with belfry topic set, without\n"
@@ -434,10 +519,15 @@ inline constexpr char kCanHelp[] =
     "  belfry can chat read 'glob:chat:room:*' --json";
 inline constexpr char kCompletionHelp[] =
     "Source the output to enable completion in the current shell. To install it permanently,\n"
-    "save it as ~/.local/share/bash-completion/completions/belfry.\n"
+    "save it as ~/.local/share/bash-completion/completions/belfry, as _belfry in a directory\n"
+    "of zsh's $fpath, or as ~/.config/fish/completions/belfry.fish.\n"
     "\n"
-    "Example:\n"
-    "  source <(belfry completion bash)";
+    "The names of topics and consumer groups come from the broker, if it answers within two\n"
+    "seconds and needs no password from the terminal.\n"
+    "\n"
+    "Examples:\n"
+    "  source <(belfry completion bash)\n"
+    "  belfry completion fish";
 inline constexpr char kBenchHelp[] = "Example:\n  belfry bench fanout --subscribers 10";
 inline constexpr char kReplayBenchHelp[] =
     "Publishes to a new topic under PREFIX as fast as the broker acknowledges the messages.\n"

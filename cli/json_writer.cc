@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "cli/text.h"
+#include "common/base64.h"
 #include "common/utf8.h"
 
 namespace belfry::cli {
@@ -99,6 +100,16 @@ JsonObject& JsonObject::OptionalText(std::string_view name,
 JsonObject& JsonObject::OptionalNumber(std::string_view name,
                                        const std::optional<uint64_t>& value) {
   return value ? Number(name, *value) : Null(name);
+}
+
+JsonObject& JsonObject::Bytes(std::string_view name, std::string_view bytes) {
+  return IsUtf8(bytes) ? Text(name, bytes) : Text(std::string(name) + "_base64", Base64(bytes));
+}
+
+JsonObject& JsonObject::Fields(std::string_view line) {
+  if (!body_.empty() && line.size() > 2) body_ += ',';
+  body_ += line.substr(1, line.size() - 2);
+  return *this;
 }
 
 }  // namespace belfry::cli

@@ -18,6 +18,14 @@ namespace belfry::cli {
 // The text as a JSON string, with its quotes.
 std::string JsonString(std::string_view text);
 
+// The array of `json(item)` for each item.
+template <class Items, class ToJson>
+std::string JsonArray(const Items& items, const ToJson& json) {
+  std::string array;
+  for (const auto& item : items) array += (array.empty() ? "" : ",") + json(item);
+  return "[" + array + "]";
+}
+
 class JsonObject {
  public:
   JsonObject& Text(std::string_view name, std::string_view value);
@@ -32,6 +40,11 @@ class JsonObject {
   JsonObject& OptionalNumber(std::string_view name, const std::optional<uint64_t>& value);
   // `json` is written as it is: an object or an array that was made the same way.
   JsonObject& Raw(std::string_view name, std::string_view json);
+
+  // Text if the bytes are UTF-8, and otherwise NAME_base64.
+  JsonObject& Bytes(std::string_view name, std::string_view bytes);
+  // The fields of another object's Line.
+  JsonObject& Fields(std::string_view line);
 
   // The object, without a line break.
   std::string Line() const { return "{" + body_ + "}"; }

@@ -4,8 +4,10 @@
 // line.
 //
 // Lifecycle: Row or Json for each, then End once. Threads: Confined to its owner.
-// Fails: false once standard output takes no more.
+// Fails: false once standard output takes no more, or for an item beyond the limit.
 #pragma once
+
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <functional>
@@ -15,25 +17,46 @@
 #include "cli/options.h"
 #include "cli/printer.h"
 #include "cli/table.h"
+#include "cli/text.h"
 
 namespace belfry::cli {
 
 class ListPrinter {
  public:
-  ListPrinter(const GlobalOptions& global, std::vector<Table::Column> columns);
+  ListPrinter(const GlobalOptions& global, std::vector<Table::Column> columns,
+              Limit limit = std::nullopt);
 
   bool Row(const std::function<void(Table&)>& add);
   bool Json(std::string_view line);
+  // With --json its `json(item)`, and otherwise the row that AddTo(table, item) adds.
+  template <class Item, class ToJson>
+  bool Add(const Item& item, const ToJson& json) {
+    return is_json_ ? Json(json(item)) : Row([&item](Table& table) { AddTo(table, item); });
+  }
+  // It also says if the limit has cut the list.
   bool End();
   uint64_t count() const { return count_; }
 
  private:
   bool Flush();
+  bool TakeRoom();
 
   Printer printer_;
   Table table_;
+  const bool is_json_;
+  const Limit limit_;
+  bool is_cut_ = false;
   uint64_t count_ = 0;
   bool ok_ = true;
 };
+
+// "# WHAT on node b are not listed: ...", for each v1::MissingNode.
+template <class Nodes>
+void TellMissing(std::string_view what, const Nodes& nodes) {
+  for (const auto& node : nodes) {
+    Remark(fmt::format("# {} on node {} are not listed: {}", what, TerminalText(node.node_id()),
+                       TerminalText(node.reason())));
+  }
+}
 
 }  // namespace belfry::cli

@@ -17,6 +17,7 @@ namespace {
 
 struct Runner {
   const GlobalOptions& global;
+  const Context& given;
 
   int operator()(const PubCommand& command) const { return RunPub(global, command); }
   int operator()(const SubCommand& command) const { return RunSub(global, command); }
@@ -71,18 +72,28 @@ struct Runner {
   }
   int operator()(const WhoAmICommand&) const { return RunWhoAmI(global); }
   int operator()(const CanCommand& command) const { return RunCan(global, command); }
-  int operator()(const CompletionCommand&) const {
-    return PrintBlock(BashCompletion(ReadCommandReference())) ? 0 : Fail(kCannotWrite);
+  int operator()(const DeadLettersCommand& command) const {
+    return RunDeadLetters(global, command);
   }
+  int operator()(const RulesCommand& command) const { return RunRules(global, command); }
+  int operator()(const DiskCommand&) const { return RunDisk(global); }
+  int operator()(const SubscriptionsCommand& command) const {
+    return RunSubscriptions(global, command);
+  }
+  int operator()(const WhyCommand& command) const { return RunWhy(global, command); }
+  int operator()(const ContextCommand& command) const { return RunContext(global, command, given); }
+  int operator()(const CompletionCommand& command) const { return RunCompletion(command); }
 };
 
 bool AsksABroker(const Command& command) {
   const RestoreCommand* const restore = std::get_if<RestoreCommand>(&command);
   return !std::holds_alternative<CompletionCommand>(command) &&
+         !std::holds_alternative<ContextCommand>(command) &&
          (restore == nullptr || !restore->filter.empty());
 }
 
 int Main(int argc, const char* const* argv) {
+  if (argc > 1 && argv[1] == kCompleteCommand) return RunComplete({argv + 2, argv + argc});
   auto parsed = ParseCommandLine(argc, argv);
   if (const Exit* exit = std::get_if<Exit>(&parsed)) {
     if (std::fputs(exit->out.c_str(), stdout) < 0 || std::fflush(stdout) != 0) {
@@ -98,7 +109,7 @@ int Main(int argc, const char* const* argv) {
     if (!password.ok()) return Fail(MessageOf(password.status()));
     invocation.global.password = *std::move(password);
   }
-  return std::visit(Runner{invocation.global}, invocation.command);
+  return std::visit(Runner{invocation.global, invocation.given}, invocation.command);
 }
 
 }  // namespace

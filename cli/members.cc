@@ -69,7 +69,9 @@ int WatchCount(const GlobalOptions& global, const MembersCommand& command) {
 
 int RunMembers(const GlobalOptions& global, const MembersCommand& command) {
   if (!command.watch)
-    return RunGet(global, {.topic = command.topic, .key = {}, .count = command.count});
+    return RunGet(
+        global,
+        {.topic = command.topic, .key = {}, .count = command.count, .holders = command.holders});
   return command.count ? WatchCount(global, command) : WatchMembers(global, command);
 }
 

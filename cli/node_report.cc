@@ -48,7 +48,7 @@ std::string StoreText(const v1::StoreStatus& store, bool shared, const Style& st
   }
   std::string text = fmt::format(
       "store         {} in {}, {} free, {}{}\n"
-      "stored        {} in {}, {}, {} queued\n",
+      "written       {} in {} since startup, {}, {} queued\n",
       store.state() == "serving" ? style.Green(state) : style.Red(state),
       TerminalText(store.data_dir()), BytesText(store.free_bytes()),
       shared ? "accepts writes for " : "", Plural(store.topics(), "topic"),
@@ -139,11 +139,6 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
 
 std::string NodeJson(const v1::NodeStatus& node, const std::string& server,
                      const v1::NodeCopies* copies) {
-  const auto list_of = [](const auto& texts) {
-    std::string list;
-    for (const std::string& text : texts) list += (list.empty() ? "" : ",") + JsonString(text);
-    return "[" + list + "]";
-  };
   JsonObject json;
   json.Text("node", node.node_id())
       .Text("cluster", node.cluster_id())
@@ -152,8 +147,8 @@ std::string NodeJson(const v1::NodeStatus& node, const std::string& server,
       .Text("server", server)
       .Text("version", node.version())
       .Bool("ready", node.ready())
-      .Raw("reasons", list_of(node.reasons()))
-      .Raw("warnings", list_of(node.warnings()))
+      .Raw("reasons", JsonArray(node.reasons(), JsonString))
+      .Raw("warnings", JsonArray(node.warnings(), JsonString))
       .Number("uptime_ms", node.uptime_ms())
       .Number("reactors", node.reactors())
       .Number("connections", node.connections())
@@ -165,6 +160,8 @@ std::string NodeJson(const v1::NodeStatus& node, const std::string& server,
       .Number("messages_in", node.messages_in())
       .Number("deliveries_out", node.deliveries_out())
       .Number("dropped", node.dropped())
+      .Number("client_queued", node.client_queued())
+      .Number("client_dropped", node.client_dropped())
       .Number("shed", node.shed())
       .Number("conflated", node.conflated())
       .Decimal("messages_in_per_s", node.messages_in_per_s(), 1)

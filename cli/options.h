@@ -22,6 +22,7 @@
 #include "belfry/worker.h"
 #include "bench/load/load.h"
 #include "bench/load/replay_plan.h"
+#include "cli/contexts.h"
 #include "cli/option_values.h"
 #include "common/clock.h"
 #include "common/topic/filter.h"
@@ -69,7 +70,16 @@ struct PubCommand {
   AckLevel ack = AckLevel::kAccepted;
 };
 
+// How sub and fetch print a message, unless it is JSON.
+struct MessageForm {
+  bool time = false;
+  bool offset = false;
+  // Only the payload, as it is.
+  bool raw = false;
+};
+
 struct SubCommand {
+  MessageForm form;
   std::vector<Filter> filters;
   OverflowPolicy overflow = OverflowPolicy::kDropOldest;
   // None: all messages.
@@ -88,6 +98,7 @@ struct SubCommand {
 };
 
 struct FetchCommand {
+  MessageForm form;
   std::string topic;
   // None: all messages.
   std::vector<std::string> keys;
@@ -117,12 +128,15 @@ struct GetCommand {
   std::optional<std::string> key;
   // How many keys have a value, instead.
   bool count = false;
+  // Name the clients that hold entries, also where the output is neither JSON nor a terminal.
+  bool holders = false;
 };
 
 struct MembersCommand {
   std::string topic;
   bool watch = false;
   bool count = false;
+  bool holders = false;
 };
 
 struct JoinCommand {
@@ -152,7 +166,7 @@ struct ReplyCommand {
 struct GroupsCommand {};
 
 struct GroupCommand {
-  enum class Action : uint8_t { kShow, kSet, kReplay, kRetry, kDelete };
+  enum class Action : uint8_t { kShow, kSet, kReplay, kRetry, kDiscard, kDelete };
   Action action = Action::kShow;
   std::string group;
   // A wildcard; empty: not given.
@@ -160,29 +174,83 @@ struct GroupCommand {
   GroupSettings settings;
   std::optional<Start> from;
   bool skip_damaged = false;
+  // Dead letters; epoch 0: the current one. None: all.
+  std::vector<Position> letters;
+  bool all = false;
   // Nobody need be asked.
   bool yes = false;
 };
 
+// Of a list. Unset: all.
+using Limit = std::optional<uint64_t>;
+
+struct DeadLettersCommand {
+  std::string group;
+  std::optional<Position> after;
+  Limit limit;
+};
+
 struct TopicsCommand {
+  enum class Order : uint8_t { kName, kSize, kRate, kSubscribers, kIdle };
+
   // Of the node that is asked, not of its cluster.
   bool local = false;
-  // A wildcard filter; empty: all.
+  // A wildcard filter, or with `glob` a glob; empty: all.
   std::string filter;
+  bool glob = false;
+  Order order = Order::kName;
+  // Totals of the topics that begin with the same `depth` parts.
+  bool by_prefix = false;
+  uint32_t depth = 1;
+  std::string after;
+  Limit limit;
 };
+
+// Of the subscriptions that topic show and session show list.
+inline constexpr uint64_t kShownSubscriptions = 100;
 
 struct TopicShowCommand {
   std::string topic;
+  uint64_t limit = kShownSubscriptions;
+};
+
+struct RulesCommand {
+  Limit limit;
+};
+
+struct DiskCommand {};
+
+// Each may be empty.
+struct SubscriptionsCommand {
+  std::string topic;
+  std::string client;
+  Limit limit;
+};
+
+struct WhyCommand {
+  std::string client;
+  std::string topic;
+};
+
+struct ContextCommand {
+  enum class Action : uint8_t { kList, kAdd, kUse, kShow, kDelete };
+  Action action = Action::kList;
+  // For kUse and kShow it may be empty: none; the current one.
+  std::string name;
+  bool none = false;
 };
 
 // What is not given stays as it is.
 struct TopicSetCommand {
-  // With `wildcard` a filter.
+  // With `wildcard` or `glob` a filter.
   std::string topic;
   bool wildcard = false;
+  bool glob = false;
   bool reset = false;
   // Nobody need be asked whether messages may go.
   bool yes = false;
+  // Without `yes`, even a lower limit that it names must delete nothing.
+  bool protect = false;
   std::optional<ReplayKind> replay;
   std::optional<Durability> durability;
   // 0: no limit.
@@ -197,8 +265,9 @@ struct TopicSetCommand {
 
 struct TopicDeleteCommand {
   std::string topic;
-  // `topic` is a filter.
+  // `topic` is a filter of that kind.
   bool wildcard = false;
+  bool glob = false;
   // Nobody need be asked.
   bool yes = false;
 };
@@ -207,12 +276,17 @@ struct SessionsCommand {
   // As above.
   bool local = false;
   bool slow_only = false;
+  // As in v1::ListSessionsRequest.
+  std::string client;
+  Limit limit;
 };
 
-// 16 hexadecimal digits each.
 struct SessionShowCommand {
+  // Or the name of a client or user.
   std::string session_id;
+  uint64_t limit = kShownSubscriptions;
 };
+// 16 hexadecimal digits.
 struct SessionKickCommand {
   std::string session_id;
 };
@@ -262,6 +336,7 @@ struct TopCommand {
   Duration interval = std::chrono::seconds(1);
   // Ends after that many looks.
   std::optional<uint64_t> count;
+  bool cluster = false;
 };
 
 struct BackupCommand {
@@ -293,7 +368,7 @@ struct CanCommand {
 };
 
 struct CompletionCommand {
-  // "bash".
+  // "bash", "zsh" or "fish".
   std::string shell;
 };
 
@@ -312,21 +387,23 @@ struct ReplayBenchCommand {
   std::string topic_prefix = "belfry.bench";
 };
 
-using Command =
-    std::variant<PubCommand, SubCommand, FetchCommand, PutCommand, GetCommand, TopicsCommand,
-                 TopicShowCommand, TopicSetCommand, TopicDeleteCommand, SessionsCommand,
-                 SessionShowCommand, SessionKickCommand, StatusCommand, ClusterCommand,
-                 NodeShowCommand, NodeDrainCommand, WaitCommand, TopCommand, BenchCommand,
-                 ReplayBenchCommand, BackupCommand, RestoreCommand, WhoAmICommand, CanCommand,
-                 CompletionCommand, ClusterReplaceCommand, ClusterChangeCommand,
-                 ClusterCopiesCommand, ClusterBalanceCommand, ClusterRecoverCommand, MembersCommand,
-                 JoinCommand, RequestCommand, ReplyCommand, GroupsCommand, GroupCommand>;
+using Command = std::variant<
+    PubCommand, SubCommand, FetchCommand, PutCommand, GetCommand, TopicsCommand, TopicShowCommand,
+    TopicSetCommand, TopicDeleteCommand, SessionsCommand, SessionShowCommand, SessionKickCommand,
+    StatusCommand, ClusterCommand, NodeShowCommand, NodeDrainCommand, WaitCommand, TopCommand,
+    BenchCommand, ReplayBenchCommand, BackupCommand, RestoreCommand, WhoAmICommand, CanCommand,
+    CompletionCommand, ClusterReplaceCommand, ClusterChangeCommand, ClusterCopiesCommand,
+    ClusterBalanceCommand, ClusterRecoverCommand, MembersCommand, JoinCommand, RequestCommand,
+    ReplyCommand, GroupsCommand, GroupCommand, DeadLettersCommand, RulesCommand, DiskCommand,
+    SubscriptionsCommand, WhyCommand, ContextCommand>;
 
 struct Invocation {
   GlobalOptions global;
   Command command;
   // What is probably meant otherwise, and allowed. Mostly empty.
   std::string remark;
+  // Those that a context holds, as the command line gives them.
+  Context given{};
 };
 
 }  // namespace belfry::cli

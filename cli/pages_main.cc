@@ -25,7 +25,9 @@ int Main(int argc, char** argv) {
   const std::string folder = argv[1];
   const CommandReference belfry = ReadCommandReference();
   if (WriteFile(folder + "/belfry.1", ManualPage(belfry, kVersionText)) &&
-      WriteFile(folder + "/belfry.bash", BashCompletion(belfry))) {
+      WriteFile(folder + "/belfry.bash", BashCompletion(belfry)) &&
+      WriteFile(folder + "/_belfry", ZshCompletion()) &&
+      WriteFile(folder + "/belfry.fish", FishCompletion())) {
     return 0;
   }
   std::fprintf(stderr, "belfry_pages: cannot write to %s; check that it is a directory\n",
@@ -36,5 +38,5 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace belfry::cli
 
-// Run by the build: writes belfry.1 and belfry.bash.
+// Run by the build: writes belfry.1 and the completion scripts.
 int main(int argc, char** argv) { return belfry::cli::Main(argc, argv); }

@@ -49,7 +49,7 @@ int RunReplayBench(const GlobalOptions& global, const ReplayBenchCommand& comman
   if (text.back() == '\n') text.pop_back();
   if (!Printer().Line(text)) return Fail(kCannotWrite);
   if (result->published == 0) return Fail("no messages were stored; check the broker's log");
-  if (Status gone = (*admin)->DeleteTopic(plan.name(), global.timeout); !gone.ok()) {
+  if (Status gone = (*admin)->DeleteTopic(plan.name(), global.timeout).status(); !gone.ok()) {
     return Fail(
         fmt::format("cannot delete the benchmark topic {}: {}", plan.name(), AdminProblem(gone)));
   }

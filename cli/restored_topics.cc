@@ -139,8 +139,8 @@ Status RestoredTopics::Select(const GlobalOptions& backup) {
   const auto admin = Admin::Create(backup);
   if (!admin.ok()) return admin.status();
   std::vector<std::string> others;
-  const Status listed = (*admin)->ListTopics(
-      "", /*cluster=*/false, backup.timeout, [&](const v1::TopicStatus& topic) {
+  const Status listed =
+      (*admin)->ListTopics(TopicsMatching(""), backup.timeout, [&](const v1::TopicStatus& topic) {
         if (!topic.has_log()) return true;
         if (Matches({FilterKind::kWildcard, command_.filter}, topic.topic())) {
           topics_.push_back({.name = topic.topic(), .floor = topic.log().floor()});

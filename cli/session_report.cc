@@ -26,18 +26,24 @@ std::string StateText(const v1::SessionStatus& session) {
 }
 
 std::vector<Table::Column> SessionColumns() {
-  return {{"SESSION"},      {"NODE"},        {"STATE"},        {"SUBS", true},
-          {"QUEUED", true}, {"BYTES", true}, {"OLDEST", true}, {"LOST", true},
-          {"AGE", true},    {"CLIENT"},      {"ADDRESS"}};
+  return {
+      {"SESSION"},     {"NODE"},         {"STATE"},      {"SUBS", true},      {"QUEUED", true},
+      {"BYTES", true}, {"OLDEST", true}, {"LOST", true}, {"IN CLIENT", true}, {"LOST THERE", true},
+      {"AGE", true},   {"CLIENT"},       {"ADDRESS"}};
 }
 
 void AddTo(Table& table, const v1::SessionStatus& session) {
-  table.Add({session.session_id(), TerminalText(session.node_id()), StateText(session),
-             fmt::format("{}", session.subscriptions()),
-             fmt::format("{}", session.queued_messages()), BytesText(session.queued_bytes()),
-             OldestText(session), fmt::format("{}", session.dropped()), AgeText(session.age_ms()),
-             TerminalText(session.client_id()), TerminalText(session.address())},
-            session.slow());
+  const auto reported = [&session](uint64_t count) {
+    return session.has_client_queued() ? fmt::format("{}", count) : "-";
+  };
+  table.Add(
+      {session.session_id(), TerminalText(session.node_id()), StateText(session),
+       fmt::format("{}", session.subscriptions()), fmt::format("{}", session.queued_messages()),
+       BytesText(session.queued_bytes()), OldestText(session), fmt::format("{}", session.dropped()),
+       reported(session.client_queued()), reported(session.client_dropped()),
+       AgeText(session.age_ms()), TerminalText(session.client_id()),
+       TerminalText(session.address())},
+      session.slow());
 }
 
 std::string SessionText(const v1::SessionStatus& session, const Style& style) {
@@ -69,6 +75,12 @@ std::string SessionText(const v1::SessionStatus& session, const Style& style) {
   const std::string lost = fmt::format("{} lost", session.dropped());
   text += fmt::format("delivered       {}, {}\n", Plural(session.delivered(), "message"),
                       session.dropped() > 0 ? style.Red(lost) : lost);
+  if (session.has_client_queued()) {
+    const std::string dropped = fmt::format("{} dropped", session.client_dropped());
+    text += fmt::format("in the client   {} waiting for handlers, {}\n",
+                        Plural(session.client_queued(), "message"),
+                        session.client_dropped() > 0 ? style.Red(dropped) : dropped);
+  }
   return text;
 }
 
@@ -96,7 +108,13 @@ std::string SessionJson(const v1::SessionStatus& session) {
   } else {
     json.Text("incarnation", fmt::format("{}", session.incarnation()));
   }
-  return json.TextOrNull("node", session.node_id()).Line();
+  const auto reported = [&session](uint64_t count) {
+    return session.has_client_queued() ? std::optional(count) : std::nullopt;
+  };
+  return json.TextOrNull("node", session.node_id())
+      .OptionalNumber("client_queued", reported(session.client_queued()))
+      .OptionalNumber("client_dropped", reported(session.client_dropped()))
+      .Line();
 }
 
 }  // namespace belfry::cli

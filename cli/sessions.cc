@@ -3,14 +3,17 @@
 #include <unistd.h>
 
 #include <string>
+#include <vector>
 
 #include "cli/admin.h"
 #include "cli/admin_problem.h"
 #include "cli/commands.h"
+#include "cli/delivery_report.h"
 #include "cli/json_writer.h"
 #include "cli/list_printer.h"
 #include "cli/printer.h"
 #include "cli/session_report.h"
+#include "cli/subscriptions.h"
 #include "cli/text.h"
 
 namespace belfry::cli {
@@ -31,43 +34,79 @@ std::string NodeOf(Admin& admin, const SessionKickCommand& command, Duration pat
   return "";
 }
 
+// By an id, or else by the name of a client or user.
+StatusOr<std::vector<v1::SessionStatus>> FindSessions(Admin& admin, const std::string& name,
+                                                      Duration patience) {
+  Status none = NotFound(fmt::format(
+      "found no session of the client or user {0}; belfry why {0} TOPIC says when it left",
+      TerminalText(name)));
+  if (ParseSessionId(name).ok()) {
+    const auto session = admin.GetSession(name, patience);
+    if (session.ok()) return std::vector{*session};
+    none = session.status();
+    if (none.code() != StatusCode::kNotFound) return none;
+  }
+  v1::ListSessionsRequest request;
+  request.set_cluster(true);
+  request.set_client(name);
+  std::vector<v1::SessionStatus> found;
+  const Status listed = admin.ListSessions(request, patience, [&](const v1::SessionStatus& one) {
+    if (one.missing_nodes().empty()) found.push_back(one);
+    if (!ParseSessionId(name).ok()) TellMissing("sessions", one.missing_nodes());
+    return true;
+  });
+  if (!listed.ok() || found.empty()) return listed.ok() ? none : listed;
+  return found;
+}
+
 }  // namespace
 
 int RunSessions(const GlobalOptions& global, const SessionsCommand& command) {
   auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
-  ListPrinter list(global, SessionColumns());
+  ListPrinter list(global, SessionColumns(), command.limit);
+  v1::ListSessionsRequest request;
+  request.set_slow_only(command.slow_only);
+  request.set_cluster(!command.local);
+  request.set_client(command.client);
   v1::SessionStatus missing;
-  const Status status = (*admin)->ListSessions(
-      command.slow_only, !command.local, global.timeout, [&](const v1::SessionStatus& session) {
-        if (session.missing_nodes_size() != 0) {
-          missing = session;
-          return true;
-        }
-        return global.json ? list.Json(SessionJson(session))
-                           : list.Row([&](Table& table) { AddTo(table, session); });
+  const Status status =
+      (*admin)->ListSessions(request, global.timeout, [&](const v1::SessionStatus& session) {
+        if (session.missing_nodes().empty()) return list.Add(session, SessionJson);
+        missing = session;
+        return true;
       });
   if (!list.End()) return Fail(kCannotWrite);
   if (!status.ok()) return Fail(AdminProblem(status));
   if (!global.json && list.count() == 0) {
     Remark(command.slow_only ? "# no slow sessions" : "# no sessions");
   }
-  for (const v1::MissingNode& node : missing.missing_nodes()) {
-    Remark(fmt::format("# sessions on node {} are not listed: {}", TerminalText(node.node_id()),
-                       TerminalText(node.reason())));
-  }
+  TellMissing("sessions", missing.missing_nodes());
   return 0;
 }
 
 int RunSessionShow(const GlobalOptions& global, const SessionShowCommand& command) {
   auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
-  const auto session = (*admin)->GetSession(command.session_id, global.timeout);
-  if (!session.ok()) return Fail(AdminProblem(session.status()));
+  const auto sessions = FindSessions(**admin, command.session_id, global.timeout);
+  if (!sessions.ok()) return Fail(AdminProblem(sessions.status()));
   const Style style = Style::For(STDOUT_FILENO, global);
-  return PrintBlock(global.json ? SessionJson(*session) : SessionText(*session, style))
-             ? 0
-             : Fail(kCannotWrite);
+  for (const v1::SessionStatus& session : *sessions) {
+    SomeSubscriptions filters(**admin, "", session.session_id(), command.limit, global.timeout);
+    // Only the session's own node matters.
+    std::erase_if(filters.missing, [&](auto& node) { return node.node_id() != session.node_id(); });
+    std::string text = &session == &sessions->front() ? "" : "\n";
+    text += SessionText(session, style);
+    for (const v1::SubscriptionStatus& one : filters.list) {
+      text += fmt::format("{:<16}{}\n", &one == &filters.list.front() ? "filters" : "",
+                          FilterText(one));
+    }
+    if (!PrintBlock(global.json ? filters.AddedTo(SessionJson(session), "filters") : text)) {
+      return Fail(kCannotWrite);
+    }
+    filters.TellRest("belfry subscriptions --client " + session.session_id());
+  }
+  return 0;
 }
 
 int RunSessionKick(const GlobalOptions& global, const SessionKickCommand& command) {

@@ -192,8 +192,8 @@ void SubRun::OnWork(const Message& message) {
   MessageFields fields = FieldsOf(message);
   fields.tries = message.tries();
   // Not buffered, because the message is done when this returns.
-  const bool printed =
-      printer_.Line(global_.json ? MessageJson(fields) : MessageText(fields, style_));
+  const bool printed = printer_.Line(global_.json ? MessageJson(fields)
+                                                  : MessageLine(fields, command_.form, style_));
   if (printed) tally_.AddMessage();
   if (printed && !(left_ && --*left_ == 0)) return;
   {
@@ -227,7 +227,7 @@ void SubRun::OnState(const StateChange& change) {
 void SubRun::OnMessage(size_t index, const Message& message) {
   if (left_ == uint64_t{0} || !IsFirstMatch(index, message.topic())) return;
   const MessageFields fields = FieldsOf(message);
-  Print(global_.json ? MessageJson(fields) : MessageText(fields, style_));
+  Print(global_.json ? MessageJson(fields) : MessageLine(fields, command_.form, style_));
   tally_.AddMessage();
   if (left_ && --*left_ == 0) End("");
 }
@@ -242,7 +242,7 @@ void SubRun::OnGap(size_t index, const Gap& gap) {
                 [&](const TopicGap& topic) { return !IsFirstMatch(index, topic.topic); });
   if (shown.topics.empty() && !gap.topics.empty()) return;
   for (const std::string& line : global_.json ? GapJson(shown) : GapText(shown, style_)) {
-    Print(line);
+    command_.form.raw ? Tell(line, "") : Print(line);
   }
   tally_.AddGap(shown);
 }

@@ -20,5 +20,7 @@ size_t PlainLength(std::string_view text);
 // marks that reverse the direction of writing, and bytes that are not UTF-8, are shown as \n, \r,
 // \xHH or \u{HHHH}; a backslash as two. So what is shown says exactly what the bytes were.
 std::string TerminalText(std::string_view bytes);
+// The same for a cell of a table, which is never empty.
+inline std::string OrDash(std::string_view bytes) { return bytes.empty() ? "-" : TerminalText(bytes); }
 
 }  // namespace belfry::cli

@@ -116,7 +116,7 @@ int RunTop(const GlobalOptions& global, const TopCommand& command) {
   Interrupt interrupt(on_screen);
   auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
-  TopFeed feed(*std::move(admin), command.interval);
+  TopFeed feed(*std::move(admin), command.interval, command.cluster);
   feed.Start(global.timeout, [&interrupt] { interrupt.Wake(); });
   if (!AwaitFirstLook(interrupt)) return 0;
   const TopFeed::Seen seen = feed.Take();

@@ -24,8 +24,10 @@ std::string ProblemOf(const Status& status) {
 
 }  // namespace
 
-TopFeed::TopFeed(std::unique_ptr<Admin> admin, Duration interval)
-    : admin_(std::move(admin)), interval_(interval) {}
+TopFeed::TopFeed(std::unique_ptr<Admin> admin, Duration interval, bool cluster)
+    : admin_(std::move(admin)), interval_(interval) {
+  view_.cluster = cluster;
+}
 
 TopFeed::~TopFeed() {
   {
@@ -76,15 +78,29 @@ Status TopFeed::Look(Duration patience, TopView& view) {
   view.time_unix_us = clock_.WallUnixMicros();
   NodeLook look;
   look.asked = clock_.Now();
-  auto overview = admin_->GetOverview(patience, &look.server);
+  auto overview = view.cluster ? admin_->GetClusterOverview(patience, &look.server)
+                               : admin_->GetOverview(patience, &look.server);
   if (!overview.ok()) return overview.status();
   look.answered = clock_.Now();
-  look.node = overview->node();
-  view.lost_per_s = last_ ? LostPerSecond(*last_, look) : std::nullopt;
-  view.cpu_percent = last_ ? CpuPercent(*last_, look) : std::nullopt;
+  view.lost_per_s = view.cpu_percent = std::nullopt;
+  const auto add = [](std::optional<double>& sum, std::optional<double> rate) {
+    if (rate) sum = sum.value_or(0) + *rate;
+  };
+  std::map<std::string, NodeLook> looks;
+  for (const v1::NodeStatus& node : NodesOf(*overview, view.cluster)) {
+    NodeLook& now = looks[node.node_id()] = look;
+    now.node = node;
+    // Other nodes have told their figures a moment ago, so their own clocks count.
+    if (view.cluster)
+      now.asked = now.answered = Instant(std::chrono::milliseconds(node.uptime_ms()));
+    const auto before = last_.find(node.node_id());
+    if (before == last_.end()) continue;
+    add(view.lost_per_s, LostPerSecond(before->second, now));
+    add(view.cpu_percent, CpuPercent(before->second, now));
+  }
   view.server = look.server;
   view.overview = *std::move(overview);
-  last_ = std::move(look);
+  last_ = std::move(looks);
   return Status();
 }
 

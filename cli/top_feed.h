@@ -8,6 +8,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -30,7 +31,7 @@ class TopFeed {
     TopView view;
   };
 
-  TopFeed(std::unique_ptr<Admin> admin, Duration interval);
+  TopFeed(std::unique_ptr<Admin> admin, Duration interval, bool cluster = false);
   ~TopFeed();
 
   // The first look has that much patience, the others little. `on_look` is called once for each.
@@ -51,7 +52,8 @@ class TopFeed {
   std::function<void()> on_look_;
   // Of the thread that looks.
   TopView view_;
-  std::optional<NodeLook> last_;
+  // By node.
+  std::map<std::string, NodeLook> last_;
   Mutex mutex_;
   Condition changed_;
   std::optional<Seen> seen_ BELFRY_GUARDED_BY(mutex_);

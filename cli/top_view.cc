@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/amount_text.h"
+#include "cli/delivery_report.h"
 #include "cli/display_width.h"
 #include "cli/event_format.h"
 #include "cli/json_writer.h"
@@ -48,25 +49,46 @@ std::vector<std::string> CellsOf(const v1::SessionStatus& session) {
   return {fmt::format("{}", session.queued_messages()),
           BytesText(session.queued_bytes()),
           session.queued_messages() == 0 ? "-" : AgeText(session.oldest_ms()),
-          fmt::format("{}", session.dropped()),
+          fmt::format("{}", session.dropped() + session.client_dropped()),
           StateText(session),
           session.session_id(),
           TerminalText(session.client_id())};
 }
 
+// The node that answers, with the figures of all.
+v1::NodeStatus SumsOf(const TopView& view) {
+  v1::NodeStatus sums = view.overview.node();
+  const std::vector<v1::NodeStatus> nodes = NodesOf(view.overview, view.cluster);
+  const auto sum = [&nodes](auto read) {
+    decltype((nodes.front().*read)()) all = 0;
+    for (const v1::NodeStatus& node : nodes) all += (node.*read)();
+    return all;
+  };
+  using Node = v1::NodeStatus;
+  sums.set_messages_in_per_s(sum(&Node::messages_in_per_s));
+  sums.set_deliveries_out_per_s(sum(&Node::deliveries_out_per_s));
+  sums.set_dropped(sum(&Node::dropped));
+  sums.set_client_dropped(sum(&Node::client_dropped));
+  sums.set_conflated(sum(&Node::conflated));
+  sums.set_connections(sum(&Node::connections));
+  sums.set_sessions(sum(&Node::sessions));
+  sums.set_sessions_parked(sum(&Node::sessions_parked));
+  sums.set_subscriptions(sum(&Node::subscriptions));
+  sums.set_memory_used(sum(&Node::memory_used));
+  sums.set_memory_limit(sum(&Node::memory_limit));
+  return sums;
+}
+
 class Screen {
  public:
   Screen(const TopView& view, ScreenSize size, const Style& style)
-      : view_(view),
-        overview_(view.overview),
-        node_(view.overview.node()),
-        size_(size),
-        style_(style) {}
+      : view_(view), overview_(view.overview), node_(SumsOf(view)), size_(size), style_(style) {}
 
   std::vector<std::string> Lines() {
     AddHead();
     if (overview_.has_node()) {
       AddFigures();
+      if (view_.cluster) AddNodes();
       AddTables();
     }
     if (comfortable()) {
@@ -88,7 +110,12 @@ class Screen {
   }
 
   void AddHead() {
-    if (overview_.has_node()) {
+    if (overview_.has_node() && view_.cluster) {
+      Add(fmt::format("belfry top   {} of cluster {}, through {}",
+                      Plural(NodesOf(overview_, true).size(), "node"),
+                      TerminalText(node_.cluster_id()), TerminalText(view_.server)),
+          &Style::Bold);
+    } else if (overview_.has_node()) {
       const int nodes = overview_.nodes_size();
       Add(fmt::format("belfry top   node {} at {}{}   {}   up {}", TerminalText(node_.node_id()),
                       TerminalText(view_.server),
@@ -106,9 +133,12 @@ class Screen {
   }
 
   void AddFigures() {
-    Add(fmt::format("in {:.1f}/s   out {:.1f}/s   lost {}{}{}", node_.messages_in_per_s(),
+    Add(fmt::format("in {:.1f}/s   out {:.1f}/s   lost {}{}{}{}", node_.messages_in_per_s(),
                     node_.deliveries_out_per_s(), node_.dropped(),
                     view_.lost_per_s ? fmt::format(" ({:.0f}/s)", *view_.lost_per_s) : "",
+                    node_.client_dropped() > 0
+                        ? fmt::format("   lost in clients {}", node_.client_dropped())
+                        : "",
                     node_.conflated() > 0 ? fmt::format("   replaced {}", node_.conflated()) : ""),
         view_.lost_per_s.value_or(0) > 0 ? &Style::Yellow : nullptr);
     Add(fmt::format("{}, {} ({} waiting for their client), {}",
@@ -116,6 +146,30 @@ class Screen {
                     node_.sessions_parked(), Plural(node_.subscriptions(), "subscription")));
     Add(fmt::format("memory {}   CPU {}", MemoryText(node_),
                     view_.cpu_percent ? fmt::format("{:.0f} %", *view_.cpu_percent) : "-"));
+  }
+
+  // They get at most a third of the screen.
+  void AddNodes() {
+    for (const v1::MissingNode& node : overview_.missing_nodes()) {
+      Add(TerminalText(fmt::format("node {} is missing: {}", node.node_id(), node.reason())),
+          &Style::Yellow);
+    }
+    if (comfortable()) lines_.emplace_back();
+    Table table({{"IN/S", true},
+                 {"OUT/S", true},
+                 {"SESSIONS", true},
+                 {"LOST", true},
+                 {"MEMORY", true},
+                 {"NODE"}},
+                Style());
+    for (const v1::NodeStatus& node : NodesOf(overview_, true)) {
+      if (table.rows() >= size_.rows / 3) break;
+      table.Add({fmt::format("{:.1f}", node.messages_in_per_s()),
+                 fmt::format("{:.1f}", node.deliveries_out_per_s()),
+                 fmt::format("{}", node.sessions()), fmt::format("{}", node.dropped()),
+                 BytesText(node.memory_used()), TerminalText(node.node_id())});
+    }
+    AddTable(table, "", "");
   }
 
   // Both tables share what is left of the screen; what one does not need is the other's.
@@ -175,7 +229,7 @@ class Screen {
 
   const TopView& view_;
   const v1::Overview& overview_;
-  const v1::NodeStatus& node_;
+  const v1::NodeStatus node_;
   const ScreenSize size_;
   const Style& style_;
   std::vector<std::string> lines_;
@@ -192,6 +246,11 @@ std::string ListJson(const google::protobuf::RepeatedPtrField<Item>& items,
 }
 
 }  // namespace
+
+std::vector<v1::NodeStatus> NodesOf(const v1::Overview& overview, bool cluster) {
+  if (!cluster || overview.statuses().empty()) return {overview.node()};
+  return {overview.statuses().begin(), overview.statuses().end()};
+}
 
 std::vector<std::string> TopScreen(const TopView& view, ScreenSize size, const Style& style) {
   return Screen(view, size, style).Lines();
@@ -216,6 +275,13 @@ std::string TopJson(const TopView& view) {
         .Line();
   }
   json.Raw("node", NodeJson(view.overview.node(), view.server));
+  if (view.cluster) {
+    const auto node_json = [&view](const v1::NodeStatus& node) {
+      return NodeJson(node, view.server);
+    };
+    json.Raw("nodes", JsonArray(NodesOf(view.overview, true), node_json))
+        .Raw("missing_nodes", JsonArray(view.overview.missing_nodes(), MissingNodeJson));
+  }
   for (const auto& [name, value] :
        {std::pair{"lost_per_s", view.lost_per_s}, std::pair{"cpu_percent", view.cpu_percent}}) {
     if (value) {

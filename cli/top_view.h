@@ -24,6 +24,8 @@ struct TopView {
   // Which of --server answered, and with what. Empty until one has answered once.
   std::string server;
   v1::Overview overview;
+  // Its lists are of all nodes, and so are the rates below.
+  bool cluster = false;
   // Since the look before; unset at the first one.
   std::optional<double> lost_per_s;
   std::optional<double> cpu_percent;
@@ -33,6 +35,9 @@ struct ScreenSize {
   size_t rows = 24;
   size_t columns = 80;
 };
+
+// Those that the view covers.
+std::vector<v1::NodeStatus> NodesOf(const v1::Overview& overview, bool cluster);
 
 // At most as many lines as rows, each at most as wide as the screen.
 std::vector<std::string> TopScreen(const TopView& view, ScreenSize size, const Style& style);

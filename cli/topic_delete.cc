@@ -9,23 +9,26 @@
 
 #include "cli/admin.h"
 #include "cli/admin_problem.h"
+#include "cli/amount_text.h"
 #include "cli/commands.h"
 #include "cli/json_writer.h"
 #include "cli/printer.h"
 #include "cli/question.h"
 #include "cli/text.h"
+#include "cli/topic_report.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::cli {
 namespace {
 
 // Those that have a log.
-StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const std::string& filter,
+StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const TopicDeleteCommand& command,
                                                 Duration patience) {
+  const std::string& filter = command.topic;
   std::vector<std::string> topics;
   bool is_incomplete = false;
-  const Status listed =
-      admin.ListTopics(filter, /*cluster=*/true, patience, [&](const v1::TopicStatus& status) {
+  const Status listed = admin.ListTopics(
+      TopicsMatching(filter, command.glob), patience, [&](const v1::TopicStatus& status) {
         is_incomplete = is_incomplete || status.replay_incomplete();
         const bool is_meant = !IsOwnTopic(status.topic()) || IsOwnTopic(filter);
         if (status.has_log() && is_meant) topics.push_back(status.topic());
@@ -37,6 +40,19 @@ StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const std::string&
       "some shards did not list their topics, so nothing was deleted; check belfry status");
 }
 
+std::string DeletedLine(const std::string& topic, const v1::DeleteTopicResponse& deleted,
+                        bool json) {
+  const v1::TopicLog& log = deleted.log();
+  if (!json) return "deleted: topic " + TerminalText(topic);
+  JsonObject line;
+  line.Text("topic", topic).Bool("deleted", true);
+  if (!deleted.has_log()) return line.Line();
+  return line.Number("messages", log.head() - log.floor())
+      .Number("bytes", log.bytes())
+      .Number("values", log.values())
+      .Line();
+}
+
 }  // namespace
 
 int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& command) {
@@ -46,9 +62,9 @@ int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& comman
   }
   auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
+  const bool is_filter = command.wildcard || command.glob;
   const StatusOr<std::vector<std::string>> topics =
-      command.wildcard ? StoredTopics(**admin, command.topic, global.timeout)
-                       : std::vector{command.topic};
+      is_filter ? StoredTopics(**admin, command, global.timeout) : std::vector{command.topic};
   if (!topics.ok()) return Fail(AdminProblem(topics.status()));
   const std::string shown = TerminalText(command.topic);
   if (topics->empty()) {
@@ -56,22 +72,27 @@ int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& comman
     return 0;
   }
   const std::string what =
-      command.wildcard
-          ? fmt::format("all topics that match {} ({} now) and their", shown, topics->size())
-          : fmt::format("topic {} and all of its", shown);
+      is_filter ? fmt::format("all topics that match {} ({} now) and their", shown, topics->size())
+                : fmt::format("topic {} and all of its", shown);
   if (!command.yes && !Confirmed(fmt::format("Delete {} stored messages on {}?", what,
                                              fmt::join(global.servers, " or ")))) {
     return Fail("nothing was deleted; answer y to delete the topic");
   }
+  uint64_t count = 0;
+  v1::TopicLog total;
   for (const std::string& topic : *topics) {
-    const Status status = (*admin)->DeleteTopic(topic, global.timeout);
+    const auto deleted = (*admin)->DeleteTopic(topic, global.timeout);
     // It may have gone since it was listed.
-    if (command.wildcard && status.code() == StatusCode::kNotFound) continue;
-    if (!status.ok()) return Fail(AdminProblem(status));
-    if (!PrintBlock(global.json ? JsonObject().Text("topic", topic).Bool("deleted", true).Line()
-                                : fmt::format("deleted: topic {}", TerminalText(topic)))) {
-      return Fail(kCannotWrite);
-    }
+    if (is_filter && deleted.status().code() == StatusCode::kNotFound) continue;
+    if (!deleted.ok()) return Fail(AdminProblem(deleted.status()));
+    if (!PrintBlock(DeletedLine(topic, *deleted, global.json))) return Fail(kCannotWrite);
+    ++count;
+    total.set_head(total.head() + deleted->log().head() - deleted->log().floor());
+    total.set_bytes(total.bytes() + deleted->log().bytes());
+    total.set_values(total.values() + deleted->log().values());
+  }
+  if (count != 0 && !global.json) {
+    Remark(fmt::format("# deleted {} with {}", Plural(count, "topic"), ContentsText(total)));
   }
   return 0;
 }

@@ -201,4 +201,59 @@ std::string TopicJson(const v1::TopicStatus& topic) {
       .Line();
 }
 
+std::vector<Table::Column> RuleColumns() { return {{"MATCH"}, {"KIND"}, {"FROM"}, {"SETTINGS"}}; }
+
+void AddTo(Table& table, const v1::TopicRuleStatus& rule) {
+  const v1::TopicSettings& set = rule.settings();
+  const bool is_live = set.replay() == "none";
+  // A rule with all fields has most of them at their defaults.
+  const bool is_whole = set.has_replay() && set.has_retain_bytes() && set.has_keys();
+  std::string text = set.has_replay() ? "replay=" + TerminalText(set.replay()) : "";
+  const auto add = [&](const char* name, bool is_set, bool is_default, const std::string& value) {
+    if (is_live || !is_set || (is_whole && is_default)) return;
+    text += fmt::format("{}{}={}", text.empty() ? "" : " ", name, value);
+  };
+  const auto add_limit = [&](const char* name, bool is_set, uint64_t limit, std::string value) {
+    add(name, is_set, limit == 0, limit == 0 ? "none" : std::move(value));
+  };
+  add("durability", set.has_durability() && set.replay() != "memory", set.durability() == "sync",
+      TerminalText(set.durability()));
+  add("replicas", set.has_replicas(), set.replicas() <= 1, fmt::format("{}", set.replicas()));
+  add_limit("retain_age", set.has_retain_age_ms(), set.retain_age_ms(),
+            FormatDuration(std::chrono::milliseconds(set.retain_age_ms())));
+  add_limit("retain_bytes", set.has_retain_bytes(), set.retain_bytes(),
+            FormatSize(set.retain_bytes()));
+  add_limit("retain_messages", set.has_retain_messages(), set.retain_messages(),
+            fmt::format("{}", set.retain_messages()));
+  add_limit("keys", set.has_keys(), set.keys(), fmt::format("{}", set.keys()));
+  table.Add({TerminalText(rule.filter()),
+             rule.kind() == "literal" ? "topic" : TerminalText(rule.kind()),
+             rule.source() == "configuration" ? "configuration" : "run time", text});
+}
+
+std::string RuleJson(const v1::TopicRuleStatus& rule) {
+  const v1::TopicSettings& set = rule.settings();
+  const auto given = [](bool is_set, uint64_t number) {
+    return is_set ? std::optional(number) : std::nullopt;
+  };
+  return JsonObject()
+      .Text("filter", rule.filter())
+      .Text("kind", rule.kind())
+      .Text("source", rule.source())
+      .TextOrNull("replay", set.replay())
+      .TextOrNull("durability", set.durability())
+      .OptionalNumber("retain_age_ms", given(set.has_retain_age_ms(), set.retain_age_ms()))
+      .OptionalNumber("retain_bytes", given(set.has_retain_bytes(), set.retain_bytes()))
+      .OptionalNumber("retain_messages", given(set.has_retain_messages(), set.retain_messages()))
+      .OptionalNumber("replicas", given(set.has_replicas(), set.replicas()))
+      .OptionalNumber("keys", given(set.has_keys(), set.keys()))
+      .Line();
+}
+
+std::string ContentsText(const v1::TopicLog& log) {
+  return fmt::format("{}, {}{}", Plural(log.head() - log.floor(), "message"),
+                     BytesText(log.bytes()),
+                     log.values() == 0 ? "" : ", " + Plural(log.values(), "key"));
+}
+
 }  // namespace belfry::cli

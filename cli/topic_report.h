@@ -31,4 +31,11 @@ std::string TopicJson(const v1::TopicStatus& topic);
 // What to say when a list holds incomplete numbers.
 extern const char kTopicsIncomplete[];
 
+std::vector<Table::Column> RuleColumns();
+void AddTo(Table& table, const v1::TopicRuleStatus& rule);
+std::string RuleJson(const v1::TopicRuleStatus& rule);
+
+// "3 messages, 1.5 KiB".
+std::string ContentsText(const v1::TopicLog& log);
+
 }  // namespace belfry::cli

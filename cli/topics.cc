@@ -11,9 +11,12 @@
 #include "cli/admin_problem.h"
 #include "cli/cluster_report.h"
 #include "cli/commands.h"
+#include "cli/delivery_report.h"
 #include "cli/list_printer.h"
 #include "cli/printer.h"
+#include "cli/subscriptions.h"
 #include "cli/text.h"
+#include "cli/topic_order.h"
 #include "cli/topic_report.h"
 #include "common/clock.h"
 
@@ -59,19 +62,31 @@ void TellAbsentNodes(Admin& admin, Duration patience, const v1::TopicStatus& mis
 int RunTopics(const GlobalOptions& global, const TopicsCommand& command) {
   auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
-  ListPrinter list(global, TopicColumns());
+  ListPrinter list(global, command.by_prefix ? PrefixColumns() : TopicColumns(), command.limit);
+  const auto print = [&](const v1::TopicStatus& topic) {
+    return global.json ? list.Json(TopicJson(topic))
+                       : list.Row([&](Table& table) { AddTo(table, topic, NowUnixMs()); });
+  };
+  v1::ListTopicsRequest request = TopicsMatching(command.filter, command.glob);
+  request.set_cluster(!command.local);
+  request.set_after(command.after);
+  TopicOrder order(command);
   bool incomplete = false;
   v1::TopicStatus missing;
-  const Status status = (*admin)->ListTopics(
-      command.filter, !command.local, global.timeout, [&](const v1::TopicStatus& topic) {
+  const Status status =
+      (*admin)->ListTopics(request, global.timeout, [&](const v1::TopicStatus& topic) {
         if (topic.missing_nodes_size() != 0) {
           missing = topic;
           return true;
         }
         incomplete = incomplete || topic.incomplete();
-        return global.json ? list.Json(TopicJson(topic))
-                           : list.Row([&](Table& table) { AddTo(table, topic, NowUnixMs()); });
+        if (command.order == TopicsCommand::Order::kName && !command.by_prefix) return print(topic);
+        order.Add(topic);
+        return true;
       });
+  for (const TopicTotal& total : status.ok() ? order.Take() : std::vector<TopicTotal>()) {
+    if (!(command.by_prefix ? list.Add(total, PrefixJson) : print(total.sums))) break;
+  }
   if (!list.End()) return Fail(kCannotWrite);
   if (!status.ok()) return Fail(AdminProblem(status));
   if (!global.json && list.count() == 0) {
@@ -90,11 +105,34 @@ int RunTopicShow(const GlobalOptions& global, const TopicShowCommand& command) {
   const auto topic = (*admin)->GetTopic(command.topic, /*cluster=*/true, global.timeout);
   if (!topic.ok()) return Fail(AdminProblem(topic.status()));
   const Style style = Style::For(STDOUT_FILENO, global);
-  if (!PrintBlock(global.json ? TopicJson(*topic) : TopicText(*topic, NowUnixMs(), style))) {
+  const SomeSubscriptions subscribers(**admin, command.topic, "", command.limit, global.timeout);
+  std::string text = TopicText(*topic, NowUnixMs(), style);
+  Table table(SubscriptionColumns(), style);
+  for (const v1::SubscriptionStatus& one : subscribers.list) AddTo(table, one);
+  if (table.rows() != 0) text += fmt::format("\n{}\n", fmt::join(table.Take(), "\n"));
+  if (!PrintBlock(global.json ? subscribers.AddedTo(TopicJson(*topic), "subscriptions") : text)) {
     return Fail(kCannotWrite);
   }
+  subscribers.TellRest("belfry subscriptions " + TerminalText(command.topic));
   if (topic->incomplete() && !global.json) WarnOfIncomplete();
   for (const v1::MissingNode& node : topic->missing_nodes()) TellNotCounted(node);
+  return 0;
+}
+
+int RunRules(const GlobalOptions& global, const RulesCommand& command) {
+  auto admin = Admin::Create(global);
+  if (!admin.ok()) return Fail(MessageOf(admin.status()));
+  ListPrinter list(global, RuleColumns(), command.limit);
+  v1::TopicRuleStatus last;
+  const Status status = (*admin)->ListTopicRules(global.timeout, [&](const auto& rule) {
+    if (rule.missing_nodes().empty()) return list.Add(rule, RuleJson);
+    last = rule;
+    return true;
+  });
+  if (!list.End()) return Fail(kCannotWrite);
+  if (!status.ok()) return Fail(AdminProblem(status));
+  if (!global.json && list.count() == 0) Remark("# no rules, so all topics are live");
+  TellMissing("changes that were made only", last.missing_nodes());
   return 0;
 }
 

@@ -14,12 +14,6 @@ std::optional<std::string> IdOf(const std::optional<Position>& position) {
   return position ? std::optional(MessageId(*position)) : std::nullopt;
 }
 
-// `line` and the fields of `more`.
-std::string Joined(std::string line, const JsonObject& more) {
-  line.back() = ',';
-  return line + more.Line().substr(1);
-}
-
 std::string ConditionProblem(const PutCommand& command, const PublishOutcome& outcome) {
   const std::string key = TerminalText(command.key);
   if (!outcome.position) {
@@ -37,7 +31,9 @@ std::string ValueText(const MessageFields& value) {
 }
 
 std::string ValueJson(const MessageFields& value) {
-  return Joined(MessageJson(value), JsonObject().OptionalText("id", IdOf(value.position)));
+  const std::string message = MessageJson(value);
+  // A message with a position has its id already.
+  return value.position ? message : JsonObject().Fields(message).Null("id").Line();
 }
 
 std::string ChangeText(const AddOutcome& outcome) {
@@ -54,7 +50,7 @@ std::string ChangeJson(const AddOutcome& outcome) {
   } else {
     more.Null("sum");
   }
-  return Joined(OutcomeJson(outcome, std::nullopt), more);
+  return JsonObject().Fields(OutcomeJson(outcome, std::nullopt)).Fields(more.Line()).Line();
 }
 
 std::string ChangeProblem(const PutCommand& command, const PublishOutcome& outcome) {

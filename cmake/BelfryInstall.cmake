@@ -39,6 +39,10 @@ if(TARGET belfry_cli)
     DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT broker)
   install(FILES "${PROJECT_BINARY_DIR}/man/belfry.bash" RENAME belfry
     DESTINATION "${CMAKE_INSTALL_DATADIR}/bash-completion/completions" COMPONENT broker)
+  install(FILES "${PROJECT_BINARY_DIR}/man/_belfry"
+    DESTINATION "${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions" COMPONENT broker)
+  install(FILES "${PROJECT_BINARY_DIR}/man/belfry.fish"
+    DESTINATION "${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d" COMPONENT broker)
 endif()
 
 include(BelfryPackage)

@@ -32,7 +32,8 @@ ErrorCode Subscriber::Open(std::string client_id, Duration heartbeat, std::strin
                                 {.client_id = std::move(client_id),
                                  .login = caller_.broad_login(),
                                  .library = std::move(library),
-                                 .heartbeat = heartbeat},
+                                 .heartbeat = heartbeat,
+                                 .narrow_login = is_broad_ ? caller_.login() : nullptr},
                                 &refused);
   return refused;
 }
@@ -48,7 +49,7 @@ void Subscriber::Subscribe(uint32_t id, FilterView filter, core::OverflowPolicy 
                            const core::KeySelection& keys) {
   if (filter.kind == FilterKind::kLiteral && !ClientTopic::Parse(filter.text) &&
       !Shows(filter.text, start.has_value())) {
-    session_->Refuse(id, ErrorCode::kPermissionDenied);
+    session_->Refuse(id, ErrorCode::kPermissionDenied, filter);
   } else if (start) {
     session_->SubscribeReplay(id, filter, overflow, *start, keys);
   } else {
@@ -113,7 +114,10 @@ void Subscriber::Close(ErrorCode reason) {
 
 void Subscriber::End(ErrorCode reason) {
   if (std::exchange(ended_, true)) return;
-  if (session_ != nullptr) session_->Retire();
+  if (session_ != nullptr) {
+    session_->NoteLeaving(reason);
+    session_->Retire();
+  }
   caller_.LeavePlace();
   OnClosed(reason);
 }

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "common/duration.h"
-#include "common/topic/topic.h"
 
 namespace belfry::api {
 namespace {
@@ -66,15 +65,15 @@ StatusOr<TopicSettings> SettingsOf(const v1::TopicSettings& settings) {
 }
 
 StatusOr<store::TopicChange> ChangeOf(const v1::SetTopicRequest& request) {
-  const FilterKind kind = request.wildcard() ? FilterKind::kWildcard : FilterKind::kLiteral;
-  Status valid = ValidateFilter({kind, request.topic()}, kTopicBytesMax);
-  if (!valid.ok()) return valid;
   store::TopicChange change;
   change.name = request.topic();
   change.is_filter = request.wildcard();
+  Status valid = store::ValidateName(change);
+  if (!valid.ok()) return valid;
   change.reset = request.reset();
   change.delete_messages = request.delete_messages();
   change.protect_messages = request.protect_messages();
+  change.is_declaration = request.declaration();
   for (const auto take : {TakeReplay, TakeDurability, TakeRetention}) {
     if (valid = take(request.settings(), change); !valid.ok()) return valid;
   }

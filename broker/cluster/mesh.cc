@@ -392,6 +392,7 @@ void Mesh::SetService(peer::v1::Service service) {
   service.set_logs(ready_);
   service.set_looks(answer_look_ != nullptr);
   service.set_values(true);
+  service.set_glob_rules(true);
   service.set_quiet(is_quiet_ || core::Mutated(core::Mutant::kQuietAfterPublish));
   service.set_region(options_.region);
   service.set_zone(options_.zone);

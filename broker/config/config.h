@@ -213,13 +213,15 @@ struct SecurityConfig {
 
 // One [[topics]] table: what the topics that match keep, unless an earlier one matches them.
 struct TopicRule {
-  // A wildcard filter.
+  // A wildcard filter. A glob after "glob:", if that text is no wildcard filter.
   std::string match;
   // `replicas` is 1 also where the file does not say it.
   TopicSettings settings;
   // As the file has it. 0: as many copies as the cluster keeps usually.
   uint64_t replicas = 0;
   uint64_t keys = 0;
+  // Instead of `match`.
+  std::string glob{};
 
   bool operator==(const TopicRule&) const = default;
 };

@@ -10,7 +10,9 @@
 #include "broker/config/key_table.h"
 #include "broker/config/key_value.h"
 #include "broker/config/origin.h"
+#include "broker/config/topic_tables.h"
 #include "broker/config/value_text.h"
+#include "common/topic/rule_filter.h"
 #include "common/topic/topic_pattern.h"
 #include "common/unix_address.h"
 #include "common/url.h"
@@ -64,19 +66,24 @@ void AddUnexpandedFolder(std::string_view key, const std::string& path, Sentence
 }
 
 void AddShadowedTopics(const Config& config, Sentences& found) {
-  std::vector<TopicPattern> earlier;
-  for (const TopicRule& rule : config.topics) {
-    const auto wider = std::ranges::find_if(earlier, [&](const TopicPattern& pattern) {
-      return pattern.Covers({FilterKind::kWildcard, rule.match});
+  for (auto table = config.topics.begin(); table != config.topics.end(); ++table) {
+    const std::string filter = FilterOf(*table);
+    const auto wider = std::find_if(config.topics.begin(), table, [&](const TopicRule& earlier) {
+      return RuleFilter::Of(FilterOf(earlier)).Covers(RuleFilter::Of(filter));
     });
-    if (wider != earlier.end()) {
+    if (wider != table) {
       found.push_back(
-          fmt::format("[[topics]] match = {} has no effect, because {} comes first and matches all "
-                      "of its topics; put the narrower table first",
-                      Quoted(rule.match), Quoted(wider->text())));
+          fmt::format("[[topics]] {} has no effect, because {} comes first and matches all of its "
+                      "topics; put the narrower table first",
+                      NameOf(*table), NameOf(*wider)));
     }
-    StatusOr<TopicPattern> pattern = TopicPattern::Parse(rule.match);
-    if (pattern.ok() && !rule.match.starts_with(kGlobMark)) earlier.push_back(*std::move(pattern));
+    const bool has_glob_signs = filter.find_first_of("?[") != std::string::npos;
+    if (filter == table->match && (filter.starts_with(kGlobMark) || has_glob_signs)) {
+      const size_t mark = filter.starts_with(kGlobMark) ? kGlobMark.size() : 0;
+      found.push_back(
+          fmt::format("[[topics]] {} is not read as a Redis pattern; for one, write glob = {}",
+                      NameOf(*table), Quoted(filter.substr(mark))));
+    }
   }
 }
 

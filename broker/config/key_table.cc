@@ -280,8 +280,11 @@ const Key kKeys[] = {
 
 const Key kTopicKeys[] = {
     {.name = "topics.match", .kind = KeyKind::kFilter,
-     .field = +[](Config& c) { return &c.topics.back().match; }, .reloadable = true,
-     .doc = "Filter that selects the topics to which this table applies"},
+     .field = +[](Config& c) { return &c.topics.back().match; }, .may_be_empty = true,
+     .reloadable = true, .doc = "Filter that selects the topics to which this table applies"},
+    {.name = "topics.glob", .kind = KeyKind::kGlob,
+     .field = +[](Config& c) { return &c.topics.back().glob; }, .may_be_empty = true,
+     .reloadable = true, .doc = "Redis pattern that selects the topics, instead of match"},
     {.name = "topics.replay", .kind = KeyKind::kChoice,
      .field = +[](Config& c) { return &c.topics.back().settings.replay; }, .reloadable = true,
      .doc = "Where messages are stored for replay, if at all"},

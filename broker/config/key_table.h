@@ -36,6 +36,7 @@ enum class KeyKind {
   kBoolean,
   kChoice,         // one of a few words
   kFilter,         // a wildcard filter
+  kGlob,           // a Redis pattern
   kTopicPatterns,  // a list of rules (topic_pattern.h), where {user} stands for a name
 };
 

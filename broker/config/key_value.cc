@@ -10,11 +10,13 @@
 #include <span>
 
 #include "broker/config/address.h"
+#include "broker/config/topic_tables.h"
 #include "broker/config/upstream_url.h"
 #include "broker/config/value_text.h"
 #include "common/check.h"
 #include "common/quantity.h"
 #include "common/topic/filter.h"
+#include "common/topic/rule_filter.h"
 #include "common/topic/topic.h"
 #include "common/topic/topic_pattern.h"
 #include "common/trimmed.h"
@@ -68,7 +70,9 @@ bool TextIsAllowed(const Key& key, std::string_view text) {
     case KeyKind::kRedis:
       return IsRedisServer(text);
     case KeyKind::kFilter:
-      return ValidateFilter({FilterKind::kWildcard, text}, kTopicBytesMax).ok();
+      return IsPlainText(text) && ValidateRule(FilterOfMatch(text)).ok();
+    case KeyKind::kGlob:
+      return ValidateRuleGlob(text).ok();
     case KeyKind::kTopicPatterns:
       return TopicPattern::Parse(text).ok();
     default:
@@ -264,7 +268,9 @@ std::string AllowedNonEmpty(const Key& key) {
       return ChoicesOf(key);
     case KeyKind::kFilter:
       return "a wildcard filter such as \"orders.eu\", \"orders.*\" (one segment) or \"orders.>\" "
-             "(one or more)";
+             "(one or more); write a Redis pattern as glob = \"chat:*\"";
+    case KeyKind::kGlob:
+      return "a Redis pattern such as \"chat:*\" that does not start with \"belfry.\" or \"$\"";
     case KeyKind::kTopicPatterns:
       return fmt::format(
           "a list of at most {} wildcard filters, such as \"rooms.1\", \"rooms.*\" (one segment) "

@@ -9,6 +9,7 @@
 #include <iterator>
 
 #include "broker/config/key_table.h"
+#include "broker/config/topic_tables.h"
 #include "broker/config/user_rules.h"
 #include "broker/config/value_text.h"
 
@@ -20,19 +21,21 @@ Status CheckTopics(const Config& config, const ElementPlaces& places) {
   for (size_t i = 0; i < config.topics.size(); ++i) {
     const TopicRule& rule = config.topics[i];
     const std::string where = places.Of("topics", i);
-    if (rule.match.empty()) {
+    if (!rule.match.empty() && !rule.glob.empty()) {
+      return InvalidArgument(fmt::format("{} has both match and glob; remove one of them", where));
+    }
+    if (rule.match.empty() && rule.glob.empty()) {
       return InvalidArgument(
           fmt::format("{} has no match; write match = \"orders.>\" or another filter", where));
     }
     if (Status status = ValidateTopicSettings(rule.settings); !status.ok()) {
-      return InvalidArgument(
-          fmt::format("{} match = {}: {}", where, Quoted(rule.match), MessageOf(status)));
+      return InvalidArgument(fmt::format("{} {}: {}", where, NameOf(rule), MessageOf(status)));
     }
     for (size_t earlier = 0; earlier < i; ++earlier) {
-      if (config.topics[earlier].match != rule.match) continue;
-      return InvalidArgument(fmt::format(
-          "{} match = {} already appears on {}, and the first match wins; remove one of them",
-          where, Quoted(rule.match), places.Briefly("topics", earlier)));
+      if (FilterOf(config.topics[earlier]) != FilterOf(rule)) continue;
+      return InvalidArgument(
+          fmt::format("{} {} already appears on {}, and the first match wins; remove one of them",
+                      where, NameOf(rule), places.Briefly("topics", earlier)));
     }
   }
   return {};

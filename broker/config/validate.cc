@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "broker/config/address.h"
+#include "broker/config/topic_tables.h"
 #include "broker/config/value_text.h"
 #include "common/quantity.h"
 #include "common/topic/mqtt_wildcard.h"
@@ -62,9 +63,9 @@ Status ValidateReplicas(const Config& config) {
     const uint64_t replicas = rule.settings.replicas;
     if (replicas == 1 || config.cluster.any()) continue;
     return InvalidArgument(
-        fmt::format("[[topics]] match = {} asks for {} replicas, but cluster.seeds is empty; list "
+        fmt::format("[[topics]] {} asks for {} replicas, but cluster.seeds is empty; list "
                     "the cluster's nodes in cluster.seeds, the same on every node",
-                    Quoted(rule.match), replicas));
+                    NameOf(rule), replicas));
   }
   return {};
 }
@@ -391,9 +392,9 @@ std::vector<std::string> DoubtsAbout(const Config& config) {
     const bool knows_nodes = named || nodes > 1;
     if (knows_nodes && rule.settings.replicas > nodes && rule.settings.replicas != 1) {
       doubts.push_back(
-          fmt::format("[[topics]] match = {} asks for {} replicas, but cluster.{} lists {} node{}: "
+          fmt::format("[[topics]] {} asks for {} replicas, but cluster.{} lists {} node{}: "
                       "its topics reject publishes until you add nodes (belfry cluster add)",
-                      Quoted(rule.match), rule.settings.replicas, named ? "nodes" : "seeds", nodes,
+                      NameOf(rule), rule.settings.replicas, named ? "nodes" : "seeds", nodes,
                       nodes == 1 ? "" : "s"));
     }
     if (!HasMqttWildcard(rule.match)) continue;

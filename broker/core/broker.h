@@ -182,6 +182,9 @@ class Broker {
   // the next greater number. Null: there is none. Sessions that are over are not among them.
   const Session* FindSession(SessionId id) const { return sessions_.Find(id); }
   const Session* NextSession(SessionId after) const { return sessions_.Next(after); }
+  const SessionNames& session_names() const { return sessions_.host().by_name; }
+  const Departures& departures() const { return sessions_.host().departures; }
+  const Fanout& fanout() const { return router_.fanout(); }
   const TopicLedger& topics() { return ingress_.topics(); }
   using Readers = ReplayLanes::Readers;
   Readers ReadersOf(std::string_view topic) const { return replay_lanes_.ReadersOf(topic); }

@@ -382,6 +382,7 @@ void Application::StartReactors() {
       *services_.logs, log_);
   node_.groups = groups_.get();
   services_.groups = [this] { return groups_->Statuses(); };
+  services_.groups_of = [this](std::string_view topic) { return groups_->StatusesOf(topic); };
   for (const auto& reactor : reactors_) reactor->Start();
   reactors_started_ = true;
   groups_->Start();
@@ -479,6 +480,7 @@ void Application::FillServices() {
   services_.history = &meter_.history();
   services_.settings = [this] { return settings_.All(); };
   services_.store = [this] { return stores_.Totals(); };
+  services_.measure_disk = [this](auto done) { stores_.MeasureDisk(std::move(done)); };
   services_.topics = &stores_.catalog();
   services_.logs = &stores_.catalog();
   services_.overview = &overview_;

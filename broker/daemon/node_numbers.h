@@ -39,6 +39,12 @@ inline constexpr NodeNumber kNodeNumbers[] = {
      "Messages dropped because a subscriber's queue exceeded its size or age limit. Each loss is "
      "reported in a gap.",
      &v1::NodeStatus::set_dropped},
+    {&core::BrokerCounters::client_dropped, "belfry_core_client_dropped_total",
+     "Messages that client libraries have dropped because a handler was too slow.",
+     &v1::NodeStatus::set_client_dropped},
+    {&core::BrokerCounters::client_queued, "belfry_core_client_queued_messages",
+     "Messages that wait for handlers in client libraries, as of their last heartbeats.",
+     &v1::NodeStatus::set_client_queued},
     {&core::BrokerCounters::shed, "belfry_core_shed_total",
      "Messages dropped to keep the node within limits.memory. Each loss is reported in a gap.",
      &v1::NodeStatus::set_shed},

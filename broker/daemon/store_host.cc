@@ -7,6 +7,8 @@
 #include <future>
 #include <utility>
 
+#include "broker/config/topic_tables.h"
+#include "broker/daemon/disk_use.h"
 #include "broker/store/crash_counter.h"
 #include "broker/store/file_bytes.h"
 #include "broker/store/settings_file.h"
@@ -18,7 +20,8 @@ using frontend::admin::StoreTotals;
 
 std::vector<store::FilterSettings> RulesOf(const std::vector<config::TopicRule>& topics) {
   std::vector<store::FilterSettings> rules;
-  for (const config::TopicRule& rule : topics) rules.push_back({rule.match, rule.settings});
+  for (const config::TopicRule& rule : topics)
+    rules.push_back({config::FilterOf(rule), rule.settings});
   return rules;
 }
 
@@ -187,6 +190,10 @@ bool StoreHost::idle() const {
   const store::TopicStore* const disk = catalog_->disk();
   return memory_->stats().under_way_bytes == 0 &&
          (disk == nullptr || disk->stats().under_way_bytes == 0);
+}
+
+void StoreHost::MeasureDisk(std::function<void(v1::NodeDiskUse)> done) {
+  measurer_.Post([this, done = std::move(done)] { done(MeasureDataDir(node_.data_dir)); });
 }
 
 StoreTotals StoreHost::Totals() const {

@@ -32,6 +32,7 @@
 #include "broker/store/disk_log.h"
 #include "broker/store/holder_watch.h"
 #include "broker/store/memory_log.h"
+#include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
 #include "broker/store/workers.h"
 #include "common/clock.h"
@@ -72,11 +73,16 @@ class StoreHost {
   StatusOr<store::TopicStore*> DiskToCopy() const;
   store::Executor backups() { return backups_->executor(); }
   // Waits for the one that is being made.
-  void StopBackups() { backups_.reset(); }
+  void StopBackups() {
+    backups_.reset();
+    measurer_.Stop();
+  }
   // All that was appended has been handed to the listener.
   bool idle() const;
   // All that this node keeps on disk.
   frontend::admin::StoreTotals Totals() const;
+  // Thread-safe; `done` on another thread.
+  void MeasureDisk(std::function<void(v1::NodeDiskUse)> done);
   store::StoreStats MemoryStats() const { return memory_->stats(); }
   // Of topics with one copy, and of the others.
   store::StoreStats DiskStats() const { return TotalsAlone().stats; }
@@ -108,6 +114,7 @@ class StoreHost {
   std::unique_ptr<store::Workers> memory_dispatcher_;
   std::unique_ptr<store::Workers> memory_readers_;
   std::unique_ptr<store::Workers> backups_;
+  store::OnDemandWorker measurer_{"disk-use"};
   // Made on the catalog's thread or at the start, used by all through the catalog.
   std::unique_ptr<store::TopicStore> disk_;
   std::unique_ptr<store::TopicCatalog> catalog_;

@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::string_view kDead = "belfry-dead-";
 constexpr std::string_view kFirst = "belfry-dead-first-";
+constexpr std::string_view kDeadTries = "belfry-dead-tries";
 // The groups in which the message has failed before the last one, each followed by a blank.
 constexpr std::string_view kEarlierGroups = "belfry-dead-earlier-groups";
 constexpr size_t kEarlierGroupsBytesMax = 1024;
@@ -73,7 +74,7 @@ bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
   headers.Add(kDeadTopicHeader, message.topic);
   headers.Add("belfry-dead-id", MessageId(position));
   headers.Add("belfry-dead-time", std::to_string(message.time_unix_us));
-  headers.Add("belfry-dead-tries", std::to_string(letter.tries));
+  headers.Add(kDeadTries, std::to_string(letter.tries));
   headers.Add(kDeadReasonHeader, letter.reason);
   batch.AddNamed({.topic = topic,
                   .payload = message.payload,
@@ -84,13 +85,36 @@ bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
   return true;
 }
 
+bool IsDeadLetterOf(const wire::MessageView& letter, std::string_view group,
+                    std::string_view filter) {
+  const std::string_view topic = HeaderOf(letter, kDeadTopicHeader);
+  return HeaderOf(letter, kDeadGroupHeader) == group && ValidateTopic(topic, kTopicBytesMax).ok() &&
+         Matches({FilterKind::kWildcard, filter}, topic);
+}
+
+v1::DeadLetter DescribeDeadLetter(const wire::MessageView& letter, const core::Position& position) {
+  v1::DeadLetter described;
+  described.mutable_id()->set_epoch(position.epoch);
+  described.mutable_id()->set_offset(position.offset);
+  described.set_topic(std::string(HeaderOf(letter, kDeadTopicHeader)));
+  described.set_key(std::string(letter.key));
+  described.set_payload(std::string(letter.payload));
+  described.set_reason(std::string(HeaderOf(letter, kDeadReasonHeader)));
+  const std::string_view tries = HeaderOf(letter, kDeadTries);
+  uint32_t attempts = 0;
+  std::from_chars(tries.begin(), tries.end(), attempts);
+  described.set_attempts(attempts);
+  described.set_time_unix_us(letter.time_unix_us);
+  return described;
+}
+
 Ref<core::Record> MessageOfDeadLetter(std::string_view letter, std::string_view group,
-                                      core::MemoryBudget& memory) {
+                                      std::string_view filter, core::MemoryBudget& memory) {
   wire::MessageView message;
-  if (!wire::MessageView::Parse(letter, &message)) return {};
+  if (!wire::MessageView::Parse(letter, &message) || !IsDeadLetterOf(message, group, filter)) {
+    return {};
+  }
   const std::string_view topic = HeaderOf(message, kDeadTopicHeader);
-  if (HeaderOf(message, kDeadGroupHeader) != group) return {};
-  if (!ValidateTopic(topic, kTopicBytesMax).ok()) return {};
   const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
   wire::HeaderBlock headers;
   // In front, where forwarded headers cannot look like those of a restore (identity_headers.h).

@@ -18,8 +18,13 @@ namespace belfry::groups {
 bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& letter,
                    const std::string& group, const std::string& topic);
 
+// The group may share its dead-letter topic, and may have had another filter.
+bool IsDeadLetterOf(const wire::MessageView& letter, std::string_view group,
+                    std::string_view filter);
 // The message of which `letter` is the dead letter. Null: it is not one of this group.
 Ref<core::Record> MessageOfDeadLetter(std::string_view letter, std::string_view group,
-                                      core::MemoryBudget& memory);
+                                      std::string_view filter, core::MemoryBudget& memory);
+// For operators.
+v1::DeadLetter DescribeDeadLetter(const wire::MessageView& letter, const core::Position& position);
 
 }  // namespace belfry::groups

@@ -75,7 +75,9 @@ bool Dispatcher::wants_messages() const {
 void Dispatcher::Add(Ref<const core::Record> record, Instant now, Source source) {
   Task task{.id = next_id_, .record = std::move(record), .source = source, .added_at = now};
   const core::Record& message = *task.record;
-  if (message.has_position()) {
+  if (source == Source::kPickedLetters) {
+    picked_.insert(message.position().offset);
+  } else if (message.has_position()) {
     const std::optional<uint32_t> failed_tries = progress_.OnRead(task.topic(), message.position());
     if (!failed_tries) return;
     task.failed_tries = *failed_tries;
@@ -171,6 +173,7 @@ void Dispatcher::FollowOrder() {
 
 void Dispatcher::Finish(TaskRef task) {
   if (task->record->has_position()) progress_.OnDone(task->topic(), task->record->position());
+  if (task->source == Source::kPickedLetters) picked_.erase(task->record->position().offset);
   const Ref<const core::Record> record = std::move(task->record);
   const Key* const key = KeyOf(*record);
   const bool was_behind = key != nullptr && task->queue == &key->behind;
@@ -281,8 +284,8 @@ std::vector<Dispatcher::DeadLetter> Dispatcher::DeadLetters() const {
   std::vector<DeadLetter> letters;
   size_t bytes = 0;
   for (const Task& task : dead_letters_.tasks) {
-    letters.push_back({task.id, task.record, task.failed_tries, task.reason,
-                       task.source == Source::kDeadLetters});
+    letters.push_back(
+        {task.id, task.record, task.failed_tries, task.reason, task.source != Source::kTopics});
     bytes += task.record->memory_bytes();
     if (bytes >= kReadyBytesMax) break;
   }
@@ -329,7 +332,7 @@ void Dispatcher::Describe(Instant now, int64_t now_unix_us, v1::GroupStatus& sta
   for (const auto& [id, task] : by_id_) {
     oldest = std::min(oldest, task->record->time_unix_us());
     if (task->failed_tries != 0 && task->queue->worker == nullptr) ++retrying;
-    if (task->source == Source::kDeadLetters) status.set_dead_retrying(status.dead_retrying() + 1);
+    if (task->source != Source::kTopics) status.set_dead_retrying(status.dead_retrying() + 1);
   }
   status.set_retrying(retrying - dead_letters_.tasks.size());
   status.set_oldest_ms(static_cast<uint64_t>(now_unix_us - oldest) / 1000);

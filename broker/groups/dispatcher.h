@@ -65,7 +65,8 @@ class Dispatcher {
     // It was a dead letter before, and belfry group retry has delivered it again.
     bool is_retry = false;
   };
-  enum class Source : uint8_t { kTopics, kDeadLetters };
+  // The group's progress does not have picked letters.
+  enum class Source : uint8_t { kTopics, kDeadLetters, kPickedLetters };
 
   // `settings` may change; call FollowOrder then. The counters of `totals` are raised.
   // `first_id`: far from the ids of earlier dispatchers. `budget` may be null.
@@ -85,6 +86,8 @@ class Dispatcher {
   bool wants_messages() const;
   void Add(Ref<const core::Record> record, Instant now = {}, Source source = Source::kTopics);
   void AddGap(const core::Gap& gap);
+  // The picked letter at this offset is neither acknowledged nor dead again.
+  bool HasPicked(core::Offset offset) const { return picked_.contains(offset); }
 
   // Topics of which stored messages have waited for a worker since before that time.
   std::set<std::string> WaitingTopics(Instant before) const;
@@ -149,6 +152,7 @@ class Dispatcher {
 
     // Under which Progress knows it.
     std::string_view topic() const {
+      if (source == Source::kPickedLetters) return {};
       return source == Source::kTopics ? record->topic() : kRetryTopic;
     }
   };
@@ -239,6 +243,7 @@ class Dispatcher {
 
   Mailboxes& mailboxes_;
   Progress& progress_;
+  std::set<core::Offset> picked_;
   const v1::GroupSettings& settings_;
   bool by_key_;
   v1::GroupStatus& totals_;

@@ -23,6 +23,7 @@ constexpr Duration kCheckEvery = std::chrono::milliseconds(50);
 constexpr Duration kRetryWriteAfter = std::chrono::seconds(1);
 // Workers send their requests again.
 constexpr size_t kWaitingMax = 10'000;
+constexpr Duration kCountingMax = std::chrono::seconds(1);
 constexpr Duration kWakingMax = std::chrono::milliseconds(500);
 // A group without workers keeps no more in memory, and checks its logs only every so many ticks.
 constexpr size_t kIdleBytesMax = 64 << 10;
@@ -57,6 +58,7 @@ Group::Group(const Context& context, std::string name, uint64_t tenure)
       state_topic_(GroupStateTopic(name_)),
       tenure_(tenure),
       store_(broker(), *this, name_),
+      waiting_letters_(broker(), *this, name_, store_),
       dead_letters_(broker()),
       timer_(context.home.reactor(), [this] { Step(); }),
       counted_at_(broker().now()) {}
@@ -172,20 +174,18 @@ void Group::HandleOperator(const v1::GroupRequest& request) {
     };
     return AfterListing(request, {FilterKind::kWildcard, store_.group().filter()}, replay);
   }
-  if (request.kind() == Request::KIND_RETRY && !is_repeated) {
-    const auto retry = [this, request](const core::ReplayCatalog::Listing& letters) {
-      context_.log.Info("consumer group retries its dead letters", {{"group", name_}});
-      const core::Epoch epoch = store_.group().retry_epoch();
-      if (!letters.topics.empty()) RetryReader::Extend(store_, *letters.topics.front());
-      // The reader's offset is one of another log.
-      if (store_.group().retry_epoch() != epoch) retries_.reset();
-      next_save_ = {};
-      AwaitSave(request);
-    };
+  if (request.kind() >= Request::KIND_RETRY && !is_repeated) {
     const std::string& topic = store_.group().settings().dead_letter();
-    return AfterListing(request, {FilterKind::kLiteral, topic}, retry);
+    return AfterListing(request, {FilterKind::kLiteral, topic},
+                        [this, request](const auto& letters) { ChangeLetters(request, letters); });
   }
+  waiting_letters_.Refresh();
   if (request.kind() == Request::KIND_SET) {
+    if (AbandonsRetries(request.settings())) {
+      return SendError(broker(), request.mailbox(), ErrorCode::kConditionFailed,
+                       "nothing was changed, because dead letters are being retried; let the "
+                       "workers finish them before you change the dead-letter topic");
+    }
     ChangeSettings(request.settings());
     if (request.start().skip_damaged() && !store_.group().start().skip_damaged()) {
       store_.Change().mutable_start()->set_skip_damaged(true);
@@ -195,9 +195,41 @@ void Group::HandleOperator(const v1::GroupRequest& request) {
   AwaitSave(request);
 }
 
+void Group::ChangeLetters(const v1::GroupRequest& request,
+                          const core::ReplayCatalog::Listing& letters) {
+  using Request = v1::GroupRequest;
+  waiting_letters_.OnListed(letters);
+  // The request comes again.
+  if (waiting_letters_.IsAhead(request)) return changed_for_.clear();
+  const core::Epoch epoch = store_.group().retry_epoch();
+  const bool was_retrying = RetryReader::IsNeeded(store_);
+  if (request.kind() == Request::KIND_RETRY) {
+    letters_changed_ = waiting_letters_.RetryAll();
+  } else if (request.kind() == Request::KIND_DISCARD_ALL) {
+    letters_changed_ = waiting_letters_.DiscardAll();
+  } else if (const StatusOr<uint64_t> count = waiting_letters_.Settle(request); count.ok()) {
+    letters_changed_ = *count;
+  } else {
+    changed_for_.clear();
+    return SendError(broker(), request.mailbox(), ErrorCode::kConditionFailed,
+                     MessageOf(count.status()));
+  }
+  context_.log.Info(request.kind() <= Request::KIND_RETRY_LETTERS
+                        ? "consumer group retries its dead letters"
+                        : "consumer group discards dead letters",
+                    {{"group", name_}, {"letters", letters_changed_.value_or(0)}});
+  // The reader's offset is one of another log, or before letters that were skipped.
+  if (store_.group().retry_epoch() != epoch || !was_retrying) retries_.reset();
+  next_save_ = {};
+  AwaitSave(request);
+}
+
 void Group::AwaitSave(const v1::GroupRequest& request) {
   if (confirmations_.size() < kWaitingMax) {
-    confirmations_.push_back({request.mailbox(), request.kind(), store_.version()});
+    const bool is_join = request.kind() == v1::GroupRequest::KIND_JOIN;
+    confirmations_.push_back({request.mailbox(), request.kind(), store_.version(),
+                              request.list_letters(),
+                              is_join ? Instant() : broker().now() + kCountingMax});
   }
 }
 
@@ -230,6 +262,13 @@ void Group::AfterListing(const v1::GroupRequest& request, FilterView filter,
                                });
 }
 
+bool Group::AbandonsRetries(const v1::GroupSettings& given) const {
+  const std::string& topic = given.dead_letter();
+  if (topic.empty() || topic == store_.group().settings().dead_letter()) return false;
+  return (retries_ && retries_->Behind() != 0) ||
+         (picked_ ? picked_->Behind() != 0 : !store_.group().picked_letters().empty());
+}
+
 void Group::ChangeSettings(const v1::GroupSettings& given) {
   const v1::GroupSettings before = store_.group().settings();
   v1::GroupSettings after = before;
@@ -239,6 +278,7 @@ void Group::ChangeSettings(const v1::GroupSettings& given) {
                     {{"group", name_}, {"settings", after.ShortDebugString()}});
   *store_.Change().mutable_settings() = after;
   next_save_ = next_dead_letters_ = {};
+  waiting_letters_.Refresh();
   dispatcher_->FollowOrder();
 }
 
@@ -260,6 +300,7 @@ void Group::SetAsOf(const std::vector<core::StorePosition>& positions) {
 void Group::Restart() {
   reader_.reset();
   retries_.reset();
+  picked_.reset();
   // Ids stay below 2^53, which JavaScript counts exactly.
   dispatcher_.emplace(static_cast<Mailboxes&>(*this), store_.progress(), store_.group().settings(),
                       totals_, (RandomId() >> 12) + 1, &context_.budget);
@@ -277,6 +318,7 @@ void Group::Confirm() {
   const std::string problem = confirmations_.empty() ? "" : Problem();
   bool is_unsaved = false;
   std::erase_if(confirmations_, [&](const Confirmation& waiting) {
+    if (waiting_letters_.busy() && broker().now() < waiting.counts_until) return false;
     const bool is_join = waiting.kind == v1::GroupRequest::KIND_JOIN;
     const bool is_saved = store_.saved_version() >= waiting.version;
     const bool is_stuck = !store_.error().empty() || (!has_begun() && !problem.empty());
@@ -290,6 +332,12 @@ void Group::Confirm() {
     if (is_settled || waiting.kind == v1::GroupRequest::KIND_SHOW) {
       v1::GroupReply reply;
       if (!is_join) *reply.mutable_status() = Describe().value_or(v1::GroupStatus());
+      if (waiting.lists_letters) waiting_letters_.Describe(reply);
+      reply.set_knows_letters(!is_join);
+      if (waiting.kind >= v1::GroupRequest::KIND_RETRY && waiting.mailbox == changed_for_ &&
+          letters_changed_) {
+        reply.mutable_status()->set_letters_changed(*letters_changed_);
+      }
       Send(waiting.mailbox, reply.SerializeAsString());
     } else {
       is_unsaved = is_unsaved || changes;
@@ -331,6 +379,8 @@ void Group::Step() {
     dispatcher_->Tick(now);
   }
   FollowReader();
+  waiting_letters_.Step();
+  if (picked_) picked_->Step();
   if (phase_ == Phase::kRunning && has_begun()) Dispatch(now);
   Write(now);
   Confirm();
@@ -356,7 +406,7 @@ void Group::Dispatch(Instant now) {
   if (retries_) retries_->ReadOn();
   if (idle_) return;
   const bool is_behind =
-      (reader_ && reader_->Behind(1) != 0) || (retries_ && retries_->Behind() != 0);
+      (reader_ && reader_->Behind(1) != 0) || (retries_ && retries_->is_behind());
   const bool is_reading = is_behind && dispatcher_->wants_messages();
   if (now < waking_until_ && (is_reading || log_check_->busy())) return;
   waking_until_ = {};
@@ -372,6 +422,9 @@ void Group::FollowReader() {
   if (!retries_ && RetryReader::IsNeeded(store_)) {
     retries_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_,
                      *dispatcher_);
+  }
+  if (!picked_ && !group.picked_letters().empty()) {
+    picked_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
   }
   if (!reader_ || reader_->state() != GroupReader::State::kReading) return;
   if (group.as_of().empty() && !reader_->as_of().empty()) SetAsOf(reader_->as_of());
@@ -404,6 +457,7 @@ void Group::WriteDeadLetters() {
   }
   if (ids.empty()) return dead_letter_error_.clear();
   dead_letters_.Send([this, topic, ids](auto outcomes) {
+    waiting_letters_.Refresh();
     for (size_t i = 0; i < ids.size() && dispatcher_; ++i) {
       if (outcomes[i].ok()) {
         dispatcher_->OnDeadLetterStored(ids[i]);
@@ -505,7 +559,9 @@ std::optional<v1::GroupStatus> Group::Describe() const {
   status.set_node_id(context_.node_id);
   *status.mutable_settings() = store_.group().settings();
   if (reader_) status.set_lag(reader_->Behind(std::numeric_limits<size_t>::max()));
-  if (retries_) status.set_dead_retrying(retries_->Behind());
+  status.set_dead_retrying((retries_ ? retries_->Behind() : 0) +
+                           (picked_ ? picked_->Behind() : store_.group().picked_letters().size()));
+  if (const auto waiting = waiting_letters_.count()) status.set_dead_waiting(*waiting);
   status.set_lag(status.lag() + status.dead_retrying());
   dispatcher_->Describe(broker().now(), broker().WallUnixMicros(), status);
   if (!dispatcher_->in_use()) status.set_unused_ms(ToMilliseconds(unused_));

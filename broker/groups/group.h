@@ -30,7 +30,9 @@
 #include "broker/groups/group_store.h"
 #include "broker/groups/group_topic_rules.h"
 #include "broker/groups/log_check.h"
+#include "broker/groups/picked_reader.h"
 #include "broker/groups/retry_reader.h"
+#include "broker/groups/waiting_letters.h"
 #include "broker/observability/logging.h"
 #include "broker/reactors/broker_reactor.h"
 #include "net/reactor/timer.h"
@@ -85,6 +87,9 @@ class Group final : public std::enable_shared_from_this<Group>,
     std::string mailbox;
     v1::GroupRequest::Kind kind;
     uint64_t version;
+    bool lists_letters;
+    // Until then it also waits for the number of dead letters.
+    Instant counts_until;
   };
 
   bool IsConnected(const std::string& mailbox) override;
@@ -98,12 +103,15 @@ class Group final : public std::enable_shared_from_this<Group>,
   void Handle(const v1::GroupRequest& request);
   void HandleWorker(const v1::GroupRequest& request);
   void HandleOperator(const v1::GroupRequest& request);
+  void ChangeLetters(const v1::GroupRequest& request, const core::ReplayCatalog::Listing& letters);
   // For changes that must not be made unless they can be made now. Calls `then` with the complete
   // listing if the requester still waits, or tells the requester why not.
   void AfterListing(const v1::GroupRequest& request, FilterView filter,
                     std::function<void(const core::ReplayCatalog::Listing&)> then);
   // `now`: see BeginAt.
   void Create(const v1::GroupRequest& request, const std::vector<core::StorePosition>& now);
+  // With these settings, dead letters that are to be retried would no longer be found.
+  bool AbandonsRetries(const v1::GroupSettings& given) const;
   void ChangeSettings(const v1::GroupSettings& given);
   // `now`: where the stores are; none: the reader finds out.
   void BeginAt(v1::GroupStart start, const std::vector<core::StorePosition>& now);
@@ -139,6 +147,8 @@ class Group final : public std::enable_shared_from_this<Group>,
   // None while a group of live topics has no worker, so that requests find nobody there.
   std::optional<GroupReader> reader_;
   std::optional<RetryReader> retries_;
+  std::optional<PickedReader> picked_;
+  WaitingLetters waiting_letters_;
   std::optional<LogCheck> log_check_;
   core::BatchPublisher dead_letters_;
   std::string dead_letter_error_;
@@ -146,8 +156,10 @@ class Group final : public std::enable_shared_from_this<Group>,
   // Those that came while it was loading.
   std::deque<v1::GroupRequest> waiting_;
   std::vector<Confirmation> confirmations_;
-  // The mailbox of the last replay or retry, whose request may come more than once.
+  // The mailbox of the last replay, retry or discard, whose request may come more than once; and
+  // the number of its dead letters.
   std::string changed_for_;
+  std::optional<uint64_t> letters_changed_;
   // AfterListing is under way.
   bool listing_ = false;
   // It had no workers at the last step; and until when its first ones wait for fresh messages.

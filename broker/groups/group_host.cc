@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/groups/request_check.h"
+#include "common/topic/channel.h"
 #include "common/topic/client_topics.h"
 #include "common/topic/group_topics.h"
 
@@ -257,14 +258,16 @@ void GroupHost::Tick() {
 
 void GroupHost::UpdateStatuses() {
   std::vector<v1::GroupStatus> statuses;
+  std::vector<google::protobuf::RepeatedPtrField<v1::WorkerStatus>> workers;
   for (const auto& [name, group] : groups_) {
     if (std::optional<v1::GroupStatus> status = group->Describe()) {
-      status->clear_workers();
+      workers.emplace_back().Swap(status->mutable_workers());
       statuses.push_back(*std::move(status));
     }
   }
   MutexLock lock(mutex_);
   statuses_.swap(statuses);
+  workers_.swap(workers);
 }
 
 void GroupHost::ListenToPeers() {
@@ -304,6 +307,18 @@ void GroupHost::OnGroupsFound(const std::vector<std::string>& names, Instant sea
 std::vector<v1::GroupStatus> GroupHost::Statuses() const {
   MutexLock lock(mutex_);
   return statuses_;
+}
+
+std::vector<v1::GroupStatus> GroupHost::StatusesOf(std::string_view topic) const {
+  std::vector<v1::GroupStatus> found;
+  MutexLock lock(mutex_);
+  for (size_t i = 0; i < statuses_.size(); ++i) {
+    const std::string& filter = statuses_[i].filter();
+    if (IsHidden(topic) || (IsOwnTopic(topic) && !IsOwnTopic(filter))) continue;
+    if (!Matches({FilterKind::kWildcard, filter}, topic)) continue;
+    *found.emplace_back(statuses_[i]).mutable_workers() = workers_[i];
+  }
+  return found;
 }
 
 }  // namespace belfry::groups

@@ -10,8 +10,8 @@
 // messages, and loses none (progress.h).
 //
 // Lifecycle: Start and Stop on the main thread, while the reactor runs. Threads: Submit and
-// Statuses are Thread-safe; the rest is Confined to the reactor. Ownership: the arguments outlive
-// it.
+// the statuses are Thread-safe; the rest is Confined to the reactor. Ownership: the arguments
+// outlive it.
 #pragma once
 
 #include <atomic>
@@ -43,6 +43,8 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   bool is_setting_up() const override { return is_setting_up_; }
   // As of the last second, without their workers.
   std::vector<v1::GroupStatus> Statuses() const;
+  // Those that consume the topic, with their workers.
+  std::vector<v1::GroupStatus> StatusesOf(std::string_view topic) const;
 
  private:
   enum class Origin : uint8_t { kClient, kPeer };
@@ -103,6 +105,9 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
 
   mutable Mutex mutex_;
   std::vector<v1::GroupStatus> statuses_ BELFRY_GUARDED_BY(mutex_);
+  // Of each of them.
+  std::vector<google::protobuf::RepeatedPtrField<v1::WorkerStatus>> workers_
+      BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::groups

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <limits>
 #include <vector>
 
 namespace belfry::groups {
@@ -48,6 +49,12 @@ void AddGroupMetrics(observability::MetricsPage& page, const GroupHost& host) {
       ForEachGroup(host, &Numbers::open));
   page.AddGauges("belfry_group_workers", "Workers in the consumer group.",
                  ForEachGroup(host, &Numbers::workers_total));
+  page.AddGauges("belfry_group_dead_letters_waiting",
+                 "Dead letters of the consumer group that were neither retried nor discarded.",
+                 ForEachGroup(host, [](const Numbers& group) {
+                   return group.has_dead_waiting() ? static_cast<double>(group.dead_waiting())
+                                                   : std::numeric_limits<double>::quiet_NaN();
+                 }));
   page.AddCounters("belfry_group_done_total",
                    "Messages acknowledged by the consumer group's workers.",
                    ForEachGroup(host, &Numbers::done));

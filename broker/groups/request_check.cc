@@ -21,6 +21,13 @@ Status Validate(const v1::GroupRequest& request) {
         "the request is malformed, or comes from a newer client; upgrade the broker");
   }
   if (Status valid = ValidateGroupName(request.group()); !valid.ok()) return valid;
+  constexpr int kLettersMax = 1000;
+  const bool names_letters = request.kind() == Request::KIND_RETRY_LETTERS ||
+                             request.kind() == Request::KIND_DISCARD_LETTERS;
+  if (names_letters == request.letters().empty() || request.letters_size() > kLettersMax) {
+    return InvalidArgument(
+        "only a retry or discard of single dead letters names them, and it names 1 to 1,000");
+  }
   // Without a filter there would be nothing to check the right to read against.
   const bool takes_messages = request.kind() < Request::KIND_ACKNOWLEDGE;
   if (takes_messages || !request.filter().empty()) {

@@ -3,17 +3,24 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 #include <utility>
 
 #include "broker/groups/dead_letter.h"
+#include "broker/groups/offset_ranges.h"
 
 namespace belfry::groups {
 namespace {
 
-// Moves the retry into the epoch of this log. False: the log does not have those letters.
-bool FollowEpoch(GroupStore& store, const core::ReplayTopic& log) {
+core::Offset FirstUndone(GroupStore& store) {
+  return store.progress().ResumeOf(kRetryTopic).value_or(core::Position()).offset;
+}
+
+}  // namespace
+
+void RetryReader::FollowEpoch(GroupStore& store, const core::ReplayTopic& log) {
   const core::Epoch old = store.group().retry_epoch();
-  if (old == log.epoch()) return true;
+  if (old == log.epoch()) return;
   const std::optional<core::Offset> end = log.EndOf(old);
   if (end) {
     store.progress().Continue(kRetryTopic, old, {log.epoch(), *end});
@@ -23,18 +30,27 @@ bool FollowEpoch(GroupStore& store, const core::ReplayTopic& log) {
   v1::StoredGroup& group = store.Change();
   group.set_retry_epoch(log.epoch());
   group.set_retry_end(std::min(group.retry_end(), end.value_or(0)));
-  return end.has_value();
+  OffsetRanges settled = OffsetRanges::Decode(group.settled_letters());
+  settled.Remove(end.value_or(0), std::numeric_limits<core::Offset>::max());
+  settled.Encode(*group.mutable_settled_letters());
+  auto& picked = *group.mutable_picked_letters();
+  const auto is_gone = [&end](core::Offset offset) { return offset >= end.value_or(0); };
+  picked.erase(std::remove_if(picked.begin(), picked.end(), is_gone), picked.end());
 }
 
-core::Offset FirstUndone(GroupStore& store) {
-  return store.progress().ResumeOf(kRetryTopic).value_or(core::Position()).offset;
+void RetryReader::SkipTo(GroupStore& store, core::Offset end) {
+  if (end <= store.group().retry_end()) return;
+  store.Change().set_retry_end(end);
+  const core::Position last = {store.group().retry_epoch(), end - 1};
+  store.progress().OnRead(kRetryTopic, last);
+  store.progress().OnDone(kRetryTopic, last);
 }
 
-}  // namespace
-
-void RetryReader::Extend(GroupStore& store, const core::ReplayTopic& dead_letters) {
-  FollowEpoch(store, dead_letters);
-  store.Change().set_retry_end(dead_letters.head());
+uint64_t RetryReader::Behind() const {
+  OffsetRanges left;
+  left.Add(next_, end());
+  if (!left.ranges().empty()) left.Remove(OffsetRanges::Decode(store_.group().settled_letters()));
+  return left.count();
 }
 
 bool RetryReader::IsNeeded(GroupStore& store) {
@@ -52,7 +68,7 @@ RetryReader::RetryReader(core::Broker& broker, GroupReader::Owner& owner, const 
 
 void RetryReader::ReadOn() {
   if (begin_at_ == Instant::max()) return history_->ReadOn();
-  if (Behind() == 0 || broker_.now() < begin_at_) return;
+  if (!is_behind() || broker_.now() < begin_at_) return;
   begin_at_ = Instant::max();
   history_.emplace(
       broker_, static_cast<core::History::Reader&>(*this),
@@ -66,10 +82,13 @@ void RetryReader::ReadOn() {
 void RetryReader::OnChunk(const Ref<const core::RecordBatch>& chunk) {
   FollowEpoch(store_, chunk->topic());
   core::Position at = {chunk->topic().epoch(), chunk->base()};
+  LoseUntil(at.offset);
+  const OffsetRanges settled = OffsetRanges::Decode(store_.group().settled_letters());
   core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view bytes) {
     if (at.offset >= end()) return false;
-    Ref<core::Record> record = MessageOfDeadLetter(bytes, name_, broker_.node().memory);
-    if (record && Matches({FilterKind::kWildcard, store_.group().filter()}, record->topic())) {
+    Ref<core::Record> record =
+        MessageOfDeadLetter(bytes, name_, store_.group().filter(), broker_.node().memory);
+    if (record && !settled.Contains(at.offset)) {
       record->Place(at);
       dispatcher_.Add(std::move(record), broker_.now(), Dispatcher::Source::kDeadLetters);
     } else {
@@ -86,8 +105,7 @@ void RetryReader::OnEnd(ErrorCode error) {
   if (error == ErrorCode::kBadPosition || error == ErrorCode::kNoReplay) return GiveUp();
   begin_at_ = broker_.now() + std::chrono::seconds(error == ErrorCode::kNone ? 0 : 1);
   // Retention has removed the rest.
-  if (error == ErrorCode::kNone)
-    next_ = std::max(next_, std::min(end(), history_->first_head().offset));
+  if (error == ErrorCode::kNone) LoseUntil(history_->first_head().offset);
   if (error == ErrorCode::kNone && history_->first_head().offset < end() &&
       history_->first_head().epoch != store_.group().retry_epoch()) {
     GiveUp();
@@ -95,7 +113,15 @@ void RetryReader::OnEnd(ErrorCode error) {
   owner_.OnReaderNews();
 }
 
+void RetryReader::LoseUntil(core::Offset offset) {
+  if (offset <= next_) return;
+  const uint64_t before = Behind();
+  next_ = std::max(next_, std::min(end(), offset));
+  if (Behind() != before) dispatcher_.AddGap(core::Gap::OfUnknownCount(core::GapCause::kRetention));
+}
+
 void RetryReader::GiveUp() {
+  LoseUntil(end());
   begin_at_ = {};
   next_ = 0;
   store_.progress().Forget(kRetryTopic);

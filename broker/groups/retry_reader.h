@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Hands a group's dead letters back to its dispatcher, as the messages that they were, up to
-// StoredGroup.retry_end. Their progress stands under kRetryTopic, so each is retried once.
+// StoredGroup.retry_end and but for settled_letters. Their progress stands under kRetryTopic, so
+// each is retried once.
 //
 // Threads: Confined to the group's reactor. Ownership: the arguments of the constructor outlive it.
 #pragma once
@@ -19,8 +20,10 @@ namespace belfry::groups {
 
 class RetryReader final : private core::History::Reader {
  public:
-  // The letters that the topic has now are to be retried.
-  static void Extend(GroupStore& store, const core::ReplayTopic& dead_letters);
+  // Moves the group's marks into the epoch of this log, as far as it has their letters.
+  static void FollowEpoch(GroupStore& store, const core::ReplayTopic& log);
+  // The letters before `end` are not to be retried. Only if no reader IsNeeded.
+  static void SkipTo(GroupStore& store, core::Offset end);
   static bool IsNeeded(GroupStore& store);
 
   RetryReader(core::Broker& broker, GroupReader::Owner& owner, const std::string& name,
@@ -29,7 +32,8 @@ class RetryReader final : private core::History::Reader {
   // The dispatcher may want messages again.
   void ReadOn();
   // Letters that the dispatcher has not got yet.
-  uint64_t Behind() const { return end() - std::min(end(), next_); }
+  uint64_t Behind() const;
+  bool is_behind() const { return next_ < end(); }
 
  private:
   bool writable() const override { return dispatcher_.in_use() && dispatcher_.wants_messages(); }
@@ -40,6 +44,8 @@ class RetryReader final : private core::History::Reader {
   void OnNoLog() override { GiveUp(); }
   void OnEnd(ErrorCode error) override;
   // The letters are gone with their log.
+  // The log has none of the letters before it that are still to be read.
+  void LoseUntil(core::Offset offset);
   void GiveUp();
   core::Offset end() const { return store_.group().retry_end(); }
 

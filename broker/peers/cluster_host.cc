@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/auth/tls_files.h"
+#include "broker/config/topic_tables.h"
 #include "broker/peers/clock_problems.h"
 #include "broker/peers/peer_limits.h"
 #include "broker/peers/regions.h"
@@ -29,7 +30,7 @@ constexpr size_t kPeerInboxCapacity = 16 << 10;
 std::vector<store::FilterSettings> FileRulesOf(const std::vector<config::TopicRule>& topics) {
   std::vector<store::FilterSettings> rules;
   for (const config::TopicRule& rule : topics) {
-    rules.push_back({rule.match, rule.settings});
+    rules.push_back({config::FilterOf(rule), rule.settings});
     TopicSettings& settings = rules.back().settings;
     const bool may_have_copies =
         settings.replay != ReplayKind::kNone && settings.durability == Durability::kSync;
@@ -54,7 +55,8 @@ void AddNeverSeen(const std::string& self, const std::vector<std::string>& keepe
 
 std::vector<config::TopicRule> TopicsOf(const std::vector<store::FilterSettings>& rules) {
   std::vector<config::TopicRule> topics;
-  for (const store::FilterSettings& rule : rules) topics.push_back({rule.match, rule.settings});
+  for (const store::FilterSettings& rule : rules)
+    topics.push_back(config::TableOf(rule.match, rule.settings));
   return topics;
 }
 
@@ -473,7 +475,7 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
   if (!server.ok()) return server.status();
   auto client = client_tls_.Prepare(files);
   if (!client.ok()) return client.status();
-  return [this, take_settings, server = *std::move(server), client = *std::move(client)] {
+  return [take_settings, server = *std::move(server), client = *std::move(client)] {
     take_settings();
     server();
     client();

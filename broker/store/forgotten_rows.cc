@@ -11,6 +11,7 @@
 #include "broker/store/store_opening.h"
 #include "broker/store/store_seal.h"
 #include "common/fnv1a.h"
+#include "common/topic/rule_filter.h"
 
 namespace belfry::store {
 namespace {
@@ -211,7 +212,7 @@ void ForgottenRows::FollowPlacement(DiskWriter& writer, const TopicStore::Placem
     const MutexLock lock(mutex_);
     if (std::exchange(placement_, digest) == digest) return;
     const auto has_rows = [this](const std::string& filter) {
-      return summary_.LastOf({FilterKind::kWildcard, filter}).last.commit != 0;
+      return summary_.LastOf(RuleFilter::Of(filter).widest()).last.commit != 0;
     };
     if (std::ranges::any_of(placement.filters, has_rows)) era_ = era;
     era = era_;

@@ -50,6 +50,11 @@ class PersistentMap {
   bool Any(std::string_view prefix, const Test& test) const {
     return AnyIn(root_, prefix, test);
   }
+  // The same for the keys after this one.
+  template <class Test>
+  bool AnyAfter(std::string_view key, const Test& test) const {
+    return AnyIn(Split(root_, key).second, "", test);
+  }
   template <class Visit>
   void ForEach(std::string_view prefix, const Visit& visit) const {
     Any(prefix, [&](const std::string& key, const Value& value) {

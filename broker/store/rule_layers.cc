@@ -4,15 +4,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/topic/filter_cover.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::store {
 namespace {
 
 using Layer = RuleLayers::Layer;
-
-FilterView Wildcard(std::string_view text) { return {FilterKind::kWildcard, text}; }
 
 // The whole levels that all topics of the filter begin with, each with its dot.
 std::string_view StemOf(FilterView filter) {
@@ -64,7 +61,7 @@ RuleLayers::RuleLayers(const std::vector<FilterSettings>& configuration,
 
 void RuleLayers::Add(Layer layer) {
   layer.rank = ++ranks_;
-  std::vector<Layer>& list = by_stem_[std::string(StemOf(Wildcard(layer.match)))];
+  std::vector<Layer>& list = by_stem_[std::string(StemOf(RuleFilter::Of(layer.match).widest()))];
   list.push_back(std::move(layer));
 }
 
@@ -72,22 +69,24 @@ void RuleLayers::Lay(const FilterPart& part) {
   if (part.set.whole()) {
     return Add({part.match, part.set.values, part.match, SettingsSource::kRunTimeFilter, true});
   }
+  const RuleFilter filter = RuleFilter::Of(part.match);
   std::vector<Layer> laid;
-  for (const Layer* below : Below(Wildcard(part.match))) {
+  for (const Layer* below : Below(filter)) {
     Layer layer = *below;
     if (!Spares(part.match, layer.match)) {
       layer = {layer.match, part.set.Over(layer.values), part.match,
                SettingsSource::kRunTimeFilter};
     }
-    layer.match = Intersection(part.match, layer.match);
+    layer.match = RuleFilter::Intersect(part.match, layer.match);
     layer.of_run_time = true;
-    const bool is_hidden = std::ranges::any_of(
-        laid, [&](const Layer& above) { return Covers(above.match, Wildcard(layer.match)); });
+    const bool is_hidden = std::ranges::any_of(laid, [&](const Layer& above) {
+      return RuleFilter::Of(above.match).Covers(RuleFilter::Of(layer.match));
+    });
     if (!is_hidden) laid.push_back(std::move(layer));
   }
-  ForEachList(by_stem_, Wildcard(part.match), [&](std::vector<Layer>& list) {
+  ForEachList(by_stem_, filter.widest(), [&](std::vector<Layer>& list) {
     std::erase_if(list, [&](const Layer& layer) {
-      return layer.of_run_time && Covers(part.match, Wildcard(layer.match));
+      return layer.of_run_time && filter.Covers(RuleFilter::Of(layer.match));
     });
   });
   for (; !laid.empty(); laid.pop_back()) Add(std::move(laid.back()));
@@ -97,22 +96,22 @@ const Layer& RuleLayers::Of(std::string_view topic) const {
   const Layer* first = &default_;
   ForEachList(by_stem_, {FilterKind::kLiteral, topic}, [&](const std::vector<Layer>& list) {
     for (auto layer = list.rbegin(); layer != list.rend() && layer->rank > first->rank; ++layer) {
-      if (Matches(Wildcard(layer->match), topic)) first = &*layer;
+      if (RuleFilter::Of(layer->match).Matches(topic)) first = &*layer;
     }
   });
   return *first;
 }
 
-std::vector<const Layer*> RuleLayers::Below(FilterView filter) const {
+std::vector<const Layer*> RuleLayers::Below(const RuleFilter& filter) const {
   std::vector<const Layer*> below;
-  ForEachList(by_stem_, filter, [&](const std::vector<Layer>& list) {
+  ForEachList(by_stem_, filter.widest(), [&](const std::vector<Layer>& list) {
     for (const Layer& layer : list) {
-      if (Meets(layer.match, filter)) below.push_back(&layer);
+      if (RuleFilter::Of(layer.match).Meets(filter)) below.push_back(&layer);
     }
   });
   SortByPrecedence(below);
-  const auto cover =
-      std::ranges::find_if(below, [&](const Layer* layer) { return Covers(layer->match, filter); });
+  const auto cover = std::ranges::find_if(
+      below, [&](const Layer* layer) { return RuleFilter::Of(layer->match).Covers(filter); });
   if (cover == below.end()) {
     below.push_back(&default_);
   } else {
@@ -122,7 +121,7 @@ std::vector<const Layer*> RuleLayers::Below(FilterView filter) const {
 }
 
 const Layer* RuleLayers::Find(std::string_view filter) const {
-  const auto list = by_stem_.find(StemOf(Wildcard(filter)));
+  const auto list = by_stem_.find(StemOf(RuleFilter::Of(filter).widest()));
   if (list == by_stem_.end()) return nullptr;
   const auto found =
       std::find_if(list->second.rbegin(), list->second.rend(),

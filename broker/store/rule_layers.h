@@ -5,7 +5,7 @@
 // decides. Layers are indexed by the levels before their first wildcard, so a lookup costs by the
 // rules that can match.
 //
-// Threads: Immutable. Errors: none; the filters passed ValidateFilter.
+// Threads: Immutable. Errors: none; the filters passed ValidateRule.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "broker/store/partial_settings.h"
-#include "common/topic/filter.h"
+#include "common/topic/rule_filter.h"
 #include "common/topic/topic_settings.h"
 
 namespace belfry::store {
@@ -25,7 +25,7 @@ namespace belfry::store {
 enum class SettingsSource : uint8_t { kDefault, kConfiguration, kRunTimeFilter, kRunTimeTopic };
 
 struct FilterSettings {
-  // A wildcard filter.
+  // The text of a RuleFilter.
   std::string match;
   TopicSettings settings;
 
@@ -66,7 +66,7 @@ class RuleLayers {
   // The layer that decides for the topic; the default one if no rule matches.
   const Layer& Of(std::string_view topic) const;
   // The layers that decide for topics of the filter, in their precedence. The last one covers it.
-  std::vector<const Layer*> Below(FilterView filter) const;
+  std::vector<const Layer*> Below(const RuleFilter& filter) const;
   // The first layer of run time with exactly this filter, or null.
   const Layer* Find(std::string_view filter) const;
   // The layers of run time, in their precedence.

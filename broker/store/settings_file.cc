@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/store/file_bytes.h"
+#include "broker/store/topic_change.h"
 #include "common/fnv1a.h"
 #include "common/topic/topic.h"
 
@@ -16,7 +17,7 @@ namespace belfry::store {
 namespace {
 
 constexpr std::string_view kMagic = "belfry-topic-settings ";
-constexpr uint64_t kFormatMax = 4;
+constexpr uint64_t kFormatMax = 5;
 constexpr std::string_view kRestoredLine = "restored ";
 constexpr std::string_view kJournalLine = "journal";
 constexpr std::string_view kResetItem = "reset ";
@@ -97,8 +98,7 @@ bool TakeLine(std::string_view text, uint64_t format, TopicRules::RunTime& rules
   } else {
     rules.topics.Set(text, set);
   }
-  const FilterKind filter = is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
-  return ValidateFilter({filter, text}, kTopicBytesMax).ok();
+  return ValidateName({.name = std::string(text), .is_filter = is_filter}).ok();
 }
 
 bool TakeChange(std::string_view text, TopicRules::RunTime& rules) {
@@ -126,8 +126,14 @@ std::string LineText(uint64_t format, std::string_view kind, std::string_view ma
                      settings.retain_bytes, settings.retain_messages, copies, keys, fields, match);
 }
 
+bool HasGlobs(const TopicRules::RunTime& rules) {
+  return std::ranges::any_of(
+      rules.filters, [](const FilterPart& part) { return RuleFilter::Of(part.match).has_globs(); });
+}
+
 // Older versions know 1, so nothing else is written without need.
 uint64_t FormatFor(const TopicRules::RunTime& rules) {
+  if (HasGlobs(rules)) return 5;
   uint64_t format = rules.restored_by.empty() ? 1 : 4;
   const auto need = [&](const PartialSettings& set) {
     if (set.values.replicas != 1) format = std::max<uint64_t>(format, 2);
@@ -228,7 +234,7 @@ Status SettingsWriter::Write(const TopicRules& rules,
   const TopicRules::RunTime& now = rules.run_time();
   const auto before = std::exchange(written_, std::nullopt);
   const bool appends = before && rules.has_partial() && before->restored_by == now.restored_by &&
-                       file_.takes_changes();
+                       HasGlobs(*before) == HasGlobs(now) && file_.takes_changes();
   Status status = appends ? file_.Append(ChangeText(*before, now), before_it_counts)
                           : file_.Replace(TextOf(now, rules.has_partial()), rules.has_partial(),
                                           before_it_counts);

@@ -9,10 +9,11 @@
 //              3 if any topic keeps values: lines have the number of copies and the number of keys
 //              4 if any setting is partial: lines also have their SettingFields, and a filter may
 //                have several lines; or after a restore: there is a line "restored " node "\n"
+//              5 if any filter has a glob, written as in rule_filter.h; otherwise as 4
 //     kind   = "topic" | "filter"        filters in their order of precedence
 //     replay = "none" | "memory" | "disk"        durability = "sync" | "async"
 //     age    = milliseconds; 0: no limit, as for bytes and messages
-//     text   = the topic or filter; it holds no control characters
+//     text   = the topic or filter; it holds no line break and no tab
 //     count  = how many lines; check = FNV-1a 64 of all bytes before "end", 16 hexadecimal digits
 //     journal = what follows the whole in journal_file.h, if format 4 has the line "journal\n". A
 //              change has items, each ended by a tab: a line without its "\n"; "reset " topic; or

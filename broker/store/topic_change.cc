@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/store/losses.h"
-#include "common/topic/filter_cover.h"
+#include "common/topic/rule_filter.h"
 #include "common/topic/topic.h"
 
 namespace belfry::store {
@@ -61,30 +61,39 @@ Status Validate(const TopicChange& change, const TopicSettings& result) {
     return InvalidArgument(
         fmt::format("{} does not store messages, so there is nothing to replicate; set replay to "
                     "\"disk\" as well",
-                    change.name));
+                    ShownRule(change.name)));
   }
   return ValidateTopicSettings(result);
 }
 
-Status ValidateName(const TopicChange& change) {
-  const FilterKind kind = change.is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
-  return ValidateFilter({kind, change.name}, kTopicBytesMax);
+// Each glob can double the number of layers.
+Status CheckOverlaps(const TopicRules& rules, const TopicRules& changed) {
+  constexpr ptrdiff_t kOverlapsMax = 256;
+  const auto overlaps_in = [](const TopicRules& some) {
+    return std::ranges::count_if(some.filters(), [](const FilterSettings& layer) {
+      return RuleFilter::Of(layer.match).is_overlap();
+    });
+  };
+  if (overlaps_in(changed) <= std::max(kOverlapsMax, overlaps_in(rules))) return {};
+  return InvalidArgument(
+      "too many globs overlap with each other or with wildcard filters; give them distinct "
+      "prefixes, or reset some of them (see belfry rules)");
 }
 
 // What narrower filters say of the fields that a declaration sets, the lowest precedence first.
 std::vector<FilterPart> PartsAbove(const TopicRules& rules, const TopicChange& change,
                                    SettingFields declared) {
-  if (!change.is_filter || !change.protect_messages || change.whole) return {};
+  if (!change.is_filter || !change.is_declaration || change.whole) return {};
   const std::vector<FilterPart>& parts = rules.run_time().filters;
   std::vector<FilterPart> above;
   for (auto part = parts.begin(); part != parts.end(); ++part) {
-    const FilterView narrower{FilterKind::kWildcard, part->match};
-    if (part->match == change.name || !Covers(change.name, narrower)) continue;
+    const RuleFilter narrower = RuleFilter::Of(part->match);
+    if (part->match == change.name || !RuleFilter::Of(change.name).Covers(narrower)) continue;
     if (Spares(change.name, part->match)) continue;
     SettingFields fields = declared & part->set.fields & field::kAll;
     // What a later filter has replaced does not come back.
     for (auto later = parts.begin(); later != part; ++later) {
-      if (Covers(later->match, narrower) && !Spares(later->match, part->match)) {
+      if (RuleFilter::Of(later->match).Covers(narrower) && !Spares(later->match, part->match)) {
         fields &= ~later->set.fields;
       }
     }
@@ -94,6 +103,11 @@ std::vector<FilterPart> PartsAbove(const TopicRules& rules, const TopicChange& c
 }
 
 }  // namespace
+
+Status ValidateName(const TopicChange& change) {
+  return change.is_filter ? ValidateRule(change.name)
+                          : ValidateFilter({FilterKind::kLiteral, change.name}, kTopicBytesMax);
+}
 
 StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
                              const OnSet& on_set) {
@@ -108,7 +122,7 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
     if (!known) {
       return NotFound(
           fmt::format("nothing was set at run time for {} {}; the configuration already applies",
-                      change.is_filter ? "the filter" : "the topic", change.name));
+                      change.is_filter ? "the filter" : "the topic", ShownRule(change.name)));
     }
     if (on_set) on_set(change.name, change.is_filter, changed);
     return changed;
@@ -131,6 +145,7 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
   }
   if (change.is_filter) {
     changed.SetFilter(change.name, set.values, set.fields);
+    if (Status status = CheckOverlaps(rules, changed); !status.ok()) return status;
   } else {
     changed.SetTopic(change.name, set.values, set.fields);
   }

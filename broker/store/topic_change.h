@@ -17,7 +17,7 @@
 namespace belfry::store {
 
 struct TopicChange {
-  // A topic, or with is_filter a wildcard filter.
+  // A topic, or with is_filter the text of a RuleFilter.
   std::string name{};
   bool is_filter = false;
   // Forget what was set at run time: the configuration decides again. Goes with nothing below.
@@ -31,9 +31,10 @@ struct TopicChange {
   std::optional<uint32_t> keys{};
   // Messages may go with the log that a topic loses.
   bool delete_messages = false;
-  // It is a declaration (EnsureTopics). Without delete_messages, not even a field that it names may
-  // delete anything, and it goes beneath the narrower filters that were set at run time.
+  // Without delete_messages, not even a field that it names may delete anything.
   bool protect_messages = false;
+  // Of EnsureTopics: it goes beneath the narrower filters that were set at run time.
+  bool is_declaration = false;
   // It fixes all fields, because some node of the cluster knows no other kind of setting.
   bool whole = false;
 };
@@ -55,5 +56,7 @@ std::set<uint64_t> TightenedReplicas(const TopicRules& rules, const TopicRules& 
 std::optional<TopicSettings> AlreadySet(const TopicRules& rules, const TopicChange& change);
 // What these rules say of what is changed.
 TopicRules::Answer AnswerOf(const TopicRules& rules, const TopicChange& change);
+
+Status ValidateName(const TopicChange& change);
 
 }  // namespace belfry::store

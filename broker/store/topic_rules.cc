@@ -62,7 +62,7 @@ TopicRules::Answer TopicRules::For(std::string_view topic, std::string* filter) 
 
 bool TopicRules::IsDeclaredLive(std::string_view topic) const {
   const auto table = std::ranges::find_if(configuration_, [topic](const FilterSettings& rule) {
-    return Matches({FilterKind::kWildcard, rule.match}, topic);
+    return RuleFilter::Of(rule.match).Matches(topic);
   });
   return table != configuration_.end() && !HasReplay(table->settings);
 }
@@ -80,7 +80,7 @@ bool TopicRules::OnlyReplay(FilterView filter) const {
          !AnyTopic(filter, std::not_fn(HasReplay));
 }
 
-std::optional<ReplayKind> TopicRules::ReplayOfAll(FilterView filter) const {
+std::optional<ReplayKind> TopicRules::ReplayOfAll(const RuleFilter& filter) const {
   const std::vector<const Layer*> below = layers_->Below(filter);
   const ReplayKind kind = below.front()->values.replay;
   const auto has_it = [kind](const Layer* layer) { return layer->values.replay == kind; };
@@ -148,7 +148,7 @@ std::vector<Filter> TopicRules::ReplayFilters(size_t topics_max) const {
   for (const auto* rules : {&filters(), &configuration_}) {
     for (const FilterSettings& rule : *rules) {
       if (rule.settings.replay != ReplayKind::kNone)
-        found.emplace_back(FilterKind::kWildcard, rule.match);
+        found.emplace_back(RuleFilter::Of(rule.match).widest());
     }
   }
   topics_.ForEach("", [&](const std::string& topic, const TopicSettings& settings) {
@@ -231,7 +231,7 @@ void TopicRules::Flatten(const TopicScope& changed) {
   };
   if (changed.all) topics.ForEach("", put);
   for (const std::string& filter : changed.filters) {
-    topics.ForEach(PrefixOf({FilterKind::kWildcard, filter}), put);
+    topics.ForEach(PrefixOf(RuleFilter::Of(filter).widest()), put);
   }
 }
 
@@ -259,10 +259,10 @@ void TopicRules::PutTopic(std::string_view topic, const PartialSettings* set) {
 
 std::vector<TopicSettings> TopicRules::Within(std::string_view filter) const {
   std::vector<TopicSettings> all;
-  for (const Layer* layer : layers_->Below({FilterKind::kWildcard, filter})) {
+  for (const Layer* layer : layers_->Below(RuleFilter::Of(filter))) {
     if (!Spares(filter, layer->match)) all.push_back(Consistent(layer->values));
   }
-  AnyTopic({FilterKind::kWildcard, filter}, [&all](const TopicSettings& settings) {
+  AnyTopic(RuleFilter::Of(filter).widest(), [&all](const TopicSettings& settings) {
     all.push_back(settings);
     return false;
   });
@@ -306,7 +306,7 @@ TopicRules TopicRules::DiskOnly() const {
   for (const std::vector<FilterSettings>* rules : {&configuration_, &filters()}) {
     // What is set later comes first.
     for (auto rule = rules->rbegin(); rule != rules->rend(); ++rule) {
-      const FilterView filter{FilterKind::kWildcard, rule->match};
+      const RuleFilter filter = RuleFilter::Of(rule->match);
       if (rule->settings.replay == ReplayKind::kDisk) {
         all.SetFilter(rule->match, kDisk);
       } else if (all.layers_->Below(filter).front()->of_run_time) {
@@ -331,8 +331,7 @@ std::optional<TopicSettings> TopicRules::OfFilter(std::string_view filter) const
   if (FindFilter(run_time_.filters, filter) == run_time_.filters.end()) return std::nullopt;
   const Layer* const own = layers_->Find(filter);
   // Otherwise a wider filter has been laid over it.
-  return Consistent(
-      (own != nullptr ? own : layers_->Below({FilterKind::kWildcard, filter}).back())->values);
+  return Consistent((own != nullptr ? own : layers_->Below(RuleFilter::Of(filter)).back())->values);
 }
 
 std::optional<TopicSettings> TopicRules::OfConfiguration(std::string_view filter) const {
@@ -342,7 +341,7 @@ std::optional<TopicSettings> TopicRules::OfConfiguration(std::string_view filter
 }
 
 std::optional<TopicSettings> TopicRules::OfCover(std::string_view filter) const {
-  const std::vector<const Layer*> below = layers_->Below({FilterKind::kWildcard, filter});
+  const std::vector<const Layer*> below = layers_->Below(RuleFilter::Of(filter));
   if (below.size() > 1 || below.front()->source == SettingsSource::kDefault) return std::nullopt;
   return below.front()->settings();
 }

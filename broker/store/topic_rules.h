@@ -14,7 +14,7 @@
 // settings of topics, so a change of one topic costs the same however many have settings.
 //
 // Threads: a value; Immutable once shared. Errors: none; the settings passed
-// ValidateTopicSettings, the filters ValidateFilter.
+// ValidateTopicSettings, the filters ValidateRule.
 #pragma once
 
 #include <functional>
@@ -53,7 +53,7 @@ class TopicRules {
   // Whether every topic that matches has replay; false when in doubt.
   bool OnlyReplay(FilterView filter) const;
   // That of every topic that matches, but for those set by name; none: they differ, or may.
-  std::optional<ReplayKind> ReplayOfAll(FilterView filter) const;
+  std::optional<ReplayKind> ReplayOfAll(const RuleFilter& filter) const;
   // The numbers of replicas of the topics with replay that match; more when in doubt.
   std::set<uint64_t> ReplicasWithin(FilterView filter) const;
   using Test = std::function<bool(const TopicSettings&)>;

@@ -3,17 +3,19 @@
 
 #include <algorithm>
 
+#include "common/topic/rule_filter.h"
+
 namespace belfry::store {
 
 void TopicScope::ForEachLog(const TopicStore& store, const TopicStore::Visit& visit) const {
   if (all) return store.ForEach(visit);
   const auto is_visited = [this](std::string_view topic, auto end) {
     return std::any_of(filters.begin(), end, [&](const std::string& filter) {
-      return Matches({FilterKind::kWildcard, filter}, topic);
+      return Matches(RuleFilter::Of(filter).widest(), topic);
     });
   };
   for (auto filter = filters.begin(); filter != filters.end(); ++filter) {
-    store.ForEachMatch({FilterKind::kWildcard, *filter},
+    store.ForEachMatch(RuleFilter::Of(*filter).widest(),
                        [&](const Ref<const core::ReplayTopic>& log, const TopicSettings& settings) {
                          if (!is_visited(log->name(), filter)) visit(log, settings);
                        });

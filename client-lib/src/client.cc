@@ -149,6 +149,13 @@ Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::st
 
 Error Client::EnsureTopics(std::string_view filter, const TopicOptions& options,
                            std::chrono::milliseconds patience) {
+  const bool is_wildcard = filter.find_first_of("*>") != std::string_view::npos;
+  return EnsureTopicsMatching((is_wildcard ? Wildcard : Literal)(std::string(filter)), options,
+                              patience);
+}
+
+Error Client::EnsureTopicsMatching(const TopicFilter& filter, const TopicOptions& options,
+                                   std::chrono::milliseconds patience) {
   if (core_->forked()) return ForkedError();
   return client::EnsureTopics(*history_, *core_, filter, options, patience);
 }

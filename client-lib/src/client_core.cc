@@ -108,6 +108,8 @@ std::optional<Instant> ClientCore::Step() {
   std::vector<Alarms::Task> due;
   {
     MutexLock lock(mutex_);
+    machine_.SetBacklog(counts_->queued.load(std::memory_order_relaxed),
+                        counts_->dropped.load(std::memory_order_relaxed));
     machine_.Tick(clock_->Now(), &work.effects);
     due = alarms_.TakeDue(clock_->Now());
     Collect(&work);

@@ -6,6 +6,7 @@
 
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/deadline.h"
+#include "client-lib/src/filter_convert.h"
 #include "client-lib/src/history_reader.h"
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/put_fields.h"
@@ -33,17 +34,16 @@ std::string EncodeTopicOptions(const TopicOptions& options) {
 
 }  // namespace
 
-Error EnsureTopics(HistoryReader& calls, const ClientCore& core, std::string_view filter,
+Error EnsureTopics(HistoryReader& calls, const ClientCore& core, const TopicFilter& filter,
                    const TopicOptions& options, std::chrono::milliseconds patience) {
   constexpr std::chrono::milliseconds kEnsureAgain{200};
-  const bool is_wildcard = filter.find_first_of("*>") != std::string_view::npos;
-  const Status valid = ValidateFilter(
-      {is_wildcard ? FilterKind::kWildcard : FilterKind::kLiteral, filter}, kTopicBytesMax);
+  const Status valid = ValidateFilter(ViewOf(filter), kTopicBytesMax);
   if (!valid.ok()) return MakeError(ErrorCode::kBadFilter, MessageOf(valid));
+  // A belfry.v1.SetTopicRequest.
   std::string request;
-  PutBytes(request, 1, filter);
+  PutBytes(request, filter.kind == TopicFilter::Kind::kGlob ? 7 : 1, filter.text);
   PutBytes(request, 2, EncodeTopicOptions(options));
-  PutNumber(request, 3, is_wildcard ? 1 : 0);
+  PutNumber(request, 3, filter.kind == TopicFilter::Kind::kWildcard ? 1 : 0);
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), patience);
   while (true) {
     Error error =

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "belfry/error.h"
+#include "belfry/topic_filter.h"
 #include "belfry/topic_options.h"
 
 namespace belfry::client {
@@ -16,7 +17,7 @@ namespace belfry::client {
 class ClientCore;
 class HistoryReader;
 
-Error EnsureTopics(HistoryReader& calls, const ClientCore& core, std::string_view filter,
+Error EnsureTopics(HistoryReader& calls, const ClientCore& core, const TopicFilter& filter,
                    const TopicOptions& options, std::chrono::milliseconds patience);
 
 }  // namespace belfry::client

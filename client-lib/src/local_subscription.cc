@@ -84,6 +84,7 @@ void LocalSubscription::PushMessages(const std::shared_ptr<const DeliverBatch>& 
       strands_.PushMessages(batch, *run, &pushed, &posts);
     }
     dropped_ += pushed.dropped;
+    CountQueued();
     fills_up = !strands_.HalfFree();
     if (pushed.refused) BecomeRefused(MakeError(ErrorCode::kSlowSubscriber), &posts);
   }
@@ -114,6 +115,7 @@ bool LocalSubscription::PushReplay(const std::shared_ptr<const DeliverBatch>& ba
       room = TakeReplay(batch, index, &posts, &delivered);
     }
     if (!room) flow_ = Flow::kGivingUp;
+    CountQueued();
     fills_up = !strands_.HalfFree();
   }
   counts_->delivered.fetch_add(delivered, std::memory_order_relaxed);
@@ -393,6 +395,11 @@ uint64_t LocalSubscription::dropped() const {
   return dropped_;
 }
 
+void LocalSubscription::CountQueued() {
+  const size_t before = std::exchange(counted_, strands_.messages());
+  if (before != counted_) counts_->queued.fetch_add(counted_ - before, std::memory_order_relaxed);
+}
+
 size_t LocalSubscription::queued() const {
   MutexLock lock(mutex_);
   return strands_.messages();
@@ -458,6 +465,7 @@ void LocalSubscription::BecomeEnded() {
     silent_.store(true, std::memory_order_relaxed);
     stage_ = Stage::kEnded;
     strands_.Clear(decline_ ? &left : nullptr);
+    CountQueued();
     changed_.notify_all();
   }
   for (const QueuedEvent& event : left) Decline(event);
@@ -482,6 +490,7 @@ void LocalSubscription::Drain(size_t strand) {
     MutexLock lock(mutex_);
     events.swap(spare_events_);
     strands_.Begin(strand, kDrainBatch, &events);
+    CountQueued();
   }
   size_t handled = 0;
   for (QueuedEvent& event : events) {

@@ -45,6 +45,8 @@ struct DeliveryCounts {
   std::atomic<uint64_t> dropped{0};
   std::atomic<uint64_t> replaced{0};
   std::atomic<uint64_t> gaps{0};
+  // Messages that wait for handlers now.
+  std::atomic<uint64_t> queued{0};
 };
 
 // What the fan-out table knows of a subscription; guarded by the table's mutex, touched by it
@@ -164,6 +166,8 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   void HandleMessages(QueuedEvent& event);
   bool TakeReplay(const std::shared_ptr<const DeliverBatch>& batch, uint32_t index,
                   StrandSet::Posts* posts, size_t* taken) BELFRY_REQUIRES(mutex_);
+  // After messages were queued or taken.
+  void CountQueued() BELFRY_REQUIRES(mutex_);
   void NoteHandled(const QueuedEvent& event) BELFRY_REQUIRES(mutex_);
   void PushVerdict(Verdict verdict, StrandSet::Posts* posts) BELFRY_REQUIRES(mutex_);
   void PushComplete(StrandSet::Posts* posts) BELFRY_REQUIRES(mutex_);
@@ -212,6 +216,8 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   Stage stage_ BELFRY_GUARDED_BY(mutex_) = Stage::kWaiting;
   Error error_ BELFRY_GUARDED_BY(mutex_);
   uint64_t dropped_ BELFRY_GUARDED_BY(mutex_) = 0;
+  // Its part of DeliveryCounts::queued.
+  size_t counted_ BELFRY_GUARDED_BY(mutex_) = 0;
   EndCall on_end_ BELFRY_GUARDED_BY(mutex_);
   ReplayProgress progress_ BELFRY_GUARDED_BY(mutex_);
   // The broker skips messages: with other keys, or not the latest of their key.

@@ -40,7 +40,6 @@ constexpr size_t kReadBufferBytes = 256 << 10;
 // Handlers run between turns.
 constexpr size_t kTurnBytes = 256 << 10;
 
-
 }  // namespace
 
 struct NetworkLoop::Inside final : private reactor::Reactor::Drain {

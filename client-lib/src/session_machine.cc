@@ -467,6 +467,11 @@ OutFrame SessionMachine::PingFrame() {
   v1::ClientFrame frame;
   frame.mutable_ping()->set_nonce(++ping_nonce_);
   frame.mutable_ping()->set_frames_through(frames_received_);
+  const auto clamped = [](uint64_t count) {
+    return static_cast<uint32_t>(std::min<uint64_t>(count, UINT32_MAX));
+  };
+  frame.mutable_ping()->set_queued(clamped(queued_));
+  frame.mutable_ping()->set_dropped(clamped(dropped_ - std::exchange(dropped_reported_, dropped_)));
   contact_.AddQuestions(*frame.mutable_ping());
   return Encode(frame);
 }

@@ -91,6 +91,12 @@ class SessionMachine {
   // Not later than when Tick has something to do; max() for nothing.
   Instant NextDue() const;
 
+  // For the next ping: the messages that wait for handlers, and all that were ever dropped there.
+  void SetBacklog(uint64_t queued, uint64_t dropped) {
+    queued_ = queued;
+    dropped_ = dropped;
+  }
+
   // The transport is not free.
   bool writing() const { return write_in_flight_; }
   // What to write now, if it is.
@@ -214,6 +220,9 @@ class SessionMachine {
   Instant ping_at_ = Instant::max();
   bool ping_due_ = false;
   uint64_t ping_nonce_ = 0;
+  uint64_t queued_ = 0;
+  uint64_t dropped_ = 0;
+  uint64_t dropped_reported_ = 0;
   // Of a token: when it ends, and when to ask for a fresh one.
   Instant login_ends_at_ = Instant::max();
   Instant renew_at_ = Instant::max();

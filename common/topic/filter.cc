@@ -107,7 +107,10 @@ bool Matches(FilterView filter, std::string_view topic) {
 
 std::string_view PrefixOf(FilterView filter) {
   if (filter.kind == FilterKind::kLiteral) return filter.text;
-  if (filter.kind != FilterKind::kWildcard) return {};
+  if (filter.kind == FilterKind::kChannelGlob) return {};
+  if (filter.kind == FilterKind::kGlob) {
+    return filter.text.substr(0, filter.text.find_first_of("*?[\\"));
+  }
   return filter.text.substr(0, filter.text.find_first_of("*>"));
 }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "common/topic/filter_cover.h"
 
+#include <cstdint>
+#include <vector>
+
 #include "common/check.h"
 #include "common/topic/glob.h"
 #include "common/topic/topic.h"
@@ -78,7 +81,111 @@ bool MeetsPrefix(std::string_view wildcard, std::string_view prefix) {
   return false;
 }
 
+// What every topic that matches begins with.
+std::string BeginningOf(FilterView filter) {
+  if (filter.kind == FilterKind::kGlob) return LiteralPrefixOf(filter.text).bytes;
+  size_t segment = 0;
+  while (segment <= filter.text.size()) {
+    const size_t end = SegmentEnd(filter.text, segment);
+    const std::string_view word = filter.text.substr(segment, end - segment);
+    if (word == "*" || (word == ">" && end == filter.text.size())) break;
+    segment = end + 1;
+  }
+  return std::string(filter.text.substr(0, segment));
+}
+
+// One element of a pattern. A class of bytes counts as any byte.
+struct Step {
+  enum class Takes : uint8_t { kByte, kNoDot, kAny };
+  Takes takes = Takes::kByte;
+  char byte = 0;
+  bool repeats = false;
+};
+
+std::vector<Step> StepsOfWildcard(std::string_view text) {
+  std::vector<Step> steps;
+  for (Segments walk(text); !walk.done(); walk.Next()) {
+    if (walk.rest() || walk.any()) {
+      steps.push_back({walk.rest() ? Step::Takes::kAny : Step::Takes::kNoDot, 0, true});
+    } else {
+      for (const char byte : walk.segment()) steps.push_back({.byte = byte});
+    }
+    if (!walk.last()) steps.push_back({.byte = '.'});
+  }
+  return steps;
+}
+
+std::vector<Step> StepsOfGlob(std::string_view text) {
+  std::vector<Step> steps;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '[') {
+      // If it is not plain where the class ends, the rest may be anything.
+      steps.push_back({Step::Takes::kAny, 0, true});
+      const size_t end = text.find(']', at);
+      if (end == std::string_view::npos || text[end - 1] == '-' || text.find('\\', at) < end) break;
+      steps.back().repeats = false;
+      at = end;
+    } else if (text[at] == '*' || text[at] == '?') {
+      steps.push_back({Step::Takes::kAny, 0, text[at] == '*'});
+    } else {
+      if (text[at] == '\\' && at + 1 < text.size()) ++at;
+      steps.push_back({.byte = text[at]});
+    }
+  }
+  return steps;
+}
+
+bool TakeSameByte(const Step& left, const Step& right) {
+  if (right.takes < left.takes) return TakeSameByte(right, left);
+  if (left.takes != Step::Takes::kByte || right.takes == Step::Takes::kAny) return true;
+  return right.takes == Step::Takes::kNoDot ? left.byte != '.' : left.byte == right.byte;
+}
+
 }  // namespace
+
+bool GlobCovers(std::string_view glob, FilterView filter) {
+  if (filter.kind == FilterKind::kLiteral) return GlobMatches(glob, filter.text);
+  if (filter.kind == FilterKind::kGlob && filter.text == glob) return true;
+  // "chat:*" covers all that begins so. "*" alone does not match the empty name.
+  const GlobPrefix prefix = LiteralPrefixOf(glob);
+  return glob.substr(prefix.rest) == "*" && !filter.text.empty() &&
+         BeginningOf(filter).starts_with(prefix.bytes);
+}
+
+bool GlobMeets(std::string_view glob, FilterView filter) {
+  if (filter.kind == FilterKind::kLiteral) return GlobMatches(glob, filter.text);
+  const std::string left = LiteralPrefixOf(glob).bytes;
+  const std::string right = BeginningOf(filter);
+  return left.starts_with(right) || right.starts_with(left);
+}
+
+bool PatternsMeet(FilterView left_filter, FilterView right_filter) {
+  if (left_filter.kind == FilterKind::kWildcard && right_filter.kind == FilterKind::kWildcard) {
+    return WildcardsMeet(left_filter.text, right_filter.text);
+  }
+  const auto steps_of = [](FilterView filter) {
+    return (filter.kind == FilterKind::kWildcard ? StepsOfWildcard : StepsOfGlob)(filter.text);
+  };
+  const std::vector<Step> left = steps_of(left_filter);
+  const std::vector<Step> right = steps_of(right_filter);
+  // row[j]: some text takes `left` to step i, and `right` to step j.
+  std::vector<bool> row(right.size() + 1);
+  row[0] = true;
+  for (size_t i = 0;; ++i) {
+    std::vector<bool> next(row.size());
+    const bool has_step = i < left.size();
+    for (size_t j = 0; j < row.size(); ++j) {
+      if (!row[j]) continue;
+      if (has_step && left[i].repeats) next[j] = true;
+      if (j == right.size()) continue;
+      if (right[j].repeats) row[j + 1] = true;
+      if (!has_step || !TakeSameByte(left[i], right[j])) continue;
+      (left[i].repeats ? row : next)[right[j].repeats ? j : j + 1] = true;
+    }
+    if (!has_step) return row.back();
+    row.swap(next);
+  }
+}
 
 bool Covers(std::string_view outer, FilterView inner) {
   switch (inner.kind) {

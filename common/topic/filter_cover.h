@@ -24,6 +24,14 @@ bool Covers(std::string_view outer, FilterView inner);
 // Some topic matches both.
 bool Meets(std::string_view wildcard, FilterView other);
 
+// As Covers and Meets, for a glob.
+bool GlobCovers(std::string_view glob, FilterView filter);
+bool GlobMeets(std::string_view glob, FilterView filter);
+
+// Some topic matches both, which are wildcards or globs. It looks at the whole of a glob, costs the
+// product of their lengths, and is in doubt only about classes of bytes.
+bool PatternsMeet(FilterView left, FilterView right);
+
 // The wildcard filter of the topics that match both. Expects wildcard filters that meet.
 std::string Intersection(std::string_view left, std::string_view right);
 

@@ -5,7 +5,6 @@
 
 #include "common/topic/channel.h"
 #include "common/topic/filter_cover.h"
-#include "common/topic/glob.h"
 #include "common/topic/mqtt_wildcard.h"
 #include "common/topic/topic.h"
 #include "common/topic/url_pattern.h"
@@ -26,35 +25,6 @@ FilterView Named(FilterView filter) {
 FilterView ForWildcard(FilterView filter) {
   const bool odd = filter.kind == FilterKind::kLiteral && IsHidden(filter.text);
   return odd ? FilterView{FilterKind::kWildcard, filter.text} : filter;
-}
-
-// What every topic that matches begins with.
-std::string BeginningOf(FilterView filter) {
-  if (filter.kind == FilterKind::kGlob) return LiteralPrefixOf(filter.text).bytes;
-  size_t segment = 0;
-  while (segment <= filter.text.size()) {
-    const size_t end = SegmentEnd(filter.text, segment);
-    const std::string_view word = filter.text.substr(segment, end - segment);
-    if (word == "*" || (word == ">" && end == filter.text.size())) break;
-    segment = end + 1;
-  }
-  return std::string(filter.text.substr(0, segment));
-}
-
-bool GlobCovers(std::string_view glob, FilterView filter) {
-  if (filter.kind == FilterKind::kLiteral) return GlobMatches(glob, filter.text);
-  if (filter.kind == FilterKind::kGlob && filter.text == glob) return true;
-  // "chat:*" covers all that begins so. "*" alone does not match the empty name.
-  const GlobPrefix prefix = LiteralPrefixOf(glob);
-  return glob.substr(prefix.rest) == "*" && !filter.text.empty() &&
-         BeginningOf(filter).starts_with(prefix.bytes);
-}
-
-bool GlobMeets(std::string_view glob, FilterView filter) {
-  if (filter.kind == FilterKind::kLiteral) return GlobMatches(glob, filter.text);
-  const std::string left = LiteralPrefixOf(glob).bytes;
-  const std::string right = BeginningOf(filter);
-  return left.starts_with(right) || right.starts_with(left);
 }
 
 }  // namespace

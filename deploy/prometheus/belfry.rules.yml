@@ -94,6 +94,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is dropping messages for slow subscribers"
           description: docs/operate/alerts.md#belfryslowsubscribers
+      - alert: BelfrySlowHandlers
+        expr: rate(belfry_core_client_dropped_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients of {{ $labels.instance }} are dropping messages because their handlers are too slow"
+          description: docs/operate/alerts.md#belfryslowhandlers
       - alert: BelfryMemoryHigh
         expr: belfry_core_memory_used_bytes / (belfry_core_memory_limit_bytes > 0) > 0.6
         for: 5m

@@ -13,6 +13,7 @@ import unittest
 import own_namespaces
 from alert_case import EXPRESSIONS, AlertCase, eventually, raises
 from own_namespaces import run
+from library_clients import start_stuck_client
 
 MIB = 1 << 20
 LARGE = "x" * 100_000
@@ -126,6 +127,15 @@ class Load(AlertCase):
         metric = "belfry_core_dropped_total"
         troubled = self.shows(metric, push=lambda: node.belfry("pub", "news", LARGE, "--count", "20"))
         self.assert_fires(calm, troubled, "BelfrySlowSubscribers", continued=metric)
+
+    @raises("BelfrySlowHandlers")
+    def test_slow_handler(self):
+        node = self.node().start("session.heartbeat=1s")
+        start_stuck_client(self.stage, "python", f"127.0.0.1:{node.ports['grpc']}", "web-1", "news")
+        node.belfry("wait", "--subscribers", "news=1")
+        calm = self.calm()
+        node.belfry("pub", "news", "x", "--count", "100")
+        self.assert_fires(calm, self.shows("belfry_core_client_dropped_total"), "BelfrySlowHandlers", minutes=5)
 
     @raises("BelfryMemoryHigh", "BelfryMemoryShed")
     def test_queue_fills_the_memory(self):

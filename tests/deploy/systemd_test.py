@@ -122,7 +122,8 @@ class UnderSystemd(unittest.TestCase):
 
     def test_the_life_of_the_service(self):
         self.inside("dpkg", "--install", "/belfry.deb")
-        self.assertEqual((self.shows("ActiveState"), self.shows("UnitFileState")), ("active", "enabled"), self.journal())
+        self.assertEqual((self.shows("ActiveState"), self.shows("UnitFileState")), ("active", "enabled"),
+                         self.journal())
         self.inside("belfry", "pub", "town", "hi")
 
         config = self.root / "etc/belfry/belfry.toml"

@@ -12,6 +12,7 @@ import signal
 import subprocess
 import threading
 import unittest
+from unittest import mock
 
 import grpc
 
@@ -74,7 +75,7 @@ class AdminCommand(CommandCase):
         self.assertEqual(self.json_of("status")["store"]["messages"], 3)
         self.assertIn("add --yes", self.fails(2, "topic", "delete", "orders.eu"))
         self.assertEqual(self.json_of("topic", "delete", "orders.eu", "--yes"),
-                         {"topic": "orders.eu", "deleted": True})
+                         {"topic": "orders.eu", "deleted": True, "messages": 3, "bytes": mock.ANY, "values": 0})
         self.assertEqual(self.json_of("topic", "show", "orders.eu")["replay"], "none")
         self.assertIn("nothing to delete", self.fails(1, "topic", "delete", "orders.eu", "--yes"))
         self.ok("topic", "set", "orders.*", "--wildcard", "--replay", "disk")

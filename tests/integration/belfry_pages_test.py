@@ -53,7 +53,7 @@ class Pages(unittest.TestCase):
 
     def test_options_are_completed(self):
         self.assertEqual(self.complete("sub", "--l"), {"--literal"})
-        self.assertEqual(self.complete("sub", "a.b", "--co"), {"--count"})
+        self.assertEqual(self.complete("sub", "a.b", "--cou"), {"--count"})
         self.assertEqual(self.complete("bench", "fanout", "--ra"), {"--rate"})
         self.assertEqual(self.complete("pub", "t", "x", "--ack", "a"), {"accepted"})
         # A value is no command; bash splits it at its colon.

@@ -149,6 +149,15 @@ class Contract:
         self.assertEqual(next(texts), "hello")
         self.assertEqual(self.count("belfry_core_sessions_cut_total"), 0)
 
+    def test_operators_see_who_subscribes(self):
+        texts = self.subscribe(VIEWER, "news")
+        (shown,) = self.operate("topic", "show", "news")
+        self.assertEqual([(each["filter"], each["principal"], each["node"]) for each in shown["subscriptions"]],
+                         [("news", VIEWER.name, "a")])
+        self.assertTrue(self.operate("why", VIEWER.name, "news")[0]["reaches"])
+        self.announce("news", "hello")
+        self.assertEqual(next(texts), "hello")
+
     def test_a_wrong_login_is_refused_logged_and_counted(self):
         wrong = Login(MEMBER.name, login_of("somebody else").token)
         self.assert_refused(self.wrong_login, lambda: self.publisher(wrong)("log.a", "x"))

@@ -12,6 +12,17 @@ def blocks(page, language):
     return [text for name, text in found if name == language]
 
 
+def sessions(page):
+    """The `console` blocks of a page by their heading: each command, with the lines that it prints."""
+    found = {}
+    for section in (ROOT / page).read_text().split("\n## ")[1:]:
+        typed = "".join(re.findall(r"^```console\n(.*?)^```$", section, re.MULTILINE | re.DOTALL))
+        steps = [each.splitlines() for each in re.split(r"(?m)^\$ ", typed)[1:]]
+        if steps:
+            found[section.splitlines()[0]] = [(command, lines) for command, *lines in steps]
+    return found
+
+
 class BadDay(NamedTuple):
     """A row of the troubleshooting table: the symptom, and the commands of the fix as lists of words."""
     sign: str

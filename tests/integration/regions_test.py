@@ -131,7 +131,8 @@ class Regions(RegionsCase):
                          {"a": ("ams", "north"), "s": ("syd", None)})
         self.assertRegex(self.text("a", "cluster"), r"NODE +REGION +ZONE .*\na +ams +north .*\ns +syd +- ")
         self.assertRegex(self.text("a", "node", "show", "s"), r"(?s)\nregion +syd.*\ntrunk ")
-        known, up = 'belfry_region_nodes{region="syd",far_region="syd"}', 'belfry_region_nodes_up{region="syd",far_region="syd"}'
+        known, up = (name + '{region="syd",far_region="syd"}'
+                     for name in ("belfry_region_nodes", "belfry_region_nodes_up"))
         eventually("syd is up", lambda: self.metrics("a").get(up) == 1)
         self.assertEqual([sample for sample in self.metrics("a") if 'region="ams"' in sample], [])
         self.nodes["s"].process.kill()

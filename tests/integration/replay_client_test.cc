@@ -329,6 +329,8 @@ TEST_F(ReplayClient, DeclaredTopicsAreStoredAndNeverEmptied) {
   EXPECT_EQ(client->EnsureTopics("rooms.>", {.replay = TopicOptions::Replay::kMemory}).code,
             Error::kConditionFailed);
   EXPECT_EQ(client->Fetch("rooms.1", {}, [](const Message&) { return true; }).messages, 1u);
+  ASSERT_TRUE(client->EnsureTopicsMatching(Glob("chat:*"), rooms).ok());
+  EXPECT_TRUE(client->Publish("chat:1", "hello", stored).get().ok());
 }
 
 }  // namespace

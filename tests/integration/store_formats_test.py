@@ -135,6 +135,15 @@ class Settings(EventCase):
         self.answer(messages)
         self.assertEqual(self.show()["lag"], 0)
 
+    def test_globs_and_settled_dead_letters_go_on(self):
+        expected = json.loads((STORES / "settings-5/expected.json").read_text())
+        self.start_with("settings-5")
+        topics = self.json_lines(self.ok("topics", "--glob", "chat:*", "--json"))
+        self.assertEqual({each["topic"]: each["retain_messages"] for each in topics}, expected["retain_messages"])
+        waiting = self.json_lines(self.ok("group", "dead", "billing", "--json"))
+        self.assertEqual([each["payload"] for each in waiting], expected["waiting"])
+        self.assertEqual([each["payload"] for each in self.next()], expected["retried"])
+
     def test_a_setting_of_an_earlier_format_still_fixes_all_fields(self):
         self.start_with("format-3/stopped")
         config = self.stage.folder / "belfry.toml"

@@ -33,7 +33,8 @@ class Delete(DeleteCase):
     def test_all_that_match_are_deleted_and_named(self):
         self.assertEqual(sorted(self.ok("topic", "delete", "jobs.*.1", "--yes").splitlines()),
                          ["deleted: topic jobs.a.1", "deleted: topic jobs.b.1"])
-        self.assertEqual(self.json_of("topic", "delete", "jobs.>", "--yes"), {"topic": "jobs.b.2", "deleted": True})
+        self.assertEqual(self.json_of("topic", "delete", "jobs.>", "--yes"),
+                         {"topic": "jobs.b.2", "deleted": True, "messages": 1, "bytes": 24, "values": 0})
         self.assertEqual(self.logs(), ["orders.eu"])
         again = self.belfry("topic", "delete", "jobs.>", "--yes", "--json")
         self.assertEqual((again.returncode, again.stdout), (0, b""))

@@ -127,6 +127,11 @@ class TopicSettings(CommandCase):
         self.assertEqual(self.answer(b"y", "shop.orders", "--retain-messages", "1")[1], 0)
         self.assert_has("shop.orders", retain_messages=1)
 
+    def test_a_wider_filter_replaces_a_narrower_one_on_a_terminal_too(self):
+        self.set("shop.*", "--retain-messages", "1000")
+        self.assertEqual(self.answer(b"y", "shop.>", "--retain-messages", "1")[1], 0)
+        self.assert_has("shop.orders", retain_messages=1)
+
     def own_settings(self):
         return [[self.json_of("topic", "show", topic)[name] for name in (
             "replay", "durability", "keys", "retain_age_ms", "retain_messages", "retain_bytes")]

@@ -66,6 +66,7 @@ belfry_python_tests(
   state_page store_formats tls_page topic_settings users users_page values values_in_cluster web_bodies
   web_listener web_resume web_resume_cluster)
 belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions settings_majority
+  belfry_finding dead_letters globs incidents why
   certificates open_files shared_connection topic_delete unix_sockets waiting)
 if(BELFRY_INSTALL)
   belfry_python_tests(belfry_pages)

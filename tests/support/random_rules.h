@@ -12,9 +12,11 @@
 namespace belfry::test {
 
 inline constexpr auto kRuleTopics = std::to_array<std::string_view>(
-    {"a", "a.b", "a.c", "a.b.c", "ab.c", "b.b", "b.c.d", "belfry.b", "belfry.x.b"});
+    {"a", "a.b", "a.c", "a.b.c", "ab.c", "a:1", "a:b.b", "b.b", "b.c.d", "belfry.b", "belfry.x.b"});
+// The last four are the globs a*, a:*, *.c and ?.b.
 inline constexpr auto kRuleFilters = std::to_array<std::string_view>(
-    {">", "*", "*.b", "a.>", "a.*", "a.b", "a.b.>", "*.c.>", "b.>", "belfry.>", "belfry.x.>"});
+    {">", "*", "*.b", "a.>", "a.*", "a.b", "a.b.>", "*.c.>", "b.>", "belfry.>", "belfry.x.>",
+     ">\037a*", ">\037a:*", ">\037*.c", ">\037?.b"});
 
 inline void ChangeAtRandom(store::TopicRules& rules, std::mt19937& random) {
   namespace field = store::field;

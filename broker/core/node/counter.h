@@ -43,10 +43,13 @@ struct BrokerCounters {
   Counter sessions_cut;
   // Published to topics that the ledger did not track, for limits.topics.
   Counter messages_untracked;
+  // By clients, as they report it.
+  Counter client_dropped;
   // Now. Parked ones are among the sessions.
   Counter sessions;
   Counter sessions_parked;
   Counter subscriptions;
+  Counter client_queued;
 };
 
 }  // namespace belfry::core

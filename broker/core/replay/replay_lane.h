@@ -117,6 +117,7 @@ class ReplayLane final : public KeyedLane {
   void OnJoined(const Subscription& subscription) override { owner_.OnJoined(*this, subscription); }
   void Deliver(const Delivery& delivery, Instant now) override;
   void OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_number) override;
+  SessionId session() const override { return owner_.id(); }
   Wait WaitsFor() const override;
   void OnUnparked(Offset next) override;
 

@@ -126,6 +126,23 @@ void Fanout::ParkIdle() {
   idle_.clear();
 }
 
+bool Fanout::ForEachMatch(std::string_view topic, size_t most,
+                          const std::function<void(const Subscription&)>& visit) const {
+  size_t count = 0;
+  const auto take = [&](const Subscription& subscription) {
+    if (++count > most) return false;
+    if (!subscription.lane_.closed()) visit(subscription);
+    return true;
+  };
+  index_.Match(topic, [&](const SubscriptionList& list) {
+    for (const Subscription* s = list.first; s != nullptr && take(*s); s = s->next_) {
+      const Subscription* twin = s->twins_;
+      while (twin != nullptr && take(*twin)) twin = twin->next_;
+    }
+  });
+  return parking_.All(topic, take) && count <= most;
+}
+
 void Fanout::Lose(std::string_view topic, uint64_t count, uint64_t interest_version) {
   const uint64_t number = ++fanout_number_;
   parking_.UnparkAll(topic);

@@ -18,6 +18,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -52,6 +53,11 @@ class Fanout {
   // So many messages of the topic, matched by that version of the interest table, were lost on the
   // way here: tells each lane that matches, once.
   void Lose(std::string_view topic, uint64_t count, uint64_t interest_version);
+
+  // For operators: visits the subscriptions of open lanes that match. False: it has stopped,
+  // because there are more than `most`.
+  bool ForEachMatch(std::string_view topic, size_t most,
+                    const std::function<void(const Subscription&)>& visit) const;
 
   size_t filters() const { return index_.size(); }
 

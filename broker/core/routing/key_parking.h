@@ -8,6 +8,7 @@
 // Threads: Confined to its reactor. Ownership: by the fan-out; it links subscriptions, owns none.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -71,6 +72,14 @@ class KeyParking {
   void UnparkAll(std::string_view topic);
   // Unparks those that have to see this delivery. The others skip it.
   void Before(std::string_view topic, const Delivery& delivery);
+  // test(const Subscription&) for those that are parked in the topic, until it returns false.
+  template <class Test>
+  bool All(std::string_view topic, const Test& test) const {
+    const auto found = topics_.find(topic);
+    return found == topics_.end() || std::ranges::all_of(found->second.lanes, [&](const auto& one) {
+             return test(*one.second->subscription_);
+           });
+  }
 
  private:
   struct Topic {

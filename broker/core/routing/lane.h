@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "broker/core/node/mutant.h"
+#include "broker/core/node/session_directory.h"
 #include "broker/core/routing/delivery.h"
 #include "broker/core/routing/overflow_policy.h"
 #include "broker/core/routing/subscription.h"
@@ -37,6 +38,8 @@ class Lane {
   virtual void Deliver(const Delivery& delivery, Instant now) = 0;
   // So many messages of the topic, which matches, were lost on the link of a peer.
   virtual void OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_number) = 0;
+  // 0: it is one of the broker's own.
+  virtual SessionId session() const = 0;
 
   uint32_t id() const { return id_; }
   OverflowPolicy policy() const { return policy_; }

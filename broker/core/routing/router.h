@@ -77,6 +77,7 @@ class Router {
   void ChangeActive(FilterView filter, int32_t by);
   // Subscriptions that wait for the node's peers may be known now.
   void OnInterestKnown() { JoinKnown(kJoinsPerTurn); }
+  const Fanout& fanout() const { return fanout_; }
   const PendingSubscriptions& pending() const { return pending_; }
 
  private:

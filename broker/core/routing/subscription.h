@@ -7,7 +7,7 @@
 // Threads: Confined to its session's reactor. Ownership: by its session; the fan-out only links it.
 #pragma once
 
-#include <absl/container/flat_hash_set.h>
+#include <absl/container/btree_set.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -61,22 +61,17 @@ class Subscription {
 };
 static_assert(sizeof(Subscription) == 48);
 
-// Lets a hash set of subscriptions be asked by id, so that the id is not stored twice.
-struct SubscriptionIdHash {
-  using is_transparent = void;
-  size_t operator()(uint32_t id) const { return id * 0x9e3779b97f4a7c15u >> 16; }
-  size_t operator()(const std::unique_ptr<Subscription>& s) const { return (*this)(s->id()); }
-};
-struct SubscriptionIdEqual {
+// Lets a set of subscriptions be asked by id, so that the id is not stored twice.
+struct SubscriptionIdLess {
   using is_transparent = void;
   static uint32_t Id(uint32_t id) { return id; }
   static uint32_t Id(const std::unique_ptr<Subscription>& s) { return s->id(); }
   template <class A, class B>
   bool operator()(const A& a, const B& b) const {
-    return Id(a) == Id(b);
+    return Id(a) < Id(b);
   }
 };
-using SubscriptionSet =
-    absl::flat_hash_set<std::unique_ptr<Subscription>, SubscriptionIdHash, SubscriptionIdEqual>;
+// In order, so that operators can page through it while it changes.
+using SubscriptionSet = absl::btree_set<std::unique_ptr<Subscription>, SubscriptionIdLess>;
 
 }  // namespace belfry::core

@@ -27,7 +27,7 @@ void Leftovers::RemoveSome() {
   auto next = first.subscriptions.begin();
   for (size_t left = kPerTurn; left > 0 && next != first.subscriptions.end(); --left) {
     router_.Remove(**next, first.active);
-    first.subscriptions.erase(next++);
+    next = first.subscriptions.erase(next);
   }
   JoinFreed();
   if (first.subscriptions.empty()) rests_.pop_front();

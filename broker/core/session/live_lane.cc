@@ -82,6 +82,7 @@ void LiveLane::OnLoss(std::string_view topic, uint64_t count, uint64_t /*fanout_
   Gap gap{GapCause::kPeerLink};
   gap.Add(topic, count);
   PushGap(gap);
+  lost_on_links_ += count;
   owner_.OnGap();
 }
 

@@ -76,6 +76,7 @@ class LiveLane final : public Lane {
   void OnJoined(const Subscription& subscription) override { owner_.OnJoined(*this, subscription); }
   void Deliver(const Delivery& delivery, Instant now) override;
   void OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_number) override;
+  SessionId session() const override { return owner_.id(); }
 
   void set_bounds(const LaneBounds& bounds) { bounds_ = bounds; }
 
@@ -107,6 +108,8 @@ class LiveLane final : public Lane {
   Duration oldest_age(Instant now) const;
   // Lost in this lane since it was made.
   uint64_t dropped_total() const { return dropped_total_; }
+  // Lost on the links from peers before they got here, as far as their number is known.
+  uint64_t lost_on_links() const { return lost_on_links_; }
 
   // A bound is half used up, or more.
   bool half_full(Instant now) const;
@@ -206,6 +209,7 @@ class LiveLane final : public Lane {
   size_t bytes_ = 0;
   uint64_t front_number_ = 0;
   uint64_t dropped_total_ = 0;
+  uint64_t lost_on_links_ = 0;
   // What was lost at the front since the last TakeGap: to a bound, and to the node's memory.
   Gap dropped_{GapCause::kOverflow};
   Gap shed_{GapCause::kMemory};

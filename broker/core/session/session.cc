@@ -5,18 +5,13 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
-#include "broker/core/session/shown_subscribers.h"
 #include "common/topic/client_topics.h"
 
 namespace belfry::core {
 namespace {
 
-// Smaller tables of subscriptions keep their slots.
-constexpr size_t kShrinkFrom = 127;
 // After three silent intervals the other side is dead.
 constexpr int kSilentHeartbeatsMax = 3;
-// For so long after a loss a session is shown as slow: long enough for a person to look.
-constexpr Duration kSlowAfterLoss = std::chrono::minutes(1);
 
 std::optional<ClientTopic> ClientTopicOf(FilterView filter) {
   return filter.kind == FilterKind::kLiteral ? ClientTopic::Parse(filter.text) : std::nullopt;
@@ -97,6 +92,21 @@ uint64_t Session::dropped() const {
   return dropped;
 }
 
+uint64_t Session::lost_on_links() const {
+  uint64_t lost = 0;
+  ForEachLane([&](const LiveLane& lane) { lost += lane.lost_on_links(); });
+  return lost;
+}
+
+void Session::OnClientReport(uint64_t queued, uint64_t dropped) {
+  BrokerCounters& counters = host_.context.counters;
+  counters.client_queued.Add(queued - trail_.client_queued.value_or(0));
+  counters.client_dropped.Add(dropped);
+  trail_.client_queued = queued;
+  trail_.client_dropped += dropped;
+  if (dropped != 0) trail_.client_dropped_at = host_.context.now();
+}
+
 Duration Session::oldest_age(Instant now) const {
   Duration oldest{0};
   ForEachLane([&](const LiveLane& lane) { oldest = std::max(oldest, lane.oldest_age(now)); });
@@ -104,7 +114,9 @@ Duration Session::oldest_age(Instant now) const {
 }
 
 bool Session::slow(Instant now) const {
-  if (dropped_at_ != Instant() && now - dropped_at_ <= kSlowAfterLoss) return true;
+  if (SessionTrail::IsRecent(std::max(trail_.dropped_at, trail_.client_dropped_at), now)) {
+    return true;
+  }
   bool half_full = false;
   ForEachLane([&](const LiveLane& lane) { half_full = half_full || lane.half_full(now); });
   return half_full;
@@ -161,21 +173,26 @@ void Session::EndForbidden() {
     }
   }
   for (const Subscription* subscription : forbidden) {
-    const uint32_t id = subscription->id();
+    Refuse(subscription->id(), ErrorCode::kPermissionDenied, subscription->filter());
     EraseSubscription(*subscription);
-    Refuse(id, ErrorCode::kPermissionDenied);
   }
 }
 
 void Session::set_login(std::shared_ptr<const rights::Login> login) {
   options_.login = std::move(login);
   guard_ = rights::Guard(options_.login);
+  if (host_.by_id.contains(id_)) IndexNames();
   if (!parked_) share_.Follow(options_.login);
   EndForbidden();
   Touch();
 }
 
-void Session::Refuse(uint32_t id, ErrorCode error) {
+void Session::Refuse(uint32_t id, ErrorCode error, FilterView filter) {
+  if (!filter.text.empty() && filter.text.size() <= kTopicBytesMax) {
+    std::vector<RefusedSubscription>& refusals = trail_.refusals;
+    if (refusals.size() == SessionTrail::kRefusalsMax) refusals.erase(refusals.begin());
+    refusals.push_back({Filter(filter), error});
+  }
   SubscribeResult result{id, Verdict::kRefused};
   result.error = error;
   if (error == ErrorCode::kNodeMemory) host_.context.counters.subscribers_refused.Add();
@@ -185,6 +202,7 @@ void Session::Refuse(uint32_t id, ErrorCode error) {
 
 const Subscription& Session::AddSubscription(uint32_t id, FilterView filter, Lane& lane) {
   Subscription& subscription = **subscriptions_.insert(Subscription::Make(id, filter, lane)).first;
+  std::erase_if(trail_.refusals, [&](const auto& one) { return one.filter.view() == filter; });
   host_.router.Add(subscription);
   const std::optional<ClientTopic> own = ClientTopicOf(filter);
   if (own && own->kind == ClientTopic::Kind::kHolder) holders_.push_back(&subscription);
@@ -196,7 +214,7 @@ const Subscription* Session::Subscribe(uint32_t id, FilterView filter, OverflowP
   const Subscription* known = nullptr;
   const ErrorCode error = CheckSubscribe(id, filter, overflow, /*replay=*/false, &known);
   if (error != ErrorCode::kNone) {
-    Refuse(id, error);
+    Refuse(id, error, filter);
     return nullptr;
   }
   if (known == nullptr) return &AddSubscription(id, filter, LaneFor(overflow));
@@ -207,20 +225,20 @@ const Subscription* Session::Subscribe(uint32_t id, FilterView filter, OverflowP
 
 void Session::SubscribeReplay(uint32_t id, FilterView filter, OverflowPolicy overflow,
                               ReplayStart start, const KeySelection& keys) {
-  if (host_.context.node.replay == nullptr) return Refuse(id, ErrorCode::kNoReplay);
+  if (host_.context.node.replay == nullptr) return Refuse(id, ErrorCode::kNoReplay, filter);
   if (!keys.more.empty() && filter.kind != FilterKind::kLiteral) {
-    return Refuse(id, ErrorCode::kBadStart);
+    return Refuse(id, ErrorCode::kBadStart, filter);
   }
   ForgetRefused();
   const Subscription* known = nullptr;
   const ErrorCode error = CheckSubscribe(id, filter, overflow, /*replay=*/true, &known);
-  if (error != ErrorCode::kNone) return Refuse(id, error);
+  if (error != ErrorCode::kNone) return Refuse(id, error, filter);
   if (known != nullptr) {
     ReplayLane& lane = replay_->Get(known->lane().id());
     lane.Select(keys);
     if (lane.keys() > host_.context.limits.subscriptions_max) {
       EraseSubscription(*known);
-      return Refuse(id, ErrorCode::kTooManySubscriptions);
+      return Refuse(id, ErrorCode::kTooManySubscriptions, filter);
     }
     // Otherwise its result is still to come.
     if (lane.resolved()) subscribe_results_.push_back(ResultOf(lane));
@@ -247,9 +265,8 @@ void Session::OnJoined(ReplayLane& lane, const Subscription& subscription) {
   // Its interest is known, so nothing falls between that and where it begins.
   const ErrorCode refused = lane.Begin();
   if (refused == ErrorCode::kNone) return;
-  const uint32_t id = subscription.id();
+  Refuse(subscription.id(), refused, subscription.filter());
   EraseSubscription(subscription);
-  Refuse(id, refused);
 }
 
 SubscribeResult Session::ResultOf(const ReplayLane& lane) const {
@@ -267,7 +284,9 @@ void Session::OnReplayResolved(ReplayLane& lane, ErrorCode error) {
     subscribe_results_.push_back(ResultOf(lane));
     return Touch();
   }
-  Refuse(lane.subscription_id(), error);
+  const auto refused = subscriptions_.find(lane.subscription_id());
+  Refuse(lane.subscription_id(), error,
+         refused == subscriptions_.end() ? FilterView() : (*refused)->filter());
   // The lane is in the middle of something.
   refused_replay_.push_back(lane.subscription_id());
 }
@@ -303,7 +322,7 @@ void Session::EraseSubscription(const Subscription& subscription) {
   const Lane& lane = subscription.lane();
   const auto found = subscriptions_.find(subscription.id());
   const bool is_holder = std::erase(holders_, &subscription) != 0;
-  host_.router.Remove(**found, is_holder ? !parked_ : AreCountedActive(subscriptions_, parked_));
+  host_.router.Remove(**found, is_holder ? !parked_ : is_counted());
   subscriptions_.erase(found);
   share_.Return();
   if (lane.is_replay()) replay_->Remove(lane.id());
@@ -314,11 +333,6 @@ void Session::Unsubscribe(uint32_t id) {
   if (const auto found = subscriptions_.find(id);
       found != subscriptions_.end() && !Mutated(Mutant::kUnsubscribeIgnored)) {
     EraseSubscription(**found);
-    // As LiteralIndex: a session that once had a million subscriptions does not keep their slots.
-    if (subscriptions_.capacity() > kShrinkFrom &&
-        subscriptions_.size() < subscriptions_.capacity() / 8) {
-      subscriptions_.rehash(0);
-    }
   }
   subscribe_results_.push_back(SubscribeResult{id, Verdict::kRemoved});
   Touch();
@@ -369,7 +383,7 @@ void Session::OnQueued(LiveLane& lane, const LiveLane::Pushed& pushed, Instant n
 }
 
 void Session::Count(const LiveLane::Pushed& pushed, Instant now) {
-  if (pushed.dropped != 0) dropped_at_ = now;
+  if (pushed.dropped != 0) trail_.dropped_at = now;
   host_.context.counters.dropped.Add(pushed.dropped);
   host_.context.counters.conflated.Add(pushed.conflated);
   // In the middle of a fan-out nothing may be unlinked.
@@ -380,12 +394,17 @@ void Session::Warn(LiveLane& lane, Instant now) {
   if (lane.TakeWarning(now)) warnings_due_[lane.id()] = true;
 }
 
+void Session::OnGap() {
+  trail_.link_loss_at = host_.context.now();
+  Touch();
+}
+
 void Session::OnUnknownLoss(uint64_t known_through) {
   if (subscriptions_.empty()) return;
   ForEachLane([&](LiveLane& lane) {
     if (lane.youngest_since() <= known_through) return;
     lane.PushGap(Gap::OfUnknownCount(GapCause::kPeerLink));
-    Touch();
+    OnGap();
   });
   if (replay_ == nullptr) return;
   replay_->ForEach([&](ReplayLane& lane) {
@@ -534,7 +553,7 @@ void Session::ShedHalf() {
     const uint64_t lost = lane.ShedHalf();
     host_.context.counters.dropped.Add(lost);
     host_.context.counters.shed.Add(lost);
-    if (lost != 0) dropped_at_ = host_.context.now();
+    if (lost != 0) trail_.dropped_at = host_.context.now();
     if (lost == 0 || sink_ == nullptr) return;
     // Whoever cannot hear of it is cut.
     if (!sink_->tells_gaps()) doom_ = ErrorCode::kNodeMemory;

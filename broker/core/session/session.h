@@ -35,6 +35,7 @@
 #include "broker/core/session/session_publishes.h"
 #include "broker/core/session/session_replay.h"
 #include "broker/core/session/session_sink.h"
+#include "broker/core/session/session_trail.h"
 #include "broker/rights/guard.h"
 #include "broker/rights/usage.h"
 #include "common/clock.h"
@@ -66,6 +67,8 @@ struct SessionOptions {
   Duration heartbeat{0};
   // See Broker::OpenInternal.
   bool internal = false;
+  // The sink leaves out messages that this login does not permit. Null: it leaves out none.
+  std::shared_ptr<const rights::Login> narrow_login{};
 };
 
 class Session final : private AppendWaiter, private LiveLane::Owner, private ReplayLane::Owner {
@@ -87,10 +90,15 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   Instant opened_at() const { return opened_at_; }
 
   // What operators look at.
+  // A Redis client may have logged in as another since its session began.
+  std::string user() const;
   size_t subscriptions() const { return subscriptions_.size(); }
+  const SubscriptionSet& subscriptions_by_id() const { return subscriptions_; }
+  const SessionTrail& trail() const { return trail_; }
   size_t queued_bytes() const;
   size_t queued_messages() const;
   uint64_t dropped() const;
+  uint64_t lost_on_links() const;
   uint64_t delivered() const { return delivered_; }
   size_t unacknowledged_bytes() const { return sent_.kept_bytes(); }
   Duration oldest_age(Instant now) const;
@@ -100,7 +108,8 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
     if (replay_ == nullptr) return;
     replay_->ForEach([&](const ReplayLane& lane) { lane.ForEachBehind(most, visit); });
   }
-  // A bound of one of its lanes is half used up, or it lost messages in the last minute.
+  // A bound of one of its lanes is half used up, or it or its client has dropped messages in the
+  // last minute.
   bool slow(Instant now) const;
 
   // Operations. Their results leave with the next flush, before what the new subscriptions bring.
@@ -115,7 +124,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // See ReplayLane::HurryCheckpoint.
   void HurryCheckpoints();
   // The frontend found it wanting.
-  void Refuse(uint32_t id, ErrorCode error);
+  void Refuse(uint32_t id, ErrorCode error, FilterView filter = {});
   void Unsubscribe(uint32_t id);
   // A sequence that was taken in before is a retry, and is not published again. What is for a log
   // is taken in with the batch, and settles when the log says so.
@@ -130,6 +139,12 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   uint64_t publishes_through() const { return publishes_.through(); }
   // The client has so many numbered frames. False: more than it was sent.
   [[nodiscard]] bool Acknowledge(uint64_t frames_through);
+
+  // So many messages wait for handlers in the client, which has dropped so many more.
+  void OnClientReport(uint64_t queued, uint64_t dropped);
+  // Why its connection ends, for people. The first reason stays.
+  void NoteLeaving(std::string_view because);
+  void NoteLeaving(ErrorCode reason);
 
   // Something arrived from the client: it is alive.
   void Heard(Instant now) { heard_at_ = now; }
@@ -168,7 +183,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
 
   // Called by Sessions.
   // It has a number, by which it can be found until it is over.
-  void Enter() { host_.by_id.emplace(id_, this); }
+  void Enter();
   // Messages were lost on the link of a peer, and nobody knows which: concerns lanes that have a
   // subscription younger than this version of the interest table.
   void OnUnknownLoss(uint64_t known_through);
@@ -211,13 +226,16 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // Not within a fan-out.
   void ForgetRefused();
   void LeaveDirectory();
+  void IndexNames();
+  // Whether the interest table counts its subscriptions, but for holders_.
+  bool is_counted() const { return !parked_ || stays_counted_; }
 
   void OnSettled(const SettledAppend& settled) override;
   // The subscription is in the fan-out now: live ones get their result, others resolve their start.
   void OnJoined(LiveLane& lane, const Subscription& subscription) override;
   void OnJoined(ReplayLane& lane, const Subscription& subscription) override;
   void OnQueued(LiveLane& lane, const LiveLane::Pushed& pushed, Instant now) override;
-  void OnGap() override { Touch(); }
+  void OnGap() override;
   void OnReplayResolved(ReplayLane& lane, ErrorCode error) override;
   bool gives_way() const override { return !options_.internal; }
   void OnReplayReady(ReplayLane& lane) override;
@@ -266,8 +284,8 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // As an AppendWaiter; 0: it has not published to a log.
   uint64_t waiter_ = 0;
   uint64_t delivered_ = 0;
-  // When it last lost messages; zero: never.
-  Instant dropped_at_{};
+  SessionTrail trail_;
+  SessionNames::Hashes names_{};
   bool listening_ = true;
   bool retired_ = false;
   // Why it must end, if it must: found where it cannot be ended.
@@ -278,6 +296,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   bool partitioned_ = false;
   ReadAhead read_ahead_ = ReadAhead::kFully;
   bool parked_ = false;
+  bool stays_counted_ = false;
   Instant parked_at_{};
 
   // It stands in the host's `touched`, or in `flushing`; and its place in `sessions`.

@@ -5,7 +5,6 @@
 
 #include "broker/core/node/mutant.h"
 #include "broker/core/session/session.h"
-#include "broker/core/session/shown_subscribers.h"
 #include "common/check.h"
 
 namespace belfry::core {
@@ -13,8 +12,34 @@ namespace {
 
 // Only more are worth several turns.
 constexpr size_t kLeaveAtOnceMax = 4 * Leftovers::kPerTurn;
+// The subscriptions of a parked session are not counted as subscribers. To take more than this out
+// of the count would hold up the reactor when the connection breaks, and again when it is back.
+constexpr size_t kUncountedMax = 7000;
 
 }  // namespace
+
+void Session::Enter() {
+  host_.by_id.emplace(id_, this);
+  IndexNames();
+}
+
+std::string Session::user() const {
+  return options_.login == nullptr ? options_.principal : options_.login->Current()->user();
+}
+
+void Session::IndexNames() {
+  host_.by_name.Remove(id_, names_);
+  names_ = host_.by_name.Add(id_, options_.client_id, options_.address, user());
+}
+
+void Session::NoteLeaving(std::string_view because) {
+  if (trail_.left_because.empty()) trail_.left_because = because;
+}
+
+void Session::NoteLeaving(ErrorCode reason) {
+  if (reason == ErrorCode::kNone) return;
+  NoteLeaving(std::string(ErrorCodeName(reason)).append(": ").append(ErrorCodeText(reason)));
+}
 
 void Session::Retire() {
   if (retired_) return;
@@ -34,13 +59,26 @@ void Session::Retire() {
 }
 
 void Session::LeaveDirectory() {
-  if (host_.by_id.erase(id_) != 0) host_.context.node.sessions.Leave(id_, client());
+  host_.context.counters.client_queued.Subtract(trail_.client_queued.value_or(0));
+  if (host_.by_id.erase(id_) == 0) return;
+  host_.context.node.sessions.Leave(id_, client());
+  host_.by_name.Remove(id_, names_);
+  const auto& refusals = trail_.refusals;
+  host_.departures.Add(
+      {.session = id_,
+       .client_id = options_.client_id,
+       .user = user(),
+       .address = options_.address,
+       .at = parked_ ? parked_at_ : host_.context.now(),
+       .because = trail_.left_because,
+       .last_refusal = refusals.empty() ? std::nullopt : std::optional(refusals.back())},
+      /*of_library=*/!options_.resume_token.empty());
 }
 
 void Session::LeaveSubscriptions() {
   while (!holders_.empty()) EraseSubscription(*holders_.back());
   const bool at_once = subscriptions_.size() <= kLeaveAtOnceMax;
-  const bool active = AreCountedActive(subscriptions_, parked_);
+  const bool active = is_counted();
   // Those with a start have lanes of their own, which go with the session.
   if (at_once || replay_ != nullptr) {
     absl::erase_if(subscriptions_, [&](const std::unique_ptr<Subscription>& subscription) {
@@ -59,14 +97,16 @@ void Session::LeaveSubscriptions() {
 
 void Session::End(ErrorCode reason) {
   if (retired_) return;
+  NoteLeaving(reason);
   Retire();
   if (sink_ != nullptr) sink_->Close(reason);
 }
 
 void Session::SetParked(bool parked) {
   parked_ = parked;
+  if (parked) stays_counted_ = subscriptions_.size() > kUncountedMax;
   if (Mutated(Mutant::kParkedIsActive)) return;
-  if (!AreCountedActive(subscriptions_, /*parked=*/true)) {
+  if (!stays_counted_) {
     for (const auto& subscription : subscriptions_) {
       host_.router.ChangeActive(subscription->filter(), parked ? -1 : +1);
     }
@@ -93,6 +133,7 @@ void Session::Attach(SessionSink& sink, uint64_t received_through, Instant now) 
   BELFRY_CHECK(sink_ == nullptr && CanResume(received_through));
   sink_ = &sink;
   heard_at_ = sent_at_ = now;
+  trail_.left_because.clear();
   share_.Follow(options_.login);
   listening_ = true;
   if (parked_) {

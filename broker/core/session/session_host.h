@@ -16,8 +16,10 @@
 #include "broker/core/publishing/ingress.h"
 #include "broker/core/replay/replay_lanes.h"
 #include "broker/core/routing/router.h"
+#include "broker/core/session/departures.h"
 #include "broker/core/session/leftovers.h"
 #include "broker/core/session/live_lane.h"
+#include "broker/core/session/session_names.h"
 
 namespace belfry::core {
 
@@ -35,6 +37,8 @@ struct SessionHost {
   std::vector<Session*> sessions{};
   // Those that have a number, and are not over.
   absl::btree_map<SessionId, Session*> by_id{};
+  SessionNames by_name{};
+  Departures departures{};
   // With something to do at the end of this turn, and those of which the turn has come. Null: gone.
   std::vector<Session*> touched{};
   std::vector<Session*> flushing{};

@@ -107,6 +107,7 @@ bool Sessions::End(SessionId id, ErrorCode reason) {
   Session* const session = Find(id);
   if (session == nullptr) return false;
   if (session->parked()) {
+    session->NoteLeaving(reason);
     Unpark(id);
   } else {
     session->End(reason);
@@ -134,7 +135,10 @@ void Sessions::Tick() {
     const ErrorCode reason = session->Tick(now);
     if (reason != ErrorCode::kNone) closing_.emplace_back(session, reason);
   }
-  for (const auto& [session, reason] : closing_) session->sink().Close(reason);
+  for (const auto& [session, reason] : closing_) {
+    session->NoteLeaving(reason);
+    session->sink().Close(reason);
+  }
   closing_.clear();
   EndOverdue(now);
   context_.node.memory.TellQueued(context_.self, QueuedBytes());

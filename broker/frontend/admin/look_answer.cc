@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "broker/frontend/admin/ask_broker.h"
+#include "broker/frontend/admin/inspection.h"
 #include "broker/frontend/admin/look_up.h"
 #include "broker/frontend/admin/published_page.h"
 #include "broker/frontend/admin/session_status.h"
+#include "common/topic/rule_filter.h"
 
 namespace belfry::frontend::admin {
 namespace {
@@ -52,7 +54,8 @@ class PublishedAnswer : public std::enable_shared_from_this<PublishedAnswer> {
  public:
   PublishedAnswer(const NodeSources& sources, const peer::v1::LookPublished& question, Reply reply)
       : sources_(sources),
-        range_{question.filter(), question.after(), question.below()},
+        range_{question.glob().empty() ? question.filter() : RuleOfGlob(question.glob()),
+               question.after(), question.below()},
         reply_(std::move(reply)) {}
 
   void Ask(core::DestinationId reactor, size_t place) {
@@ -88,28 +91,6 @@ class PublishedAnswer : public std::enable_shared_from_this<PublishedAnswer> {
   LookAnswer answer_;
 };
 
-void AnswerSessions(const NodeSources& sources, const peer::v1::LookSessions& question,
-                    Reply reply) {
-  const uint32_t reactor = question.from().reactor();
-  if (reactor >= sources.brokers.size()) return reply({});
-  AskBroker(
-      sources.node(), static_cast<core::DestinationId>(reactor), kHome,
-      [after = question.from().place(), slow_only = question.slow_only(),
-       node_id = sources.node_id](const core::Broker& broker) {
-        return ListSessions(broker, after, slow_only, node_id);
-      },
-      [reactor, reactors = sources.brokers.size(),
-       reply = std::move(reply)](const SessionsPage& page) {
-        LookAnswer answer;
-        answer.mutable_sessions()->Add(page.sessions.begin(), page.sessions.end());
-        if (page.go_on_after || reactor + 1 < reactors) {
-          answer.mutable_next()->set_reactor(page.go_on_after ? reactor : reactor + 1);
-          answer.mutable_next()->set_place(page.go_on_after.value_or(0));
-        }
-        reply(std::move(answer));
-      });
-}
-
 void AnswerOverview(const NodeSources& sources, OverviewBoard& board, Reply reply) {
   board.Ask([&node = sources.node(), reply = std::move(reply)](v1::Overview overview) {
     // They know these themselves.
@@ -139,7 +120,11 @@ void AnswerLook(const NodeSources& sources, OverviewBoard& board,
                 published.has_from() ? published.from().place() : core::TopicLedger::kFromTheEnd);
     }
     case peer::v1::LookQuestion::kSessions:
-      return AnswerSessions(sources, question.sessions(), std::move(reply));
+    case peer::v1::LookQuestion::kSubscriptions:
+    case peer::v1::LookQuestion::kHolders:
+    case peer::v1::LookQuestion::kDelivery:
+    case peer::v1::LookQuestion::kDisk:
+      return Inspect(sources, question, std::move(reply));
     case peer::v1::LookQuestion::kSessionId:
       return LookUpSession(sources, kHome, Whose::kNode, question.session_id(),
                            [reply = std::move(reply)](const StatusOr<v1::SessionStatus>& found) {

@@ -85,6 +85,10 @@ struct NodeSources {
       recover_topics;
   // The groups of workers that this node runs, as of the last second. None: it runs none (tests).
   std::function<std::vector<v1::GroupStatus>()> groups;
+  // Those of them that consume the topic, with the names of their workers. None: as above.
+  std::function<std::vector<v1::GroupStatus>(std::string_view topic)> groups_of;
+  // Measures node.data_dir; `done` on another thread. None: there is no store (tests).
+  std::function<void(std::function<void(v1::NodeDiskUse)> done)> measure_disk;
   // The other nodes of the cluster, as this one sees them. None: it takes part in none.
   std::function<std::vector<cluster::PeerStatus>()> peers;
   // What each node has of topics with copies, this one included. None: as above.

@@ -25,6 +25,10 @@ v1::MissingNode Silent(const std::string& node_id) {
   return Missing(node_id, "it does not respond");
 }
 
+v1::MissingNode Outdated(const std::string& node_id) {
+  return Missing(node_id, "it runs an older version");
+}
+
 OtherNodes OthersOf(const NodeSources& sources) {
   OtherNodes others;
   if (!sources.peers || !sources.ask_node) return others;

@@ -28,6 +28,8 @@ struct OtherNodes {
 OtherNodes OthersOf(const NodeSources& sources);
 
 v1::MissingNode Silent(const std::string& node_id);
+// It does not know the question.
+v1::MissingNode Outdated(const std::string& node_id);
 
 // One of them. `then` gets null if it does not answer.
 void AskNode(const NodeSources& sources, core::DestinationId home, const std::string& node_id,

@@ -20,14 +20,19 @@ bool Permission::SeesTopic(std::string_view topic) {
   return guard_.Shows(Right::kOperate, {FilterKind::kLiteral, topic});
 }
 
-bool Permission::Sees(const v1::SessionStatus& session) {
-  // A message without a session says what is missing from the list.
-  return session.session_id().empty() || guard_.Shows(Right::kOperate, kEveryTopic) ||
-         session.principal() == guard_.access()->user();
+bool Permission::Sees(const v1::SessionStatus& session) { return SeesUser(session.principal()); }
+
+bool Permission::Sees(const v1::SubscriptionStatus& subscription) {
+  return subscription.group().empty() ? SeesUser(subscription.principal())
+                                      : SeesTopic(GroupStateTopic(subscription.group()));
+}
+
+bool Permission::Sees(const v1::GroupStatus& group) {
+  return SeesTopic(GroupStateTopic(group.group()));
 }
 
 void Permission::LeaveOutHidden(v1::TopicStatus& topic) {
-  if (topic.log().has_slowest() && !guard_.Shows(Right::kOperate, kEveryTopic)) {
+  if (topic.log().has_slowest() && !SeesOthers()) {
     topic.mutable_log()->clear_slowest();
   }
 }
@@ -39,10 +44,10 @@ void Permission::LeaveOutHidden(v1::Overview& overview) {
   const auto sees_topic = [this](const auto& topic) { return SeesTopic(topic.topic()); };
   Keep(*overview.mutable_busiest_topics(), sees_topic);
   Keep(*overview.mutable_replay_topics(), sees_topic);
-  Keep(*overview.mutable_groups(),
-       [this](const auto& group) { return SeesTopic(GroupStateTopic(group.group())); });
-  Keep(*overview.mutable_slowest_sessions(), [this](const auto& session) { return Sees(session); });
-  if (guard_.Shows(Right::kOperate, kEveryTopic)) return;
+  const auto sees = [this](const auto& one) { return Sees(one); };
+  Keep(*overview.mutable_groups(), sees);
+  Keep(*overview.mutable_slowest_sessions(), sees);
+  if (SeesOthers()) return;
   // How many others there are is not for it, either.
   overview.set_topics_total(static_cast<uint64_t>(overview.busiest_topics_size()));
   overview.set_replay_topics_total(static_cast<uint64_t>(overview.replay_topics_size()));

@@ -40,7 +40,15 @@ class Permission {
   bool SeesTopic(std::string_view topic);
   // Of a topic that it sees: whose session reads it.
   void LeaveOutHidden(v1::TopicStatus& topic);
+  bool SeesOthers() { return guard_.Shows(Right::kOperate, kEveryTopic); }
+  bool SeesUser(std::string_view user) { return SeesOthers() || user == guard_.access()->user(); }
+  // The permission rules of other users.
+  bool SeesRules() { return guard_.Shows(Right::kAdminister, kEveryTopic); }
   bool Sees(const v1::SessionStatus& session);
+  bool Sees(const v1::SubscriptionStatus& subscription);
+  bool Sees(const v1::GroupStatus& group);
+  // Of a rule, which may be for topics that the caller does not see.
+  bool SeesAllOf(FilterView filter) { return guard_.Shows(Right::kOperate, filter); }
   void LeaveOutHidden(v1::Overview& overview);
 
  private:

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "common/topic/filter.h"
+#include "common/topic/rule_filter.h"
 
 namespace belfry::frontend::admin {
 namespace {
@@ -14,16 +15,16 @@ constexpr size_t kLooksPerPage = 512;
 
 bool TopicRange::Holds(std::string_view topic) const {
   return topic > after && (below.empty() || topic < below) &&
-         (filter.empty() || Matches({FilterKind::kWildcard, filter}, topic));
+         (filter.empty() || Matches(RuleFilter::Of(filter).widest(), topic));
 }
 
 std::string_view TopicRange::first() const {
-  return std::max<std::string_view>(after, PrefixOf({FilterKind::kWildcard, filter}));
+  return std::max<std::string_view>(after, PrefixOf(RuleFilter::Of(filter).widest()));
 }
 
 bool TopicRange::EndsBefore(std::string_view topic) const {
   return (!below.empty() && topic >= below) ||
-         !topic.starts_with(PrefixOf({FilterKind::kWildcard, filter}));
+         !topic.starts_with(PrefixOf(RuleFilter::Of(filter).widest()));
 }
 
 PublishedPage PageOf(core::Broker& broker, size_t place, const TopicRange& range) {

@@ -19,7 +19,7 @@ namespace belfry::frontend::admin {
 
 // Which topics are of interest.
 struct TopicRange {
-  // A valid wildcard filter, or empty: all.
+  // The text of a RuleFilter, or empty: all.
   std::string filter{};
   // After this one.
   std::string after{};

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <tuple>
 
+#include "common/client_names.h"
 #include "common/duration.h"
 
 namespace belfry::frontend::admin {
@@ -33,9 +34,7 @@ v1::SessionStatus StatusOf(const core::Session& session, Instant now) {
   const core::SessionOptions& options = session.options();
   status.set_session_id(SessionIdText(session.id()));
   status.set_client_id(options.client_id);
-  // A Redis client may have logged in as another since its session began.
-  status.set_principal(options.login == nullptr ? options.principal
-                                                : options.login->Current()->user());
+  status.set_principal(session.user());
   status.set_address(options.address);
   status.set_library(options.library);
   status.set_state(session.parked() ? v1::SESSION_STATE_PARKED : v1::SESSION_STATE_ATTENDED);
@@ -50,27 +49,37 @@ v1::SessionStatus StatusOf(const core::Session& session, Instant now) {
   if (session.parked()) status.set_parked_ms(ToMilliseconds(now - session.parked_at()));
   status.set_incarnation(options.incarnation);
   status.set_slow(session.slow(now));
+  if (const core::SessionTrail& trail = session.trail(); trail.client_queued) {
+    status.set_client_queued(*trail.client_queued);
+    status.set_client_dropped(trail.client_dropped);
+  }
   return status;
 }
 
 bool SlowerSession::operator()(const v1::SessionStatus& a, const v1::SessionStatus& b) const {
   const auto slowness = [](const v1::SessionStatus& session) {
-    return std::make_tuple(session.slow(), session.queued_bytes(), session.dropped());
+    return std::make_tuple(session.slow(), session.queued_bytes(),
+                           session.dropped() + session.client_dropped(), session.client_queued());
   };
   if (slowness(a) != slowness(b)) return slowness(a) > slowness(b);
   return a.session_id() < b.session_id();
 }
 
-SessionsPage ListSessions(const core::Broker& broker, core::SessionId after, bool slow_only,
-                          const std::string& node_id) {
-  SessionsPage page;
-  const Instant now = broker.now();
-  page.go_on_after = VisitSessions(broker, after, [&](const core::Session& session) {
-    if (slow_only && !session.slow(now)) return;
-    page.sessions.push_back(StatusOf(session, now));
-    page.sessions.back().set_node_id(node_id);
-  });
-  return page;
+const core::Session* NextSessionOf(const core::Broker& broker, std::string_view client,
+                                   core::SessionId after) {
+  if (client.empty()) return broker.NextSession(after);
+  if (const StatusOr<core::SessionId> id = ParseSessionId(client); id.ok()) {
+    if (const core::Session* const session = broker.FindSession(*id)) {
+      return *id > after ? session : nullptr;
+    }
+  }
+  while ((after = broker.session_names().Next(client, after)) != 0) {
+    const core::Session* const session = broker.FindSession(after);
+    if (IsClientCalled(client, session->client_id(), session->options().address, session->user())) {
+      return session;
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace belfry::frontend::admin

@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "belfry/v1/admin.pb.h"
 #include "broker/core/broker.h"
@@ -35,28 +34,24 @@ struct SlowerSession {
 // Sessions looked at in a step: some 200 µs of a reactor's time, and 64 KiB of statuses.
 inline constexpr size_t kSessionsPerStep = 256;
 
+// The session of this client (ListSessionsRequest.client) with the next greater number. Null: there
+// is none.
+const core::Session* NextSessionOf(const core::Broker& broker, std::string_view client,
+                                   core::SessionId after);
+
 // One step through the sessions of a broker, by number, so that those that open and end meanwhile
 // disturb nothing: visit(const core::Session&) for the next ones after `after` (0: from the first).
 // Returns after which one to go on; none: that were all.
 template <class Visit>
 std::optional<core::SessionId> VisitSessions(const core::Broker& broker, core::SessionId after,
-                                             Visit&& visit) {
-  const core::Session* session = broker.NextSession(after);
+                                             Visit&& visit, std::string_view client = {}) {
+  const core::Session* session = NextSessionOf(broker, client, after);
   for (size_t looks = 0; session != nullptr && looks < kSessionsPerStep; ++looks) {
     visit(*session);
     after = session->id();
-    session = broker.NextSession(after);
+    session = NextSessionOf(broker, client, after);
   }
   return session == nullptr ? std::nullopt : std::optional(after);
 }
-
-struct SessionsPage {
-  std::vector<v1::SessionStatus> sessions;
-  // None: those were all of this reactor.
-  std::optional<core::SessionId> go_on_after;
-};
-// One step of a list. `node_id`: of this node.
-SessionsPage ListSessions(const core::Broker& broker, core::SessionId after, bool slow_only,
-                          const std::string& node_id);
 
 }  // namespace belfry::frontend::admin

@@ -74,6 +74,28 @@ void AskFrom(core::DestinationId reactor, size_t first,
             });
 }
 
+void FillReplay(const store::TopicCatalog::View& view, v1::TopicStatus& status) {
+  api::FillSettings(view.rule.settings, *status.mutable_settings());
+  status.set_settings_from(std::string(SourceName(view.rule.source)));
+  status.set_settings_filter(ShownRule(view.filter));
+  if (view.entry.error != ErrorCode::kNone) {
+    status.set_problem(std::string(ErrorCodeName(view.entry.error)));
+  }
+  if (!view.entry.topic) return;
+  FillLog(*view.entry.topic, *status.mutable_log());
+}
+
+}  // namespace
+
+void FillLog(const core::ReplayTopic& topic, v1::TopicLog& log) {
+  log.set_epoch(fmt::format("{:016x}", topic.epoch()));
+  // In this order floor <= head.
+  log.set_floor(topic.floor());
+  log.set_head(topic.head());
+  log.set_bytes(topic.bytes());
+  log.set_values(topic.values());
+}
+
 std::string_view SourceName(store::SettingsSource source) {
   switch (source) {
     case store::SettingsSource::kDefault:
@@ -88,26 +110,6 @@ std::string_view SourceName(store::SettingsSource source) {
   return "unknown";
 }
 
-void FillReplay(const store::TopicCatalog::View& view, v1::TopicStatus& status) {
-  api::FillSettings(view.rule.settings, *status.mutable_settings());
-  status.set_settings_from(std::string(SourceName(view.rule.source)));
-  status.set_settings_filter(view.filter);
-  if (view.entry.error != ErrorCode::kNone) {
-    status.set_problem(std::string(ErrorCodeName(view.entry.error)));
-  }
-  if (!view.entry.topic) return;
-  const core::ReplayTopic& topic = *view.entry.topic;
-  v1::TopicLog& log = *status.mutable_log();
-  log.set_epoch(fmt::format("{:016x}", topic.epoch()));
-  // In this order floor <= head.
-  log.set_floor(topic.floor());
-  log.set_head(topic.head());
-  log.set_bytes(topic.bytes());
-  log.set_values(topic.values());
-}
-
-// A channel of the Redis door may be any bytes, which the wire does not take for a text: then as in
-// a URL, "%FF".
 std::string ShownName(std::string_view topic) {
   if (IsPlainText(topic)) return std::string(topic);
   std::string name;
@@ -120,8 +122,6 @@ std::string ShownName(std::string_view topic) {
   }
   return name;
 }
-
-}  // namespace
 
 void AddReaders(const core::Broker::Readers& some, core::Broker::Readers* all) {
   const uint32_t count = all->count + some.count;

@@ -37,7 +37,13 @@ v1::TopicStatus StatusOf(const NodeSources& sources, std::string_view topic, con
 
 // The part of it that the sums are.
 void FillNumbers(const NodeSources& sources, const TopicSums& sums, v1::TopicStatus& status);
-
+// But for its readers.
+void FillLog(const core::ReplayTopic& topic, v1::TopicLog& log);
+// As TopicStatus.settings_from.
+std::string_view SourceName(store::SettingsSource source);
+// A Redis channel may be any bytes, which the wire does not take for a text: then as in a URL,
+// "%FF".
+std::string ShownName(std::string_view topic);
 
 // Those of two parts of the node, or of the cluster.
 void AddReaders(const core::Broker::Readers& some, core::Broker::Readers* all);

@@ -16,8 +16,9 @@
 #include "broker/frontend/admin/session_status.h"
 #include "broker/frontend/grpc/backup_call.h"
 #include "broker/frontend/grpc/group_calls.h"
+#include "broker/frontend/grpc/inspection_calls.h"
 #include "broker/frontend/grpc/rights_calls.h"
-#include "broker/frontend/grpc/session_list.h"
+#include "broker/frontend/grpc/rule_list.h"
 #include "broker/frontend/grpc/topic_list.h"
 #include "broker/frontend/grpc/topic_settings_call.h"
 #include "common/topic/filter.h"
@@ -98,7 +99,11 @@ std::unique_ptr<rpc::CallHandler> ListTopics(const ServiceContext& context,
                                              const v1::ListTopicsRequest& request, rpc::Call& call,
                                              const std::shared_ptr<std::atomic<int>>& lists) {
   Status valid;
-  if (!request.filter().empty()) {
+  if (!request.glob().empty()) {
+    valid = request.filter().empty() && IsPlainText(request.glob())
+                ? ValidateFilter({FilterKind::kGlob, request.glob()}, kTopicBytesMax)
+                : InvalidArgument("give either a filter, or a glob without control characters");
+  } else if (!request.filter().empty()) {
     valid = ValidateFilter({FilterKind::kWildcard, request.filter()}, kTopicBytesMax);
   }
   if (valid.ok() && lists->fetch_add(1) >= kTopicListsMax) {
@@ -164,11 +169,6 @@ void DrainNode(const ServiceContext& context, const v1::DrainNodeRequest& reques
 }
 
 void AddSessions(rpc::ServiceTable& table, const ServiceContext& context) {
-  rpc::AddServerStreaming<v1::ListSessionsRequest>(
-      table, "/belfry.v1.Admin/ListSessions", {},
-      [&context](const v1::ListSessionsRequest& request, rpc::Call& call) {
-        return std::make_unique<SessionList>(context, request, call);
-      });
   rpc::AddUnary<v1::GetSessionRequest, v1::SessionStatus>(
       table, "/belfry.v1.Admin/GetSession", {},
       [&context](const v1::GetSessionRequest& request,
@@ -191,6 +191,11 @@ void AddTopics(rpc::ServiceTable& table, const ServiceContext& context) {
       [&context, lists = std::make_shared<std::atomic<int>>(0)](
           const v1::ListTopicsRequest& request, rpc::Call& call) {
         return ListTopics(context, request, call, lists);
+      });
+  rpc::AddServerStreaming<v1::ListTopicRulesRequest>(
+      table, "/belfry.v1.Admin/ListTopicRules", {},
+      [&context](const v1::ListTopicRulesRequest& /*request*/, rpc::Call& call) {
+        return std::make_unique<RuleList>(context, call);
       });
   rpc::AddUnary<v1::GetTopicRequest, v1::TopicStatus>(
       table, "/belfry.v1.Admin/GetTopic", {},
@@ -258,6 +263,7 @@ void AddAdminService(rpc::ServiceTable& table, const ServiceContext& context) {
       });
   AddRightsCalls(table);
   AddSessions(table, context);
+  AddInspectionCalls(table, context);
   AddTopics(table, context);
   AddGroupCalls(table, context);
   if (context.backups.run) {

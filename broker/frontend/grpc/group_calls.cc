@@ -3,9 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <memory>
 #include <utility>
 
+#include "broker/frontend/grpc/dead_letter_list.h"
 #include "broker/groups/group_call.h"
 #include "net/rpc/refused_call.h"
 #include "net/rpc/typed_method.h"
@@ -13,34 +15,18 @@
 namespace belfry::frontend::grpc {
 namespace {
 
-Status StatusOfReply(const v1::GroupReply& reply) {
-  const auto code = static_cast<ErrorCode>(reply.error_code());
-  switch (code) {
-    case ErrorCode::kNone:
-      return {};
-    case ErrorCode::kNoGroup:
-      return NotFound(reply.error_text());
-    case ErrorCode::kBadGroup:
-      return InvalidArgument(reply.error_text());
-    case ErrorCode::kPermissionDenied:
-      return MakeStatus(StatusCode::kPermissionDenied,
-                        fmt::format("{}: {}", ErrorCodeName(code), reply.error_text()));
-    default:
-      // UNAVAILABLE would mean that this node does not answer.
-      return FailedPrecondition(reply.error_text());
-  }
-}
-
 // On the wire a unary call is a stream of one response. Unlike a Responder, this handler is
 // destroyed with its call, and so is the GroupCall.
 class GroupCallHandler final : public rpc::CallHandler {
  public:
   GroupCallHandler(const ServiceContext& context, rpc::Call& call, v1::GroupRequest request)
       : caller_(context.CallerOf(call)) {
+    const bool needs_letters = request.kind() > v1::GroupRequest::KIND_RETRY;
     group_call_.emplace(caller_, std::move(request), Duration(0),
-                        [&call](const v1::GroupReply& reply) {
-                          if (reply.error_code() == 0) rpc::WriteMessage(call, reply.status());
-                          call.Finish(StatusOfReply(reply));
+                        [&call, needs_letters](const v1::GroupReply& reply) {
+                          const Status status = StatusOfReply(reply, needs_letters);
+                          if (status.ok()) rpc::WriteMessage(call, reply.status());
+                          call.Finish(status);
                         });
   }
   void OnMessage(std::string_view /*message*/) override {}
@@ -61,15 +47,18 @@ std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
   v1::GroupRequest request;
   request.set_group(change.group());
   *request.mutable_start() = change.start();
+  // By the number of the action.
+  constexpr std::array kKinds = {
+      v1::GroupRequest::KIND_SET,           v1::GroupRequest::KIND_REPLAY,
+      v1::GroupRequest::KIND_DELETE,        v1::GroupRequest::KIND_RETRY,
+      v1::GroupRequest::KIND_RETRY_LETTERS, v1::GroupRequest::KIND_DISCARD_LETTERS,
+      v1::GroupRequest::KIND_DISCARD_ALL};
+  static_assert(kKinds.size() == Change::Action_ARRAYSIZE);
+  request.set_kind(kKinds.at(change.action()));
+  *request.mutable_letters() = change.letters();
   if (change.action() == Change::ACTION_SET) {
-    request.set_kind(v1::GroupRequest::KIND_SET);
     request.set_filter(change.filter());
     *request.mutable_settings() = change.settings();
-  } else if (change.action() == Change::ACTION_RETRY) {
-    request.set_kind(v1::GroupRequest::KIND_RETRY);
-  } else {
-    request.set_kind(change.action() == Change::ACTION_REPLAY ? v1::GroupRequest::KIND_REPLAY
-                                                              : v1::GroupRequest::KIND_DELETE);
   }
   context.shared.log.Info("consumer group change requested",
                           {{"request", change.ShortDebugString()},
@@ -79,6 +68,28 @@ std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
 }
 
 }  // namespace
+
+Status StatusOfReply(const v1::GroupReply& reply, bool needs_letters) {
+  const auto code = static_cast<ErrorCode>(reply.error_code());
+  switch (code) {
+    case ErrorCode::kNone:
+      if (reply.knows_letters() || !needs_letters) return {};
+      return FailedPrecondition(fmt::format(
+          "node {} runs the consumer group, and is too old to list, pick or discard dead letters; "
+          "upgrade it",
+          reply.status().node_id()));
+    case ErrorCode::kNoGroup:
+      return NotFound(reply.error_text());
+    case ErrorCode::kBadGroup:
+      return InvalidArgument(reply.error_text());
+    case ErrorCode::kPermissionDenied:
+      return MakeStatus(StatusCode::kPermissionDenied,
+                        fmt::format("{}: {}", ErrorCodeName(code), reply.error_text()));
+    default:
+      // UNAVAILABLE would mean that this node does not answer.
+      return FailedPrecondition(reply.error_text());
+  }
+}
 
 void AddGroupCalls(rpc::ServiceTable& table, const ServiceContext& context) {
   rpc::AddServerStreaming<v1::GetGroupRequest>(
@@ -93,6 +104,11 @@ void AddGroupCalls(rpc::ServiceTable& table, const ServiceContext& context) {
       table, "/belfry.v1.Admin/ChangeGroup", {},
       [&context](const v1::ChangeGroupRequest& change, rpc::Call& call) {
         return ChangeGroup(context, change, call);
+      });
+  rpc::AddServerStreaming<v1::ListDeadLettersRequest>(
+      table, "/belfry.v1.Admin/ListDeadLetters", {},
+      [&context](const v1::ListDeadLettersRequest& request, rpc::Call& call) {
+        return std::make_unique<DeadLetterList>(context, request, call);
       });
 }
 

@@ -95,6 +95,9 @@ void SessionStream::OnFrame(const v1::ClientFrame& frame) {
       OnAuth(frame.auth());
       return;
     case v1::ClientFrame::kGoodbye:
+      session_->NoteLeaving(broker_->leaving() == ErrorCode::kNone
+                                ? "the application closed the client"
+                                : "its node was drained or stopped");
       session_.reset();
       End(Status());
       return;
@@ -110,6 +113,7 @@ void SessionStream::OnFrame(const v1::ClientFrame& frame) {
 
 void SessionStream::OnPing(const v1::Ping& ping) {
   if (!OnAcknowledged(ping.frames_through())) return;
+  if (ping.has_queued()) session_->OnClientReport(ping.queued(), ping.dropped());
   v1::ServerFrame answer = HeartbeatFrame();
   v1::Heartbeat& heartbeat = *answer.mutable_heartbeat();
   heartbeat.set_nonce(ping.nonce());
@@ -331,7 +335,7 @@ void SessionStream::OnSubscribe(const v1::SubscribeBatch& batch) {
           {.more = {subscribe.keys().begin(), subscribe.keys().end()},
            .fewer = {subscribe.without_keys().begin(), subscribe.without_keys().end()}});
     } else {
-      session_->Refuse(subscribe.id(), ErrorCode::kBadStart);
+      session_->Refuse(subscribe.id(), ErrorCode::kBadStart, FromProto(subscribe.filter()));
     }
   }
 }
@@ -504,7 +508,10 @@ void SessionStream::End(const Status& status) {
   hello_timer_.reset();
   // Its stream may take long to close if the peer does not read; the session does not wait for
   // that.
-  if (session_ != nullptr) session_->Retire();
+  if (session_ != nullptr) {
+    session_->NoteLeaving(MessageOf(status));
+    session_->Retire();
+  }
   caller_->LeavePlace();
   call_.Finish(status);
 }

@@ -117,7 +117,10 @@ void SubscribeStream::Close(ErrorCode reason) {
 void SubscribeStream::End(ErrorCode reason) {
   if (ended_) return;
   ended_ = true;
-  if (session_ != nullptr) session_->Retire();
+  if (session_ != nullptr) {
+    session_->NoteLeaving(reason);
+    session_->Retire();
+  }
   caller_.LeavePlace();
   call_.Finish(ToStatus(reason));
 }

@@ -26,9 +26,8 @@ namespace belfry::frontend::grpc {
 
 class TopicBatch {
  public:
-  TopicBatch(std::string filter, size_t bytes_max) : bytes_max_(bytes_max) {
-    range_.filter = std::move(filter);
-  }
+  TopicBatch(std::string filter, size_t bytes_max, std::string after = {})
+      : bytes_max_(bytes_max), range_{std::move(filter), std::move(after)} {}
 
   // What it would keep now; to ask others for nothing else.
   const admin::TopicRange& range() const { return range_; }

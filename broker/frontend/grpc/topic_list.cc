@@ -5,6 +5,7 @@
 #include "broker/frontend/admin/topic_status.h"
 #include "common/topic/client_topics.h"
 #include "common/topic/group_topics.h"
+#include "common/topic/rule_filter.h"
 #include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
@@ -26,7 +27,8 @@ TopicList::TopicList(const ServiceContext& context, const v1::ListTopicsRequest&
       call_(call),
       place_(std::move(place)),
       permission_(call.peer().login),
-      batch_(request.filter(), batch_bytes_max) {
+      batch_(request.glob().empty() ? request.filter() : RuleOfGlob(request.glob()),
+             batch_bytes_max, request.after()) {
   if (request.cluster()) others_ = admin::OthersOf(context);
   GatherLiterals();
 }
@@ -74,7 +76,8 @@ void TopicList::AskCatalog() {
   const std::string& filter = batch_.range().filter;
   // Its thread only carries the way back.
   catalog->List(
-      {FilterKind::kWildcard, filter.empty() ? ">" : filter}, core::ReplayCatalog::Want::kLogs,
+      Filter(filter.empty() ? admin::kEveryTopic : RuleFilter::Of(filter).widest()),
+      core::ReplayCatalog::Want::kLogs,
       [&node = home().node(), reactor = home().self(),
        weak = std::weak_ptr(self_)](core::ReplayCatalog::Listing listing) {
         node.control(reactor, [weak, listing = std::move(listing)](core::Broker&) mutable {
@@ -130,7 +133,9 @@ void TopicList::AskOther(size_t other, const std::optional<peer::v1::LookPlace>&
   if (others_.ids[other].empty()) return AskOther(other + 1, std::nullopt);
   peer::v1::LookQuestion question;
   peer::v1::LookPublished& published = *question.mutable_published();
-  published.set_filter(batch_.range().filter);
+  const FilterView filter = RuleFilter::Of(batch_.range().filter).widest();
+  *(filter.kind == FilterKind::kGlob ? published.mutable_glob() : published.mutable_filter()) =
+      filter.text;
   published.set_after(batch_.range().after);
   published.set_below(batch_.range().below);
   if (place) *published.mutable_from() = *place;

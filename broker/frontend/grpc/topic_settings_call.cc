@@ -11,6 +11,8 @@
 
 #include "broker/api/topic_settings.h"
 #include "broker/frontend/admin/permission.h"
+#include "broker/frontend/admin/topic_status.h"
+#include "common/topic/rule_filter.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::grpc {
@@ -30,6 +32,28 @@ Status MayChange(const rpc::Call& call, FilterView what) {
   return admin::Permission(call.peer().login).Ask(Right::kAdminister, what);
 }
 
+// Behind this service, a glob is the text of a RuleFilter in `topic`.
+StatusOr<v1::SetTopicRequest> WithGlobAsRule(v1::SetTopicRequest request) {
+  if (request.glob().empty()) {
+    // No client names an overlap of rules.
+    const Status valid = ValidateFilter(
+        {request.wildcard() ? FilterKind::kWildcard : FilterKind::kLiteral, request.topic()},
+        kTopicBytesMax);
+    return valid.ok() ? StatusOr<v1::SetTopicRequest>(request) : valid;
+  }
+  if (!request.topic().empty()) return InvalidArgument("give either a topic or a glob");
+  if (Status valid = ValidateRuleGlob(request.glob()); !valid.ok()) return valid;
+  request.set_topic(RuleOfGlob(request.glob()));
+  request.set_wildcard(true);
+  request.clear_glob();
+  return request;
+}
+
+FilterView TopicsOf(const store::TopicChange& change) {
+  return change.is_filter ? RuleFilter::Of(change.name).widest()
+                          : FilterView{FilterKind::kLiteral, change.name};
+}
+
 bool SharesLogs(core::Broker& home) {
   const core::ReplayCatalog* const replay = home.node().replay;
   return replay != nullptr && replay->shared();
@@ -39,7 +63,7 @@ template <class Request>
 void Log(const ServiceContext& context, std::string_view what, const Request& request,
          const rpc::Call& call) {
   std::string topic;
-  if constexpr (requires { request.topic(); }) topic = request.topic();
+  if constexpr (requires { request.topic(); }) topic = ShownRule(request.topic());
   context.shared.log.Info(what, {{"topic", topic},
                                  {"request", request.ShortDebugString()},
                                  {"by", call.peer().principal},
@@ -58,14 +82,34 @@ std::function<void(Answer)> AtHome(core::Broker& home, rpc::Responder<Response> 
   };
 }
 
+void DeleteLogAndSettings(const ServiceContext& context, core::ReplayCatalog& topics,
+                          const std::string& topic, const std::function<void(Status)>& done) {
+  if (!context.set_topic || !context.topics->rules()->OfTopic(topic)) {
+    return topics.Delete(topic, done);
+  }
+  // What was set for it goes on all nodes, and then its log, if it still has one.
+  v1::SetTopicRequest reset;
+  reset.set_topic(topic);
+  reset.set_reset(true);
+  reset.set_delete_messages(true);
+  context.set_topic(reset, [&topics, topic, done](const StatusOr<store::TopicRules::Answer>& set) {
+    if (!set.ok()) return done(set.status());
+    topics.Delete(topic, [done](const Status& status) {
+      done(status.code() == StatusCode::kNotFound ? Status() : status);
+    });
+  });
+}
+
 }  // namespace
 
-void SetTopic(const ServiceContext& context, const v1::SetTopicRequest& request,
+void SetTopic(const ServiceContext& context, const v1::SetTopicRequest& given,
               const rpc::Responder<v1::TopicSettings>& responder) {
+  const StatusOr<v1::SetTopicRequest> as_rule = WithGlobAsRule(given);
+  if (!as_rule.ok()) return responder.Fail(as_rule.status());
+  const v1::SetTopicRequest& request = *as_rule;
   StatusOr<store::TopicChange> change = api::ChangeOf(request);
   if (!change.ok()) return responder.Fail(change.status());
-  const FilterKind kind = change->is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
-  if (Status status = MayChange(*responder.call(), {kind, change->name}); !status.ok()) {
+  if (Status status = MayChange(*responder.call(), TopicsOf(*change)); !status.ok()) {
     return responder.Fail(status);
   }
   if (context.topics == nullptr) return responder.Fail(NoCatalog());
@@ -101,13 +145,15 @@ void EnsureTopics(const ServiceContext& context, v1::SetTopicRequest request,
     return responder.Fail(InvalidArgument("EnsureTopics never resets or deletes; use SetTopic"));
   }
   request.set_protect_messages(true);
-  const StatusOr<store::TopicChange> change = api::ChangeOf(request);
+  request.set_declaration(true);
+  const StatusOr<v1::SetTopicRequest> as_rule = WithGlobAsRule(request);
+  if (!as_rule.ok()) return responder.Fail(as_rule.status());
+  const StatusOr<store::TopicChange> change = api::ChangeOf(*as_rule);
   if (!change.ok()) return responder.Fail(change.status());
-  const FilterKind kind = change->is_filter ? FilterKind::kWildcard : FilterKind::kLiteral;
   const bool may_look =
-      context.topics != nullptr && MayChange(*responder.call(), {kind, change->name}).ok();
+      context.topics != nullptr && MayChange(*responder.call(), TopicsOf(*change)).ok();
   const auto held = may_look ? store::AlreadySet(*context.topics->rules(), *change) : std::nullopt;
-  if (!held || (context.replay_is_spreading && context.replay_is_spreading({kind, change->name}))) {
+  if (!held || (context.replay_is_spreading && context.replay_is_spreading(TopicsOf(*change)))) {
     return SetTopic(context, request, responder);
   }
   v1::TopicSettings settings;
@@ -124,29 +170,24 @@ void DeleteTopic(const ServiceContext& context, const v1::DeleteTopicRequest& re
   core::Broker& home = context.broker(responder.call()->reactor());
   Log(context, "topic deletion requested", request, *responder.call());
   core::ReplayCatalog& topics = SharesLogs(home) ? *home.node().replay : *context.topics;
-  auto answer = AtHome<v1::DeleteTopicResponse, Status>(
-      home, responder,
-      [](const Status& status, const rpc::Responder<v1::DeleteTopicResponse>& out) {
-        if (!status.ok()) return out.Fail(status);
-        out.Answer(v1::DeleteTopicResponse());
-      });
-  if (!context.set_topic || !context.topics->rules()->OfTopic(request.topic())) {
-    return topics.Delete(request.topic(), std::move(answer));
-  }
-  // What was set for it goes on all nodes, and then its log, if it still has one.
-  v1::SetTopicRequest reset;
-  reset.set_topic(request.topic());
-  reset.set_reset(true);
-  reset.set_delete_messages(true);
+  using Answer = StatusOr<v1::DeleteTopicResponse>;
   // One, that is not copied: see AtHome.
-  const auto once = std::make_shared<std::function<void(Status)>>(std::move(answer));
-  context.set_topic(reset, [&topics, topic = request.topic(),
-                            once](const StatusOr<store::TopicRules::Answer>& done) {
-    if (!done.ok()) return (*once)(done.status());
-    topics.Delete(topic, [once](const Status& status) {
-      (*once)(status.code() == StatusCode::kNotFound ? Status() : status);
+  const auto answer = std::make_shared<std::function<void(Answer)>>(
+      AtHome<v1::DeleteTopicResponse, Answer>(home, responder, [](const Answer& done, auto& out) {
+        done.ok() ? out.Answer(*done) : out.Fail(done.status());
+      }));
+  const auto on_listed = [&context, &topics, &node = home.node(), reactor = home.self(),
+                          topic = request.topic(),
+                          answer](const core::ReplayCatalog::Listing& listing) {
+    v1::DeleteTopicResponse response;
+    if (!listing.topics.empty()) admin::FillLog(*listing.topics.front(), *response.mutable_log());
+    node.control(reactor, [&context, &topics, topic, answer, response](core::Broker&) {
+      DeleteLogAndSettings(context, topics, topic, [answer, response](const Status& status) {
+        (*answer)(status.ok() ? Answer(response) : Answer(status));
+      });
     });
-  });
+  };
+  topics.List({FilterKind::kLiteral, request.topic()}, core::ReplayCatalog::Want::kLogs, on_listed);
 }
 
 void ChangeNodes(const ServiceContext& context, const v1::ChangeNodesRequest& request,

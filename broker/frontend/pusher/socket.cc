@@ -9,6 +9,7 @@
 #include "broker/api/batch.h"
 #include "broker/config/value_text.h"
 #include "broker/frontend/pusher/socket_channel.h"
+#include "common/client_names.h"
 #include "common/random_id.h"
 #include "common/wire/header_block.h"
 
@@ -72,7 +73,8 @@ Socket::~Socket() {
 }
 
 void Socket::Begin(std::string library) {
-  const ErrorCode refused = Open("pusher " + id_, Duration(0), std::move(library));
+  const ErrorCode refused =
+      Open(std::string(kSocketNamePrefix) + id_, Duration(0), std::move(library));
   if (refused != ErrorCode::kNone) {
     ++app_->state->refused;
     return CloseWith(wire_, Code::kOverCapacity, ErrorCodeName(refused));

@@ -417,6 +417,7 @@ void Conversation::TellMessages(std::string_view topic, SharedPushes::Parcels pa
 
 void Conversation::Close(ErrorCode reason) {
   subscriptions_ = nullptr;
+  session_->NoteLeaving(reason);
   session_->Retire();
   if (!ending_) {
     Cut(reason, reason == ErrorCode::kSlowSubscriber

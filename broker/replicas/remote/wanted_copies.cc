@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "common/fnv1a.h"
-#include "common/topic/filter_cover.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::replicas {
@@ -34,14 +33,14 @@ Filters FiltersOf(const store::TopicRules& rules) {
 }
 
 std::optional<uint64_t> CopiesBy(std::span<const store::FilterSettings> filters,
-                                 FilterView filter) {
+                                 const RuleFilter& filter) {
   std::optional<uint64_t> common;
   for (const store::FilterSettings& rule : filters) {
-    if (!Meets(rule.match, filter)) continue;
+    if (!RuleFilter::Of(rule.match).Meets(filter)) continue;
     const uint64_t copies = CopiesBy(rule.settings);
     if (common.value_or(copies) != copies) return std::nullopt;
     common = copies;
-    if (Covers(rule.match, filter)) return common;
+    if (RuleFilter::Of(rule.match).Covers(filter)) return common;
   }
   // What no rule covers is live.
   return common.value_or(0) == 0 ? std::optional<uint64_t>(0) : std::nullopt;
@@ -64,7 +63,7 @@ bool StaysInPlace(const store::TopicRules& before, const WantedCopies& wanted,
 
 }  // namespace
 
-std::optional<uint64_t> CopiesOf(const store::TopicRules& rules, FilterView filter) {
+std::optional<uint64_t> CopiesOf(const store::TopicRules& rules, const RuleFilter& filter) {
   return CopiesBy(FiltersOf(rules), filter);
 }
 
@@ -76,20 +75,22 @@ WantedCopies WantedBy(const store::TopicRules& settings_in_force) {
   std::string filters = restored_by;
   std::array<std::string, kShards> topics;
   // `below`: the rules that would hold without it.
-  const auto look = [&wanted](std::string& text, FilterView name, const TopicSettings& settings,
+  const auto look = [&wanted](std::string& text, std::string_view name, const RuleFilter& filter,
+                              const TopicSettings& settings,
                               std::span<const store::FilterSettings> below) {
     if (settings.replicas != 1) wanted.replicas.insert(settings.replicas);
     const uint64_t copies = CopiesBy(settings);
     // One that changes retention moves nothing.
-    if (below.size() <= kLookedThrough && CopiesBy(below, name) == copies) return;
-    text += fmt::format("{} {}\n", name.text, copies);
+    if (below.size() <= kLookedThrough && CopiesBy(below, filter) == copies) return;
+    text += fmt::format("{} {}\n", name, copies);
   };
   wanted.looked_through = all.size() <= kLookedThrough;
   rules.topics().ForEach("", [&](const std::string& topic, const TopicSettings& settings) {
-    look(topics[ShardMap::ShardOf(topic)], {FilterKind::kLiteral, topic}, settings, all);
+    look(topics[ShardMap::ShardOf(topic)], topic, FilterView{FilterKind::kLiteral, topic}, settings,
+         all);
   });
   for (size_t i = 0; i < all.size(); ++i) {
-    look(filters, {FilterKind::kWildcard, all[i].match}, all[i].settings,
+    look(filters, all[i].match, RuleFilter::Of(all[i].match), all[i].settings,
          std::span(all).subspan(i + 1));
   }
 

@@ -37,7 +37,7 @@ inline TopicSettings SettingsOfCopy(TopicSettings settings) {
 
 // That all topics of the filter have, but for those set by name; 0: no log on disk; none: they
 // differ, or may.
-std::optional<uint64_t> CopiesOf(const store::TopicRules& rules, FilterView filter);
+std::optional<uint64_t> CopiesOf(const store::TopicRules& rules, const RuleFilter& filter);
 
 WantedCopies WantedBy(const store::TopicRules& rules);
 

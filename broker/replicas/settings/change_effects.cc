@@ -61,8 +61,8 @@ bool ChangesReplay(const store::TopicRules& before, const peer::v1::LookSettings
   const v1::SetTopicRequest& change = what.change();
   if (!change.wildcard()) return before.ReplayOf(change.topic()) != next->ReplayOf(change.topic());
   if (what.partial() && !change.reset() && !change.settings().has_replay()) return false;
-  const auto kind = before.ReplayOfAll(TopicsOf(change));
-  return !kind || kind != next->ReplayOfAll(TopicsOf(change));
+  const auto kind = before.ReplayOfAll(RuleFilter::Of(change.topic()));
+  return !kind || kind != next->ReplayOfAll(RuleFilter::Of(change.topic()));
 }
 
 bool IsOnlyRetention(const v1::SetTopicRequest& request) {

@@ -19,7 +19,8 @@ namespace belfry::replicas {
 
 StatusOr<store::TopicChange> ChangeIn(const peer::v1::LookSettings& what);
 inline FilterView TopicsOf(const v1::SetTopicRequest& request) {
-  return {request.wildcard() ? FilterKind::kWildcard : FilterKind::kLiteral, request.topic()};
+  return request.wildcard() ? RuleFilter::Of(request.topic()).widest()
+                            : FilterView{FilterKind::kLiteral, request.topic()};
 }
 // The rules with the change in them.
 StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,

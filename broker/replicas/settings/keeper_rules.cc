@@ -46,7 +46,7 @@ Status MayRemove(const std::string& node_id, size_t left, const SettingsExchange
   return FailedPrecondition(
       fmt::format("{} may have the only replica of topics, because {} has a replication factor of "
                   "1; raise it to 3 first (belfry topic set '{}' --replicas 3)",
-                  node_id, *alone, *alone));
+                  node_id, ShownRule(*alone), ShownRule(*alone)));
 }
 
 }  // namespace

@@ -419,6 +419,16 @@ Status SettingsChanges::CheckReleases(const SettingChange& change, bool moves) c
         "again",
         old));
   }
+  if (change.topic.wildcard() && RuleFilter::Of(change.topic.topic()).has_globs()) {
+    // Also nodes that are away: they take the setting over later.
+    for (const auto& [node_id, member] : nodes_.members()) {
+      if (member.service.version() == 0 || member.service.glob_rules()) continue;
+      return FailedPrecondition(fmt::format(
+          "node {} runs an older version, which takes no globs in topic settings; upgrade it, then "
+          "try again",
+          node_id));
+    }
+  }
   const auto next = Changed(*rules, change.what);
   if (next.ok() && next->Any([](const TopicSettings& settings) { return settings.keys != 0; })) {
     const std::string lacks = nodes_.FirstWithout([](const auto& node) { return node.values(); });
@@ -523,7 +533,7 @@ v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
   if (!begins || settings.has_replicas()) return request;
   if (kind == ReplayKind::kMemory && settings_.Wanted(rules).replicas.empty()) return request;
   if (request.wildcard()) {
-    const FilterView filter{FilterKind::kWildcard, request.topic()};
+    const RuleFilter filter = RuleFilter::Of(request.topic());
     auto own = rules.OfFilter(request.topic());
     if (!own) own = rules.OfConfiguration(request.topic());
     if (own && own->replay == kind) return request;

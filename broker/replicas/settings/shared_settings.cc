@@ -276,7 +276,8 @@ bool SharedSettings::ChangesReplayAfter(uint64_t version, FilterView topics) con
   if (rules_ && rules_->replay_version() > version) return true;
   const auto concerns = [&](const std::string&, const SharedSetting& setting) {
     if (setting.replay_version() <= version) return false;
-    return setting.wildcard() ? Meets(setting.name(), topics) : Matches(topics, setting.name());
+    return setting.wildcard() ? RuleFilter::Of(setting.name()).Meets(topics)
+                              : Matches(topics, setting.name());
   };
   return settings_.Any(KeyOf("", true), concerns) ||
          settings_.Any(KeyOf(PrefixOf(topics), false), concerns);

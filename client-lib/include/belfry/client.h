@@ -115,6 +115,9 @@ class BELFRY_API Client {
   // fails with kConditionFailed if the change would. Blocks.
   Error EnsureTopics(std::string_view filter, const TopicOptions& options,
                      std::chrono::milliseconds patience = std::chrono::seconds(30));
+  // The same for a filter of any kind, such as Glob("chat:*").
+  Error EnsureTopicsMatching(const TopicFilter& filter, const TopicOptions& options,
+                             std::chrono::milliseconds patience = std::chrono::seconds(30));
 
   // Publishes; messages of one thread are sent in the order of the calls. While not connected they
   // wait, until their deadline, within publish_in_flight_bytes_max.

@@ -46,6 +46,7 @@ export class Client implements AsyncDisposable {
   readonly #stopObserving: () => void;
   readonly #subscriptions = new Set<Subscription>();
   readonly #owner: SubscriptionOwner = {
+    backlog: () => this.#connection.backlog,
     notice: error => this.#connection.notices.report(error),
     leave: ended => {
       this.#subscriptions.delete(ended);

@@ -61,6 +61,7 @@ export class Connection {
   /** Of all its clients, since the first has asked. */
   requests: Requests | undefined;
   readonly #pings = new Pings();
+  readonly backlog = this.#pings.backlog;
   readonly #options: CheckedOptions;
   readonly #endpoints: Endpoints;
   readonly #attempts = new Backoff(...BACKOFF);

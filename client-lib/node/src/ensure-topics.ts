@@ -40,9 +40,9 @@ const PATIENCE = 10_000;
 
 export async function ensureTopics(context: FetchContext, topics: Topic, options: TopicOptions): Promise<void> {
   const filter = new CheckedFilter(topics);
-  if (filter.kind === 2) throw new InvalidOption('ensureTopics: takes a topic or a wildcard, not a glob');
   checkNames('ensureTopics', options, OPTIONS);
-  const request = encode([[SetTopicRequest.topic, filter.text], [SetTopicRequest.settings, settingsOf(options)], [SetTopicRequest.wildcard, filter.kind]]);
+  const which: Field[] = filter.kind === 2 ? [[SetTopicRequest.glob, filter.text]] : [[SetTopicRequest.topic, filter.text], [SetTopicRequest.wildcard, filter.kind]];
+  const request = encode([...which, [SetTopicRequest.settings, settingsOf(options)]]);
   const deadline = performance.now() + timeoutOf(options.timeout ?? 30_000);
   const { signal } = options;
   checkSignal(signal);

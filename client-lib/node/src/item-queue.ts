@@ -7,6 +7,7 @@
 //     drop-oldest   [gap local: m1] [gap A] [m2] [m3] [m4]
 //     drop-newest   [m1] [gap A] [m2] [m3] [gap local: m4]
 //     conflate      [m1] [gap A] [ - ] [m3] [m4]         if m4 has the topic and key of m2
+import { Backlog } from './backlog.js';
 import { mergeGaps, type Attached, type Complete, type Gap, type Started } from './gap.js';
 import type { Message, Untyped } from './message.js';
 import type { StorePosition } from './positions.js';
@@ -44,6 +45,7 @@ export class ItemQueue {
   readonly #policy: Overflow;
   readonly #messagesMax: number;
   readonly #bytesMax: number;
+  readonly #backlog: Backlog;
   #items: (Item | Mark | undefined)[] = [];
   #first = 0;
   #messages = 0;
@@ -64,7 +66,8 @@ export class ItemQueue {
   #frameBytes = 0;
   #frame: ArrayBufferLike | undefined;
 
-  constructor(policy: Overflow, messagesMax: number, bytesMax: number) {
+  constructor(policy: Overflow, messagesMax: number, bytesMax: number, backlog = new Backlog()) {
+    this.#backlog = backlog;
     this.#policy = policy;
     this.#messagesMax = messagesMax;
     this.#bytesMax = bytesMax;
@@ -88,6 +91,7 @@ export class ItemQueue {
       if (this.#policy === 'disconnect') return false;
       if (this.#policy === 'drop-newest') {
         this.#shut = true;
+        ++this.#backlog.dropped;
         const lost = gapOf(message);
         if (this.#lostLast !== undefined) mergeGaps(this.#lostLast, lost);
         else this.#pushOpen((this.#lostLast = lost));
@@ -112,6 +116,7 @@ export class ItemQueue {
     this.#lostLast = undefined;
     this.#items.push(message);
     ++this.#messages;
+    ++this.#backlog.queued;
     this.#bytes += message.bytes + OVERHEAD;
     if (message.memory === this.#frame) return;
     this.#frame = message.memory;
@@ -153,6 +158,7 @@ export class ItemQueue {
     return undefined;
   }
   clear(): void {
+    this.#backlog.queued -= this.#messages;
     this.#items = [];
     this.#first = this.#messages = this.#bytes = 0;
     this.#lostFirst = this.#lostLast = undefined;
@@ -166,6 +172,7 @@ export class ItemQueue {
     this.#items[at] = undefined;
     if (item !== undefined && item.kind === 'message') {
       --this.#messages;
+      --this.#backlog.queued;
       this.#bytes -= item.bytes + OVERHEAD;
       if (this.#policy === 'conflate') this.#places?.delete(keyOf(item));
     } else if (item !== undefined) {
@@ -189,6 +196,7 @@ export class ItemQueue {
     let at = this.#first;
     while (this.#items[at]?.kind !== 'message') ++at;
     const lost = gapOf(this.#takeAt(at) as Message);
+    ++this.#backlog.dropped;
     if (this.#lostFirst !== undefined) mergeGaps(this.#lostFirst, lost);
     else this.#lostFirst = lost;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The pings of a connection. While its node is partitioned, they ask which topics' leaders the node can still reach.
+import { Backlog } from './backlog.js';
 import type { Field, Fields } from './protobuf.js';
 import * as wire from './wire.js';
 
@@ -9,6 +10,7 @@ const TOPICS_MAX = 1000;
 const BYTES_MAX = 32 << 10;
 
 export class Pings {
+  readonly backlog = new Backlog();
   #nonce = 0;
   // By nonce.
   readonly #asked = new Map<number, string[]>();
@@ -33,7 +35,9 @@ export class Pings {
     return groups.map(group => {
       const nonce = ++this.#nonce;
       if (group.length > 0) this.#asked.set(nonce, group);
-      return [[wire.Ping.nonce, nonce], [wire.Ping.framesThrough, framesThrough], ...group.map((topic): Field => [wire.Ping.topics, topic])];
+      const { queued, dropped } = this.backlog.report();
+      return [[wire.Ping.nonce, nonce], [wire.Ping.framesThrough, framesThrough], [wire.Ping.queued, queued], [wire.Ping.dropped, dropped],
+        ...group.map((topic): Field => [wire.Ping.topics, topic])];
     });
   }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { isGiven } from './arguments.js';
+import type { Backlog } from './backlog.js';
 import { BelfryError, SubscribeError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
 import type { Attached, Complete, Gap, Verdict } from './gap.js';
@@ -54,6 +55,8 @@ export interface SubscriptionOwner {
   takeUpLane(subscription: Subscription): void;
   /** Sends changes of the keys to the broker. */
   changeKeys(subscription: Subscription): void;
+  /** Counts what waits and what is dropped. */
+  backlog(): Backlog;
 }
 
 /** Of a subscription that serves requests. @internal */
@@ -139,7 +142,7 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
       const { queueMessages = 65_536, queueBytes = 16 << 20 } = this.#options;
       // Live messages must not push out those of a log.
       const policy = this.replay === undefined || this.overflow === 'disconnect' ? this.overflow : 'drop-newest';
-      this.#waiting = new ItemQueue(policy, Number(queueMessages), Number(queueBytes));
+      this.#waiting = new ItemQueue(policy, Number(queueMessages), Number(queueBytes), this.#owner.backlog());
     }
     return this.#waiting;
   }

@@ -18,7 +18,7 @@ export const Welcome = {
 } as const;
 export const Limits = { payloadBytes: 1, frameBytes: 4 } as const;
 export const Acknowledge = { framesThrough: 1 } as const;
-export const Ping = { nonce: 1, framesThrough: 2, topics: 3 } as const;
+export const Ping = { nonce: 1, framesThrough: 2, topics: 3, queued: 4, dropped: 5 } as const;
 export const Auth = { token: 1 } as const;
 export const Goodbye = { reason: 1 } as const;
 export const Heartbeat = { nonce: 1, endpoints: 3, loginEndsMs: 4, partitioned: 5, unreachable: 6 } as const;
@@ -64,7 +64,7 @@ export const FetchRequest = { topic: 1, from: 2, toOffset: 3, maxMessages: 4, ke
 export const Status = { invalidArgument: 3, failedPrecondition: 9, aborted: 10, unimplemented: 12 } as const;
 
 // Of groups.proto and admin.proto.
-export const SetTopicRequest = { topic: 1, settings: 2, wildcard: 3 } as const;
+export const SetTopicRequest = { topic: 1, settings: 2, wildcard: 3, glob: 7 } as const;
 export const TopicSettings = { replay: 1, durability: 2, retainAge: 3, retainBytes: 4, retainMessages: 5, replicas: 6, keys: 7 } as const;
 export const GroupRequest = {
   kind: 1, group: 2, mailbox: 3, filter: 4, settings: 5, start: 6, worker: 7, parallel: 8, window: 9, held: 10, done: 11, failed: 12,

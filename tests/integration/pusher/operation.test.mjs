@@ -133,6 +133,9 @@ test("sessions, status and metrics show sockets, and a kick closes one", async (
   const [session, ...others] = await node.belfry("sessions");
   assert.deepEqual([session.client_id, session.principal, others], [`pusher ${browser.id}`, "pusher:shop", []]);
   assert.match(session.library, /^pusher-js \d+\.\d+/);
+  const [shown] = await node.belfry("session", "show", browser.id);
+  const [{ filter }] = shown.filters.filter((each) => each.filter.includes("private-a"));
+  assert.ok((await node.belfry("why", browser.id, filter))[0].reaches);
   await node.belfry("session", "kick", session.session_id);
   await becomes(() => browser.pusher.connection.state, "disconnected");
   assert.ok(browser.codes.includes(4009));

@@ -9,6 +9,7 @@ import pathlib
 import sys
 import tempfile
 import urllib.request
+from collections.abc import Callable
 from typing import Any
 
 import make
@@ -46,13 +47,13 @@ SETTINGS = (
 MESSAGES = 600
 
 
-def fill(broker: make.Broker) -> make.Json:
+def post(broker: make.Broker, target: str) -> Any:
     web = json.loads((broker.folder / "ports").read_text())["web"]
+    with urllib.request.urlopen(f"http://127.0.0.1:{web}{target}", b"", make.PATIENCE) as answer:
+        return json.load(answer)
 
-    def post(target: str) -> Any:
-        with urllib.request.urlopen(f"http://127.0.0.1:{web}{target}", b"", make.PATIENCE) as answer:
-            return json.load(answer)
 
+def fill(broker: make.Broker) -> make.Json:
     for words in SETTINGS:
         broker.belfry("topic", "set", *words)
     broker.belfry("put", "shop.flags", "search", "on")
@@ -60,10 +61,11 @@ def fill(broker: make.Broker) -> make.Json:
     broker.publisher.publish(1, [{"topic": "shop.orders", "payload": b"%d" % n} for n in range(MESSAGES)])
     messages: list[make.Json] = []
     while len(messages) < MESSAGES:
-        messages += post("/pull?group=billing&topic=shop.orders&limit=1000&wait=1s")["messages"]
+        messages += post(broker, "/pull?group=billing&topic=shop.orders&limit=1000&wait=1s")["messages"]
     # Of three messages, one fails, one is acknowledged and one stays in flight.
     for first, more in enumerate(("&error=later", "")):
-        post(f"/ack?group=billing{more}&receipt=" + ",".join(each["receipt"] for each in messages[first::3]))
+        receipts = ",".join(each["receipt"] for each in messages[first::3])
+        post(broker, f"/ack?group=billing{more}&receipt={receipts}")
     make.wait_for("pages", lambda: "page:1:" in broker.belfry("fetch", "belfry.group.billing", "--from", "state"))
     shown = {topic: make.json_lines(broker.belfry("topic", "show", topic, "--json"))[0]
              for topic in ("shop.flags", "shop.orders", "shop.other", "town.flags")}
@@ -71,19 +73,19 @@ def fill(broker: make.Broker) -> make.Json:
             "topics": {topic: {key: each[key] for key in make.KEPT} for topic, each in shown.items()}}
 
 
-def main() -> None:
+def main(write: Callable[[make.Broker], make.Json], usage: str | None) -> None:
     if len(sys.argv) != 3:
-        sys.exit(__doc__)
+        sys.exit(usage)
     with tempfile.TemporaryDirectory(prefix="belfry-store-") as name:
         folder = pathlib.Path(name)
         (folder / "belfry.toml").write_text(CONFIGURATION)
         broker = make.Broker(pathlib.Path(sys.argv[1]).resolve(), folder)
         try:
-            expected = fill(broker)
+            expected = write(broker)
         finally:
             broker.end()
         make.keep(folder, pathlib.Path(sys.argv[2]).resolve(), expected)
 
 
 if __name__ == "__main__":
-    main()
+    main(fill, __doc__)

@@ -376,11 +376,13 @@ class SettingsCluster {
     } else if (dice < 14 && !logged_.empty()) {
       NameLimits(settings);
       request.set_protect_messages(random_.OneIn(2));
+      request.set_declaration(request.protect_messages());
       SetTopics(id, (random_.OneIn(2) ? *logged_.begin() : *logged_.rbegin()).first + ".>",
                 request);
     } else if (dice < 18) {
       settings.set_replay(dice == 14 ? "none" : "disk");
       request.set_protect_messages(dice > 15);
+      request.set_declaration(request.protect_messages());
       SetTopics(id, kToggled, request);
     } else if (dice < 23) {
       v1::ChangeNodesRequest change;

@@ -23,7 +23,8 @@ TEST(SessionReport, Json) {
       R"("address":"127.0.0.1:4","library":null,"state":"parked","slow":true,"subscriptions":2,)"
       R"("queued_messages":3,"queued_bytes":4096,"oldest_ms":1500,)"
       R"("unacknowledged_bytes":5,"delivered":6,"dropped":7,"age_ms":8000,"parked_ms":900,)"
-      R"("incarnation":"18446744073709551615","node":"south"})");
+      R"("incarnation":"18446744073709551615","node":"south",)"
+ R"("client_queued":null,"client_dropped":null})");
   v1::SessionStatus quiet;
   quiet.set_principal("mayor");
   const std::string json = SessionJson(quiet);
@@ -50,7 +51,7 @@ TEST(SessionReport, RowsFitTheirColumns) {
   AddTo(table, ParkedSession());
   const auto lines = table.Take();
   ASSERT_EQ(lines.size(), 2u);
-  EXPECT_EQ(lines[0].find("CLIENT"), lines[1].find("web\\x1b"));
+  EXPECT_EQ(lines[0].rfind("CLIENT"), lines[1].find("web\\x1b"));
   EXPECT_NE(lines[1].find("waiting for its client, slow"), std::string::npos);
 }
 

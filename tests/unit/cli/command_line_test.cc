@@ -337,7 +337,7 @@ TEST(CommandLine, WrongUsageSaysWhatIsWrongAndWhatToDo) {
            {"sub", "a", "--count", "0"},
            {"status", "extra"},
            {"status", "--timeout", "5"},
-           {"status", "--server", "nowhere"},
+           {"status", "--server", "nowhere:x"},
            {"status", "--server", "a:1,,b:2"},
            {"status", "--server", "a:70000"},
            {"status", "--tls-cert", "c"},
@@ -367,7 +367,7 @@ TEST(CommandLine, WrongUsageSaysWhatIsWrongAndWhatToDo) {
            {"top", "--interval", "1"},
            {"top", "--count", "0"},
            {"completion"},
-           {"completion", "zsh"},
+           {"completion", "csh"},
            {"bench"},
            {"bench", "nonsense"},
            {"bench", "fanout", "--size", "8"},
@@ -423,7 +423,7 @@ void ExpectHelpWithAnExample(const CommandReference& command) {
 
 TEST(CommandLine, EveryCommandHasHelpWithAnExample) {
   const CommandReference belfry = ReadCommandReference();
-  EXPECT_EQ(belfry.commands.size(), 26u);
+  EXPECT_EQ(belfry.commands.size(), 32u);
   ExpectHelpWithAnExample(belfry);
 }
 

@@ -199,7 +199,6 @@ TEST(OtherWords, WhatWeHaveNotHasAHint) {
                           {"set", "a", "1"},
                           {"flushall"},
                           {"lag"},
-                          {"context", "select", "a"},
                           {"rtt"},
                           {"account", "info"},
                           {"slowlog"},

@@ -107,7 +107,7 @@ TEST(NodeReport, TheStoreIsShown) {
       bytes: 3 topics: 4 queued_bytes: 5)");
   EXPECT_NE(NodeText(node, "", Style())
                 .find("store         full in ./d, 1.0 MiB free, 4 topics\n"
-                      "stored        2 messages in 1 commit, 3 B, 5 B queued\n"
+                      "written       2 messages in 1 commit since startup, 3 B, 5 B queued\n"
                       "reason        no room\n"),
             std::string::npos)
       << NodeText(node, "", Style());

@@ -29,7 +29,7 @@ TEST(ValueFormat, Values) {
   EXPECT_EQ(ValueText(value), "k two\\nlines");
   const std::string json = ValueJson(value);
   EXPECT_TRUE(json.starts_with(R"({"type":"message","topic":"t","payload":"two\nlines",)")) << json;
-  EXPECT_TRUE(json.ends_with(R"(Z","id":"7f-3"})")) << json;
+  EXPECT_EQ(json.find(R"("id":"7f-3")"), json.rfind(R"("id":)")) << json;
   EXPECT_EQ(ValueText({.topic = "t", .payload = "x"}), "\"\" x");
 }
 

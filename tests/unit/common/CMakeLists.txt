@@ -4,6 +4,7 @@ belfry_test(common_test
           topic/mqtt_wildcard_test.cc topic/topic_test.cc topic/filter_test.cc topic/filter_cover_test.cc
           topic/glob_test.cc topic/group_topics_test.cc topic/topic_pattern_test.cc topic/literal_index_test.cc topic/wildcard_index_test.cc topic/glob_index_test.cc
           topic/filter_index_test.cc topic/match_cost_test.cc topic/mercure_subscriptions_test.cc topic/url_pattern_test.cc
+          topic/near_miss_test.cc topic/rule_filter_test.cc
   THREADS mutex_test.cc
   DEPS belfry_common belfry_topic rapidcheck rapidcheck_gtest
   LABELS unit)

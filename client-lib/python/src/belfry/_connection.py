@@ -22,6 +22,7 @@ from ._notices import Notices, log
 from ._options import Options, State
 from ._protobuf import Fields, Id, Record, encode, read_varint
 from ._publishes import Publishes
+from ._queue import Backlog
 from ._routes import Routes
 from ._tasks import Backoff, Tasks, Timers, fail, is_done_within, settle
 from ._threads import Threads
@@ -59,6 +60,7 @@ class Connection:
         self.publishes = Publishes(options.publish_bytes, self._wake, self.notices.publish_failed, lambda: self.problem)
         self.routes = Routes(self._wake)
         self.contact = Contact()
+        self.backlog = Backlog()
         self.login = Login(options.login, self.threads, self.tasks, self.notices, self._send_token)
         self.problem: BelfryError | None = None
         """Why there is no connection."""
@@ -422,8 +424,10 @@ class Connection:
     def _ping(self, topics: list[str] | None = None) -> None:
         self._unacknowledged = 0
         for nonce, asked in self.contact.pings(topics):
+            queued, dropped = self.backlog.report()
             self._write(wire.ClientFrame.ping,
-                        {wire.Ping.nonce: nonce, wire.Ping.frames_through: self._received, wire.Ping.topics: asked})
+                        {wire.Ping.nonce: nonce, wire.Ping.frames_through: self._received, wire.Ping.topics: asked,
+                         wire.Ping.queued: queued, wire.Ping.dropped: dropped})
 
     def _send_token(self, token: str) -> None:
         if self._phase == "live":

@@ -7,6 +7,7 @@ are lost, and a gap takes their place.
     drop-newest   [m1] [gap A] [m2] [m3] [gap local: m4]
     conflate      [m1] [gap A] [m3] [m4]                    if m4 has the topic and key of m2
 """
+import weakref
 from collections import Counter, OrderedDict, deque
 from collections.abc import Hashable
 from typing import Literal
@@ -20,6 +21,7 @@ OVERFLOWS: tuple[Overflow, ...] = ("drop-oldest", "drop-newest", "conflate", "di
 
 # The memory of a waiting message beside its bytes.
 _OVERHEAD = 128
+_COUNT_MAX = 2**32 - 1
 
 
 def _size(message: Message) -> int:
@@ -79,8 +81,28 @@ def _gap_of(lost: list[Message]) -> Gap:
     return Gap("local-overflow", len(lost), topics if len(topics) <= GAP_TOPICS_MAX else ())
 
 
+class Backlog:
+    """What a connection's pings tell operators about slow handlers."""
+
+    def __init__(self) -> None:
+        self.queues: weakref.WeakSet[ItemQueue] = weakref.WeakSet()
+        """Those that may have messages."""
+        self.dropped = 0
+        """By full queues, since the last ping."""
+
+    def report(self) -> tuple[int, int]:
+        """How many messages wait, and `dropped`, as a ping can hold them."""
+        for queue in [queue for queue in self.queues if not queue.messages]:
+            queue.in_backlog = False
+            self.queues.remove(queue)
+        dropped, self.dropped = self.dropped, 0
+        return min(sum(queue.messages for queue in self.queues), _COUNT_MAX), min(dropped, _COUNT_MAX)
+
+
 class ItemQueue:
-    def __init__(self, policy: Overflow, messages_max: int, bytes_max: int) -> None:
+    def __init__(self, policy: Overflow, messages_max: int, bytes_max: int, backlog: Backlog | None = None) -> None:
+        self._backlog = backlog or Backlog()
+        self.in_backlog = False
         self.messages = 0
         self._bytes = 0
         self._policy = policy
@@ -108,6 +130,8 @@ class ItemQueue:
         if (isinstance(items, deque) and not self._shut and self.messages + len(messages) <= self._messages_max
                 and self._bytes + size <= self._bytes_max):
             items.extend(messages)
+            if not self.in_backlog:
+                self._enter_backlog()
             self.messages += len(messages)
             self._bytes += size
             return True
@@ -119,12 +143,14 @@ class ItemQueue:
                 return False
             if self._policy == "drop-newest" and (self.full or self._shut):
                 self._shut = True
+                self._backlog.dropped += len(messages) - at
                 self.push_event(_gap_of(messages[at:]))
                 break
             while self.full:
                 self._drop_oldest(dropped)
             self.add(message)
         if dropped:
+            self._backlog.dropped += len(dropped)
             self._lose_first(_gap_of(dropped))
         return True
 
@@ -133,6 +159,12 @@ class ItemQueue:
         self._items.append(message)
         self.messages += 1
         self._bytes += _size(message)
+        if not self.in_backlog:
+            self._enter_backlog()
+
+    def _enter_backlog(self) -> None:
+        self.in_backlog = True
+        self._backlog.queues.add(self)
 
     def push_event(self, event: Event) -> None:
         _add_event(self._items, event)

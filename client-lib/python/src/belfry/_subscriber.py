@@ -47,7 +47,7 @@ class Subscriber:
             CheckedStart(start, wanted), bool(skip_damaged), keys is not None, on_caught_up is not None)
         # Live messages must not push out those of a log.
         self.queue = ItemQueue(overflow if start is None or overflow == "disconnect" else "drop-newest",
-                               queue_messages, queue_bytes)
+                               queue_messages, queue_bytes, connection.backlog)
         self.ready: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.confirmed = self.closed = False
         self.error: BelfryError | None = None

@@ -68,11 +68,11 @@ class _AdminReader(Reader):
 
 class Declaration:
     def __init__(self, connection: Connection, pool: Pool, topics: CheckedFilter, settings: Record) -> None:
-        if topics.kind == GLOB:
-            raise InvalidOption("topics: must be a topic or a wildcard, not a Glob")
         self._connection, self._pool = connection, pool
         field = wire.SetTopicRequest
-        self._request = encode({field.topic: topics.text, field.settings: settings, field.wildcard: not topics.literal})
+        which: Record = ({field.glob: topics.text} if topics.kind == GLOB
+                         else {field.topic: topics.text, field.wildcard: not topics.literal})
+        self._request = encode({**which, field.settings: settings})
         self._problem = BelfryError("TIMEOUT", "the broker did not respond in time", retryable=True, advise=True)
 
     async def make(self, timeout: float) -> None:

@@ -31,7 +31,7 @@ class Ack:
 
 
 class Ping:
-    nonce, frames_through, topics = 1, 2, 3
+    nonce, frames_through, topics, queued, dropped = 1, 2, 3, 4, 5
 
 
 class Auth:
@@ -167,7 +167,7 @@ class FetchRequest:
 
 
 class SetTopicRequest:
-    topic, settings, wildcard = 1, 2, 3
+    topic, settings, wildcard, glob = 1, 2, 3, 7
 
 
 class TopicSettings:

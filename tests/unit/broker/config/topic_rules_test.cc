@@ -66,8 +66,8 @@ TEST(TopicRules, SurvivePrinting) {
   const StatusOr<Config> again = LoadText(Print(*config), "printed.toml", {});
   ASSERT_TRUE(again.ok()) << again.status();
   EXPECT_EQ(again->topics, config->topics);
-  EXPECT_THAT(Print(*config), HasSubstr("\n[[topics]]\nmatch = \"orders.>\"\nreplay = \"disk\"\n"
-                                        "durability = \"async\"\nretain_age = \"7d\"\n"));
+  EXPECT_THAT(Print(*config), HasSubstr("\n[[topics]]\nmatch = \"orders.>\"\nglob = \"\"\n"
+ "replay = \"disk\"\ndurability = \"async\"\nretain_age = \"7d\"\n"));
 }
 
 TEST(TopicRules, ErrorsNameTheLine) {
@@ -82,7 +82,9 @@ TEST(TopicRules, ErrorsNameTheLine) {
   EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"a.>.b\"\n"),
               AllOf(StartsWith("belfry.toml:2: topics.match = \"a.>.b\" is not allowed"),
                     HasSubstr("wildcard filter")));
-  EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"\"\n"), HasSubstr("is not allowed"));
+  EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"\"\n"), HasSubstr("has no match"));
+  EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"a\"\nglob = \"a*\"\n"), HasSubstr("has both"));
+  EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"chat:*\"\n"), HasSubstr("as glob ="));
   EXPECT_THAT(
       RuleErrorOf("[[topics]]\nmatch = \"a\"\nreplay = \"tape\"\n"),
       AllOf(StartsWith("belfry.toml:3:"), HasSubstr("one of \"none\", \"memory\", \"disk\"")));

@@ -123,12 +123,13 @@ TEST(UserTables, ErrorsNameTheLineAndTheCure) {
 }
 
 TEST(UserTables, ANameThatWouldReachFurtherIsRefused) {
-  EXPECT_EQ(UserErrorOf("[[users]]\nname = \"a*\"\npublish = [\"inbox\"]\n"), "no error");
-  EXPECT_THAT(UserErrorOf("[[users]]\nname = \"a*\"\npublish = [\"inbox.{user}.>\"]\n"),
+  EXPECT_EQ(UserErrorOf("[[users]]\nname = \"a-b\"\npublish = [\"inbox\"]\n"), "no error");
+  EXPECT_THAT(UserErrorOf("[[users]]\nname = \"a-b\"\npublish = [\"glob:inbox:{user}-*\"]\n"),
               AllOf(StartsWith("belfry.toml:1:"), HasSubstr("rename the user")));
   EXPECT_THAT(
-      UserErrorOf("[[groups]]\nname = \"g\"\nread = [\"{user}\"]\n[[users]]\nname = \"a*\"\n"
-                  "groups = [\"g\"]\n"),
+      UserErrorOf(
+          "[[groups]]\nname = \"g\"\nread = [\"glob:{user}-*\"]\n[[users]]\nname = \"a-b\"\n"
+          "groups = [\"g\"]\n"),
       AllOf(StartsWith("belfry.toml:4:"), HasSubstr("rename the user")));
 }
 

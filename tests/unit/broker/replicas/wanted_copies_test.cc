@@ -54,9 +54,7 @@ TEST(WantedCopies, ATopicConcernsItsGroupsAlone) {
 
 TEST(WantedCopies, OfAFilter) {
   const store::TopicRules rules = With({{"log.eu.>", Kept(1)}, {"log.>", Kept(3)}});
-  const auto of = [&](std::string_view filter) {
-    return CopiesOf(rules, {FilterKind::kWildcard, filter});
-  };
+  const auto of = [&](std::string_view filter) { return CopiesOf(rules, RuleFilter::Of(filter)); };
   EXPECT_EQ(of("log.eu.*"), 1u);
   EXPECT_EQ(of("log.us.>"), 3u);
   EXPECT_EQ(of("log.>"), std::nullopt);

@@ -116,9 +116,9 @@ TEST_F(SettingsFile, KeysNeedTheirOwnFormat) {
 
 TEST_F(SettingsFile, OfANewerFormatIsRefusedByName) {
   ASSERT_TRUE(WriteSettingsFile(path(), TopicRules()).ok());
-  Put("belfry-topic-settings 5\nwhatever\n");
+  Put("belfry-topic-settings 6\nwhatever\n");
   EXPECT_EQ(Reading().code(), StatusCode::kDataLoss);
-  EXPECT_THAT(MessageOf(Reading()), HasSubstr("has format 5"));
+  EXPECT_THAT(MessageOf(Reading()), HasSubstr("has format 6"));
 }
 
 TEST_F(SettingsFile, StaysWholeWhenTheNewOneCannotBeWritten) {

@@ -41,7 +41,7 @@ TEST(TopicRules, ADeclarationGoesBeneathNarrowerFiltersInAnyOrder) {
                             .is_filter = true,
                             .replay = ReplayKind::kDisk,
                             .retain_messages = messages,
-                            .protect_messages = is_declaration});
+                            .protect_messages = is_declaration, .is_declaration = is_declaration});
   };
   const auto limit = [](const TopicRules& rules, std::string_view topic) {
     return rules.For(topic).settings.retain_messages;
@@ -202,7 +202,7 @@ TEST(TopicRules, SayWhatAllTopicsOfAFilterHave) {
   constexpr TopicSettings kOnDisk = {.replay = ReplayKind::kDisk};
   constexpr TopicSettings kInMemory = {.replay = ReplayKind::kMemory};
   const auto of = [](const TopicRules& rules, std::string_view filter) {
-    return rules.ReplayOfAll({FilterKind::kWildcard, filter});
+    return rules.ReplayOfAll(RuleFilter::Of(filter));
   };
   TopicRules rules;
   EXPECT_EQ(of(rules, "log.>"), ReplayKind::kNone);
@@ -218,7 +218,7 @@ TEST(TopicRules, SayWhatAllTopicsOfAFilterHave) {
 
 bool Holds(const TopicScope& scope, std::string_view topic) {
   const auto matches = [topic](const std::string& filter) {
-    return Matches({FilterKind::kWildcard, filter}, topic);
+    return RuleFilter::Of(filter).Matches(topic);
   };
   return scope.all || std::ranges::count(scope.topics, topic) != 0 ||
          std::ranges::any_of(scope.filters, matches);
@@ -244,6 +244,27 @@ RC_GTEST_PROP(TopicRules, ChangesOneByOneGiveWhatAllAtOnceGive, (uint32_t seed))
     const TopicScope scope = rules.ChangedSince(before);
     for (const std::string_view topic : test::kRuleTopics) {
       RC_ASSERT(Holds(scope, topic) || rules.For(topic).settings == before.For(topic).settings);
+    }
+  }
+}
+
+RC_GTEST_PROP(TopicRules, EachFieldComesFromTheLatestFilterThatMatches, (uint32_t seed)) {
+  std::mt19937 random(seed);
+  TopicRules rules = Rules({{">", kOnDisk}});
+  std::map<std::string_view, TopicSettings> expected;
+  for (uint32_t step = 1; step <= 30; ++step) {
+    const std::string_view filter = test::kRuleFilters.at(random() % test::kRuleFilters.size());
+    const bool sets_keys = random() % 2 == 0;
+    rules.SetFilter(filter, {.keys = step, .retain_messages = step},
+                    sets_keys ? field::kKeys : field::kRetainMessages);
+    for (const std::string_view topic : test::kRuleTopics) {
+      if (topic.starts_with("belfry.")) continue;
+      TopicSettings& wanted = expected[topic];
+      const bool matches = RuleFilter::Of(filter).Matches(topic);
+      if (matches && sets_keys) wanted.keys = step;
+      if (matches && !sets_keys) wanted.retain_messages = step;
+      RC_ASSERT(rules.For(topic).settings.keys == wanted.keys);
+      RC_ASSERT(rules.For(topic).settings.retain_messages == wanted.retain_messages);
     }
   }
 }

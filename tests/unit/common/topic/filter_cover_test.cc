@@ -3,7 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <bitset>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace belfry {
@@ -112,6 +114,50 @@ TEST(FilterCover, IsOnTheSafeSideForGlobs) {
       }
     }
   }
+}
+
+// All texts of up to `length` of these pieces.
+std::vector<std::string> Joined(const std::vector<std::string>& pieces, size_t length) {
+  std::vector<std::string> all = pieces;
+  for (size_t begin = 0; --length > 0;) {
+    for (const size_t end = all.size(); begin < end; ++begin) {
+      for (const std::string& piece : pieces) all.push_back(std::string(all[begin]).append(piece));
+    }
+  }
+  return all;
+}
+
+TEST(FilterCover, PatternsMeetIfSomeTopicMatchesBoth) {
+  const std::vector<std::string> topics = Joined({"a", "b", "."}, 7);
+  const std::vector<std::string> globs = Joined({"a", ".", "*", "?"}, 3);
+  const std::vector<std::string> wildcards = {"a", "b", "*", ">", "a.*", "*.a", "a.>", "*.*", "b.b"};
+  std::vector<std::pair<FilterView, std::bitset<4096>>> filters;
+  for (const std::string& glob : globs) filters.push_back({{FilterKind::kGlob, glob}, {}});
+  for (const std::string& one : wildcards) filters.push_back({{FilterKind::kWildcard, one}, {}});
+  for (auto& [filter, matched] : filters) {
+    for (size_t i = 0; i < topics.size(); ++i) matched[i] = Matches(filter, topics[i]);
+  }
+  for (const auto& [left, of_left] : filters) {
+    for (const auto& [right, of_right] : filters) {
+      ASSERT_EQ(PatternsMeet(left, right), (of_left & of_right).any())
+          << left.text << " " << right.text;
+      if (left.kind == FilterKind::kGlob && GlobCovers(left.text, right)) {
+        ASSERT_TRUE((of_right & ~of_left).none()) << left.text << " covers " << right.text;
+      }
+    }
+  }
+}
+
+TEST(FilterCover, PatternsMeetWhenInDoubtAboutAClass) {
+  const auto meet = [](std::string_view left, std::string_view right) {
+    return PatternsMeet({FilterKind::kGlob, left}, {FilterKind::kGlob, right});
+  };
+  EXPECT_TRUE(meet("a[bc]", "ac"));
+  EXPECT_TRUE(meet("a[\\]]x", "a]x"));
+  EXPECT_TRUE(meet("a[b", "ab"));
+  EXPECT_TRUE(meet("a\\*", "a?"));
+  EXPECT_FALSE(meet("a\\*", "ab"));
+  EXPECT_FALSE(meet("a[bc]:1", "a?:2"));
 }
 
 }  // namespace

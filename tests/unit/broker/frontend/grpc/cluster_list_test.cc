@@ -120,7 +120,7 @@ TEST_F(ClusterListTest, AReaderWhoDoesNotReadStopsTheQuestions) {
   calling->handler->OnWritable();
   node_.Settle();
   EXPECT_EQ(calling->call.status(), Status());
-  EXPECT_EQ(questions_, 3) << "one to the silent node, one for each reactor of the other";
+  EXPECT_EQ(questions_, 2) << "one to the silent node, and one to the other";
 }
 
 }  // namespace

@@ -131,6 +131,17 @@ std::map<std::string, std::unique_ptr<google::protobuf::MessageLite>> Requests()
   add("Admin/ListSessions", v1::ListSessionsRequest());
   add("Admin/GetSession", v1::GetSessionRequest());
   add("Admin/KickSession", v1::KickSessionRequest());
+  v1::ListSubscriptionsRequest subscriptions;
+  subscriptions.set_topic("orders.eu");
+  add("Admin/ListSubscriptions", subscriptions);
+  add("Admin/FindHolders", v1::FindHoldersRequest());
+  v1::ExplainDeliveryRequest why;
+  why.set_client("web-1");
+  why.set_topic("orders.eu");
+  add("Admin/ExplainDelivery", why);
+  add("Admin/ListTopicRules", v1::ListTopicRulesRequest());
+  add("Admin/GetDiskUse", v1::GetDiskUseRequest());
+  add("Admin/ListDeadLetters", v1::ListDeadLettersRequest());
   add("Admin/ListTopics", v1::ListTopicsRequest());
   v1::GetTopicRequest topic;
   topic.set_topic("orders.eu");
@@ -174,6 +185,10 @@ TEST_F(LoginGateTest, EveryMethodAsksWhatTheCallerMayDo) {
   for (const auto& [path, request] : requests) {
     const auto calling = Begin(path, "guest", *request);
     if (path == "/belfry.v1.Admin/WhoAmI" || path == "/belfry.v1.Broker/Session") continue;
+    if (path == "/belfry.v1.Admin/FindHolders") {
+      EXPECT_EQ(calling->call.Take<v1::FindHoldersResponse>().at(0).ByteSizeLong(), 0u);
+      continue;
+    }
     if (path == "/belfry.v1.Broker/Publish") {
       const auto answers = calling->call.Take<v1::PublishResponse>();
       ASSERT_EQ(answers.size(), 1u);
@@ -192,7 +207,7 @@ TEST_F(LoginGateTest, RightsToOtherTopicsDoNotHelp) {
        {"Broker/Subscribe", "Broker/Fetch", "Admin/GetSettings", "Admin/KickSession",
         "Admin/GetTopic", "Admin/SetTopic", "Admin/DeleteTopic", "Admin/DrainNode",
         "Admin/ChangeNodes", "Admin/RecoverTopics", "Admin/Backup", "Admin/CheckRight",
-        "Admin/EnsureTopics"}) {
+        "Admin/EnsureTopics", "Admin/ListSubscriptions", "Admin/ExplainDelivery"}) {
     const std::string path = std::string("/belfry.v1.") + method;
     const auto calling = Begin(path, "chat", *requests.at(path));
     EXPECT_THAT(StatusOf(*calling), StartsWith("PERMISSION_DENIED: ")) << path;

@@ -72,14 +72,23 @@ TEST_F(SessionStreamMoveTest, TheConnectionGoesToTheReactorOfItsSession) {
   EXPECT_EQ(SessionsOn(1), 1u);
 }
 
-TEST_F(SessionStreamMoveTest, AConnectionThatCannotMoveGetsANewSessionWhereItIs) {
+TEST_F(SessionStreamMoveTest, AConnectionThatCannotMoveResumesThroughARelay) {
+  const auto settle = [this] {
+    for (int turn = 0; turn < 4; ++turn) {
+      for (reactor::Reactor* reactor : api_.context.reactors) reactor->RunTurn(node_.clock.Now());
+      node_.Settle();
+    }
+  };
   call_.set_movable(false);
   ComeBack();
-  node_.Settle();
-  EXPECT_FALSE(Resumed());
-  EXPECT_EQ(SessionsOn(0), 1u);
-  // The same process came anew, so its old session has ended.
-  EXPECT_EQ(SessionsOn(1), 0u);
+  settle();
+  EXPECT_TRUE(Resumed());
+  EXPECT_EQ(SessionsOn(0), 0u);
+  EXPECT_EQ(SessionsOn(1), 1u);
+  stream_->OnClosed(Unavailable("lost"));
+  stream_ = std::make_unique<SessionStream>(context_, first_call_);
+  settle();
+  EXPECT_EQ(node_.broker(1).counters().sessions_parked.value(), 1u);
 }
 
 TEST_F(SessionStreamMoveTest, ASessionThatGoesDuringTheMoveIsANewOneOnArrival) {

@@ -54,8 +54,11 @@ class TopicSettingsCallTest : public AdminHarness {
   template <class Response>
   StatusOr<Response> Ask(const std::string& method, const google::protobuf::MessageLite& request) {
     const auto calling = Begin(method, request);
-    AwaitCatalog();
-    node_.Settle();
+    // A deletion first asks for the log's size.
+    for (int round = 0; round < 2 && !calling->call.status(); ++round) {
+      AwaitCatalog();
+      node_.Settle();
+    }
     if (!calling->call.status()) return Internal("no answer");
     if (!calling->call.status()->ok()) return *calling->call.status();
     return calling->call.template Take<Response>().at(0);

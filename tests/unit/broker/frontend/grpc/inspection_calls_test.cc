@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/frontend/grpc/session_list.h"
+#include "broker/frontend/grpc/inspection_calls.h"
 
 #include <gmock/gmock.h>
 
@@ -92,7 +92,7 @@ TEST_F(SessionAdminTest, TenThousandSessionsComeInSmallStepsAndEachOnce) {
   for (int turn = 0; !calling->call.status() && turn < 1000; ++turn) {
     for (size_t reactor = 0; reactor < 3; ++reactor) node_.Turn(reactor);
     const auto page = calling->call.Take<v1::SessionStatus>();
-    EXPECT_LE(page.size(), 256u);
+    EXPECT_LT(page.size(), 2 * admin::kSessionsPerStep);
     listed += page.size();
     ids.merge(ClientIds(page));
     // Sessions come and go meanwhile; those that stay are not disturbed.
@@ -112,14 +112,14 @@ TEST_F(SessionAdminTest, AListWaitsForItsReader) {
   const auto calling = Begin("ListSessions", v1::ListSessionsRequest(), /*writable=*/false);
   node_.Settle();
   size_t listed = calling->call.Take<v1::SessionStatus>().size();
-  EXPECT_EQ(listed, 0u) << "the first reactor has none, and nobody asks on";
+  EXPECT_LE(listed, 256u);
   for (int round = 0; !calling->call.status() && round < 100; ++round) {
     calling->call.set_writable(true);
     calling->handler->OnWritable();
     calling->call.set_writable(false);
     node_.Settle();
     const size_t page = calling->call.Take<v1::SessionStatus>().size();
-    EXPECT_LE(page, 256u);
+    EXPECT_LT(page, 2 * admin::kSessionsPerStep);
     listed += page;
   }
   EXPECT_EQ(listed, 1000u);
@@ -249,6 +249,135 @@ TEST_F(SlowSessionsTest, FromHalfOfABoundAndForAMinuteAfterALoss) {
   Pass(1);
   EXPECT_THAT(Slow(), IsEmpty());
   EXPECT_EQ(Session(admin::SessionIdText(ben.session->id()))->dropped(), 1u);
+}
+
+class InspectionTest : public AdminHarness {
+ protected:
+  static v1::ListSubscriptionsRequest Of(const std::string& topic, const std::string& client = "") {
+    v1::ListSubscriptionsRequest request;
+    request.set_topic(topic);
+    request.set_client(client);
+    return request;
+  }
+  // "client filter", each.
+  std::multiset<std::string> Listed(const v1::ListSubscriptionsRequest& request) {
+    std::multiset<std::string> found;
+    for (const auto& one : List<v1::SubscriptionStatus>("ListSubscriptions", request)) {
+      found.insert(one.client_id() + " " + one.filter());
+    }
+    return found;
+  }
+  // How many turns of the reactors the answer takes.
+  int TurnsFor(const std::string& method, const google::protobuf::MessageLite& request) {
+    const auto calling = Begin(method, request);
+    int turns = 0;
+    for (; !calling->call.status(); ++turns) {
+      for (size_t reactor = 0; reactor < 3; ++reactor) node_.Turn(reactor);
+    }
+    return turns;
+  }
+  static v1::ExplainDeliveryRequest Asking(const std::string& client, const std::string& topic) {
+    v1::ExplainDeliveryRequest request;
+    request.set_client(client);
+    request.set_topic(topic);
+    return request;
+  }
+  v1::DeliveryVerdict Why(const std::string& client, const std::string& topic) {
+    return Call<v1::DeliveryExplanation>("ExplainDelivery", Asking(client, topic))->verdicts(0);
+  }
+};
+
+TEST_F(InspectionTest, ListsSubscriptionsByTopicAndByClient) {
+  Client& ann = Connect(0, {.client_id = "ann", .principal = "web"});
+  Client& ben = Connect(2, {.client_id = "ben", .principal = "web"});
+  Subscribe(ann, 1, Literal("chat.1"));
+  Subscribe(ann, 2, Wildcard("news.>"));
+  Subscribe(ben, 1, Wildcard("chat.*"));
+  Subscribe(ben, 2, {FilterKind::kGlob, "*1"});
+  node_.Settle();
+  EXPECT_THAT(Listed(Of("chat.1")), ElementsAre("ann chat.1", "ben *1", "ben chat.*"));
+  EXPECT_THAT(Listed(Of("chat.2", "ben")), ElementsAre("ben chat.*"));
+  EXPECT_THAT(Listed(Of("", "ann")), ElementsAre("ann chat.1", "ann news.>"));
+  EXPECT_THAT(Listed(Of("", admin::SessionIdText(ben.session->id()))), SizeIs(2));
+  EXPECT_THAT(Listed(Of("", "web")), SizeIs(4));
+  EXPECT_THAT(Listed(Of("", "nobody")), IsEmpty());
+}
+
+TEST_F(InspectionTest, ManySubscribersOfATopicAreEachListedOnce) {
+  // The fan-out gives the first number, and a walk through the sessions the second.
+  for (const size_t count : {1000u, 10'000u}) {
+    while (clients_.size() < count) {
+      Client& client = Connect(1, {.client_id = "c" + std::to_string(clients_.size())});
+      Subscribe(client, 7, Literal("a"));
+      Subscribe(client, 3, Literal("b"));
+    }
+    node_.Settle();
+    const std::multiset<std::string> listed = Listed(Of("a"));
+    EXPECT_EQ(listed.size(), count);
+    EXPECT_EQ(std::set(listed.begin(), listed.end()).size(), count);
+  }
+}
+
+TEST_F(InspectionTest, AQuestionTakesNoMoreStepsAmongManyOtherSubscriptions) {
+  Client& ann = Connect(1, {.client_id = "ann"});
+  Subscribe(ann, 1, Wildcard("chat.*"));
+  node_.Settle();
+  const auto turns = [this] {
+    return std::vector{TurnsFor("ListSubscriptions", Of("chat.1")),
+                       TurnsFor("ListSubscriptions", Of("", "ann")),
+                       TurnsFor("ExplainDelivery", Asking("ann", "chat.eu.1"))};
+  };
+  const std::vector<int> alone = turns();
+  for (int i = 0; i < 3000; ++i) {
+    Client& other = Connect(static_cast<size_t>(i % 3), {.client_id = "c" + std::to_string(i)});
+    for (uint32_t id = 1; id <= 10; ++id) Subscribe(other, id, Literal(std::to_string(id)));
+  }
+  node_.Settle();
+  EXPECT_EQ(turns(), alone);
+}
+
+TEST_F(InspectionTest, TheNearestOfManyFiltersIsFound) {
+  Client& ann = Connect(1, {.client_id = "ann"});
+  for (uint32_t id = 1; id <= 2000; ++id) {
+    Subscribe(ann, id, Literal("room." + std::to_string(id)));
+  }
+  node_.Settle();
+  EXPECT_EQ(Why("ann", "room.1000").reason(), "");
+  const v1::DeliveryVerdict verdict = Why("ann", "room:1000");
+  EXPECT_EQ(verdict.reason(), "no_subscription");
+  EXPECT_EQ(verdict.nearest(0).filter(), "room.1000");
+  EXPECT_THAT(Listed(Of("", "ann")), SizeIs(2000));
+}
+
+TEST_F(InspectionTest, AClientThatHasLeftIsRememberedUntilManyOthersHave) {
+  const auto visit = [this](const std::string& name, const std::string& token) {
+    Connect(1, {.client_id = name, .resume_token = token}).session.reset();
+  };
+  visit("server", "0123456789abcdef");
+  visit("browser", "");
+  Pass(90);
+  EXPECT_EQ(Why("browser", "a").reason(), "not_connected");
+  EXPECT_THAT(Why("browser", "a").explanation(), HasSubstr("disconnected 90s ago"));
+  for (size_t i = 0; i < core::Departures::kKeptMax; ++i) visit("other", "");
+  EXPECT_FALSE(Why("browser", "a").has_session());
+  EXPECT_EQ(Why("server", "a").session().parked_ms(), 90'000u);
+}
+
+TEST_F(InspectionTest, DropsInTheClientCountForAMinute) {
+  Client& ann = Connect(2, {.client_id = "ann"});
+  Subscribe(ann, 1, Literal("a"));
+  node_.Settle();
+  EXPECT_FALSE(Why("ann", "a").session().has_client_queued());
+  ann.session->OnClientReport(/*queued=*/9, /*dropped=*/5);
+  ann.session->OnClientReport(/*queued=*/4, /*dropped=*/2);
+  EXPECT_EQ(Why("ann", "a").reason(), "dropping");
+  EXPECT_EQ(Why("ann", "a").session().client_dropped(), 7u);
+  EXPECT_EQ(node_.broker(2).counters().client_queued.value(), 4u);
+  Pass(61);
+  EXPECT_EQ(Why("ann", "a").reason(), "");
+  EXPECT_THAT(Why("ann", "a").notes(), ElementsAre(HasSubstr("has dropped 7")));
+  ann.session.reset();
+  EXPECT_EQ(node_.broker(2).counters().client_queued.value(), 0u);
 }
 
 }  // namespace

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the files of a data directory take up, by their purpose.
+//
+// Threads: Thread-safe; it blocks on the disk.
+#pragma once
+
+#include <string>
+
+#include "belfry/v1/admin.pb.h"
+
+namespace belfry::daemon {
+
+v1::NodeDiskUse MeasureDataDir(const std::string& data_dir);
+
+}  // namespace belfry::daemon

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/frontend/admin/delivery_explanation.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "broker/frontend/admin/session_verdict.h"
+
+namespace belfry::frontend::admin {
+namespace {
+
+using Verdict = v1::DeliveryVerdict;
+
+constexpr char kCheckLinks[] =
+    "belfry cluster shows why the links are down; repair them, or connect the client to another "
+    "node";
+
+std::string NodesText(const std::vector<std::string>& nodes) {
+  return fmt::format("node{} {}", nodes.size() == 1 ? "" : "s", fmt::join(nodes, ", "));
+}
+
+// A worker has no subscription to its group's topics, only a mailbox. `has_all`: no group is
+// missing from `groups` because its node or its leader is.
+void ApplyGroups(const std::vector<v1::GroupStatus>& groups, bool has_all, Verdict& verdict) {
+  if (verdict.reason() != reason::kNoSubscription) return;
+  for (const v1::GroupStatus& group : groups) {
+    const bool is_worker = std::ranges::any_of(group.workers(), [&](const auto& worker) {
+      return worker.name() == verdict.session().client_id();
+    });
+    if (!is_worker) {
+      verdict.add_notes(
+          fmt::format("consumer group {0} consumes the topic; belfry group show {0} "
+                      "lists its workers",
+                      group.group()));
+      continue;
+    }
+    verdict.clear_reason();
+    verdict.clear_fix();
+    verdict.clear_nearest();
+    verdict.set_explanation(fmt::format(
+        "it works in consumer group {}, which gives each message to one of its workers ({} now)",
+        group.group(), group.workers_total()));
+    if (!group.problem().empty()) verdict.add_notes("the group has a problem: " + group.problem());
+    return;
+  }
+  if (!verdict.nearest().empty() || verdict.session().subscriptions() == 0) return;
+  if (has_all) {
+    return verdict.add_notes("if it is a worker, compare its group's filter in belfry groups");
+  }
+  verdict.set_reason(reason::kUnknown);
+  verdict.set_explanation(
+      "it has no subscriptions, but it may work in a consumer group that is unavailable");
+  verdict.set_fix("check belfry groups and belfry cluster");
+}
+
+// `alive`: the nodes that have answered, and those that they have links with.
+void ApplyLinks(const peer::v1::DeliveryFacts& facts, const std::set<std::string>& alive,
+                Verdict& verdict) {
+  if (facts.unlinked().empty() && !facts.lacks_leader()) return;
+  const std::vector<std::string> unlinked(facts.unlinked().begin(), facts.unlinked().end());
+  const std::string& node_id = verdict.session().node_id();
+  const std::string text =
+      facts.lacks_leader()
+          ? fmt::format("its node {} cannot reach the topic's leader", node_id)
+          : fmt::format(
+                "its node {} has no link with {}, so messages that are published there do "
+                "not reach it",
+                node_id, NodesText(unlinked));
+  // A node that nobody reaches has probably stopped, unless the others are the minority.
+  const bool is_cut_off =
+      facts.lacks_leader() || facts.unlinked_size() > facts.linked_size() ||
+      std::ranges::any_of(unlinked, [&](const std::string& id) { return alive.contains(id); });
+  const bool is_of_links = verdict.reason().empty() || verdict.reason() == reason::kCutOff;
+  if (!is_cut_off || !is_of_links) return verdict.add_notes(text);
+  verdict.set_reason(reason::kCutOff);
+  verdict.set_explanation(text);
+  verdict.set_fix(kCheckLinks);
+}
+
+// For a client that no node has a connection with. `known`: its last session, if any.
+Verdict OfAbsentClient(const std::string& client, const std::optional<Verdict>& known,
+                       const std::vector<v1::MissingNode>& missing, bool sees_others) {
+  Verdict verdict = known.value_or(Verdict());
+  if (!known) {
+    verdict.set_reason(reason::kNotConnected);
+    verdict.set_explanation(
+        fmt::format("no node has or remembers a session of the client or user {}{}", client,
+                    sees_others ? "" : " that you may see"));
+    verdict.set_fix(
+        "check the name with belfry sessions, and the nodes' logs for refused logins; a Redis "
+        "client has no session until it subscribes");
+  }
+  if (!known && !sees_others) verdict.set_reason(reason::kUnknown);
+  if (missing.empty()) return verdict;
+  std::vector<std::string> nodes;
+  nodes.reserve(missing.size());
+  for (const v1::MissingNode& node : missing) nodes.push_back(node.node_id());
+  if (known) verdict.add_notes(verdict.explanation());
+  verdict.set_reason(reason::kUnknown);
+  verdict.set_explanation(fmt::format(
+      "it is not connected to a node that answers, but it may be on {}, which is down, cut off or "
+      "outdated",
+      NodesText(nodes)));
+  verdict.set_fix("belfry cluster shows the links; ask that node itself with --server");
+  return verdict;
+}
+
+}  // namespace
+
+v1::DeliveryExplanation Explain(const v1::ExplainDeliveryRequest& request,
+                                const OtherAnswers& nodes, Permission& permission) {
+  std::set<std::string> alive;
+  std::vector<v1::GroupStatus> groups;
+  for (const auto& [node_id, answer] : nodes.answers) {
+    alive.insert(node_id);
+    alive.insert(answer.delivery().linked().begin(), answer.delivery().linked().end());
+    for (const v1::GroupStatus& group : answer.delivery().groups()) {
+      if (permission.Sees(group)) groups.push_back(group);
+    }
+  }
+  v1::DeliveryExplanation explanation;
+  std::optional<Verdict> last_gone;
+  const auto take = [&](const std::string& node_id, const peer::v1::DeliveryFacts& facts,
+                        Verdict verdict) {
+    verdict.mutable_session()->set_node_id(node_id);
+    for (auto& subscription : *verdict.mutable_matching()) subscription.set_node_id(node_id);
+    if (verdict.reason() != reason::kNotConnected) {
+      ApplyGroups(groups, nodes.missing.empty() && !facts.lacks_leader(), verdict);
+      ApplyLinks(facts, alive, verdict);
+      *explanation.add_verdicts() = std::move(verdict);
+    } else if (!last_gone || verdict.session().parked_ms() < last_gone->session().parked_ms()) {
+      last_gone = std::move(verdict);
+    }
+  };
+  for (const auto& [node_id, answer] : nodes.answers) {
+    const peer::v1::DeliveryFacts& facts = answer.delivery();
+    for (const Verdict& verdict : facts.sessions()) take(node_id, facts, verdict);
+    if (facts.has_departure()) take(node_id, facts, facts.departure());
+    if (facts.more_sessions()) explanation.set_more_sessions(true);
+  }
+  auto& verdicts = *explanation.mutable_verdicts();
+  std::stable_partition(verdicts.begin(), verdicts.end(),
+                        [](const Verdict& verdict) { return verdict.reason().empty(); });
+  if (verdicts.empty()) {
+    *verdicts.Add() =
+        OfAbsentClient(request.client(), last_gone, nodes.missing, permission.SeesOthers());
+  }
+  return explanation;
+}
+
+}  // namespace belfry::frontend::admin

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <unistd.h>
+
+#include "cli/admin.h"
+#include "cli/admin_problem.h"
+#include "cli/commands.h"
+#include "cli/disk_report.h"
+#include "cli/list_printer.h"
+#include "cli/printer.h"
+
+namespace belfry::cli {
+
+int RunDisk(const GlobalOptions& global) {
+  auto admin = Admin::Create(global);
+  if (!admin.ok()) return Fail(MessageOf(admin.status()));
+  const auto use = (*admin)->GetDiskUse(global.timeout);
+  if (!use.ok()) return Fail(AdminProblem(use.status()));
+  TopicSizes sizes;
+  const Status listed =
+      (*admin)->ListTopics(TopicsMatching(""), global.timeout, [&](const v1::TopicStatus& topic) {
+        sizes.Add(topic);
+        return true;
+      });
+  if (!listed.ok()) return Fail(AdminProblem(listed));
+  if (!PrintBlock(global.json ? DiskJson(*use, sizes)
+                              : DiskText(*use, sizes, Style::For(STDOUT_FILENO, global)))) {
+    return Fail(kCannotWrite);
+  }
+  TellMissing("files", use->missing_nodes());
+  return 0;
+}
+
+}  // namespace belfry::cli

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The nodes' disk use beside the sizes of their topics, as text and as JSON.
+//
+// Threads: pure functions.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "belfry/v1/admin.pb.h"
+#include "cli/style.h"
+
+namespace belfry::cli {
+
+// Of the persistent topics.
+struct TopicSizes {
+  void Add(const v1::TopicStatus& topic);
+
+  uint64_t topics = 0;
+  uint64_t messages = 0;
+  uint64_t bytes = 0;
+  uint64_t replica_bytes = 0;
+  // Some shards or nodes have not listed theirs.
+  bool incomplete = false;
+};
+
+std::string DiskText(const v1::DiskUse& use, const TopicSizes& sizes, const Style& style);
+std::string DiskJson(const v1::DiskUse& use, const TopicSizes& sizes);
+
+}  // namespace belfry::cli

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What a connection's pings tell operators about slow handlers.
+
+export class Backlog {
+  /** Messages that wait for handlers. */
+  queued = 0;
+  /** By full queues, since the last ping. */
+  dropped = 0;
+
+  /** Both, as a ping can hold them. */
+  report(): { queued: number; dropped: number } {
+    const report = { queued: Math.min(this.queued, 2 ** 32 - 1), dropped: Math.min(this.dropped, 2 ** 32 - 1) };
+    this.dropped = 0;
+    return report;
+  }
+}
