@@ -25,6 +25,7 @@ struct Context {
   std::vector<reactor::Reactor*> reactors{};
   mutable observability::RepeatedWarning refused_logins{log, clock};
   mutable observability::RepeatedWarning session_cuts{log, clock};
+  mutable observability::RepeatedWarning webhook_rules{log, clock};
   // See trace_log.h.
   std::atomic<bool> log_traces{false};
   // Why only operators are served: kNodeJoining or kNodeDrained. kNone: clients are, too.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/api/subscriber.h"
 
+#include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 #include <vector>
 
@@ -110,6 +112,26 @@ void Subscriber::SendGap(uint32_t lane, const core::Gap& gap) {
 void Subscriber::Close(ErrorCode reason) {
   if (!ended_) caller_.Cut(session_->client_id(), reason);
   End(reason);
+}
+
+bool Subscriber::OthersMayReach(FilterView filter) const {
+  const core::ReplayCatalog* const logs = caller_.broker().node().replay;
+  return logs != nullptr && logs->OthersMayReach(filter);
+}
+
+bool Subscriber::NeedsOtherNode() const {
+  return std::ranges::any_of(session_->subscriptions_by_id(),
+                             [this](const auto& one) { return OthersMayReach(one->filter()); });
+}
+
+bool Subscriber::LeavesPartition() {
+  // All strikes together take longer than a change of leader.
+  constexpr Duration kLookEvery = std::chrono::seconds(3);
+  const Instant now = caller_.broker().now();
+  if (ended_ || now - looked_at_ < kLookEvery) return false;
+  if (now - std::exchange(looked_at_, now) > 2 * kLookEvery) strikes_ = 0;
+  strikes_ = NeedsOtherNode() ? strikes_ + 1 : 0;
+  return is_cut_off();
 }
 
 void Subscriber::End(ErrorCode reason) {

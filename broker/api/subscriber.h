@@ -43,6 +43,13 @@ class Subscriber : private core::SessionSink {
   void End(ErrorCode reason);
   bool ended() const { return ended_; }
   Caller& caller() const { return caller_; }
+  // It has ended with kOwnerAway because NeedsOtherNode() held for some seconds. Its client cannot
+  // choose a node, so it has to reconnect through its load balancer.
+  bool is_cut_off() const { return strikes_ == kStrikesMax; }
+  virtual bool NeedsOtherNode() const;
+  bool OthersMayReach(FilterView filter) const;
+  // For `belfry why`: the listener has refused a subscription.
+  void NoteRefusal(FilterView filter, ErrorCode error) { session_->NoteRefusal(filter, error); }
   // The client may hear of this topic. `stored`: of its log.
   bool Shows(std::string_view topic, bool stored);
 
@@ -64,6 +71,9 @@ class Subscriber : private core::SessionSink {
   virtual void OnIdle() {}
 
  private:
+  static constexpr uint8_t kStrikesMax = 3;
+
+  bool LeavesPartition() final;
   void Deliver(uint32_t lane, const wire::MessageView& message, const core::Position& position);
 
   bool takes_results() const final { return true; }
@@ -83,6 +93,9 @@ class Subscriber : private core::SessionSink {
   // The session may subscribe to more than the caller may get.
   bool is_broad_ = false;
   bool ended_ = false;
+  // How often in a row it has needed another node, and when that was last looked at.
+  uint8_t strikes_ = 0;
+  Instant looked_at_{};
 };
 
 }  // namespace belfry::api

@@ -116,9 +116,9 @@ void HttpGet::Receive() {
       return Fail(fmt::format("sent more than {}", FormatSize(bounds_.bytes)));
     }
     if (posts_) {
-      const int status = StatusIn(received_, ended);
-      if (status / 100 == 2) return Finish(std::string());
-      if (status != 0) return Fail(fmt::format("responded with status {}", status));
+      status_ = StatusIn(received_, ended);
+      if (status_ / 100 == 2) return Finish(std::string());
+      if (status_ != 0) return Fail(fmt::format("responded with status {}", status_));
     }
     StatusOr<std::optional<std::string>> body = ReadHttpAnswer(received_, ended);
     if (!body.ok()) return Finish(body.status());

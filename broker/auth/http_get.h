@@ -55,6 +55,10 @@ class HttpGet final : private reactor::Watch::Waiter {
   HttpGet(const HttpGet&) = delete;
   HttpGet& operator=(const HttpGet&) = delete;
 
+  // Also during the outcome. The status is that of a POST; 0: the server has sent none.
+  bool connected() const { return greeted_; }
+  int status() const { return status_; }
+
  private:
   void Dial(const reactor::NameLookup::Addresses& addresses);
   void Connect(const StatusOr<reactor::Dialer::Connected>& outcome);
@@ -81,6 +85,7 @@ class HttpGet final : private reactor::Watch::Waiter {
   reactor::Watch watch_;
   std::unique_ptr<rpc::Transport> transport_;
   bool greeted_ = false;
+  int status_ = 0;
   rpc::ByteChain request_;
   std::string received_;
 };

@@ -393,6 +393,7 @@ void Mesh::SetService(peer::v1::Service service) {
   service.set_looks(answer_look_ != nullptr);
   service.set_values(true);
   service.set_glob_rules(true);
+  service.set_socket_counts(true);
   service.set_quiet(is_quiet_ || core::Mutated(core::Mutant::kQuietAfterPublish));
   service.set_region(options_.region);
   service.set_zone(options_.zone);
@@ -455,6 +456,7 @@ std::vector<PeerStatus> Mesh::Peers() const {
     peer->second->sending.FillStatus(status);
     status.compressed = peer->second->compressed;
     status.answers_looks = status.sending == LinkState::kUp && member.service.looks();
+    status.counts_sockets = member.service.socket_counts();
     status.interest = node_.interest.FiltersOf(peer->second->destination);
     peer->second->receiving.FillStatus(status, now);
     if (status.up()) status.clock_ahead = peer->second->clock.ahead();

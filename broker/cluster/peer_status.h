@@ -68,6 +68,8 @@ struct PeerStatus {
   bool can_relay = false;
   // It can be asked for its topics and sessions: it is up, and no older version.
   bool answers_looks = false;
+  // As Service.socket_counts.
+  bool counts_sockets = false;
 
   // Our connection to it.
   LinkState sending = LinkState::kDown;

@@ -129,8 +129,10 @@ struct LimitsConfig {
   uint64_t topic_bytes = 512;
   // Per session.
   uint64_t subscriptions = 1'000'000;
-  uint64_t connections = 10'000;
-  uint64_t connections_per_address = 10'000;
+  // 0: by the node's memory.
+  uint64_t connections = 0;
+  // 0: no limit of its own.
+  uint64_t connections_per_address = 0;
   // New connections per second; a burst of twice as many is taken.
   uint64_t accept_rate = 1'000;
   // The largest ClientFrame, or request of a Redis client.
@@ -294,6 +296,8 @@ struct PusherConfig {
   std::string id{};
   std::string key{};
   std::string secret_file{};
+  // Also accepted, during a rotation. Empty: none.
+  std::string old_secret_file{};
   bool client_events = false;
   // How old the events may be that a resuming socket gets. Zero: sockets cannot resume.
   Duration resume{0};
@@ -311,6 +315,22 @@ struct PusherConfig {
 
   bool operator==(const PusherConfig&) const = default;
 };
+
+// One [[webhooks]] table: a further URL of an app.
+struct WebhookConfig {
+  std::string app{};
+  std::string url{};
+  // Empty: all.
+  std::vector<std::string> events{};
+  std::string channel_prefix{};
+
+  bool operator==(const WebhookConfig&) const = default;
+};
+
+inline bool IsPusherChannelCharacter(char c) {
+  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+         std::string_view("_-=@,.;").find(c) != std::string_view::npos;
+}
 
 // What a webhook can report.
 inline constexpr std::array<std::string_view, 6> kPusherWebhookEvents = {
@@ -337,6 +357,7 @@ struct Config {
   std::vector<GroupConfig> groups;
   std::vector<IssuerConfig> issuers;
   std::vector<PusherConfig> pusher;
+  std::vector<WebhookConfig> webhooks;
 
   // Otherwise everybody may do everything.
   bool has_users() const { return !users.empty() || !issuers.empty(); }

@@ -156,12 +156,12 @@ const Key kKeys[] = {
      .field = +[](Config& c) { return &c.limits.subscriptions; }, .min = 1, .max = 1'000'000,
      .doc = "Maximum number of subscriptions per session"},
     {.name = "limits.connections", .kind = KeyKind::kInteger,
-     .field = +[](Config& c) { return &c.limits.connections; }, .min = 1, .max = 1'000'000,
-     .doc = "Maximum number of client connections"},
+     .field = +[](Config& c) { return &c.limits.connections; }, .min = 0, .max = 1'000'000,
+     .doc = "Maximum number of client connections; 0: 10000 to 100000, by the node's memory"},
     {.name = "limits.connections_per_address", .kind = KeyKind::kInteger,
      .field = +[](Config& c) { return &c.limits.connections_per_address; },
-     .min = 1, .max = 1'000'000,
-     .doc = "Maximum number of client connections per IP address"},
+     .min = 0, .max = 1'000'000,
+     .doc = "Maximum number of client connections per IP address; 0: no limit of its own"},
     {.name = "limits.accept_rate", .kind = KeyKind::kInteger,
      .field = +[](Config& c) { return &c.limits.accept_rate; }, .min = 1, .max = 1'000'000,
      .doc = "Maximum number of new connections accepted per second"},
@@ -411,6 +411,10 @@ const Key kPusherKeys[] = {
     {.name = "pusher.secret_file", .kind = KeyKind::kPath,
      .field = +[](Config& c) { return &c.pusher.back().secret_file; }, .reloadable = true,
      .doc = "File with the app secret, which signs API requests, subscriptions and webhooks"},
+    {.name = "pusher.old_secret_file", .kind = KeyKind::kPath,
+     .field = +[](Config& c) { return &c.pusher.back().old_secret_file; }, .may_be_empty = true,
+     .reloadable = true,
+     .doc = "File with a second secret that is accepted during a rotation; empty: none"},
     {.name = "pusher.client_events", .kind = KeyKind::kBoolean,
      .field = +[](Config& c) { return &c.pusher.back().client_events; }, .reloadable = true,
      .doc = "Whether clients may trigger events on private and presence channels"},
@@ -449,6 +453,21 @@ const Key kPusherKeys[] = {
      .max = 1'000'000, .reloadable = true,
      .doc = "Maximum number of sockets per client address on this node, of which a tenth may "
             "connect per second; 0: no limit"},
+};
+
+const Key kWebhookKeys[] = {
+    {.name = "webhooks.app", .kind = KeyKind::kName,
+     .field = +[](Config& c) { return &c.webhooks.back().app; }, .reloadable = true,
+     .doc = "ID of the app in [[pusher]]"},
+    {.name = "webhooks.url", .kind = KeyKind::kPath,
+     .field = +[](Config& c) { return &c.webhooks.back().url; }, .reloadable = true,
+     .doc = "URL to which webhooks are posted"},
+    {.name = "webhooks.events", .kind = KeyKind::kNames,
+     .field = +[](Config& c) { return &c.webhooks.back().events; }, .may_be_empty = true,
+     .reloadable = true, .doc = "Events to post, as in pusher.webhook_events; empty: all"},
+    {.name = "webhooks.channel_prefix", .kind = KeyKind::kPath,
+     .field = +[](Config& c) { return &c.webhooks.back().channel_prefix; }, .may_be_empty = true,
+     .reloadable = true, .doc = "Only channels whose names begin so; empty: all"},
 };
 // clang-format on
 
@@ -515,7 +534,8 @@ std::vector<TableList> MakeTableLists() {
       ListOf<&Config::groups>("roles", WithGrants<&Config::groups>("roles", std::move(group), all)),
       ListOf<&Config::issuers>("issuers",
                                WithGrants<&Config::issuers>("issuers", std::move(issuer), all)),
-      ListOf<&Config::pusher>("pusher", kPusherKeys)};
+      ListOf<&Config::pusher>("pusher", kPusherKeys),
+      ListOf<&Config::webhooks>("webhooks", kWebhookKeys)};
 }
 
 struct Spellings {

@@ -119,7 +119,16 @@ Status CheckUsers(const Config& config, const ElementPlaces& places) {
   return {};
 }
 
-// Empty: nothing is wrong with it.
+// Each of these is empty if nothing is wrong.
+std::string ProblemOfEvents(const std::vector<std::string>& events) {
+  for (const std::string& event : events) {
+    if (std::ranges::count(kPusherWebhookEvents, event) != 0) continue;
+    return fmt::format("has the unknown webhook event {}; use {}", Quoted(event),
+                       fmt::join(kPusherWebhookEvents, ", "));
+  }
+  return "";
+}
+
 std::string ProblemOf(const PusherConfig& app) {
   if (app.id.empty()) return "has no id; set it to the app ID of your Pusher libraries";
   if (app.key.empty()) return "has no key; set it to the app key of your Pusher libraries";
@@ -133,12 +142,27 @@ std::string ProblemOf(const PusherConfig& app) {
   if (app.webhook_url.empty() && !app.webhook_events.empty()) {
     return "has webhook_events without a webhook_url";
   }
-  for (const std::string& event : app.webhook_events) {
-    if (std::ranges::count(kPusherWebhookEvents, event) != 0) continue;
-    return fmt::format("has the unknown webhook event {}; use {}", Quoted(event),
-                       fmt::join(kPusherWebhookEvents, ", "));
+  return ProblemOfEvents(app.webhook_events);
+}
+
+std::string ProblemOfWebhook(const Config& config, size_t number) {
+  const WebhookConfig& webhook = config.webhooks[number];
+  if (webhook.url.empty()) return "has no url";
+  if (std::ranges::count(config.pusher, webhook.app, &PusherConfig::id) == 0) {
+    return "names no app; set app to the id of a [[pusher]] table";
   }
-  return "";
+  if (!std::ranges::all_of(webhook.channel_prefix, IsPusherChannelCharacter)) {
+    return "has a channel_prefix that no channel begins with; write it without wildcards, as "
+           "\"presence-\"";
+  }
+  for (size_t earlier = 0; earlier < number; ++earlier) {
+    const WebhookConfig& other = config.webhooks[earlier];
+    if (other.app == webhook.app && other.url == webhook.url &&
+        other.channel_prefix == webhook.channel_prefix) {
+      return "repeats the url and channel_prefix of an earlier table; list all events in one";
+    }
+  }
+  return ProblemOfEvents(webhook.events);
 }
 
 Status CheckPusher(const Config& config, const ElementPlaces& places) {
@@ -146,6 +170,11 @@ Status CheckPusher(const Config& config, const ElementPlaces& places) {
     const std::string problem = ProblemOf(config.pusher[i]);
     if (problem.empty()) continue;
     return InvalidArgument(fmt::format("{} {}", places.Of("pusher", i), problem));
+  }
+  for (size_t i = 0; i < config.webhooks.size(); ++i) {
+    const std::string problem = ProblemOfWebhook(config, i);
+    if (problem.empty()) continue;
+    return InvalidArgument(fmt::format("{} {}", places.Of("webhooks", i), problem));
   }
   Status ids = CheckUnique("pusher", config.pusher, "id", &PusherConfig::id, false, places);
   if (!ids.ok()) return ids;

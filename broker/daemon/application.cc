@@ -150,7 +150,7 @@ Application::Application(CommandLine command_line, config::Config config)
                                      .subscriptions_max = config_.limits.subscriptions,
                                      .grace = config_.session.grace,
                                      .resume_window_bytes = config_.session.resume_window,
-                                     .parked_max = config_.limits.connections,
+                                     .parked_max = WantedConnections(config_),
                                      .topics_max = config_.limits.topics};
   RaiseOpenFileLimit(config_);  // before the reactors take their descriptors
   for (size_t i = 0; i < ReactorCount(config_); ++i) {
@@ -307,7 +307,8 @@ void Application::TellReady() {
 reactor::Acceptor::Options Application::AcceptOptions() {
   reactor::Acceptor::Options accept;
   accept.connections_max = ConnectionsMax(config_);
-  if (accept.connections_max < config_.limits.connections) {
+  const uint64_t asked = config_.limits.connections;
+  if (accept.connections_max < (asked != 0 ? asked : kLeastDefaultConnections)) {
     log_.Warn("too few file descriptors for limits.connections; raise LimitNOFILE",
               {{"connections", accept.connections_max}});
   }
@@ -352,6 +353,27 @@ Status Application::StartGrpc(const reactor::Acceptor::Options& accept) {
   return Status();
 }
 
+groups::GroupTopicRules::Sources Application::SourcesOfOwnTopics() {
+  return {services_.topics, services_.set_topic,
+          [this] { return cluster_ != nullptr && !cluster_->view()->peers.empty(); }};
+}
+
+frontend::pusher::Service::Sources Application::SourcesOfPusher() {
+  const auto is_older = [](const cluster::PeerStatus& peer) {
+    return peer.receiving == cluster::LinkState::kUp && !peer.counts_sockets;
+  };
+  return {.ask_counts =
+              [this](std::function<void()> done) {
+                return cluster_ != nullptr && cluster_->AskCounts(std::move(done));
+              },
+          .has_older_nodes =
+              [this, is_older] {
+                return cluster_ != nullptr &&
+                       std::ranges::any_of(cluster_->view()->peers, is_older);
+              },
+          .own_topics = [this] { return SourcesOfOwnTopics(); }};
+}
+
 Status Application::StartListeners(const reactor::Acceptor::Options& accept) {
   if (!config_.listen.redis.empty()) {
     auto redis = std::make_unique<RedisListener>(config_, shared_, services_);
@@ -359,9 +381,7 @@ Status Application::StartListeners(const reactor::Acceptor::Options& accept) {
     listeners_.push_back(std::move(redis));
   }
   if (!config_.listen.web.empty()) {
-    auto web = std::make_unique<WebListener>(config_, shared_, [this](std::function<void()> done) {
-      return cluster_ != nullptr && cluster_->AskCounts(std::move(done));
-    });
+    auto web = std::make_unique<WebListener>(config_, shared_, SourcesOfPusher());
     web_ = web.get();
     listeners_.push_back(std::move(web));
   }
@@ -374,12 +394,9 @@ Status Application::StartListeners(const reactor::Acceptor::Options& accept) {
 }
 
 void Application::StartReactors() {
-  const auto has_peers = [this] { return cluster_ != nullptr && !cluster_->view()->peers.empty(); };
   // Reactor 0 has the links to other nodes.
-  groups_ = std::make_unique<groups::GroupHost>(
-      *reactors_.back(), config_.node.id,
-      groups::GroupTopicRules::Sources{services_.topics, services_.set_topic, has_peers},
-      *services_.logs, log_);
+  groups_ = std::make_unique<groups::GroupHost>(*reactors_.back(), config_.node.id,
+                                                SourcesOfOwnTopics(), *services_.logs, log_);
   node_.groups = groups_.get();
   services_.groups = [this] { return groups_->Statuses(); };
   services_.groups_of = [this](std::string_view topic) { return groups_->StatusesOf(topic); };
@@ -654,6 +671,8 @@ void Application::LookAround() {
   node_.wall_history.Look(clock_);
   warnings_.LogNews(log_);
   memory_watch_.Observe();
+  memory_watch_.OnTopics(stores_.MemoryStats().topics + stores_.DiskStats().topics +
+                         stores_.CopiesStats().topics);
   meter_.Observe(node_.memory.used());
   stores_.LookAround();
   for (const std::string& host : reactor::NarrowPaths::OfProcess().TakeNews()) {

@@ -62,6 +62,8 @@ class Application {
 
   reactor::Acceptor::Options AcceptOptions();
   Status StartGrpc(const reactor::Acceptor::Options& accept);
+  groups::GroupTopicRules::Sources SourcesOfOwnTopics();
+  frontend::pusher::Service::Sources SourcesOfPusher();
   Status StartListeners(const reactor::Acceptor::Options& accept);
   void StartReactors();
   Status StartCluster();

@@ -43,13 +43,19 @@ size_t MemoryLimit(const config::Config& config) {
   return config.limits.memory != 0 ? config.limits.memory : AvailableMemory() / 2;
 }
 
+uint64_t WantedConnections(const config::Config& config) {
+  constexpr uint64_t kBytesEach = 32 << 10;
+  if (config.limits.connections != 0) return config.limits.connections;
+  return std::clamp<uint64_t>(MemoryLimit(config) / kBytesEach, kLeastDefaultConnections, 100'000);
+}
+
 void RaiseOpenFileLimit(const config::Config& config) {
   rlimit limit = OpenFileLimit();
   // Clients of Redis may have a connection to redis.upstream each.
   const uint64_t each = config.redis.upstream.empty() ? 1 : 2;
   // A shell has 1,024 by default, and allows more to those who ask.
   const rlim_t wanted =
-      std::min(each * config.limits.connections + SpareDescriptors(config), limit.rlim_max);
+      std::min(each * WantedConnections(config) + SpareDescriptors(config), limit.rlim_max);
   if (limit.rlim_cur >= wanted) return;
   limit.rlim_cur = wanted;
   setrlimit(RLIMIT_NOFILE, &limit);
@@ -58,7 +64,7 @@ void RaiseOpenFileLimit(const config::Config& config) {
 uint64_t ConnectionsMax(const config::Config& config) {
   const uint64_t limit = OpenFileLimit().rlim_cur;
   const uint64_t spare = SpareDescriptors(config);
-  return std::min(config.limits.connections, limit > 2 * spare ? limit - spare : limit / 2);
+  return std::min(WantedConnections(config), limit > 2 * spare ? limit - spare : limit / 2);
 }
 
 }  // namespace belfry::daemon

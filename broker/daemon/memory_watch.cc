@@ -25,6 +25,15 @@ size_t MemoryWatch::InUse() const {
   return allocated == 0 ? 0 : std::min(allocated, resident);
 }
 
+void MemoryWatch::OnTopics(uint64_t topics) {
+  // Fewer are not worth the allocator's walk through its free blocks.
+  constexpr uint64_t kGoneMin = 20'000;
+  most_topics_ = std::max(most_topics_, topics);
+  if (most_topics_ - topics < std::max(kGoneMin, topics)) return;
+  most_topics_ = topics;
+  malloc_trim(0);
+}
+
 void MemoryWatch::Observe() {
   if (budget_.limit() == 0) return;
   const size_t in_use = InUse();

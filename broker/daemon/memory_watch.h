@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "broker/core/message/memory_budget.h"
 
@@ -19,11 +20,15 @@ class MemoryWatch {
   explicit MemoryWatch(core::MemoryBudget& budget) : budget_(budget) {}
 
   void Observe();
+  // Freed memory returns to the system when the node has only half of the topics that it had.
+  void OnTopics(uint64_t topics);
 
  private:
   size_t InUse() const;
 
   core::MemoryBudget& budget_;
+  // Since memory was last given back.
+  uint64_t most_topics_ = 0;
 };
 
 }  // namespace belfry::daemon

@@ -10,8 +10,8 @@
 namespace belfry::daemon {
 
 WebListener::WebListener(const config::Config& config, const api::Context& shared,
-                         frontend::pusher::AskCounts ask_counts)
-    : config_(config), pusher_(shared, std::move(ask_counts)), context_{shared} {
+                         frontend::pusher::Service::Sources sources)
+    : config_(config), pusher_(shared, std::move(sources)), context_{shared} {
   context_.pusher = &pusher_;
 }
 
@@ -25,6 +25,10 @@ Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::
   context_.has_tls = tls_.on();
   context_.body_bytes_max = config_.limits.frame_bytes;
   context_.origins = config::ValidOrigins(config_.web.origins);
+  context_.behind_proxy = config_.web.behind_proxy;
+  context_.refuses_browser = [this](const rpc::PeerInfo& peer) {
+    return server_->RefusesToStay(peer.address);
+  };
   server_ = std::make_unique<frontend::web::WebServer>(
       stream::Server::Options{config_.listen.web, accept, tls_.Source()}, context_);
   return OfListener("web", server_->Listen());

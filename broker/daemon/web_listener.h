@@ -21,7 +21,7 @@ class WebListener final : public Listener {
  public:
   // The first two outlive it.
   WebListener(const config::Config& config, const api::Context& shared,
-              frontend::pusher::AskCounts ask_counts);
+              frontend::pusher::Service::Sources sources);
 
   Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) override;
   const reactor::HostPort& address() const override { return server_->local_address(); }

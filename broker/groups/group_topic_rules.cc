@@ -25,11 +25,22 @@ v1::SetTopicRequest OnDisk(std::string_view prefix) {
 
 }  // namespace
 
-bool GroupTopicRules::keeps_state() const {
-  // A rule for ">" was not written with groups in mind.
+bool GroupTopicRules::keeps_state() const { return KeepsValues(kGroupStatePrefix); }
+
+bool GroupTopicRules::KeepsValues(std::string_view prefix) const {
+  // A rule for ">" was not written with the broker's own topics in mind.
   std::string filter;
-  return sources_.topics->rules()->For(GroupStateTopic("any"), &filter).settings.keys != 0 &&
+  return sources_.topics->rules()->For(std::string(prefix) + "any", &filter).settings.keys != 0 &&
          IsOwnTopic(filter);
+}
+
+void GroupTopicRules::KeepValues(std::string_view prefix,
+                                 const std::function<void(Status)>& done) const {
+  v1::SetTopicRequest state = OnDisk(prefix);
+  state.mutable_settings()->set_keys(kKeysMax);
+  // Only the values count, and they outlive retention.
+  state.mutable_settings()->set_retain_bytes(1 << 20);
+  Set(state, done);
 }
 
 bool GroupTopicRules::keeps_dead_letters() const {
@@ -52,11 +63,7 @@ bool GroupTopicRules::IsLive(std::string_view filter) const {
 void GroupTopicRules::Complete(const std::function<void(Status)>& done) const {
   const auto set_state = [this, done](const Status& before) {
     if (!before.ok() || keeps_state()) return done(before);
-    v1::SetTopicRequest state = OnDisk(kGroupStatePrefix);
-    state.mutable_settings()->set_keys(kKeysMax);
-    // Only the values count, and they outlive retention.
-    state.mutable_settings()->set_retain_bytes(1 << 20);
-    Set(state, done);
+    KeepValues(kGroupStatePrefix, done);
   };
   // Dead letters that a user's wildcard has stored already stay under it.
   std::string filter;

@@ -40,6 +40,10 @@ class GroupTopicRules {
   // Sets what is missing. `done` is called on any thread.
   void Complete(const std::function<void(Status)>& done) const;
 
+  // The same for other state of the broker: key-value entries in the topics with this prefix.
+  bool KeepsValues(std::string_view prefix) const;
+  void KeepValues(std::string_view prefix, const std::function<void(Status)>& done) const;
+
   bool HasReplay(std::string_view topic) const;
   // No topic that matches has replay.
   bool IsLive(std::string_view filter) const;

@@ -102,7 +102,8 @@ void DiskKeeper::Turn() {
     asked.swap(asked_);
   }
   space_.Look();
-  const bool is_due = merged_ || expiry_is_behind_ || wait_clock_.Now() - passed_ >= kPass;
+  const bool is_due =
+      merged_ || expiry_is_behind_ || retention_is_behind_ || wait_clock_.Now() - passed_ >= kPass;
   if (asked.empty() && !is_due) return;
   Pass();
   passed_ = wait_clock_.Now();
@@ -113,13 +114,12 @@ void DiskKeeper::Turn() {
 
 void DiskKeeper::Pass() {
   const int64_t now_us = times_.NowMicros();
-  const std::vector<Trimmed> trimmed = TrimTopics(now_us);
   if (now_us - clock_kept_us_ >= Micros(kKeepClock)) {
     clock_kept_us_ = now_us;
     writer_.Change([this](rocksdb::WriteBatch& batch) { PutTimes(store_, batch, times_); },
                    /*sync=*/false, {});
   }
-  if (!trimmed.empty()) Write(trimmed);
+  TrimDueTopics(now_us);
   RemoveExpired();
   if (auto logs = empty_.Step(clock_.SinceBoot()); !logs.empty()) forget_(std::move(logs));
   std::vector<std::string> idle = sweep_.Step(now_us);
@@ -140,6 +140,24 @@ void DiskKeeper::Pass() {
   }
   // Another node may lead by now, and still have them.
   if (!writer_.stepped_down()) GiveBack(ranges);
+}
+
+void DiskKeeper::TrimDueTopics(int64_t now_us) {
+  // Now, not at once: what is due for longer comes first, however many change all the time.
+  for (const Ref<DiskTopic>& topic : changed_topics_.Take()) due_.Wait(topic, now_us);
+  std::vector<Ref<DiskTopic>> again;
+  size_t looks = 0;
+  do {
+    const std::vector<Trimmed> trimmed = TrimTopics(now_us, looks);
+    if (trimmed.empty()) break;
+    Write(trimmed);
+    for (const Trimmed& one : trimmed) again.push_back(one.topic);
+  } while (!writer_.stepped_down());
+  retention_is_behind_ = looks == kLooksPerPass;
+  // One pass may not have been enough for them.
+  for (const Ref<DiskTopic>& topic : again) {
+    if (topic->handle->floor() < topic->handle->head()) due_.Wait(topic, now_us);
+  }
 }
 
 void DiskKeeper::RemoveExpired() {
@@ -199,11 +217,9 @@ bool DiskKeeper::RemoveExpiredBatch() {
                                      }));
 }
 
-std::vector<DiskKeeper::Trimmed> DiskKeeper::TrimTopics(int64_t now_us) {
-  // Now, not at once: what is due for longer comes first, however many change all the time.
-  for (const Ref<DiskTopic>& topic : changed_topics_.Take()) due_.Wait(topic, now_us);
+std::vector<DiskKeeper::Trimmed> DiskKeeper::TrimTopics(int64_t now_us, size_t& looks) {
   std::vector<Trimmed> trimmed;
-  for (size_t i = 0; i < kLooksPerPass && trimmed.size() < kTopicsPerPass; ++i) {
+  for (; looks < kLooksPerPass && trimmed.size() < kTopicsPerWrite; ++looks) {
     const Ref<DiskTopic> topic = due_.Take(now_us);
     if (!topic) break;
     DiskCounters::Add(counters_.retention_looks);
@@ -218,8 +234,6 @@ std::vector<DiskKeeper::Trimmed> DiskKeeper::TrimTopics(int64_t now_us) {
     if (settings && TrimTopic(topic, *settings, now_us, &one)) trimmed.push_back(std::move(one));
     empty_.AddIfEmpty(topic);
   }
-  // One pass may not have been enough for them.
-  for (const Trimmed& one : trimmed) due_.Wait(one.topic, now_us);
   return trimmed;
 }
 

@@ -7,7 +7,7 @@
 //
 // Retention looks at a topic when something was stored in it or its settings changed, and when its
 // oldest message gets too old; the others cost nothing. A pass is bounded: at most 10,000 topics
-// are looked at and 1,000 trimmed, each by at most 256 MiB; the next pass goes on there. Messages
+// are looked at, and each is trimmed by at most 256 MiB; the next pass goes on there. Messages
 // are gone once the floor has passed them; their bytes are removed from the disk, whole batches at
 // a time, when there is enough of them or no message is left. The floor is on the disk before that,
 // so that a crash never leaves a hole above it. Age is judged by RetentionClock, which no jump of
@@ -59,7 +59,7 @@ class DiskKeeper final : private KeeperThread::Keeper {
   static constexpr Duration kPass = std::chrono::seconds(1);
   static constexpr Duration kKeepClock = std::chrono::minutes(1);
   static constexpr size_t kLooksPerPass = 10'000;
-  static constexpr size_t kTopicsPerPass = 1000;
+  static constexpr size_t kTopicsPerWrite = 1000;
   static constexpr size_t kRemovalsPerBatch = 10'000;
   static constexpr size_t kRemovalBatchesPerPass = 10;
   static constexpr uint64_t kBytesPerPass = 256 << 20;
@@ -84,7 +84,9 @@ class DiskKeeper final : private KeeperThread::Keeper {
   void RemoveExpired();
   // True: the batch was full and is stored, so there may be more.
   bool RemoveExpiredBatch();
-  std::vector<Trimmed> TrimTopics(int64_t now_us);
+  void TrimDueTopics(int64_t now_us);
+  // Those of one write.
+  std::vector<Trimmed> TrimTopics(int64_t now_us, size_t& looks);
   // False: there was nothing to do, and it waits for the next time.
   bool TrimTopic(const Ref<DiskTopic>& topic, const core::TopicSettings& settings, int64_t now_us,
                  Trimmed* trimmed);
@@ -133,7 +135,8 @@ class DiskKeeper final : private KeeperThread::Keeper {
   // The last pass found the disk full, and merged some tables: the next one follows at once.
   bool was_full_ = false;
   bool merged_ = false;
-  // The last pass left values that have expired: the next one follows at once, too.
+  // The last pass left values that have expired, or topics: the next one follows at once, too.
+  bool retention_is_behind_ = false;
   bool expiry_is_behind_ = false;
   // All values that expire before this time have been removed.
   int64_t expired_until_us_ = 0;

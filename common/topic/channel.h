@@ -27,6 +27,8 @@ namespace belfry {
 
 inline constexpr std::string_view kChannelMark = "$c";
 inline constexpr std::string_view kShardMark = "$s";
+// Not topics, but counts of WebSockets that travel as interest (frontend/pusher/occupancy.h).
+inline constexpr std::string_view kSocketCountMark = "$w";
 
 inline bool IsHidden(std::string_view topic) { return !topic.empty() && topic.front() == '$'; }
 

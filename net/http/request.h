@@ -5,6 +5,7 @@
 // Threads: a value.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,6 +35,13 @@ struct Request {
   bool HasType(std::string_view type) const;
   // The client waits for "100 Continue" before it sends the body.
   bool expects_continue() const;
+  // A proxy has added its headers.
+  bool is_forwarded() const {
+    return std::ranges::any_of(headers, [](const auto& header) {
+      const std::string& name = header.first;
+      return name.starts_with("x-forwarded-") || name == "forwarded" || name == "x-real-ip";
+    });
+  }
   bool reads() const { return method == "GET" || method == "HEAD"; }
 };
 

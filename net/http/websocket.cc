@@ -129,6 +129,11 @@ WebSocket::WebSocket(stream::Connection& connection, const Limits& limits)
   silence_timer_.StartOnce(silence_);
 }
 
+void WebSocket::SetLimits(const Limits& limits) {
+  frames_ = {limits.frames_per_second, limits.frames_burst};
+  wslay_event_config_set_max_recv_msg_length(wslay_.get(), limits.message_bytes_max);
+}
+
 // ---- in
 
 void WebSocket::OnInput(std::string_view bytes) {

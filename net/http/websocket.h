@@ -53,6 +53,8 @@ class WebSocket final : public stream::Talk {
   WebSocket(stream::Connection& connection, const Limits& limits);
   // Without one, it can only be closed.
   void SetHandler(std::unique_ptr<Handler> handler) { handler_ = std::move(handler); }
+  // Those on size and rate. The size applies from the next message on.
+  void SetLimits(const Limits& limits);
 
   static std::string FrameOf(std::string_view text);
   // Of FrameOf. A client that lets megabytes gather is closed.

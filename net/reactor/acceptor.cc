@@ -125,10 +125,19 @@ void Acceptor::Close() {
   if (spare_descriptor_ >= 0) close(std::exchange(spare_descriptor_, -1));
 }
 
+size_t Acceptor::Counters::OpenFrom(std::string_view peer_address) const {
+  const MutexLock lock(mutex);
+  const auto entry = open_by_host.find(std::string(HostOf(peer_address)));
+  return entry == open_by_host.end() ? 0 : entry->second;
+}
+
 void Acceptor::ConnectionClosed(std::string_view peer_address) {
-  const auto entry = open_by_host_.find(std::string(HostOf(peer_address)));
-  BELFRY_CHECK(entry != open_by_host_.end());
-  if (--entry->second == 0) open_by_host_.erase(entry);
+  {
+    const MutexLock lock(counters_.mutex);
+    const auto entry = counters_.open_by_host.find(std::string(HostOf(peer_address)));
+    BELFRY_CHECK(entry != counters_.open_by_host.end());
+    if (--entry->second == 0) counters_.open_by_host.erase(entry);
+  }
   options_.connections->fetch_sub(1, std::memory_order_relaxed);
   counters_.open.fetch_sub(1, std::memory_order_relaxed);
   // A descriptor has come free: no need to wait any longer for one. (After a pause by the rate this
@@ -204,9 +213,7 @@ Acceptor::Accepted Acceptor::AcceptOne(Listener& listener) {
 }
 
 void Acceptor::Admit(int fd, std::string peer_address) {
-  const std::string host(HostOf(peer_address));
-  const auto entry = open_by_host_.find(host);
-  const size_t of_host = entry == open_by_host_.end() ? 0 : entry->second;
+  const size_t of_host = counters_.OpenFrom(peer_address);
   std::optional<Full> full = Reached(of_host, 0);
   if (full) {
     full->fd = fd;
@@ -218,7 +225,10 @@ void Acceptor::Admit(int fd, std::string peer_address) {
       return;
     }
   }
-  ++open_by_host_[host];
+  {
+    const MutexLock lock(counters_.mutex);
+    ++counters_.open_by_host[std::string(HostOf(peer_address))];
+  }
   options_.connections->fetch_add(1, std::memory_order_relaxed);
   counters_.open.fetch_add(1, std::memory_order_relaxed);
   counters_.accepted.fetch_add(1, std::memory_order_relaxed);

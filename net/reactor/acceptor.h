@@ -26,6 +26,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "common/mutex.h"
 #include "common/status.h"
 #include "net/reactor/host_port.h"
 #include "net/reactor/reactor.h"
@@ -63,7 +64,7 @@ class Acceptor final {
     // So many connections beyond either limit go to on_spare instead.
     size_t spare_places = 0;
     OnAccept on_spare{};
-    // On the acceptor's reactor, before the connection is closed or has a spare place.
+    // Before the connection is closed or has a spare place. Thread-safe.
     std::function<void(const Full&)> on_full{};
     // Whether "[::]" also serves IPv4 is left to the system.
     bool dual_stack = false;
@@ -75,6 +76,10 @@ class Acceptor final {
     std::atomic<uint64_t> refused{0};
     std::atomic<uint64_t> pauses{0};  // for want of descriptors or by the rate, not by Pause()
     std::atomic<uint64_t> open{0};
+    mutable Mutex mutex;
+    std::unordered_map<std::string, size_t> open_by_host BELFRY_GUARDED_BY(mutex);
+
+    size_t OpenFrom(std::string_view peer_address) const;
   };
 
   Acceptor(Reactor& reactor, Options options, Counters& counters, OnAccept on_accept);
@@ -122,7 +127,6 @@ class Acceptor final {
   Timer rest_;
   bool paused_ = false;   // by Pause()
   bool resting_ = false;  // by ourselves, until rest_ fires
-  std::unordered_map<std::string, size_t> open_by_host_;
   Counters& counters_;
 };
 

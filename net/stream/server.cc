@@ -21,6 +21,8 @@ namespace {
 constexpr size_t kReadBufferBytes = 256 << 10;
 // Of a client to which nothing is under way: gone after a minute. For the others see connection.cc.
 constexpr KeepAlive kClientKeepAlive = {.after_seconds = 30, .every_seconds = 10, .probes = 3};
+constexpr size_t kReserveShare = 10;
+constexpr Duration kPatienceInReserve = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -57,16 +59,44 @@ class Server::Hall final : public Connection::Host {
     if (oldest != by_age_.end()) oldest->lock()->Close();
   }
 
+  void WatchInReserve(const std::shared_ptr<Connection>& connection) {
+    in_reserve_.emplace_back(connection, reactor_.now());
+    if (!sweep_) sweep_.emplace(reactor_, [this] { SweepReserve(); });
+    if (!sweep_->active()) sweep_->StartOnce(kPatienceInReserve / 4);
+  }
+  void Stop() {
+    while (!connections.empty()) connections.begin()->second->Close();
+    sweep_.reset();
+  }
+
   // Also those on their way to its reactor.
   std::atomic<size_t> load{0};
   std::unordered_map<Connection*, std::shared_ptr<Connection>> connections{};
 
  private:
+  void SweepReserve() {
+    std::erase_if(in_reserve_, [this](const auto& entry) {
+      const std::shared_ptr<Connection> connection = entry.first.lock();
+      if (connection == nullptr) return true;
+      const std::string& address = connection->peer().address;
+      if (!server_.NearlyFull(address, kReserveShare)) return true;
+      const bool goes = reactor_.now() - entry.second >= kPatienceInReserve &&
+                        connection->waits_for_client() &&
+                        server_.NearlyFull(address, 2 * kReserveShare);
+      if (goes) connection->Close();
+      return goes;
+    });
+    if (!in_reserve_.empty()) sweep_->StartOnce(kPatienceInReserve / 4);
+  }
+
   Server& server_;
   reactor::Reactor& reactor_;
   const size_t number_;
   const std::unique_ptr<char[]> buffer_;
   std::vector<std::weak_ptr<Connection>> by_age_;
+  // With the time at which each was accepted.
+  std::vector<std::pair<std::weak_ptr<Connection>, Instant>> in_reserve_;
+  std::optional<reactor::Timer> sweep_;
 };
 
 Server::Server(Options options, const std::vector<reactor::Reactor*>& reactors, Service& service)
@@ -99,6 +129,27 @@ Status Server::Listen() {
     local_address_ = acceptor_->local_address();
   });
   return status;
+}
+
+std::optional<reactor::Acceptor::Full> Server::NearlyFull(std::string_view peer_address,
+                                                          size_t share) const {
+  using Limit = reactor::Acceptor::Limit;
+  const auto less_reserve = [share](size_t most) { return most - (most + share / 2) / share; };
+  const reactor::Acceptor::Options& accept = options_.accept;
+  if (const size_t most = less_reserve(accept.connections_max); *accept.connections > most) {
+    return {{.limit = Limit::kConnections, .most = most, .peer_address = peer_address}};
+  }
+  const size_t most = less_reserve(accept.connections_per_address_max);
+  if (most == 0 || accept_counters_.OpenFrom(peer_address) <= most) return std::nullopt;
+  return {{.limit = Limit::kPerAddress, .most = most, .peer_address = peer_address}};
+}
+
+bool Server::RefusesToStay(const std::string& peer_address) {
+  const auto full = NearlyFull(peer_address, kReserveShare);
+  if (!full) return false;
+  ++accept_counters_.refused;
+  if (options_.accept.on_full) options_.accept.on_full(*full);
+  return true;
 }
 
 bool Server::UsesTls(std::string_view peer_address) const {
@@ -137,6 +188,9 @@ void Server::Adopt(Hall& hall, int fd, std::string peer_address) {
   hall.connections.emplace(connection.get(), connection);
   connection->Start();
   if (options_.evicts_beyond != 0) hall.MakeRoom(connection, options_.evicts_beyond);
+  if (options_.has_reserve && NearlyFull(connection->peer().address, kReserveShare)) {
+    hall.WatchInReserve(connection);
+  }
 }
 
 void Server::Leave(Hall& hall, const std::string& peer_address) {
@@ -176,9 +230,7 @@ void Server::Stop() {
   // Each step leaves nothing queued for the next: posts are run in order.
   halls_.front()->reactor().Call([this] { acceptor_ = nullptr; });
   for (const auto& hall : halls_) {
-    hall->reactor().Call([&hall] {
-      while (!hall->connections.empty()) hall->connections.begin()->second->Close();
-    });
+    hall->reactor().Call([&hall] { hall->Stop(); });
   }
   halls_.front()->reactor().Call([] {});
 }

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -35,6 +36,9 @@ class Server {
     // With more connections on a reactor, the oldest one that waits for its client is closed. 0: no
     // limit.
     size_t evicts_beyond = 0;
+    // The last tenth of each limit on connections is a reserve; see RefusesToStay. While half of it
+    // is taken, a connection in it that waits for its client is soon closed.
+    bool has_reserve = false;
   };
 
   // The protocol.
@@ -65,6 +69,10 @@ class Server {
   // Closes everything, and returns when it is closed.
   void Stop();
 
+  // Asked before a connection becomes one that stays open for a subscriber. True: that would take a
+  // place of the reserve, and the refusal is counted and reported. Thread-safe.
+  bool RefusesToStay(const std::string& peer_address);
+
   // On the thread of that reactor: what is said over its connections.
   void ForEach(size_t reactor, const std::function<void(Talk&)>& visit);
 
@@ -73,6 +81,9 @@ class Server {
  private:
   class Hall;
 
+  // The limit of which less than 1 / `share` is free, if any.
+  std::optional<reactor::Acceptor::Full> NearlyFull(std::string_view peer_address,
+                                                    size_t share) const;
   bool UsesTls(std::string_view peer_address) const;
   void OnAccept(int fd, std::string peer_address);
   void Adopt(Hall& hall, int fd, std::string peer_address);

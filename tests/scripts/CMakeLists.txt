@@ -126,7 +126,7 @@ else()
   belfry_script_test(react_router_needs_node_20 ${CMAKE_COMMAND} -E echo skipped)
   set_tests_properties(react_router_needs_node_20 PROPERTIES SKIP_REGULAR_EXPRESSION skipped)
 endif()
-belfry_node_tests(tests/integration/pusher pusher_ api cluster failover frames libraries operation resume webhooks)
+belfry_node_tests(tests/integration/pusher pusher_ api cluster failover frames libraries operation resume strained webhooks)
 
 # The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
 belfry_node_tests(client-lib/node/test node_client_ chat-page

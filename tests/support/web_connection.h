@@ -33,7 +33,7 @@ class WebConnection final : public HandDrivenConnection {
   // Before the client sends anything.
   void ServePusher(const config::Config& config) {
     api_.context.reactors = {&reactor()};
-    web_.pusher = &pusher_.emplace(api_.context, nullptr);
+    web_.pusher = &pusher_.emplace(api_.context, frontend::pusher::Service::Sources());
     pusher_->Prepare(config).value()();
   }
 

@@ -107,6 +107,9 @@ class ReplayCatalog {
   virtual std::string_view KeeperOf(std::string_view topic) const { return OwnerOf(topic); }
   // This node is in touch with the one that has the topic's log, or the topic is live.
   virtual bool Reaches(std::string_view /*topic*/) const { return true; }
+  // This node does not reach the leaders of some such topics, and that may be its own fault: they
+  // have replicas, or it reaches only a minority of the nodes that store them.
+  virtual bool OthersMayReach(FilterView /*filter*/) const { return false; }
   // Not 0 while this node has the topic's log. The same number later means that no other node has
   // had it in between.
   virtual uint64_t TenureOf(std::string_view /*topic*/) const { return 1; }

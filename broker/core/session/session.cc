@@ -187,12 +187,15 @@ void Session::set_login(std::shared_ptr<const rights::Login> login) {
   Touch();
 }
 
+void Session::NoteRefusal(FilterView filter, ErrorCode error) {
+  if (filter.text.empty() || filter.text.size() > kTopicBytesMax) return;
+  std::vector<RefusedSubscription>& refusals = trail_.refusals;
+  if (refusals.size() == SessionTrail::kRefusalsMax) refusals.erase(refusals.begin());
+  refusals.push_back({Filter(filter), error});
+}
+
 void Session::Refuse(uint32_t id, ErrorCode error, FilterView filter) {
-  if (!filter.text.empty() && filter.text.size() <= kTopicBytesMax) {
-    std::vector<RefusedSubscription>& refusals = trail_.refusals;
-    if (refusals.size() == SessionTrail::kRefusalsMax) refusals.erase(refusals.begin());
-    refusals.push_back({Filter(filter), error});
-  }
+  NoteRefusal(filter, error);
   SubscribeResult result{id, Verdict::kRefused};
   result.error = error;
   if (error == ErrorCode::kNodeMemory) host_.context.counters.subscribers_refused.Add();
@@ -524,6 +527,7 @@ ErrorCode Session::Tick(Instant now) {
     Warn(lane, now);
     if (pushed.dropped != 0 || pushed.overflowed || warnings_due_[lane.id()]) Touch();
   });
+  if (host_.context.node.partitioned && sink_->LeavesPartition()) return ErrorCode::kOwnerAway;
   if (options_.heartbeat.count() == 0) return ErrorCode::kNone;
   // While we do not read, the silence is ours; HTTP/2's own keepalive finds a dead peer meanwhile.
   if (!listening_) heard_at_ = now;

@@ -140,6 +140,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // The client has so many numbered frames. False: more than it was sent.
   [[nodiscard]] bool Acknowledge(uint64_t frames_through);
 
+  void NoteRefusal(FilterView filter, ErrorCode error);
   // So many messages wait for handlers in the client, which has dropped so many more.
   void OnClientReport(uint64_t queued, uint64_t dropped);
   // Why its connection ends, for people. The first reason stays.

@@ -55,7 +55,8 @@ void TopicList::GatherLiterals() {
          looks < kLooksPerStep) {
     interest.ForEachLiteral(part_++, batch_.range().first(), [&](std::string_view text) {
       ++looks;
-      const bool is_internal = ClientTopic::Parse(text) || text.starts_with(kGroupHostPrefix);
+      const bool is_internal = ClientTopic::Parse(text) || text.starts_with(kGroupHostPrefix) ||
+                               text.starts_with(kSocketCountMark);
       if (!is_internal && batch_.range().Holds(text)) names_.emplace_back(text);
       return !batch_.range().EndsBefore(text);
     });

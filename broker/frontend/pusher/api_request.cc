@@ -11,6 +11,7 @@
 #include "broker/api/batch.h"
 #include "broker/frontend/pusher/channel_facts.h"
 #include "broker/frontend/pusher/json.h"
+#include "broker/frontend/pusher/occupancy.h"
 #include "broker/frontend/pusher/request_signature.h"
 #include "broker/frontend/pusher/trigger.h"
 #include "common/wire/header_block.h"
@@ -40,7 +41,7 @@ class ApiRequest final : public belfry::http::Handler {
 
   void Begin() override {
     const belfry::http::Request& request = arrival_.request;
-    if (const ErrorCode closed = context_.closed; closed != ErrorCode::kNone) return Fail(closed);
+    if (arrival_.closed != ErrorCode::kNone) return Fail(arrival_.closed);
     const std::string_view path = request.path().substr(request.path().find(kApiPath));
     const std::string_view of_app = path.substr(kApiPath.size());
     const std::string_view id = of_app.substr(0, of_app.find('/'));
@@ -90,6 +91,7 @@ class ApiRequest final : public belfry::http::Handler {
       if (!wanted.ok()) return Refuse(wanted.status());
       // It would list the channels of its own side alone.
       if (caller_->broker().node().partitioned) return Fail(ErrorCode::kOwnerAway);
+      if (path == "/connections") return AfterCounts([this] { CountConnections(); });
       if (path == "/channels") return List(query.Find("filter_by_prefix").value_or(""), *wanted);
       if (const auto name = Between("/channels/", path, "/users")) {
         return Show(*name, {.users = true});
@@ -102,7 +104,7 @@ class ApiRequest final : public belfry::http::Handler {
     }
     Refuse(404,
            "this API serves POST events, batch_events and users/ID/terminate_connections, and GET "
-           "channels, channels/NAME and channels/NAME/users");
+           "connections, channels, channels/NAME and channels/NAME/users");
   }
 
   // ---- publishing
@@ -203,10 +205,15 @@ class ApiRequest final : public belfry::http::Handler {
       std::ranges::sort(questions_, {}, &ChannelFacts::Question::channel);
       return Ask();
     }
-    for (std::string& name : OccupiedChannels(caller_->broker().node().interest, part, app_->id)) {
+    for (std::string& name : OccupiedChannels(caller_->broker().node().interest, part, *app_)) {
       if (name.starts_with(prefix)) questions_.push_back({std::move(name), wanted});
     }
     AtHome([=, this] { ListPart(part + 1, prefix, wanted); })();
+  }
+
+  void CountConnections() {
+    const uint32_t sockets = SocketsOf(caller_->broker().node().interest, *app_, "");
+    Answer(fmt::format(R"({{"connections":{}}})", sockets));
   }
 
   void AfterCounts(const std::function<void()>& work) {
@@ -216,7 +223,7 @@ class ApiRequest final : public belfry::http::Handler {
     AfterCounts([this] { Ask(); });
   }
   void Ask() {
-    facts_.emplace(*caller_, reactor(), app_->id, questions_,
+    facts_.emplace(*caller_, reactor(), app_, questions_,
                    [this](ErrorCode error, const auto& answers) { OnFacts(error, answers); });
   }
   void OnFacts(ErrorCode error, const std::vector<std::string>& answers) {

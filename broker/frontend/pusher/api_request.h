@@ -2,7 +2,7 @@
 //
 // One request to Pusher's HTTP API:
 //
-//     POST /apps/ID/events, /batch_events        GET /apps/ID/channels
+//     POST /apps/ID/events, /batch_events            GET /apps/ID/channels, /apps/ID/connections
 //     POST /apps/ID/users/ID/terminate_connections   GET /apps/ID/channels/NAME, …/NAME/users
 //
 // Threads: Confined to the connection's reactor.
@@ -33,8 +33,12 @@ struct Arrival {
   const stream::Connection& connection;
   // Why its page may not use this node (web.origins). Empty: it may.
   std::string refused_site;
+  // Why this node does not serve the request. kNone: it does.
+  ErrorCode closed;
   // The connection publishes, and takes part in back-pressure from now on.
   std::function<void()> join_intake;
+  // The node has no room for a socket on this connection.
+  std::function<bool()> refuses_socket;
 };
 
 // All arguments but the last outlive the handler.

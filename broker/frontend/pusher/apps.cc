@@ -13,19 +13,36 @@
 namespace belfry::frontend::pusher {
 namespace {
 
-StatusOr<App> ReadApp(const config::PusherConfig& config) {
-  App app{config};
-  StatusOr<std::string> secret = auth::ReadSecret("pusher.secret_file", config.secret_file);
-  if (!secret.ok()) return secret.status();
-  app.secret = *std::move(secret);
-  if (config.webhook_url.empty()) return app;
-  auto address = auth::WebAddress::Parse(config.webhook_url, auth::WebAddress::Plain::kAnywhere);
+Status AddSecret(std::string_view key, const std::string& file, App& app) {
+  if (file.empty()) return {};
+  StatusOr<std::string> secret = auth::ReadSecret(key, file);
+  if (secret.ok()) app.secrets.push_back(*secret);
+  return secret.status();
+}
+
+Status AddWebhook(std::string_view key, std::string id, const config::WebhookConfig& table,
+                  App& app) {
+  if (table.app != app.id || table.url.empty()) return {};
+  auto address = auth::WebAddress::Parse(table.url, auth::WebAddress::Plain::kAnywhere);
   if (!address.ok()) {
-    return InvalidArgument(fmt::format("pusher.webhook_url = \"{}\" {}",
-                                       WithoutSecrets(config.webhook_url),
-                                       MessageOf(address.status())));
+    return InvalidArgument(
+        fmt::format("{} = \"{}\" {}", key, WithoutSecrets(table.url), MessageOf(address.status())));
   }
-  app.webhook = *std::move(address);
+  app.webhooks.push_back({std::move(id), *std::move(address), table.events, table.channel_prefix});
+  return {};
+}
+
+StatusOr<App> ReadApp(const config::PusherConfig& table, const config::Config& config) {
+  App app{table};
+  Status status = AddSecret("pusher.secret_file", table.secret_file, app);
+  status.Update(AddSecret("pusher.old_secret_file", table.old_secret_file, app));
+  status.Update(AddWebhook("pusher.webhook_url", "0",
+                           {table.id, table.webhook_url, table.webhook_events}, app));
+  for (const config::WebhookConfig& webhook : config.webhooks) {
+    const std::string id = auth::Md5Hex(webhook.channel_prefix + " " + webhook.url).substr(0, 12);
+    status.Update(AddWebhook("webhooks.url", id, webhook, app));
+  }
+  if (!status.ok()) return status;
   return app;
 }
 
@@ -48,17 +65,27 @@ std::shared_ptr<const rights::Login> LoginOfApp(const std::string& id,
 bool App::Signs(std::string_view auth, std::string_view text) const {
   const size_t colon = auth.find(':');
   return colon != std::string_view::npos && auth.substr(0, colon) == key &&
-         auth::IsHmacSha256Hex(auth.substr(colon + 1), secret, text);
+         IsSignature(auth.substr(colon + 1), text);
+}
+
+bool App::IsSignature(std::string_view signature, std::string_view text) const {
+  return std::ranges::any_of(secrets, [&](const std::string& secret) {
+    return auth::IsHmacSha256Hex(signature, secret, text);
+  });
+}
+
+bool WebhookTarget::Posts(std::string_view event) const {
+  return events.empty() || std::ranges::count(events, event) != 0;
 }
 
 bool App::Posts(std::string_view event) const {
-  return webhook && (webhook_events.empty() || std::ranges::count(webhook_events, event) != 0);
+  return std::ranges::any_of(webhooks, [event](const auto& target) { return target.Posts(event); });
 }
 
 StatusOr<std::function<void()>> Apps::Prepare(const config::Config& config) {
   auto next = std::make_shared<List>();
   for (const config::PusherConfig& each : config.pusher) {
-    StatusOr<App> app = ReadApp(each);
+    StatusOr<App> app = ReadApp(each, config);
     if (!app.ok()) return app.status();
     const std::shared_ptr<const App> before = Find(&App::id, each.id);
     app->login = LoginOfApp(each.id, users_);
@@ -73,7 +100,7 @@ StatusOr<std::function<void()>> Apps::Prepare(const config::Config& config) {
 
 Status Apps::Check(const config::Config& config) {
   for (const config::PusherConfig& each : config.pusher) {
-    if (Status status = ReadApp(each).status(); !status.ok()) return status;
+    if (Status status = ReadApp(each, config).status(); !status.ok()) return status;
   }
   return {};
 }

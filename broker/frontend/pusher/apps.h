@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,16 +33,33 @@ struct AppState {
   std::atomic<uint64_t> webhook_failures{0};
   std::atomic<uint64_t> webhook_events_lost{0};
   AddressLimits addresses;
+  // See occupancy.h.
+  std::atomic<bool> has_older_nodes{false};
+};
+
+// One URL of an app.
+struct WebhookTarget {
+  // Of config::kPusherWebhookEvents.
+  bool Posts(std::string_view event) const;
+
+  // The same on all nodes. That of pusher.webhook_url stays when the URL changes.
+  std::string id;
+  auth::WebAddress address;
+  // Empty: all.
+  std::vector<std::string> events;
+  std::string channel_prefix;
 };
 
 struct App : config::PusherConfig {
   // Whether `auth`, "KEY:SIGNATURE", is this app's for the text.
   bool Signs(std::string_view auth, std::string_view text) const;
+  bool IsSignature(std::string_view signature, std::string_view text) const;
   // It has a webhook for this one of config::kPusherWebhookEvents.
   bool Posts(std::string_view event) const;
 
-  std::string secret{};
-  std::optional<auth::WebAddress> webhook{};
+  // The first signs webhooks.
+  std::vector<std::string> secrets{};
+  std::vector<WebhookTarget> webhooks{};
   std::shared_ptr<const rights::Login> login{};
   std::shared_ptr<AppState> state{};
 };

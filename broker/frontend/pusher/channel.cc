@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/pusher/channel.h"
 
-#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 
+#include "broker/config/config.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::pusher {
@@ -15,11 +15,6 @@ namespace {
 // By Area.
 constexpr std::array<std::string_view, 6> kAreaNames = {"events",  "cache", "client",
                                                         "members", "users", "control"};
-
-bool IsChannelCharacter(char c) {
-  return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-         std::string_view("_-=@,.;").find(c) != std::string_view::npos;
-}
 
 bool Strip(std::string_view& text, std::string_view prefix) {
   if (!text.starts_with(prefix)) return false;
@@ -46,7 +41,7 @@ std::optional<ChannelType> ChannelType::Of(std::string_view channel) {
     return IsUserId(channel) ? std::optional(ChannelType{Kind::kUser}) : std::nullopt;
   }
   if (channel.empty() || channel.size() > kNameBytesMax ||
-      !std::ranges::all_of(channel, IsChannelCharacter)) {
+      !std::ranges::all_of(channel, config::IsPusherChannelCharacter)) {
     return std::nullopt;
   }
   const Kind kind = Strip(channel, "private-encrypted-") ? Kind::kEncrypted

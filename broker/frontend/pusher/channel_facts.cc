@@ -4,10 +4,12 @@
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/api/messages.h"
 #include "broker/frontend/pusher/json.h"
+#include "broker/frontend/pusher/occupancy.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::pusher {
@@ -28,14 +30,45 @@ StatusOr<ChannelFacts::Wanted> ChannelFacts::Wanted::Parse(std::string_view info
   return wanted;
 }
 
-ChannelFacts::ChannelFacts(api::Caller& caller, reactor::Reactor& reactor, std::string app,
-                           std::vector<Question> questions, Done done)
+ChannelFacts::ChannelFacts(api::Caller& caller, reactor::Reactor& reactor,
+                           std::shared_ptr<const App> app, std::vector<Question> questions,
+                           Done done)
     : caller_(caller),
       reactor_(reactor),
       app_(std::move(app)),
       questions_(std::move(questions)),
       done_(std::move(done)) {
-  StepLater();
+  if (!ListUserCounts()) StepLater();
+}
+
+bool ChannelFacts::ListUserCounts() {
+  constexpr size_t kReadsMax = 50;
+  size_t count = 0;
+  std::string_view prefix;
+  for (const auto& [channel, wanted] : questions_) {
+    if (!wanted.user_count || !channel.starts_with("presence-")) continue;
+    if (count++ == 0) prefix = channel;
+    prefix = prefix.substr(0, std::ranges::mismatch(prefix, channel).in1 - prefix.begin());
+  }
+  const core::ReplayCatalog* const logs = caller_.broker().node().replay;
+  if (count <= kReadsMax || logs == nullptr) return false;
+  logs->List({FilterKind::kGlob, TopicOf(app_->id, Area::kMembers, prefix) + "*"},
+             core::ReplayCatalog::Want::kLogs,
+             [&reactor = reactor_, self = std::weak_ptr(self_)](auto listing) {
+               reactor.Post([self, listing = std::move(listing)] {
+                 if (const auto facts = self.lock()) (*facts)->OnListed(listing);
+               });
+             });
+  return true;
+}
+
+void ChannelFacts::OnListed(const core::ReplayCatalog::Listing& listing) {
+  error_ = listing.error;
+  user_counts_.emplace();
+  for (const auto& log : listing.topics) {
+    if (log->values() != 0) user_counts_->emplace(log->name(), log->values());
+  }
+  Step();
 }
 
 void ChannelFacts::StepLater() {
@@ -54,8 +87,8 @@ void ChannelFacts::Step() {
     const Question& question = questions_[answers_.size()];
     const ChannelType type = ChannelType::Of(question.channel).value_or(ChannelType());
     if (BeginRead(question, type)) return;
-    const std::string topic = EventTopicOf(app_, question.channel, type);
-    const uint32_t subscribers = caller_.broker().node().interest.SubscribersOf(topic).active;
+    const uint32_t subscribers =
+        SocketsOf(caller_.broker().node().interest, *app_, question.channel);
     if (question.wanted.occupied) Add("occupied", subscribers != 0 ? "true" : "false");
     if (question.wanted.subscription_count) Add("subscription_count", std::to_string(subscribers));
     answers_.push_back("{" + std::exchange(fields_, {}) + "}");
@@ -71,15 +104,20 @@ bool ChannelFacts::BeginRead(const Question& question, ChannelType type) {
   if (read_ == Read::kMembers && !(has_members && (wanted.user_count || wanted.users))) {
     read_ = Read::kCache;
   }
+  if (read_ == Read::kMembers && user_counts_) {
+    const auto found = user_counts_->find(TopicOf(app_->id, Area::kMembers, question.channel));
+    Add("user_count", std::to_string(found == user_counts_->end() ? 0 : found->second));
+    read_ = Read::kCache;
+  }
   if (read_ == Read::kCache && !(type.caches && wanted.cache)) read_ = Read::kNothing;
   if (read_ == Read::kNothing) return false;
   core::History::Request request;
   if (read_ == Read::kMembers) {
-    request = {.topic = TopicOf(app_, Area::kMembers, question.channel),
+    request = {.topic = TopicOf(app_->id, Area::kMembers, question.channel),
                .start = {.at = At::kState, .values = true},
                .count_values = !wanted.users};
   } else {
-    request = {.topic = TopicOf(app_, Area::kCache, question.channel),
+    request = {.topic = TopicOf(app_->id, Area::kCache, question.channel),
                .start = {.at = At::kLastN, .value = 1}};
   }
   reading_ = true;
@@ -132,21 +170,6 @@ void ChannelFacts::EndRead(ErrorCode error) {
 
 void ChannelFacts::Add(std::string_view name, std::string_view json) {
   fields_ += fmt::format(R"({}"{}":{})", fields_.empty() ? "" : ",", name, json);
-}
-
-std::vector<std::string> OccupiedChannels(const core::InterestTable& interest, size_t part,
-                                          std::string_view app) {
-  const std::string prefix = fmt::format("{}.", app);
-  std::vector<std::string> channels;
-  interest.ForEachActiveLiteral(part, prefix, [&](std::string_view topic) {
-    const std::optional<TopicParts> parts = PartsOf(topic);
-    const auto type = parts ? ChannelType::Of(parts->rest) : std::nullopt;
-    if (type && type->kind != ChannelType::Kind::kUser &&
-        parts->area == (type->caches ? Area::kCache : Area::kEvents)) {
-      channels.emplace_back(parts->rest);
-    }
-  });
-  return channels;
 }
 
 }  // namespace belfry::frontend::pusher

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What Pusher's HTTP API says about channels, over the whole cluster: subscriptions from the
+// What Pusher's HTTP API says about channels, over the whole cluster: sockets from the
 // interest table, members and cached events from their logs. A log that cannot be read is an error,
 // never an empty channel.
 //
@@ -16,7 +16,9 @@
 #include <vector>
 
 #include "broker/api/caller.h"
+#include "broker/frontend/pusher/apps.h"
 #include "broker/frontend/pusher/channel.h"
+#include "common/topic/topic_map.h"
 
 namespace belfry::frontend::pusher {
 
@@ -41,12 +43,15 @@ class ChannelFacts final : private core::History::Reader {
   // own.
   using Done = std::function<void(ErrorCode error, const std::vector<std::string>& answers)>;
 
-  ChannelFacts(api::Caller& caller, reactor::Reactor& reactor, std::string app,
+  ChannelFacts(api::Caller& caller, reactor::Reactor& reactor, std::shared_ptr<const App> app,
                std::vector<Question> questions, Done done);
 
  private:
   enum class Read : uint8_t { kMembers, kCache, kNothing };
 
+  // One listing has the user counts of many channels. False: there are too few for that.
+  bool ListUserCounts();
+  void OnListed(const core::ReplayCatalog::Listing& listing);
   // Goes on with the next read, or the next question.
   void Step();
   // False: there is nothing to read.
@@ -67,11 +72,13 @@ class ChannelFacts final : private core::History::Reader {
 
   api::Caller& caller_;
   reactor::Reactor& reactor_;
-  const std::string app_;
+  const std::shared_ptr<const App> app_;
   const std::vector<Question> questions_;
   const Done done_;
   std::vector<std::string> answers_;
   ErrorCode error_ = ErrorCode::kNone;
+  // By topic. None: each is read.
+  std::optional<TopicMap<uint64_t>> user_counts_;
 
   // Of the question that is being answered.
   std::string fields_;
@@ -84,9 +91,5 @@ class ChannelFacts final : private core::History::Reader {
   // Expires with this object.
   const std::shared_ptr<ChannelFacts*> self_ = std::make_shared<ChannelFacts*>(this);
 };
-
-// The channels of the app that have subscribers, in one of the interest table's parts.
-std::vector<std::string> OccupiedChannels(const core::InterestTable& interest, size_t part,
-                                          std::string_view app);
 
 }  // namespace belfry::frontend::pusher

@@ -49,6 +49,7 @@ class MemberMirror final : private groups::InternalSink {
   // It has had all members that there were when it began.
   bool complete() const { return complete_; }
   const Members& Of(std::string_view topic) const;
+  const std::map<std::string, Members, std::less<>>& topics() const { return topics_; }
   // Of a mirror of one topic: it has all changes before this position.
   const core::Position& through() const { return through_; }
 

@@ -41,7 +41,7 @@ std::string_view SignatureProblem(const App& app, const belfry::http::Request& r
   const auto signs = [&](std::string_view signed_path) {
     std::string text = request.method;
     text.append("\n").append(signed_path).append("\n").append(parameters);
-    return auth::IsHmacSha256Hex(query.Find("auth_signature").value_or(""), app.secret, text);
+    return app.IsSignature(query.Find("auth_signature").value_or(""), text);
   };
   // Some libraries escape the path after they have signed it.
   if (!signs(path) && !signs(DecodedPath(path))) {

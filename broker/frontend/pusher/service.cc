@@ -11,7 +11,7 @@
 #include "broker/config/value_text.h"
 #include "broker/frontend/pusher/page.h"
 #include "broker/frontend/pusher/socket.h"
-#include "broker/frontend/pusher/webhook_source.h"
+#include "broker/frontend/pusher/webhooks.h"
 #include "net/http/query.h"
 #include "net/reactor/host_port.h"
 
@@ -22,8 +22,8 @@ using belfry::http::Request;
 using belfry::http::WebSocket;
 
 constexpr std::string_view kSocketPath = "/app/";
-// In Area::kMembers: the node that leads this topic posts the webhooks. It has no messages.
-constexpr std::string_view kWebhookLeaderTopic = "webhooks";
+// As Reverb has it.
+constexpr std::string_view kHealthPath = "/up";
 
 bool Has(std::string_view path, std::string_view part) {
   return path.find(part) != std::string_view::npos;
@@ -52,18 +52,6 @@ std::string LibraryOf(const belfry::http::Query& query) {
   return fmt::format("pusher-{} {}", client, config::IsName(version) ? version : "");
 }
 
-WebSocket::Limits LimitsOf(const config::PusherConfig& app) {
-  // Beside the requests that have limits of their own: pings, fragments, unsubscribes.
-  constexpr double kOtherFramesPerSecond = 100;
-  const double rate = kOtherFramesPerSecond +
-                      static_cast<double>(app.client_events_per_second + app.subscribes_per_second);
-  return {.message_bytes_max = app.message_bytes,
-          .frames_per_second = rate,
-          .frames_burst = 10 * rate + 4 * static_cast<double>(app.channels),
-          .silence = kActivityTimeout,
-          .silent_code = static_cast<uint16_t>(Code::kNoPong)};
-}
-
 }  // namespace
 
 // Answers at once, and hands the connection to a socket if it is one.
@@ -80,16 +68,20 @@ class Service::Handshake final : public belfry::http::Handler {
            .body = std::string(file.text),
            .headers = {{"cache-control", "no-cache"}, {"access-control-allow-origin", "*"}}});
     }
+    if (!Has(path, kSocketPath)) {
+      if (const ErrorCode closed = service_.context_.closed; closed != ErrorCode::kNone) {
+        return Refuse(closed);
+      }
+      return arrival_.responder.Answer({.type = "application/json", .body = R"({"health":"OK"})"});
+    }
     key_ = path.substr(path.rfind(kSocketPath) + kSocketPath.size());
     if (Has(key_, "/")) {
       return Refuse(501,
                     "HTTP fallbacks are not supported; set enabledTransports: ['ws', 'wss'] in the "
                     "client");
     }
-    if (const ErrorCode closed = service_.context_.closed; closed != ErrorCode::kNone) {
-      return Refuse(503, fmt::format("{}: {}", ErrorCodeName(closed), ErrorCodeText(closed)));
-    }
-    if (!arrival_.refused_site.empty()) return Refuse(403, arrival_.refused_site);
+    if (arrival_.closed != ErrorCode::kNone) return Refuse(arrival_.closed);
+    if (!arrival_.refused_site.empty()) return RefuseOrigin();
     const auto query = belfry::http::Query::Parse(arrival_.request.parameters());
     if (!query.ok()) return Refuse(400, MessageOf(query.status()));
     const belfry::http::Response response = AnswerToWebSocket(arrival_.request);
@@ -105,13 +97,24 @@ class Service::Handshake final : public belfry::http::Handler {
   void Refuse(int status, std::string_view why) {
     arrival_.responder.Answer(belfry::http::Response::Refusal(status, why));
   }
+  void Refuse(ErrorCode closed) {
+    Refuse(503, fmt::format("{}: {}", ErrorCodeName(closed), ErrorCodeText(closed)));
+  }
+  // Only the log tells the page's developer.
+  void RefuseOrigin() {
+    if (const auto app = service_.apps_.Find(&App::key, key_)) ++app->state->refused;
+    service_.context_.refused_logins.Warn(
+        "WebSocket refused",
+        {{"address", arrival_.connection.peer().address}, {"why", arrival_.refused_site}});
+    Refuse(403, arrival_.refused_site);
+  }
 
   // A browser does not show a script why a handshake failed, so these refusals come by close codes.
   std::unique_ptr<stream::Talk> Open(stream::Connection& connection,
                                      const belfry::http::Query& query) {
     const std::shared_ptr<const App> app = service_.apps_.Find(&App::key, key_);
-    auto wire =
-        std::make_unique<WebSocket>(connection, app != nullptr ? LimitsOf(*app) : LimitsOf({}));
+    auto wire = std::make_unique<WebSocket>(
+        connection, app != nullptr ? LimitsOf(*app, /*may_resume=*/true) : LimitsOf({}, false));
     const uint64_t protocol =
         config::ParseInteger(query.Find("protocol").value_or("7")).value_or(0);
     rpc::PeerInfo peer = connection.peer();
@@ -126,6 +129,11 @@ class Service::Handshake final : public belfry::http::Handler {
       CloseWith(*wire, Code::kUnknownApp, "there is no app with this key in [[pusher]]");
     } else if (protocol < 5 || protocol > 7) {
       CloseWith(*wire, Code::kUnsupportedProtocol, "this node speaks protocol 7");
+    } else if (const ErrorCode closed = service_.context_.closed; closed != ErrorCode::kNone) {
+      CloseWith(*wire, Code::kOverCapacity, ErrorCodeName(closed));
+    } else if (arrival_.refuses_socket()) {
+      ++app->state->refused;
+      CloseWith(*wire, Code::kOverCapacity, "this node is full (limits.connections)");
     } else if (!host.empty() && !app->state->addresses.Enter(host, app->sockets_per_address,
                                                              connection.reactor().now())) {
       ++app->state->refused;
@@ -145,20 +153,9 @@ class Service::Handshake final : public belfry::http::Handler {
   std::string_view key_;
 };
 
-struct Service::Webhooks {
-  Webhooks(const api::Context& context, const std::shared_ptr<const App>& app)
-      : queue(context, *context.reactors.back(), app) {}
-
-  WebhookQueue queue;
-  // Those that `source` looks for.
-  std::vector<std::string> events;
-  // While this node posts them.
-  std::optional<WebhookSource> source;
-};
-
-Service::Service(const api::Context& context, AskCounts ask_counts)
+Service::Service(const api::Context& context, Sources sources)
     : context_(context),
-      ask_counts_(std::move(ask_counts)),
+      sources_(std::move(sources)),
       apps_(context.authenticator.users()),
       halls_(context.reactors.size()) {}
 
@@ -188,29 +185,25 @@ StatusOr<std::function<void()>> Service::Prepare(const config::Config& config) {
 void Service::LookAround() {
   if (!has_apps_) return;
   const auto apps = apps_.all();
-  for (const auto& app : *apps) app->state->addresses.Sweep(context_.clock.Now());
+  for (const auto& app : *apps) {
+    app->state->addresses.Sweep(context_.clock.Now());
+    app->state->has_older_nodes = sources_.has_older_nodes && sources_.has_older_nodes();
+  }
   context_.reactors.back()->Post([this] { UpdateWebhooks(); });
 }
 
 void Service::UpdateWebhooks() {
   if (stopped_) return;
-  core::Broker& broker = *context_.brokers.back();
+  if (!own_topics_ && sources_.own_topics) own_topics_.emplace(sources_.own_topics());
   const auto apps = apps_.all();
   std::map<std::string, std::unique_ptr<Webhooks>> before = std::exchange(webhooks_, {});
   for (const auto& app : *apps) {
-    if (!app->webhook) continue;
+    if (app->webhooks.empty()) continue;
     auto& webhooks = webhooks_[app->id] = std::move(before[app->id]);
-    if (webhooks == nullptr) webhooks = std::make_unique<Webhooks>(context_, app);
-    webhooks->queue.SetApp(app);
-    const bool leads =
-        MissingSetting(broker, app->id, Area::kMembers, kWebhookLeaderTopic).empty() &&
-        broker.node().replay->TenureOf(TopicOf(app->id, Area::kMembers, kWebhookLeaderTopic)) != 0;
-    const bool is_same =
-        std::exchange(webhooks->events, app->webhook_events) == app->webhook_events;
-    if (!leads || !is_same) webhooks->source.reset();
-    if (!leads) continue;
-    if (!webhooks->source) webhooks->source.emplace(broker, webhooks->queue);
-    webhooks->source->Tick();
+    if (webhooks == nullptr) {
+      webhooks = std::make_unique<Webhooks>(context_, own_topics_ ? &*own_topics_ : nullptr);
+    }
+    webhooks->Tick(app);
   }
 }
 
@@ -234,22 +227,20 @@ bool Service::Takes(const Request& request) const {
   if (!has_apps_.load(std::memory_order_relaxed)) return false;
   const std::string_view path = request.path();
   if (path.starts_with("/.well-known/")) return false;
-  return Has(path, kApiPath) || Has(path, kSocketPath) || path.ends_with(kPageFiles[0].path);
+  return Has(path, kApiPath) || Has(path, kSocketPath) || path.ends_with(kPageFiles[0].path) ||
+         path.ends_with(kHealthPath);
 }
 
 std::unique_ptr<belfry::http::Handler> Service::Handle(Arrival arrival) {
   if (Has(arrival.request.path(), kApiPath)) {
-    return HandleApiRequest(context_, apps_, ask_counts_, std::move(arrival));
+    return HandleApiRequest(context_, apps_, sources_.ask_counts, std::move(arrival));
   }
   return std::make_unique<Handshake>(*this, std::move(arrival));
 }
 
 bool Service::BarsOtherRoutes(const Request& request, const rpc::PeerInfo& peer) const {
   if (!bars_other_routes_.load(std::memory_order_relaxed)) return false;
-  return !peer.loopback || std::ranges::any_of(request.headers, [](const auto& header) {
-    const std::string& name = header.first;
-    return name.starts_with("x-forwarded-") || name == "forwarded" || name == "x-real-ip";
-  });
+  return !peer.loopback || request.is_forwarded();
 }
 
 // ---- for operators
@@ -264,7 +255,7 @@ uint64_t Service::sockets() const {
 void Service::AddProblems(std::vector<std::string>& problems) const {
   const auto apps = apps_.all();
   for (const auto& app : *apps) {
-    if (!app->webhook) continue;
+    if (app->webhooks.empty()) continue;
     const std::string missing =
         MissingSetting(*context_.brokers.back(), app->id, Area::kMembers, kWebhookLeaderTopic);
     if (missing.empty()) continue;

@@ -13,21 +13,32 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "broker/frontend/pusher/api_request.h"
 #include "broker/frontend/pusher/apps.h"
+#include "broker/groups/group_topic_rules.h"
 #include "broker/observability/metrics.h"
 
 namespace belfry::frontend::pusher {
 
 struct Hall;
+class Webhooks;
 
 class Service {
  public:
-  // `ask_counts` may be null.
-  Service(const api::Context& context, AskCounts ask_counts);
+  // Thread-safe, and each may be null.
+  struct Sources {
+    AskCounts ask_counts{};
+    // See occupancy.h.
+    std::function<bool()> has_older_nodes{};
+    // Asked once the reactors run.
+    std::function<groups::GroupTopicRules::Sources()> own_topics{};
+  };
+
+  Service(const api::Context& context, Sources sources);
   ~Service();
 
   // Reads the secrets. What it returns puts the apps in force.
@@ -47,14 +58,13 @@ class Service {
 
  private:
   class Handshake;
-  struct Webhooks;
 
   Hall& HallOf(reactor::Reactor& reactor);
   // On the last reactor.
   void UpdateWebhooks();
 
   const api::Context& context_;
-  const AskCounts ask_counts_;
+  const Sources sources_;
   Apps apps_;
   std::atomic<bool> has_apps_{false};
   std::atomic<bool> bars_other_routes_{false};
@@ -62,7 +72,8 @@ class Service {
   std::atomic<bool> stopped_{false};
   // By reactor, and Confined to it. Null until it has had a socket.
   std::vector<std::unique_ptr<Hall>> halls_;
-  // By app. Confined to the last reactor.
+  // These two are Confined to the last reactor. The webhooks are by app.
+  std::optional<groups::GroupTopicRules> own_topics_;
   std::map<std::string, std::unique_ptr<Webhooks>> webhooks_;
 };
 

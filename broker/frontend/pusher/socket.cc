@@ -8,6 +8,7 @@
 
 #include "broker/api/batch.h"
 #include "broker/config/value_text.h"
+#include "broker/frontend/pusher/occupancy.h"
 #include "broker/frontend/pusher/socket_channel.h"
 #include "common/client_names.h"
 #include "common/random_id.h"
@@ -64,11 +65,13 @@ Socket::Socket(Hall& hall, belfry::http::WebSocket& wire, std::shared_ptr<const 
       client_events_(ClientEventsOf(*app_)) {
   hall_.sockets.insert(this);
   ++app_->state->sockets;
+  CountSocket(caller().broker(), *app_, "", 1);
 }
 
 Socket::~Socket() {
   hall_.sockets.erase(this);
   --app_->state->sockets;
+  CountSocket(caller().broker(), *app_, "", -1);
   if (!counted_host_.empty()) app_->state->addresses.Leave(counted_host_);
 }
 
@@ -92,6 +95,9 @@ void Socket::Follow(const Apps& apps) {
   app_ = now;
   subscribes_ = SubscribesOf(*app_);
   client_events_ = ClientEventsOf(*app_);
+  wire_.SetLimits(LimitsOf(*app_, may_resume_));
+  if (ended()) return;
+  for (const auto& [name, channel] : channels_) channel->FollowClientEvents();
 }
 
 void Socket::OnLeave() { CloseWith(wire_, Code::kReconnect, "this node is draining"); }
@@ -104,20 +110,36 @@ void Socket::OnClosed(ErrorCode reason) {
   CloseWith(wire_, code, ErrorCodeName(reason));
 }
 
+bool Socket::NeedsOtherNode() const {
+  return Subscriber::NeedsOtherNode() || std::ranges::any_of(channels_, [this](const auto& one) {
+           return !one.second->user_id().empty() &&
+                  OthersMayReach(
+                      {FilterKind::kLiteral, TopicOf(app_->id, Area::kMembers, one.first)});
+         });
+}
+
 // ---- requests
 
 void Socket::OnText(std::string_view text) {
   const Fields frame = Fields::Parse(text);
   const std::string event = frame.Text("event");
+  if (text.size() > app_->message_bytes && event != "pusher:resume") {
+    return wire_.Close(static_cast<uint16_t>(Code::kTooLarge), "see pusher.message_bytes");
+  }
+  if (event == "pusher:subscribe" || event == "pusher:resume") EndResuming();
   if (event.starts_with(kClientEventPrefix)) return OnClientEvent(event, frame);
   if (event == "pusher:ping") return wire_.SendFrame(SystemFrame("pusher:pong", "", "{}"));
   if (event == "pusher:pong") return;
   // An object, or a string that holds one.
   const std::string data = frame.Text("data");
   const Fields request = Fields::Parse(data);
-  if (event == "pusher:subscribe") return OnSubscribe(request);
-  if (event == "pusher:unsubscribe") return Leave(request.Text("channel"));
-  if (event == "pusher:signin") return OnSignIn(request);
+  if (event == "pusher:subscribe") return Submit({request.Text("channel"), data});
+  if (event == "pusher:signin") return Submit({std::nullopt, data});
+  if (event == "pusher:unsubscribe") {
+    const std::string name = request.Text("channel");
+    std::erase_if(delayed_, [&name](const Delayed& one) { return one.channel == name; });
+    return Leave(name);
+  }
   if (event == "pusher:resume") return OnResume(request);
   SendError(0, event.empty() ? "a message must be a JSON object with the field \"event\""
                              : "this event is not supported; client events start with \"client-\"");
@@ -127,9 +149,6 @@ void Socket::OnSubscribe(const Fields& request) {
   const std::string name = request.Text("channel");
   const std::optional<ChannelType> type = ChannelType::Of(name);
   core::Broker& broker = caller().broker();
-  if (!subscribes_.Take(broker.now())) {
-    return RefuseSubscription(name, 429, "too many subscriptions (pusher.subscribes_per_second)");
-  }
   if (!type) return RefuseSubscription(name, 400, kChannelNameRule);
   const auto known = channels_.find(name);
   if (known != channels_.end() && !known->second->refused()) return known->second->Confirm();
@@ -147,8 +166,15 @@ void Socket::OnSubscribe(const Fields& request) {
     missing = MissingSetting(broker, app_->id, Area::kMembers, name);
   }
   if (!missing.empty()) return RefuseSubscription(name, 501, missing);
-  // Its holder cannot subscribe from within a callback of the session.
-  if (type->kind == Kind::kPresence) members();
+  if (type->kind == Kind::kPresence) {
+    // Its holder cannot subscribe from within a callback of the session.
+    members();
+    if (member_ids_.insert(member->user_id).second) FollowTerminations(member->user_id);
+    if (member_ids_.size() > app_->channels) {
+      return CloseWith(wire_, Code::kOverCapacity, "the socket has joined as too many users");
+    }
+  }
+  subscribed_at_ = broker.now();
   std::optional<Resume> resume;
   if (resumes_) {
     if (auto wanted = resumes_->extract(name)) resume = std::move(wanted.mapped());
@@ -190,9 +216,6 @@ void Socket::Leave(const std::string& channel) {
 
 void Socket::OnSignIn(const Fields& request) {
   constexpr auto kRefused = static_cast<uint16_t>(Code::kUnauthorized);
-  if (!subscribes_.Take(caller().broker().now())) {
-    return SendError(kRefused, "too many requests (pusher.subscribes_per_second)");
-  }
   const std::string data = request.Text("user_data");
   if (!app_->Signs(request.Text("auth"), fmt::format("{}::user::{}", id_, data))) {
     return SendError(kRefused, "the signature is missing or wrong; check the app's key and secret");
@@ -216,13 +239,17 @@ void Socket::OnSignIn(const Fields& request) {
       SystemFrame("pusher:signin_success", "", fmt::format(R"({{"user_data":{}}})", Quote(data)));
   if (is_first) {
     // The reply waits until all nodes can terminate this socket.
-    terminations_ = ++last_subscription_;
-    const std::string topic = fmt::format("{}{}", kTerminatePrefix, user_id);
-    Subscribe(terminations_, {FilterKind::kLiteral, TopicOf(app_->id, Area::kControl, topic)},
-              core::OverflowPolicy::kDropNewest);
+    terminations_ = FollowTerminations(user_id);
   } else if (terminations_ == 0) {
     wire_.SendFrame(std::exchange(signin_reply_, {}));
   }
+}
+
+uint32_t Socket::FollowTerminations(const std::string& user_id) {
+  const std::string topic = fmt::format("{}{}", kTerminatePrefix, user_id);
+  Subscribe(++last_subscription_, {FilterKind::kLiteral, TopicOf(app_->id, Area::kControl, topic)},
+            core::OverflowPolicy::kDropNewest);
+  return last_subscription_;
 }
 
 void Socket::OnResume(const Fields& request) {
@@ -233,7 +260,7 @@ void Socket::OnResume(const Fields& request) {
     const Fields resume(value);
     const std::optional<uint64_t> count = config::ParseInteger(resume.Text("count"));
     resumes[name.Text().value_or("")] = {count ? resume.Text("position") : "", count.value_or(0)};
-    return resumes.size() < app_->channels;
+    return resumes.size() <= app_->channels;
   });
 }
 
@@ -285,6 +312,12 @@ void Socket::SendError(uint16_t code, std::string_view why) {
 void Socket::RefuseSubscription(std::string_view channel, int status, std::string_view why) {
   if (channel.empty() || channel.size() > 2 * kNameBytesMax) return SendError(0, why);
   ++app_->state->refused;
+  if (const auto type = ChannelType::Of(channel); type && status != 400 && !ended()) {
+    NoteRefusal({FilterKind::kLiteral, EventTopicOf(app_->id, channel, *type)},
+                status == 401   ? ErrorCode::kUnauthenticated
+                : status == 429 ? ErrorCode::kTooManySubscriptions
+                                : ErrorCode::kNoReplay);
+  }
   wire_.SendFrame(
       SystemFrame("pusher:subscription_error", channel,
                   fmt::format(R"({{"type":"{}","error":{},"status":{}}})",
@@ -362,6 +395,8 @@ void Socket::OnGap(uint32_t lane, const core::Gap& gap) {
   } else if (lane < core::kLiveLanes) {
     // Terminations have a lane of their own, so that a full one for events loses none.
     if (!gap.topics.empty()) return Deliver(lane, {Event::Kind::kTerminate}, {});
+    // Otherwise each crash of a node would close all sockets of presence channels.
+    if (!user_) return;
     CloseWith(wire_, Code::kReconnect, "a termination may have been lost; sign in again");
   }
 }

@@ -2,7 +2,8 @@
 //
 // One client's WebSocket in Pusher's protocol 7: a session that subscribes to the topics of its
 // channels. The client is a stranger, so each request is counted and checked before it has any
-// effect. socket.cc has the requests, socket_channel.cc what becomes of a subscription.
+// effect. socket.cc has the requests, socket_limits.cc those that wait for their turn, and
+// socket_channel.cc what becomes of a subscription.
 //
 // Threads: Confined to its reactor. Ownership: by its WebSocket.
 #pragma once
@@ -16,9 +17,11 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/api/subscriber.h"
 #include "broker/frontend/pusher/apps.h"
@@ -33,6 +36,7 @@ namespace belfry::frontend::pusher {
 
 // pusher-js stops for good at 4000 to 4099, waits at 4100, and reconnects at once from 4200.
 enum class Code : uint16_t {
+  kTooLarge = 1009,
   kUnknownApp = 4001,
   kUnsupportedProtocol = 4007,
   kUnauthorized = 4009,
@@ -48,6 +52,9 @@ inline constexpr auto kActivityTimeout = std::chrono::seconds(30);
 
 // Sends pusher:error, and closes.
 void CloseWith(belfry::http::WebSocket& wire, Code code, std::string_view why);
+
+// Until a socket has subscribed or resumed, a message may have the positions of all its channels.
+belfry::http::WebSocket::Limits LimitsOf(const config::PusherConfig& app, bool may_resume);
 
 class Socket;
 
@@ -92,11 +99,26 @@ class Socket final : public belfry::http::WebSocket::Handler,
     std::string data;
   };
 
+  // A subscription or a sign-in that waits for the socket's limits. pusher-js would not repeat one
+  // that is refused.
+  struct Delayed {
+    // None: it signs in.
+    std::optional<std::string> channel;
+    std::string data;
+  };
+
   // ---- requests
   void OnText(std::string_view text) override;
   void OnRoom() override { GoOn(); }
   void OnLeave() override;
+  void Submit(Delayed request);
+  void TakeDelayed();
+  Duration DelayOf(const Delayed& request);
+  void Take(const Delayed& request);
+  void EndResuming();
   void OnSubscribe(const Fields& request);
+  // Returns the id of the subscription.
+  uint32_t FollowTerminations(const std::string& user_id);
   // Code: UNAUTHENTICATED, or INVALID_ARGUMENT. The membership is empty unless it is of presence.
   StatusOr<Membership> Authorize(const std::string& name, ChannelType type,
                                  const Fields& request) const;
@@ -124,6 +146,7 @@ class Socket final : public belfry::http::WebSocket::Handler,
   // The listener asks its sockets to leave, one after the other.
   void OnGoAway(ErrorCode /*reason*/) override {}
   void OnClosed(ErrorCode reason) override;
+  bool NeedsOtherNode() const override;
   void Deliver(uint32_t lane, const Event& event, const core::Position& position);
 
   Hall& hall_;
@@ -133,6 +156,14 @@ class Socket final : public belfry::http::WebSocket::Handler,
   const std::string id_;
   reactor::TokenBucket subscribes_;
   reactor::TokenBucket client_events_;
+  std::vector<Delayed> delayed_;
+  // Null until a request is delayed.
+  std::unique_ptr<reactor::Timer> next_delayed_;
+  // When a subscription last began or succeeded.
+  Instant subscribed_at_{};
+  bool may_resume_ = true;
+  // The users that it has joined presence channels as.
+  std::set<std::string> member_ids_;
   // None: it has not signed in.
   std::optional<Membership> user_;
   // The subscription to the user's terminations, until it is in force, and what waits for that.

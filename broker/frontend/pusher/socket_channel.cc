@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "broker/frontend/pusher/occupancy.h"
 #include "broker/frontend/pusher/resume_point.h"
 
 namespace belfry::frontend::pusher {
@@ -22,9 +23,12 @@ std::optional<uint64_t> CountOf(const core::Gap& gap, uint64_t count) {
 }  // namespace
 
 Socket::Channel::Channel(Socket& socket, std::string name, ChannelType type, Membership member)
-    : socket_(socket), name_(std::move(name)), type_(type), member_(std::move(member)) {}
+    : socket_(socket), name_(std::move(name)), type_(type), member_(std::move(member)) {
+  CountSocket(socket_.caller().broker(), *socket_.app_, name_, 1);
+}
 
 Socket::Channel::~Channel() {
+  CountSocket(socket_.caller().broker(), *socket_.app_, name_, -1);
   if (roster_ != nullptr) roster_->Leave(*this);
 }
 
@@ -36,7 +40,7 @@ void Socket::Channel::Begin(const std::optional<Resume>& resume) {
   const std::string topic = EventTopic();
   const bool reports_occupancy = app.Posts("channel_occupied") || app.Posts("channel_vacated");
   if (reports_occupancy && type_.kind != ChannelType::Kind::kUser &&
-      broker.node().interest.SubscribersOf(topic).active == 0) {
+      SocketsOf(broker.node().interest, app, name_) <= 1) {
     socket_.Hint(kOccupiedTopic, name_);
   }
   resumable_ = socket_.resumes_ && app.resume > Duration(0) &&
@@ -48,13 +52,19 @@ void Socket::Channel::Begin(const std::optional<Resume>& resume) {
     oldest_unix_us_ = broker.WallUnixMicros() - window.count();
     // After a gap, the page needs a position that does not bring the gap again.
     start->checkpoints = true;
+    start->wants_caught_up = type_.caches;
   } else {
     start = FirstStart();
     owes_gap_ = resume.has_value();
   }
   SubscribeToEvents(start);
   if (type_.kind == ChannelType::Kind::kPresence) EnterRoster();
-  if (!app.client_events || !type_.takes_client_events()) return;
+  FollowClientEvents();
+}
+
+void Socket::Channel::FollowClientEvents() {
+  // Without the setting, no socket sends any.
+  if (!socket_.app_->client_events || !type_.takes_client_events() || client_events_ != 0) return;
   client_events_ = Subscribe(Topic(Area::kClient), std::nullopt);
   awaits_client_events_ = true;
 }
@@ -87,8 +97,13 @@ void Socket::Channel::Drop(uint32_t& subscription) {
 }
 
 void Socket::Channel::SkipTo(std::optional<core::ReplayStart> start, core::GapCause cause) {
-  skipping_ = true;
   SendGap(kGapEvent, cause, std::nullopt);
+  if (type_.caches) cache_ = Cache::kStale;
+  Resubscribe(std::move(start));
+}
+
+void Socket::Channel::Resubscribe(std::optional<core::ReplayStart> start) {
+  skipping_ = true;
   socket_.Later([&socket = socket_, id = events_, start = std::move(start)] {
     const auto found = socket.by_subscription_.find(id);
     if (found == socket.by_subscription_.end() || socket.ended()) return;
@@ -124,6 +139,7 @@ void Socket::Channel::OnEventsInForce(const core::SubscribeResult& result) {
     SendPosition(PositionText(result.as_of));
   } else if (!start_ || start_ == At::kLastN) {
     SendPosition("");
+    if (start_ && resumable_) position_of_miss_ = PositionText(result.as_of);
   }
 }
 
@@ -135,6 +151,7 @@ void Socket::Channel::Confirm() {
 
 void Socket::Channel::Succeed() {
   state_ = State::kSubscribed;
+  socket_.subscribed_at_ = socket_.caller().broker().now();
   Confirm();
   SendHeld();
   TellCacheMiss();
@@ -217,7 +234,8 @@ void Socket::Channel::OnEvent(const Event& event, const core::Position& position
   if (skipping_) return;
   if (event.time_unix_us < oldest_unix_us_) {
     const core::ReplayStart recent = {.at = At::kTime,
-                                      .value = static_cast<uint64_t>(oldest_unix_us_)};
+                                      .value = static_cast<uint64_t>(oldest_unix_us_),
+                                      .wants_caught_up = type_.caches};
     return SkipTo(recent, core::GapCause::kRetention);
   }
   // Later events may have older times, by the clock of another node.
@@ -238,7 +256,10 @@ void Socket::Channel::OnAttached(const core::TopicAttached& attached) {
   if (attached.checkpoint != nullptr && told_.epoch == 0) {
     SendPosition(PositionText(attached.checkpoint->as_of));
   }
+  if (attached.caught_up && cache_ == Cache::kStale) return Resubscribe(FirstStart());
   if (!attached.caught_up || cache_ != Cache::kAwaited) return;
+  // The topic has no log yet.
+  if (told_.epoch == 0) SendPosition(position_of_miss_);
   cache_ = Cache::kMissed;
   TellCacheMiss();
 }
@@ -254,6 +275,7 @@ void Socket::Channel::TellCacheMiss() {
 void Socket::Channel::OnGap(const core::Gap& gap) {
   // A cache channel promises only the last event that is still there.
   if (skipping_ || cache_ == Cache::kAwaited) return;
+  if (type_.caches) cache_ = Cache::kStale;
   SendGap(kGapEvent, gap.cause, CountOf(gap, gap.count));
 }
 

@@ -31,6 +31,8 @@ class Socket::Channel final : private Roster::Occupant {
 
   // None: the client has not had this channel before.
   void Begin(const std::optional<Resume>& resume);
+  // As pusher.client_events says now.
+  void FollowClientEvents();
   // The client subscribes again.
   void Confirm();
   // Before it is destroyed while its socket lives on.
@@ -53,8 +55,9 @@ class Socket::Channel final : private Roster::Occupant {
 
  private:
   enum class State : uint8_t { kSubscribing, kJoining, kSubscribed, kRefused };
-  // Of a cache channel that begins with its last event.
-  enum class Cache : uint8_t { kSettled, kAwaited, kMissed };
+  // Of a cache channel. kAwaited: it begins with its last event. kStale: it has resumed behind a
+  // gap, and has had no event since.
+  enum class Cache : uint8_t { kSettled, kAwaited, kMissed, kStale };
   using At = core::ReplayStart::At;
 
   std::string Topic(Area area) const { return TopicOf(socket_.app_->id, area, name_); }
@@ -67,6 +70,7 @@ class Socket::Channel final : private Roster::Occupant {
   void OnEventsInForce(const core::SubscribeResult& result);
   // Leaves out what it has not delivered, behind a gap. In a later turn.
   void SkipTo(std::optional<core::ReplayStart> start, core::GapCause cause);
+  void Resubscribe(std::optional<core::ReplayStart> start);
   void EnterRoster();
   void Succeed();
   // Behind `subscription_succeeded`, in whose callback many pages bind their handlers.
@@ -105,6 +109,8 @@ class Socket::Channel final : private Roster::Occupant {
   std::optional<uint32_t> lane_;
   // What the client takes for its next event.
   core::Position told_;
+  // Where a cache channel resumes if it has no event.
+  std::string position_of_miss_;
   // The client gets no older events.
   int64_t oldest_unix_us_ = 0;
   // Frames that wait for kSubscribed.

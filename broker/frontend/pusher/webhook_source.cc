@@ -3,82 +3,138 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
-#include "broker/frontend/pusher/channel_facts.h"
+#include "broker/frontend/pusher/channel.h"
 #include "broker/frontend/pusher/event.h"
 #include "broker/frontend/pusher/json.h"
+#include "broker/frontend/pusher/occupancy.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::pusher {
+namespace {
 
-WebhookSource::WebhookSource(core::Broker& broker, WebhookQueue& queue)
+// For each of the two walks.
+constexpr size_t kChecksPerTick = 20'000;
+
+// Empty: the topic has the members of no channel.
+std::string_view ChannelOfMembers(std::string_view topic) {
+  const std::optional<TopicParts> parts = PartsOf(topic);
+  return parts && ChannelType::Of(parts->rest) ? parts->rest : std::string_view();
+}
+
+}  // namespace
+
+WebhookSource::WebhookSource(core::Broker& broker, std::shared_ptr<const App> app,
+                             Observer& observer)
     : broker_(broker),
-      queue_(queue),
-      app_(queue.app().id),
-      follows_occupancy_(queue.app().Posts("channel_occupied") ||
-                         queue.app().Posts("channel_vacated")),
+      app_(std::move(app)),
+      observer_(observer),
+      follows_occupancy_(app_->Posts("channel_occupied") || app_->Posts("channel_vacated")),
       session_(broker.OpenInternal(*this, {})) {
   uint32_t id = 0;
   const auto subscribe = [&](FilterKind kind, Area area, std::string_view rest) {
-    session_->Subscribe(++id, {kind, TopicOf(app_, area, rest)}, core::OverflowPolicy::kDropOldest);
+    session_->Subscribe(++id, {kind, TopicOf(app_->id, area, rest)},
+                        core::OverflowPolicy::kDropOldest);
   };
-  if (queue.app().Posts("client_event")) subscribe(FilterKind::kWildcard, Area::kClient, ">");
+  if (app_->Posts("client_event")) subscribe(FilterKind::kWildcard, Area::kClient, ">");
   subscribe(FilterKind::kLiteral, Area::kControl, kCacheMissTopic);
   FollowMembers();
   if (!follows_occupancy_) return;
   subscribe(FilterKind::kLiteral, Area::kControl, kOccupiedTopic);
   for (size_t part = 0; part < core::InterestTable::kParts; ++part) {
-    for (std::string& channel : OccupiedChannels(broker.node().interest, part, app_)) {
+    for (std::string& channel : OccupiedChannels(broker.node().interest, part, *app_)) {
       occupied_.try_emplace(std::move(channel));
     }
   }
 }
 
 void WebhookSource::FollowMembers() {
-  if (!queue_.app().Posts("member_added") && !queue_.app().Posts("member_removed")) return;
-  const std::string filter = TopicOf(app_, Area::kMembers, ">");
+  if (!app_->Posts("member_added") && !app_->Posts("member_removed")) return;
+  const std::string filter = TopicOf(app_->id, Area::kMembers, ">");
+  knew_members_ = false;
   members_.emplace(broker_, FilterView{FilterKind::kWildcard, filter},
                    static_cast<MemberMirror::Observer&>(*this));
 }
 
-void WebhookSource::Tick() {
+bool WebhookSource::Tick() {
   if (std::exchange(has_failed_, false)) FollowMembers();
-  if (!follows_occupancy_) return;
-  const size_t part = next_part_++ % core::InterestTable::kParts;
-  for (std::string& channel : OccupiedChannels(broker_.node().interest, part, app_)) {
-    Occupy(std::move(channel));
+  if (follows_occupancy_) {
+    FindOccupied();
+    FindVacated();
   }
-  FindVacated();
+  return knows_members() && !std::exchange(knew_members_, true);
 }
 
-void WebhookSource::Occupy(std::string channel) {
-  const auto [at, is_new] = occupied_.insert_or_assign(std::move(channel), std::nullopt);
-  if (is_new) queue_.Add("channel_occupied", at->first);
+void WebhookSource::TellPresent() {
+  for (const auto& [channel, vacant_since] : occupied_) {
+    if (!vacant_since) observer_.OnState(channel, "", true);
+  }
+  if (!knows_members()) return;
+  for (const auto& [topic, members] : members_->topics()) {
+    for (const auto& [user_id, member] : members) OnMemberAdded(topic, user_id, member);
+  }
+}
+
+void WebhookSource::TellIfAbsent(std::string_view channel, std::string_view user_id) {
+  if (user_id.empty()) {
+    occupied_.try_emplace(std::string(channel), broker_.now());
+  } else if (knows_members() &&
+             !members_->Of(TopicOf(app_->id, Area::kMembers, channel)).contains(user_id)) {
+    observer_.OnState(channel, user_id, false);
+  }
+}
+
+void WebhookSource::Occupy(std::string_view channel) {
+  occupied_.insert_or_assign(std::string(channel), std::nullopt);
+  observer_.OnState(channel, "", true);
+}
+
+void WebhookSource::FindOccupied() {
+  constexpr size_t kParts = core::InterestTable::kParts;
+  for (size_t parts = 0, checks = 0; parts < kParts && checks < kChecksPerTick; ++parts) {
+    for (const auto& channel : OccupiedChannels(broker_.node().interest, next_part_, *app_)) {
+      ++checks;
+      if (!occupied_.contains(channel)) Occupy(channel);
+    }
+    next_part_ = (next_part_ + 1) % kParts;
+  }
 }
 
 void WebhookSource::FindVacated() {
-  constexpr size_t kChecksPerTick = 20'000;
   // A page that is reloaded is back by then.
   constexpr Duration kVacantFor = std::chrono::milliseconds(1900);
+  // Longer than the members of a crashed node remain.
+  constexpr Duration kMembersPatience = std::chrono::seconds(40);
   const Instant now = broker_.now();
   auto next = occupied_.upper_bound(checked_through_);
   for (size_t checks = 0; checks < kChecksPerTick && next != occupied_.end(); ++checks) {
     const auto at = next++;
     auto& [channel, vacant_since] = *at;
     checked_through_ = channel;
-    const std::string topic = EventTopicOf(app_, channel, *ChannelType::Of(channel));
-    if (broker_.node().interest.SubscribersOf(topic).active != 0) {
-      vacant_since.reset();
+    if (SocketsOf(broker_.node().interest, *app_, channel) != 0) {
+      if (vacant_since) Occupy(channel);
     } else if (!vacant_since) {
       vacant_since = now;
-    } else if (now - *vacant_since >= kVacantFor) {
-      queue_.Add("channel_vacated", channel);
+    } else if (now - *vacant_since >= (AwaitsMembers(channel) ? kMembersPatience : kVacantFor)) {
+      observer_.OnState(channel, "", false);
       occupied_.erase(at);
     }
   }
   if (next == occupied_.end()) checked_through_.clear();
+}
+
+bool WebhookSource::IsOfSocket(const MemberMirror::Member& member) const {
+  return member.holders.find("." + app_->login->identity().user) != std::string::npos;
+}
+
+bool WebhookSource::AwaitsMembers(std::string_view channel) const {
+  if (!members_ || !channel.starts_with("presence-")) return false;
+  return !knew_members_ ||
+         std::ranges::any_of(members_->Of(TopicOf(app_->id, Area::kMembers, channel)),
+                             [this](const auto& one) { return IsOfSocket(one.second); });
 }
 
 void WebhookSource::OnRecord(Ref<const core::Record> record) {
@@ -91,34 +147,32 @@ void WebhookSource::OnRecord(Ref<const core::Record> record) {
     std::string more = fmt::format(R"(,"event":{},"data":{},"socket_id":{})", Quote(headers.name),
                                    Quote(message.payload), Quote(headers.except));
     if (!headers.user.empty()) more += R"(,"user_id":)" + Quote(headers.user);
-    queue_.Add("client_event", parts->rest, more);
+    observer_.OnEvent("client_event", parts->rest, more);
   } else if (!ChannelType::Of(message.payload)) {
     // No socket has sent it.
-  } else if (parts->rest == kOccupiedTopic) {
-    Occupy(std::string(message.payload));
-  } else {
-    queue_.Add("cache_miss", message.payload);
+  } else if (parts->rest != kOccupiedTopic) {
+    observer_.OnEvent("cache_miss", message.payload, "");
+  } else if (!message.payload.starts_with(kUserChannelPrefix)) {
+    Occupy(message.payload);
   }
 }
 
 void WebhookSource::SendGap(uint32_t /*lane*/, const core::Gap& gap) {
-  queue_.app().state->webhook_events_lost += gap.count;
+  app_->state->webhook_events_lost += gap.count;
 }
 
 void WebhookSource::OnMemberAdded(std::string_view topic, std::string_view user_id,
-                                  const MemberMirror::Member& /*member*/) {
-  AddMemberEvent("member_added", topic, user_id);
+                                  const MemberMirror::Member& member) {
+  const std::string_view channel = ChannelOfMembers(topic);
+  if (channel.empty()) return;
+  // The socket's hint may still be on its way, or the member may have outlived its socket.
+  if (follows_occupancy_ && IsOfSocket(member)) Occupy(channel);
+  observer_.OnState(channel, user_id, true);
 }
 
 void WebhookSource::OnMemberRemoved(std::string_view topic, std::string_view user_id) {
-  AddMemberEvent("member_removed", topic, user_id);
-}
-
-void WebhookSource::AddMemberEvent(std::string_view name, std::string_view topic,
-                                   std::string_view user_id) {
-  if (const std::optional<TopicParts> parts = PartsOf(topic)) {
-    queue_.Add(name, parts->rest, R"(,"user_id":)" + Quote(user_id));
-  }
+  const std::string_view channel = ChannelOfMembers(topic);
+  if (!channel.empty()) observer_.OnState(channel, user_id, false);
 }
 
 }  // namespace belfry::frontend::pusher

@@ -38,6 +38,17 @@ int Retry() {
   return std::uniform_int_distribution<int>(kRetryMin, kRetryMax)(random);
 }
 
+Response StreamHead() {
+  return {.type = "text/event-stream; charset=utf-8",
+          .headers = {{"cache-control", "no-cache, no-transform"},
+                      // nginx would gather the events.
+                      {"x-accel-buffering", "no"}}};
+}
+
+std::string LastLines(ErrorCode why) {
+  return fmt::format(": {}\nretry: {}\n", ErrorCodeName(why), Retry());
+}
+
 std::string EventOf(const core::Gap& gap) {
   return fmt::format("event: gap\ndata: {}\n\n", ToText(JsonOf(gap)));
 }
@@ -242,10 +253,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
   // ---- events
 
   Response Head(bool is_seamless) const {
-    Response response = {.type = "text/event-stream; charset=utf-8",
-                         .headers = {{"cache-control", "no-cache, no-transform"},
-                                     // nginx would gather the events.
-                                     {"x-accel-buffering", "no"}}};
+    Response response = StreamHead();
     request_.format->AddHeaders(is_seamless, response);
     return response;
   }
@@ -331,6 +339,12 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     position_.OnGap(lane, gap);
     asker_.Stream(EventOf(gap));
   }
+  bool NeedsOtherNode() const override {
+    return Subscriber::NeedsOtherNode() ||
+           std::ranges::any_of(request_.members, [this](const api::Members::Member& member) {
+             return OthersMayReach({FilterKind::kLiteral, member.topic});
+           });
+  }
   void OnIdle() override {
     BeginResponse();
     if (members_) members_->Tick();
@@ -338,13 +352,12 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     asker_.Stream(":\n");
   }
   void OnClosed(ErrorCode reason) override {
+    if (stage_ != Stage::kOpen && is_cut_off()) return SendElsewhere(asker_, reason);
     if (stage_ != Stage::kOpen) {
       return asker_.Answer(
           ResponseOf(reason, reason == ErrorCode::kPermissionDenied ? denial_ : std::string()));
     }
-    if (reason != ErrorCode::kNone) {
-      asker_.Stream(fmt::format(": {}\nretry: {}\n", ErrorCodeName(reason), Retry()));
-    }
+    if (reason != ErrorCode::kNone) asker_.Stream(LastLines(reason));
     asker_.EndStream();
   }
 
@@ -393,6 +406,12 @@ std::string_view LastEventId(const Request& request, const Query& query) {
     if (id.empty()) id = query.Find(name).value_or("");
   }
   return id;
+}
+
+void SendElsewhere(Asker& asker, ErrorCode why) {
+  asker.BeginStream(StreamHead());
+  asker.Stream(LastLines(why));
+  asker.EndStream();
 }
 
 std::unique_ptr<Exchange> BeginEvents(Asker& asker, StreamRequest request) {

@@ -65,6 +65,10 @@ struct StreamRequest {
 // The id after which the client wants to continue. Empty: it has none.
 std::string_view LastEventId(const Request& request, const Query& query);
 
+// Answers with a stream that ends at once. Browsers come back after that, but not after an error
+// status.
+void SendElsewhere(Asker& asker, ErrorCode why);
+
 // Null: it was answered at once.
 std::unique_ptr<Exchange> BeginEvents(Asker& asker, StreamRequest request);
 

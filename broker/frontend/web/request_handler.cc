@@ -9,6 +9,7 @@
 
 #include "broker/api/login_attempt.h"
 #include "broker/frontend/pusher/service.h"
+#include "broker/frontend/web/event_stream.h"
 #include "broker/frontend/web/fetch.h"
 #include "broker/frontend/web/groups.h"
 #include "broker/frontend/web/mercure/hub.h"
@@ -28,6 +29,14 @@ using belfry::http::Responder;
 std::string RefusalOf(const SenderPage& page) {
   if (page.trust != SenderPage::Trust::kNone) return "";
   return fmt::format("the origin {} is not allowed on this node; add it to web.origins", page.site);
+}
+
+// A client behind a proxy cannot choose another node, so a drained node serves its requests.
+ErrorCode WhyClosedTo(const Request& request, const WebContext& context) {
+  const ErrorCode closed = context.shared.closed;
+  const bool is_served =
+      closed == ErrorCode::kNodeDrained && (context.behind_proxy || request.is_forwarded());
+  return is_served ? ErrorCode::kNone : closed;
 }
 
 // What the requests of a connection share.
@@ -91,6 +100,8 @@ class RequestHandler final : public belfry::http::Handler, private Asker {
   void OnLogin(const Result& result);
   Status DecodeBody();
   void Route();
+  // True: the request for an event stream is answered, and the client has to go elsewhere.
+  bool RefusesStream();
 
   api::Caller& caller() override { return *caller_; }
   reactor::Reactor& reactor() override { return client_.connection.reactor(); }
@@ -114,14 +125,16 @@ class RequestHandler final : public belfry::http::Handler, private Asker {
 std::unique_ptr<belfry::http::Handler> Client::Make(Request request, Responder& responder) {
   if (context.pusher != nullptr && context.pusher->Takes(request)) {
     std::string refusal = RefusalOf(SenderOf(request, connection.peer().loopback, context));
-    return context.pusher->Handle(
-        {std::move(request), responder, connection, std::move(refusal), [this] { JoinIntake(); }});
+    const ErrorCode closed = WhyClosedTo(request, context);
+    return context.pusher->Handle({std::move(request), responder, connection, std::move(refusal),
+                                   closed, [this] { JoinIntake(); },
+                                   [this] { return context.refuses_browser(connection.peer()); }});
   }
   return std::make_unique<RequestHandler>(*this, std::move(request), responder);
 }
 
 void RequestHandler::Begin() {
-  if (const ErrorCode closed = client_.context.shared.closed; closed != ErrorCode::kNone) {
+  if (const ErrorCode closed = WhyClosedTo(request_, client_.context); closed != ErrorCode::kNone) {
     return Answer(ResponseOf(closed));
   }
   if (const std::string refusal = RefusalOf(page_); !refusal.empty()) {
@@ -206,6 +219,8 @@ void RequestHandler::Route() {
     return;
   }
   const std::string_view path = request_.path();
+  const bool is_stream = path == "/subscribe" || path == mercure::kPath;
+  if (is_stream && request_.method != "POST" && RefusesStream()) return;
   if (mercure::IsHubPath(path)) {
     if (request_.method == "POST") client_.JoinIntake();
     exchange_ = mercure::Answer(*this, request_, *query);
@@ -237,6 +252,22 @@ void RequestHandler::Route() {
   } else {
     exchange_ = Fetch(*this, *query);
   }
+}
+
+bool RequestHandler::RefusesStream() {
+  if (const ErrorCode closed = client_.context.shared.closed; closed != ErrorCode::kNone) {
+    SendElsewhere(*this, closed);
+    return true;
+  }
+  if (!client_.context.refuses_browser(client_.connection.peer())) return false;
+  if (request_.Header("accept").find("text/event-stream") != std::string_view::npos) {
+    SendElsewhere(*this, ErrorCode::kRateLimited);
+    return true;
+  }
+  Response full = Response::Refusal(503, "this node is full; try later, or another node");
+  full.headers.emplace_back("retry-after", "5");
+  Answer(std::move(full));
+  return true;
 }
 
 mercure::Token RequestHandler::SentToken() const {

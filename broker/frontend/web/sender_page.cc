@@ -15,9 +15,18 @@ std::string_view HostOf(std::string_view origin) {
   return scheme == std::string_view::npos ? origin : origin.substr(scheme + 3);
 }
 
+// Of an origin or a host. React Native writes the default port, as pusher-js has it in its URL.
+std::string_view WithoutDefaultPort(std::string_view site) {
+  const bool may_be_443 = site.ends_with(":443") && !site.starts_with("http://");
+  const bool may_be_80 = site.ends_with(":80") && !site.starts_with("https://");
+  return may_be_443 || may_be_80 ? site.substr(0, site.rfind(':')) : site;
+}
+
 // The port of a page on localhost says nothing about the host of this node.
 bool NamesHost(std::string_view allowed, std::string_view host) {
-  return !allowed.ends_with(":*") && config::OriginMatches(HostOf(allowed), host);
+  return !allowed.ends_with(":*") &&
+         (config::OriginMatches(HostOf(allowed), host) ||
+          config::OriginMatches(HostOf(allowed), WithoutDefaultPort(host)));
 }
 
 }  // namespace
@@ -45,7 +54,7 @@ SenderPage SenderOf(const Request& request, bool loopback, const WebContext& con
   const bool is_own =
       HostOf(origin) == host && !is_named && (!context.has_tls || origin.starts_with("https://"));
   const bool is_known = is_own || has([origin](const std::string& each) {
-                          return config::OriginMatches(each, origin);
+                          return config::OriginMatches(each, WithoutDefaultPort(origin));
                         });
   return {is_known ? Trust::kFull : of_others, origin};
 }

@@ -26,6 +26,9 @@ struct WebContext {
   std::vector<std::string> origins{};
   // Clients connect by TLS.
   bool has_tls = false;
+  bool behind_proxy = false;
+  // The node has no room for this client's WebSocket or event stream. Thread-safe.
+  std::function<bool(const rpc::PeerInfo&)> refuses_browser = [](const auto&) { return false; };
   // Null: the listener has none (tests).
   pusher::Service* pusher = nullptr;
 };

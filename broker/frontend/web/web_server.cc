@@ -14,10 +14,11 @@ namespace {
 
 using belfry::http::RequestBuilder;
 
-stream::Server::Options WithFullText(stream::Server::Options options) {
+stream::Server::Options WithLimits(stream::Server::Options options) {
   options.full =
       "HTTP/1.1 503 Service Unavailable\r\ncontent-type: text/plain\r\ncontent-length: 46\r\n"
       "retry-after: 5\r\nconnection: close\r\n\r\nthis node is full; try later, or another node\n";
+  options.has_reserve = true;
   return options;
 }
 
@@ -31,7 +32,7 @@ rpc::ConnectionLimits Http2Limits() {
 WebServer::WebServer(stream::Server::Options options, const WebContext& context)
     : tls_failures_(context.shared.log, context.shared.clock),
       http2_limits_(Http2Limits()),
-      server_(WithFullText(std::move(options)), context.shared.reactors, *this) {
+      server_(WithLimits(std::move(options)), context.shared.reactors, *this) {
   for (reactor::Reactor* const reactor : context.shared.reactors) {
     connection_contexts_.push_back(
         {{context.body_bytes_max, std::bind_front(&OpenClient, std::cref(context))},

@@ -10,6 +10,7 @@
 #include "broker/core/node_news.h"
 #include "broker/core/replay/store_succession.h"
 #include "common/check.h"
+#include "common/topic/channel.h"
 
 namespace belfry::replicas {
 namespace {
@@ -149,6 +150,17 @@ bool SharedLogs::Reaches(std::string_view topic) const {
   if (!own_.Find(topic).replay) return true;
   RemoteLog* const log = LogOf(topic);
   return log != nullptr && log->requests().reached();
+}
+
+bool SharedLogs::OthersMayReach(FilterView filter) const {
+  const auto is_cut_off = [bits = cut_off_from_.load()](uint64_t replicas) {
+    return (bits >> replicas & 1) != 0;
+  };
+  if (filter.kind != FilterKind::kLiteral) {
+    return std::ranges::any_of(own_.PlacementOf(filter).replicas, is_cut_off);
+  }
+  return !IsHidden(filter.text) && is_cut_off(own_.Find(filter.text).replicas) &&
+         !Reaches(filter.text);
 }
 
 uint64_t SharedLogs::TenureOf(std::string_view topic) const {
@@ -406,6 +418,15 @@ void SharedLogs::WatchReach(Instant now) {
   } else if (!unreached_since_) {
     unreached_since_ = now;
   }
+  uint32_t cut_off_from = 0;
+  for (const uint64_t replicas : all_replicas_.second) {
+    if (!unreached_since_) break;
+    const auto servers = ServersOf({replicas});
+    const auto away = static_cast<size_t>(
+        std::ranges::count_if(servers, [](const auto& server) { return server.second.empty(); }));
+    if (away > (replicas == 1 ? servers.size() / 2 : 0)) cut_off_from |= 1U << replicas;
+  }
+  cut_off_from_ = cut_off_from;
   node_.partitioned = unreached_since_ && now - *unreached_since_ >= kPartitionedAfter;
 }
 

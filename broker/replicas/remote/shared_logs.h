@@ -62,6 +62,7 @@ class SharedLogs final : public core::ReplayCatalog,
   std::string_view OwnerOf(std::string_view topic) const override;
   std::string_view KeeperOf(std::string_view topic) const override;
   bool Reaches(std::string_view topic) const override;
+  bool OthersMayReach(FilterView filter) const override;
   uint64_t TenureOf(std::string_view topic) const override;
   bool IsDecided(std::string_view topic) const override { return own_.IsDecided(topic); }
   Placement PlacementOf(FilterView filter) const override { return own_.PlacementOf(filter); }
@@ -190,6 +191,8 @@ class SharedLogs final : public core::ReplayCatalog,
   // The numbers of replicas of all topics, as of this version().
   std::pair<uint64_t, std::set<uint64_t>> all_replicas_{};
   std::optional<Instant> unreached_since_;
+  // Bit N: OthersMayReach holds for some topics with N replicas.
+  std::atomic<uint32_t> cut_off_from_{0};
   mutable bool listings_to_repeat_ = false;
   Instant repeated_at_{};
   Duration repeat_after_{0};

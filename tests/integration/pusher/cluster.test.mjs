@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Stage, eventually } from "../node/support.mjs";
-import { Browser, Numbers, Socket, becomes, range, resumeScriptOf } from "./clients.mjs";
+import { Browser, Numbers, Socket, becomes, memberOf, range, resumeScriptOf } from "./clients.mjs";
 import { Balancer, startCluster } from "./nodes.mjs";
 
 const stage = new Stage();
 let nodes, resume;
 before(async () => {
-  nodes = await startCluster(stage, { sets: ["session.drain_window=4s"] });
+  nodes = await startCluster(stage, { sets: ["session.drain_window=4s", "security.insecure=true"] });
   resume = await resumeScriptOf(nodes[0]);
 });
 after(() => stage.end());
@@ -41,6 +41,21 @@ test("of members who join at once on all nodes, each sees all", async () => {
   const users = range(10, 28).map((number) => `user-${number}`);
   const channels = await Promise.all(users.map((user, index) => new Browser(nodes[index % 3], { user }).subscribe("presence-rush")));
   await becomes(() => channels.map((channel) => [channel.ids(), channel.members.count]), users.map(() => [users, users.length]));
+});
+
+test("many rooms are listed with their user counts, and all sockets are counted", async () => {
+  const { connections } = await nodes[0].get("/connections");
+  const sockets = await Promise.all(nodes.map((node) => Socket.connect(node)));
+  const rooms = range(0, 60).map((number) => `presence-many.${number}`);
+  for (const [index, socket] of sockets.entries()) {
+    for (const room of rooms.slice(index * 20)) await socket.subscribe(room, memberOf(`user-${index}`));
+  }
+  const channels = Object.fromEntries(rooms.map((room, index) => [room, { user_count: Math.floor(index / 20) + 1 }]));
+  await onAllNodes((node) => node.get("/channels", { filter_by_prefix: "presence-many.", info: "user_count" }), { channels });
+  await onAllNodes((node) => node.get("/connections"), { connections: connections + 3 });
+  await nodes[0].server().terminateUserConnections("user-2");
+  assert.equal(await sockets[2].closed(), 4009);
+  await sockets[1].ping();
 });
 
 test("client events, events to users and terminations cross nodes", async () => {
@@ -99,4 +114,16 @@ test("a drain closes sockets one after the other with 4200, and they miss nothin
   for (const channel of channels) await numbers.arriveAt(channel);
   await becomes(() => channels.map((channel) => channel.ids()), users.map(() => users));
   await assert.rejects(Socket.connect(nodes[2]), /503/);
+  assert.equal((await fetch(`${nodes[2].url}/up`)).status, 503);
+
+  // Clients behind a proxy cannot choose another node.
+  const headers = { "x-forwarded-for": "192.0.2.1" };
+  assert.equal(await (await Socket.connect(nodes[2], { headers })).closed(), 4100);
+  const body = JSON.stringify({ name: "late", channel: "presence-drain", data: "1" });
+  const query = nodes[2].server().createSignedQueryString({ method: "POST", path: "/apps/shop/events", body });
+  assert.equal((await fetch(`${nodes[2].url}/apps/shop/events?${query}`, { method: "POST", body, headers })).status, 200);
+  await becomes(() => channels[0].all("late"), [1]);
+  const stream = await fetch(`${nodes[2].url}/subscribe?topic=news`, { headers });
+  assert.deepEqual([stream.status, (await stream.text()).includes("retry: ")], [200, true]);
+  assert.equal((await fetch(`${nodes[2].url}/publish?topic=news`, { method: "POST", body: "x", headers })).status, 200);
 });

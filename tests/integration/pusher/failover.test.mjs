@@ -70,6 +70,8 @@ test("after a kill, members are exact, browsers resume, and webhooks are posted 
   const members = ["ann", "moves", "two-tabs"];
   await becomes(() => Promise.all([...staying.map((channel) => channel.ids()), ...survivors.map((node) => node.users(ROOM))]), Array(5).fill(members));
   await postsOnce(survivors, receiver);
+  const lastOf = (user) => receiver.names(ROOM).findLast((name) => name.endsWith(` ${user}`))?.split(" ")[0];
+  await becomes(() => [...members, "stays-away"].map(lastOf), [...Array(3).fill("member_added"), "member_removed"]);
 
   // The sockets of the killed node hold nobody.
   for (const channel of staying.slice(1)) channel.pusher.unsubscribe(ROOM);

@@ -2,7 +2,7 @@
 // The protocol on raw frames: what the mobile clients rely on, refusals, and the limits of a socket.
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { Stage } from "../node/support.mjs";
+import { Stage, eventually } from "../node/support.mjs";
 import { SUCCEEDED, Socket, becomes, memberOf, range } from "./clients.mjs";
 import { Node, SHOP, appOf, stageOf, topicsOf } from "./nodes.mjs";
 
@@ -325,12 +325,25 @@ describe("one node", () => {
     await socket.subscribe("c");
   });
 
-  test("pusher.subscribes_per_second also counts wrong signatures", async () => {
+  test("pusher.subscribes_per_second also counts wrong signatures, and a flood ends the socket", async () => {
     const socket = await open({ app: TIGHT });
     for (let count = 0; count < 100; ++count) socket.send("pusher:subscribe", { channel: "private-a", auth: "tight-key:0" });
-    await socket.ping();
+    assert.equal(await socket.closed(), 4100);
     const statuses = socket.all("pusher:subscription_error").map((data) => JSON.parse(data).status);
-    assert.deepEqual([statuses.length, statuses.slice(0, 4), statuses.includes(429)], [100, Array(4).fill(401), true]);
+    assert.deepEqual([statuses.slice(0, 4), statuses.length < 50], [Array(4).fill(401), true]);
+  });
+
+  test("subscriptions and sign-ins beyond the rate wait their turn, unless they are withdrawn", async () => {
+    const socket = await open({ app: TIGHT });
+    for (const channel of ["a", "b", "c", "d", "e"]) {
+      socket.send("pusher:subscribe", { channel });
+      socket.send("pusher:unsubscribe", { channel });
+    }
+    await socket.signIn({ id: "ann" });
+    socket.send("pusher:subscribe", { channel: "f" });
+    await eventually("f is subscribed", () => socket.frames.some(({ channel }) => channel === "f"));
+    assert.deepEqual([socket.all("pusher:subscription_error"), socket.all("pusher:error")], [[], []]);
+    assert.deepEqual(await node.get("/channels/e", {}, TIGHT), { occupied: false });
   });
 
   test("pusher.client_events_per_second: an event is either delivered or refused with 4301", async () => {

@@ -35,7 +35,7 @@ const table = (name, values) =>
   `[[${name}]]\n${Object.entries(values).map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`).join("")}`;
 
 export class Node {
-  // `tables`: { apps, topics, users }. The first app is the one that clients use unless they name another.
+  // `tables`: { apps, topics, users, webhooks }. The first app is the one that clients use unless they name another.
   static async start(stage, { id = "a", sets = [], flags = [], ...tables } = {}) {
     const node = Object.assign(new Node(), { stage, id });
     node.configure(tables);
@@ -53,15 +53,16 @@ export class Node {
     return node;
   }
 
-  configure({ apps = [SHOP], topics = apps.flatMap(topicsOf), users = [] }) {
+  configure({ apps = [SHOP], topics = apps.flatMap(topicsOf), users = [], webhooks = [] }) {
     const write = (name, content) => {
       const path = join(this.stage.folder, name);
       writeFileSync(`${path}.new`, content, { mode: 0o600 });
       renameSync(`${path}.new`, path);
       return path;
     };
-    const pushers = apps.map(({ secret, ...app }) => ({ ...app, secret_file: write(`${this.id}-${app.id}.secret`, `${secret}\n`) }));
-    const tables = Object.entries({ pusher: pushers, topics, users }).flatMap(([name, rows]) => rows.map((row) => table(name, row)));
+    const pushers = apps.map(({ secret, old, ...app }) => ({ ...app, secret_file: write(`${this.id}-${app.id}.secret`, `${secret}\n`),
+      ...(old && { old_secret_file: write(`${this.id}-${app.id}.old`, old) }) }));
+    const tables = Object.entries({ pusher: pushers, topics, users, webhooks }).flatMap(([name, rows]) => rows.map((row) => table(name, row)));
     write(`${this.id}.toml`, `[node]\n${tables.join("")}`);
     this.app = apps[0];
   }
@@ -156,7 +157,7 @@ export class Balancer {
 export class Receiver {
   // Of all requests: { url, headers, rawBody, status }.
   requests = [];
-  // The status for a request; 0 breaks the connection.
+  // The status for a request's body; 0 breaks the connection.
   answer = () => 200;
 
   static async start(stage) {
@@ -164,7 +165,7 @@ export class Receiver {
     const server = createHttpServer(async (request, response) => {
       const rawBody = await text(request).catch(() => undefined);
       if (rawBody === undefined) return;
-      const status = receiver.answer();
+      const status = receiver.answer(rawBody);
       receiver.requests.push({ url: request.url, headers: request.headers, rawBody, status });
       if (status === 0) request.socket.destroy();
       else response.writeHead(status, { location: "/elsewhere" }).end();
@@ -178,6 +179,10 @@ export class Receiver {
   events(channel) {
     const accepted = this.requests.filter(({ status }) => status >= 200 && status < 300);
     return accepted.flatMap(({ rawBody }) => JSON.parse(rawBody).events).filter((event) => event.channel === channel);
+  }
+
+  names(channel) {
+    return this.events(channel).map(({ name, user_id: user }) => (user ? `${name} ${user}` : name));
   }
 
   gets(channel, name, patience) {

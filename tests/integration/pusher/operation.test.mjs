@@ -27,6 +27,31 @@ test("a reload changes the secret and the limits of sockets that stay connected"
   assert.match((await socket.next("pusher:error")).data.message, /client_events/);
 });
 
+test("two secrets are valid during a rotation, and client events reach earlier sockets", async (t) => {
+  const node = await Node.start(stageOf(t), { apps: [{ ...SHOP, client_events: false }] });
+  const earlier = await Socket.connect(node);
+  await earlier.subscribe("private-a");
+  assert.ok(await node.reload({ apps: [{ ...SHOP, secret: "another-secret", old: SHOP.secret }] }));
+  for (const app of [SHOP, node.app]) {
+    const socket = await Socket.connect(node, { app });
+    await socket.subscribe("private-a");
+    await socket.server.trigger("private-a", "e", "");
+    socket.send("client-e", {}, "private-a");
+    await earlier.next("client-e");
+  }
+  await assert.rejects(node.server({ ...SHOP, secret: "wrong" }).trigger("a", "e", ""), { status: 401 });
+  assert.deepEqual(await (await fetch(`${node.url}/up`)).json(), { health: "OK" });
+});
+
+test("a refused origin is in the log, and a refused subscription in belfry why", async (t) => {
+  const node = await Node.start(stageOf(t), { sets: ["web.origins=https://ws.shop.example"] });
+  await assert.rejects(Socket.connect(node, { origin: "https://other.example" }), /403/);
+  await eventually("it is logged", () => /WebSocket refused.*other\.example/.test(node.log()));
+  const socket = await Socket.connect(node, { origin: "https://ws.shop.example:443" });
+  await socket.request({ channel: "private-a", auth: "shop-key:0" });
+  await assert.rejects(node.belfry("why", socket.id, "shop.events.private-a"), { stdout: /"reason":"refused"/ });
+});
+
 test("a reload adds and removes apps and keys, unless it is invalid", async (t) => {
   const topics = [SHOP, BLOG].flatMap(topicsOf);
   const node = await Node.start(stageOf(t), { apps: [], topics });

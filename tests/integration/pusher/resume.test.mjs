@@ -8,6 +8,7 @@ import { Browser, Numbers, Socket, becomes, range, resumeScriptOf } from "./clie
 import { Balancer, Node, SHOP, appOf, stageOf, topicsOf } from "./nodes.mjs";
 
 const BRIEF = appOf("brief", { resume: "1s" });
+const SMALL = appOf("small", { resume: "10m", message_bytes: "1KiB" });
 const NO_RESUME = appOf("noresume");
 const NO_REPLAY = appOf("noreplay", { resume: "10m" });
 
@@ -37,7 +38,8 @@ describe("one node", { concurrency: true }, () => {
   let node;
   before(async () => {
     const short = { match: "shop.events.short", replay: "memory", retain_messages: 2 };
-    node = await Node.start(stage, { apps: [SHOP, BRIEF, NO_RESUME, NO_REPLAY], topics: [short, ...[SHOP, BRIEF, NO_RESUME].flatMap(topicsOf)] });
+    const topics = [short, { match: "shop.users.>", replay: "disk" }, ...[SHOP, BRIEF, SMALL, NO_RESUME].flatMap(topicsOf)];
+    node = await Node.start(stage, { apps: [SHOP, BRIEF, SMALL, NO_RESUME, NO_REPLAY], topics });
   });
   after(() => stage.end());
 
@@ -47,6 +49,51 @@ describe("one node", { concurrency: true }, () => {
     const window = {};
     runInNewContext(await response.text(), window);
     assert.equal(typeof window.pusherResume, "function");
+  });
+
+  for (const [app, story] of [[SHOP, [1, 2, 3]], [NO_RESUME, [1, "reconnect", 3]]]) {
+    test(`events to a user of ${app.id} are ${story}`, async () => {
+      const browser = await visit(node, app);
+      const heard = [];
+      browser.pusher.user.bind("number", (number) => heard.push(number)).bind("pusher:gap", ({ cause }) => heard.push(cause));
+      await browser.signIn();
+      const send = (number) => node.server(app).sendToUser("ann", "number", number);
+      await send(1);
+      await becomes(() => heard, [1]);
+      await browser.away(() => send(2));
+      await eventually("the user is back", () => browser.pusher.user.serverToUserChannel?.subscribed);
+      await send(3);
+      await becomes(() => heard, story);
+    });
+  }
+
+  test("a cache channel ends at its last event, also if that is too old to resume", async () => {
+    const browser = await visit(node, BRIEF);
+    await node.server(BRIEF).trigger("cache-price", "number", 10);
+    const channel = await browser.subscribe("cache-price");
+    await becomes(() => storyOf(channel), [10]);
+    await browser.away(async () => {
+      await node.server(BRIEF).trigger("cache-price", "number", 20);
+      const published = Date.now();
+      await eventually("the event is old", () => Date.now() - published > 1100);
+    });
+    await becomes(() => storyOf(channel), [10, "retention", 20]);
+  });
+
+  test("a cache channel that was empty resumes", async () => {
+    const [browser, numbers] = [await visit(node), new Numbers("cache-empty")];
+    const channel = await browser.subscribe("cache-empty");
+    await becomes(() => channel.all("pusher:cache_miss").length, 1);
+    await browser.away(() => numbers.publish(node, 2));
+    await numbers.arriveAt(channel);
+  });
+
+  test("the positions of all channels may exceed pusher.message_bytes", async () => {
+    const browser = await visit(node, SMALL);
+    const channels = await Promise.all(range(0, 40).map((number) => browser.subscribe(`dashboard.tile.${number}`)));
+    await browser.away(() => node.server(SMALL).trigger(channels[39].name, "number", 1));
+    await becomes(() => storyOf(channels[39]), [1]);
+    assert.ok(!browser.codes.includes(1009));
   });
 
   for (const name of ["news", "private-news", "private-encrypted-news", "presence-news"]) {

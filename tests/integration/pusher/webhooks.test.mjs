@@ -92,4 +92,89 @@ describe("webhooks", { concurrency: true }, () => {
     assert.equal((await next.gets("private-probe", "client_event")).event, "client-waiting");
     assert.ok(node.server().webhook(next.requests[0]).isValid());
   });
+
+  test("an event that the server refuses holds up no other, and arrives once it is accepted", async (t) => {
+    const { receiver, socket } = await start(t);
+    receiver.answer = (body) => (body.includes("odd") ? 500 : 200);
+    for (const text of ["before", "odd", "after"]) socket.send("client-text", text, "private-probe");
+    await socket.subscribe("presence-support", memberOf("odd"));
+    await socket.subscribe("presence-other", memberOf("ann"));
+    socket.send("pusher:unsubscribe", { channel: "presence-support" });
+    const texts = () => receiver.events("private-probe").filter(({ event }) => event === "client-text").map(({ data }) => JSON.parse(data));
+    await becomes(() => [texts(), receiver.names("presence-other")], [["before", "after"], ["channel_occupied", "member_added ann"]]);
+    receiver.answer = () => 200;
+    await becomes(texts, ["before", "after", "odd"]);
+    await becomes(() => receiver.names("presence-support").filter((name) => name.endsWith("odd")), ["member_added odd", "member_removed odd"]);
+  });
+
+  test("a server that refuses everything for a while gets each channel in order", async (t) => {
+    const { receiver, socket } = await start(t);
+    const before = receiver.requests.length;
+    receiver.answer = () => (receiver.requests.length < before + 8 ? 502 : 200);
+    const rooms = ["presence-a", "presence-b"];
+    for (const channel of rooms) {
+      await socket.subscribe(channel, memberOf("ann"));
+      socket.send("pusher:unsubscribe", { channel });
+    }
+    const visit = ["channel_occupied", "member_added ann", "member_removed ann", "channel_vacated"];
+    await becomes(() => rooms.map((room) => receiver.names(room)), [visit, visit]);
+  });
+
+  test("each URL has its events, its channels and its own queue", async (t) => {
+    const { node, receiver, app, socket } = await start(t);
+    const [chat, broken] = [await Receiver.start(node.stage), await Receiver.start(node.stage)];
+    broken.answer = () => 503;
+    await socket.subscribe("private-chat.1");
+    const webhooks = [{ app: app.id, url: chat.url, events: ["channel_occupied"], channel_prefix: "private-chat." }, { app: app.id, url: broken.url }];
+    for (const wrong of [{ app: "other" }, { url: "ftp://127.0.0.2/" }, { events: ["other"] }, { channel_prefix: "chat*" }]) {
+      assert.equal(await node.reload({ apps: [app], webhooks: [{ ...webhooks[0], ...wrong }] }), false, JSON.stringify(wrong));
+    }
+    assert.ok(await node.reload({ apps: [app], webhooks }));
+    await chat.gets("private-chat.1", "channel_occupied");
+    socket.send("pusher:unsubscribe", { channel: "private-chat.1" });
+    await receiver.gets("private-chat.1", "channel_vacated");
+    await socket.subscribe("private-chat.1");
+    await becomes(() => chat.names("private-chat.1"), ["channel_occupied", "channel_occupied"]);
+    await becomes(() => receiver.names("private-chat.1"), ["channel_occupied", "channel_vacated", "channel_occupied"]);
+    assert.deepEqual(chat.events("private-probe"), []);
+  });
+
+  test("only sockets occupy a channel, and its members leave before it is vacated", async (t) => {
+    const { node, receiver } = await start(t);
+    const backend = await fetch(`${node.url}/subscribe?topic=shop.events.presence-room`);
+    const tab = await Socket.connect(node);
+    await tab.subscribe("presence-room", memberOf("ann"));
+    assert.equal((await node.get("/channels/presence-room", { info: "subscription_count" })).subscription_count, 1);
+    tab.ws.close();
+    await becomes(() => receiver.names("presence-room"), ["channel_occupied", "member_added ann", "member_removed ann", "channel_vacated"]);
+    assert.deepEqual(await node.get("/channels"), { channels: { "private-probe": {} } });
+    assert.deepEqual((await node.belfry("topics")).filter(({ topic }) => topic.startsWith("$")), []);
+    await backend.body.cancel();
+  });
+
+  for (const [when, status] of [["has been posted", 200], ["is being posted", 503]]) {
+    test(`after a crash, what ${when} is corrected`, async (t) => {
+      const { node, receiver, socket } = await start(t);
+      await eventually("webhooks are recorded", async () => (await node.belfry("get", "belfry.webhooks.shop").catch(() => [])).length > 0);
+      receiver.answer = () => status;
+      await socket.subscribe("presence-room", memberOf("ann"));
+      await eventually("it is sent", () => receiver.requests.some(({ rawBody }) => rawBody.includes("presence-room")));
+      await eventually("both are recorded", async () => (await node.belfry("get", "belfry.webhooks.shop")).length === 3);
+      await node.kill();
+      receiver.answer = () => 200;
+      await node.start();
+      await becomes(() => receiver.names("presence-room").slice(-2), ["member_removed ann", "channel_vacated"]);
+      await becomes(() => node.belfry("get", "belfry.webhooks.shop"), []);
+    });
+  }
+
+  test("members in memory need no disk", async (t) => {
+    const stage = stageOf(t);
+    const receiver = await Receiver.start(stage);
+    const topics = [{ match: "shop.members.>", replay: "memory", keys: 10 }];
+    const node = await Node.start(stage, { apps: [{ ...SHOP, webhook_url: receiver.url }], topics });
+    await (await Socket.connect(node)).subscribe("presence-room", memberOf("ann"));
+    await becomes(() => receiver.names("presence-room"), ["channel_occupied", "member_added ann"]);
+    assert.deepEqual((await node.belfry("rules")).map(({ filter }) => filter), ["shop.members.>"]);
+  });
 });

@@ -16,9 +16,18 @@ function pusherResume(pusher) {
     if (channel.subscribed) places.set(channel, null);
   }
 
+  // The library makes a new channel for a signed-in user at each connect, and lists none of them.
+  let userChannel;
+  const userChannelNamed = name => {
+    if (userChannel?.name !== name) userChannel = { name };
+    return userChannel;
+  };
+  if (pusher.user?.serverToUserChannel?.subscribed) places.set(userChannelNamed(pusher.user.serverToUserChannel.name), null);
+
   pusher.connection.bind('message', ({ event, channel: name, data }) => {
-    const channel = name && pusher.channel(name);
+    const channel = name && (name.startsWith('#server-to-user-') ? userChannelNamed(name) : pusher.channel(name));
     if (!channel) return;
+    if (channel === userChannel && event === 'pusher:gap') pusher.user.emit(event, data);
     if (event === 'pusher:position') {
       places.set(channel, data.position ? { position: data.position, count: 0 } : null);
     } else if (!places.has(channel)) {
@@ -34,7 +43,7 @@ function pusherResume(pusher) {
   };
   // This event comes before the library subscribes again.
   pusher.connection.bind('state_change', ({ current }) => {
-    if (current === 'connected') tell(pusher.allChannels().filter(channel => places.has(channel)));
+    if (current === 'connected') tell([...pusher.allChannels(), userChannel].filter(channel => places.has(channel)));
   });
   if (pusher.connection.state === 'connected') tell([]);
   return pusher;

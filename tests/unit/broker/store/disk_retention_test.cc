@@ -220,6 +220,20 @@ TEST_F(DiskRetentionTest, ManyBusyTopicsDoNotKeepWhatIsTooOld) {
   EXPECT_EQ(idle->floor(), 1u);
 }
 
+TEST_F(DiskRetentionTest, ThousandsOfTopicsExpireInOnePass) {
+  core::TopicSettings settings = harness_.settings();
+  settings.retain_age = std::chrono::hours(1);
+  std::vector<Topic> rooms;
+  for (int i = 0; i < 4000; ++i) {
+    rooms.push_back(log().Create("room." + std::to_string(i), settings));
+    harness_.Publish(rooms.back(), "", {{1, 1}});
+  }
+  Publish(rooms.back(), "", {{1, 1}});
+  harness_.clock().Advance(std::chrono::hours(2));
+  harness_.Trim();
+  EXPECT_TRUE(std::ranges::all_of(rooms, [](const Topic& room) { return room->empty(); }));
+}
+
 TEST_F(DiskRetentionTest, AppendsBeforeADeletionAreDeletedWithIt) {
   const Topic topic = harness_.Topic("a");
   Publish(topic, "p", {{1, 1}});

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the servers behind an app's webhook URLs have been told. A *subject* is a channel or a
+// member as one URL sees it: "TARGET CHANNEL" or "TARGET CHANNEL USER". Each subject that a server
+// may take for present is a key-value entry in the topic belfry.webhooks.APP:
+//
+//     key: the MD5 of the subject      value: "+SUBJECT"   the server takes it for present
+//                                             "?SUBJECT"   an event about it may have been posted
+//
+// "?" is stored before an event is posted, so the next node that posts knows what to correct. While
+// the topic is unavailable the ledger works from memory, and merges the two later.
+//
+// Threads: Confined to its broker's reactor.
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/core/batch_publisher.h"
+#include "broker/core/history.h"
+#include "net/reactor/timer.h"
+
+namespace belfry::frontend::pusher {
+
+inline constexpr std::string_view kLedgerPrefix = "belfry.webhooks.";
+
+class WebhookLedger final : private core::History::Reader {
+ public:
+  enum class Told : uint8_t { kAbsent, kPresent, kUnsure };
+
+  // `on_news`: it has loaded, or has stored changes.
+  WebhookLedger(core::Broker& broker, reactor::Reactor& reactor, std::string_view app,
+                std::function<void()> on_news);
+
+  // Unless it is loading or has loaded. Until then it stores nothing.
+  void Load();
+  bool loaded() const { return state_ == State::kLoaded; }
+  bool IsStored(uint64_t change) const { return loaded() && stored_ >= change; }
+  // Since the last call, some subject may have been left otherwise than its last event said.
+  bool TakeDoubt() { return std::exchange(has_doubt_, false); }
+
+  // What the server will have been told when its queue is empty.
+  Told Outlook(const std::string& subject) const;
+  std::vector<std::string> Subjects() const;
+  // An event enters its queue. Returns the change that says so.
+  uint64_t Begin(const std::string& subject, bool is_present);
+  // It leaves the queue. None: it was never sent.
+  void End(const std::string& subject, std::optional<Told> told);
+  // Without an event, which the server does not want.
+  void Assume(const std::string& subject, bool is_present);
+  void Forget(const std::string& subject);
+
+ private:
+  enum class State : uint8_t { kInMemory, kLoading, kLoaded };
+  struct Entry {
+    Told told = Told::kAbsent;
+    // Of the last event in the queue, and how many there are.
+    Told next = Told::kAbsent;
+    uint32_t queued = 0;
+  };
+
+  bool writable() const override { return true; }
+  void OnChunk(const Ref<const core::RecordBatch>& /*chunk*/) override {}
+  void OnRecords(std::span<const core::Parcel> records) override;
+  void OnRemoved(const core::ReplayTopic& /*topic*/, core::Offset /*through*/,
+                 const std::optional<core::Gap>& /*gap*/) override {}
+  void OnNoLog() override { OnEnd(ErrorCode::kNone); }
+  void OnEnd(ErrorCode error) override;
+
+  void Changed(const std::string& subject);
+  void Write();
+  void OnWritten(std::span<const core::PublishOutcome> outcomes);
+
+  core::Broker& broker_;
+  const std::string topic_;
+  const std::function<void()> on_news_;
+  absl::btree_map<std::string, Entry> entries_;
+  bool has_doubt_ = false;
+
+  State state_ = State::kInMemory;
+  // The topic may have subjects that were posted as gone.
+  bool is_ahead_ = false;
+  std::optional<core::History> history_;
+  // Of the log; 0: there is none yet.
+  core::Epoch epoch_ = 0;
+  // Changes are numbered. A round writes the subjects that had changed when it began.
+  uint64_t changes_ = 0;
+  uint64_t round_changes_ = 0;
+  uint64_t stored_ = 0;
+  absl::btree_set<std::string> changed_;
+  absl::btree_set<std::string> round_;
+  core::BatchPublisher writer_;
+  reactor::Timer next_write_;
+};
+
+}  // namespace belfry::frontend::pusher
