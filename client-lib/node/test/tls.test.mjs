@@ -73,7 +73,7 @@ for (const [what, broker, tls, cure] of [
 
 test('a file that is missing is named at once', async () => {
   for (const name of ['ca', 'cert', 'key']) {
-    await assert.rejects(login('right', { ca: file('ca.pem'), [name]: file('missing.pem') }), error => {
+    await assert.rejects(login('right', { ca: file('ca.pem'), cert: file('ca.pem'), key: file('ca.key'), [name]: file('missing.pem') }), error => {
       assert.ok(error instanceof InvalidOption);
       assert.match(error.message, new RegExp(`tls\\.${name}.*missing\\.pem`));
       return true;
