@@ -375,7 +375,8 @@ TEST_F(InspectionTest, DropsInTheClientCountForAMinute) {
   EXPECT_EQ(node_.broker(2).counters().client_queued.value(), 4u);
   Pass(61);
   EXPECT_EQ(Why("ann", "a").reason(), "");
-  EXPECT_THAT(Why("ann", "a").notes(), ElementsAre(HasSubstr("has dropped 7")));
+  EXPECT_THAT(Why("ann", "a").notes(),
+              ElementsAre(HasSubstr("has dropped 7"), HasSubstr("4 of its messages wait")));
   ann.session.reset();
   EXPECT_EQ(node_.broker(2).counters().client_queued.value(), 0u);
 }
