@@ -137,8 +137,8 @@ belfry_node_tests(client-lib/node/test node_client_ chat-page
 belfry_node_tests(client-lib/socketio/test socketio_adapter_
   rooms questions recovery traffic presence parity outages limits)
 
-belfry_python_client_tests(arguments blocking channel_layer compression faults growth history keys package
-  publish_subscribe replay security spellings unix_sockets waiting workers)
+belfry_python_client_tests(arguments asyncio_rules blocking channel_layer compression faults growth history keys
+  package publish_subscribe replay security spellings unix_sockets waiting workers)
 
 # ---- ./dev check
 
@@ -165,7 +165,7 @@ belfry_python_tests(TIER benchmarks
 belfry_python_tests(TIER applications demo_pusher redis_applications redis_workers)
 belfry_node_tests(tests/integration/pusher pusher_ TIER applications crowd silence)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
-belfry_python_client_tests(TIER applications frameworks)
+belfry_python_client_tests(TIER applications frameworks hosts redis_parity)
 belfry_python_tests(TIER regions demo_regions regions_faults)
 set_tests_properties(regions_faults PROPERTIES TIMEOUT 1800)
 belfry_script_test(deploy_fly_cluster TIER regions /usr/bin/python3 tests/deploy/fly_test.py Cluster)

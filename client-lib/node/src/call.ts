@@ -42,6 +42,9 @@ export interface CallTarget {
 const WINDOW = 4 << 20;
 // In ms: how long a shared connection is kept while it has no call.
 const IDLE = 10_000;
+// For a response that is not gRPC, as "HTTP to gRPC Status Code Mapping" specifies. All others are UNKNOWN.
+const STATUS_OF_HTTP: Record<number, number> = { 400: 13, 401: 16, 403: 7, 404: 12, 429: 14, 502: 14, 503: 14, 504: 14 };
+const UNKNOWN = 2;
 
 class SharedConnection {
   readonly session: http2.ClientHttp2Session;
@@ -157,7 +160,7 @@ export class Call {
         this.#message = decode(String(headers['grpc-message'] ?? ''));
         if (this.#gzip && this.#status === Status.unimplemented) this.#gzipRefusal = refusalOfGzip(target.address, headers['grpc-accept-encoding']);
       } else if (headers[':status'] !== undefined && Number(headers[':status']) !== 200) {
-        this.#status = 14;
+        this.#status = STATUS_OF_HTTP[Number(headers[':status'])] ?? UNKNOWN;
         this.#message = `HTTP status ${String(headers[':status'])} from ${target.address}`;
       }
     };

@@ -4,6 +4,7 @@ import { checkFunctions, checkNames, checkSignal, checkWhole, describe, isGiven 
 import { Claim, type ClaimCall } from './claim.js';
 import type { Link } from './client-topics.js';
 import type { Connection } from './connection.js';
+import { isolated, withIsolated } from './context.js';
 import { ensureTopics, type TopicOptions } from './ensure-topics.js';
 import { BelfryError, InvalidOption, PublishError, toError, withKeysAdvice } from './errors.js';
 import { CheckedFilter, checkOneTopic, nameOf, whyNoTopic, type Filter, type Topic } from './filter.js';
@@ -71,7 +72,7 @@ export class Client implements AsyncDisposable {
   constructor(connection: Connection, options: CheckedOptions, release: () => Promise<void>) {
     this.#connection = connection;
     this.#release = release;
-    this.#stopObserving = connection.observers.add(options);
+    this.#stopObserving = connection.observers.add(withIsolated(options));
     this.#calls = { connection, connect: options, closed: this.#ending.signal, shared: connection.calls };
     this.#gets = new Gets(this.#calls);
     const link: Link = { connection, subscribe: (filter, handler, events, start) => this.#route(filter, handler, events, start) };
@@ -134,8 +135,8 @@ export class Client implements AsyncDisposable {
   subscribe<T = Untyped>(filter: Filter, handler: Handler<T>, options?: SubscribeOptions): Promise<Subscription<T>>;
   subscribe<T>(filter: Filter, handlerOrOptions?: Handler<T> | SubscribeOptions, more?: SubscribeOptions): Promise<Subscription<T>> {
     try {
-      const handler = typeof handlerOrOptions === 'function' ? handlerOrOptions : undefined;
-      const options = (handler === undefined ? (handlerOrOptions as SubscribeOptions) : more) ?? {};
+      const handler = typeof handlerOrOptions === 'function' ? isolated(handlerOrOptions) : undefined;
+      const options = withIsolated(handler === undefined ? (handlerOrOptions as SubscribeOptions) : more) ?? {};
       const checked = new CheckedFilter(filter);
       checkSubscribe(options);
       if (isGiven(options.keys) && !checked.literal) throw new InvalidOption('keys: requires a single topic');
@@ -252,8 +253,8 @@ export class Client implements AsyncDisposable {
       checkFunctions({ onChange, ...options }, ['onChange', 'onEnd']);
       checkSignal(options.signal);
       const checked = new CheckedFilter(filter);
-      return new Mirror<T>(onChange, error => this.#owner.notice(error))
-        .follow((handler, events) => this.#subscribe(checked, handler, { ...options, ...events }, 'state'));
+      return new Mirror<T>(isolated(onChange), error => this.#owner.notice(error))
+        .follow((handler, events) => this.#subscribe(checked, handler, { ...withIsolated(options), ...events }, 'state'));
     } catch (error) {
       return Promise.reject(toError(error));
     }
@@ -275,7 +276,7 @@ export class Client implements AsyncDisposable {
     return this.#claim('tryAcquire', topic, key, options?.data ?? this.#connection.name, options ?? {}) as Promise<Lease | undefined>;
   }
   #claim(call: ClaimCall, topic: Topic, key: unknown, data: unknown, options: JoinOptions): Promise<unknown> {
-    return this.#whileOpen(() => this.#held.add(new Claim(call, nameOf(topic), key, data, options)));
+    return this.#whileOpen(() => this.#held.add(new Claim(call, nameOf(topic), key, data, withIsolated(options))));
   }
 
   /** A mirror of the members of one topic, or of all that match a filter. `handler` gets 'joined' for each of them, and then each event. */
@@ -300,8 +301,8 @@ export class Client implements AsyncDisposable {
       const checked = new CheckedFilter(filter);
       checkServe(handler, options);
       // A request that is lost ends with a timeout at its sender.
-      const events = { ...options, onGap() {} };
-      return this.#serving.serve(checked, handler, take => this.#subscribe(checked, take, events, undefined), options).ready;
+      const events = { ...withIsolated(options), onGap() {} };
+      return this.#serving.serve(checked, isolated(handler), take => this.#subscribe(checked, take, events, undefined), options).ready;
     });
   }
   /** Resolves to the first reply. Rejects with a RequestError whose code is NOBODY_THERE, REQUEST_FAILED or TIMEOUT. */
@@ -323,7 +324,7 @@ export class Client implements AsyncDisposable {
   work<T = Untyped>(group: string, filter: string, handler: WorkHandler<T>, options?: WorkOptions): Promise<Worker> {
     return this.#whileOpen(() => {
       if (typeof handler !== 'function') throw new InvalidOption(`work: the handler must be a function, not ${describe(handler)}`);
-      return this.#addWorker(checkMembership(group, filter, options ?? {}), handler);
+      return this.#addWorker(checkMembership(group, filter, withIsolated(options ?? {})), isolated(handler));
     });
   }
   /** As `serve`, but each request goes to only one worker of the group. `concurrency` is 100 by default. */
@@ -331,8 +332,8 @@ export class Client implements AsyncDisposable {
     return this.#whileOpen(() => {
       checkServe(handler, {});
       // A request that is lost ends with a timeout at its sender.
-      const membership = checkMembership(group, filter, { concurrency: 100, onGap() {}, ...options });
-      const { answer, decline } = this.#serving.inGroup(group, handler);
+      const membership = checkMembership(group, filter, { concurrency: 100, onGap() {}, ...withIsolated(options) });
+      const { answer, decline } = this.#serving.inGroup(group, isolated(handler));
       return this.#addWorker(membership, answer, decline);
     });
   }

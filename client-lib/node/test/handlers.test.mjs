@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Handlers that throw, reject, never return, or are too slow. Others do not notice.
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { SubscribeError } from 'belfry';
 import { eventually, Stage } from './stage.mjs';
@@ -124,4 +125,23 @@ async function overflow(options, topic = 'town.square') {
   await client.publish(topic, '101');
   await eventually('the handler has caught up', () => subscription.closed || received.at(-1) === 101);
   return { received, gaps };
+}
+
+for (const kind of ['subscribe', 'serve', 'work']) {
+  test(`each call of a handler of ${kind}() begins with the asynchronous context of that call`, async () => {
+    const tenant = new AsyncLocalStorage();
+    const topic = `context.${kind}`;
+    const found = [];
+    async function handler(message) {
+      const before = tenant.getStore();
+      tenant.enterWith(message);
+      await null;
+      found.push(tenant.getStore() === message ? before : 'lost');
+    }
+    await tenant.run('of the call', () => (kind === 'work' ? client.work('group', topic, handler) : client[kind](topic, handler)));
+    await tenant.run('of the publisher', () => Promise.all(numbers(0, 20).map(() => client[kind === 'serve' ? 'request' : 'publish'](topic, 'x'))));
+    await eventually('all are handled', () => found.length === 20);
+    assert.deepEqual(new Set(found), new Set(['of the call']));
+    tenant.disable();
+  });
 }

@@ -2,6 +2,7 @@
 // Addresses where no broker answers, or something else does. connect() says what it has met.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import http2 from 'node:http2';
 import net from 'node:net';
 import { after, before, test } from 'node:test';
 import { connect, ConnectError } from 'belfry';
@@ -70,3 +71,12 @@ test('one right address among wrong ones is enough', () => withServer(socket => 
   const client = await connect([address, broker.address]);
   await client.close();
 }));
+
+for (const [status, code, retryable] of [[401, 'UNAUTHENTICATED', false], [403, 'PERMISSION_DENIED', false], [404, 'UNSUPPORTED', false],
+  [500, 'CONNECTION_LOST', false], [503, 'CONNECTION_LOST', true]]) {
+  test(`the HTTP status ${status} of a proxy is ${code}`, async () => {
+    const proxy = http2.createServer().on('stream', stream => stream.on('error', () => {}).respond({ ':status': status }, { endStream: true }));
+    await withServer(socket => proxy.emit('connection', socket), address =>
+      assert.rejects(connect({ servers: address, timeout: 1000 }), fails(code, retryable, `HTTP status ${status} from ${address}`)));
+  });
+}

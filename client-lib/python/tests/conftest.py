@@ -13,6 +13,7 @@ import time
 
 import pytest
 
+from belfry.pytest_plugin import belfry_broker, belfry_config  # noqa: F401
 from stage import PATIENCE, Stage, block_until
 
 

@@ -188,3 +188,35 @@ began.wait()
 client.close(timeout=0.01)
 print([thread.name for thread in threading.enumerate()])
 """) == "['MainThread', 'belfry-handler']\n"
+
+
+def test_a_signal_handler_can_close_the_client_between_any_two_lines(stage, broker):
+    assert stage.output_of("-c", f"""
+import itertools, sys, belfry.blocking
+def interrupt_at(client, line):
+    def trace(frame, event, _):
+        if event == "line" and next(lines) == line:
+            client.close(timeout=60)
+            assert not thread._thread.is_alive()
+        return trace if "belfry" in frame.f_code.co_filename else None
+    lines, thread = itertools.count(), client._background.thread()
+    sys.settrace(trace)
+    try:
+        client.publish("t", "")
+    except belfry.BelfryError as error:
+        assert error.code == "CLIENT_CLOSED"
+    sys.settrace(None)
+    return client.state == "closed"
+clients = (belfry.blocking.connect({broker.address!r}) for _ in itertools.count())
+print(next(line for line, client in enumerate(clients) if not interrupt_at(client, line)) > 9)
+""") == "True\n"
+
+
+def test_a_thread_connects_by_name_after_the_main_thread_has_returned(stage, belfry_broker):
+    assert stage.output_of("-c", f"""
+import threading, belfry.blocking
+def work():
+    threading.main_thread().join()
+    print(belfry.blocking.connect("localhost:{belfry_broker.ports['grpc']}").publish("t", "").ack)
+threading.Thread(target=work).start()
+""") == "accepted\n"

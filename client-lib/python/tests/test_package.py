@@ -61,12 +61,13 @@ def install(stage, source, what, *options):
 @pytest.mark.parametrize("origin", ["wheel", "git"])
 def test_the_first_example_in_an_empty_environment(stage, broker, source, origin):
     python = install(stage, source, source / f"wheels/belfry-{belfry.__version__}-py3-none-any.whl" if origin == "wheel"
-                     else f"git+file://{source}#subdirectory=client-lib/python")
+                     else re.search(r'pip install "(belfry @ .*)"', PAGE)[1].replace("URL", f"file://localhost{source}"))
     example = blocks(PAGE)[0].replace("127.0.0.1:7450", broker.address)
     assert run(python, "-I", "-X", "dev", "-c", example, cwd=stage.directory) == "town.square hello\n"
     site, = (stage.directory / "venv/lib").glob("python*/site-packages")
     assert {path.name for path in site.iterdir() if "-info" not in path.name} == {"belfry", "hpack"}
     assert (site / "belfry/py.typed").exists()
+    assert "License: Apache-2.0" in next(site.glob("belfry-*/METADATA")).read_text()
 
 
 def test_pytest_finds_the_fixture(stage, source):

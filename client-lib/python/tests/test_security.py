@@ -123,16 +123,22 @@ async def test_tls(stage):
     ca, stranger, own = certificate("ca")["cert"], certificate("stranger")["cert"], certificate("web", "DNS:web")
     right, elsewhere, plain = node("right", f"IP:{HOST}"), node("elsewhere", "IP:127.0.0.3"), stage.broker("plain")
     strict = node("strict", f"IP:{HOST}", security__tls__client_ca=ca)
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.load_verify_locations(ca)
+    context, identified, distrustful = (ssl.create_default_context(cafile=each) for each in (ca, ca, stranger))
+    identified.load_cert_chain(own["cert"], own["key"])
+    context.set_alpn_protocols(["http/1.1"])
     for broker, tls in [(right, belfry.Tls(ca)), (right, belfry.Tls(ca.read_text())), (strict, belfry.Tls(ca, **own)),
-                        (right, context)]:
+                        (right, context), (strict, identified)]:
         client = await stage.connect(broker, tls=tls)
         await client.put("state.a", "k", bytes(1 << 19))
         assert len((await client.get("state.a", "k")).payload) == 1 << 19
+    hello = ssl.MemoryBIO()
+    with pytest.raises(ssl.SSLWantReadError):
+        context.wrap_bio(ssl.MemoryBIO(), hello, server_hostname="web").do_handshake()
+    assert b"\x08http/1.1" in hello.read()  # The context offers what it did before.
     # A certificate may be for any host that the application has named.
     await (await belfry.connect([elsewhere.address, f"127.0.0.3:{free_port()}"], tls=belfry.Tls(ca))).close()
     for broker, tls, words in [(right, belfry.Tls(stranger), "Tls.ca"), (right, True, "Tls.ca"),
+                               (right, distrustful, "Tls.ca"), (elsewhere, context, "name"),
                                (right, False, "`tls`"), (elsewhere, belfry.Tls(ca), "name"),
                                (plain, belfry.Tls(ca), "use TLS"), (strict, belfry.Tls(ca), "client certificate")]:
         problems = asyncio.Queue()

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Literal
 
 from ._arguments import Duration, Key, Payload, check_callbacks, check_key, check_topic, encode_payload, milliseconds_of
 from ._client_topics import address_of
+from ._context import isolated
 from ._errors import BelfryError, InvalidOption, timed_out
 from ._serving import RequestHandler
 from ._tasks import fail, settle
@@ -33,7 +34,7 @@ class Claim:
         self.leave_after_ms = milliseconds_of("leave_after", leave_after)
         if not 1000 <= self.leave_after_ms <= 3_600_000:
             raise InvalidOption(f"leave_after: must be 1 s to 1 h, not {self.leave_after_ms / 1000:g} s")
-        self.on_request = on_request
+        self.on_request = isolated(on_request)
         if on_request is not None:
             address_of(topic, self.key)
         self.state: Literal["waiting", "held", "ended"] = "waiting"
@@ -49,7 +50,7 @@ class Claim:
         """The release is stored, or its first attempt has failed."""
         self.on_lost: Callable[[], None] | None = None
         """Called when it ends by anything but `release`."""
-        self._on_end, self._waits = on_end, waits
+        self._on_end, self._waits = isolated(on_end), waits
         self._updates: list[tuple[int, asyncio.Future[None]]] = []
 
     def is_in_touch(self, now: float) -> bool:

@@ -11,11 +11,12 @@ from ._arguments import (Duration, Headers, Key, Payload, check_callbacks, check
                          check_integer, check_key, check_keys, encode_payload, limit_of, milliseconds_of, seconds_of)
 from ._claim import Claim
 from ._connection import Connection
+from ._context import isolated
 from ._errors import BelfryError, InvalidOption, PublishError, closed_error, recast, with_keys_advice
 from ._events import Attached, Complete, Gap, Started
 from ._filter import Filter, Topic, check_filter, check_one_topic, name_of
 from ._held_keys import HeldKeys
-from ._history import Fetch
+from ._history import Fetch, FetchedMessages
 from ._holds import Lease, Member
 from ._membership import Membership
 from ._message import Message
@@ -30,11 +31,13 @@ from ._queue import OVERFLOWS, Overflow
 from ._requests import Requests
 from ._serving import CONCURRENCY, RequestHandler, Server, Serving
 from ._start import CheckedStart, Start
+from ._steps import Steps
 from ._subscriber import QUEUE_BYTES, QUEUE_MESSAGES, Handler, Subscriber, ignore
 from ._subscription import Subscription
 from ._tasks import check_loop, is_done_within, settle
 from ._topic_settings import Declaration, Durability, Replay, check_settings
 from ._values import Values
+from ._wait_limit import WaitLimit
 from ._worker import Worker
 
 P = ParamSpec("P")
@@ -132,11 +135,11 @@ class Client(Resource):
                                    None if plain else tail_of(level, key, headers, counts),
                                    TIMEOUT if timeout is TIMEOUT else seconds_of("timeout", timeout), reported)
 
-    async def flush(self) -> None:
+    async def flush(self, *, timeout: Duration | None = None) -> None:
         """Returns when every publish so far has a result."""
         if not self._closed:
             check_loop(self._loop)
-        await self._publishes.flush()
+        await self._limit("flush", timeout).wait(self._publishes.flush())
 
     # ---- subscribe
 
@@ -147,12 +150,12 @@ class Client(Resource):
                         queue_bytes: int = QUEUE_BYTES, on_gap: Callable[[Gap], object] | None = None,
                         on_event: Callable[[Started | Attached | Complete], object] | None = None,
                         caught_up: bool = False, on_caught_up: Callable[[], object] | None = None,
-                        on_end: OnEnd | None = None) -> Subscription:
+                        on_end: OnEnd | None = None, timeout: Duration | None = None) -> Subscription:
         """Returns when the broker has confirmed the subscription: from then on, each message arrives or a gap reports
         its loss. Without a handler, iterate over the subscription. `on_caught_up` is called once, after the messages
         that were stored when it began; with `caught_up`, `items()` has a CaughtUp there."""
         self._check_open()
-        wanted = check_filter(filter)
+        wanted, limit = check_filter(filter), self._limit("subscribe", timeout)
         check_callbacks(handler=handler, on_gap=on_gap, on_event=on_event, on_caught_up=on_caught_up, on_end=on_end)
         check_choice("overflow", overflow, OVERFLOWS)
         check_integer("queue_messages", queue_messages, 1)
@@ -169,14 +172,14 @@ class Client(Resource):
                 raise InvalidOption(f"{option}: needs a `start`")
         if name is not None and start is not None:
             CheckedStart(start, wanted)
-            start = await self._saved_start(name, start)
+            start = await limit.wait(self._saved_start(name, start))
         subscriber = Subscriber(self._connection, wanted, handler, start=start, keys=selected,
                                 skip_damaged=skip_damaged, overflow=overflow, queue_messages=queue_messages,
                                 queue_bytes=queue_bytes, on_gap=on_gap, on_event=on_event, on_end=on_end,
                                 on_caught_up=on_caught_up or (ignore if caught_up else None))
         if name is not None and self._saver is not None:
             self._saver.add(name, subscriber)
-        await self._own(subscriber).wait_until_confirmed()
+        await self._own(subscriber).wait_until_confirmed(limit)
         return Subscription(subscriber)
 
     async def _saved_start(self, name: str, start: Start) -> Start:
@@ -196,21 +199,31 @@ class Client(Resource):
 
     def fetch(self, topic: str | Topic, *, start: Start = "earliest", keys: Iterable[str] | None = None,
               to: int | None = None, limit: int | None = None, skip_damaged: bool = False,
-              on_gap: Callable[[Gap], object] | None = None) -> AsyncGenerator[Message, None]:
-        """The history of a replay topic, up to its end as of now, or up to the offset `to`, exclusive."""
+              on_gap: Callable[[Gap], object] | None = None,
+              timeout: Duration | None = None) -> AsyncGenerator[Message, None]:
+        """The history of a replay topic, up to its end as of now, or up to the offset `to`, exclusive. `timeout` limits
+        each wait for the next message."""
+        messages = self._fetch(topic, start, keys, to, limit, skip_damaged, on_gap, timeout)
+        return Steps(messages.next, messages.close)
+
+    def _fetch(self, topic: str | Topic, start: Start, keys: Iterable[str] | None, to: int | None, limit: int | None,
+               skip_damaged: bool, on_gap: Callable[[Gap], object] | None, timeout: Duration | None) -> FetchedMessages:
         self._check_open()
         check_callbacks(on_gap=on_gap)
+        limit_of("timeout", timeout)
         fetch = Fetch(self._connection, self._pool, check_one_topic(topic), start, keys, to, limit, skip_damaged)
-        return fetch.messages(on_gap)
+        return FetchedMessages(fetch, on_gap, lambda: self._limit("fetch", timeout))
 
     async def history(self, topic: str | Topic, *, count: int = 50, before: str | None = None,
-                      keys: Iterable[str] | None = None, skip_damaged: bool = False) -> list[Message]:
+                      keys: Iterable[str] | None = None, skip_damaged: bool = False,
+                      timeout: Duration | None = None) -> list[Message]:
         """A page of a replay topic, oldest first: its last `count` messages, or the last ones before the message with
         the id `before`. A page with fewer messages is the first that the topic still has."""
         self._check_open()
-        return await self._values.page(check_one_topic(topic), check_integer("count", count, 1),
-                                       None if before is None else position_of_id("before", before),
-                                       None if keys is None else check_keys(keys), skip_damaged)
+        selected = None if keys is None else check_keys(keys)
+        return await self._limit("history", timeout).read(lambda: self._values.page(
+            check_one_topic(topic), check_integer("count", count, 1),
+            None if before is None else position_of_id("before", before), selected, skip_damaged))
 
     # ---- key-value
 
@@ -244,21 +257,22 @@ class Client(Resource):
             with_keys_advice(error, name_of(topic))
             raise
 
-    async def get(self, topic: str | Topic, key: Key = "") -> Message | None:
+    async def get(self, topic: str | Topic, key: Key = "", *, timeout: Duration | None = None) -> Message | None:
         """The message that is the key's value, if it has one."""
         self._check_open()
-        return await self._values.get(check_one_topic(topic), check_key(key))
+        return await self._limit("get", timeout).read(lambda: self._values.get(check_one_topic(topic), check_key(key)))
 
     @opening
     async def mirror(self, filter: Filter, on_change: Callable[[Change], object] | None = None, *,
-                     on_end: OnEnd | None = None) -> Mirror:
+                     on_end: OnEnd | None = None, timeout: Duration | None = None) -> Mirror:
         """A map that follows the entries of the matching topics. Returns when it has loaded them all. `on_change` gets
         each initial entry, and then each change."""
         self._check_open()
         check_callbacks(on_change=on_change, on_end=on_end)
+        limit = self._limit("mirror", timeout)
         mirror = Mirror(self._connection, check_filter(filter), on_change, on_end)
         self._own(mirror._subscriber)
-        await mirror._load()
+        await mirror._load(limit)
         return mirror
 
     # ---- presence and leases
@@ -295,33 +309,34 @@ class Client(Resource):
 
     @opening
     async def presence(self, filter: Filter, handler: Callable[[MemberEvent], object] | None = None, *,
-                       on_end: OnEnd | None = None) -> Mirror:
+                       on_end: OnEnd | None = None, timeout: Duration | None = None) -> Mirror:
         """A mirror of the members. The handler gets "joined" for each of them, and then each event."""
         check_callbacks(handler=handler)
-        return await self.mirror(filter, handler and member_events(handler), on_end=on_end)
+        return await self.mirror(filter, handler and member_events(handler), on_end=on_end, timeout=timeout)
 
-    async def members(self, topic: str | Topic) -> list[Message]:
+    async def members(self, topic: str | Topic, *, timeout: Duration | None = None) -> list[Message]:
         """A message for each member, whose `key` is the member."""
         self._check_open()
-        return await self._values.all(check_one_topic(topic))
+        return await self._limit("members", timeout).read(lambda: self._values.all(check_one_topic(topic)))
 
-    async def count(self, topic: str | Topic) -> int:
+    async def count(self, topic: str | Topic, *, timeout: Duration | None = None) -> int:
         """How many members, or other entries, a topic has. None of them is read."""
         self._check_open()
-        return await self._values.count(check_one_topic(topic))
+        return await self._limit("count", timeout).read(lambda: self._values.count(check_one_topic(topic)))
 
     # ---- request-reply
 
     @opening
     async def serve(self, filter: Filter, handler: RequestHandler, *, concurrency: int = CONCURRENCY,
-                    on_end: OnEnd | None = None) -> Subscription:
+                    on_end: OnEnd | None = None, timeout: Duration | None = None) -> Subscription:
         """Answers the requests that match a filter with what the handler returns."""
         self._check_open()
         check_handler(handler)
         check_callbacks(on_end=on_end)
         check_integer("concurrency", concurrency, 1)
-        subscriber = Server(self._serving, check_filter(filter), handler, concurrency, on_end).subscriber
-        await self._own(subscriber).wait_until_confirmed()
+        limit = self._limit("serve", timeout)
+        subscriber = Server(self._serving, check_filter(filter), isolated(handler), concurrency, on_end).subscriber
+        await self._own(subscriber).wait_until_confirmed(limit)
         return Subscription(subscriber)
 
     async def request(self, topic: str | Topic, payload: Payload = None, *, key: Key = _UNSET,
@@ -353,10 +368,11 @@ class Client(Resource):
         self._check_open()
         if self._closing is not None:
             raise closed_error()
+        limit = self._limit("serve_in_group" if serves else "work", membership.timeout)
         worker = Worker(self._connection, membership, serves)
         self._workers.add(worker)
         worker._ended.add_done_callback(lambda _: self._workers.discard(worker))
-        await worker._join()
+        await worker._join(limit)
         return worker
 
     # ---- the end
@@ -380,7 +396,7 @@ class Client(Resource):
             self._end_all(hand_over)
             await is_done_within(deadline - time.monotonic(), connection.tasks.spawn(self._finish_work()))
             await self._serving.close()
-            connection.flush()
+            connection.flush(at_once=True)
             self._cancel_all()
             await connection.close()
         finally:
@@ -435,6 +451,9 @@ class Client(Resource):
     async def _rest(self) -> None:
         await self._connection.tasks.rest()
         await self._connection.handlers.rest()
+
+    def _limit(self, call: str, timeout: Duration | None) -> WaitLimit:
+        return WaitLimit(f"{call}()", timeout, lambda: self._connection.problem)
 
     def _check_open(self, kind: type[BelfryError] = BelfryError) -> None:
         if self._closed:

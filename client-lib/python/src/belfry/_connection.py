@@ -13,10 +13,12 @@ from typing import Literal
 
 from . import _wire as wire
 from ._contact import CONFIRMED_INTERVALS, Contact
+from ._context import isolated
+from ._dialer import Dialer
 from ._endpoints import Endpoints, unique
 from ._errors import BelfryError, ConnectError, closed_error, error_from, error_of_status
 from ._gzip import inflate
-from ._http2 import Call, Http2Connection, dial
+from ._http2 import Call, Http2Connection
 from ._login import Login
 from ._notices import Notices, log
 from ._options import Options, State
@@ -26,8 +28,8 @@ from ._queue import Backlog
 from ._routes import Routes
 from ._tasks import Backoff, Tasks, Timers, fail, is_done_within, settle
 from ._threads import Threads
-from ._tls import context_of
 from ._version import VERSION
+from ._wake_check import WakeCheck
 
 _UNNUMBERED = (wire.ServerFrame.welcome, wire.ServerFrame.heartbeat, wire.ServerFrame.go_away, wire.ServerFrame.notice)
 _ACK_BYTES = 256 << 10
@@ -55,8 +57,9 @@ class Connection:
         """Of the library."""
         self.handlers = Tasks()
         """Run the application's code."""
-        self.threads = Threads()
-        self.notices = Notices(options.on_notice, self.handlers)
+        self.threads = Threads(options.threads, asyncio.get_running_loop())
+        self.dialer = Dialer(options, self.threads)
+        self.notices = Notices(isolated(options.on_notice), self.handlers)
         self.publishes = Publishes(options.publish_bytes, self._wake, self.notices.publish_failed, lambda: self.problem)
         self.routes = Routes(self._wake)
         self.contact = Contact()
@@ -64,10 +67,15 @@ class Connection:
         self.login = Login(options.login, self.threads, self.tasks, self.notices, self._send_token)
         self.problem: BelfryError | None = None
         """Why there is no connection."""
+        self.down_since = time.monotonic()
+        """When the last session ended, or the client began."""
         self.user: str | None = None
         """None: the broker is too old to say it."""
         self.loop = asyncio.get_running_loop()
         self._timers = Timers()
+        self._on_state = isolated(options.on_state)
+        self._state_change: asyncio.Future[None] | None = None
+        self._wake_check = WakeCheck(self._timers, self._ping, self.flush)
         self._endpoints = Endpoints(options.servers)
         self._attempts, self._refusals = Backoff(*_BACKOFF), Backoff(*_BACKOFF)
         self._sessions = Backoff(_BACKOFF[0], _SETTLED_SESSION)
@@ -102,8 +110,32 @@ class Connection:
         own = [self._endpoint] if self._phase == "live" else []
         return unique(own + self.options.servers + self._endpoints.other_than())
 
-    async def open(self) -> None:
+    @property
+    def state_change(self) -> "asyncio.Future[None]":
+        """Done when an attempt has failed, or a session has begun or ended."""
+        if self._state_change is None or self._state_change.done():
+            self._state_change = self.loop.create_future()
+        return self._state_change
+
+    @property
+    def is_refused(self) -> bool:
+        """The last attempt has failed for a reason that does not pass by itself."""
+        return self.problem is not None and self.problem.code in _FINAL
+
+    @property
+    def is_attempting(self) -> bool:
+        return self._phase == "opening"
+
+    def attempt_now(self) -> bool:
+        """Returns false if an attempt or a session is under way."""
+        if self._phase != "waiting" or self._closed:
+            return False
+        self._timers.clear("retry")
         self._attempt()
+        return True
+
+    async def open(self) -> None:
+        self.attempt_now()
         if not await is_done_within(self.options.timeout, self._welcomed):
             self._give_up(f" within {self.options.timeout:g} s")
         self._welcomed.result()
@@ -154,12 +186,11 @@ class Connection:
     async def _open_call(self) -> None:
         try:
             await self.login.refresh()
-            tls = context_of(self.options.tls)
             patience = _ANSWER_PATIENCE << min(self._silent_attempts // 2, 3)
             self._timers.set("welcome", CONNECT_TIMEOUT, self._on_no_welcome)
             if len(self._endpoints) > 1:
                 self._timers.set("answer", patience, lambda: None if self._is_reached() else self._on_no_welcome())
-            self._http = await dial(self._endpoint, tls, self.options.servers, self.options.gzip)
+            self._http = await self.dialer.dial(self._endpoint)
             self._opening = None
             self._call = self._http.call("Broker/Session", self.login.authorization, self)
         except BelfryError as error:
@@ -176,6 +207,7 @@ class Connection:
 
     def _on_no_welcome(self) -> None:
         self._silent_attempts += not self._is_reached()
+        self.dialer.turn += 1
         what = "did not complete the handshake" if self._is_reached() else "is not responding"
         self._end_now(BelfryError("CONNECTION_LOST", f"{self._endpoint} {what}", retryable=True, advise=True))
 
@@ -196,6 +228,8 @@ class Connection:
             return
         self.problem = why
         self._failures += 1
+        if lived is not None:
+            self.down_since = now
         if lived is not None and not self._moving:
             self._endpoints.prefer_same(self._endpoint, self._node_address)
         self._timers.set("retry", self._wait_after(why, lived), self._attempt)
@@ -209,8 +243,8 @@ class Connection:
         gzip_refused = self.options.gzip and why.code == "UNSUPPORTED"
         if why.code == "TAKEN_OVER" or gzip_refused and self._ever_live:
             self.notices.report(why)
-        if why.code in _FINAL or ((why.code in _FINAL_AT_THAT_NODE or gzip_refused) and not why.retryable
-                                  and self._failures >= len(self.options.servers)):
+        if self.is_refused or ((why.code in _FINAL_AT_THAT_NODE or gzip_refused) and not why.retryable
+                               and self._failures >= len(self.options.servers)):
             self._give_up("")
         self._tell_state(why)
 
@@ -267,14 +301,16 @@ class Connection:
         troubled = why is not None and self._ever_live and self._failures == 1
         log.log(logging.WARNING if troubled else logging.DEBUG if why else logging.INFO, "%s: %s", self.state,
                 why or self._endpoint)
-        self.notices.call("on_state", self.options.on_state, self.state, why)
+        if self._state_change is not None:
+            settle(self._state_change, None)
+        self.notices.call("on_state", self._on_state, self.state, why)
 
     # ---- frames
 
     def on_message(self, data: bytes) -> None:
         now = time.monotonic()
-        if now - self._heard > CONFIRMED_INTERVALS * self._heartbeat and self._phase == "live":
-            self.contact.on_stall()
+        if self._is_stalled(now) and self._phase == "live":
+            self._on_stall()
             self._ping()
         self._heard = now
         try:
@@ -294,6 +330,7 @@ class Connection:
         except (ValueError, IndexError) as error:
             return self._end_now(BelfryError(
                 "PROTOCOL_ERROR", f"the broker sent a frame that this client cannot read: {error}", cause=error))
+        self._wake_check.on_frame(now)
         if kind not in _UNNUMBERED:
             self._received += 1
             self._unacknowledged += len(data)
@@ -341,6 +378,7 @@ class Connection:
         self._phase, self._ever_live, self.problem = "live", True, None
         self._failures = self._silent_attempts = self._unacknowledged = 0
         self._live_since = self._pinged = self._heard
+        self._wake_check.reset()
         limits = welcome.message(wire.Welcome.limits)
         self.publishes.payload_max = limits.number(wire.Limits.payload_bytes) or 64 << 20
         self._frame_max = limits.number(wire.Limits.frame_bytes) or 1 << 20
@@ -378,13 +416,20 @@ class Connection:
         now = time.monotonic()
         if now - self._pinged > 2 * self._heartbeat:
             # The event loop was blocked: what the broker has sent meanwhile may not have been read yet.
-            self.contact.on_stall()
+            self._on_stall()
             self._heard = max(self._heard, now - (_SILENT_INTERVALS - 1) * self._heartbeat)
         if now - self._heard >= _SILENT_INTERVALS * self._heartbeat:
             return self._abandon_node(self._unresponsive())
         self._pinged = now
         self._ping()
         self._timers.set("heartbeat", self._heartbeat, self._beat)
+
+    def _is_stalled(self, now: float) -> bool:
+        return now - self._heard > CONFIRMED_INTERVALS * self._heartbeat
+
+    def _on_stall(self) -> None:
+        self.contact.on_stall()
+        self._wake_check.on_stall()
 
     def _move(self, go_away: Fields) -> None:
         self._moving = True
@@ -397,15 +442,18 @@ class Connection:
 
     # ---- writing
 
-    def flush(self) -> None:
-        """Writes what waits, as far as the connection takes it."""
+    def flush(self, at_once: bool = False) -> None:
+        """Writes what waits, as far as the connection takes it. `at_once`: without a WakeCheck."""
         call = self._call
         if self._phase != "live" or call is None or self._closed:
             return
         while (frame := self.routes.next_frame(self._frame_max)) is not None:
             call.send(frame)
-        while not self._moving and not call.busy and (frame := self.publishes.next_frame()) is not None:
-            call.send(frame)
+        if self._is_stalled(time.monotonic()):
+            self._wake_check.on_stall()
+        if self.publishes.has_unsent and not self._moving and (at_once or self._wake_check.passes()):
+            while not call.busy and (frame := self.publishes.next_frame()) is not None:
+                call.send(frame)
         if self._moving and not self.publishes.in_flight:
             self._goodbye("asked to leave")
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads what a topic's log has, with the Fetch call."""
 import asyncio
-import contextlib
+import math
 from collections import deque
 from collections.abc import AsyncGenerator, Callable, Iterable
 from inspect import isawaitable
@@ -10,7 +10,7 @@ from typing import NamedTuple
 from . import _wire as wire
 from ._arguments import check_integer, check_keys
 from ._connection import Connection
-from ._errors import BelfryError, InvalidOption, too_old_for, with_keys_advice
+from ._errors import BelfryError, InvalidOption, closed_error, too_old_for, with_keys_advice
 from ._events import Gap, TopicGap, gap_from
 from ._filter import LITERAL, CheckedFilter
 from ._message import Message, read_messages
@@ -19,6 +19,8 @@ from ._positions import Position, Positions, record_of
 from ._protobuf import Fields, encode
 from ._reader import NODE_FAILED, Reader
 from ._start import CheckedStart, Start
+from ._tasks import is_done_within
+from ._wait_limit import WaitLimit
 
 
 class Batch(NamedTuple):
@@ -59,17 +61,6 @@ class Fetch:
         # After a message that the application has named, or that this fetch has read. Its log may be gone since.
         self._next = self._start.positions.topics.get(topic)
         self._answered = False
-
-    async def messages(self, on_gap: Callable[[Gap], object] | None) -> AsyncGenerator[Message, None]:
-        async with contextlib.aclosing(self.batches()) as batches:
-            async for batch in batches:
-                if batch.gap is not None and on_gap is not None and isawaitable(result := on_gap(batch.gap)):
-                    await result
-                for message in batch.messages:
-                    if self._pool.closed is not None:
-                        raise self._pool.closed
-                    yield message
-                await asyncio.sleep(0)
 
     async def batches(self) -> AsyncGenerator[Batch, None]:
         addresses = deque(self._connection.addresses)
@@ -140,3 +131,49 @@ class Fetch:
     def _start_over(self, lost: Position) -> Batch:
         self._next, self._start = None, CheckedStart("earliest", CheckedFilter(LITERAL, self._topic))
         return Batch([], Gap("topic-reset", None, (TopicGap(self._topic, 0, lost.epoch, lost.offset),)))
+
+
+class FetchedMessages:
+    """The messages of a fetch, one by one. A task reads each batch, so a wait that is cancelled loses nothing."""
+
+    def __init__(self, fetch: Fetch, on_gap: Callable[[Gap], object] | None, limit: Callable[[], WaitLimit]) -> None:
+        """`limit`: of each wait for a batch."""
+        self._tasks, self._pool = fetch._connection.tasks, fetch._pool
+        self._batches = fetch.batches()
+        self._on_gap, self._limit = on_gap, limit
+        self._messages: deque[Message] = deque()
+        self._reading: asyncio.Task[Batch | None] | None = None
+
+    async def next(self) -> Message:
+        while not self._messages:
+            batch = await self.next_batch()
+            if batch is None:
+                raise StopAsyncIteration
+            self._messages += batch.messages
+            if batch.gap is not None and self._on_gap is not None and isawaitable(result := self._on_gap(batch.gap)):
+                await result
+        if self._pool.closed is not None:
+            raise self._pool.closed
+        return self._messages.popleft()
+
+    async def next_batch(self) -> Batch | None:
+        """None after the last."""
+        if self._reading is None:
+            self._reading = self._tasks.spawn(self._read())
+            self._reading.add_done_callback(lambda task: task.cancelled() or task.exception())  # Nobody may wait.
+        reading = self._reading
+        await self._limit().wait(is_done_within(math.inf, reading))
+        if reading is not self._reading:
+            raise InvalidOption("another loop is already waiting for the next message of this fetch")
+        self._reading = None
+        if reading.cancelled():
+            raise closed_error()
+        return reading.result()
+
+    async def close(self) -> None:
+        if self._reading is not None and self._reading.cancel():
+            await asyncio.wait([self._reading])
+        await self._batches.aclose()
+
+    async def _read(self) -> Batch | None:
+        return await anext(self._batches, None)

@@ -1,19 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """As much of an HTTP/2 client (RFC 9113) as gRPC calls to a broker need."""
 import asyncio
+import contextlib
 import os
-import ssl
 import struct
 import weakref
 from collections import deque
-from collections.abc import Sequence
 from typing import Any, Protocol
 from urllib.parse import unquote
 
 import hpack
 
 from . import _tls
-from ._endpoints import split_address, unix_path
+from ._endpoints import unix_path
 from ._errors import BelfryError, describe, error_of_status
 from ._gzip import compress, refusal_of_gzip
 
@@ -32,28 +31,32 @@ _SETTING = struct.Struct(">HI")
 _PREFIX = struct.Struct(">BI")
 # A status of gRPC.
 _UNIMPLEMENTED = 12
+# For a response that is not gRPC, as "HTTP to gRPC Status Code Mapping" specifies. All others are UNKNOWN.
+_STATUS_OF_HTTP = {"400": 13, "401": 16, "403": 7, "404": 12, "429": 14, "502": 14, "503": 14, "504": 14}
+_UNKNOWN = 2
 
 _WINDOW = 4 << 20
 _FRAME_MAX = 64 << 10
 _HEADERS_MAX = 1 << 20
 _READ_BYTES = 256 << 10
 
-_connections: "weakref.WeakSet[Http2Connection]" = weakref.WeakSet()
+# By the id of the process that has opened them.
+_connections: "dict[int, weakref.WeakSet[Http2Connection]]" = {}
 
 
-def _leave_sockets() -> None:
+def leave_inherited_sockets() -> None:
     """A forked child must neither write to its parent's connections nor keep them open. Their file descriptors stay
     in use, because their socket objects still own them."""
-    for connection in _connections:
-        if connection.descriptor >= 0:
-            nothing = os.open(os.devnull, os.O_RDONLY)
-            os.dup2(nothing, connection.descriptor, inheritable=False)
-            os.close(nothing)
-    _connections.clear()
+    for connection in [each for pid in list(_connections) if pid != os.getpid() for each in _connections.pop(pid, ())]:
+        with contextlib.suppress(OSError):  # The child may have closed the descriptor, or used it again.
+            if os.path.samestat(os.fstat(connection.descriptor), connection.socket):
+                nothing = os.open(os.devnull, os.O_RDONLY)
+                os.dup2(nothing, connection.descriptor, inheritable=False)
+                os.close(nothing)
 
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_leave_sockets)
+    os.register_at_fork(after_in_child=leave_inherited_sockets)
 
 
 def _frame(kind: int, flags: int, stream: int, body: bytes | memoryview = b"") -> bytes:
@@ -98,7 +101,7 @@ class Call:
     @property
     def busy(self) -> bool:
         """What is sent now would have to wait."""
-        return bool(self._unsent) or self._connection.congested
+        return bool(self._unsent) or self._connection.congested or self._connection.is_closing
 
     def send(self, message: bytes, last: bool = False) -> None:
         if self._over or self._finishing:
@@ -173,8 +176,9 @@ class Call:
             if status == _UNIMPLEMENTED and self._connection.gzip:
                 error = refusal_of_gzip(self._connection.address, headers.get("grpc-accept-encoding")) or error
             self.end(error, reset=not self._finishing)
-        elif headers.get(":status", "200") != "200":
-            self.end(error_of_status(14, f"HTTP status {headers[':status']} from {self._connection.address}"))
+        elif (http := headers.get(":status", "200")) != "200" and not http.startswith("1"):
+            self.end(error_of_status(_STATUS_OF_HTTP.get(http, _UNKNOWN),
+                                     f"HTTP status {http} from {self._connection.address}"))
 
 
 class Http2Connection(asyncio.BufferedProtocol):
@@ -191,6 +195,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         """The other side has answered in HTTP/2."""
         self.gone: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.descriptor = -1
+        self.socket: os.stat_result
         # What the other side allows.
         self.window = self.initial_window = _DEFAULT_WINDOW
         self.frame_max = 16_384
@@ -206,6 +211,10 @@ class Http2Connection(asyncio.BufferedProtocol):
         self._used = 0
         self._header_block = b""
         self._header_flags = 0
+
+    @property
+    def is_closing(self) -> bool:
+        return self._transport is None or self._transport.is_closing()
 
     def call(self, method: str, authorization: str | None, events: CallEvents) -> Call:
         """`method`: SERVICE/METHOD."""
@@ -252,7 +261,8 @@ class Http2Connection(asyncio.BufferedProtocol):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = transport  # type: ignore[assignment]
         self.descriptor = transport.get_extra_info("socket").fileno()
-        _connections.add(self)
+        self.socket = os.fstat(self.descriptor)
+        _connections.setdefault(os.getpid(), weakref.WeakSet()).add(self)
         settings = (_ENABLE_PUSH, 0), (_INITIAL_WINDOW_SIZE, _WINDOW), (_MAX_FRAME_SIZE, _FRAME_MAX)
         self.write(_PREFACE + _frame(_SETTINGS, 0, 0, b"".join(_SETTING.pack(*each) for each in settings))
                    + _frame(_WINDOW_UPDATE, 0, 0, _NUMBER.pack(2 * _WINDOW - _DEFAULT_WINDOW)))
@@ -262,7 +272,7 @@ class Http2Connection(asyncio.BufferedProtocol):
             lost = f"{self.address}: {describe(error)}" if error else f"{self.address} closed the connection"
             self.abort(BelfryError("CONNECTION_LOST", lost, retryable=True, cause=error))
         else:
-            self.abort(_failure_of(self.address, error, self._secure))
+            self.abort(failure_of(self.address, error, self._secure))
         if not self.gone.done():
             self.gone.set_result(None)
 
@@ -364,7 +374,7 @@ class Http2Connection(asyncio.BufferedProtocol):
                  reset=False)
 
 
-def _failure_of(address: str, error: BaseException | None, secure: bool) -> BelfryError:
+def failure_of(address: str, error: BaseException | None, secure: bool) -> BelfryError:
     """Of a connection on which the other side has not answered."""
     if explained := _tls.explain(error):
         return BelfryError("CONNECTION_LOST", f"{address}: {explained}", cause=error)
@@ -376,28 +386,3 @@ def _failure_of(address: str, error: BaseException | None, secure: bool) -> Belf
     is_plain = isinstance(error, (ConnectionError, FileNotFoundError, PermissionError))
     why = os.strerror(error.errno) if is_plain and isinstance(error, OSError) and error.errno else describe(error)
     return BelfryError("CONNECTION_LOST", f"{address}: {why}", retryable=True, advise=True, cause=error)
-
-
-async def dial(address: str, tls: ssl.SSLContext | None, servers: Sequence[str], gzip: bool) -> Http2Connection:
-    """The certificate may be for the host of `address` or of any of `servers`, because the nodes of a cluster tell
-    each other's plain addresses."""
-    failures: list[Exception] = []
-    try:
-        if (path := unix_path(address)) is not None:
-            tls = None
-            return (await asyncio.get_running_loop().create_unix_connection(
-                lambda: Http2Connection(address, False, gzip), path))[1]
-        host, port = split_address(address)
-        others = [split_address(server)[0] for server in servers if unix_path(server) is None]
-        for name in dict.fromkeys([host, *others]):
-            try:
-                return (await asyncio.get_running_loop().create_connection(
-                    lambda: Http2Connection(address, tls is not None, gzip), host, port, ssl=tls,
-                    server_hostname=name if tls else None))[1]
-            except ssl.SSLError as error:
-                if not _tls.is_wrong_name(error):
-                    raise
-                failures.append(error)
-    except (OSError, ValueError) as error:
-        failures.insert(0, error)
-    raise _failure_of(address, failures[0], tls is not None)

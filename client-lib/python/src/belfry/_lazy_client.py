@@ -8,13 +8,17 @@ from ._options import Options
 
 
 class LazyClient:
-    def __init__(self, options: Options) -> None:
+    def __init__(self, options: Options, keeps_trying: bool) -> None:
+        """`keeps_trying`: `get` does not wait for the first session, and the client never gives up on it."""
         self.client: Client | None = None
-        self._options = options
+        self._options, self._keeps_trying = options, keeps_trying
         self._opening: asyncio.Task[None] | None = None
         self._closed = False
 
     async def get(self) -> Client:
+        if self.client is None and not self._closed and self._keeps_trying:
+            self.client = Client(self._options)
+            self.client._connection.attempt_now()
         if self.client is None and not self._closed:
             opening = self._opening = self._opening or asyncio.create_task(self._open())
             opening.add_done_callback(lambda task: task.cancelled() or task.exception())  # Its callers may be gone.

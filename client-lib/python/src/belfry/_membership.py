@@ -6,6 +6,7 @@ from typing import Literal
 
 from . import _wire as wire
 from ._arguments import Duration, check_callbacks, check_handler, check_integer, check_topic, milliseconds_of
+from ._context import isolated
 from ._errors import BelfryError, InvalidOption
 from ._events import Gap
 from ._filter import check_filter
@@ -27,6 +28,7 @@ class Membership:
                  dead_letter: str | None = None,
                  order_by_key: bool | None = None,
                  expire_after: Duration | Literal["never"] | None = None,
+                 timeout: Duration | None = None,
                  on_gap: Callable[[Gap], object] | None = None,
                  on_end: Callable[[BelfryError], object] | None = None) -> None:
         if not isinstance(group, str) or not isinstance(filter, str):
@@ -39,7 +41,8 @@ class Membership:
             check_topic(dead_letter)
         check_handler(handler)
         check_callbacks(on_gap=on_gap, on_end=on_end)
-        self.group, self.filter, self.handler, self.on_gap, self.on_end = group, filter, handler, on_gap, on_end
+        self.group, self.filter, self.timeout = group, filter, timeout
+        self.handler, self.on_gap, self.on_end = isolated(handler), isolated(on_gap), isolated(on_end)
         self.concurrency = None if concurrency is None else check_integer("concurrency", concurrency, 1, 1024)
         self.prefetch = None if prefetch is None else check_integer("prefetch", prefetch, 0, PREFETCH_MAX)
         self._start = CheckedStart(start, check_filter(filter))

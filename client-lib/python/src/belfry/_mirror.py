@@ -15,6 +15,7 @@ from typing import Literal
 
 from ._arguments import Key, check_key
 from ._connection import Connection
+from ._context import isolated
 from ._errors import BelfryError, closed_error
 from ._events import Attached, Complete, Started
 from ._filter import CheckedFilter
@@ -22,6 +23,7 @@ from ._message import Message
 from ._opening import Resource
 from ._subscriber import Subscriber, ignore
 from ._tasks import fail, settle
+from ._wait_limit import WaitLimit
 
 
 @dataclass(frozen=True)
@@ -68,7 +70,7 @@ class Mirror(Resource):
     def __init__(self, connection: Connection, wanted: CheckedFilter, on_change: Callable[[Change], object] | None,
                  on_end: Callable[[BelfryError], object] | None) -> None:
         self._notices = connection.notices
-        self._on_change = on_change
+        self._on_change = isolated(on_change)
         self._topics: dict[str, dict[str, Message]] = {}
         self._size = 0
         # Topics whose entries are coming, with the keys that have not come again.
@@ -110,9 +112,9 @@ class Mirror(Resource):
 
     _end = close
 
-    async def _load(self) -> None:
+    async def _load(self, limit: WaitLimit) -> None:
         try:
-            await self._complete
+            await limit.wait(self._complete)
         except BaseException:
             self._subscriber.end()
             raise

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from ._errors import BelfryError, describe
+from ._events import Gap
 from ._tasks import Tasks, Timers
 
 log = logging.getLogger("belfry")
@@ -43,6 +44,12 @@ class Notices:
             what = "a publish" if count == 1 else f"{count} publishes"
             self.report(BelfryError(error.code, f"{what} failed: {error}", retryable=error.retryable, cause=error))
         self._throttle("publish", report)
+
+    def warn_of_loss(self, what: str, gap: Gap) -> None:
+        """For the integrations, whose applications have no place for a gap."""
+        self._throttle(what, lambda count: log.warning(
+            "%s (%s, %s)%s", what, gap.cause, gap.count or "number unknown",
+            f" (and {count - 1} more like it)" if count > 1 else ""))
 
     def close(self) -> None:
         while self._held:

@@ -8,10 +8,11 @@ import re
 import secrets
 import socket
 import ssl
+import sys
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Literal, ParamSpec, TypeVar
 
-from ._arguments import NOT_PLAIN, Duration, check_callbacks, limit_of, size_of, why_no_topic
+from ._arguments import NOT_PLAIN, Duration, check_callbacks, check_integer, limit_of, size_of, why_no_topic
 from ._errors import BelfryError, InvalidOption
 from ._position_store import PositionStore
 from ._servers import check_servers
@@ -35,6 +36,7 @@ class Options:
                  publish_bytes: int | str = 64 << 20,
                  compression: Literal["gzip"] | None = None,
                  positions: str | PositionStore | None = None,
+                 threads: int = 64,
                  on_state: Callable[[State, BelfryError | None], object] | None = None,
                  on_notice: Callable[[BelfryError], object] | None = None) -> None:
         named = check_servers(servers)
@@ -61,16 +63,26 @@ class Options:
         if positions is not None and not isinstance(positions, (str, PositionStore)):
             raise InvalidOption("positions: must be a topic, a FilePositions, or an object with load and save")
         self.positions = positions
+        self.threads = check_integer("threads", threads, 1)
         check_callbacks(on_state=on_state, on_notice=on_notice)
         self.on_state = on_state
         self.on_notice = on_notice
 
     def client_name(self) -> str:
-        """A forked process must not take over the session of its parent, or of its siblings."""
+        """A worker process must not take over the session of its parent, or of its siblings."""
         if self._name is None:
             return f"{socket.gethostname()[:100]}-{os.getpid()}-{secrets.token_hex(3)}"
-        suffix = "" if os.getpid() == self._pid else f"-{os.getpid()}"
+        suffix = f"-{os.getpid()}" if os.getpid() != self._pid or _is_one_of_equal_workers() else ""
         return self._name.encode()[:NAME_BYTES_MAX - len(suffix)].decode(errors="ignore") + suffix
+
+
+def _is_one_of_equal_workers() -> bool:
+    """The workers of these servers may each import the application, which then cannot see that it was forked."""
+    def is_child_in(package: str) -> bool:
+        module = sys.modules.get(f"{package}.process")
+        return module is not None and module.current_process().name != "MainProcess"
+    return ("gunicorn.arbiter" in sys.modules or "uwsgi" in sys.modules or is_child_in("billiard")
+            or is_child_in("multiprocessing") and any(server in sys.modules for server in ("uvicorn", "hypercorn")))
 
 
 def _login_of(user: object, password: object, token: object) -> str | Callable[[], object] | None:

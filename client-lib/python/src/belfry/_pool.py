@@ -4,9 +4,8 @@ import asyncio
 
 from ._connection import CONNECT_TIMEOUT, Connection
 from ._errors import BelfryError
-from ._http2 import Http2Connection, dial
+from ._http2 import Http2Connection
 from ._tasks import Timers, is_done_within
-from ._tls import context_of
 
 # In seconds: how long a connection without calls is kept.
 _IDLE = 10
@@ -51,9 +50,8 @@ class Pool:
         self._timers.clear_all()
 
     async def _dial(self, address: str) -> BelfryError | None:
-        options = self._connection.options
         try:
-            http = await dial(address, context_of(options.tls), options.servers, options.gzip)
+            http = await self._connection.dialer.dial(address)
         except BelfryError as error:
             return error
         finally:

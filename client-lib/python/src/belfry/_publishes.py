@@ -157,6 +157,10 @@ class Publishes:
         self._flushes: dict[asyncio.Future[None], int] = {}
         self._closed: BelfryError | None = None
 
+    @property
+    def has_unsent(self) -> bool:
+        return self._gathering is not None or bool(self._waiting)
+
     def add(self, topic: str, payload: bytes, ack: int = ACCEPTED, tail: bytes | None = None,
             timeout: float = TIMEOUT, reported: bool = False, hidden: bool = False) -> "asyncio.Future[Published]":
         """Raises what is wrong at once. `reported`: a later failure is a notice. `hidden`: a topic of the library."""

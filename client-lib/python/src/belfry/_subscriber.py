@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """One subscription in this process: takes what the broker sends, and hands it to a handler or queues it for a loop."""
 import asyncio
+import contextvars
 import time
 from collections.abc import Awaitable, Callable
 from inspect import isawaitable
 from typing import TYPE_CHECKING, Any
 
+from ._context import continued_in, isolated
 from ._errors import BelfryError, SubscribeError, closed_error, recast
 from ._events import Attached, CaughtUp, Checkpoint, Complete, Event, Gap, Queued, Started
 from ._filter import CheckedFilter
@@ -16,6 +18,7 @@ from ._queue import ItemQueue, Overflow
 from ._selected_keys import SelectedKeys
 from ._start import CheckedStart, Start
 from ._tasks import TIME_SLICE, fail, settle
+from ._wait_limit import WaitLimit
 
 if TYPE_CHECKING:
     from ._connection import Connection
@@ -68,7 +71,9 @@ class Subscriber:
         """The session in which the broker first had it; 0: not yet."""
         self.live_too = self.had_live = False
         """With a start: live topics may match beside the replay topics; and some have."""
-        self._on_gap, self._on_event, self._on_caught_up, self._on_end = on_gap, on_event, on_caught_up, on_end
+        self._on_gap, self._on_event, self._on_caught_up = on_gap, on_event, on_caught_up
+        self._on_end = isolated(on_end)
+        self._context = contextvars.copy_context()
         # The same session continues where it was, and nobody needs to hear of that.
         self._quiet = False
         # Live messages have passed while there was no lane.
@@ -81,9 +86,9 @@ class Subscriber:
         """Why the broker does not take it for now."""
         return None if self.route is None else self.route.refusal
 
-    async def wait_until_confirmed(self) -> None:
+    async def wait_until_confirmed(self, limit: WaitLimit) -> None:
         try:
-            await self.ready
+            await limit.wait(self.ready)
         except BaseException:
             self.end()
             raise
@@ -214,12 +219,14 @@ class Subscriber:
 
     def begin(self, item: Queued) -> Awaitable[Any] | None:
         """Calls the application. Returns what is to be awaited, if anything."""
+        context = self._context.copy()  # As `isolated` does, with one call fewer for each message.
         try:
-            result = self.handler(item) if isinstance(item, Message) and self.handler is not None else self._tell(item)
+            result = (context.run(self.handler, item) if isinstance(item, Message) and self.handler is not None
+                      else context.run(self._tell, item))
         except (Exception, asyncio.CancelledError) as error:
             self._threw(error)
             return None
-        return result if result is not None and isawaitable(result) else None
+        return started if result is not None and isawaitable(started := continued_in(context, result)) else None
 
     async def finish(self, started: Awaitable[Any]) -> None:
         try:

@@ -2,7 +2,7 @@
 """What the application has of a subscription."""
 import asyncio
 import time
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncGenerator, Iterable
 
 from ._arguments import check_keys
 from ._errors import InvalidOption, closed_error
@@ -11,6 +11,7 @@ from ._message import Message
 from ._opening import Resource
 from ._positions import Positions
 from ._selected_keys import SelectedKeys
+from ._steps import Steps
 from ._subscriber import Subscriber
 from ._tasks import TIME_SLICE, check_loop
 
@@ -73,14 +74,9 @@ class Subscription(Resource):
             if started := self._subscriber.begin(item):
                 await self._subscriber.finish(started)
 
-    async def items(self) -> AsyncIterator[Item]:
+    def items(self) -> AsyncGenerator[Item, None]:
         """Messages, and between them each Gap; with a start also Started, Attached, Complete and CaughtUp."""
-        while True:
-            try:
-                item = await self._next_of_items()
-            except StopAsyncIteration:
-                return
-            yield item
+        return Steps(self._next_of_items)
 
     async def _next_of_items(self) -> Item:
         while True:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Small tools for asyncio: futures whose waiter may be gone, tasks and timers that have an owner, and backoff."""
 import asyncio
+import contextlib
 import math
 import random
 from collections.abc import Awaitable, Callable, Coroutine, Hashable
@@ -22,6 +23,12 @@ def fail(future: "asyncio.Future[Any]", error: BaseException) -> None:
     if not future.done():
         future.set_exception(error)
         future.exception()
+
+
+def call_from_thread(loop: asyncio.AbstractEventLoop, function: Callable[..., object], *arguments: Any) -> None:
+    """Does nothing if the event loop is closed."""
+    with contextlib.suppress(RuntimeError):
+        loop.call_soon_threadsafe(function, *arguments)
 
 
 def check_loop(loop: asyncio.AbstractEventLoop) -> None:
@@ -79,8 +86,8 @@ class Tasks:
 class Timers:
     """At most one timer for each name."""
 
-    def __init__(self) -> None:
-        self._loop = asyncio.get_running_loop()
+    def __init__(self, loop: asyncio.AbstractEventLoop | None = None) -> None:
+        self._loop = loop or asyncio.get_running_loop()
         self._handles: dict[Hashable, asyncio.TimerHandle] = {}
 
     def __contains__(self, name: Hashable) -> bool:

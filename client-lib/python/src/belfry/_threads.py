@@ -1,30 +1,67 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs blocking functions of the application outside the event loop.
+"""Runs blocking functions outside the event loop.
 
 A ThreadPoolExecutor does not fit: a function that never returns would keep the process from exiting, and it takes no
-more work once the interpreter is shutting down, which is when a blocking client saves its positions."""
+more work once the main thread has returned, which is when a blocking client saves its positions."""
 import asyncio
-import contextlib
+import contextvars
 import inspect
 import queue
 import threading
+from collections import deque
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
 
-from ._tasks import fail, settle
+from ._notices import log
+from ._tasks import Timers, call_from_thread, fail, settle
 
-_IDLE_SECONDS = 60
-_Job = tuple["asyncio.Future[Any]", Callable[..., Any], tuple[Any, ...]]
+# In seconds: how long a thread without work is kept, and how long all threads may be stuck before a warning.
+_IDLE, _STUCK = 60, 10
+
+
+class _Job(NamedTuple):
+    result: "asyncio.Future[Any]"
+    function: Callable[..., Any]
+    arguments: tuple[Any, ...]
+    counts: bool
+
+
+class _Thread(threading.Thread):
+    def __init__(self, on_done: "Callable[[_Thread, _Job, Any, Exception | None], None]") -> None:
+        super().__init__(name="belfry-handler", daemon=True)
+        self.inbox: queue.SimpleQueue[_Job | None] = queue.SimpleQueue()
+        """None ends the thread."""
+        self._on_done = on_done
+
+    def run(self) -> None:
+        while self._carry_out(self.inbox.get()):
+            pass
+
+    def _carry_out(self, job: _Job | None) -> bool:
+        if job is None:
+            return False
+        value, failure = None, None
+        try:
+            value = contextvars.Context().run(job.function, *job.arguments)
+        except BaseException as error:
+            # The others would end the event loop, or cannot be put into a future.
+            failure = (error if isinstance(error, Exception) and not isinstance(error, StopIteration)
+                       else RuntimeError(repr(error)))
+        call_from_thread(job.result.get_loop(), self._on_done, self, job, value, failure)
+        return True
 
 
 class Threads:
-    """As many daemon threads as there are calls at a time."""
+    """Daemon threads, started on demand. It belongs to one event loop. Each call begins without context variables."""
 
-    def __init__(self) -> None:
-        self._lock = threading.Lock()
+    def __init__(self, limit: int, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop = loop
+        self._limit = self._room = limit
+        self._waiting: deque[_Job] = deque()
+        self._busy: set[_Thread] = set()
         # The most recently used come last, so that the others can end.
-        self._idle: dict[threading.Thread, queue.SimpleQueue[_Job | None]] = {}
-        self._closed = False
+        self._idle: dict[_Thread, None] = {}
+        self._timers = Timers(loop)
 
     async def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """A coroutine function runs on the event loop."""
@@ -33,50 +70,58 @@ class Threads:
         result = await self.start(function, *arguments)
         return await result if inspect.isawaitable(result) else result
 
-    def start(self, function: Callable[..., Any], *arguments: Any) -> "asyncio.Future[Any]":
-        future = asyncio.get_running_loop().create_future()
-        with self._lock:
-            inbox = self._idle.popitem()[1] if self._idle else None
-        if inbox is None:
-            inbox = queue.SimpleQueue()
-            threading.Thread(target=self._serve, args=(inbox,), name="belfry-handler", daemon=True).start()
-        inbox.put((future, function, arguments))
-        return future
+    def start(self, function: Callable[..., Any], *arguments: Any, counts: bool = True) -> "asyncio.Future[Any]":
+        """`counts`: towards the limit. Otherwise the caller has a limit of its own, and the call starts at once."""
+        job = _Job(self._loop.create_future(), function, arguments, counts)
+        if self._room or not counts:
+            self._assign(job)
+        else:
+            if not self._waiting:
+                self._timers.set("stuck", _STUCK, self._warn)
+            self._waiting.append(job)
+        return job.result
 
     def close(self) -> None:
         """A thread that is busy ends when its function returns."""
-        with self._lock:
-            self._closed = True
-            idle, self._idle = self._idle, {}
-        for thread, inbox in idle.items():
-            inbox.put(None)
+        self._timers.clear_all()
+        self._waiting.clear()
+        busy, idle, self._busy, self._idle = self._busy, self._idle, set(), {}
+        for thread in (*busy, *idle):
+            thread.inbox.put(None)
+        for thread in idle:
             thread.join()
 
-    def _serve(self, inbox: "queue.SimpleQueue[_Job | None]") -> None:
-        while True:
-            try:
-                if not self._run(inbox.get(timeout=_IDLE_SECONDS), inbox):
-                    return
-            except queue.Empty:
-                with self._lock:
-                    if self._idle.pop(threading.current_thread(), None):
-                        return
+    def _assign(self, job: _Job) -> None:
+        if self._idle:
+            thread = self._idle.popitem()[0]
+            self._timers.clear(thread)
+        else:
+            thread = _Thread(self._on_done)
+            thread.start()
+        self._room -= job.counts
+        self._busy.add(thread)
+        thread.inbox.put(job)
 
-    def _run(self, job: _Job | None, inbox: "queue.SimpleQueue[_Job | None]") -> bool:
-        if job is None:
-            return False
-        future, function, arguments = job
-        report: Callable[[Any, Any], None]
-        try:
-            report, outcome = settle, function(*arguments)
-        except BaseException as error:
-            # These would end the event loop, or cannot be put into a future.
-            fatal = not isinstance(error, Exception) or isinstance(error, StopIteration)
-            report, outcome = fail, RuntimeError(repr(error)) if fatal else error
-        with self._lock:
-            stays = not self._closed
-            if stays:
-                self._idle[threading.current_thread()] = inbox
-        with contextlib.suppress(RuntimeError):  # The event loop is closed.
-            future.get_loop().call_soon_threadsafe(report, future, outcome)
-        return stays
+    def _on_done(self, thread: _Thread, job: _Job, value: Any, failure: Exception | None) -> None:
+        if failure is None:
+            settle(job.result, value)
+        else:
+            fail(job.result, failure)
+        self._room += job.counts
+        if thread not in self._busy:  # After `close`.
+            return
+        self._busy.remove(thread)
+        self._idle[thread] = None
+        self._timers.set(thread, _IDLE, lambda: self._retire(thread))
+        while self._waiting and self._room:
+            if not (waiting := self._waiting.popleft()).result.cancelled():
+                self._assign(waiting)
+            self._timers.set("stuck", _STUCK if self._waiting else float("inf"), self._warn)
+
+    def _retire(self, thread: _Thread) -> None:
+        del self._idle[thread]
+        thread.inbox.put(None)
+
+    def _warn(self) -> None:
+        log.warning("all %d handler threads have been busy for %d s, and %d calls are waiting; raise the option "
+                    "`threads`", self._limit, _STUCK, len(self._waiting))

@@ -2,12 +2,17 @@
 """TLS settings, and what to say when TLS keeps a client and a broker apart."""
 import os
 import ssl
+import warnings
 from dataclasses import dataclass
+from typing import Any
 
 from ._errors import InvalidOption
 
 # OpenSSL's X509_V_ERR_HOSTNAME_MISMATCH and X509_V_ERR_IP_ADDRESS_MISMATCH.
 _WRONG_NAME = (62, 64)
+# What a connection copies from its context when it is created.
+_CONNECTION_OPTIONS = ("check_hostname", "verify_mode", "verify_flags", "hostname_checks_common_name", "options",
+                       "minimum_version", "maximum_version", "post_handshake_auth")
 
 
 @dataclass(frozen=True)
@@ -22,9 +27,30 @@ class Tls:
 def context_of(tls: bool | Tls | ssl.SSLContext) -> ssl.SSLContext | None:
     if tls is False:
         return None
-    context = tls if isinstance(tls, ssl.SSLContext) else _load(Tls() if tls is True else tls)
+    context = _stand_in_for(tls) if isinstance(tls, ssl.SSLContext) else _load(Tls() if tls is True else tls)
     context.set_alpn_protocols(["h2"])
     return context
+
+
+def _stand_in_for(given: ssl.SSLContext) -> ssl.SSLContext:
+    """The application may use its context for HTTP/1.1, so it must not offer HTTP/2, and a context cannot be copied.
+    Each connection takes its options and ALPN protocols from the stand-in, and then switches to the application's
+    context for the certificates and ciphers."""
+    if type(given).wrap_bio is not ssl.SSLContext.wrap_bio:  # It verifies in its own way, as truststore does.
+        return given
+    own = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", DeprecationWarning)  # The application has had these when it set the options.
+        for name in _CONNECTION_OPTIONS:
+            if getattr(own, name) != getattr(given, name):
+                setattr(own, name, getattr(given, name))
+
+    def wrap_bio(*arguments: Any, **options: Any) -> ssl.SSLObject:
+        connection = ssl.SSLContext.wrap_bio(own, *arguments, **options)
+        connection.context = given
+        return connection
+    setattr(own, "wrap_bio", wrap_bio)
+    return own
 
 
 def _load(tls: object) -> ssl.SSLContext:

@@ -7,7 +7,6 @@
 One request is under way at a time, so results gather while the network is busy. A request goes out at least once a
 second, which is how a node that takes over the group learns of the worker."""
 import asyncio
-import contextlib
 import math
 import time
 from collections import deque
@@ -26,7 +25,8 @@ from ._opening import Resource
 from ._protobuf import Fields, encode
 from ._publishes import TIMEOUT, Published
 from ._serving import NOT_FINISHED, NOT_STARTED, Envelope
-from ._tasks import Timers, fail, is_done_within, settle
+from ._tasks import Timers, call_from_thread, fail, is_done_within, settle
+from ._wait_limit import WaitLimit
 
 # belfry.v1.GroupRequest.Kind
 _WORK, _JOIN, _LEAVE = range(3)
@@ -38,6 +38,10 @@ _PREFETCH_TIME = 0.05
 _FAILURE_LENGTH_MAX = 400
 # Added to the clock, because GroupRequest.clock_ms must not be 0.
 _CLOCK_ORIGIN_MS = 1
+
+
+class Pause(Exception):
+    """For the library's own handlers: returns the job to the group, and takes no other until `Worker._resume`."""
 
 
 class Worker(Resource):
@@ -59,7 +63,7 @@ class Worker(Resource):
         self._envelopes: dict[Job, Envelope] = {}
         # Encoded fields of the next request.
         self._results: list[bytes] = []
-        self._sending = self._send_due = False
+        self._sending = self._send_due = self._paused = False
         self._handled, self._handler_time = 0, 0.0
         self._last_notice = ""
         self._mailbox = OwnTopic(connection, MAILBOX, self._on_open, self._on_reply, self._refuse)
@@ -80,9 +84,9 @@ class Worker(Resource):
 
     # ---- beginning and end
 
-    async def _join(self) -> None:
+    async def _join(self, limit: WaitLimit) -> None:
         try:
-            await self._joined
+            await limit.wait(self._joined)
         except BaseException:
             self._begin_stop()
             raise
@@ -97,6 +101,11 @@ class Worker(Resource):
         elif self._state in ("joining", "working"):
             self._state = "stopping"
             self._give_back()
+            self._send()
+
+    def _resume(self) -> None:
+        if self._paused:
+            self._paused = False
             self._send()
 
     def _abandon(self) -> None:
@@ -155,7 +164,7 @@ class Worker(Resource):
                     "pass on_gap to work()"))
         self._enqueue(reply)
         self._start()
-        if self._queue and (self._state == "stopping" or reply.flag(wire.GroupReply.give_back)):
+        if self._queue and (self._state == "stopping" or self._paused or reply.flag(wire.GroupReply.give_back)):
             self._give_back()
             self._send()
 
@@ -193,7 +202,7 @@ class Worker(Resource):
 
     def _start(self) -> None:
         # A server that stops still answers the requests that were on their way, if it has room for them.
-        while (self._queue and len(self._running) < self._concurrency
+        while (self._queue and len(self._running) < self._concurrency and not self._paused
                and (self._state == "working" or self._state == "stopping" and self._serves)):
             job = self._queue.popleft()
             self._running[job] = self._connection.handlers.spawn(self._run(job))
@@ -212,6 +221,9 @@ class Worker(Resource):
                 await started
             if job.expired:
                 self._on_late(job)
+        except Pause:
+            result = {wire.GroupRequest.returned: job._receipt}
+            self._paused = True
         except (Exception, asyncio.CancelledError) as error:
             reason = "the handler missed its deadline" if job in self._late else describe(error)
             result = {wire.GroupRequest.failed: {
@@ -258,8 +270,7 @@ class Worker(Resource):
             if job in self._running:
                 self._watch(job)
                 self._send()
-        with contextlib.suppress(RuntimeError):  # The event loop is closed.
-            self._loop.call_soon_threadsafe(apply)
+        call_from_thread(self._loop, apply)
 
     # ---- requests
 
@@ -316,7 +327,7 @@ class Worker(Resource):
             self._send()
 
     def _window(self) -> int:
-        if self._state not in ("joining", "working"):
+        if self._state not in ("joining", "working") or self._paused:
             return 0
         if self._membership.prefetch is not None:
             return self._concurrency + self._membership.prefetch

@@ -5,22 +5,18 @@ Its methods are those of `belfry.Client`, but they block. Any thread may call th
 connection of its own. Handlers and callbacks run in other threads, where they can block and use the client."""
 import asyncio
 import concurrent.futures
-import contextlib
 import functools
-import math
+import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
 
 import belfry
 
-from ._arguments import Duration, Key, Payload, check_callbacks, limit_of, seconds_of
-from ._background import Background, LoopThread
-from ._errors import BelfryError
-from ._filter import check_one_topic
-from ._history import Fetch
+from ._arguments import Duration, Key, Payload, limit_of, seconds_of
+from ._background import Background, LoopThread, check_plain
+from ._errors import BelfryError, ConnectError
 from ._opening import Resource
 from ._options import Options, taking
-from ._tasks import is_done_within
 
 __all__ = ["Client", "Lease", "Member", "Mirror", "Subscription", "Worker", "connect", "connect_lazily"]
 
@@ -35,33 +31,22 @@ async def _now(function: Callable[[], T]) -> T:
     return function()
 
 
-async def _within(seconds: float, work: Awaitable[T]) -> T:
-    task = asyncio.ensure_future(work)
-    try:
-        if not await is_done_within(seconds, task):
-            task.cancel()
-            await asyncio.wait([task])
-        if task.cancelled():
-            raise BelfryError("TIMEOUT", f"nothing happened within {seconds:g} s", retryable=True)
-        return task.result()
-    finally:
-        task.cancel()
-
-
 class _Handle(Generic[R]):
     """Ends with its `with` block. It belongs to the process that opened it."""
 
     def __init__(self, thread: LoopThread, inner: R) -> None:
         self._thread, self._inner = thread, inner
 
-    def _run(self, work: Callable[[], Awaitable[T]], timeout: Duration | None = None) -> T:
-        seconds = limit_of("timeout", timeout)
-        return self._thread.run(lambda _: work() if seconds == math.inf else _within(seconds, work()))
+    def _run(self, work: Callable[[], Awaitable[T]], call: str = "", timeout: Duration | None = None) -> T:
+        return self._thread.run(lambda client: client._limit(call, timeout).wait(work()))
 
-    def _end(self) -> None:
-        with contextlib.suppress(BelfryError):  # It has ended with the client.
+    def _end(self, call: str = "", timeout: Duration | None = None) -> None:
+        try:
             if not self._thread.is_inherited:
-                self._run(self._inner._end)
+                self._run(self._inner._end, call, timeout)
+        except BelfryError as error:
+            if error.code != "CLIENT_CLOSED":  # It has ended with the client.
+                raise
 
     def __enter__(self: H) -> H:
         return self
@@ -92,11 +77,12 @@ class Subscription(_Handle[belfry.Subscription]):
     def __iter__(self) -> Iterator[belfry.Message]:
         return iter(self.next, None)
 
-    def items(self) -> Iterator[belfry.Item]:
-        return iter(lambda: self._take(self._inner._next_of_items, None), None)
+    def items(self, timeout: Duration | None = None) -> Iterator[belfry.Item]:
+        """`timeout` limits each wait, as with `next`. The iterator goes on afterwards."""
+        return iter(lambda: self._take(self._inner._next_of_items, timeout), None)
 
-    def add_keys(self, keys: Iterable[str]) -> None:
-        self._run(lambda: self._inner.add_keys(keys))
+    def add_keys(self, keys: Iterable[str], *, timeout: Duration | None = None) -> None:
+        self._run(lambda: self._inner.add_keys(keys), "add_keys", timeout)
 
     def remove_keys(self, keys: Iterable[str]) -> None:
         self._run(lambda: _now(lambda: self._inner.remove_keys(keys)))
@@ -106,7 +92,7 @@ class Subscription(_Handle[belfry.Subscription]):
 
     def _take(self, take: Callable[[], Awaitable[T]], timeout: Duration | None) -> T | None:
         try:
-            return self._run(take, timeout)
+            return self._run(take, "next", timeout)
         except StopAsyncIteration:
             return None
         except BelfryError as error:
@@ -153,11 +139,11 @@ class Member(_Handle[belfry.Member]):
     def closed(self) -> bool:
         return self._inner.closed or self._thread.is_inherited
 
-    def update(self, data: Payload) -> None:
-        self._run(lambda: self._inner.update(data))
+    def update(self, data: Payload, *, timeout: Duration | None = None) -> None:
+        self._run(lambda: self._inner.update(data), "update", timeout)
 
-    def leave(self) -> None:
-        self._end()
+    def leave(self, *, timeout: Duration | None = None) -> None:
+        self._end("leave", timeout)
 
 
 class Lease(_Handle[belfry.Lease]):
@@ -174,13 +160,13 @@ class Lease(_Handle[belfry.Lease]):
 
     def wait_ended(self, timeout: Duration | None = None) -> BelfryError:
         ended = self._inner._claim.ended
-        return ended.result() if ended.done() else self._run(self._inner.wait_ended, timeout)
+        return ended.result() if ended.done() else self._run(self._inner.wait_ended, "wait_ended", timeout)
 
-    def update(self, data: Payload) -> None:
-        self._run(lambda: self._inner.update(data))
+    def update(self, data: Payload, *, timeout: Duration | None = None) -> None:
+        self._run(lambda: self._inner.update(data), "update", timeout)
 
-    def release(self) -> None:
-        self._end()
+    def release(self, *, timeout: Duration | None = None) -> None:
+        self._end("release", timeout)
 
     def __exit__(self, *exception: object) -> None:
         self._end()
@@ -196,15 +182,25 @@ class Worker(_Handle[belfry.Worker]):
     def closed(self) -> bool:
         return self._inner.closed or self._thread.is_inherited
 
-    def stop(self) -> None:
+    def stop(self, *, timeout: Duration | None = None) -> None:
         """Within a callback of its client, it does not wait for the handlers."""
-        self._end()
+        self._end("stop", timeout)
 
-    def _end(self) -> None:
+    def _end(self, call: str = "", timeout: Duration | None = None) -> None:
         if self._thread.in_handler:
             self._run(lambda: _now(self._inner._begin_stop))
         else:
-            super()._end()
+            super()._end(call, timeout)
+
+
+def _time_left(thread: LoopThread, timeout: Any) -> Any:
+    """The first call of a lazy client connects within its timeout. Returns the rest of that timeout."""
+    if thread.lazy.client is not None or timeout is None:
+        return timeout
+    seconds, began = limit_of("timeout", timeout), time.monotonic()
+    if not thread.connect_within(seconds):
+        raise ConnectError("TIMEOUT", f"cannot connect within {seconds:g} s", retryable=True)
+    return max(seconds - (time.monotonic() - began), 0.001)
 
 
 def _opening(method: Callable[Concatenate[belfry.Client, P], Awaitable[T]],
@@ -212,8 +208,11 @@ def _opening(method: Callable[Concatenate[belfry.Client, P], Awaitable[T]],
     """The blocking form of a method."""
     def call(self: "Client", /, *arguments: P.args, **options: P.kwargs) -> U:
         thread = self._background.thread()
-        given: Any = [thread.threaded(each) if callable(each) else each for each in arguments]
-        named: Any = {name: thread.threaded(each) if callable(each) else each for name, each in options.items()}
+        counts = options.get("concurrency") is None  # A limit that the caller has set must be within reach.
+        given: Any = [thread.threaded(each, counts) if callable(each) else each for each in arguments]
+        named: Any = {name: thread.threaded(each, counts) if callable(each) else each for name, each in options.items()}
+        if "timeout" in named:
+            named["timeout"] = _time_left(thread, named["timeout"])
         return wrap(thread, thread.run(lambda client: method(client, *given, **named)))
     functools.update_wrapper(call, method)
     return call
@@ -242,7 +241,9 @@ def _queueing(method: "Callable[Concatenate[belfry.Client, P], asyncio.Future[T]
 
         async def queue(client: belfry.Client) -> None:
             method(client, *arguments, **options).add_done_callback(on_done)
-        self._background.thread().run(queue)
+        thread = self._background.thread()
+        _time_left(thread, options.get("timeout"))
+        thread.run(queue)
         return result
     functools.update_wrapper(call, method)
     return call
@@ -252,6 +253,8 @@ class Client:
     """See `belfry.Client`. A client that is still open closes when the interpreter exits."""
 
     def __init__(self, options: Options) -> None:
+        for callback in (options.on_state, options.on_notice):
+            check_plain(callback)
         self._background = Background(options)
 
     @property
@@ -292,16 +295,16 @@ class Client:
     def fetch(self, topic: str | belfry.Topic, *, start: belfry.Start = "earliest",
               keys: Iterable[str] | None = None, to: int | None = None, limit: int | None = None,
               skip_damaged: bool = False,
-              on_gap: Callable[[belfry.Gap], object] | None = None) -> Iterator[belfry.Message]:
-        check_callbacks(on_gap=on_gap)
-        name = check_one_topic(topic)
+              on_gap: Callable[[belfry.Gap], object] | None = None,
+              timeout: Duration | None = None) -> Iterator[belfry.Message]:
         thread = self._background.thread()
-        batches = thread.run(lambda client: _now(
-            Fetch(client._connection, client._pool, name, start, keys, to, limit, skip_damaged).batches))
+        _time_left(thread, timeout)
+        fetched = thread.run(lambda client: _now(
+            lambda: client._fetch(topic, start, keys, to, limit, skip_damaged, on_gap, timeout)))
 
         def read() -> Iterator[belfry.Message]:
-            # The event loop closes `batches` when this generator is dropped.
-            while batch := thread.run(lambda _: anext(batches, None)):
+            # The event loop ends the fetch when this generator is dropped.
+            while batch := thread.run(lambda _: fetched.next_batch()):
                 if batch.gap is not None and on_gap is not None:
                     on_gap(batch.gap)
                 yield from batch.messages

@@ -39,7 +39,7 @@ class Broker:
             raise FileNotFoundError("belfryd is not on the PATH; install Belfry, or set BELFRYD to the program")
         self.directory.mkdir(parents=True, exist_ok=True)
         config, ports = self.directory / "belfry.toml", self.directory / "ports.json"
-        config.write_text(self.config)
+        config.write_text(self.config if self.config.strip() else "# The defaults.\n")  # belfryd refuses an empty file.
         ports.unlink(missing_ok=True)
         words = [word for name, value in self.settings.items() for word in ("--set", f"{name}={value}")]
         with open(self.directory / "belfryd.log", "ab") as log:

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The blocking client and the channel layer in the programs that host Python applications."""
+import pathlib
+
+import aiohttp
+import pytest
+
+from stage import HOST
+
+SITES = pathlib.Path(__file__).parent / "applications"
+GUNICORN = "-m gunicorn --log-level warning --workers 2 --max-requests 3 --bind fd://FD shop_site:wsgi"
+EXEC = "-c", "import os, sys; os.execvp(sys.argv[1], sys.argv[1:])"
+UWSGI = "uwsgi_python3 --master --processes 2 --max-requests 3 --min-worker-lifetime 0 --http-socket fd://FD " \
+        "--module shop_site:wsgi"
+CELERY = "-m celery -A shop_site:app worker --without-mingle --without-gossip"
+ORDERS = 8
+
+
+async def orders_of(stage, broker, place):
+    client = await stage.connect(broker)
+    orders, staff = await client.subscribe("log.orders", start="earliest"), await client.subscribe("asgi.group.staff")
+    seen = []
+    for _ in range(ORDERS):
+        await place()
+        seen.append((await anext(orders)).json())
+        await anext(staff)
+    assert [total for _, _, total in seen] == [14] * ORDERS
+    assert await client.history("log.problems") == []
+    return [(pid, name) for pid, name, _ in seen]
+
+
+@pytest.mark.parametrize("words, patched", [
+    (GUNICORN.split(), False),
+    ([*GUNICORN.split(), "--preload"], False),
+    ([*GUNICORN.split(), "--worker-class", "gevent"], False),
+    ([*GUNICORN.split(), "--worker-class", "gevent", "--preload"], True),
+    ([*EXEC, *UWSGI.split(), "--enable-threads"], False),
+    ([*EXEC, *UWSGI.split(), "--enable-threads", "--lazy-apps"], False),
+], ids=["gunicorn", "gunicorn-preload", "gunicorn-gevent", "gunicorn-gevent-preload", "uwsgi", "uwsgi-lazy-apps"])
+async def test_web_servers(stage, broker, words, patched):
+    _, port = stage.serve(*words, paths=[SITES],
+                          env={"BELFRY_SERVERS": broker.address, "PATCH_AT_IMPORT": "yes" if patched else ""})
+
+    async def place():
+        async with aiohttp.request("GET", f"http://{HOST}:{port}/") as response:
+            assert response.status == 200
+    workers = await orders_of(stage, broker, place)
+    assert len(set(workers)) > 1 and all(name == f"shop-{pid}" for pid, name in workers)
+
+
+@pytest.mark.parametrize("pool", ["prefork", "gevent"])
+async def test_celery(stage, broker, pool):
+    site = {"paths": [SITES], "env": {"BELFRY_SERVERS": broker.address}}
+    sender = stage.run("-c", "import sys, shop_site\nshop_site.client.close()\nprint()\n"
+                       "for _ in sys.stdin: shop_site.order.delay()", stdin=-1, bufsize=1, **site)
+    sender.stdout.readline()
+    stage.run(*CELERY.split(), "--pool", pool, "--concurrency", "2", stdout=None, **site)
+
+    async def place():
+        sender.stdin.write("\n")
+    workers = await orders_of(stage, broker, place)
+    assert all(name == (f"shop-{pid}" if pool == "prefork" else "shop") for pid, name in workers)
+
+
+def test_greenlets_share_a_client_and_a_forked_child_leaves_its_session_alone(stage, broker):
+    assert stage.output_of("-c", f"""
+from gevent import monkey; monkey.patch_all()
+import asyncio, os, gevent, belfry.blocking
+client = belfry.blocking.connect({broker.address!r}, on_state=lambda state, why: why and print(why))
+messages = client.subscribe("t")
+if os.fork() == 0:
+    client.publish("t", "from the child")
+    client.get("state.a")
+    os._exit(0)
+os.wait()
+adders = [gevent.spawn(client.add, "state.a", "n", 1) for _ in range(100)]
+print(messages.next().text(), sorted(each.get() for each in adders) == [*range(1, 101)], asyncio._get_running_loop())
+""") == "from the child True None\n"
