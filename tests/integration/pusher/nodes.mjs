@@ -15,6 +15,9 @@ import { HOST, Stage, bin, eventually, freePorts } from "../node/support.mjs";
 export const appOf = (id, settings = {}) => ({ id, key: `${id}-key`, secret: `${id}-secret`, ...settings });
 export const SHOP = appOf("shop", { client_events: true, resume: "10m" });
 
+// The port and host of the receiver in ../stores/webhooks-1. What has been posted is recorded for each URL.
+export const STORED_RECEIVER = [7477, "127.0.0.77"];
+
 // What presence channels, cache channels and resuming need.
 export const topicsOf = ({ id }) => [
   { match: `${id}.members.>`, replay: "disk", keys: 10000 },
@@ -117,8 +120,8 @@ export async function startCluster(stage, { sets = [], ...tables } = {}) {
   return nodes;
 }
 
-async function listen(stage, server) {
-  await once(server.listen(0, HOST), "listening");
+async function listen(stage, server, port = 0, host = HOST) {
+  await once(server.listen(port, host), "listening");
   atEnd(stage, () => server.close());
   return server.address().port;
 }
@@ -160,7 +163,7 @@ export class Receiver {
   // The status for a request's body; 0 breaks the connection.
   answer = () => 200;
 
-  static async start(stage) {
+  static async start(stage, port = 0, host = HOST) {
     const receiver = new Receiver();
     const server = createHttpServer(async (request, response) => {
       const rawBody = await text(request).catch(() => undefined);
@@ -170,7 +173,7 @@ export class Receiver {
       if (status === 0) request.socket.destroy();
       else response.writeHead(status, { location: "/elsewhere" }).end();
     });
-    receiver.url = `http://${HOST}:${await listen(stage, server)}/hooks?from=belfry`;
+    receiver.url = `http://${host}:${await listen(stage, server, port, host)}/hooks?from=belfry`;
     atEnd(stage, () => server.closeAllConnections());
     return receiver;
   }

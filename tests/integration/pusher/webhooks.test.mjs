@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Webhooks of one node, as the library `pusher` reads them.
 import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
 import { describe, test } from "node:test";
 import { eventually } from "../node/support.mjs";
 import { Socket, becomes, memberOf, range } from "./clients.mjs";
-import { Node, Receiver, SHOP, stageOf } from "./nodes.mjs";
+import { Node, Receiver, SHOP, STORED_RECEIVER, stageOf } from "./nodes.mjs";
 
 // Returns once the node posts webhooks, which begins shortly after its start.
 async function start(t, settings = {}) {
@@ -167,6 +169,14 @@ describe("webhooks", { concurrency: true }, () => {
       await becomes(() => node.belfry("get", "belfry.webhooks.shop"), []);
     });
   }
+
+  test("what an earlier version has posted is corrected", async (t) => {
+    const stage = stageOf(t);
+    cpSync(new URL("../stores/webhooks-1/data", import.meta.url), join(stage.folder, "data-a"), { recursive: true });
+    const receiver = await Receiver.start(stage, ...STORED_RECEIVER);
+    await Node.start(stage, { apps: [{ ...SHOP, webhook_url: receiver.url }] });
+    await becomes(() => receiver.names("presence-room").slice(-2), ["member_removed ann", "channel_vacated"]);
+  });
 
   test("members in memory need no disk", async (t) => {
     const stage = stageOf(t);
