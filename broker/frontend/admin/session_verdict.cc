@@ -95,9 +95,10 @@ bool LacksPermission(const core::Session& session, const peer::v1::LookDelivery&
   if (decision.allowed) return false;
   if (constexpr std::string_view kApp = "pusher:"; access->user().starts_with(kApp)) {
     const std::string app = access->user().substr(kApp.size());
-    return Refute(verdict, reason::kPermission,
-                  fmt::format("a WebSocket receives only the topics of its app, {}.>", app),
-                  fmt::format("for the channel {0}, ask about the topic {1}.events.{0}", topic, app));
+    return Refute(
+        verdict, reason::kPermission,
+        fmt::format("a WebSocket receives only the topics of its app, {}.>", app),
+        fmt::format("for the channel {0}, ask about the topic {1}.events.{0}", topic, app));
   }
   std::string text = fmt::format("its user {} may not subscribe to {}", access->user(), topic);
   if (question.sees_rules() || question.user() == access->user()) {
@@ -237,7 +238,8 @@ v1::DeliveryVerdict VerdictOf(const core::Broker& broker, const core::Session& s
   if (const uint64_t queued = session.trail().client_queued.value_or(0);
       queued != 0 && verdict.reason().empty()) {
     verdict.add_notes(fmt::format(
-        "{} of its messages wait for handlers; if that number only grows, a handler hangs", queued));
+        "{} of its messages wait for handlers; if that number only grows, a handler hangs",
+        queued));
   }
   if (verdict.reason().empty() && std::ranges::all_of(matching, &core::Subscription::pending)) {
     Refute(verdict, reason::kCutOff,

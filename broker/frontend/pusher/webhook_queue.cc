@@ -229,6 +229,7 @@ void WebhookQueue::Send(std::deque<WebhookEvent>& events, size_t count, Poster& 
           app_->key, auth::HmacSha256Hex(app_->secrets.front(), body)),
       body};
   const auto on_outcome = [this, then](const StatusOr<std::string>& outcome) {
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): `then` may destroy the request.
     const Status status = outcome.status();
     if (status.ok()) {
       ++accepted_;

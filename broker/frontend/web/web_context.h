@@ -12,6 +12,7 @@
 
 #include "broker/api/context.h"
 #include "common/topic/filter.h"
+#include "net/rpc/call.h"
 
 namespace belfry::frontend::pusher {
 class Service;

@@ -60,8 +60,9 @@ def install(stage, source, what, *options):
 
 @pytest.mark.parametrize("origin", ["wheel", "git"])
 def test_the_first_example_in_an_empty_environment(stage, broker, source, origin):
+    from_git = re.search(r'pip install "(belfry @ .*)"', PAGE)[1].replace("URL", f"file://localhost{source}")
     python = install(stage, source, source / f"wheels/belfry-{belfry.__version__}-py3-none-any.whl" if origin == "wheel"
-                     else re.search(r'pip install "(belfry @ .*)"', PAGE)[1].replace("URL", f"file://localhost{source}"))
+                     else from_git)
     example = blocks(PAGE)[0].replace("127.0.0.1:7450", broker.address)
     assert run(python, "-I", "-X", "dev", "-c", example, cwd=stage.directory) == "town.square hello\n"
     site, = (stage.directory / "venv/lib").glob("python*/site-packages")

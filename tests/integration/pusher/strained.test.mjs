@@ -49,8 +49,8 @@ test("a node that is cut off sends away the clients of replay topics, and keeps 
   await node.server().trigger("live", "e", "still here");
   await becomes(() => live.all("e"), ["still here"]);
   let text = "";
-  for await (const part of streams[0].body.pipeThrough(new TextDecoderStream())) {
-    if ((text += part).includes("still here")) break;
+  for await (const part of streams[0].body) {
+    if ((text += Buffer.from(part)).includes("still here")) break;
   }
   assert.match(text, /still here/);
   assert.equal((await fetch(`http://${HOST}:${node.ports.http}/readyz`)).status, 200);
