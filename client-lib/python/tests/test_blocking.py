@@ -2,6 +2,7 @@
 """The blocking client: threads, fork, and the end of a process."""
 import concurrent.futures
 import signal
+import sys
 import threading
 
 import pytest
@@ -220,3 +221,19 @@ def work():
     print(belfry.blocking.connect("localhost:{belfry_broker.ports['grpc']}").publish("t", "").ack)
 threading.Thread(target=work).start()
 """) == "accepted\n"
+
+
+def test_a_call_that_is_interrupted_at_its_end_loses_nothing_and_holds_nothing(client):
+    def interrupted(call, *arguments):
+        def interrupt(frame, event, function):
+            if event == "c_return" and function.__name__ == "acquire" and "call" in frame.f_locals:
+                raise KeyboardInterrupt
+        with pytest.raises(KeyboardInterrupt):
+            sys.setprofile(interrupt)
+            call(*arguments)
+    messages = client.subscribe("t")
+    client.publish("t", "tea")
+    interrupted(messages.next)
+    assert messages.next().text() == "tea"
+    interrupted(client.acquire, "state.jobs", "j")
+    assert client.acquire("state.jobs", "j").held

@@ -10,7 +10,7 @@ import threading
 
 import pytest
 
-import belfry.testing
+import belfry
 from belfry.channels import BelfryChannelLayer
 from stage import block_until, command, eventually, fails_with
 
@@ -133,15 +133,6 @@ async def test_a_named_channel_keeps_messages_until_they_expire_or_are_flushed(b
         assert await two.receive("jobs") == {"n": "kept"}
 
 
-async def test_named_channels_on_a_node_without_a_data_directory(stage):
-    broker = belfry.testing.Broker(stage.directory)
-    del broker.settings["node.data_dir"]
-    with broker:
-        async with two_layers(broker) as (one, two):
-            await one.send("jobs", {"n": 1})
-            assert await two.receive("jobs") == {"n": 1}
-
-
 async def test_a_process_that_has_stopped_receiving_keeps_no_job(belfry_broker):
     async with two_layers(belfry_broker, expiry=3600) as (busy, idle):
         await idle.send("jobs", {"n": "first"})
@@ -151,6 +142,21 @@ async def test_a_process_that_has_stopped_receiving_keeps_no_job(belfry_broker):
         assert sorted([(await idle.receive("jobs"))["n"] for _ in range(10)]) == list(range(10))
         await idle.send("jobs", {"n": "last"})
         assert await busy.receive("jobs") == {"n": "last"}
+
+
+async def test_named_channels_survive_the_loss_of_a_node(stage):
+    nodes = stage.cluster()
+    async with two_layers(nodes[0]) as (layer, _):
+        channels = [f"jobs-{number}" for number in range(6)]
+        for channel in channels:
+            await layer.send(channel, {"type": "before"})
+        await layer.send("first", {})
+        await layer.receive("first")  # The first consumer group changes settings, which needs all nodes.
+        command(nodes[0], "wait", "--replicas", "--timeout", "60s")
+        nodes[1].kill()
+        for channel in channels:
+            await layer.send(channel, {"type": "after"})
+            assert [(await layer.receive(channel))["type"] for _ in range(2)] == ["before", "after"]
 
 
 async def test_a_named_channel_in_a_group(belfry_broker):

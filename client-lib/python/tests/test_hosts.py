@@ -76,3 +76,15 @@ os.wait()
 adders = [gevent.spawn(client.add, "state.a", "n", 1) for _ in range(100)]
 print(messages.next().text(), sorted(each.get() for each in adders) == [*range(1, 101)], asyncio._get_running_loop())
 """) == "from the child True None\n"
+
+
+def test_a_signal_handler_closes_the_client_under_gevent(stage, belfry_broker):
+    assert stage.output_of("-c", f"""
+from gevent import monkey; monkey.patch_all()
+import signal, belfry.blocking
+client = belfry.blocking.connect({belfry_broker.address!r})
+messages = client.subscribe("t")
+signal.signal(signal.SIGALRM, lambda *_: client.close())
+signal.setitimer(signal.ITIMER_REAL, 0.05)
+print(list(messages), client.state)
+""") == "[] closed\n"

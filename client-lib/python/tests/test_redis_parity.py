@@ -65,6 +65,16 @@ async def test_groups_from_another_process(address):
         assert await web.receive(bob) == {"type": "left"}
 
 
+async def test_a_named_channel_gets_what_was_sent_before_its_discard(address):
+    group, channel = "g" * 99, "c" * 99
+    async with two_layers(address) as (layer, _):
+        await layer.group_add(group, channel)
+        for number in range(50):
+            await layer.group_send(group, {"n": number})
+        await layer.group_discard(group, channel)
+        assert [(await layer.receive(channel))["n"] for _ in range(50)] == list(range(50))
+
+
 async def test_a_burst_to_twenty_consumers(address):
     async with two_layers(address) as (web, task):
         async def consume(channel):
@@ -109,7 +119,7 @@ async def emit_values(address):
         await server.emit("value", "ready")
         await asyncio.sleep(0.005)
     plain = [datetime.datetime(2030, 1, 2), datetime.date(2030, 1, 2), datetime.timedelta(1), uuid.UUID(int=7),
-             decimal.Decimal("3.20"), 2**70]
+             decimal.Decimal("3.20"), 2**70, "cut \ud83d"]
     await server.emit("value", [*plain, pathlib.PurePath("a")])
     outside = manager_for(address, write_only=True)
     for _ in range(2 if "belfry" in address else 1):  # The Redis manager stays with its first event loop.

@@ -21,6 +21,7 @@ from ._errors import InvalidOption, closed_error
 from ._http2 import leave_inherited_sockets
 from ._job import Job
 from ._lazy_client import LazyClient
+from ._opening import Resource
 from ._options import Options, State
 from ._tasks import call_from_thread, is_done_within, settle
 from ._threads import Threads
@@ -166,7 +167,7 @@ class LoopThread:
     def close(self, timeout: float, hand_over: bool) -> None:
         """Within a callback of this client it does not wait, because the client waits for the callback."""
         self.begin_close(timeout, hand_over)
-        if not self.in_handler and asyncio._get_running_loop() is not self._loop:
+        if not self.in_handler and asyncio._get_running_loop() is not self._loop and _gevent.can_block():
             self._thread.join(min(timeout + _CLOSE_MARGIN, threading.TIMEOUT_MAX))
 
     def _submit(self, work: Work[T], on_done: Callable[[], object]) -> _Call[T]:
@@ -184,8 +185,12 @@ class LoopThread:
         call.task = None if self._is_over else asyncio.Task(self._carry_out(call))
 
     def _cancel(self, call: _Call[T]) -> None:
+        def undo(_: object) -> None:
+            self._calls.discard(call)
+            if isinstance(opened := getattr(call, "value", None), Resource) and self.lazy.client is not None:
+                self.lazy.client._connection.tasks.spawn(opened._end())  # Its caller will never have it.
         if call.task is not None:
-            call.task.add_done_callback(lambda _: self._calls.discard(call))
+            call.task.add_done_callback(undo)
             call.task.cancel()
 
     async def _carry_out(self, call: _Call[T]) -> None:

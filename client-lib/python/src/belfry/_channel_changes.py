@@ -24,7 +24,7 @@ _STORED = "stored"
 # In seconds: for an answer; and for a reconnect, which is longer than a client waits between two attempts.
 _ANSWER_PATIENCE, _RECONNECT_PATIENCE = 2, 6
 # In seconds: how long deliveries wait for stored changes that cannot be read.
-_READ_PATIENCE = 10
+_READ_PATIENCE = 5
 
 
 class ChangeSender:

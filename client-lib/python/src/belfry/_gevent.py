@@ -36,6 +36,11 @@ def threads_are_greenlets() -> bool:
     return monkey is not None and bool(monkey.is_module_patched("threading"))
 
 
+def can_block() -> bool:
+    """gevent runs signal handlers in its hub, which must not wait."""
+    return not threads_are_greenlets() or sys.modules["greenlet"].getcurrent() is not sys.modules["gevent"].get_hub()
+
+
 def new_event_loop() -> asyncio.AbstractEventLoop:
     if not threads_are_greenlets():
         return asyncio.new_event_loop()

@@ -5,6 +5,7 @@ A worker takes one message at a time, and only while a call of `receive` waits. 
 group's messages from the processes that have added it, which share that job as another consumer group."""
 import asyncio
 import contextlib
+import hashlib
 import math
 import secrets
 import time
@@ -24,6 +25,11 @@ from ._worker import Pause, Worker
 
 # In seconds: how long a message waits for the next call of `receive`, before it returns to the consumer group.
 _GRACE = 0.05
+# In seconds: after which the group redelivers a message that was lost on its way to a worker.
+_DEADLINE = 3
+# In seconds: a discard lets earlier messages of the group pass until there is such a pause, but only for so long.
+_PAUSE, _DRAIN_MAX = 0.1, 3
+_GROUP_NAME_MAX = 120
 _DAY = 86_400
 
 # The senders whose messages `flush` has dropped, and when the last of those expire. It is shared by all layers of the
@@ -68,8 +74,8 @@ class NamedChannels:
         self._consumed[channel] = time.monotonic() + self._queues.expiry
         try:
             await self._topics.open(client, topic, lambda: client.work(
-                topic, topic, lambda job: self._hand_over(channel, job), prefetch=0,
-                deadline=max(self._queues.expiry, 1), expire_after=_DAY, on_gap=lambda gap: _warn(client, gap)))
+                topic, topic, lambda job: self._hand_over(client, channel, job), prefetch=0, deadline=_DEADLINE,
+                tries=0, backoff=0, expire_after=_DAY, on_gap=lambda gap: _warn(client, gap)))
         except BelfryError as error:
             if not error.retryable:  # An outage must not end `runworker`.
                 raise
@@ -84,7 +90,8 @@ class NamedChannels:
                 Topic(requests), lambda request: self._remove(*request.json())))
             await self._topics.open(client, name, lambda: client.work(
                 name, f"{self._prefix}.group.{group}", lambda job: self.send(client, channel, job.payload), start="now",
-                expire_after=60, on_gap=lambda gap: _warn(client, gap)))
+                expire_after=60,  # A gap at the join is about the time before the channel was added.
+                on_gap=lambda gap: _warn(client, gap) if self._topics.get(name) else None))
         except BelfryError:
             self._forget(group, channel)
             raise
@@ -115,24 +122,33 @@ class NamedChannels:
             _flushed.pop(sender, None)
         _flushed[self._sender], self._sender = now + self._queues.expiry, secrets.token_hex(8)
 
-    async def _hand_over(self, channel: str, job: Job) -> None:
-        if job.headers.get("sender") in _flushed or _has_expired(job):
+    async def _hand_over(self, client: Client, channel: str, job: Job) -> None:
+        if job.headers.get("sender") in _flushed:
             return
+        if _has_expired(job):
+            return _warn(client, Gap("retention", 1))
         taken = asyncio.get_running_loop().create_future()
         self._queues.put([channel], job.payload, taken)
         try:
             while not await is_done_within(_GRACE, taken):
                 if channel not in self._receiving.copy().values() and self._queues.take_back(channel):
                     raise Pause
+                if job._deadline < time.monotonic() + _DEADLINE / 2:  # The receiver's event loop is busy.
+                    job.extend_deadline()
         except asyncio.CancelledError:
             if self._queues.take_back(channel):
                 raise
 
     async def _remove(self, group: str, channel: str) -> None:
         forwarder = self._topics.get(self._forwarder_of(group, channel))
+        if not isinstance(forwarder, Worker):
+            return self._forget(group, channel)
+        deadline, handled = time.monotonic() + _DRAIN_MAX, None
+        while (forwarder._running or handled != forwarder._handled) and time.monotonic() < deadline:
+            handled = forwarder._handled
+            await asyncio.sleep(_PAUSE)
         self._forget(group, channel)
-        if isinstance(forwarder, Worker):
-            await forwarder.stop()
+        await forwarder.stop()
 
     def _forget(self, group: str, channel: str) -> None:
         self._members.pop((group, channel), None)
@@ -146,7 +162,9 @@ class NamedChannels:
         return f"{self._prefix}.channel.{channel}"
 
     def _forwarder_of(self, group: str, channel: str) -> str:
-        return f"{self._prefix}.group.{group}:{channel}"
+        name = f"{self._prefix}.group.{group}:{channel}"
+        return name if len(name) <= _GROUP_NAME_MAX else (
+            f"{self._prefix}.group.{hashlib.sha256(name.encode()).hexdigest()[:20]}")
 
 
 def _has_expired(job: Job) -> bool:

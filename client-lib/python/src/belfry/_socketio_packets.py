@@ -12,6 +12,8 @@ from typing import Any
 
 import msgpack
 
+# JSON can express half of a surrogate pair, as in a text that a browser has cut.
+_SURROGATES = "surrogatepass"
 _JSON = 1
 # By the code of their extension type. A datetime is a date, too, so it comes first.
 _VALUES: dict[int, tuple[type[Any], Callable[[Any], str], Callable[[str], object]]] = {
@@ -32,7 +34,8 @@ def pack(packet: dict[str, Any], json_module: Any) -> bytes:
                 return msgpack.ExtType(code, to_text(value).encode())
         return msgpack.ExtType(_JSON, json_module.dumps(value).encode())
     # Data that is a tuple becomes several arguments of the event, and a list becomes one.
-    packed: bytes = msgpack.packb([packet, isinstance(packet.get("data"), tuple)], default=extension)
+    packed: bytes = msgpack.packb([packet, isinstance(packet.get("data"), tuple)], default=extension,
+                                  unicode_errors=_SURROGATES)
     return packed
 
 
@@ -43,7 +46,8 @@ def _value_of(code: int, data: bytes) -> object:
 def unpack(payload: bytes) -> dict[str, Any] | None:
     """None if it is no packet."""
     try:
-        packet, is_tuple = msgpack.unpackb(payload, strict_map_key=False, ext_hook=_value_of)
+        packet, is_tuple = msgpack.unpackb(payload, strict_map_key=False, ext_hook=_value_of,
+                                           unicode_errors=_SURROGATES)
         return {**packet, "data": tuple(packet["data"])} if is_tuple else {**packet}
     except (ValueError, TypeError, KeyError, ArithmeticError):
         return None

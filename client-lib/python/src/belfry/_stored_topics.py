@@ -9,7 +9,7 @@ from ._client import Client
 from ._errors import BelfryError, PublishError
 
 # In seconds: how long a declaration may take, and when one that has failed is tried again.
-_DECLARE_TIMEOUT, _DECLARE_AGAIN = 5, 60
+_DECLARE_TIMEOUT, _DECLARE_AGAIN = 5, 5
 
 
 class StoredTopics:
@@ -41,14 +41,7 @@ class StoredTopics:
 
     async def _declare(self, client: Client) -> bool:
         try:
-            try:
-                await client.ensure_topics(self._wildcard, replay="disk", durability="async", retain_age=self._retain,
-                                           timeout=_DECLARE_TIMEOUT)
-            except BelfryError as error:
-                if error.code != "UNSUPPORTED":  # The node has no data directory.
-                    raise
-                await client.ensure_topics(self._wildcard, replay="memory", retain_age=self._retain,
-                                           timeout=_DECLARE_TIMEOUT)
+            await client.ensure_topics(self._wildcard, replay="disk", retain_age=self._retain, timeout=_DECLARE_TIMEOUT)
             return True
         except BelfryError as error:
             self._fail(error)

@@ -5,8 +5,10 @@ Its methods are those of `belfry.Client`, but they block. Any thread may call th
 connection of its own. Handlers and callbacks run in other threads, where they can block and use the client."""
 import asyncio
 import concurrent.futures
+import contextlib
 import functools
 import time
+from collections import deque
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
 
@@ -58,6 +60,12 @@ class _Handle(Generic[R]):
 class Subscription(_Handle[belfry.Subscription]):
     """An iterator over its messages, unless it has a handler."""
 
+    def __init__(self, thread: LoopThread, inner: belfry.Subscription) -> None:
+        super().__init__(thread, inner)
+        # What the client's thread has taken stays here if the caller is interrupted, as by a gevent.Timeout.
+        self._messages: deque[belfry.Message] = deque()
+        self._items: deque[belfry.Item] = deque()
+
     @property
     def closed(self) -> bool:
         return self._inner.closed
@@ -72,14 +80,14 @@ class Subscription(_Handle[belfry.Subscription]):
 
     def next(self, timeout: Duration | None = None) -> belfry.Message | None:
         """None once the subscription has ended. After `timeout` it raises a BelfryError with the code TIMEOUT."""
-        return self._take(self._inner.__anext__, timeout)
+        return self._take(self._inner.__anext__, self._messages, timeout)
 
     def __iter__(self) -> Iterator[belfry.Message]:
         return iter(self.next, None)
 
     def items(self, timeout: Duration | None = None) -> Iterator[belfry.Item]:
         """`timeout` limits each wait, as with `next`. The iterator goes on afterwards."""
-        return iter(lambda: self._take(self._inner._next_of_items, timeout), None)
+        return iter(lambda: self._take(self._inner._next_of_items, self._items, timeout), None)
 
     def add_keys(self, keys: Iterable[str], *, timeout: Duration | None = None) -> None:
         self._run(lambda: self._inner.add_keys(keys), "add_keys", timeout)
@@ -90,9 +98,15 @@ class Subscription(_Handle[belfry.Subscription]):
     def close(self) -> None:
         self._end()
 
-    def _take(self, take: Callable[[], Awaitable[T]], timeout: Duration | None) -> T | None:
+    def _take(self, take: Callable[[], Awaitable[T]], taken: deque[T], timeout: Duration | None) -> T | None:
+        async def fill() -> None:
+            if not taken:
+                taken.append(await take())
         try:
-            return self._run(take, "next", timeout)
+            while True:
+                self._run(fill, "next", timeout)
+                with contextlib.suppress(IndexError):  # Another thread was faster.
+                    return taken.popleft()
         except StopAsyncIteration:
             return None
         except BelfryError as error:
