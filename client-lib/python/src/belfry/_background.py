@@ -262,7 +262,7 @@ class Background:
     async def call(self, work: Work[T]) -> T:
         return await self.thread().call(work)
 
-    def close(self, timeout: float, hand_over: bool) -> None:
+    def close(self, timeout: float = _CLOSE_TIMEOUT, hand_over: bool = False) -> None:
         self._closed = True
         if thread := self._threads.get(os.getpid()):
             thread.close(timeout, hand_over)
@@ -271,7 +271,7 @@ class Background:
         """From any event loop."""
         helper = Threads(1, asyncio.get_running_loop())
         try:
-            await helper.start(self.close, timeout, False)
+            await helper.start(self.close, timeout)
         finally:
             helper.close()
 

@@ -59,19 +59,22 @@ class ChangeSender:
 
 class ChangeReceiver:
     def __init__(self, client: Client, topic: str, apply: Callable[[str, str, bool], Awaitable[None]]) -> None:
-        self.caught_up = True
-        """No stored change is being awaited."""
         self._client, self._topic, self._apply = client, Topic(topic), apply
         self._start: Start = "earliest"
         self._reading: asyncio.Task[None] | None = None
         self._is_due = False
         self._waits_until = 0.0
 
+    @property
+    def caught_up(self) -> bool:
+        """No stored change is being awaited."""
+        return self._reading is None
+
     def catch_up(self) -> None:
         """The process may have missed a request."""
         self._is_due = True
         if self._reading is None:
-            self.caught_up, self._waits_until = False, time.monotonic() + _READ_PATIENCE
+            self._waits_until = time.monotonic() + _READ_PATIENCE
             self._reading = self._client._connection.tasks.spawn(self._read_all())
 
     async def wait(self) -> None:
@@ -104,7 +107,7 @@ class ChangeReceiver:
                     elif error.code not in ("NO_REPLAY", "CLIENT_CLOSED"):
                         log.warning("the channel layer cannot read changes to its groups: %s", error)
         finally:
-            self.caught_up, self._reading = True, None
+            self._reading = None
 
     async def _apply_stored(self, message: Message) -> None:
         try:

@@ -19,7 +19,7 @@ from ._positions import Position, Positions, record_of
 from ._protobuf import Fields, encode
 from ._reader import NODE_FAILED, Reader
 from ._start import CheckedStart, Start
-from ._tasks import is_done_within
+from ._tasks import is_done_within, may_go_unawaited
 from ._wait_limit import WaitLimit
 
 
@@ -159,8 +159,7 @@ class FetchedMessages:
     async def next_batch(self) -> Batch | None:
         """None after the last."""
         if self._reading is None:
-            self._reading = self._tasks.spawn(self._read())
-            self._reading.add_done_callback(lambda task: task.cancelled() or task.exception())  # Nobody may wait.
+            self._reading = may_go_unawaited(self._tasks.spawn(self._read()))
         reading = self._reading
         await self._limit().wait(is_done_within(math.inf, reading))
         if reading is not self._reading:

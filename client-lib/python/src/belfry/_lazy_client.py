@@ -5,6 +5,7 @@ import asyncio
 from ._client import Client, open_client
 from ._errors import closed_error
 from ._options import Options
+from ._tasks import may_go_unawaited
 
 
 class LazyClient:
@@ -20,8 +21,7 @@ class LazyClient:
             self.client = Client(self._options)
             self.client._connection.attempt_now()
         if self.client is None and not self._closed:
-            opening = self._opening = self._opening or asyncio.create_task(self._open())
-            opening.add_done_callback(lambda task: task.cancelled() or task.exception())  # Its callers may be gone.
+            opening = self._opening = self._opening or may_go_unawaited(asyncio.create_task(self._open()))
             await asyncio.wait([opening])
             if not opening.cancelled():
                 opening.result()

@@ -9,7 +9,7 @@ from ._errors import BelfryError
 from ._outage import wait_for_session
 from ._publishes import TIMEOUT
 from ._subscription import Subscription
-from ._tasks import is_done_within
+from ._tasks import is_done_within, may_go_unawaited
 from ._worker import Worker
 
 Begin = Callable[[], Awaitable[Subscription | Worker]]
@@ -21,8 +21,7 @@ class _Open:
         self.start()
 
     def start(self) -> None:
-        self.task = asyncio.ensure_future(self._begin_when_welcomed())
-        self.task.add_done_callback(lambda task: task.cancelled() or task.exception())  # Nobody may be waiting.
+        self.task = may_go_unawaited(asyncio.create_task(self._begin_when_welcomed()))
 
     async def _begin_when_welcomed(self) -> Subscription | Worker:
         """A worker needs the name of its user, which the first session tells."""

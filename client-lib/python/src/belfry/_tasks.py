@@ -25,6 +25,12 @@ def fail(future: "asyncio.Future[Any]", error: BaseException) -> None:
         future.exception()
 
 
+def may_go_unawaited(task: "asyncio.Task[T]") -> "asyncio.Task[T]":
+    """As with `fail`, asyncio does not log its exception if nobody awaits it."""
+    task.add_done_callback(lambda _: task.cancelled() or task.exception())
+    return task
+
+
 def call_from_thread(loop: asyncio.AbstractEventLoop, function: Callable[..., object], *arguments: Any) -> None:
     """Does nothing if the event loop is closed."""
     with contextlib.suppress(RuntimeError):

@@ -166,7 +166,7 @@ class BelfryManager(_Manager, _Base):  # type: ignore[misc]
 
     def close(self) -> None:
         """Stops listening, and ends the connection."""
-        self._background.close(5, False)
+        self._background.close()
 
     def _publish(self, data: dict[str, Any]) -> None:
         payload, packets = self._pack(data), self._packets
