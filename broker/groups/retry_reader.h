@@ -43,9 +43,9 @@ class RetryReader final : private core::History::Reader {
                  const std::optional<core::Gap>& /*gap*/) override {}
   void OnNoLog() override { GiveUp(); }
   void OnEnd(ErrorCode error) override;
-  // The letters are gone with their log.
   // The log has none of the letters before it that are still to be read.
   void LoseUntil(core::Offset offset);
+  // The letters are gone with their log.
   void GiveUp();
   core::Offset end() const { return store_.group().retry_end(); }
 
