@@ -6,8 +6,8 @@ belfry_library(belfry_cli_core
           disk_report.cc display_width.cc event_format.cc file_copy.cc
           group_report.cc inspection_commands.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc progress.cc
           pub_summary.cc rights_report.cc session_report.cc start_text.cc style.cc table.cc text.cc text_lines.cc top_view.cc
-          topic_order.cc topic_report.cc value_format.cc
-  DEPS belfry_common belfry_load belfry_proto belfry_topic belfry_version_line fmt::fmt CLI11::CLI11)
+          prefix_report.cc topic_report.cc value_format.cc
+  DEPS belfry_common belfry_load belfry_proto belfry_topic belfry_topic_order belfry_version_line fmt::fmt CLI11::CLI11)
 # The client library's plain structs; nothing of it is linked here.
 target_include_directories(belfry_cli_core PUBLIC "${PROJECT_SOURCE_DIR}/client-lib/include")
 

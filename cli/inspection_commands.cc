@@ -136,12 +136,7 @@ void AddTopicList(CLI::App& app, Parsed& parsed) {
   list.AddFlag("--glob", topics.glob, "treat FILTER as a Redis pattern with *, ? and [a-c]")
       ->needs(filter);
   list.AddFlag("--local", topics.local, kLocal);
-  list.AddChoice<Order>("--sort", "BY", topics.order,
-                        {{"name", Order::kName},
-                         {"size", Order::kSize},
-                         {"rate", Order::kRate},
-                         {"subscribers", Order::kSubscribers},
-                         {"idle", Order::kIdle}},
+  list.AddChoice<Order>("--sort", "BY", topics.order, {kTopicSorts.begin(), kTopicSorts.end()},
                         "order by name (default), or by size, rate, subscribers or idle, the "
                         "greatest first");
   CLI::Option* const by_prefix =

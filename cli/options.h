@@ -24,6 +24,7 @@
 #include "bench/load/replay_plan.h"
 #include "cli/contexts.h"
 #include "cli/option_values.h"
+#include "common/admin/topic_sort.h"
 #include "common/clock.h"
 #include "common/topic/filter.h"
 #include "common/topic/topic_settings.h"
@@ -191,7 +192,7 @@ struct DeadLettersCommand {
 };
 
 struct TopicsCommand {
-  enum class Order : uint8_t { kName, kSize, kRate, kSubscribers, kIdle };
+  using Order = TopicSort;
 
   // Of the node that is asked, not of its cluster.
   bool local = false;

@@ -75,6 +75,12 @@ std::string SessionText(const v1::SessionStatus& session, const Style& style) {
   const std::string lost = fmt::format("{} lost", session.dropped());
   text += fmt::format("delivered       {}, {}\n", Plural(session.delivered(), "message"),
                       session.dropped() > 0 ? style.Red(lost) : lost);
+  if (session.has_lost_on_links()) {
+    text += fmt::format("between nodes   {}\n",
+                        style.Red(session.lost_on_links() == 0
+                                      ? "an unknown number lost"
+                                      : fmt::format("at least {} lost", session.lost_on_links())));
+  }
   if (session.has_client_queued()) {
     const std::string dropped = fmt::format("{} dropped", session.client_dropped());
     text += fmt::format("in the client   {} waiting for handlers, {}\n",

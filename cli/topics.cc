@@ -16,8 +16,9 @@
 #include "cli/printer.h"
 #include "cli/subscriptions.h"
 #include "cli/text.h"
-#include "cli/topic_order.h"
+#include "cli/prefix_report.h"
 #include "cli/topic_report.h"
+#include "common/admin/topic_order.h"
 #include "common/clock.h"
 
 namespace belfry::cli {
@@ -70,7 +71,11 @@ int RunTopics(const GlobalOptions& global, const TopicsCommand& command) {
   v1::ListTopicsRequest request = TopicsMatching(command.filter, command.glob);
   request.set_cluster(!command.local);
   request.set_after(command.after);
-  TopicOrder order(command);
+  const bool is_by_name = command.order == TopicsCommand::Order::kName && !command.by_prefix;
+  // One more shows that there are more.
+  const uint64_t wanted = command.limit && *command.limit < UINT32_MAX ? *command.limit + 1 : 0;
+  if (is_by_name) request.set_limit(static_cast<uint32_t>(wanted));
+  TopicOrder order({command.order, command.by_prefix ? command.depth : 0, wanted});
   bool incomplete = false;
   v1::TopicStatus missing;
   const Status status =
@@ -80,7 +85,7 @@ int RunTopics(const GlobalOptions& global, const TopicsCommand& command) {
           return true;
         }
         incomplete = incomplete || topic.incomplete();
-        if (command.order == TopicsCommand::Order::kName && !command.by_prefix) return print(topic);
+        if (is_by_name) return print(topic);
         order.Add(topic);
         return true;
       });

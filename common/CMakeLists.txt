@@ -21,5 +21,8 @@ if(NOT BELFRY_CLIENT_ONLY)
   target_link_libraries(belfry_version_line PRIVATE belfry_warnings)
 endif()
 
+if(NOT BELFRY_CLIENT_ONLY)
+  add_subdirectory(admin)
+endif()
 add_subdirectory(topic)
 add_subdirectory(wire)

@@ -12,6 +12,9 @@
 
 namespace belfry {
 
+// The metadata "user-agent" of the console's calls.
+inline constexpr std::string_view kConsoleAgent = "belfry-console";
+
 inline constexpr std::string_view kSocketNamePrefix = "pusher ";
 
 inline std::string_view ShortClientName(std::string_view client_id, std::string_view address) {

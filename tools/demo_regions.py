@@ -192,7 +192,7 @@ class RegionsTour(Tour):
         print(f"\nOpen these pages and press the button. Enter cuts {CUT} off or brings it back; Ctrl-C ends.")
         for region, browser in self.browsers.items():
             status = self.network.forward(self.hosts[f"{region}-1"], HTTP)
-            print(f"{region}    http://127.0.0.1:{browser.port}/, status page http://127.0.0.1:{status}/", flush=True)
+            print(f"{region}    http://127.0.0.1:{browser.port}/, console http://127.0.0.1:{status}/", flush=True)
         keyboard = [sys.stdin] if sys.stdin.isatty() else []
         is_cut = False
         while True:

@@ -153,10 +153,10 @@ class ChatTour(Tour):
         self.browsers = {}
 
     def print_nodes(self):
-        print(f"NODE  {'ADDRESS':17}{'STATUS PAGE':25}CHAT")
+        print(f"NODE  {'ADDRESS':17}{'CONSOLE':25}CHAT")
         for name in NODES:
-            status_page = f"http://127.0.0.1:{self.ports[name]['http']}/"
-            print(f"{name:6}{self.server(name):17}{status_page:25}{self.site}/{name}")
+            console = f"http://127.0.0.1:{self.ports[name]['http']}/"
+            print(f"{name:6}{self.server(name):17}{console:25}{self.site}/{name}")
         print(flush=True)
 
     def start_all(self):
@@ -195,7 +195,9 @@ class ChatTour(Tour):
         return latencies
 
     def show_until_interrupted(self):
-        print("\nOpen two of the chat addresses in your browser and type. Ctrl-C stops the demo.", flush=True)
+        node = next(name for name in NODES if self.brokers[name] in self.programs)
+        print(f"\nWatch the chat: http://127.0.0.1:{self.ports[node]['http']}/#/topic/{TOPIC}?tab=live\n"
+              "Open two of the chat addresses in your browser and type. Ctrl-C stops the demo.", flush=True)
         first, *others = self.browsers.values()
         while True:
             self.check_all()

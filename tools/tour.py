@@ -48,7 +48,7 @@ class Tour:
 
     def start_brokers(self, names: str) -> None:
         """A cluster. The first broker is the seed of the others."""
-        settings = ["cluster.nodes=" + ",".join(names)]
+        settings = ["cluster.nodes=" + ",".join(names), "console.allow_anonymous=true"]
         for name in names:
             ports_file = self.logs / f"broker-{name}.ports"
             words = [self.bin / "belfryd", *self.broker_options, "--ports-file", ports_file]
@@ -65,7 +65,7 @@ class Tour:
 
     def print_nodes(self) -> None:
         for name in self.brokers:
-            print(f"node {name}    {self.server(name)}, status page http://127.0.0.1:{self.ports[name]['http']}/")
+            print(f"node {name}    {self.server(name)}, console http://127.0.0.1:{self.ports[name]['http']}/")
 
     def check_all(self) -> None:
         for program in self.programs:

@@ -77,6 +77,14 @@ struct WebConfig {
   bool behind_proxy = false;
 };
 
+// For the console on listen.http.
+struct ConsoleConfig {
+  // Visitors without a login may see payloads and make changes.
+  bool allow_anonymous = false;
+  // Addresses under which browsers open the console, as they were written; see origin.h.
+  std::vector<std::string> origins;
+};
+
 // Which messages go between the upstream and this node.
 enum class RedisRelay : uint8_t { kNone, kIn, kBoth };
 
@@ -343,6 +351,7 @@ struct Config {
   AdvertiseConfig advertise;
   RedisConfig redis;
   WebConfig web;
+  ConsoleConfig console;
   IoConfig io;
   ClusterConfig cluster;
   LimitsConfig limits;

@@ -33,6 +33,8 @@ void AddUnusedKeys(const Config& config, Sentences& found) {
   };
   const ListenConfig& listen = config.listen;
   unless(!listen.web.empty(), "listen.web is disabled", {"web.origins", "web.behind_proxy"});
+  unless(!listen.http.empty(), "listen.http is disabled",
+         {"console.allow_anonymous", "console.origins"});
   unless(!listen.redis.empty(), "listen.redis is disabled", {"redis.master_name"});
   // With users, it is the password of the default user on every listener.
   unless(!listen.redis.empty() || config.has_users(), "listen.redis is disabled",
@@ -48,11 +50,12 @@ void AddUnusedKeys(const Config& config, Sentences& found) {
   unless(config.session.grace != Duration(0), "session.grace is 0", {"session.resume_window"});
 }
 
-void AddUnmatchedOrigins(const Config& config, Sentences& found) {
-  for (const std::string& entry : config.web.origins) {
+void AddUnmatchedOrigins(std::string_view key, const std::vector<std::string>& entries,
+                         Sentences& found) {
+  for (const std::string& entry : entries) {
     const StatusOr<std::string> origin = ParseOrigin(entry);
     if (origin.ok()) continue;
-    found.push_back(fmt::format("web.origins has {}, which matches no page: {}",
+    found.push_back(fmt::format("{} has {}, which matches no page: {}", key,
                                 Quoted(WithoutSecrets(entry)), MessageOf(origin.status())));
   }
 }
@@ -136,7 +139,13 @@ void AddUnusedLogins(const Config& config, Sentences& found) {
 std::vector<std::string> IgnoredSettings(const Config& config) {
   Sentences found;
   AddUnusedKeys(config, found);
-  AddUnmatchedOrigins(config, found);
+  AddUnmatchedOrigins("web.origins", config.web.origins, found);
+  AddUnmatchedOrigins("console.origins", config.console.origins, found);
+  if (std::ranges::count(ValidOrigins(config.console.origins), "*") != 0) {
+    found.emplace_back(
+        "\"*\" in console.origins has no effect, because it would open the console to every web "
+        "site; list the console's own addresses");
+  }
   AddUnexpandedFolder("node.data_dir", config.node.data_dir, found);
   AddUnexpandedFolder("node.runtime_dir", config.node.runtime_dir, found);
   AddShadowedTopics(config, found);

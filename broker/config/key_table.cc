@@ -53,7 +53,7 @@ const Key kKeys[] = {
      .doc = "Address for other cluster nodes; empty: disabled, and the node runs standalone"},
     {.name = "listen.http", .kind = KeyKind::kAddress,
      .field = +[](Config& c) { return &c.listen.http; }, .may_be_empty = true,
-     .doc = "Address for the status page, /metrics, /healthz and /readyz; empty: disabled"},
+     .doc = "Address for the console, /metrics, /healthz and /readyz; empty: disabled"},
     {.name = "listen.metrics", .kind = KeyKind::kAddress,
      .field = +[](Config& c) { return &c.listen.metrics; }, .may_be_empty = true,
      .doc = "Address that serves only /metrics, /healthz and /readyz, for Prometheus and probes "
@@ -86,6 +86,14 @@ const Key kKeys[] = {
      .field = +[](Config& c) { return &c.web.behind_proxy; },
      .doc = "Whether a proxy terminates TLS for listen.web and names each client in "
             "X-Forwarded-For; listen.web then uses no TLS itself"},
+
+    {.name = "console.allow_anonymous", .kind = KeyKind::kBoolean,
+     .field = +[](Config& c) { return &c.console.allow_anonymous; },
+     .doc = "Whether the console shows payloads and makes changes for visitors without a login"},
+    {.name = "console.origins", .kind = KeyKind::kTexts,
+     .field = +[](Config& c) { return &c.console.origins; }, .may_be_empty = true,
+     .doc = "Origins with host names under which browsers open the console, such as "
+            "\"http://ops.internal:7452\""},
 
     {.name = "redis.master_name", .kind = KeyKind::kName,
      .field = +[](Config& c) { return &c.redis.master_name; },

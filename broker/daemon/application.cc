@@ -13,6 +13,7 @@
 #include "broker/config/address.h"
 #include "broker/config/default_node_id.h"
 #include "broker/config/load.h"
+#include "broker/config/origin.h"
 #include "broker/config/reload.h"
 #include "broker/config/validate.h"
 #include "broker/daemon/advertised_address.h"
@@ -178,6 +179,9 @@ Application::Application(CommandLine command_line, config::Config config)
 Application::~Application() {
   stores_.holders().Stop();
   if (reactors_started_) groups_->Stop();
+  if (http_server_ != nullptr) http_server_->Stop();
+  // The console's calls post to the listener until they have ended on their reactors.
+  AwaitReactors();
   http_server_.reset();
   metrics_listener_.reset();
   if (grpc_server_ != nullptr) grpc_server_->Stop();
@@ -592,7 +596,16 @@ Status Application::StartHttp() {
   frontend::http::HttpServerSettings settings;
   settings.loopback = config::IsLoopback(*address);
   settings.log_in = [this](const std::string& header) { return logins_.Await(header); };
-  http_server_ = std::make_unique<frontend::http::HttpServer>(Pages(), settings);
+  settings.origins = config::ValidOrigins(config_.console.origins);
+  settings.body_bytes_max = frontend::console::ConsoleApi::kRequestBytesMax;
+  // A table of its own, so that the console cannot use up the limits of the command's calls.
+  rpc::ServiceTable methods;
+  frontend::grpc::AddServices(methods, services_);
+  console_ = std::make_unique<frontend::console::ConsoleApi>(
+      std::move(methods), shared_.reactors, log_, config_.console.allow_anonymous);
+  frontend::http::HttpServer::Pages pages = Pages();
+  pages.api = std::bind_front(&frontend::console::ConsoleApi::Answer, console_.get());
+  http_server_ = std::make_unique<frontend::http::HttpServer>(std::move(pages), settings);
   return OfListener("http", http_server_->Start(config_.listen.http));
 }
 
@@ -804,6 +817,7 @@ void Application::Drain() {
   // Clients that cannot return to a node which stops are not gone.
   stores_.holders().Stop();
   reload_socket_.Close();
+  if (console_ != nullptr) console_->RefuseActions();
   NotifySystemdStatus("draining: asking sessions to disconnect");
   const Duration window = config_.session.drain_window;
   log_.Info("draining", {{"sessions", meter_.Sum(&BrokerCounters::sessions)}});

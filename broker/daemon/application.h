@@ -32,6 +32,7 @@
 #include "broker/daemon/watchdog.h"
 #include "broker/daemon/web_listener.h"
 #include "broker/frontend/admin/overview_board.h"
+#include "broker/frontend/console/console_api.h"
 #include "broker/frontend/grpc/service_context.h"
 #include "broker/frontend/http/http_server.h"
 #include "broker/groups/group_host.h"
@@ -138,6 +139,7 @@ class Application {
   const WebListener* web_ = nullptr;
   std::unique_ptr<peers::ClusterHost> cluster_;  // none: listen.peer is empty
   observability::MetricsPage metrics_;
+  std::unique_ptr<frontend::console::ConsoleApi> console_;   // none: listen.http is empty
   std::unique_ptr<frontend::http::HttpServer> http_server_;  // none: listen.http is empty
   std::unique_ptr<MetricsListener> metrics_listener_;        // none: listen.metrics is empty
 };

@@ -48,6 +48,7 @@ StatusOr<std::vector<std::string>> DevMode::Begin() {
       "listen.web=" + UsualOrFree(7454),
       "listen.redis=" + UsualOrFree(6379),
       "web.origins=http://localhost:*,http://127.0.0.1:*,http://[::1]:*",
+      "console.allow_anonymous=true",
       "store.ballast=0"};
 }
 

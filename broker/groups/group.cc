@@ -332,6 +332,9 @@ void Group::Confirm() {
     if (is_settled || waiting.kind == v1::GroupRequest::KIND_SHOW) {
       v1::GroupReply reply;
       if (!is_join) *reply.mutable_status() = Describe().value_or(v1::GroupStatus());
+      if (waiting.kind == v1::GroupRequest::KIND_SHOW) {
+        lag_history_.Report(broker().now(), *reply.mutable_status());
+      }
       if (waiting.lists_letters) waiting_letters_.Describe(reply);
       reply.set_knows_letters(!is_join);
       if (waiting.kind >= v1::GroupRequest::KIND_RETRY && waiting.mailbox == changed_for_ &&

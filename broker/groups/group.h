@@ -29,6 +29,7 @@
 #include "broker/groups/group_reader.h"
 #include "broker/groups/group_store.h"
 #include "broker/groups/group_topic_rules.h"
+#include "broker/groups/lag_history.h"
 #include "broker/groups/log_check.h"
 #include "broker/groups/picked_reader.h"
 #include "broker/groups/retry_reader.h"
@@ -79,6 +80,7 @@ class Group final : public std::enable_shared_from_this<Group>,
   bool ended() const { return phase_ == Phase::kEnded; }
   // None: it does not run.
   std::optional<v1::GroupStatus> Describe() const;
+  void RecordLag(uint64_t lag) { lag_history_.Observe(broker().now(), lag); }
 
  private:
   enum class Phase : uint8_t { kLoading, kRunning, kPaused, kDeleting, kEnded };
@@ -143,6 +145,7 @@ class Group final : public std::enable_shared_from_this<Group>,
   GroupStore store_;
   // Only its counters are used.
   v1::GroupStatus totals_;
+  LagHistory lag_history_;
   std::optional<Dispatcher> dispatcher_;
   // None while a group of live topics has no worker, so that requests find nobody there.
   std::optional<GroupReader> reader_;

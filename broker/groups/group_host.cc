@@ -261,6 +261,7 @@ void GroupHost::UpdateStatuses() {
   std::vector<google::protobuf::RepeatedPtrField<v1::WorkerStatus>> workers;
   for (const auto& [name, group] : groups_) {
     if (std::optional<v1::GroupStatus> status = group->Describe()) {
+      group->RecordLag(status->lag());
       workers.emplace_back().Swap(status->mutable_workers());
       statuses.push_back(*std::move(status));
     }

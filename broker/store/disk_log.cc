@@ -59,6 +59,10 @@ class RocksLog final : public DiskLog {
               const SettingsFor& settings) const override {
     return forgotten_->List(filter, after, settings);
   }
+  Listed ListPage(FilterView filter, const core::ReplayCatalog::Page& page,
+                  const SettingsFor& /*settings*/) const override {
+    return forgotten_->ListPage(filter, page);
+  }
   LossMarks loss_marks() const override { return forgotten_->loss_marks(); }
   void FollowPlacement(const Placement& placement) override {
     forgotten_->FollowPlacement(*writer_, placement, RandomId());

@@ -293,4 +293,14 @@ TopicStore::Listed ForgottenRows::List(FilterView filter, std::optional<uint64_t
   return listed;
 }
 
+TopicStore::Listed ForgottenRows::ListPage(FilterView filter,
+                                           const core::ReplayCatalog::Page& page) {
+  TopicStore::Listed listed;
+  for (const DiskTopics::Entry& entry : topics_.Matching(filter, page, &listed.page_through)) {
+    Resolve(*entry.topic->handle, entry.settings);
+    listed.logs.push_back(entry.topic->handle);
+  }
+  return listed;
+}
+
 }  // namespace belfry::store

@@ -40,6 +40,7 @@ class ForgottenRows {
   // As TopicStore::List.
   TopicStore::Listed List(FilterView filter, std::optional<uint64_t> after,
                           const SettingsFor& settings);
+  TopicStore::Listed ListPage(FilterView filter, const core::ReplayCatalog::Page& page);
 
   // On the writer's thread. Replaces the log with its row. False: the log is no longer idle.
   // OnWritten follows once the batch can be read.

@@ -479,6 +479,15 @@ TopicStore::Listed MemoryLog::List(FilterView filter, std::optional<uint64_t> /*
   return listed;
 }
 
+TopicStore::Listed MemoryLog::ListPage(FilterView filter, const core::ReplayCatalog::Page& page,
+                                       const SettingsFor& /*settings*/) const {
+  Listed listed;
+  for (const auto& entry : topics_.Matching(filter, page, &listed.page_through)) {
+    listed.logs.push_back(entry.topic->handle);
+  }
+  return listed;
+}
+
 void MemoryLog::Abandon(std::string_view name) {
   if (const Ref<Topic> topic = topics_.Find(name)) {
     MutexLock lock(mutex_);

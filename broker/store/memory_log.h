@@ -74,6 +74,8 @@ class MemoryLog : public TopicStore {
   void ForEachMatch(FilterView filter, const Visit& visit) const override;
   Listed List(FilterView filter, std::optional<uint64_t> after,
               const SettingsFor& settings) const override;
+  Listed ListPage(FilterView filter, const core::ReplayCatalog::Page& page,
+                  const SettingsFor& settings) const override;
   void Abandon(std::string_view name) override;
   // To be called about once a second: nothing here does it by itself.
   void Trim(Done done) override;

@@ -36,8 +36,10 @@ void AddToListing(const TopicStore& store, const StoreShare& share, const TopicR
   if (query.want == Want::kForReader && (is_literal || !query.after.empty())) {
     after = core::SequenceOf(query.after, id).value_or(0);
   }
-  TopicStore::Listed listed =
-      store.List(filter, after, [&](std::string_view topic) { return rules.For(topic).settings; });
+  const auto settings_of = [&](std::string_view topic) { return rules.For(topic).settings; };
+  TopicStore::Listed listed = query.page ? store.ListPage(filter, *query.page, settings_of)
+                                         : store.List(filter, after, settings_of);
+  listing.EndPageAt(listed.page_through);
   // Names share the cells of a summary, which would give gaps for topics that were never here.
   if (listed.summary && (serves || !is_in_memory)) listing.forgotten.push_back(*listed.summary);
   for (Ref<const core::ReplayTopic>& log : listed.logs) {

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "broker/core/replay/message_log.h"
+#include "broker/core/replay/replay_catalog.h"
 #include "broker/core/replay/topic_settings.h"
 #include "broker/store/store_stats.h"
 #include "common/status.h"
@@ -88,11 +89,18 @@ class TopicStore : public core::MessageLog {
     std::vector<Ref<const core::ReplayTopic>> logs{};
     // Of forgotten logs that match and that `logs` may lack.
     std::optional<core::Forgotten> summary{};
+    // As ReplayCatalog::Listing::page_through.
+    std::string page_through{};
   };
   // The logs that match. With `after`, a store on disk adds the forgotten ones that lost a message
   // after this commit, and that of a literal filter in any case. May block.
   virtual Listed List(FilterView filter, std::optional<uint64_t> after,
                       const SettingsFor& settings) const = 0;
+  // A page of the logs that match, for operators. May block.
+  virtual Listed ListPage(FilterView filter, const core::ReplayCatalog::Page& /*page*/,
+                          const SettingsFor& settings) const {
+    return List(filter, std::nullopt, settings);
+  }
   // The commit sequences at which the store went on after it had lost commits. 0: it never did.
   struct LossMarks {
     uint64_t of_all = 0;

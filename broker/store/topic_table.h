@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/core/replay/replay_catalog.h"
 #include "broker/core/replay/replay_topic.h"
 #include "broker/core/replay/topic_settings.h"
 #include "broker/store/simulation_hooks.h"
@@ -127,6 +128,26 @@ class TopicTable {
       if (Matches(filter, NameOf(topic))) by_suffix.push_back(topics_.at(topic->handle->id()));
     }
     return by_prefix;
+  }
+
+  // The first matching topics after page.after. `*through` becomes the last one if more may follow.
+  std::vector<Entry> Matching(FilterView filter, const core::ReplayCatalog::Page& page,
+                              std::string* through) const {
+    // The index of endings has another order.
+    if (filter.kind == FilterKind::kLiteral || !SuffixOf(filter).empty()) return Matching(filter);
+    const std::string_view prefix = PrefixOf(filter);
+    std::vector<Entry> found;
+    ReaderLock lock(mutex_);
+    for (auto at = page.after < prefix ? ordered_.lower_bound(prefix)
+                                       : ordered_.upper_bound(std::string_view(page.after));
+         at != ordered_.end() && at->first.starts_with(prefix); ++at) {
+      if (!Matches(filter, at->first)) continue;
+      found.push_back(topics_.at(at->second));
+      if (found.size() < page.logs) continue;
+      *through = at->first;
+      break;
+    }
+    return found;
   }
 
   std::vector<Entry> All() const {

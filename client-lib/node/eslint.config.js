@@ -5,7 +5,8 @@ import tseslint from 'typescript-eslint';
 // Of Node.js and browsers, as far as they are used.
 const GLOBALS = ['AbortController', 'AbortSignal', 'Buffer', 'Event', 'EventSource', 'MutationObserver', 'ReadableStream', 'Response', 'URL', 'URLSearchParams',
   'clearInterval', 'clearTimeout', 'console', 'document', 'fetch', 'getComputedStyle', 'innerWidth', 'performance', 'process', 'setImmediate',
-  'setInterval', 'setTimeout', 'structuredClone'];
+  'setInterval', 'setTimeout', 'structuredClone', 'Blob', 'FormData', 'TextDecoder', 'TextDecoderStream', 'TextEncoder', 'addEventListener', 'atob',
+  'btoa', 'location', 'requestAnimationFrame', 'scrollTo'];
 
 export default tseslint.config(
   { ignores: ['**/dist/', '**/build/', '**/.react-router/'] },

@@ -80,8 +80,13 @@ constexpr size_t kRelayedMessageBytes = 64;
 
 class FarEnd final : public Call, private reactor::TurnEnd {
  public:
-  FarEnd(Relay& relay, reactor::Reactor& reactor, PeerInfo peer, std::optional<Instant> deadline)
-      : relay_(relay), reactor_(reactor), peer_(std::move(peer)), deadline_(deadline) {}
+  FarEnd(Relay& relay, reactor::Reactor& reactor, PeerInfo peer, std::optional<Instant> deadline,
+         rpc::Metadata metadata)
+      : relay_(relay),
+        reactor_(reactor),
+        peer_(std::move(peer)),
+        deadline_(deadline),
+        metadata_(std::move(metadata)) {}
 
   const PeerInfo& peer() const override { return peer_; }
   void Identify(std::string principal, std::shared_ptr<const rights::Login> login) override {
@@ -89,7 +94,9 @@ class FarEnd final : public Call, private reactor::TurnEnd {
     peer_.login = login;
     relay_.ToNear([principal, login](NearEnd& near) { near.call().Identify(principal, login); });
   }
-  std::string_view Metadata(std::string_view /*lower_case_key*/) const override { return {}; }
+  std::string_view Metadata(std::string_view lower_case_key) const override {
+    return metadata_.Find(lower_case_key);
+  }
   std::optional<Instant> deadline() const override { return deadline_; }
   reactor::Reactor& reactor() override { return reactor_; }
   ByteChain& StartMessage(size_t bytes) override;
@@ -115,6 +122,7 @@ class FarEnd final : public Call, private reactor::TurnEnd {
   reactor::Reactor& reactor_;
   PeerInfo peer_;
   const std::optional<Instant> deadline_;
+  const rpc::Metadata metadata_;
   std::deque<std::optional<std::string>> input_;
   ByteChain output_;
   std::vector<size_t> output_sizes_;
@@ -230,11 +238,11 @@ void FarEnd::Close(const Status& how) {
 }  // namespace
 
 std::unique_ptr<CallHandler> RelayCall(Call& call, reactor::Reactor& target,
-                                       HandlerFactory make_handler) {
+                                       HandlerFactory make_handler, Metadata metadata) {
   const auto relay = std::make_shared<Relay>(call.reactor(), target);
   target.Post([relay, &target, peer = call.peer(), deadline = call.deadline(),
-               make_handler = std::move(make_handler)] {
-    relay->far = std::make_shared<FarEnd>(*relay, target, peer, deadline);
+               make_handler = std::move(make_handler), metadata = std::move(metadata)] {
+    relay->far = std::make_shared<FarEnd>(*relay, target, peer, deadline, metadata);
     relay->far->Start(make_handler);
   });
   return std::make_unique<NearEnd>(call, relay);

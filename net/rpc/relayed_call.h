@@ -6,7 +6,8 @@
 //     Call ─▶ near handler ═ Post ═▶ far Call ─▶ handler
 //
 // Each direction has at most about kHighWaterBytes under way, so back-pressure passes through.
-// The far Call has the peer and the deadline of the real one, but no metadata, and cannot move.
+// The far Call has the peer and the deadline of the real one, and the metadata given to
+// RelayCall. It cannot move.
 //
 // Threads: each end is Confined to its reactor. Ownership: the far end is destroyed on its reactor,
 // after the near handler has closed or is gone. Both reactors run until then.
@@ -16,11 +17,12 @@
 
 #include "net/reactor/reactor.h"
 #include "net/rpc/call.h"
+#include "net/rpc/metadata.h"
 
 namespace belfry::rpc {
 
 // The handler that is to get all further callbacks of `call`. `make_handler` runs on `target`.
 std::unique_ptr<CallHandler> RelayCall(Call& call, reactor::Reactor& target,
-                                       HandlerFactory make_handler);
+                                       HandlerFactory make_handler, Metadata metadata = {});
 
 }  // namespace belfry::rpc

@@ -114,8 +114,8 @@ if(BELFRY_INSTALL)
 endif()
 
 belfry_node_tests(tests/integration/node js_
-  config_workers grpc_js_smoke mercure_page redis_clients redis_sentinel socketio status_page transcripts
-  two_nodes_chat web_http2 web_page)
+  config_workers console_access console_incidents console_messages grpc_js_smoke mercure_page redis_clients
+  redis_sentinel socketio status_page transcripts two_nodes_chat web_http2 web_page)
 execute_process(COMMAND ${NODE} --print process.versions.node OUTPUT_VARIABLE node_version COMMAND_ERROR_IS_FATAL ANY)
 if(node_version VERSION_GREATER_EQUAL 20.19)
   belfry_node_tests(tests/integration/node js_ answers web_events)
@@ -153,7 +153,7 @@ belfry_script_test(lint_workflows TIER lint /usr/bin/python3 tests/systems/workf
 set_tests_properties(lint_workflows PROPERTIES SKIP_RETURN_CODE 77)
 belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
   --config client-lib/node/eslint.config.js --max-warnings 0 bench/growth bench/node bench/socketio bench/websocket
-  deploy/npm examples tests/integration/node tests/integration/pusher)
+  broker/frontend/http/page deploy/npm examples tests/integration/node tests/integration/pusher)
 belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
 belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)
 

@@ -51,6 +51,11 @@ class ReplayCatalog {
 
   // kForReader: also persistent topics that their stores have forgotten, as empty logs.
   enum class Want : uint8_t { kPositions, kLogs, kForReader };
+  // Of each store, the first `logs` whose topics come after `after` in byte order, or more.
+  struct Page {
+    std::string after{};
+    uint32_t logs = 0;
+  };
   struct Query {
     // NOLINTNEXTLINE(google-explicit-constructor): most queries are just a Want.
     Query(Want the_want, std::vector<StorePosition> the_after = {})
@@ -64,6 +69,8 @@ class ReplayCatalog {
     // Listing::forgotten cover the nodes that answer. Of an in-memory topic, that is their memory;
     // of a persistent topic, their stores among `after`.
     bool of_all_nodes = false;
+    // With kLogs and a wildcard or glob. None: all logs.
+    std::optional<Page> page{};
   };
   // Which logs one node's part of a wildcard listing has. See peer::v1::LogListing::Coverage.
   struct Coverage {
@@ -82,7 +89,13 @@ class ReplayCatalog {
     std::vector<Forgotten> forgotten{};
     // Those of the stores that keep matching topics by the settings. Older nodes name none.
     std::vector<uint64_t> serving{};
+    // Of a page: logs whose topics come after this one may be missing. Empty: the page is the last.
+    std::string page_through{};
 
+    // Adds a part's `page_through`.
+    void EndPageAt(const std::string& topic) {
+      if (!topic.empty() && (page_through.empty() || topic < page_through)) page_through = topic;
+    }
     // Only then does a topic that is not listed have no log.
     bool complete() const { return error == ErrorCode::kNone; }
   };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How the node did in the last five minutes: for the graphs of the status page, which are full as
+// How the node did in the last five minutes: for the graphs of the console, which are full as
 // soon as it opens. It keeps totals and works the rates out when somebody looks: 6 KiB, and nothing
 // where messages are counted.
 //

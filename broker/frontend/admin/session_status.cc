@@ -53,6 +53,7 @@ v1::SessionStatus StatusOf(const core::Session& session, Instant now) {
     status.set_client_queued(*trail.client_queued);
     status.set_client_dropped(trail.client_dropped);
   }
+  if (session.trail().link_loss_at != Instant()) status.set_lost_on_links(session.lost_on_links());
   return status;
 }
 

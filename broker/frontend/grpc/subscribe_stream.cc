@@ -8,6 +8,7 @@
 #include "broker/frontend/grpc/convert.h"
 #include "broker/frontend/grpc/deliver_writer.h"
 #include "broker/frontend/grpc/entry_limits.h"
+#include "common/client_names.h"
 #include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
@@ -34,8 +35,9 @@ SubscribeStream::SubscribeStream(const ServiceContext& context, const v1::Subscr
     return;
   }
   ErrorCode refused = ErrorCode::kNone;
+  const bool is_console = call.Metadata("user-agent") == kConsoleAgent;
   session_ = caller_.OpenStream(*this,
-                                {.client_id = "subscribe-call",
+                                {.client_id = is_console ? "console" : "subscribe-call",
                                  .reconnected = request.reconnected(),
                                  .heartbeat = std::chrono::milliseconds(request.heartbeat_ms())},
                                 &refused);

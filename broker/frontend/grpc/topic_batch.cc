@@ -22,14 +22,28 @@ TopicBatch::Topic* TopicBatch::FindOrInsert(std::string_view name) {
   if (bytes_ <= bytes_max_) return &place->second;
   // Never the only one, so that every batch has at least one.
   while (bytes_ > bytes_max_ && topics_.size() > 1) {
-    const auto last = std::prev(topics_.end());
-    bytes_ -= CostOf(last->first);
-    range_.below = last->first;
-    topics_.erase(last);
+    range_.below = topics_.rbegin()->first;
+    through_.clear();
+    DropLast();
   }
   const auto kept = topics_.find(std::string(name));
   return kept == topics_.end() ? nullptr : &kept->second;
 }
+
+void TopicBatch::DropLast() {
+  const auto last = std::prev(topics_.end());
+  bytes_ -= CostOf(last->first);
+  topics_.erase(last);
+}
+
+void TopicBatch::EndAfter(const std::string& topic) {
+  if (topic <= range_.after || (!range_.below.empty() && topic >= range_.below)) return;
+  through_ = topic;
+  range_.below = topic + '\0';
+  while (!topics_.empty() && topics_.rbegin()->first > topic) DropLast();
+}
+
+uint32_t TopicBatch::capacity() const { return static_cast<uint32_t>(bytes_max_ / kTopicBytes + 2); }
 
 void TopicBatch::Add(std::string_view topic) { FindOrInsert(topic); }
 
@@ -51,6 +65,10 @@ bool TopicBatch::TakeFirst(std::string* name, admin::PublishedSum* published) {
   return true;
 }
 
-bool TopicBatch::NextBatch() { return !std::exchange(range_.below, {}).empty(); }
+bool TopicBatch::NextBatch() {
+  // That topic itself need not have been kept.
+  if (!through_.empty()) range_.after = std::exchange(through_, {});
+  return !std::exchange(range_.below, {}).empty();
+}
 
 }  // namespace belfry::frontend::grpc

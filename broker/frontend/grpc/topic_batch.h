@@ -38,6 +38,14 @@ class TopicBatch {
   void Add(std::string_view topic, core::DestinationId reactor,
            const core::TopicLedger::Published& published);
 
+  // A source has offered its topics only up to this one, so the batch ends there.
+  void EndAfter(const std::string& topic);
+  // It never holds so many topics.
+  uint32_t capacity() const;
+  // For the next batches.
+  void set_bytes_max(size_t bytes) { bytes_max_ = bytes; }
+  size_t bytes_max() const { return bytes_max_; }
+
   struct Topic {
     admin::PublishedSum published;
     // The one whose numbers were added last, plus one.
@@ -51,8 +59,12 @@ class TopicBatch {
  private:
   Topic* FindOrInsert(std::string_view name);
 
-  const size_t bytes_max_;
+  void DropLast();
+
+  size_t bytes_max_;
   admin::TopicRange range_;
+  // The topic of the EndAfter that has set range_.below, if one has.
+  std::string through_;
   absl::btree_map<std::string, Topic> topics_;
   size_t bytes_ = 0;
 };

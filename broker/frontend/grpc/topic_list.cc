@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/grpc/topic_list.h"
 
+#include <algorithm>
+
 #include "broker/frontend/admin/ask_broker.h"
 #include "broker/frontend/admin/topic_status.h"
 #include "common/topic/client_topics.h"
@@ -18,6 +20,8 @@ constexpr size_t kTopicsPerStep = 512;
 constexpr size_t kLooksPerStep = 2048;
 // Each is matched against the node's wildcards and globs.
 constexpr size_t kWritesPerStep = 256;
+// Room for a topic of a usual length in a batch.
+constexpr size_t kUsualTopicBytes = 192;
 
 }  // namespace
 
@@ -28,7 +32,12 @@ TopicList::TopicList(const ServiceContext& context, const v1::ListTopicsRequest&
       place_(std::move(place)),
       permission_(call.peer().login),
       batch_(request.glob().empty() ? request.filter() : RuleOfGlob(request.glob()),
-             batch_bytes_max, request.after()) {
+             batch_bytes_max, request.after()),
+      batch_bytes_max_(batch_bytes_max),
+      left_(request.limit() == 0 ? UINT64_MAX : request.limit()) {
+  if (request.limit() != 0) {
+    batch_.set_bytes_max(std::min(batch_bytes_max, request.limit() * kUsualTopicBytes));
+  }
   if (request.cluster()) others_ = admin::OthersOf(context);
   GatherLiterals();
 }
@@ -53,12 +62,14 @@ void TopicList::GatherLiterals() {
   size_t looks = 0;
   while (part_ < core::InterestTable::kParts && names_.size() < kTopicsPerStep &&
          looks < kLooksPerStep) {
+    // With so many of one part the batch ends before the rest.
+    const size_t names_max = names_.size() + batch_.capacity();
     interest.ForEachLiteral(part_++, batch_.range().first(), [&](std::string_view text) {
       ++looks;
       const bool is_internal = ClientTopic::Parse(text) || text.starts_with(kGroupHostPrefix) ||
                                text.starts_with(kSocketCountMark);
       if (!is_internal && batch_.range().Holds(text)) names_.emplace_back(text);
-      return !batch_.range().EndsBefore(text);
+      return names_.size() < names_max && !batch_.range().EndsBefore(text);
     });
   }
   for (size_t i = 0; i < kTopicsPerStep && !names_.empty(); ++i) {
@@ -75,16 +86,19 @@ void TopicList::AskCatalog() {
   const core::ReplayCatalog* const catalog = home().node().replay;
   if (catalog == nullptr || catalog->version() == 0) return OnLogs({});
   const std::string& filter = batch_.range().filter;
+  core::ReplayCatalog::Query query(core::ReplayCatalog::Want::kLogs);
+  query.page = {batch_.range().after, batch_.capacity()};
   // Its thread only carries the way back.
   catalog->List(
       Filter(filter.empty() ? admin::kEveryTopic : RuleFilter::Of(filter).widest()),
-      core::ReplayCatalog::Want::kLogs,
+      std::move(query),
       [&node = home().node(), reactor = home().self(),
        weak = std::weak_ptr(self_)](core::ReplayCatalog::Listing listing) {
         node.control(reactor, [weak, listing = std::move(listing)](core::Broker&) mutable {
           const auto self = weak.lock();
           if (self == nullptr || (*self)->ended_) return;
           (*self)->lacks_logs_ = (*self)->lacks_logs_ || !listing.complete();
+          (*self)->batch_.EndAfter(listing.page_through);
           (*self)->OnLogs(std::move(listing.topics));
         });
       });
@@ -100,6 +114,7 @@ void TopicList::GatherLogs() {
   for (size_t i = 0; i < kTopicsPerStep && !logs_.empty(); ++i) {
     const Ref<const core::ReplayTopic> log = std::move(logs_.back());
     logs_.pop_back();
+    if (!batch_.range().Holds(log->name())) continue;
     batch_.Add(log->name());
     if (catalog->Find(log->name()).elsewhere) elsewhere_.emplace(log->name(), log);
   }
@@ -180,7 +195,7 @@ void TopicList::Write() {
       waiting_ = true;
       return;
     }
-    if (batch_.TakeFirst(&name, &published)) {
+    if (left_ != 0 && batch_.TakeFirst(&name, &published)) {
       if (!permission_.SeesTopic(name)) continue;
       admin::TopicSums sums{.published = published, .incomplete = incomplete_};
       const auto log = elsewhere_.find(name);
@@ -188,7 +203,10 @@ void TopicList::Write() {
       v1::TopicStatus status = admin::StatusOf(context_, name, sums);
       permission_.LeaveOutHidden(status);
       rpc::WriteMessage(call_, status);
-    } else if (batch_.NextBatch()) {
+      --left_;
+    } else if (left_ != 0 && batch_.NextBatch()) {
+      // The names were long, or the caller may see few of them.
+      batch_.set_bytes_max(std::min(batch_bytes_max_, 2 * batch_.bytes_max()));
       part_ = 0;
       return Later(&TopicList::GatherLiterals);
     } else {

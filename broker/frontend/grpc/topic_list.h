@@ -3,8 +3,8 @@
 // Admin.ListTopics: subscribed topics, those with a log and those published to lately, sorted,
 // however many there are, within a bounded memory. In rounds: the node's indexes are searched
 // for the next topics with the filter's prefix (topic_batch.h), which are then written as the
-// reader takes them. One round is enough for some fifty thousand topics. Looking and writing go in
-// steps of under a millisecond, or of a few where there are a million literal filters.
+// reader takes them. A round has some fifty thousand topics, or about the request's limit. Looking
+// and writing go in steps of under a millisecond, or of a few with a million literal filters.
 //
 //     GatherLiterals ─▶ AskCatalog ─▶ AskLedger, reactor by reactor ─▶ AskOther, node by node ─▶
 //           ▲                                                          Write ─▶ end
@@ -67,6 +67,9 @@ class TopicList final : public rpc::CallHandler {
   const std::shared_ptr<void> place_;
   admin::Permission permission_;
   TopicBatch batch_;
+  const size_t batch_bytes_max_;
+  // Topics until the request's limit.
+  uint64_t left_;
   // None, if the list is of this node alone.
   admin::OtherNodes others_;
   // To the batch, reactors of other nodes are more reactors of this one: the first of the node that

@@ -13,9 +13,6 @@ namespace {
 using belfry::http::Request;
 using belfry::http::Response;
 
-// No page takes a body.
-constexpr size_t kBodyBytesMax = size_t{16} << 10;
-
 }  // namespace
 
 class HttpListener::Exchange final : public belfry::http::Handler {
@@ -29,26 +26,39 @@ class HttpListener::Exchange final : public belfry::http::Handler {
 
   void Begin() override {
     const Site& site = listener_.site_;
-    if (site.IsProbe(request_)) return responder_.Answer(site.Answer(request_));
-    listener_.workers_.Post([&site, request = std::move(request_),
-                             wanted = std::weak_ptr(response_),
-                             send = connection_.AtHome([this] { responder_.Answer(*response_); })] {
-      const std::shared_ptr<Response> response = wanted.lock();
-      if (response == nullptr) return;
-      *response = site.Answer(request);
+    if (site.IsProbe(request_)) return responder_.Answer(site.Answer(request_).response);
+    listener_.workers_.Post([&site, request = std::move(request_), wanted = std::weak_ptr(reply_),
+                             send = connection_.AtHome([this] { Send(); })] {
+      const std::shared_ptr<Reply> reply = wanted.lock();
+      if (reply == nullptr) return;
+      *reply = site.Answer(request);
       send();
     });
   }
-  void OnRoom() override {}
+  void OnRoom() override {
+    if (handler_ != nullptr) handler_->OnRoom();
+  }
   void GoAway() override {}
-  void OnInputEnd() override {}
+  void OnInputEnd() override {
+    input_ended_ = true;
+    if (handler_ != nullptr) handler_->OnInputEnd();
+  }
 
  private:
+  void Send() {
+    if (!reply_->make_handler) return responder_.Answer(reply_->response);
+    handler_ = reply_->make_handler(connection_, responder_, std::move(reply_->response));
+    handler_->Begin();
+    if (input_ended_) handler_->OnInputEnd();
+  }
+
   HttpListener& listener_;
   stream::Connection& connection_;
   Request request_;
   belfry::http::Responder& responder_;
-  const std::shared_ptr<Response> response_ = std::make_shared<Response>();
+  const std::shared_ptr<Reply> reply_ = std::make_shared<Reply>();
+  std::unique_ptr<belfry::http::Handler> handler_;
+  bool input_ended_ = false;
 };
 
 class HttpListener::Exchanges final : public belfry::http::HandlerFactory {
@@ -89,7 +99,8 @@ std::unique_ptr<stream::Talk> HttpListener::Open(stream::Connection& connection,
                                                  size_t /*reactor*/) {
   const auto open = [&](const auto&...) { return std::make_unique<Exchanges>(*this, connection); };
   return std::make_unique<belfry::http::Http1Client>(
-      belfry::http::Http1Context{kBodyBytesMax, open, options_.patience, /*one_request=*/true},
+      belfry::http::Http1Context{options_.body_bytes_max, open, options_.patience,
+                                 /*one_request=*/true},
       connection);
 }
 

@@ -20,8 +20,7 @@
 #include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/status.h"
-#include "net/http/request.h"
-#include "net/http/response.h"
+#include "net/http/handler.h"
 #include "net/stream/server.h"
 
 namespace belfry::frontend::http {
@@ -35,14 +34,22 @@ class HttpListener final : private stream::Server::Service {
     size_t connections_max = 256;
     // For a client to send its request, and again to take the response.
     Duration patience = std::chrono::seconds(10);
+    size_t body_bytes_max = size_t{16} << 10;
     // The settings in force, which a reload may change. None: plain HTTP.
     std::function<std::shared_ptr<SSL_CTX>()> tls_context{};
     std::function<void(const std::string& address, const std::string& why)> on_tls_failure{};
   };
+  struct Reply {
+    belfry::http::Response response{};
+    // If set, its handler responds instead, on the listener's reactor, with the headers of `head`.
+    std::function<std::unique_ptr<belfry::http::Handler>(
+        stream::Connection&, belfry::http::Responder&, belfry::http::Response head)>
+        make_handler{};
+  };
   // Thread-safe.
   class Site {
    public:
-    virtual belfry::http::Response Answer(const belfry::http::Request& request) const = 0;
+    virtual Reply Answer(const belfry::http::Request& request) const = 0;
     // It is answered at once, so that it does not queue behind pages that take a while.
     virtual bool IsProbe(const belfry::http::Request& request) const = 0;
 
@@ -54,6 +61,8 @@ class HttpListener final : private stream::Server::Service {
   ~HttpListener();
 
   Status Listen() { return server_.Listen(); }
+  // Closes all connections. The reactor runs until destruction.
+  void Stop() { server_.Stop(); }
   uint16_t port() const { return server_.local_address().port; }
 
  private:

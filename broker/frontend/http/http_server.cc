@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "broker/frontend/http/page.h"
+#include "broker/frontend/http/same_origin.h"
 #include "broker/observability/escape.h"
-#include "common/local_host.h"
 #include "net/http/gzip.h"
 
 namespace belfry::frontend::http {
@@ -23,8 +23,8 @@ constexpr char kJson[] = "application/json";
 
 constexpr char kPageList[] =
     "no such page; this broker has:\n"
-    "  /             the status page, for your browser\n"
-    "  /status.json  the same data for scripts\n"
+    "  /             the console, for your browser\n"
+    "  /status.json  its overview, for scripts\n"
     "  /topic.json?name=TOPIC, /session.json?id=ID  one topic or session\n"
     "  /metrics      metrics in Prometheus' text format\n"
     "  /healthz      200 while the process is working\n"
@@ -40,27 +40,13 @@ constexpr char kNoToken[] =
 
 constexpr char kOtherName[] =
     "this broker listens on loopback and shows its status only for requests to localhost or an IP "
-    "address, such as http://127.0.0.1:7452/status.json\n";
+    "address, such as http://127.0.0.1:7452/status.json, or to a host in console.origins\n";
 
 // Its scripts and styles are files of this server, and it talks to nobody else.
 constexpr char kPolicy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
-    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-
-int HttpStatusOf(const Status& status) {
-  switch (status.code()) {
-    case StatusCode::kInvalidArgument:
-      return 400;
-    case StatusCode::kUnauthenticated:
-      return 401;
-    case StatusCode::kPermissionDenied:
-      return 403;
-    case StatusCode::kNotFound:
-      return 404;
-    default:
-      return 503;
-  }
-}
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+    "require-trusted-types-for 'script'";
 
 Response RefusalOf(const Status& why) {
   Response response = Response::Refusal(HttpStatusOf(why), MessageOf(why));
@@ -98,15 +84,36 @@ std::string ReadinessJson(const observability::Readiness& readiness) {
 
 }  // namespace
 
-Response HttpServer::Answer(const Request& request) const {
-  Response response = Route(request);
+int HttpStatusOf(const Status& status) {
+  switch (status.code()) {
+    case StatusCode::kInvalidArgument:
+    case StatusCode::kOutOfRange:
+      return 400;
+    case StatusCode::kUnauthenticated:
+      return 401;
+    case StatusCode::kPermissionDenied:
+      return 403;
+    case StatusCode::kNotFound:
+      return 404;
+    case StatusCode::kAborted:
+    case StatusCode::kFailedPrecondition:
+      return 409;
+    default:
+      return 503;
+  }
+}
+
+HttpListener::Reply HttpServer::Answer(const Request& request) const {
+  const bool is_api = pages_.api && !settings_.metrics_only && request.path().starts_with("/api/");
+  Reply reply = is_api ? Api(request) : Reply{Route(request)};
+  Response& response = reply.response;
   // What a browser neither guesses about, nor keeps, nor embeds.
   response.headers.insert(response.headers.end(), {{"X-Content-Type-Options", "nosniff"},
                                                    {"Cache-Control", "no-store"},
                                                    {"Content-Security-Policy", kPolicy},
                                                    {"Referrer-Policy", "no-referrer"}});
-  if (!IsProbe(request)) belfry::http::GzipIfAccepted(request, response);
-  return response;
+  if (!IsProbe(request) && !reply.make_handler) belfry::http::GzipIfAccepted(request, response);
+  return reply;
 }
 
 bool HttpServer::IsProbe(const Request& request) const {
@@ -131,6 +138,7 @@ Response HttpServer::Route(const Request& request) const {
   if (path == "/status.json" || path == "/topic.json" || path == "/session.json") {
     return Json(request, *query);
   }
+  if (path == "/login") return AskForLogin(request);
   for (const PageFile& file : kPageFiles) {
     if (path != file.path) continue;
     // The browser asks for the password here, and then has it for the other pages.
@@ -164,9 +172,7 @@ Response HttpServer::Readiness(const Request& request, const Query& query) const
 }
 
 Response HttpServer::Json(const Request& request, const Query& query) const {
-  if (settings_.loopback && !IsLocalOrAddress(std::string(request.Header("host")))) {
-    return {.status = 403, .body = kOtherName};
-  }
+  if (!AcceptsHost(request)) return {.status = 403, .body = kOtherName};
   const StatusOr<Caller> caller = LogIn(request);
   if (!caller.ok()) return RefusalOf(caller.status());
   const auto text = [&query](std::string_view name) {
@@ -177,6 +183,36 @@ Response HttpServer::Json(const Request& request, const Query& query) const {
       : request.path() == "/session.json" ? pages_.session(text("id"), *caller)
                                           : pages_.status(query.Has("cluster"), *caller);
   return json.ok() ? Response{.type = kJson, .body = *json + "\n"} : RefusalOf(json.status());
+}
+
+HttpListener::Reply HttpServer::Api(const Request& request) const {
+  if (request.method != "POST") {
+    return {{.status = 405, .body = "only POST is supported\n", .headers = {{"Allow", "POST"}}}};
+  }
+  if (!AcceptsHost(request)) return {{.status = 403, .body = kOtherName}};
+  if (const Status own = CheckSameOrigin(request, settings_.origins); !own.ok()) {
+    return {RefusalOf(own)};
+  }
+  // A page of another site cannot send this type without asking first, which is never granted.
+  if (!request.HasType(kJson)) return {Response::Refusal(415, "send the type application/json")};
+  const StatusOr<Caller> caller = LogIn(request);
+  if (!caller.ok()) return {RefusalOf(caller.status())};
+  // A browser sends a login only to the site that has asked for it.
+  const Status named = HasLogin(*caller) ? Status() : CheckNotRebound(request, settings_.origins);
+  return named.ok() ? pages_.api(request, *caller) : Reply{RefusalOf(named)};
+}
+
+Response HttpServer::AskForLogin(const Request& request) const {
+  const StatusOr<Caller> caller = LogIn(request);
+  if (!caller.ok()) return RefusalOf(caller.status());
+  if (HasUsers(*caller) && !HasLogin(*caller)) {
+    return RefusalOf(MakeStatus(StatusCode::kUnauthenticated, "log in with a user and password"));
+  }
+  return {.status = 303, .headers = {{"Location", "./"}}};
+}
+
+bool HttpServer::AcceptsHost(const Request& request) const {
+  return !settings_.loopback || IsOwnHost(request.Header("host"), settings_.origins);
 }
 
 StatusOr<Caller> HttpServer::LogIn(const Request& request) const {

@@ -2,16 +2,17 @@
 //
 // The pages for operators and their tools, over HTTP/1.1, one request a connection:
 //
-//   /             the status page, for people; its files are in page/
-//   /status.json  what it shows, for scripts; ?cluster: with topics and sessions of all nodes
+//   /             the console, for people; its files are in page/
+//   /api/...      what the console asks and does (../console); /login makes a browser log in
+//   /status.json  its overview, for scripts; ?cluster: with topics and sessions of all nodes
 //   /topic.json?name=TOPIC, /session.json?id=ID  one of them
 //   /metrics      the metrics page in Prometheus' text format
 //   /healthz      200 "ok" while the process does its work, else 503: restart it
 //   /readyz       200 "ready", or 503 with the reasons, one a line; as JSON with ?json or "Accept:
 //                 application/json": {"ready":false,"reasons":["..."]}
 //
-// GET and HEAD alone. What a request says comes back as plain text or JSON at most, never as HTML,
-// and a request is bounded in bytes and time.
+// GET and HEAD alone, except in /api. What a request says comes back as plain text or JSON at most,
+// never as HTML, and a request is bounded in bytes and time.
 //
 // Lifecycle: what the callbacks touch outlives it; Start once. Threads: Confined to the owner; the
 // callbacks run on the listener's threads, several at a time, and must answer within seconds. How
@@ -25,6 +26,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/frontend/http/http_listener.h"
 #include "broker/observability/readiness.h"
@@ -37,11 +39,23 @@ namespace belfry::frontend::http {
 // Who asks for a page, and so what they may see. Null: everything.
 using Caller = std::shared_ptr<const rights::Login>;
 
+// The caller has shown a password or a token.
+inline bool HasLogin(const Caller& caller) {
+  return caller != nullptr && caller->identity().proof != rights::Proof::kNone;
+}
+inline bool HasUsers(const Caller& caller) {
+  return caller != nullptr && caller->users().Get()->any();
+}
+
+int HttpStatusOf(const Status& status);
+
 struct HttpServerSettings : HttpListener::Options {
   // It listens on loopback alone. Then what shows names of clients and topics (the .json pages) is
   // only for who asks for an address or localhost: a page from elsewhere can make a name of its own
   // lead here, and would read it in the browser of whoever opens that page (DNS rebinding).
   bool loopback = false;
+  // The valid entries of console.origins, whose host names are accepted too.
+  std::vector<std::string> origins{};
   // For Prometheus and probes on other machines: /metrics, /healthz and /readyz alone.
   bool metrics_only = false;
   // Who asks, by the value of its "Authorization"; may wait. Beside a token of is_token it is asked
@@ -67,6 +81,9 @@ class HttpServer final : private HttpListener::Site {
         std::function<StatusOr<std::string>(const std::string& name, const Caller& caller)>;
     OneOf topic;
     OneOf session;
+    // Answers a POST to /api/... from the console's own page. None: there is no such path.
+    std::function<HttpListener::Reply(const belfry::http::Request& request, const Caller& caller)>
+        api{};
   };
 
   explicit HttpServer(Pages pages, HttpServerSettings settings = {})
@@ -76,6 +93,10 @@ class HttpServer final : private HttpListener::Site {
   Status Start(const std::string& address) {
     return listener_.emplace(address, settings_, static_cast<const Site&>(*this)).Listen();
   }
+  // Closes all connections. Other threads may still post to the listener until it is destroyed.
+  void Stop() {
+    if (listener_) listener_->Stop();
+  }
   // The bound port, after Start.
   uint16_t port() const { return listener_->port(); }
 
@@ -83,14 +104,19 @@ class HttpServer final : private HttpListener::Site {
   using Query = belfry::http::Query;
   using Request = belfry::http::Request;
   using Response = belfry::http::Response;
+  using Reply = HttpListener::Reply;
 
-  Response Answer(const Request& request) const override;
+  Reply Answer(const Request& request) const override;
   bool IsProbe(const Request& request) const override;
   Response Route(const Request& request) const;
   Response Metrics(const Request& request) const;
   Response Readiness(const Request& request, const Query& query) const;
   // A page that shows names of clients and topics.
   Response Json(const Request& request, const Query& query) const;
+  Reply Api(const Request& request) const;
+  // Makes a browser ask for a password, also where the default user needs none.
+  Response AskForLogin(const Request& request) const;
+  bool AcceptsHost(const Request& request) const;
   StatusOr<Caller> LogIn(const Request& request) const;
 
   const Pages pages_;

@@ -8,6 +8,6 @@
 
 namespace belfry::frontend::http {
 
-extern const PageFile kPageFiles[4];
+extern const PageFile kPageFiles[26];
 
 }  // namespace belfry::frontend::http

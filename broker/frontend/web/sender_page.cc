@@ -9,12 +9,6 @@
 namespace belfry::frontend::web {
 namespace {
 
-// "https://shop.example:8443" is "shop.example:8443"
-std::string_view HostOf(std::string_view origin) {
-  const size_t scheme = origin.find("://");
-  return scheme == std::string_view::npos ? origin : origin.substr(scheme + 3);
-}
-
 // Of an origin or a host. React Native writes the default port, as pusher-js has it in its URL.
 std::string_view WithoutDefaultPort(std::string_view site) {
   const bool may_be_443 = site.ends_with(":443") && !site.starts_with("http://");
@@ -25,8 +19,8 @@ std::string_view WithoutDefaultPort(std::string_view site) {
 // The port of a page on localhost says nothing about the host of this node.
 bool NamesHost(std::string_view allowed, std::string_view host) {
   return !allowed.ends_with(":*") &&
-         (config::OriginMatches(HostOf(allowed), host) ||
-          config::OriginMatches(HostOf(allowed), WithoutDefaultPort(host)));
+         (config::OriginMatches(config::HostOfOrigin(allowed), host) ||
+          config::OriginMatches(config::HostOfOrigin(allowed), WithoutDefaultPort(host)));
 }
 
 }  // namespace
@@ -51,8 +45,8 @@ SenderPage SenderOf(const Request& request, bool loopback, const WebContext& con
   }
   // http://shop.example is another site than https://shop.example. Whether a proxy speaks HTTPS is
   // known if web.origins names the site.
-  const bool is_own =
-      HostOf(origin) == host && !is_named && (!context.has_tls || origin.starts_with("https://"));
+  const bool is_own = config::HostOfOrigin(origin) == host && !is_named &&
+                      (!context.has_tls || origin.starts_with("https://"));
   const bool is_known = is_own || has([origin](const std::string& each) {
                           return config::OriginMatches(each, WithoutDefaultPort(origin));
                         });

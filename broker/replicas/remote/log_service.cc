@@ -291,6 +291,7 @@ Status LogService::List(uint64_t id, const peer::v1::LogList& list) {
   ReplayCatalog::Query query(list.for_reader() ? Want::kForReader : Want::kLogs);
   if (list.positions_only()) query.want = Want::kPositions;
   for (const auto& store : list.after()) query.after.push_back({store.id(), store.committed()});
+  if (list.page_logs() != 0) query.page = {list.page_after(), list.page_logs()};
   own_.List(filter, std::move(query),
             AtHome([id, filter](LogService& service, const ReplayCatalog::Listing& listing) {
               service.OnListed(id, filter, listing);
@@ -330,6 +331,7 @@ LogsAnswer LogService::NextPart() {
   answer.set_id(listed.id);
   peer::v1::LogListing& told = *answer.mutable_listing();
   told.set_part(listed.parts_told++);
+  told.set_page_through(std::exchange(listed.listing.page_through, {}));
   for (const core::StorePosition& committed : std::exchange(listed.listing.committed, {})) {
     peer::v1::LogListing::Store& store = *told.add_stores();
     store.set_id(committed.store);

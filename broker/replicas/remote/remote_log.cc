@@ -272,6 +272,10 @@ void RemoteLog::List(FilterView filter, const core::ReplayCatalog::Query& query,
   list.set_text(std::string(filter.text));
   list.set_positions_only(query.want == core::ReplayCatalog::Want::kPositions);
   list.set_for_reader(query.want == core::ReplayCatalog::Want::kForReader);
+  if (query.page) {
+    list.set_page_logs(query.page->logs);
+    list.set_page_after(query.page->after);
+  }
   for (const core::StorePosition& position : query.after) {
     peer::v1::LogListing::Store& store = *list.add_after();
     store.set_id(position.store);
@@ -283,6 +287,7 @@ void RemoteLog::List(FilterView filter, const core::ReplayCatalog::Query& query,
         const peer::v1::LogListing& part = answer.listing();
         // Asked anew after a break, it begins anew.
         if (part.part() == 0) *all = {.error = ErrorOf(answer)};
+        all->EndPageAt(part.page_through());
         if (part.has_coverage()) {
           all->coverage = {part.coverage().shards(), part.coverage().placement()};
         }

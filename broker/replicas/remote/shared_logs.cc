@@ -345,6 +345,7 @@ void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id, Listin
     if (replicas != 1) topic = groups_.Of(topic->name(), replicas).Adopt(*topic);
     all.topics.push_back(std::move(topic));
   }
+  all.EndPageAt(part.page_through);
   gathering.parts[node_id] = {.error = part.error, .coverage = part.coverage};
   if (--gathering.missing != 0) return;
   all.error = WhyIncomplete(gathering);

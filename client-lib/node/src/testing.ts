@@ -54,7 +54,7 @@ export interface TestBroker extends AsyncDisposable {
   /** The HTTP API (listen.web). */
   readonly httpUrl: string;
   readonly redisUrl: string;
-  /** The status page, /metrics and /readyz (listen.http). */
+  /** The console, /metrics and /readyz (listen.http). */
   readonly statusUrl: string;
   readonly dataDir: string;
   readonly pid: number;

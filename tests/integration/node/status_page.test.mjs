@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The broker's status page in a browser: what an operator sees of a real node, also when it has gone.
+// The console's overview in a browser: what an operator sees of a real node, also when it has gone.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
@@ -31,6 +31,12 @@ async function open(view = "", options = {}) {
   return opened;
 }
 const status = async () => (await fetch(`${url}status.json`)).json();
+async function search(where, topic) {
+  await where.getByRole("searchbox").fill(topic);
+  await where.getByRole("searchbox").press("Enter");
+  await where.locator("#topics .results").getByRole("link", { name: topic, exact: true }).click();
+}
+const delivered = (where) => where.locator("#one .figure", { hasText: "Delivered" });
 const line = (where, label) => where.locator("#one dt", { hasText: label }).locator("+ dd");
 
 before(async () => {
@@ -66,7 +72,7 @@ test("a reader that is behind is seen, and a name with HTML in it stays text", a
   await see(row("topics", TOPIC));
   await see(row("replay", TOPIC).filter({ hasText: /, [\d,]+ behind/ }));
   await see(row("sessions", "127.0.0.1:"));
-  assert.equal(await page.locator("main img").count(), 1, "the bell alone");
+  assert.equal(await page.locator("img").count(), 1, "the bell alone");
 
   // What is shown is gathered once a second at most.
   let topic;
@@ -107,7 +113,7 @@ test("a topic and a session have views of their own", async () => {
   await row("topics", TOPIC).locator("a").click();
   await see(line(page, "Published").filter({ hasText: "300 messages" }));
   await see(line(page, "Log").filter({ hasText: "offsets 0 to 299" }));
-  assert.equal(await page.locator("#one h2").textContent(), TOPIC);
+  assert.equal(await page.locator("#one h1").textContent(), TOPIC);
   assert.equal(await page.locator("#content").isVisible(), false);
 
   const shared = await open(new URL(page.url()).hash);
@@ -118,15 +124,13 @@ test("a topic and a session have views of their own", async () => {
   const session = row("sessions", "127.0.0.1:").locator("a").first();
   const client = await session.textContent();
   await session.click();
-  await see(line(page, "Delivered").filter({ hasText: "300 messages" }));
-  assert.equal(await page.locator("#one h2").textContent(), client);
-  await page.locator("#one a", { hasText: "all topics" }).click();
+  await see(delivered(page).filter({ hasText: "300" }));
+  assert.equal(await page.locator("#one h1").textContent(), client);
 
-  await page.locator("#topics input").fill("no/such <b>topic</b>");
-  await page.locator("#topics input").press("Enter");
+  await search(page, "no/such <b>topic</b>");
   await see(line(page, "Published").filter({ hasText: "nothing in the last ten minutes" }));
-  assert.equal(await page.locator("#one h2").textContent(), "no/such <b>topic</b>");
-  await page.goBack();
+  assert.equal(await page.locator("#one h1").textContent(), "no/such <b>topic</b>");
+  await page.getByRole("link", { name: "Overview" }).click();
   await see(row("topics", TOPIC));
 });
 
@@ -134,8 +138,7 @@ test("the view of a topic counts its values", async () => {
   belfry("topic", "set", "rooms.1", "--replay", "memory", "--keys", "10");
   belfry("put", "rooms.1", "topic", "tea");
   const view = await open();
-  await view.locator("#topics input").fill("rooms.1");
-  await view.locator("#topics input").press("Enter");
+  await search(view, "rooms.1");
   await see(line(view, "Entries").filter({ hasText: "1 of up to 10 keys" }));
   await view.close();
 });
@@ -232,8 +235,8 @@ test("the page of any node shows the topics and sessions of all", async () => {
   await see(here.locator("#figures .figure", { hasText: /, 1 WebSocket$/ }));
   await see(here.locator("#sums .figure", { hasText: "across 2 nodes, 2 WebSockets" }));
   await here.unroute(statusPage);
-  await shown("sessions", "south").locator("a").click();
-  await see(line(here, "Delivered").filter({ hasText: "320 messages" }));
+  await shown("sessions", "south").locator("a").first().click();
+  await see(delivered(here).filter({ hasText: "320" }));
   await see(line(here, "Node").filter({ hasText: "south" }));
 
   await south.kill();

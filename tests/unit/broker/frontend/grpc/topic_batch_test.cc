@@ -44,6 +44,34 @@ RC_GTEST_PROP(TopicBatch, BatchesTogetherAreAllTopicsInOrderWithTheirSums,
             (std::vector<std::pair<std::string, uint64_t>>(expected.begin(), expected.end())));
 }
 
+// A store lists a page of its logs, some of which the list does not use.
+RC_GTEST_PROP(TopicBatch, PagesOfASourceLoseNoTopic,
+              (const std::set<uint8_t>& paged, const std::set<uint8_t>& whole)) {
+  const size_t page = *rc::gen::inRange<size_t>(1, 8);
+  const auto name_of = [](uint8_t topic) { return std::to_string(1000 + topic); };
+  const auto is_used = [](uint8_t topic) { return topic % 3 == 0; };
+  std::set<std::string> expected;
+  for (const uint8_t topic : whole) expected.insert(name_of(topic));
+  for (const uint8_t topic : paged) {
+    if (is_used(topic)) expected.insert(name_of(topic));
+  }
+  TopicBatch batch("", *rc::gen::inRange<size_t>(0, 2000));
+  std::vector<std::string> got;
+  do {
+    for (const uint8_t topic : whole) batch.Add(name_of(topic));
+    size_t listed = 0;
+    for (const uint8_t topic : paged) {
+      if (name_of(topic) <= batch.range().after || ++listed > page) continue;
+      if (is_used(topic)) batch.Add(name_of(topic));
+      if (listed == page) batch.EndAfter(name_of(topic));
+    }
+    std::string name;
+    admin::PublishedSum published;
+    while (batch.TakeFirst(&name, &published)) got.push_back(name);
+  } while (batch.NextBatch());
+  RC_ASSERT(got == std::vector<std::string>(expected.begin(), expected.end()));
+}
+
 TEST(TopicBatch, KeepsNoMoreThanItsBytes) {
   TopicBatch batch("", 10'000);
   for (int i = 99'999; i >= 10'000; --i) batch.Add("t" + std::to_string(i));

@@ -104,6 +104,29 @@ TEST_F(TopicAdminTest, ManyTopicsComeInOrderAndInSteps) {
   EXPECT_EQ(names, std::vector<std::string>(expected.begin(), expected.end()));
 }
 
+TEST_F(TopicAdminTest, PagesWithALimitAreTheWholeList) {
+  Client& ann = Connect(1, {.client_id = "ann"});
+  for (uint32_t i = 0; i < 600; ++i) {
+    // Some names are too long for the room that the limit gives.
+    const std::string topic = "t" + std::to_string(i) + std::string(i % 7 == 0 ? 400 : 0, 'x');
+    if (i % 2 == 0) Subscribe(ann, i, Literal(topic));
+    if (i % 3 != 0) Publish(i % 3, topic);
+  }
+  node_.Settle();
+  for (const uint32_t limit : {1U, 3U, 200U}) {
+    v1::ListTopicsRequest request;
+    request.set_limit(limit);
+    std::vector<std::string> names;
+    for (size_t page = limit; page == limit; request.set_after(names.back())) {
+      const auto topics = List<v1::TopicStatus>("ListTopics", request);
+      for (const v1::TopicStatus& topic : topics) names.push_back(topic.topic());
+      page = topics.size();
+      ASSERT_LE(page, limit);
+    }
+    EXPECT_EQ(names, TopicNames("")) << limit;
+  }
+}
+
 TEST_F(TopicAdminTest, AListOfTopicsWaitsForItsReader) {
   for (int i = 0; i < 1000; ++i) Publish(1, "t." + std::to_string(i));
   const auto calling = Begin("ListTopics", v1::ListTopicsRequest(), /*writable=*/false);

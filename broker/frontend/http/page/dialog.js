@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Changes: the dialog that asks first, and the line that reports the result.
+import { h, render } from "./dom.js";
+import { sentence } from "./format.js";
+import { button, form } from "./parts.js";
+import { refresh } from "./watch.js";
+
+const TOAST_MS = 8000;
+const toasts = document.body.appendChild(Object.assign(document.createElement("div"), { id: "toast", role: "status" }));
+let toastTimer;
+addEventListener("hashchange", () => render(toasts));
+
+function toast(text, tone) {
+  render(toasts, h("p", { class: tone }, text));
+  clearTimeout(toastTimer);
+  toastTimer = setTimeout(() => render(toasts), TOAST_MS);
+}
+
+/** For a change that has failed. Without an answer, its result is unknown. */
+export const problemOf = (error) =>
+  (error.code === "NO_RESPONSE" ? "The node did not answer, so the change may or may not have happened." : sentence(error.message));
+
+/** Runs a change that needs no confirmation. `run` returns the text of its result. */
+export async function act(run) {
+  await run().then((result) => toast(result, "good"), (error) => toast(problemOf(error), "bad"));
+  refresh();
+}
+
+/** Asks, and then calls `run(values of the body's fields)`, which returns the text of its result, if there is one. */
+export function ask({ title, body, action, destroys, run }) {
+  const dialog = document.body.appendChild(document.createElement("dialog"));
+  dialog.setAttribute("aria-label", title);
+  dialog.onclose = () => dialog.remove();
+  const show = (busy, problem) => render(dialog, form("", submit,
+    h("h2", title), body,
+    problem && h("p.note.bad", { role: "alert" }, problem),
+    h("div.actions", button("Cancel", () => dialog.close()), h("button", { class: destroys ? "danger" : "primary", disabled: busy }, action))));
+  async function submit(values) {
+    show(true);
+    try {
+      const result = await run(values);
+      dialog.close();
+      if (result) toast(result, "good");
+    } catch (error) {
+      if (dialog.open) show(false, problemOf(error));
+      else toast(problemOf(error), "bad");
+    }
+    refresh();
+  }
+  show(false);
+  dialog.showModal();
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+// Users' bytes on the screen: text as text, JSON indented, anything else as hex. The node sends bytes in base64.
+import { h } from "./dom.js";
+import { visible, visibleLines } from "./format.js";
+
+// Longer JSON stays as it is, because each token is an element.
+const JSON_BYTES_MAX = 256 << 10;
+const HEX_BYTES_MAX = 256 << 10;
+const PREVIEW_BYTES = 300;
+const INDENT_MAX = 32;
+
+export const decode = (base64) => Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+export const encodeBytes = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+export const encode = (text) => encodeBytes(new TextEncoder().encode(text));
+
+const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(" ");
+
+/** Null if the bytes are not text. `isCut`: they may end within a character. */
+export function textOf(bytes, isCut = false) {
+  if (bytes.some((byte) => byte < 9)) return null;
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut });
+  } catch {
+    return null;
+  }
+}
+
+/** A key, a header or a reason. */
+export function label(base64) {
+  const bytes = decode(base64);
+  const text = textOf(bytes);
+  return text === null ? `0x${hex(bytes).replaceAll(" ", "")}` : visible(text);
+}
+
+/** The start of a message's payload, in one line. */
+export function preview({ payload, payload_bytes }) {
+  const bytes = decode(payload.slice(0, (PREVIEW_BYTES / 3) * 4));
+  const text = textOf(bytes, bytes.length < payload_bytes);
+  if (payload_bytes === 0) return h("span.preview.faint", "empty");
+  return h("bdi.preview", { class: text === null && "hex" }, text === null ? hex(bytes) : visibleLines(text).replace(/\s+/g, " "));
+}
+
+function isJson(text) {
+  try {
+    return text.length <= JSON_BYTES_MAX && typeof JSON.parse(text) === "object";
+  } catch {
+    return false;
+  }
+}
+
+// From the text's own tokens: parsed values would round large numbers, reorder keys and drop duplicates.
+function indented(text) {
+  const tokens = text.match(/"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g);
+  let depth = 0;
+  const newLine = () => `\n${"  ".repeat(Math.min(depth, INDENT_MAX))}`;
+  return tokens.map((token, i) => {
+    if (token === "{" || token === "[") return ++depth, token + newLine();
+    if (token === "}" || token === "]") return --depth, newLine() + token;
+    if (token === ",") return token + newLine();
+    if (token === ":") return ": ";
+    const kind = tokens[i + 1] === ":" ? "key" : token[0] === '"' ? "string" : "literal";
+    return h("bdi", { class: `json-${kind}` }, visibleLines(token));
+  });
+}
+
+function hexDump(bytes) {
+  const lines = [];
+  for (let at = 0; at < Math.min(bytes.length, HEX_BYTES_MAX); at += 16) {
+    const row = bytes.subarray(at, at + 16);
+    const ascii = String.fromCharCode(...row.map((byte) => (byte >= 32 && byte < 127 ? byte : 46)));
+    lines.push(`${at.toString(16).padStart(6, "0")}  ${hex(row).padEnd(47)}  ${ascii}`);
+  }
+  if (bytes.length > HEX_BYTES_MAX) lines.push("… download the payload to see the rest");
+  return lines.join("\n");
+}
+
+/** The ways to show a message's payload, the best first: { JSON, Text, Hex }, each a function that returns the view. */
+export function viewsOf({ payload, payload_bytes }) {
+  const bytes = decode(payload);
+  const text = textOf(bytes, bytes.length < payload_bytes);
+  const block = (kind, content) => h("pre.payload", { class: kind, tabindex: 0 }, content);
+  return {
+    ...(text !== null && isJson(text) && { JSON: () => block("", indented(text)) }),
+    ...(text !== null && { Text: () => block("", visibleLines(text)) }),
+    Hex: () => block("hex", hexDump(bytes)),
+  };
+}
+
+export function download({ payload }, name) {
+  const href = URL.createObjectURL(new Blob([decode(payload)], { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}

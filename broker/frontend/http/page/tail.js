@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+// A topic's live tail, and the box to publish.
+import { call, stream } from "./api.js";
+import { problemOf } from "./dialog.js";
+import { h } from "./dom.js";
+import { clock, count, plural, sentence } from "./format.js";
+import { fetchWhole, gapText, messageList, messagesOf } from "./message_list.js";
+import { badge, button, empty, field, form, note, section, textInput } from "./parts.js";
+import { encode, encodeBytes } from "./payload.js";
+import { pause, redraw, watch } from "./watch.js";
+
+const ROWS_MAX = 200;
+const PAYLOAD_BYTES = 16 << 10;
+const HEARTBEAT_MS = 10_000;
+const RETRY_MS = 2000;
+// The tail says that it samples for so long after it has skipped a message.
+const SAMPLING_MS = 3000;
+// Fits into a request of the console's API.
+const PUBLISH_BYTES_MAX = 128 << 10;
+
+function add(tail, row) {
+  tail.rows.unshift({ id: `tail ${++tail.added}`, ...row });
+  tail.rows.length = Math.min(tail.rows.length, ROWS_MAX);
+}
+
+function onLine(tail, { item, skipped }) {
+  if (skipped) {
+    tail.skipped += skipped;
+    tail.skippedBefore += skipped;
+    tail.skippedAt = Date.now();
+  } else if (item.subscribed?.error) {
+    // The call's status follows, and says less.
+    tail.refusal = item.subscribed.error.text;
+  } else if (item.subscribed) {
+    if (tail.stoppedAt) add(tail, { text: `Not subscribed from ${clock(tail.stoppedAt)} to ${clock(Date.now())}, because ${tail.stoppedFor}.` });
+    Object.assign(tail, { live: true, error: null, refusal: null, stoppedAt: null });
+  } else if (item.gap) {
+    add(tail, { text: gapText(item.gap) });
+  }
+  for (const message of item?.batch ? messagesOf(item.batch) : []) {
+    const { topic, offset, epoch } = message;
+    const loadWhole = offset !== undefined && (() => fetchWhole({ topic, from: { offset }, before: { epoch, offset: offset + 1 } }));
+    add(tail, { message, loadWhole, tags: tail.skippedBefore > 0 && badge(`${count(tail.skippedBefore)} skipped before`) });
+    tail.skippedBefore = 0;
+    ++tail.shown;
+  }
+  redraw();
+}
+
+async function follow(topic, tail, signal) {
+  const request = { filters: [{ text: topic }], heartbeat_ms: HEARTBEAT_MS };
+  while (!signal.aborted && !tail.final) {
+    const error = await stream("Subscribe", request, { payload_bytes: PAYLOAD_BYTES, signal }, (line) => onLine(tail, line))
+      .then(() => new Error("the subscription has ended"), (failure) => failure);
+    if (tail.live) Object.assign(tail, { stoppedAt: Date.now(), stoppedFor: signal.aborted ? "this tab was hidden" : "the connection broke" });
+    tail.live = false;
+    if (signal.aborted) return;
+    Object.assign(tail, { error, final: error.isFinal });
+    redraw();
+    await pause(RETRY_MS, signal);
+  }
+}
+
+export function tailView(topic) {
+  const tail = watch(["tail", topic], { rows: [], added: 0, shown: 0, skipped: 0, skippedBefore: 0, skippedAt: 0 }, (state, signal) => follow(topic, state, signal));
+  const change = (values) => {
+    Object.assign(tail, values);
+    redraw();
+  };
+  // The rows stop moving, and the subscription continues.
+  const freeze = () => change({ frozen: tail.frozen ?? { rows: [...tail.rows], received: tail.shown + tail.skipped } });
+  const rows = tail.frozen?.rows ?? tail.rows;
+  const received = tail.shown + tail.skipped;
+  const state = tail.frozen ? badge(`paused, ${count(received - tail.frozen.received)} new`, "warn")
+    : tail.live ? badge("live", "good") : badge(tail.error ? "stopped" : "subscribing", tail.error && "bad");
+  return section({
+    id: "tail",
+    title: ["Live tail ", state],
+    remark: plural(received, "message") + (tail.skipped > 0 ? `, ${count(tail.skipped)} of them skipped` : ""),
+    actions: [
+      tail.frozen ? button("Resume", () => change({ frozen: null })) : button("Pause", freeze),
+      button("Clear", () => change({ rows: [], frozen: null, shown: 0, skipped: 0 })),
+    ],
+  },
+  tail.error && note([sentence(tail.refusal ?? tail.error.message), !tail.final && " Retrying."], "bad"),
+  Date.now() - tail.skippedAt < SAMPLING_MS && note("Sampling: this topic is too fast to show every message. Its subscribers receive them all.", "warn"),
+  rows.length > 0 ? messageList("tail", rows, freeze) : tail.live && empty("Waiting for messages. Those published from now on appear here, newest first."));
+}
+
+// A Publish from the box's values. Throws what is wrong with them.
+function publishOf({ topic, settings }, { payload, format, key, headers }) {
+  const digits = payload.replace(/\s+|0x/g, "");
+  if (format === "hex" && !/^([0-9a-f]{2})*$/i.test(digits)) throw new Error("a payload in hex has pairs of the digits 0-9 and a-f");
+  const encoded = format === "hex" ? encodeBytes(Uint8Array.from(digits.match(/../g) ?? [], (pair) => parseInt(pair, 16))) : encode(payload);
+  if (atob(encoded).length > PUBLISH_BYTES_MAX) throw new Error("the console publishes payloads of up to 128 KiB; for more, use belfry pub");
+  if (encoded === "" && key !== "" && settings.keys > 0) throw new Error("an empty payload would delete the entry; do that under Entries");
+  return {
+    topic,
+    payload: encoded,
+    key: encode(key),
+    headers: headers.split("\n").filter((line) => line.trim()).map((line) => {
+      const [, name, value] = line.match(/^\s*([^:=\s]+)\s*[:=] ?(.*)$/) ?? [];
+      if (!name) throw new Error(`write the header "${line}" as name: value`);
+      return { key: name, value: encode(value) };
+    }),
+    ack: settings.replay === "none" ? "ACK_LEVEL_ACCEPTED" : "ACK_LEVEL_STORED",
+  };
+}
+
+/** Returns the text of the publish result, or throws it. */
+export async function publish(message) {
+  const { outcomes: [{ outcome, error, position, subscribers }] } = await call("Publish", { messages: [message] });
+  if (outcome !== "OUTCOME_OK") throw new Error(`${outcome === "OUTCOME_FAILED" ? "Not published" : "The message may have been published"}: ${error.text}`);
+  return `${position ? `Stored at offset ${count(position.offset)}` : "Published"}, for ${plural(subscribers, "subscriber")} (live tails count).`;
+}
+
+export function publishView(topic) {
+  const box = watch(["publish", topic.topic]);
+  const submit = async (values) => {
+    if (box.busy) return;
+    Object.assign(box, { busy: true, result: null });
+    redraw();
+    try {
+      box.result = [await publish(publishOf(topic, values)), "good"];
+    } catch (error) {
+      box.result = [problemOf(error), "bad"];
+    }
+    box.busy = false;
+    redraw();
+  };
+  const submitOnControlEnter = (event) => event.key === "Enter" && (event.ctrlKey || event.metaKey) ? event.target.form.requestSubmit() : undefined;
+  return section({ id: "publish", title: "Publish" }, form("card", submit,
+    field("Payload", h("textarea", { name: "payload", rows: 5, spellcheck: "false", placeholder: '{"text": "hello"}', onkeydown: submitOnControlEnter })),
+    h("div.pair",
+      field("Key", textInput("key", { placeholder: "optional" })),
+      field("Written as", h("select", { name: "format" }, h("option", { value: "text" }, "text"), h("option", { value: "hex" }, "hex")))),
+    field("Headers", h("textarea", { name: "headers", rows: 2, spellcheck: "false", placeholder: "name: value, one per line" })),
+    h("button.primary", box.busy ? "Publishing…" : "Publish"),
+    h("div", { role: "status" }, box.result && note(...box.result))));
+}

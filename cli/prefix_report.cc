@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/prefix_report.h"
+
+#include <fmt/format.h>
+
+#include "cli/amount_text.h"
+#include "cli/json_writer.h"
+#include "cli/text.h"
+
+namespace belfry::cli {
+
+std::vector<Table::Column> PrefixColumns() {
+  return {{"TOPICS", true}, {"SUBSCRIBERS", true}, {"MESSAGES", true}, {"RATE/S", true},
+          {"STORED", true}, {"BYTES", true},       {"PREFIX"}};
+}
+
+void AddTo(Table& table, const TopicTotal& total) {
+  const v1::TopicStatus& sums = total.sums;
+  table.Add({fmt::format("{}", total.topics), fmt::format("{}", sums.subscribers()),
+             fmt::format("{}", sums.messages_in()), fmt::format("{:.1f}", sums.messages_in_per_s()),
+             fmt::format("{}", sums.log().head()), BytesText(sums.log().bytes()),
+             TerminalText(sums.topic())});
+}
+
+std::string PrefixJson(const TopicTotal& total) {
+  const v1::TopicStatus& sums = total.sums;
+  return JsonObject()
+      .Text("prefix", sums.topic())
+      .Number("topics", total.topics)
+      .Number("subscribers", sums.subscribers())
+      .Number("messages_in", sums.messages_in())
+      .Decimal("messages_in_per_s", sums.messages_in_per_s(), 1)
+      .Number("stored_messages", sums.log().head())
+      .Number("bytes", sums.log().bytes())
+      .Line();
+}
+
+}  // namespace belfry::cli
