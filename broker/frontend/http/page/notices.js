@@ -73,6 +73,6 @@ export function banner({ data, error }) {
   };
   return h("div", { role: "status" }, h("ul", { id: "notices" },
     (state.all || hidden < 2 ? notices : notices.slice(0, SHOWN_AT_FIRST)).map(({ text, tone = "warn", to }) =>
-      h("li", { class: tone }, h("span", text), to && h("a", { href: to[1] }, to[0])))),
+      h("li", { class: tone }, h("span", text), to && to[1] !== location.hash && h("a", { href: to[1] }, to[0])))),
   hidden > 1 && h("p.fold", button(state.all ? "Show fewer" : `Show ${hidden} more`, toggle, "plain")));
 }

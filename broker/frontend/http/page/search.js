@@ -33,10 +33,13 @@ addEventListener("keydown", (event) => {
   next.focus();
 });
 
-export function searchBox({ page, parameters }) {
-  // While the user types, the address lags behind the box.
+/** Shows the address's query in the box. While the user types, the address lags behind the box instead. */
+export function fillSearchBox({ page, parameters }) {
   const box = document.getElementById("search");
-  const value = box && box === document.activeElement ? box.value : page === "search" ? parameters.q ?? "" : "";
+  if (box !== document.activeElement) box.value = page === "search" ? parameters.q ?? "" : "";
+}
+
+export function searchBox() {
   const onsubmit = (event) => {
     event.preventDefault();
     search(event.target.elements.q.value);
@@ -46,7 +49,7 @@ export function searchBox({ page, parameters }) {
     typing = setTimeout(() => target === document.activeElement && search(target.value), TYPING_MS);
   };
   return h("form.search", { role: "search", onsubmit },
-    textInput("q", { id: "search", type: "search", value, oninput, "aria-label": "Search", placeholder: "Search topics, clients, users and groups" }),
+    textInput("q", { id: "search", type: "search", oninput, "aria-label": "Search", placeholder: "Search topics, clients, users, groups" }),
     h("kbd", { "aria-hidden": "true" }, "/"));
 }
 

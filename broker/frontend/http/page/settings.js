@@ -112,7 +112,7 @@ export function rulesPage() {
     { label: "Match", kind: "name", show: ({ filter, kind }) => filterLink(filter, kind) },
     { label: "Kind", kind: "text", show: ({ kind }) => ({ literal: "one topic", wildcard: "wildcard filter", glob: "Redis pattern" })[kind] },
     { label: "From", kind: "text", show: ({ source }) => (source === "configuration" ? "configuration" : "run time") },
-    { label: "Settings", kind: "text", show: ruleText },
+    { label: "Settings", kind: "text long", show: ruleText },
     hasFullAccess() && { label: "", kind: "buttons", show: (rule) => rule.source !== "configuration" && button("Remove…", () => removeRule(rule), "plain") },
   ];
   return [

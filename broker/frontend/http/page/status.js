@@ -11,7 +11,7 @@ import { banner } from "./notices.js";
 import { overviewPage } from "./overview.js";
 import { button, code, empty, heading, loginLink } from "./parts.js";
 import { addressOf, currentRoute } from "./routes.js";
-import { searchBox, searchPage } from "./search.js";
+import { fillSearchBox, searchBox, searchPage } from "./search.js";
 import { rulesPage } from "./settings.js";
 import { topicPage } from "./topic.js";
 import { topicsPage } from "./topics.js";
@@ -67,7 +67,7 @@ function frame(route) {
         h("a", { href: addressOf(Object.keys(pages)[0]), "aria-current": Object.hasOwn(pages, route.page) && "page" },
           h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: icon })), text)))),
     h("header",
-      searchBox(route),
+      searchBox(),
       h("p.here", h("bdi.name", { id: "node" }, visible(status.data?.node.node_id ?? "")), h("span.state", { id: "state", class: tone, role: "status" }, state))),
     h("main", banner(status), h("div", { key: `${route.page}/${route.name}` }, (PAGES.get(route.page) ?? unknownPage)(route))),
     h("footer",
@@ -87,6 +87,7 @@ start(() => {
   shownPage = page;
   if (isNewPage && route.page !== "search") document.activeElement.blur();
   render(document.getElementById("app"), frame(route));
+  fillSearchBox(route);
   const nodeId = pollStatus().data?.node.node_id;
   document.title = [route.page && document.querySelector("main h1").textContent, nodeId && visible(nodeId), "Belfry"].filter(Boolean).join(" · ");
   // As after a page load, the keyboard and screen readers start at the top.

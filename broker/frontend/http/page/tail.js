@@ -83,7 +83,7 @@ export function tailView(topic) {
     ],
   },
   tail.error && note([sentence(tail.refusal ?? tail.error.message), !tail.final && " Retrying."], "bad"),
-  Date.now() - tail.skippedAt < SAMPLING_MS && note("Sampling: this topic is too fast to show every message. Its subscribers receive them all.", "warn"),
+  Date.now() - tail.skippedAt < SAMPLING_MS && note("Sampling: this topic is too fast to show every message. Only this view skips them.", "warn"),
   rows.length > 0 ? messageList("tail", rows, freeze) : tail.live && empty("Waiting for messages. Those published from now on appear here, newest first."));
 }
 
