@@ -15,8 +15,8 @@
 namespace belfry::replicas {
 namespace {
 
-// The stored founders (raft_members.h). The note without a size is from builds that had groups of
-// one size only.
+// Names the note that stores the initial members (raft_members.h). The name without a replication
+// factor comes from builds that supported only one factor.
 std::string FoundersNote(uint64_t size) { return fmt::format("members {}", size); }
 constexpr std::string_view kOldFoundersNote = "members";
 constexpr Duration kRetryFormationAfter = std::chrono::seconds(5);
@@ -43,7 +43,7 @@ Status GroupFormation::Resume(const cluster::Membership& membership, const Sizes
   if (opened_ == nullptr) return {};
   options_.members.Load(*driver_);
   const ShardMap* const homes = options_.keepers.homes().get();
-  // The node has lost its settings. It learns its groups from the other nodes again.
+  // This node has lost its settings, and relearns its shards from the other nodes.
   if (homes == nullptr) return {};
   for (const uint64_t size : {3, 5}) {
     std::string note = driver_->Note(FoundersNote(size));
@@ -78,16 +78,16 @@ void GroupFormation::Reconcile(const Sizes& wanted) {
   const Sizes missing = Missing(wanted);
   if (missing.empty()) return;
   if (opened_ == nullptr) return Enter(Phase::kOpening, [this] { return Open(); });
-  // Both sizes start together if other nodes have both, because logs may be moving between them.
+  // Start both factors together if peers have both, because logs may be moving between them.
   Founders found;
   for (const uint64_t size : missing) {
     MembersByNode members = FindFounders(size);
     if (!members.empty()) found.emplace(size, std::move(members));
   }
-  // A node with other settings may know other keepers.
+  // Wait for agreement: a node with different settings may know different storage nodes.
   if (found.empty() || !options_.settings.agreed()) return;
   founders_.insert(found.begin(), found.end());
-  // Before other nodes hear of later settings of this one.
+  // Announce the initial members before peers can learn of later settings from this node.
   options_.announcer.AnnounceService();
   Enter(Phase::kStarting, [this, found] { return StoreAndStart(found); });
 }
@@ -114,7 +114,7 @@ MembersByNode GroupFormation::FindFounders(uint64_t size) {
   MembersByNode announced;
   MembersByNode connected = {{options_.node_id, driver_->self()}};
   for (const auto& [node_id, node] : membership_->members()) {
-    // Has another member for this node, if this node has lost its directory since.
+    // If this node has since lost its directory, the list still has its old member id.
     for (const peer::v1::ReplicaNode& founder : node.service.replica_nodes()) {
       if (founder.replicas() != size && founder.replicas() != 0) continue;
       announced.emplace(founder.node_id(), founder.replica_id());
@@ -160,7 +160,7 @@ Status GroupFormation::Start(const Founders& founders) {
   std::vector<RaftDriver::Group> groups;
   for (const auto& [size, members] : founders) {
     options_.members.Remember(members);
-    // A group starts with its founders, even if other nodes keep it by now.
+    // A shard starts with its initial members, even if the storage nodes have changed since.
     const ShardMap first(NodesOf(members));
     for (uint32_t id = 1; id <= ShardMap::kGroups; ++id) {
       if (ShardMap::ReplicasOf(id) != size) continue;
@@ -181,7 +181,7 @@ GroupFormation::Sizes GroupFormation::Missing(Sizes wanted) const {
   for (const auto& [node_id, node] : membership_->members()) {
     for (const auto& founder : node.service.replica_nodes()) wanted.insert(founder.replicas());
   }
-  // Older builds announce no size.
+  // Older builds announce no replication factor.
   wanted.erase(0);
   for (const uint32_t group : group_ids()) wanted.erase(ShardMap::ReplicasOf(group));
   return wanted;

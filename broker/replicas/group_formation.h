@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Opens this node's store of copies, and starts its groups. All members of a group have to begin
-// with the same list of members, its founders. So the first keeper by name waits until all keepers
-// have been connected once, and announces them; the other nodes adopt that list. From then on a
-// majority is enough, and a node that has lost its directory joins as a new member
+// Opens this node's replica store and bootstraps its shards. All members of a shard must start with
+// the same list of initial members (`Founders`). The first storage node by name therefore waits
+// until all storage nodes are connected, and announces the list; the other nodes adopt it. From
+// then on a quorum is enough, and a node that has lost its directory joins as a new member
 // (disk/raft_host.h).
 //
-// The groups for three copies and those for five are formed separately, when a topic first asks
-// for them. Until then nothing is written.
+// The shards for replication factors 3 and 5 are bootstrapped separately, when a topic first needs
+// them. Until then nothing is written.
 //
 //     kIdle ─▶ kOpening ─▶ kIdle ─▶ kStarting ─▶ kIdle
 //                 └────▶ kFailed ◀──────┘
 //
-// Lifecycle: Resume, then Reconcile repeatedly; Stop before the groups stop. Threads: Confined to
-// reactor 0, except where noted. Errors: Open and Resume as Status; later ones in problem().
+// Lifecycle: Resume, then Reconcile repeatedly; Stop before the shards stop. Threads: Confined to
+// reactor 0, except where noted. Errors: Open and Resume return a Status; problem() reports later
+// failures.
 #pragma once
 
 #include <atomic>
@@ -40,7 +41,7 @@ class GroupFormation {
  public:
   class Listener {
    public:
-    // This node's first groups have started. On any thread.
+    // Called on any thread when this node's first shards have started.
     virtual void OnFirstGroups() = 0;
 
    protected:
@@ -58,47 +59,48 @@ class GroupFormation {
     ServiceAnnouncer& announcer;
     Listener& listener;
   };
-  // Of groups, in members: 3, 5, both or none.
+  // A set of replication factors: 3, 5, both or neither.
   using Sizes = std::set<uint64_t>;
 
   explicit GroupFormation(Options options) : options_(std::move(options)) {}
 
-  // Opens the store. Reconcile does it if the node had no need for one when it started.
+  // Opens the replica store. Reconcile calls this if the node needed no store at startup.
   Status Open();
-  // Starts the groups that this node had before its restart. `stored`: their sizes, according to
-  // the stored settings.
+  // Starts the shards that this node had before its restart. `stored` lists the replication factors
+  // of the replicas on disk.
   Status Resume(const cluster::Membership& membership, const Sizes& stored);
-  // Takes the next step towards groups of these sizes, and of those that other nodes have.
+  // Takes the next step towards starting the `wanted` shards and any that other nodes have.
   void Reconcile(const Sizes& wanted);
   void Stop() { worker_.Stop(); }
 
-  // The sizes for which Reconcile has not started groups yet.
+  // Returns the factors, wanted or announced by peers, whose shards have not started here.
   Sizes Missing(Sizes wanted) const;
-  // No group exists anywhere, and a keeper has never connected.
+  // Returns true if no shard is known to exist and a storage node is not connected.
   bool WaitsForAbsentKeeper() const;
-  // Resume has started groups.
+  // Returns true if Resume found shards to start.
   bool resumed() const { return resumed_; }
-  // Why this node cannot keep copies until it is restarted.
+  // Returns the error, if any, that keeps this node from storing replicas until it restarts.
   const Status& failure() const { return failure_; }
+  // Adds the initial members to this node's announcement.
   void FillService(peer::v1::Service& service) const;
 
-  // Thread-safe from here on.
-  // Null until the store is open.
+  // The remaining public methods are Thread-safe.
+  // Returns null until the store is open.
   RaftDriver* opened_driver() const { return opened_; }
-  // The same object; null until it has groups.
+  // Returns the same driver, but null until shards have started.
   RaftDriver* started_driver() const { return started_; }
   std::vector<uint32_t> group_ids() const;
-  // Why wanted groups are missing; empty: for no lasting reason.
+  // Describes why wanted shards are missing. Empty if there is no lasting reason.
   std::string problem() const;
 
  private:
   enum class Phase : uint8_t { kIdle, kOpening, kStarting, kFailed };
-  // By the size of their groups.
+  // The initial members of the shards, by replication factor.
   using Founders = std::map<uint64_t, MembersByNode>;
 
-  // Empty: not decided yet.
+  // Returns the initial members for a replication factor. Empty if they are not decided yet.
   MembersByNode FindFounders(uint64_t size);
-  // On the worker.
+  // Persists the initial members and starts their shards. Runs on the worker.
   Status StoreAndStart(const Founders& founders);
   Status Start(const Founders& founders);
   // Sets the phase, runs step() on the worker, then calls OnStepDone on reactor 0.
@@ -111,7 +113,7 @@ class GroupFormation {
   const cluster::Membership* membership_ = nullptr;
   Phase phase_ = Phase::kIdle;
   Status failure_;
-  // After groups of a second size failed to start.
+  // When to retry after the shards of a second replication factor failed to start.
   Instant retry_at_;
   bool resumed_ = false;
   Founders founders_;

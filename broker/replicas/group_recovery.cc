@@ -13,11 +13,11 @@
 namespace belfry::replicas {
 namespace {
 
-// How long lost nodes may take to be noticed, and groups to choose a leader.
+// How long it may take to notice lost nodes, and for shards to elect a leader.
 constexpr Duration kNoticePatience = std::chrono::seconds(15);
 constexpr Duration kBetweenSurveys = std::chrono::milliseconds(100);
-// The second in which a group is recovered identifies the recovery (raft_log.h). An earlier command
-// may just have recovered the group on a node that is missing now, so each command waits this long.
+// A recovery is identified by the second in which it happens (raft_log.h). An earlier command may
+// just have recovered the shard on a node that is now missing, so each command waits this long.
 constexpr Duration kBeforeOrders = std::chrono::seconds(1);
 
 peer::v1::GroupRemains RemainsOf(const RaftHost::Remains& group) {
@@ -38,7 +38,7 @@ peer::v1::GroupRemains RemainsOf(const RaftHost::Remains& group) {
 
 }  // namespace
 
-// ---- the node that is asked by an operator
+// ---- the node that receives the command
 
 void GroupRecovery::Recover(const v1::RecoverTopicsRequest& request, Done done) {
   nodes_.Post([this, request, done = std::move(done)]() mutable {
@@ -102,7 +102,8 @@ void GroupRecovery::Judge() {
     for (const std::string& node_id : run_->seen) {
       const bool is_there = run_->remains.contains(node_id);
       if (is_there || core::Mutated(core::Mutant::kRecoveredTwice)) continue;
-      // Groups may continue there already. That it is to be given up may be said of its last disk.
+      // The node answered an earlier survey, so shards may already have been recovered on it. If
+      // `give_up` names it, that may refer only to its previous disk.
       return RetryLater(
           Unavailable(fmt::format("{} is also unavailable; run the command again", node_id)));
     }
@@ -142,7 +143,7 @@ void GroupRecovery::Order(const LostGroups& lost, const LostGroups::ByNode& grou
             MakeStatus(status.code(), fmt::format("node {}: {}", node_id, MessageOf(status)));
       }
       if (--run_->open != 0) return;
-      // Large copies may have taken their time.
+      // Restart the timeout, since recovering large replicas takes time.
       if (run_->problem.ok()) run_->until = clock_.Now() + kNoticePatience;
       RetryLater(run_->problem);
     });
@@ -171,7 +172,7 @@ void GroupRecovery::Stop() {
   if (run_ != nullptr) Finish(Unavailable("this node is stopping"));
 }
 
-// ---- the nodes with copies
+// ---- the nodes with replicas
 
 void GroupRecovery::Answer(const peer::v1::LookRemains& question, const Reply& reply) {
   RaftHost* const groups = nodes_.groups();
@@ -195,7 +196,7 @@ void GroupRecovery::Answer(const peer::v1::LookRemains& question, const Reply& r
   };
   const auto orders = std::make_shared<Orders>(Orders{.open = question.recover_size()});
   for (const uint32_t group : question.recover()) {
-    // All of these are called by the same thread.
+    // All callbacks run on one thread, so `orders` needs no lock.
     groups->Recover(
         group, nodes_.self(),
         [orders, answer_home, size = question.recover_size(), &log = log_](const Status& status) {

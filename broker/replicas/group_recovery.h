@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Recovers topics whose groups have lost a majority of their disks for good. The node that is asked
-// to do so finds out who has the newest copy of each group, and that node goes on with it alone
-// (RaftHost::Recover). The others join it with new copies, as any node does.
+// Recovers shards that have permanently lost a quorum of their disks. The node that receives the
+// command finds the newest surviving replica of each shard, and that replica's node continues as
+// the only member (RaftHost::Recover). The other nodes then join from a snapshot, like any new
+// member.
 //
-//     Recover ─▶ Look: what have you? ─▶ all nodes ─▶ Judge ─▶ Order: go on alone ─▶ the best ones
-//                  └◀───────────── until each group has a leader ─────────────────────────┘
+//     Recover ─▶ Survey all nodes ─▶ Judge ─▶ Order the nodes with the newest replicas
+//                  └◀────────── until each shard has a leader ──────────┘
 //
-// Lifecycle: Tick with the mesh; Stop while the reactor still runs. Threads: Confined to reactor 0
-// but for Recover. Ownership: what it is given outlives it. Errors: `done` gets them. What was
-// interrupted can be asked for again.
+// Lifecycle: Tick with the mesh; Stop while the reactor still runs. Threads: Confined to reactor 0,
+// except for Recover. Ownership: the constructor's arguments outlive the object. Errors: passed to
+// `done`. An interrupted recovery can be repeated.
 #pragma once
 
 #include <cstddef>
@@ -35,18 +36,18 @@ namespace belfry::replicas {
 
 class GroupRecovery {
  public:
-  // The cluster, as this node sees it. On reactor 0, unless said otherwise.
+  // The cluster as this node sees it. Called on reactor 0, except where noted.
   class Nodes {
    public:
     virtual const std::string& self() const = 0;
-    // The others that are there and have copies.
+    // Returns the connected peers that have a replica store.
     virtual std::vector<std::string> WithCopies() const = 0;
     // `done` gets null if the node does not answer.
     virtual void Ask(const std::string& node_id, peer::v1::LookQuestion question,
                      cluster::Looks::Done done) = 0;
-    // This node's copies. None: it has no copies.
+    // Returns null if this node has no replicas.
     virtual RaftHost* groups() const = 0;
-    // Runs it on reactor 0. Thread-safe.
+    // Runs `work` on reactor 0. Thread-safe.
     virtual void Post(std::function<void()> work) = 0;
 
    protected:
@@ -55,10 +56,10 @@ class GroupRecovery {
   GroupRecovery(Nodes& nodes, const Clock& clock, observability::Log& log)
       : nodes_(nodes), clock_(clock), log_(log) {}
 
-  // One at a time. `done` on reactor 0. Thread-safe.
+  // Recover fails while another recovery is in progress. `done` runs on reactor 0. Thread-safe.
   using Done = std::function<void(const StatusOr<v1::RecoverTopicsResponse>&)>;
   void Recover(const v1::RecoverTopicsRequest& request, Done done);
-  // What another node asks.
+  // Answer reports this node's replicas, or recovers the shards that the request lists.
   using Reply = std::function<void(peer::v1::LookAnswer answer)>;
   void Answer(const peer::v1::LookRemains& question, const Reply& reply);
   void Tick();
@@ -69,36 +70,39 @@ class GroupRecovery {
     v1::RecoverTopicsRequest request;
     Done done;
     Instant until;
-    // No group is recovered before then.
+    // The earliest time at which a shard may be recovered (kBeforeOrders).
     Instant orders_from;
-    // What nodes have answered, how many have not, and what is wrong with one of them.
+    // The answers by node, the number still outstanding, and the last error.
     std::map<std::string, peer::v1::Remains> remains{};
     size_t open = 0;
     Status problem{};
-    // None: answers are still to come.
+    // When to survey again. Unset while answers are outstanding.
     std::optional<Instant> survey_at{};
-    // The groups that continue with a single copy, and the nodes that they have lost.
+    // The shards that continue from a single replica, and the nodes that they have lost.
     std::set<uint32_t> recovered{};
     std::set<std::string> given_up{};
-    // The nodes that have said what they have, now or before.
+    // The nodes that have reported replicas in this or an earlier survey.
     std::set<std::string> seen{};
   };
   using Answered = std::function<void(const peer::v1::LookAnswer* answer)>;
 
-  // `answered` gets null if the node does not.
+  // `answered` gets null if the node does not respond.
   void Ask(const std::string& node_id, const peer::v1::LookRemains& question, Answered answered);
+  // Asks every node with replicas what it has. Take collects the answers.
   void Survey();
   void Take(const std::string& node_id, const peer::v1::LookAnswer* answer);
+  // Decides after a survey whether to recover shards, survey again, or finish.
   void Judge();
+  // Orders each node in `groups` to recover the shards listed for it.
   void Order(const LostGroups& lost, const LostGroups::ByNode& groups);
-  // Soon; `why` is the answer if it has waited long enough.
+  // Schedules another survey. Finishes with `why` instead if time is up or the error is permanent.
   void RetryLater(const Status& why);
   void Finish(const StatusOr<v1::RecoverTopicsResponse>& answer);
 
   Nodes& nodes_;
   const Clock& clock_;
   observability::Log& log_;
-  // None: nobody has asked for it.
+  // Null if no recovery is in progress.
   std::shared_ptr<Run> run_;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which nodes keep copies of topics. At first these are the homes (remote/homes.h); `belfry cluster
-// add` and `remove` change them.
+// The storage nodes: the nodes that hold replicas. Initially they are the homes (remote/homes.h).
+// `belfry cluster add` and `belfry cluster remove` change them.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -21,7 +21,7 @@ namespace belfry::replicas {
 
 class Keepers {
  public:
-  // No `homes`: the cluster has not decided yet. No `keepers`: the homes keep the copies.
+  // `homes` is empty until the cluster has decided. If `keepers` is empty, the homes are used.
   Keepers(std::string node_id, const std::vector<std::string>& homes,
           const std::vector<std::string>& keepers, const ShardMap::Zones& zones = {})
       : node_id_(std::move(node_id)),
@@ -29,7 +29,7 @@ class Keepers {
         map_(std::make_shared<const ShardMap>(keepers.empty() ? homes : keepers, zones)),
         changed_(!keepers.empty()) {}
 
-  // Only the first call with any nodes counts.
+  // Only the first call with a non-empty list takes effect.
   void SetHomes(const std::vector<std::string>& nodes) {
     const MutexLock lock(mutex_);
     if (nodes.empty() || homes_.get() != nullptr) return;
@@ -45,12 +45,12 @@ class Keepers {
   }
 
   const Homes& homes() const { return homes_; }
-  // The same object until the nodes or their zones change.
+  // Returns the same object until the nodes or their zones change.
   std::shared_ptr<const ShardMap> map() const {
     const MutexLock lock(mutex_);
     return map_;
   }
-  // The keepers differ from the homes, or once did.
+  // Returns true if the storage nodes differ from the homes, or ever did.
   bool changed() const {
     const MutexLock lock(mutex_);
     return changed_;

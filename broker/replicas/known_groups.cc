@@ -54,7 +54,7 @@ std::map<std::string, cluster::CopiesStatus> CopiesOf(
     const std::vector<std::string>& nodes = keepers.KeepersOf(id);
     for (const std::string& node_id : nodes) ++copies[node_id].groups;
     const auto found = known.find(id);
-    // Only its leader knows.
+    // Only a shard's leader knows the state of its replicas.
     if (found == known.end()) continue;
     const peer::v1::LedGroup& led = found->second.led;
     const auto belongs = [&](const std::string& node_id) {
@@ -68,7 +68,7 @@ std::map<std::string, cluster::CopiesStatus> CopiesOf(
              std::find(lacking.begin(), lacking.end(), node_id) == lacking.end();
     };
     ++copies[found->second.leader].leads;
-    // What is still on the node that had it alone nobody has.
+    // No replica counts as complete while logs have yet to move into the shard.
     if (IsSettled(led, wanted)) {
       for (const std::string& node_id : nodes) {
         ++(is_whole(node_id) ? copies[node_id].whole : copies[node_id].to_come);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who leads each group of nodes with copies, as this node hears from the leaders.
+// The leader and state of each shard, derived from the nodes' announcements (peer::v1::Service).
 //
 // Threads: KnownGroup is a value.
 #pragma once
@@ -21,20 +21,21 @@ struct KnownGroup {
   std::string leader;
   peer::v1::LedGroup led;
 };
-// By group; of those that say so the one with the greatest term.
+// Keyed by shard. If several nodes claim to lead a shard, the highest term wins.
 using KnownGroups = std::map<uint32_t, KnownGroup>;
 
-// `own`: what this node says of itself.
+// Returns the shards that have a serving leader. `own` is this node's announcement.
 KnownGroups GroupsOf(const cluster::Membership& membership, const peer::v1::Service& own);
 
-// The node that leads the group, also while it does not answer for it yet; empty: none is there.
+// Returns the shard's leader, even if it does not serve the shard yet. Empty if none is connected.
 std::string LeaderOf(uint32_t group, const cluster::Membership& membership,
                      const peer::v1::Service& own);
 
-// All logs that the group is to have by these settings have moved there, as its leader knows them.
+// Returns true if the leader reports that all logs which `wanted` assigns to its shard have
+// arrived.
 bool IsSettled(const peer::v1::LedGroup& led, const WantedCopies& wanted);
 
-// Which copies each node has, of those that it is to keep.
+// Counts for each node the replicas that it should have, has complete, leads and is giving up.
 std::map<std::string, cluster::CopiesStatus> CopiesOf(
     const KnownGroups& known, const std::vector<uint32_t>& groups, const ShardMap& keepers,
     const WantedCopies& wanted, const std::map<std::string, uint64_t>& members);

@@ -7,7 +7,7 @@
 namespace belfry::replicas {
 namespace {
 
-// How many keepers the peer reaches. None: it cannot lead now.
+// Returns how many storage nodes the peer reaches, or nullopt if it cannot lead now.
 std::optional<size_t> ReachOf(const Peers& peers, const std::string& node_id) {
   const auto found = peers.find(node_id);
   if (found == peers.end()) return std::nullopt;
@@ -33,7 +33,7 @@ std::vector<LeaderBalancer::Handover> LeaderBalancer::Plan(std::span<const Led> 
                                                            const Peers& peers,
                                                            const ShardMap& keepers, bool disk_full,
                                                            Instant now) {
-  // None: this node is not to lead.
+  // Unset if this node should not lead.
   std::optional<size_t> own_reach;
   if (!resigned_ && !disk_full) own_reach = ReachedKeepers(peers, keepers).size();
   std::vector<Handover> handovers;

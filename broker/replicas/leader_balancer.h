@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Decides which groups this node hands over to another leader. The best leader of a group has a
-// complete copy and reaches the most nodes. Among equals it is the group's first keeper, which
-// spreads the groups evenly.
+// Chooses the shards whose leadership this node transfers, and to which nodes. The best leader has
+// a complete replica and reaches the most storage nodes. Ties go to the earliest node in
+// ShardMap::KeepersOf, which spreads the leaders evenly.
 //
 // Threads: Confined to its owner.
 #pragma once
@@ -24,20 +24,20 @@ namespace belfry::replicas {
 
 using Peers = std::map<std::string, cluster::Member, std::less<>>;
 
-// The keepers that this node is connected with in both directions.
+// Returns the storage nodes that this node is connected to in both directions.
 std::vector<std::string> ReachedKeepers(const Peers& peers, const ShardMap& keepers);
 
 class LeaderBalancer {
  public:
-  // Groups that move only for balance move one at a time, so that few publishers wait.
+  // Transfers that only improve the balance are this far apart, so that few publishers wait.
   static constexpr Duration kBalanceEvery = std::chrono::seconds(2);
 
-  // A group that this node leads.
+  // A shard that this node leads.
   struct Led {
     uint32_t group = 0;
-    // Its keepers without a complete copy.
+    // The shard's storage nodes that lack a complete replica.
     std::vector<std::string> lacking{};
-    // Messages in memory are lost with a change of leader, so it does not move for balance.
+    // A change of leader loses in-memory topics, so such a shard never moves just for balance.
     bool uses_memory = false;
   };
   struct Handover {
@@ -49,9 +49,9 @@ class LeaderBalancer {
 
   explicit LeaderBalancer(std::string node_id) : node_id_(std::move(node_id)) {}
 
-  // From now on this node hands over every group that another node can lead.
+  // Makes Plan hand over every shard that another node can lead.
   void Resign() { resigned_ = true; }
-  // `disk_full`: the same, for now.
+  // Returns the transfers to start now. `disk_full` acts like Resign for this call only.
   std::vector<Handover> Plan(std::span<const Led> led, const Peers& peers, const ShardMap& keepers,
                              bool disk_full, Instant now);
 

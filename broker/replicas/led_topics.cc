@@ -65,7 +65,7 @@ void LedTopics::ForgetMemory(const store::TopicScope& scope,
     if (settings.replicas == 1) return !is_own(topic);
     const uint32_t group = ShardMap::GroupOf(topic, settings.replicas);
     uses_memory_.at(group) = true;
-    // Also if it does not answer for a moment, because settings have just changed.
+    // Keep the log even if a settings change has briefly paused the shard.
     return cluster_.LedLog(group) == nullptr;
   });
 }
@@ -81,12 +81,12 @@ core::ReplayCatalog::Entry LedTopics::OpenFor(std::string_view topic, const Rout
   }
   if (settings.replicas == 1) {
     entry = OpenAlone(topic, rules, settings);
-    // Before what comes now.
+    // Waiting publishes go first, to preserve the order.
     RetryWaiting();
   } else {
-    // The other node does not know yet that the log is about to move.
+    // The sender does not know yet that the log is about to move.
     if (own_.disk() != nullptr) entry.topic = own_.disk()->Find(topic);
-    // It has: the request follows it.
+    // The log has already moved, so the sender must retry at the new place.
     if (entry.topic && entry.topic->moved_away()) {
       entry.topic = {};
       return entry;
@@ -112,10 +112,11 @@ core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic, const Copy
   if (settings.replay == ReplayKind::kMemory) {
     entry = own_.Open(topic);
     entry.in_memory = true;
-    // Afterwards: it may have stopped to lead just before.
+    // Check after Open, because this node may have lost the leadership just before.
     uses_memory_.at(group) = true;
     if (doubts_.at(group) || !cluster_.sure_of_leadership()) return away;
-    // The log of the last leader is gone. Stored here, it would come twice to readers that had it.
+    // The previous leader's log is gone and may have had this message. Storing it again would
+    // deliver it twice.
     if (route.again) entry = {.error = ErrorCode::kOwnerLost, .replay = true};
   } else {
     entry.topic = log->Find(topic);
@@ -126,8 +127,8 @@ core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic, const Copy
     }
     entry.error = entry.topic ? ErrorCode::kNone : WhyNot(group);
   }
-  // Afterwards, too. What was sent to an earlier leadership, be it this node's own, may stand
-  // behind publishes that were refused there: they come again together, in their order.
+  // Check the route last, too. A publish sent to an earlier leadership, even this node's own, may
+  // follow publishes that were refused then. Refusing it makes the sender resend all in order.
   const bool is_current = route.term == 0 || (route.term == cluster_.CopyOf(group)->term() &&
                                               route.served == arriving_.times_served(group));
   return is_current ? entry : away;
@@ -154,14 +155,15 @@ core::ReplayCatalog::Entry LedTopics::OpenWaited(std::string_view topic) {
   const auto rules = own_.rules();
   const TopicSettings settings = rules->For(topic).settings;
   if (settings.replicas == 1) return OpenAlone(topic, rules, settings);
-  // It has copies by now.
+  // The topic has become replicated in the meantime.
   return {.topic = cluster_.HandleAtLeader(topic, settings.replicas),
           .replay = true,
           .replicas = settings.replicas};
 }
 
 ErrorCode LedTopics::WhyNot(uint32_t place) const {
-  // After kOwnerAway the other node waits for the next leader. Here it would wait in vain.
+  // kOwnerAway makes the sender wait for the next leader, which does not help a partly served
+  // place.
   return arriving_.served(place) == ArrivingLogs::Served::kPartly ? ErrorCode::kStoreOffline
                                                                   : ErrorCode::kOwnerAway;
 }
@@ -180,8 +182,9 @@ core::ReplayCatalog::Entry LedTopics::Find(std::string_view topic) const {
     return entry.replay && !entry.topic && entry.error == ErrorCode::kNone;
   };
   Entry entry = FindOnce(topic);
-  // Readers take that for a RESET. But a log may arrive between the lookup and the check that none
-  // is on its way, or leave with new settings. So it counts if found twice under the same settings.
+  // Readers treat a missing log as a RESET. But a log may arrive between the lookup and the check
+  // for pending moves, or leave after a settings change. So a log counts as missing only after two
+  // lookups under the same settings.
   while (has_no_log(entry)) {
     const CopyRules::Rules rules = own_.rules();
     entry = FindOnce(topic);
@@ -200,7 +203,7 @@ core::ReplayCatalog::Entry LedTopics::FindOnce(std::string_view topic) const {
       entry.error = ErrorCode::kOwnerAway;
       return entry;
     }
-    // Settings that have just changed count the next time.
+    // A settings change since the lookup above takes effect in the next call.
     if (!replicas.decided()) entry.replicas = replicas.count;
   }
   if (entry.replicas == 1) return FindAlone(topic, std::move(entry));
@@ -214,11 +217,11 @@ core::ReplayCatalog::Entry LedTopics::FindOnce(std::string_view topic) const {
 
 void LedTopics::Delete(std::string topic, std::function<void(Status)> done) {
   const Entry entry = Find(topic);
-  // It might come back from where it was before.
+  // Until the place has all its logs, a deleted log could arrive again from its previous place.
   const auto has_all = [&] {
     return arriving_.HasAll(ShardMap::PlaceOf(topic, entry.replicas), own_.rules());
   };
-  // A log that has begun here may stand in the way of one from a backup.
+  // A log that was created here may block one that arrives from a backup, so allow its deletion.
   const bool began_here = entry.topic && entry.topic->moved().store == 0;
   if (entry.replicas == 1 && IsDecided(topic) && (entry.in_memory || began_here || has_all())) {
     return own_.Delete(std::move(topic), std::move(done));
@@ -253,7 +256,7 @@ uint64_t LedTopics::DigestOf(const CopyRules::Rules& rules) const {
 }
 
 core::ReplayCatalog::Placement LedTopics::PlacementOf(FilterView filter) const {
-  // First: the rules change before it does.
+  // Read `decided` first, because the rules change before it does.
   const bool decided = cluster_.decided();
   const CopyRules::Rules rules = own_.rules();
   return {rules->ReplicasWithin(filter), DigestOf(rules), decided};
@@ -271,7 +274,7 @@ LedTopics::Serving LedTopics::ServingBy(const CopyRules::Rules& rules) const {
 }
 
 core::ReplayCatalog::Listing LedTopics::ListNow(FilterView filter, const Query& query) const {
-  // In this order, as ReplayCatalog has it.
+  // Read the committed positions before the topics, as ReplayCatalog requires.
   Listing listing{.committed = committed()};
   const auto leads = [this](std::string_view topic, uint64_t replicas) {
     return LogOf(ShardMap::GroupOf(topic, replicas)) != nullptr;
@@ -298,13 +301,13 @@ void LedTopics::List(FilterView filter, Query query, std::function<void(Listing)
   own_.PostListing([this, filter = Filter(filter), query = std::move(query), rules,
                     before = ServingBy(rules), done = std::move(done)] {
     Listing listing = ListNow(filter, query);
-    // For nodes that do not read the coverage.
+    // Also set an error, for nodes that do not read the coverage.
     for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
       if (arriving_.served(group) != ArrivingLogs::Served::kPartly) continue;
       listing.error = ErrorCode::kOwnerAway;
     }
     if (!arriving_.HasAllAlone()) listing.error = ErrorCode::kOwnerAway;
-    // A place counts if it was served in one piece from the first lookup to the last.
+    // A place is covered only if it was served without interruption during the whole listing.
     const CopyRules::Rules now = own_.rules();
     const Serving after = ServingBy(now);
     Coverage& coverage = listing.coverage.emplace(Coverage{.placement = DigestOf(rules)});
@@ -323,7 +326,7 @@ void LedTopics::ListOne(std::string topic, Query query, std::function<void(Listi
   const auto find = [this, topic = std::move(topic), query = std::move(query), done] {
     Listing listing = ListNow({FilterKind::kLiteral, topic}, query);
     if (query.want == Want::kPositions) return done(std::move(listing));
-    // Only Find knows whether a log is on its way here, or has left.
+    // Only Find knows whether a log is still arriving, or has left.
     Entry entry = Find(topic);
     if (entry.topic && entry.topic->pending())
       listing = ListNow({FilterKind::kLiteral, topic}, query);
@@ -338,7 +341,7 @@ void LedTopics::ListOne(std::string topic, Query query, std::function<void(Listi
   };
   const auto list = [this, find] { own_.PostListing(find); };
   if (group == 0) return list();
-  // Reads begin here, and have to see all that was acknowledged before them.
+  // Reads start with this listing, and must see every write that was acknowledged before them.
   cluster_.ConfirmLeadership(group, [list, done = std::move(done)](bool leads) {
     leads ? list() : done({.error = ErrorCode::kOwnerAway});
   });

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What other nodes, and this one, can ask of this node's logs: its own, and those of the groups
-// that it leads. A topic of a group that another node leads is refused with kOwnerAway. Topics of a
-// group that are kept in memory are in this node's own store while it leads, and no longer: another
-// node goes on with another log.
+// The catalog of the logs that this node serves, to peers and to itself: its single-replica logs,
+// and the logs of the shards that it leads. Topics of other shards are refused with kOwnerAway. A
+// shard's in-memory topics live in this node's own store only while it leads the shard; the next
+// leader starts new logs.
 //
-// Threads: Thread-safe. Ownership: what it is given outlives it.
+// Threads: Thread-safe. Ownership: the constructor's arguments outlive the object.
 #pragma once
 
 #include <algorithm>
@@ -38,26 +38,27 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
         lines_(lines),
         waiting_(*this, listener, clock) {}
 
-  // The topics of a group get the settings that hold now, which may have changed under another
-  // leader. `may_end`: they have changed just now, and what has no log on disk any more goes.
+  // Applies the current settings, which may have changed under another leader, to a shard's logs.
+  // `may_end` means that they changed just now: logs of topics that are no longer persistent are
+  // deleted.
   void Conform(uint32_t group, const store::TopicScope& scope, bool may_end) const;
-  // This node leads the group from now on, or does not any more: what it had in memory of it goes.
+  // Deletes the shard's in-memory logs. Call when this node gains or loses the leadership.
   void ForgetMemory(uint32_t group);
-  // The same for all groups that this node does not lead, and topics that it does not keep.
-  // `is_own`: topics of one node.
+  // Deletes the in-memory logs in `scope` that this node does not serve. `is_own` returns whether
+  // this node is the home of a single-replica topic.
   void ForgetMemory(const store::TopicScope& scope,
                     const std::function<bool(std::string_view topic)>& is_own);
-  // Another node may lead the group by now: nothing is taken into memory.
+  // Sets whether another node may lead the shard by now. If so, in-memory topics refuse publishes.
   void SetDoubt(uint32_t group, bool doubt) { doubts_.at(group) = doubt; }
-  // Messages of the group were published to topics in memory here.
+  // Returns true if this node may hold in-memory logs of the shard.
   bool uses_memory(uint32_t group) const { return uses_memory_.at(group); }
   auto groups_in_memory() const {
     return std::count(uses_memory_.begin(), uses_memory_.end(), true);
   }
 
-  // Logs have come to what this node keeps alone.
+  // Invalidates cached lookups after single-replica logs have arrived.
   void OnArrived() { version_.fetch_add(1); }
-  // What was published to logs that are still on their way goes on, or ends.
+  // Resumes the publishes whose log has arrived, and fails those that have waited too long.
   void RetryWaiting() {
     if (waiting_.any()) waiting_.Retry();
   }
@@ -72,7 +73,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   bool IsDecided(std::string_view topic) const override {
     return cluster_.decided() || cluster_.ReplicasOf(topic).decided();
   }
-  // 0 while another node may lead the topic's group without this one knowing.
+  // Returns 0 while another node may lead the topic's shard without this node knowing.
   uint64_t TenureOf(std::string_view topic) const override;
   Placement PlacementOf(FilterView filter) const override;
   void Delete(std::string topic, std::function<void(Status)> done) override;
@@ -81,35 +82,36 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   ErrorCode health() const override { return own_.health(); }
 
  private:
-  // By place: how often it has begun to be served, plus 1; 0: this node lacks some of its logs. At
-  // 0: all that this node keeps alone.
+  // ArrivingLogs::times_served plus 1 for each shard, or 0 if this node lacks some of the shard's
+  // logs. Index 0 stands for all of this node's single-replica logs.
   using Serving = std::array<uint64_t, ShardMap::kGroups + 1>;
 
   Serving ServingBy(const CopyRules::Rules& rules) const;
   uint64_t DigestOf(const CopyRules::Rules& rules) const;
   void ListOne(std::string topic, Query query, std::function<void(Listing)> done) const;
-  // Of this node's own stores, and of the groups that it answers for. May block.
+  // Lists this node's own stores and the shards that it serves. May block.
   Listing ListNow(FilterView filter, const Query& query) const;
-  // None: this node does not answer for the group, or not yet.
+  // Returns null unless this node serves the shard.
   std::shared_ptr<store::TopicStore> LogOf(uint32_t group) const;
-  // Of the groups that this node answers for.
+  // Adds the committed position of each shard that this node serves.
   void AddCommitted(std::vector<core::StorePosition>& positions) const;
-  // Of a topic with copies.
+  // Opens a replicated topic.
   Entry OpenLed(std::string_view topic, const CopyRules::Rules& rules,
                 const TopicSettings& settings, const Route& route);
-  // Of a topic that this node keeps alone.
+  // Opens a single-replica topic.
   Entry OpenAlone(std::string_view topic, const CopyRules::Rules& rules,
                   const TopicSettings& settings);
-  // The same for publishes that wait for it.
+  // Opens a topic for the publishes that are waiting for its log.
   Entry OpenWaited(std::string_view topic) override;
-  // What the store that this node has for itself says, as long as logs may be on their way there.
+  // Returns `entry`, a lookup in this node's own store, with an error if the log is missing but may
+  // still arrive.
   Entry FindAlone(std::string_view topic, Entry entry) const;
-  // May miss a log that moves meanwhile.
+  // Looks the topic up once, and so may miss a log that is moving.
   Entry FindOnce(std::string_view topic) const;
   void DeleteFromMemory(
       const store::TopicScope& scope,
       const std::function<bool(std::string_view topic, const TopicSettings&)>& is_over);
-  // Why a topic of the place cannot be used.
+  // Returns the error for a topic whose log is not available in `place`.
   ErrorCode WhyNot(uint32_t place) const;
 
   Places& cluster_;

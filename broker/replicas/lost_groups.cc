@@ -14,10 +14,10 @@ using peer::v1::ReplicaNode;
 
 struct Group {
   std::string node_id;
-  // Of that node, which has the newest copy.
+  // The newest replica, which is on `node_id`.
   const GroupRemains* newest = nullptr;
   bool has_leader = false;
-  // Members whose copies others have recovered the group without.
+  // Members that an earlier recovery of the shard left out. They have no vote.
   std::set<uint64_t> replaced{};
 };
 
@@ -62,7 +62,7 @@ LostGroups FindLostGroups(const std::map<std::string, peer::v1::Remains>& remain
       lost.undecided += has_majority == group.has_leader ? 0 : 1;
       continue;
     }
-    // A node with a new disk has none yet.
+    // A node with a new disk has no entries yet.
     (group.newest->index() == 0 ? lost.empty : lost.at)[group.node_id].push_back(id);
     for (const ReplicaNode& member : members) {
       if (!is_there(member)) lost.missing.insert(member.node_id());

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Groups of topics that have lost too many of their members to choose a leader, by what the nodes
-// that are left have of them.
+// Finds the shards that have lost too many members to elect a leader, from the reports of the
+// surviving nodes.
 //
-// Threads: a function of its arguments.
+// Threads: a pure function.
 #pragma once
 
 #include <cstddef>
@@ -19,20 +19,21 @@ namespace belfry::replicas {
 
 struct LostGroups {
   using ByNode = std::map<std::string, std::vector<uint32_t>>;
-  // By the node that has the newest copy of them.
+  // The lost shards, by the node that has their newest replica.
   ByNode at{};
-  // No node that is there has a copy of these, and they can begin again without messages.
+  // The lost shards of which no survivor has any entry. They can only restart without messages.
   ByNode empty{};
-  // Their members that are not there any more.
+  // The nodes of the lost shards' missing members.
   std::set<std::string> missing{};
-  // One of those that are there still knows of a leader, or there is none yet.
+  // The number of shards in transition: quorum is lost but a survivor still knows a leader, or a
+  // quorum exists but has no leader yet.
   size_t undecided = 0;
   size_t groups_in_all = 0;
 
   static size_t CountOf(const ByNode& groups);
 };
 
-// `remains`: of each node that is there.
+// `remains` has the report of each surviving node, by node id.
 LostGroups FindLostGroups(const std::map<std::string, peer::v1::Remains>& remains);
 
 }  // namespace belfry::replicas

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Whether members of the groups that keep copies remember what they have promised. Each says a mark
-// that rises with its promises (StoredRaftLog::mark). One whose process began no further than
-// the greatest mark that was heard of it has an old copy of its disk: its messages do not count.
+// Detects Raft members that have restarted from a stale disk, and so have forgotten votes or
+// entries. Each member announces a mark, a counter that rises with its promises
+// (StoredRaftLog::mark). A member is stale if its new process starts at or below the last mark seen
+// from it. Its Raft messages are then ignored.
 //
 // Threads: Confined to its owner.
 #pragma once
@@ -23,15 +24,16 @@ class MemberMarks {
  public:
   explicit MemberMarks(observability::Log& log) : log_(log) {}
 
-  // What text() was before this process began.
+  // Restores the marks from the text() that an earlier process stored.
   void Load(const std::string& text);
   std::string text() const;
-  // Whether it is another one since the last call.
+  // Returns true if text() has changed since the last call.
   bool TakeChanged() { return std::exchange(changed_, false); }
-  // False: that member has forgotten something since it was met last.
+  // Records the node's mark. Returns false if the node has restarted from a stale disk.
   bool Meet(const cluster::Member& node);
-  // How many have, and are to hear of it.
+  // Returns the number of stale members.
   size_t forgetful() const { return forgetful_.size(); }
+  // Lists the stale members in this node's announcement, so that they learn of it.
   void FillService(peer::v1::Service& service) const;
 
  private:

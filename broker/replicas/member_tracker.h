@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Follows the nodes of the cluster as members of the groups: which member each node is, which are
-// connected, and whose raft messages count. The rules are in node_members.h and member_marks.h.
+// Tracks the cluster's nodes as Raft members: which member each node is, which members are
+// connected, and whose Raft messages are trusted. The rules are in node_members.h and
+// member_marks.h.
 //
 // Threads: Confined to reactor 0, except where noted.
 #pragma once
@@ -31,13 +32,13 @@ class MemberTracker {
   void Load(RaftHost& groups);
   // Reports the connected members to `groups`, and stores their marks there.
   void Reconcile(const cluster::Membership& membership, RaftHost& groups);
-  // Instead of Reconcile, on a node without copies.
+  // Replaces Reconcile on a node without replicas: only records which member each node is.
   void Observe(const cluster::Membership& membership);
-  // The member is connected, and has forgotten none of its votes.
+  // Returns true if the member is connected and its disk is not stale.
   bool Trusts(MemberId member) const { return trusted_.contains(member); }
   const MemberMarks& marks() const { return marks_; }
 
-  // Thread-safe from here on; see NodeMembers.
+  // The remaining public methods are Thread-safe; see NodeMembers.
   void Meet(const std::string& node_id, MemberId member);
   void Remember(const MembersByNode& members);
   MembersByNode all() const;
@@ -48,7 +49,7 @@ class MemberTracker {
   observability::Log& log_;
   MemberMarks marks_;
   std::set<MemberId> trusted_;
-  // As last reported to the groups.
+  // The connected members, as last reported to RaftHost::Meet.
   MembersByNode connected_;
   // The member that each node was when it was last connected.
   MembersByNode last_seen_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which member of the groups each node is. A member is a directory with copies, so a node with a
-// new disk becomes another member, and a node with another node.id takes its member along.
+// Maps node ids to Raft member ids. A member id belongs to a replica directory, so a node with a
+// new disk becomes a new member, and a node that changes its node.id remains the same member.
 //
 // Threads: a value.
 #pragma once
@@ -14,21 +14,21 @@ namespace belfry::replicas {
 
 class NodeMembers {
  public:
-  // The node is there as this member: no other node is it any more.
+  // Records that the node is now this member. Another node that had the member counts as renamed.
   void Meet(const std::string& node_id, uint64_t member);
-  // The same of a node that was there once. What is known already stands.
+  // Records a past assignment, without overriding what is already known.
   void Remember(const std::string& node_id, uint64_t member);
 
-  // By node.
+  // Returns the member ids by node id.
   const std::map<std::string, uint64_t>& all() const { return members_; }
-  // Empty: no node is this member.
+  // Returns an empty string if no node is this member.
   std::string NodeOf(uint64_t member) const;
-  // The node that has the copies of this one, and another node.id; empty: none has.
+  // Returns the node.id that now uses this node's directory. Empty if the node was not renamed.
   std::string NewNameOf(const std::string& node_id) const;
 
  private:
   std::map<std::string, uint64_t> members_;
-  // By the name that a node had.
+  // The member ids of renamed nodes, by former node id.
   std::map<std::string, uint64_t> renamed_;
 };
 

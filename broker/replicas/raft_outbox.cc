@@ -11,7 +11,7 @@ namespace belfry::replicas {
 bool RaftOutbox::Add(const std::string& node_id, GroupId group, MemberId from,
                      std::string_view message) {
   constexpr size_t kQueueBytesMax = 32 << 20;
-  // As protobuf would, with one copy of what may be megabytes.
+  // Encode by hand, so that a message of several megabytes is copied only once.
   using Field = peer::v1::ReplicaMessage;
   std::string bytes(wire::VarintFieldSize(Field::kGroupFieldNumber, group) +
                         wire::Fixed64FieldSize(Field::kFromFieldNumber) +

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Raft messages that wait until the connection to their node takes them, in order. The queue of
-// each node is bounded: raft sends again what is dropped.
+// Queues outgoing Raft messages, in order, until the connection to their node accepts them. Each
+// node's queue is bounded; Raft resends the messages that are dropped.
 //
 // Threads: Thread-safe; Flush on the mesh's reactor.
 #pragma once
@@ -20,13 +20,13 @@ namespace belfry::replicas {
 
 class RaftOutbox {
  public:
-  // True: the queue was empty, so the caller has to ask for a Flush.
+  // Returns true if the queue was empty, in which case the caller must schedule a Flush.
   bool Add(const std::string& node_id, GroupId group, MemberId from, std::string_view message);
   void Flush(cluster::Mesh& mesh);
 
  private:
   struct Queue {
-    // Each an encoded peer::v1::ReplicaMessage.
+    // Encoded peer::v1::ReplicaMessage values.
     std::deque<std::string> messages;
     size_t bytes = 0;
   };

@@ -12,12 +12,12 @@
 namespace belfry::replicas {
 namespace {
 
-// So long a node that starts waits until its first groups are on the disk and have leaders.
+// How long a starting node waits for its first shards to be on disk and have leaders.
 constexpr Duration kFirstPatience = std::chrono::seconds(10);
 constexpr Duration kReconcileEvery = std::chrono::milliseconds(200);
-// A change that is being prepared asks more often than that.
+// How long a call of Prepare stays in effect. A pending change repeats the call more often.
 constexpr Duration kPrepared = std::chrono::seconds(2);
-// So long a change of settings waits for groups.
+// How long a settings change waits for its shards to start.
 constexpr Duration kFormPatience = std::chrono::seconds(30);
 
 }  // namespace
@@ -86,13 +86,13 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
   }
   {
     MutexLock lock(mutex_);
-    // It is not the same change any more.
+    // The last Prepare has expired, so this call belongs to a new change.
     if (options_.clock.Now() >= prepared_until_) lacking_since_.reset();
     prepared_ = wanted;
     prepared_until_ = options_.clock.Now() + kPrepared;
   }
   leaving_.Prepare(rules);
-  // Groups that are held are not settled before they go on.
+  // A held shard is not served and never appears settled, so `hold` skips settled() below.
   const Status unfinished = Unavailable("it is still working on the change");
   if (keepers_.HasThisNode() && !formation_.Missing(wanted).empty()) {
     const Instant now = options_.clock.Now();
@@ -139,7 +139,7 @@ void ReplicaHost::ExpectArrivals() {
   }
 }
 
-// ---- which nodes
+// ---- membership
 
 Status ReplicaHost::Join(cluster::Mesh& mesh) {
   mesh_ = &mesh;
@@ -196,7 +196,7 @@ void ReplicaHost::Tick() {
   const Instant now = options_.clock.Now();
   const bool is_due = now - reconciled_ >= kReconcileEvery;
   if (is_due || !has_groups) formation_.Reconcile(Wanted());
-  // An empty count says that no topic has replicas, so it must not lag behind the first leaders.
+  // Empty counts mean that no topic has replicas, so they must not lag behind the first leaders.
   if (!has_groups && (is_due || copies_.empty())) CountCopiesOfOthers();
   if (!is_due) return;
   reconciled_ = now;
@@ -207,19 +207,19 @@ void ReplicaHost::Tick() {
   BalanceLeaders();
 }
 
-// ---- who keeps them
+// ---- storage nodes
 
 Status ReplicaHost::MayMove(const std::vector<std::string>& next) const {
   const auto now = keepers_.map();
   const std::set<uint64_t> wanted = Wanted();
-  // Those that have copies know.
+  // Only the storage nodes can judge the change.
   if (wanted.empty() || !keepers_.HasThisNode()) return {};
   if (groups() == nullptr) {
     if (now->nodes().size() < *wanted.rbegin() || formation_.WaitsForAbsentKeeper()) return {};
     return Unavailable("the shards are not ready yet; see /readyz, and try again");
   }
-  // Groups change their members one by one, and give no copy up before the new ones are complete.
-  // But a node that is removed may still have the only copy of a topic.
+  // Shards replace members one at a time, and drop no replica until the new ones are complete. But
+  // a removed node may still have the only replica of a topic.
   const KnownGroups known = Known();
   const auto rules = rules_.Of(options_.topics.rules());
   for (const uint32_t group : Groups()) {
@@ -276,7 +276,7 @@ void ReplicaHost::CountCopiesOfOthers() {
   const KnownGroups known = Known();
   std::set<uint64_t> sizes;
   for (const auto& [group, leader] : known) sizes.insert(ShardMap::ReplicasOf(group));
-  // Also those whose leader is unknown: all groups of a size start together.
+  // Include shards without a known leader: all shards of a replication factor start together.
   std::vector<uint32_t> groups;
   for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
     if (sizes.contains(ShardMap::ReplicasOf(group))) groups.push_back(group);
@@ -324,13 +324,13 @@ std::string ReplicaHost::RenamedText(const std::string& node_id) const {
       name, add, node_id, name, node_id);
 }
 
-// ---- who leads
+// ---- leadership
 
 void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
   if (term != 0) {
     led_.Conform(static_cast<uint32_t>(group), store::TopicScope::All(), /*may_end=*/false);
     led_.SetDoubt(group, false);
-    // Another node has led since then.
+    // Another node may have led in between, so the in-memory logs are stale.
     led_.ForgetMemory(group);
   }
   {
@@ -352,9 +352,10 @@ void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
 
 void ReplicaHost::OnSure(GroupId group, bool sure) {
   led_.SetDoubt(group, !sure);
-  // What is on disk needs a majority for each message anyway.
+  // Persistent topics are safe regardless: each write needs a quorum.
   if (!led_.uses_memory(group)) return;
-  // In this order also when it is sure again: what was refused meanwhile is asked for once more.
+  // Depose even when leadership is confirmed. Lead then raises times_served, which makes peers
+  // resend the requests that were refused in the meantime.
   arriving_.Depose(group);
   if (sure) arriving_.Lead(group);
 }
@@ -372,9 +373,10 @@ void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, con
   const peer::v1::LeavingLogs none;
   if (ShardMap::IsHome(place)) {
     const std::string home = HomeOf(place);
-    // As the shard's home it has been asked already, or is the place that asks.
+    // The node that restored the backup is also the bucket's home, so it has already been asked, or
+    // is the destination itself.
     if (place == ShardMap::kRestoredPlace && home == HomeOf(question.group())) return done(&none);
-    // Before it was removed, the last log had left it.
+    // A home is removed only after its last log has moved (MayMove).
     if (!keepers_.map()->Has(home)) return done(&none);
     const std::string renamed = members_.NewNameOf(home);
     return AskNode(renamed.empty() ? home : renamed, question, done);
@@ -386,7 +388,7 @@ void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, con
     if (leader.empty()) return done(nullptr);
     const auto& members = mesh_->membership().members();
     const auto member = members.find(leader);
-    // No setting has taken a log from a group while nodes ran that release.
+    // The leader runs an older release, whose shards give no logs away.
     if (member != members.end() && member->second.service.arrivals() == 0) {
       const peer::v1::LeavingLogs nothing;
       return done(&nothing);
@@ -442,7 +444,7 @@ RaftDriver::LeaderView ReplicaHost::ViewOf(uint32_t group) const {
   if (led != leads_.end() && known != views_.end() && known->second.term == led->second.term) {
     return known->second;
   }
-  // It has just begun to lead.
+  // No view has been reported in this term yet, so assume that all other nodes lag.
   std::vector<std::string> others = keepers_.map()->KeepersOf(group);
   std::erase(others, options_.node_id);
   return {.lacking = std::move(others)};
@@ -506,7 +508,7 @@ bool ReplicaHost::settled() const {
   if (arriving || !arriving_.HasAllAlone()) return false;
   return std::all_of(all.begin(), all.end(), [&](uint32_t id) {
     const auto group = known.find(id);
-    // What a leader said that has gone, or does not know these settings yet, does not count.
+    // A shard is not settled if its leader is gone or does not have these settings yet.
     return group != known.end() && IsSettled(group->second.led, *wanted);
   });
 }
@@ -550,7 +552,7 @@ void ReplicaHost::StepDown() {
 void ReplicaHost::Send(GroupId group, MemberId to, std::string_view message) {
   const std::string node_id = members_.NodeOf(to);
   if (node_id.empty()) return;
-  // The reactor's turn ends with EndTurn.
+  // The empty task wakes reactor 0, whose turn ends with EndTurn.
   if (outbox_.Add(node_id, group, driver().self(), message)) options_.post([] {});
 }
 
@@ -560,7 +562,7 @@ void ReplicaHost::Receive(std::string_view message) {
       !heard.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return;
   }
-  // What a member says that has forgotten votes would make two leaders, or lose messages.
+  // A member that has forgotten its votes could cause two leaders or lost messages.
   if (!members_.Trusts(heard.from())) return;
   groups()->Receive(heard.group(), heard.from(), std::move(*heard.mutable_message()));
 }

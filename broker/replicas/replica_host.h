@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Connects this node's copies of replicated topics to its cluster: starts the groups
-// (group_formation.h), reconciles them with the settings, and announces what this node leads.
+// Connects this node's Raft members (RaftHost, which knows nothing of the mesh or the settings) to
+// the cluster. Starts the shards (group_formation.h), reconciles them with the settings, carries
+// their Raft messages, and announces which shards this node leads.
 //
-//     copies ─ RaftDriver ─▶ messages ─▶ RaftOutbox ══▶ other nodes
-//                          └▶ what this node leads ─▶ peer::v1::Service ══▶ where logs are asked
-//                          for
+//     RaftDriver ─┬─▶ Raft messages ─▶ RaftOutbox ══▶ other members
+//                 └─▶ leadership ─▶ peer::v1::Service ══▶ GroupRoutes of every node
 //
-// Until a topic asks for copies, it does nothing and writes nothing. Logs move when settings ask
-// for another number of copies (arriving_logs.h).
+// Does nothing and writes nothing until a topic needs replicas. Logs move when the settings change
+// a topic's replication factor (moves/arriving_logs.h).
 //
-// Lifecycle: Open, Join the mesh, then Tick with it; StepDown before a planned stop; Stop while the
-// reactors still run. Threads: Tick, StepDown and FillService on reactor 0; the rest is
-// Thread-safe. Ownership: what Options refers to outlives it. Errors: Open, as Status.
+// Lifecycle: Open, Join the mesh, then Tick with the mesh; StepDown before a planned stop; Stop
+// while the reactors still run. Threads: Tick, StepDown, FillService and the methods marked so run
+// on reactor 0; the rest is Thread-safe. Ownership: everything that Options refers to outlives the
+// object. Errors: Open and Join return a Status.
 #pragma once
 
 #include <atomic>
@@ -58,14 +59,14 @@ class ReplicaHost final : private Places,
  public:
   struct Options {
     std::string node_id;
-    // Where topics with a single copy are. None: the cluster has not decided yet (SetHomes).
+    // The nodes that store single-replica topics. Empty until the cluster has decided (SetHomes).
     std::vector<std::string> homes;
-    // Those that keep copies (SetKeepers). None: as these.
+    // The storage nodes (SetKeepers). Empty means the same as `homes`.
     std::vector<std::string> keepers;
     ShardMap::Zones zones{};
-    // Numbers of copies of the groups that this node has, be it one of them or not.
+    // Replication factors of the shards in `directory`, even if this node is not a storage node.
     std::set<uint64_t> here;
-    // Those of [[topics]] in its file, which may hold soon.
+    // Replication factors in [[topics]] of this node's file, which may take effect soon.
     std::set<uint64_t> copies;
     std::string directory;
     store::DiskLogOptions disk{};
@@ -79,77 +80,82 @@ class ReplicaHost final : private Places,
     store::Executor post;
   };
   static StatusOr<std::unique_ptr<ReplicaHost>> Open(Options options);
-  // cluster.copy_rate. Thread-safe.
+  // Sets cluster.copy_rate, which limits snapshot transfers. Thread-safe.
   void SetCopyRate(uint64_t rate) { copy_rate_ = rate; }
-  // What can be asked of this node's logs.
+  // Returns the catalog of the logs that this node serves.
   core::ReplayCatalog& topics() { return led_; }
-  // Publishes that arrive here by outdated settings go on through `logs`. Before Join.
+  // Forwards through `logs` the publishes that outdated settings routed here. Call before Join.
   void ForwardThrough(const SharedLogs& logs) { shared_logs_ = &logs; }
-  // Another node leads a group that is to have them now; `reply` on reactor 0.
+  // Answers a peer that fetches logs from this node (LeavingLogs). `reply` runs on reactor 0.
   void AnswerLeaving(const peer::v1::LookLeaving& question, cluster::Mesh::Reply reply);
 
   Status Join(cluster::Mesh& mesh);
-  // It leads nothing any more, and its logs refuse what they are asked.
+  // Stops the shards. Afterwards this node leads none, and their logs refuse requests.
   void Stop();
+  // Adds this node's member id and the shards that it leads to its next announcement.
   void FillService(peer::v1::Service& service) const;
   void Tick();
-  // Sends what connections take.
+  // Sends as many queued Raft messages as the connections accept.
   void EndTurn() {
     if (mesh_ != nullptr) outbox_.Flush(*mesh_);
   }
-  // Null until it has any. It lives until Stop. Thread-safe.
+  // Returns null until a shard has started. The driver lives until Stop. Thread-safe.
   RaftDriver* groups() const { return formation_.started_driver(); }
   bool ReadCopy(uint32_t group, const core::ReadRequest& request, Done done) override;
-  // These keep topics with a single copy, and at first those with several. Once; thread-safe.
+  // Sets the homes, which are also the initial storage nodes. Takes effect once. Thread-safe.
   void SetHomes(const std::vector<std::string>& nodes) { keepers_.SetHomes(nodes); }
-  // Numbers of copies for which this node is to have groups. Thread-safe.
+  // Returns the replication factors for which shards are needed. Thread-safe.
   std::set<uint64_t> Wanted() const;
-  // These nodes are to keep copies from now on: they get what they lack, and the others give up
-  // what they have when that is done. Thread-safe.
+  // Sets the storage nodes. New nodes receive their replicas first; removed nodes then delete
+  // theirs. Thread-safe.
   void SetKeepers(const std::vector<std::string>& nodes, const ShardMap::Zones& zones = {}) {
     keepers_.Set(nodes, zones);
   }
-  // Whether these may keep copies from now on. UNAVAILABLE: not yet. On reactor 0.
+  // Checks whether `next` may become the storage nodes. Returns UNAVAILABLE if that is not safe
+  // yet. Call on reactor 0.
   Status MayMove(const std::vector<std::string>& next) const;
-  // These settings may hold soon: makes the groups that they need, and copies what is large.
-  // UNAVAILABLE: it is still at it. `hold`: see ArrivingLogs::Hold. On reactor 0.
+  // Prepares for a pending settings change: starts the shards that it needs, and fetches large logs
+  // in advance. Returns UNAVAILABLE until that is done. See ArrivingLogs::Hold for `hold`. Call on
+  // reactor 0.
   Status Prepare(const store::TopicRules& next, bool hold);
-  // No log is on its way to another place, as far as this node knows. On reactor 0.
+  // Returns true if this node knows of no log that has yet to move. Call on reactor 0.
   bool settled() const;
-  // These four are Thread-safe. Let go of a LedLog before Stop.
+  // The next four methods are Thread-safe. Release the result of LedLog before Stop.
   using Places::LedLog;
   // See MovableLogs.
   void ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const;
   uint64_t Served() const;
-  // Gives those logs the settings that hold now.
+  // Applies the current settings to the logs that this node leads, and starts any moves.
   void Conform(const store::TopicScope& scope);
-  // See MovableLogs. On reactor 0.
+  // See MovableLogs. Call on reactor 0.
   void ConfirmLed(uint64_t shards, std::function<void(uint64_t shards)> done);
-  // Others shall lead what this node does.
+  // Starts to transfer the leadership of all shards to other nodes.
   void StepDown();
   bool leads_any() const;
-  // Groups still get logs that this node has had alone. Thread-safe.
+  // Returns true while other leaders may still fetch single-replica logs from here. Thread-safe.
   bool gives_logs() const { return gives_logs_; }
-  // What this node lacks before it takes clients, for people; empty: nothing. On reactor 0.
+  // Tells operators what this node waits for before it accepts clients, or returns an empty string.
+  // Call on reactor 0.
   std::string WaitingFor();
-  // What is wrong with the copies here or elsewhere; empty: nothing.
+  // Describes a replication problem for operators. Empty if there is none.
   std::string problem() const;
-  // What to do about a node whose copies another one has, because its node.id was changed; empty:
-  // none has. Thread-safe.
+  // Returns advice for operators if the disk of `node_id` is now in use under another node.id, and
+  // otherwise an empty string. Thread-safe.
   std::string RenamedText(const std::string& node_id) const;
-  // By node, as of the last tick. On reactor 0.
+  // Returns each node's replica counts as of the last tick. Call on reactor 0.
   const std::map<std::string, cluster::CopiesStatus>& copies() const { return copies_; }
 
  private:
   explicit ReplicaHost(Options options);
-  // Only after the store of copies has opened.
+  // Requires that the replica store is open.
   RaftDriver& driver() const { return *formation_.opened_driver(); }
-  // From any thread.
+  // Schedules an announcement on reactor 0. Thread-safe.
   void PostAnnouncement();
   void OnFirstGroups() override { ExpectArrivals(); }
-  // From now on, other places may have logs of topics that this node is to keep alone.
+  // Starts to fetch this node's single-replica logs, which other places may hold from now on.
   void ExpectArrivals();
-  // The node whose own store is this place, or has the same shard as this group.
+  // Returns the home of the place's hash bucket, or for kRestoredPlace the node that restored the
+  // backup.
   std::string HomeOf(uint32_t place) const;
   void BalanceLeaders();
   void Send(GroupId group, MemberId to, std::string_view message) override;
@@ -173,13 +179,14 @@ class ReplicaHost final : private Places,
   void OnServed(uint32_t place) override;
   void OnMembers(GroupId group, const RaftDriver::LeaderView& view) override;
   uint64_t copy_rate() const override { return copy_rate_; }
-  // Of a group that this node leads.
+  // Returns the members and lagging nodes of a shard that this node leads.
   RaftDriver::LeaderView ViewOf(uint32_t group) const BELFRY_REQUIRES(mutex_);
   bool GivesLogs(const KnownGroups& known) const;
   KnownGroups Known() const;
-  // Who has which copies; and this node gives up those that others keep by now.
+  // Updates the replica counts, deletes the replicas of shards that have removed this node, and
+  // passes the storage nodes to the driver.
   void ReconcileGroups();
-  // The same on a node that has none.
+  // Updates the replica counts on a node without replicas.
   void CountCopiesOfOthers();
 
   const Options options_;
@@ -188,7 +195,7 @@ class ReplicaHost final : private Places,
   GroupFormation formation_;
   mutable CopyRules rules_;
   std::atomic<uint64_t> copy_rate_{0};
-  // Of settings that may hold soon, if that is not over.
+  // Replication factors of the pending settings change, valid until `prepared_until_`.
   std::set<uint64_t> prepared_ BELFRY_GUARDED_BY(mutex_);
   Instant prepared_until_ BELFRY_GUARDED_BY(mutex_);
   LeavingLogs leaving_;
@@ -196,18 +203,19 @@ class ReplicaHost final : private Places,
   LedTopics led_;
   const SharedLogs* shared_logs_ = nullptr;
   cluster::Mesh* mesh_ = nullptr;
-  // Of reactor 0. A node that starts without groups waits a while for them before it takes clients.
+  // The fields from here to `mutex_` are atomic or confined to reactor 0.
+  // When WaitingFor began to wait for this node's initial replicas.
   std::optional<Instant> waiting_since_{};
-  // Since when a change of settings waits for groups.
+  // When Prepare began to wait for missing shards.
   std::optional<Instant> lacking_since_{};
   Instant reconciled_{};
   LeaderBalancer balancer_;
   std::atomic<bool> gives_logs_{false};
   std::atomic<bool> expects_arrivals_{false};
-  // Whether its disk is full, how many groups have topics in memory, and how many members have
-  // forgotten something, as others know it.
+  // The last announced state: whether the disk is full, the number of shards with in-memory topics,
+  // and the number of members with a stale disk.
   std::tuple<bool, ptrdiff_t, size_t> announced_{};
-  // As the driver knows them.
+  // The storage nodes, agreed() and shards as of the last RaftHost::SetKeepers.
   std::tuple<std::shared_ptr<const ShardMap>, bool, std::vector<uint32_t>> keepers_given_{};
   std::map<std::string, cluster::CopiesStatus> copies_;
 
@@ -217,10 +225,10 @@ class ReplicaHost final : private Places,
     bool unheard = false;
   };
   std::map<uint32_t, Led> leads_ BELFRY_GUARDED_BY(mutex_);
-  // Of groups that it led once, too.
+  // The last reported view of each shard, including shards that this node no longer leads.
   std::map<uint32_t, RaftDriver::LeaderView> views_ BELFRY_GUARDED_BY(mutex_);
   RaftOutbox outbox_;
-  // For the answers of `leaving_`, which wait for the disk.
+  // Runs LeavingLogs::Answer, which blocks on the disk.
   store::OnDemandWorker leaving_worker_{"leaving-logs"};
 };
 

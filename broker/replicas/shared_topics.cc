@@ -20,10 +20,10 @@
 namespace belfry::replicas {
 namespace {
 
-// Before groups without a leader count as lost.
+// How long HasCaughtUp waits for shards without a leader.
 constexpr Duration kLeaderPatience = std::chrono::seconds(5);
 
-// The numbers of copies that the rules ask for, other than one.
+// Returns the replication factors above 1 that the rules ask for.
 std::set<uint64_t> CopiesNamedBy(const std::vector<store::FilterSettings>& rules) {
   std::set<uint64_t> copies;
   for (const store::FilterSettings& rule : rules) {
@@ -32,7 +32,7 @@ std::set<uint64_t> CopiesNamedBy(const std::vector<store::FilterSettings>& rules
   return copies;
 }
 
-// The numbers of copies of the groups that this node has been a member of.
+// Returns the replication factors of the shards that have a replica in `directory`.
 std::set<uint64_t> CopiesIn(const std::string& directory) {
   constexpr std::string_view kGroup = "group-";
   std::set<uint64_t> copies;
@@ -101,7 +101,7 @@ void SharedTopics::OpenReplicas(const Options& options) {
   node_.replay = logs_.get();
 }
 
-// Other nodes have copies, and live topics need none.
+// The node stays useful: other nodes have replicas, and live topics need none.
 void SharedTopics::GoWithoutCopies(const Status& why) {
   no_copies_ = fmt::format("this node has no replicas: {}", MessageOf(why));
   if (why.code() == StatusCode::kDataLoss) {
@@ -126,11 +126,12 @@ Status SharedTopics::Join(cluster::Mesh& mesh) {
 }
 
 void SharedTopics::Tick() {
-  // Settings first: the groups follow what all nodes agree on.
+  // Tick the settings first: the shards follow the settings that all nodes agree on.
   changes_->Tick();
   const bool decided = settings_->decided();
   if (!std::exchange(was_decided_, decided) && decided) {
-    // If topics keep one copy after all, their readers wait for groups that will never answer.
+    // Wake the readers of topics that turn out to have one replica. They would otherwise wait for
+    // shards that never answer.
     for (const std::string& home : settings_->homes()) core::TellLogsBack(node_, home);
   }
   if (keeps_copies()) replicas_->Tick();
@@ -172,7 +173,7 @@ void SharedTopics::Stop() {
 
 uint64_t SharedTopics::logs_digest() const {
   const std::vector<std::string> homes = settings_->homes();
-  // Earlier releases keep topics only with cluster.nodes, and let in nodes that keep none.
+  // Earlier releases store topics only with cluster.nodes, and admit nodes that store none.
   if (homes.empty() || (options_.nodes.empty() && !options_.topics.any_replay())) return 0;
   const uint64_t of_nodes = Fnv1a(fmt::format("{}", fmt::join(homes, "\n"))) | 1;
   return of_nodes << 32 | static_cast<uint32_t>(settings_->rules_digest());
@@ -188,13 +189,13 @@ std::string SharedTopics::WaitingFor(bool joined) {
 bool SharedTopics::HasCaughtUp() {
   const auto all = copies();
   const auto own = all.find(self());
-  // No topic has copies, or other nodes keep them.
+  // No topic is replicated, or this node is not a storage node.
   if (keeps_copies() && (replicas_->Wanted().empty() || (own == all.end() && !all.empty()))) {
     return true;
   }
   bool some_to_come = false;
   if (!keeps_copies()) {
-    // An operator has to help, while the others do without this node.
+    // This node needs an operator. It stays behind as long as the shards run without it.
     some_to_come = !GroupsOf(mesh_->membership(), peer::v1::Service()).empty();
   } else if (own != all.end()) {
     if (own->second.groups != 0 && own->second.whole == own->second.groups) return true;
@@ -258,7 +259,7 @@ Status SharedTopics::Prepare(const store::TopicRules& next, bool hold) {
 }
 
 void SharedTopics::UseKeepers() {
-  // The settings are just being opened.
+  // SettingsExchange::Open has not returned yet.
   if (settings_ == nullptr) return;
   const std::vector<std::string> homes = settings_->homes();
   const std::vector<std::string> keepers = settings_->nodes();

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// This node's part in topics with replay that belong to a whole cluster. Owns the components of
-// this folder and connects them to each other and to the mesh. The daemon (peers/cluster_host.h)
-// and the simulation (tests/sim/hosts) both run this class.
+// The root of a node's cluster-wide replay topics. Owns the components of this directory, and
+// connects them to each other and to the mesh. The daemon (peers/cluster_host.h) and the simulation
+// (tests/sim/hosts) both run this class.
 //
 //     publishers, readers ─▶ SharedLogs ─▶ ReplicaHost, or the logs of other nodes
 //     operators ─▶ SettingsChanges ─▶ SettingsExchange ─▶ MovableLogs ─▶ ReplicaHost
 //              └─▶ GroupRecovery
 //
-// A node whose copies cannot be opened goes on without them, and reports that in Problems.
+// If the replicas cannot be opened, the node continues without them and reports that in Problems.
 //
 // Lifecycle: Open, Join, then Tick and EndTurn with the mesh; StopCopies while reactor 0 still
-// runs, then Stop. Threads: Confined to reactor 0, except where noted. Ownership: what Options
-// refers to outlives the object. Errors: Open and Join, as Status.
+// runs, then Stop. Threads: Confined to reactor 0, except where noted. Ownership: everything that
+// Options refers to outlives the object. Errors: Open and Join return a Status.
 #pragma once
 
 #include <cstdint>
@@ -35,42 +35,42 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
  public:
   struct Options {
     SettingsExchange::Options settings;
-    // Of each copy.
+    // Options for the log of each replica.
     store::DiskLogOptions disk{};
     core::Node& node;
     core::CommitListener& listener;
   };
-  // Before the node's brokers run. They find all topics with replay here from then on.
+  // Installs the catalog of all replay topics in `options.node`. Call before its brokers run.
   static StatusOr<std::unique_ptr<SharedTopics>> Open(const Options& options);
 
-  // FAILED_PRECONDITION: the copies here belong to other nodes.
+  // Returns FAILED_PRECONDITION if the replicas on disk belong to other nodes than the homes.
   Status Join(cluster::Mesh& mesh);
   void Tick();
   void EndTurn();
-  // Fills this node's next announcement, and updates what its next Hello says.
+  // Fills in this node's next announcement, and updates its next Hello.
   void FillService(peer::v1::Service& service);
-  // False: the question is not about topics with replay.
+  // Answers a peer's request. Returns false if the request is not about replay topics.
   bool Answer(const peer::v1::LookQuestion& question, const cluster::Mesh::Reply& reply);
-  // On any thread but reactor 0. The logs refuse requests afterwards.
+  // Stops the replicas, whose logs then refuse requests. Must not be called on reactor 0.
   void StopCopies();
   void Stop();
 
-  // What this node lacks before it serves clients; empty: nothing. The wait for the first copies
-  // begins when the node has `joined` the other nodes.
+  // Describes what this node waits for before it serves clients, or returns an empty string. The
+  // wait for the initial replicas begins once the node has `joined` the cluster.
   std::string WaitingFor(bool joined);
-  // This node has all copies that other nodes can give it.
+  // Returns true once this node has every replica that other nodes can supply.
   bool HasCaughtUp();
-  // What keeps topics with replay from this node, for operators.
+  // Tells operators why replay topics are unavailable or impaired on this node.
   std::vector<std::string> Problems() const;
-  // By node. Empty: no topic has copies.
+  // Returns each node's replica counts. Empty if no topic is replicated.
   std::map<std::string, cluster::CopiesStatus> copies() const;
   bool settled() const override { return replicas_ == nullptr || replicas_->settled(); }
 
-  // Thread-safe from here on. Each component says which of its methods are.
+  // The remaining accessors are Thread-safe. Each component documents its own threading.
   SettingsExchange& settings() const { return *settings_; }
   SettingsChanges& changes() const { return *changes_; }
   GroupRecovery& recovery() { return recovery_; }
-  // Null: the store of copies cannot be opened.
+  // Returns null if the replica store could not be opened.
   ReplicaHost* replicas() const { return replicas_.get(); }
   RaftHost* groups() const override { return replicas_ ? replicas_->groups() : nullptr; }
   // See cluster::MembershipOptions::logs_digest.
@@ -82,7 +82,7 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   void OpenReplicas(const Options& options);
   void GoWithoutCopies(const Status& why);
   bool keeps_copies() const { return no_copies_.empty(); }
-  // Passes the homes and keepers of the settings on to the other components.
+  // Passes the homes and storage nodes from the settings to the other components.
   void UseKeepers();
 
   void ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const override;
@@ -108,11 +108,11 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   cluster::Mesh* mesh_ = nullptr;
   // SettingsExchange::decided at the last tick.
   bool was_decided_ = false;
-  // As of the last UseKeepers.
+  // The storage nodes as of the last UseKeepers.
   std::vector<std::string> keepers_;
-  // Why this node has none of the copies that it should have; empty: it can keep them.
+  // Why this node runs without its replicas. Empty if it can store them.
   std::string no_copies_;
-  // Since when no other node can give this one a copy. None: one can.
+  // Since when no peer has been able to supply a missing replica. Unset while a peer can.
   std::optional<Instant> none_to_come_since_;
 };
 
