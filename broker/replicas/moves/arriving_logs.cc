@@ -11,15 +11,15 @@
 namespace belfry::replicas {
 namespace {
 
-// After a step that led to nothing.
+// The pause after a turn that made no progress.
 constexpr Duration kAgain = std::chrono::milliseconds(20);
-// The node that prepares a change repeats its request more often than this.
+// How long a call of Prepare stays in effect. A pending change repeats the call more often.
 constexpr Duration kPreparing = std::chrono::seconds(2);
-// What was appended since large logs came is small.
+// How long logs that were fetched in advance count as current: little is appended in this time.
 constexpr Duration kFresh = std::chrono::seconds(1);
-// Until a change has reached this node.
+// How long Hold pauses a shard: long enough for the change to reach this node.
 constexpr Duration kHeld = std::chrono::seconds(2);
-// So long publishers wait for a node that does not answer, as for the owner of a log.
+// How long publishers wait for an unresponsive source, the same as for the owner of a log.
 constexpr Duration kOwnerPatience = std::chrono::seconds(3);
 
 std::string SilentText(uint32_t place) {
@@ -28,7 +28,7 @@ std::string SilentText(uint32_t place) {
          "node.data_dir";
 }
 
-// Of topics.
+// Returns a predicate that matches the topics in the place's hash bucket.
 auto InShardOf(uint32_t place) {
   return [place](std::string_view topic) {
     return ShardMap::ShardOf(topic) == (place - 1) % ShardMap::kShards;
@@ -56,7 +56,7 @@ peer::v1::LookLeaving QuestionFor(const store::TopicStore& log, uint32_t place, 
 }  // namespace
 
 std::string SettledName(uint32_t place) {
-  // A group's store is of nothing else.
+  // A node's homes share one store, whereas each shard has its own.
   return ShardMap::IsHome(place) ? fmt::format("settled {}", place) : "settled";
 }
 
@@ -79,7 +79,7 @@ void ArrivingLogs::Stop() {
 
 std::shared_ptr<store::TopicStore> ArrivingLogs::LogOf(uint32_t place) const {
   if (!ShardMap::IsHome(place)) return cluster_.LedLog(place);
-  // Not counted: the catalog owns that store.
+  // Return a non-owning pointer: the catalog owns this store.
   return {std::shared_ptr<void>(), topics_.disk()};
 }
 
@@ -100,7 +100,7 @@ uint64_t ArrivingLogs::Wanted(uint32_t place) const {
 
 bool ArrivingLogs::HasAll(uint32_t place, const CopyRules::Rules& rules) const {
   const Place& one = places_.at(place);
-  // Without groups there is no other place.
+  // A home is not led until other places exist, so its logs cannot be elsewhere.
   if (ShardMap::IsHome(place) && !one.led) return true;
   return one.served == Served::kAll && one.settled == copies_.Of(rules)->places.at(place);
 }
@@ -123,7 +123,7 @@ std::string ArrivingLogs::problem() const {
   return problem_;
 }
 
-// ---- who leads, by which settings
+// ---- leadership and settings
 
 void ArrivingLogs::Lead(uint32_t place) {
   Place& one = places_.at(place);
@@ -131,7 +131,7 @@ void ArrivingLogs::Lead(uint32_t place) {
   one.settled = log == nullptr ? 0 : log->Kept(SettledName(place));
   one.led = true;
   if (one.settled == Wanted(place) && !held(place)) Serve(place, Served::kAll);
-  // Also then something may have to come, for settings that hold soon.
+  // Wake even for a settled place, which may have to fetch logs for pending settings.
   MutexLock lock(mutex_);
   Wake();
 }
@@ -153,7 +153,7 @@ void ArrivingLogs::OnNewSettings() {
 Status ArrivingLogs::Prepare(const CopyRules::Rules& next) {
   const auto wanted = std::make_shared<const WantedCopies>(WantedBy(*next));
   const Instant now = clock_.Now();
-  // Somebody held, and then did not change them.
+  // Release the holds of an earlier change that was abandoned.
   for (Place& one : places_) one.held_until = Instant();
   const bool prepared = std::all_of(places_.begin() + 1, places_.end(), [&](const Place& one) {
     const auto place = static_cast<size_t>(&one - places_.data());
@@ -161,7 +161,7 @@ Status ArrivingLogs::Prepare(const CopyRules::Rules& next) {
            (one.prepared == wanted->places.at(place) && now - one.prepared_at.load() < 2 * kFresh);
   });
   MutexLock lock(mutex_);
-  // One change after the other; of two at once the same one on all nodes.
+  // Prepare one change at a time. The comparison picks the same winner on all nodes.
   const bool other = next_ != nullptr && now < next_until_ && next_->places != wanted->places &&
                      next_->places != copies_.Of(topics_.rules())->places;
   if (other && next_->places > wanted->places) return Unavailable("another change is in progress");
@@ -191,7 +191,7 @@ void ArrivingLogs::Serve(uint32_t place, Served how) {
     MutexLock lock(mutex_);
     if (!one.led) how = Served::kNot;
     if (one.served == how) return;
-    // First: what was sent before is not for the next time (LedTopics::OpenFor).
+    // Count first, so that publishes sent before the pause are refused (LedTopics::OpenFor).
     if (how != Served::kNot) ++one.times;
     one.served = how;
   }
@@ -266,7 +266,7 @@ void ArrivingLogs::DropPrepared() {
   for (uint32_t place = 1; place < places_.size(); ++place) {
     Place& one = places_.at(place);
     const auto log = one.led ? LogOf(place) : nullptr;
-    // What the settings that hold now put here, it needs.
+    // Skip a place that is not settled: the current settings need its partly fetched logs.
     if (log == nullptr || one.settled != Wanted(place)) continue;
     one.prepared = 0;
     log->DropArriving(InShardOf(place));
@@ -286,21 +286,21 @@ void ArrivingLogs::KeepOwn(uint32_t place, store::TopicStore& log) const {
 bool ArrivingLogs::Settle(uint32_t place) {
   Place& one = places_.at(place);
   const uint64_t wanted = Wanted(place);
-  // It has begun to lead just now.
+  // Nothing needs fetching: this node has just become the leader, or the place was only held.
   if (one.settled == wanted) {
     if (held(place)) return false;
     Serve(place, Served::kAll);
     return true;
   }
   if (one.served == Served::kAll) Serve(place, Served::kNot);
-  // All steps are of one term, because another leader may give logs away in between.
+  // Use one term's log for all steps, because another leader may give logs away in between.
   const auto log = LogOf(place);
   if (log == nullptr && !ShardMap::IsHome(place)) return false;
   if (log != nullptr) {
-    // A leader that still has the old settings must not make a log that has left.
+    // Clear the fingerprint, so that a leader with the old settings cannot recreate a moved log.
     const std::string name = SettledName(place);
     if (log->Kept(name) != 0 && !log->Keep(name, 0).ok()) return false;
-    // A node with the old settings still publishes to where the log was.
+    // A node with the old settings would still publish to the log's previous place.
     if (!cluster_.agreed()) return false;
     for (const uint32_t from : SourcesOf(place)) {
       if (Fetch(*log, place, from, wanted)) continue;
@@ -415,7 +415,7 @@ std::optional<peer::v1::LeavingLogs> ArrivingLogs::Ask(uint32_t from,
       if (waiting->done) return std::move(waiting->answer);
     }
     MutexLock lock(mutex_);
-    // The caller holds the log of a term that has ended, and the copy may have to be replaced.
+    // Give up: the caller holds the log of an ended term, and the replica may need to be replaced.
     if (thread_ == Thread::kEnding || !places_.at(question.group()).led) return std::nullopt;
   }
 }

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Fetches the logs that new settings give to a place (places.h) which this node leads, and decides
-// when the place is served. The logs have to be here first, or a topic would have two:
+// The destination of log moves. Fetches the logs that new settings assign to a place (places.h)
+// that this node leads, and decides when the place is served. The logs must arrive first, or a
+// topic would have two:
 //
-//     settings change ─▶ kNot ─▶ all nodes have them ─▶ LeavingLogs there ─ rows ─▶ the store
-//                                                 └─ no log is left ─▶ kAll ◀──────────┘
+//     settings change ─▶ kNot ─▶ all nodes agree ─▶ import rows from each source's LeavingLogs
+//                                                     └─ no log is left ─▶ kAll
 //
-// While the old place does not answer, the new one is served kPartly: topics that have arrived go
-// on, and others wait. In the node's own store, the topics that are here always go on. A place
-// stores the settings for which it is complete, so that its next leader need not ask again.
+// While the source does not respond, the destination is served kPartly: topics that have arrived
+// continue, and the others wait. In a home, topics that are already present always continue. A
+// place persists the settings for which it is complete, so that its next leader need not ask again.
 //
-// Lifecycle: Start; BeginStop, then the groups stop, then Stop. Threads: Thread-safe. After Start,
+// Lifecycle: Start; BeginStop, then the shards stop, then Stop. Threads: Thread-safe. After Start,
 // the thread arriving-logs calls Turn while there is work; the simulation calls Turn itself.
-// Ownership: the arguments of the constructor outlive the object.
+// Ownership: the constructor's arguments outlive the object.
 #pragma once
 
 #include <array>
@@ -35,7 +36,7 @@
 
 namespace belfry::replicas {
 
-// In a place's store, by which settings all its logs are here (TopicStore::Keep).
+// Returns the key (TopicStore::Keep) under which a place persists ArrivingLogs::settled.
 std::string SettledName(uint32_t place);
 
 class ArrivingLogs {
@@ -50,36 +51,36 @@ class ArrivingLogs {
       : cluster_(cluster), topics_(topics), clock_(clock), lines_(lines) {}
   ~ArrivingLogs() { Stop(); }
   void Start();
-  // Ends the turns. One that waits for a group returns only when the group has stopped.
+  // Starts no further turn. A turn that is blocked on a shard returns only when the shard stops.
   void BeginStop();
   void Stop();
-  // One step for each place that this node leads. Blocks on stores and on other nodes.
+  // Takes one step for each place that this node leads. Blocks on stores and on other nodes.
   Next Turn();
 
-  // This node leads the group, or keeps these topics alone while there are groups; or does not any
-  // more.
+  // Records that this node leads the place. A node leads its homes once other places can hold their
+  // logs. Depose reverses this.
   void Lead(uint32_t place);
   void Depose(uint32_t place);
   void OnNewSettings();
-  // These settings may hold soon: copies what is large to the places that this node leads.
-  // UNAVAILABLE: it is still at it.
+  // Fetches large logs in advance for the pending settings `next`, into the places that this node
+  // leads. Returns UNAVAILABLE until that is done.
   Status Prepare(const CopyRules::Rules& next);
-  // They are about to hold: groups whose topics may be others by them are not served until then, or
-  // for some seconds. Returns whether all that they were given is stored.
+  // Pauses the shards whose topics may change under `next`, until `next` takes effect or a few
+  // seconds pass. Returns true once those shards have no writes in flight.
   bool Hold(const CopyRules::Rules& next);
 
   Served served(uint32_t place) const { return places_.at(place).served; }
-  // By which settings all its logs have come (WantedCopies::places).
+  // Returns the fingerprint (WantedCopies::places) of the settings for which the place is complete.
   uint64_t settled(uint32_t place) const { return places_.at(place).settled; }
-  // How often it has begun to be served.
+  // Counts how often the place has started to be served.
   uint64_t times_served(uint32_t place) const { return places_.at(place).times; }
-  // By these settings, no log of the place is elsewhere.
+  // Returns true if no log that `rules` assign to the place can still be elsewhere.
   bool HasAll(uint32_t place, const CopyRules::Rules& rules) const;
-  // The same of a group that this node leads, even while Hold keeps it from being served.
+  // Like HasAll for a shard that this node leads, but also true while Hold pauses the shard.
   bool IsSettled(uint32_t group, const CopyRules::Rules& rules) const;
-  // As HasAll, of all that this node keeps alone, by those that hold.
+  // Like HasAll for all of this node's single-replica logs, under the current settings.
   bool HasAllAlone() const;
-  // Why topics wait; empty: none does.
+  // Describes why topics are paused. Empty if none is.
   std::string problem() const;
 
  private:
@@ -89,12 +90,12 @@ class ArrivingLogs {
     // See WantedCopies::places.
     std::atomic<uint64_t> settled{0};
     std::atomic<bool> led{false};
-    // Large logs have come for the settings with this number, as of then.
+    // The settings fingerprint for which large logs were fetched in advance, and when.
     std::atomic<uint64_t> prepared{0};
     std::atomic<Instant> prepared_at{};
-    // Not served until then.
+    // The end of the pause that Hold imposed.
     std::atomic<Instant> held_until{};
-    // Of the thread: since when nobody answers.
+    // When fetching began to fail, and the last reason logged. Only Turn uses these two.
     std::optional<Instant> silent_since{};
     std::string warned_of{};
   };
@@ -103,24 +104,27 @@ class ArrivingLogs {
 
   void Wake() BELFRY_REQUIRES(mutex_);
   void Run();
-  // Null: another node leads the group, or this node has no store of its own on disk.
+  // Returns null if another node leads the shard, or if this node has no disk store of its own.
   std::shared_ptr<store::TopicStore> LogOf(uint32_t place) const;
-  // The other places of the same shard.
+  // Returns the places that may hold logs for `place`: the others of its hash bucket, and a
+  // restored backup.
   std::vector<uint32_t> SourcesOf(uint32_t place) const;
-  // Returns whether it got further.
+  // Fetches the place's logs from all sources. Returns true if the place is now fully served.
   bool Settle(uint32_t place);
-  // Copies large logs for settings that may hold soon.
+  // Fetches large logs in advance for pending settings.
   void PreparePlace(uint32_t place, uint64_t wanted);
-  // What was copied for settings that do not hold after all goes.
+  // Deletes the logs that were fetched in advance for a change that was abandoned.
   void DropPrepared();
-  // Logs that were to leave stay if the settings say so again.
+  // Reopens the sealed logs that the current settings assign to this place again.
   void KeepOwn(uint32_t place, store::TopicStore& log) const;
-  // All that comes from there.
+  // Fetches the logs that `from` has for `place`. Returns true if none is left there.
   bool Fetch(store::TopicStore& log, uint32_t place, uint32_t from, uint64_t wanted);
   Status FetchAhead(uint32_t place, uint64_t wanted);
   store::SettingsFor SettingsNow() const;
-  // None: no answer, or this node does not lead the place that asks any more.
+  // Blocks for the answer. Returns nullopt if none comes, or if this node stops leading the
+  // destination.
   std::optional<peer::v1::LeavingLogs> Ask(uint32_t from, const peer::v1::LookLeaving& question);
+  // Records a failed fetch. After kOwnerPatience, reports it and serves the place kPartly.
   void GoOnWithout(uint32_t place, uint32_t from, const std::string& why);
   void Serve(uint32_t place, Served how);
   uint64_t Wanted(uint32_t place) const;
@@ -136,13 +140,13 @@ class ArrivingLogs {
   mutable Mutex mutex_;
   Condition changed_;
   Thread thread_ BELFRY_GUARDED_BY(mutex_) = Thread::kNotStarted;
-  // Something has changed since the last turn began.
+  // True if something has changed since the last turn began.
   bool news_ BELFRY_GUARDED_BY(mutex_) = false;
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
-  // See Prepare.
+  // The pending settings (Prepare), valid until `next_until_`.
   std::shared_ptr<const WantedCopies> next_ BELFRY_GUARDED_BY(mutex_);
   Instant next_until_ BELFRY_GUARDED_BY(mutex_);
-  // Why that cannot be.
+  // The error from fetching in advance, for the next Prepare to return.
   Status refusal_ BELFRY_GUARDED_BY(mutex_);
   store::OnDemandWorker worker_{"arriving-logs"};
 };

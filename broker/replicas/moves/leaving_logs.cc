@@ -12,7 +12,8 @@
 namespace belfry::replicas {
 namespace {
 
-// In a group's store: for whom it had no log, as its leader knew for certain.
+// The key that a shard's leader writes before it reports that no log is left. The write needs a
+// quorum, which proves that the report comes from the current leader.
 constexpr std::string_view kGivenName = "given";
 
 }  // namespace
@@ -47,7 +48,8 @@ peer::v1::LeavingLogs LeavingLogs::Answer(const peer::v1::LookLeaving& question)
   const uint32_t group = question.from();
   const std::shared_ptr<store::TopicStore> led = cluster_.LedLog(group);
   store::TopicStore* const store = group == 0 ? topics_.disk() : led.get();
-  // A group gives nothing away while its next leader might take it for complete as it was.
+  // A shard gives no log away while it is marked complete for other settings: its next leader might
+  // trust that mark.
   const auto may_give = [&] {
     const uint64_t settled = store->Kept(SettledName(group));
     return settled == 0 || settled == question.rules();
@@ -59,14 +61,14 @@ peer::v1::LeavingLogs LeavingLogs::Answer(const peer::v1::LookLeaving& question)
     return answer;
   }
   if (store == nullptr) {
-    // It may have some.
+    // An offline store may hold logs, so refuse rather than report none.
     answer.set_refusal(topics_.offline().value_or(""));
     return answer;
   }
   store::PendingChanges pending;
   for (const peer::v1::LeavingLog& moved : question.moved()) {
     const Ref<const core::ReplayTopic> log = store->Find(moved.topic());
-    // What was stored here since then is nowhere else.
+    // Keep a log that has changed since it was fetched: its new messages exist nowhere else.
     if (!log || log->epoch() != moved.epoch() || log->head() > moved.next()) continue;
     pending.Await([&](auto done) { return store->Delete(moved.topic(), done); });
   }
@@ -77,7 +79,7 @@ peer::v1::LeavingLogs LeavingLogs::Answer(const peer::v1::LookLeaving& question)
     pending.Await([&](auto done) { return store->Seal(name, done); });
   }
   pending.Wait();
-  // Another node may lead by now, and still have them.
+  // Another node may lead by now, and still have logs to hand over.
   const bool needs_majority = group != 0 && !core::Mutated(core::Mutant::kOldLeaderHasNoLogs);
   if (names.empty() && needs_majority && !store->Keep(kGivenName, question.rules()).ok()) {
     answer.set_wait(true);

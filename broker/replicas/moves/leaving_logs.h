@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Hands over logs that this node has, in its own store or as the leader of a group, when the
-// settings want them in another place. That place asks for them (arriving_logs.h). A log is sealed
-// before its last rows are sent, and deleted when the other place reports that it has them all.
+// The source of log moves. Hands over logs from this node's own store, or from a shard that it
+// leads, when the settings assign them to another place. The destination pulls them
+// (arriving_logs.h). A log is sealed before its last rows are sent, and deleted once the
+// destination reports that it has all of them.
 //
-// Threads: Thread-safe; Answer blocks on the stores, and its calls come one after the other.
-// Ownership: the arguments of the constructor outlive the object.
+// Threads: Thread-safe, but calls of Answer must not overlap; Answer blocks on the stores.
+// Ownership: the constructor's arguments outlive the object.
 #pragma once
 
 #include <cstddef>
@@ -21,9 +22,9 @@
 namespace belfry::replicas {
 
 struct MoveSizes {
-  // Of the rows in one answer: about as much as one write of a group.
+  // Bytes of rows in one answer, about the size of one write to a shard.
   size_t part_bytes = 1 << 20;
-  // Smaller logs are not copied before the settings change: they move in no time.
+  // Smaller logs move quickly, so they are not fetched before the settings change.
   size_t ahead_bytes = 256 << 10;
 };
 
@@ -32,12 +33,13 @@ class LeavingLogs {
   LeavingLogs(const Places& cluster, store::TopicCatalog& topics, MoveSizes sizes = {})
       : cluster_(cluster), topics_(topics), sizes_(sizes) {}
 
-  // Settings that may hold soon.
+  // Sets the pending settings, which apply to requests that fetch in advance.
   void Prepare(CopyRules::Rules next);
+  // Deletes the logs that the destination has in full, and returns the next rows of the others.
   peer::v1::LeavingLogs Answer(const peer::v1::LookLeaving& question);
 
  private:
-  // Names of the logs in the store that the rules want in `place`, sorted.
+  // Returns the sorted names of the logs in `store` that `rules` assign to `place`.
   static std::vector<std::string> Of(uint32_t place, const store::TopicRules& rules,
                                      store::TopicStore& store);
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the code that moves and serves logs needs from its node. A place (ShardMap::PlaceOf) is
-// where a topic's log is kept: a group of nodes, or the own store of a shard's home node.
-// ReplicaHost implements this for the broker; the simulation has a network of its own behind it.
+// The interface through which the code that moves and serves logs reaches its node. A place
+// (ShardMap::PlaceOf) is where a topic's log is stored: a shard, or the own store of a home.
+// ReplicaHost implements the interface for the broker; the simulation uses its own network.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -24,24 +24,24 @@ class Places {
  public:
   using Answered = std::function<void(const peer::v1::LeavingLogs*)>;
 
-  // The groups that this node has started.
+  // Returns the shards that this node has started.
   virtual std::vector<uint32_t> Groups() const = 0;
-  // This node's copy of the group; null: the group has not started here.
+  // Returns this node's replica of the shard, or null if the shard has not started here.
   virtual ReplicaStore* CopyOf(uint32_t group) const = 0;
   // See ReplicaStore::led.
   std::shared_ptr<store::TopicStore> LedLog(uint32_t group) const {
     const ReplicaStore* const copy = CopyOf(group);
     return copy == nullptr ? nullptr : copy->led();
   }
-  // False after this node stood still for so long that other nodes may lead its groups.
+  // Returns false after this node has stalled for so long that other nodes may lead its shards.
   virtual bool sure_of_leadership() const = 0;
-  // Asks a majority of the group whether this node still leads it. If so, its copy has all that was
-  // acknowledged before the call. `done` on any thread.
+  // Asks a quorum whether this node still leads the shard. If so, its replica has every write that
+  // was acknowledged before the call. `done` runs on any thread.
   virtual void ConfirmLeadership(uint32_t group, std::function<void(bool)> done) = 0;
-  // The place, as messages name it.
+  // Returns the place's name for log lines and errors.
   virtual std::string NameOf(uint32_t place) const = 0;
 
-  // All connected nodes have the settings of this one.
+  // Returns true if all connected nodes have the same settings as this node.
   virtual bool agreed() const = 0;
   // See SettingsExchange.
   virtual ReplicaCount ReplicasOf(std::string_view topic) const = 0;
@@ -49,10 +49,10 @@ class Places {
 
   // Asks the node that serves `place` for logs. `done` gets null if no node answers.
   virtual void Ask(uint32_t place, const peer::v1::LookLeaving& question, const Answered& done) = 0;
-  // Appends to the handle go to the leader of the topic's group, on whichever node.
+  // Returns a handle whose appends go to the leader of the topic's shard, on any node.
   virtual Ref<const core::ReplayTopic> HandleAtLeader(std::string_view topic,
                                                       uint64_t replicas) = 0;
-  // ArrivingLogs::served of the place has changed.
+  // Called when ArrivingLogs::served has changed for the place.
   virtual void OnServed(uint32_t place) = 0;
 
  protected:

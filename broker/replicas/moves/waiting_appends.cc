@@ -10,11 +10,11 @@
 namespace belfry::replicas {
 namespace {
 
-// So long publishers wait for a node that does not answer, too.
+// How long an append waits for its log, the same as for an unresponsive node.
 constexpr Duration kArrivalPatience = std::chrono::seconds(3);
 
-// Those that were sent to where the log was before may have come after newer ones: each producer's
-// take the places that it has, in their order.
+// Sorts each producer's appends by sequence, within the positions that they occupy. Appends that
+// were first sent to the log's previous place may have arrived after newer ones.
 void PutInOrder(std::vector<core::Append>& appends) {
   std::map<std::string, std::vector<size_t>, std::less<>> places;
   for (size_t place = 0; place < appends.size(); ++place) {
@@ -47,7 +47,7 @@ void WaitingAppends::Append(core::Append append) {
 }
 
 void WaitingAppends::Retry() {
-  // Held meanwhile: who comes after them appends after them.
+  // Hold the lock throughout, so that later appends cannot overtake the waiting ones.
   MutexLock lock(mutex_);
   const Instant now = clock_.Now();
   for (auto each = waiting_.begin(); each != waiting_.end();) {

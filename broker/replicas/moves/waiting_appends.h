@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Publishes to a topic whose log is still moving to this node. They wait, in order, until it has
-// arrived.
+// Holds the publishes to a topic whose log is still moving to this node, in order, until the log
+// has arrived.
 //
-// Threads: Thread-safe. Ownership: what it is given outlives it, and it its handles. Errors:
-// kOwnerAway when the log does not come in time.
+// Threads: Thread-safe. Ownership: the constructor's arguments outlive the object, and the object
+// outlives its handles. Errors: kOwnerAway if the log does not arrive in time.
 #pragma once
 
 #include <atomic>
@@ -25,7 +25,7 @@ class WaitingAppends final : public core::MessageLog {
  public:
   class Catalog {
    public:
-    // The topic's log. kOwnerAway: it has not arrived yet.
+    // Opens the topic's log. Reports kOwnerAway if the log has not arrived yet.
     virtual core::ReplayCatalog::Entry OpenWaited(std::string_view topic) = 0;
 
    protected:
@@ -34,12 +34,12 @@ class WaitingAppends final : public core::MessageLog {
   WaitingAppends(Catalog& catalog, core::CommitListener& listener, const Clock& clock)
       : catalog_(catalog), listener_(listener), clock_(clock) {}
 
-  // Appends to it wait.
+  // Returns a handle whose appends wait here.
   Ref<const core::ReplayTopic> HandleOf(std::string_view topic);
-  // Some may wait.
+  // Returns true if any append may be waiting.
   bool any() const { return any_; }
-  // Appends whose log has arrived go on, and those that have waited too long fail. Call it before
-  // you append to that log directly, so that the order stays.
+  // Forwards the appends whose log has arrived, and fails those that have waited too long. To
+  // preserve the order, call this before appending to such a log directly.
   void Retry();
 
   void Append(core::Append append) override;
@@ -59,7 +59,7 @@ class WaitingAppends final : public core::MessageLog {
   const Clock& clock_;
   std::atomic<bool> any_{false};
   Mutex mutex_;
-  // By topic.
+  // The waiting appends, by topic.
   std::map<std::string, Waiting, std::less<>> waiting_ BELFRY_GUARDED_BY(mutex_);
 };
 
