@@ -16,7 +16,7 @@ GroupRoutes::GroupRoutes(core::Node& node, const Clock& clock, Duration patience
     : node_(node) {
   for (uint32_t id = 1; id < groups_.size(); ++id) {
     groups_[id] = std::make_unique<Group>();
-    // No node has a name with a blank.
+    // Node ids contain no spaces, so this name cannot collide with one.
     groups_[id]->name = fmt::format("group {}", id);
     groups_[id]->log = std::make_unique<RemoteLog>(node, clock, patience, id, copies);
   }
@@ -117,7 +117,7 @@ void GroupRoutes::Tick(Instant now) {
   for (uint32_t id = 1; id < groups_.size(); ++id) {
     Group& group = *groups_[id];
     LogRequests& requests = group.log->requests();
-    // It may just be choosing its first leader.
+    // Do not time out yet: the shard may be electing its first leader.
     if (group.leader == nullptr) requests.WaitFrom(now);
     requests.Tick(now);
     if (group.leader == nullptr || !requests.gone(now)) continue;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Routes requests for topics with copies to the leader of their group, on whichever node. When the
-// leader changes, open requests go to the next one in their order (LogRequests).
+// Routes requests for replicated topics to their shard's leader, which may be this node. When the
+// leader changes, pending requests are resent to the new leader in order (LogRequests).
 //
-// Lifecycle: made before the node's brokers run. Threads: Confined to the mesh, but for Of, Leader
-// and what a RemoteLog allows. Ownership: as RemoteLog.
+// Lifecycle: constructed before the node's brokers run. Threads: Confined to the mesh, except for
+// Of, LeaderOf and the calls that RemoteLog allows. Ownership: the same as for RemoteLog.
 #pragma once
 
 #include <array>
@@ -38,50 +38,50 @@ class GroupRoutes {
   RemoteLog& Of(std::string_view topic, uint64_t replicas) const {
     return *groups_[ShardMap::GroupOf(topic, replicas)]->log;
   }
-  // The node that leads the topic's group, or did last; empty: nobody has yet.
+  // Returns the last known leader of the topic's shard. Empty if none has been announced.
   std::string_view LeaderOf(std::string_view topic, uint64_t replicas) const;
-  // What news of the topic's log come under (ReplayCatalog::KeeperOf).
+  // Returns the name under which readers are notified about the log (ReplayCatalog::KeeperOf).
   std::string_view NameOf(std::string_view topic, uint64_t replicas) const {
     return groups_[ShardMap::GroupOf(topic, replicas)]->name;
   }
 
-  // A node says what it leads now. Returns whether any group has moved.
+  // Records which shards the node leads now. Returns true if any route has changed.
   bool OnService(std::string_view node_id, const peer::v1::Service& service, Instant now);
   void OnUp(std::string_view node_id, LogsAt at, Instant now);
   void OnDown(std::string_view node_id, Instant now);
   Status OnAnswer(peer::v1::LogsAnswer answer);
   void EndTurn();
   void Tick(Instant now);
-  // None: this node has no connection to that one.
+  // Returns nullopt if this node has no connection to `node_id`.
   std::optional<LogsAt> Find(std::string_view node_id) const;
-  // The node that answers for the group now; empty: none does.
+  // Returns the node that serves the shard now. Empty if no reachable node does.
   std::string_view ServerOf(uint32_t group) const;
-  // `replicas`: that topics ask for.
+  // Reports the shards without a reachable leader, for the replication factors in `replicas`.
   std::vector<std::string> Problems(const std::set<uint64_t>& replicas) const;
 
  private:
   struct Group {
     std::string name;
     std::unique_ptr<RemoteLog> log;
-    // Of leaders_.
+    // Points into leaders_.
     std::atomic<const std::string*> leader{nullptr};
     uint64_t term = 0;
     // peer::v1::LedGroup::served
     uint64_t served = 0;
-    // It still says that it leads.
+    // True while `leader` still announces that it leads.
     bool led = false;
-    // Readers have the notice that nobody answers.
+    // True once readers have been notified that the shard is unavailable.
     bool away_told = false;
   };
 
   void Connect(Group& group, Instant now);
 
   core::Node& node_;
-  // All that have ever led.
+  // Every node that has ever led a shard. Never shrinks, so other threads may hold the names.
   std::set<std::string, std::less<>> leaders_;
-  // From 1 on.
+  // Indexed by shard; index 0 is unused.
   std::array<std::unique_ptr<Group>, ShardMap::kGroups + 1> groups_;
-  // By node.
+  // The reachable nodes, by node id.
   std::map<std::string, LogsAt, std::less<>> there_;
 };
 

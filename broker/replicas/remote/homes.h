@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The nodes that keep topics with a single copy: each topic stays with one of them. A cluster
-// decides that once. Until then no such topic has a log.
+// The homes: the nodes that store single-replica topics. Each such topic stays on one home. A
+// cluster chooses its homes once, and until then no such topic has a log.
 //
-// Threads: Thread-safe; Decide is called on one thread. The map stays as long as this object.
+// Threads: Thread-safe, but only one thread calls Decide. The map lives as long as this object.
 #pragma once
 
 #include <atomic>
@@ -18,7 +18,7 @@ namespace belfry::replicas {
 
 class Homes {
  public:
-  // None: `nodes` is empty, and the cluster has not decided yet.
+  // `nodes` is empty if the cluster has not decided yet.
   explicit Homes(const std::vector<std::string>& nodes) { Decide(nodes); }
 
   void Decide(const std::vector<std::string>& nodes) {
@@ -26,10 +26,10 @@ class Homes {
     map_ = std::make_unique<const ShardMap>(nodes);
     decided_.store(map_.get(), std::memory_order_release);
   }
-  // Null: not yet.
+  // Returns null until the homes are decided.
   const ShardMap* get() const { return decided_.load(std::memory_order_acquire); }
 
-  // Empty: not yet.
+  // Returns the topic's home. Empty until the homes are decided.
   std::string_view OwnerOf(std::string_view topic) const {
     const ShardMap* const map = get();
     return map == nullptr ? std::string_view() : map->OwnerOf(topic);

@@ -15,17 +15,17 @@ namespace belfry::replicas {
 namespace {
 
 constexpr uint32_t kShards = ShardMap::kShards;
-// For each rule the others are looked through; with more than so many that takes too long.
+// Each rule is compared with the filters below it, which takes too long beyond this many.
 constexpr size_t kLookedThrough = 1000;
 
-// 0: topics with this setting have no log on disk.
+// Returns the replication factor, or 0 if such topics are not persistent.
 uint64_t CopiesBy(const TopicSettings& settings) {
   return settings.replay == ReplayKind::kDisk ? settings.replicas : 0;
 }
 
 using Filters = std::vector<store::FilterSettings>;
 
-// In their precedence.
+// Returns all filters in order of precedence.
 Filters FiltersOf(const store::TopicRules& rules) {
   Filters filters = rules.filters();
   filters.insert(filters.end(), rules.configuration().begin(), rules.configuration().end());
@@ -42,11 +42,11 @@ std::optional<uint64_t> CopiesBy(std::span<const store::FilterSettings> filters,
     common = copies;
     if (RuleFilter::Of(rule.match).Covers(filter)) return common;
   }
-  // What no rule covers is live.
+  // Topics that no rule covers are live.
   return common.value_or(0) == 0 ? std::optional<uint64_t>(0) : std::nullopt;
 }
 
-// WantedBy(next) is `wanted`, which is of `before`. False when in doubt.
+// Returns true if WantedBy(next) is certain to equal `wanted`, the result for `before`.
 bool StaysInPlace(const store::TopicRules& before, const WantedCopies& wanted,
                   const store::TopicRules& next) {
   bool stays = next.PlacesFiltersLike(before);
@@ -74,13 +74,13 @@ WantedCopies WantedBy(const store::TopicRules& settings_in_force) {
   const Filters all = FiltersOf(rules);
   std::string filters = restored_by;
   std::array<std::string, kShards> topics;
-  // `below`: the rules that would hold without it.
+  // Adds a rule to a fingerprint's text. `below` has the rules that would apply without it.
   const auto look = [&wanted](std::string& text, std::string_view name, const RuleFilter& filter,
                               const TopicSettings& settings,
                               std::span<const store::FilterSettings> below) {
     if (settings.replicas != 1) wanted.replicas.insert(settings.replicas);
     const uint64_t copies = CopiesBy(settings);
-    // One that changes retention moves nothing.
+    // Skip a rule that moves no log, such as one that only changes retention.
     if (below.size() <= kLookedThrough && CopiesBy(below, filter) == copies) return;
     text += fmt::format("{} {}\n", name, copies);
   };
@@ -95,7 +95,7 @@ WantedCopies WantedBy(const store::TopicRules& settings_in_force) {
   }
 
   for (uint32_t place = 1; place < wanted.places.size(); ++place) {
-    // Without copies no setting moves a log.
+    // Without replicated topics or a restored backup, no setting can move a log.
     const bool is_fixed = wanted.replicas.empty() && restored_by.empty();
     wanted.places[place] = is_fixed ? 1 : Fnv1a(filters + topics[(place - 1) % kShards]) | 2;
   }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the settings of topics say of their copies.
+// Derives from the topic settings which replication factors are in use, and when logs may have to
+// move between places.
 //
-// Threads: WantedCopies is a value; CopyRules Thread-safe.
+// Threads: WantedCopies is a value; CopyRules is Thread-safe.
 #pragma once
 
 #include <array>
@@ -21,33 +22,35 @@
 namespace belfry::replicas {
 
 struct WantedCopies {
-  // Numbers of copies that topics ask for, but one.
+  // The replication factors above 1 that topics ask for.
   std::set<uint64_t> replicas;
-  // By place: another number whenever other topics may be there. Never 0.
+  // A settings fingerprint for each place, which changes whenever the set of topics that belong
+  // there may have changed. Never 0.
   std::array<uint64_t, ShardMap::kPlaces + 1> places{};
-  // A topic that is set to what the filters say has no effect on `places`.
+  // True if the filters were few enough to compare each topic with them. A topic whose own settings
+  // agree with the filters then has no effect on `places`.
   bool looked_through = true;
 };
 
-// As the copies of a log know them.
+// Returns the settings as a log stores them: always with a replication factor of 1.
 inline TopicSettings SettingsOfCopy(TopicSettings settings) {
   settings.replicas = 1;
   return settings;
 }
 
-// That all topics of the filter have, but for those set by name; 0: no log on disk; none: they
-// differ, or may.
+// Returns the replication factor of all topics that match the filter, ignoring per-topic settings.
+// Zero means that they are not persistent, and nullopt that they may differ.
 std::optional<uint64_t> CopiesOf(const store::TopicRules& rules, const RuleFilter& filter);
 
 WantedCopies WantedBy(const store::TopicRules& rules);
 
-// The logs of such topics may each be on one node alone.
+// Returns true for a replay topic with a single replica.
 bool IsAlone(const TopicSettings& settings);
 
-// Each copy needs a node of its own; `nodes`: how many are to keep any.
+// Fails if there are fewer storage nodes (`nodes`) than replicas.
 Status EnoughNodes(uint64_t replicas, size_t nodes);
 
-// WantedBy, worked out once for each change of the settings that can move a log.
+// Caches WantedBy, and recomputes it only after a settings change that can move a log.
 class CopyRules {
  public:
   using Rules = std::shared_ptr<const store::TopicRules>;
