@@ -16,7 +16,7 @@ using cluster::PeerStatus;
 constexpr std::string_view kCure =
     "synchronize the clocks of all nodes with chrony or systemd-timesyncd";
 
-// "2h ahead of": in whole units, of which there are two or more.
+// Formats a skew such as "2h ahead of", rounded to the largest unit that fits at least twice.
 std::string TextOf(Duration ahead) {
   Duration size = std::chrono::abs(ahead);
   for (const Duration unit :

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Whose clock is wrong, as far as nodes can tell by comparing theirs (cluster/clock_comparison.h):
-// a node that differs from most others is, and of two that differ nobody knows.
+// Decides from the measured skews (cluster/clock_comparison.h) whose clock to report as wrong. This
+// node reports its own clock if it differs from most peers, and otherwise each peer that differs.
+// With only two nodes, neither can tell which is wrong, so each reports the other.
 //
 // Threads: a pure function.
 #pragma once
@@ -15,12 +16,12 @@
 namespace belfry::peers {
 
 struct ClockProblems {
-  // Of this node; empty: there is none.
+  // The warning about this node's clock. Empty if there is none.
   std::string own{};
-  // One for each of these, in their order; empty: there is none.
+  // The warning about each peer, in the order of the input. Empty for a peer without one.
   std::vector<std::string> peers{};
 
-  // Clocks that are kept by NTP differ by milliseconds.
+  // Far above the few milliseconds by which NTP-synchronized clocks differ.
   static constexpr Duration kTolerated = std::chrono::seconds(5);
 };
 

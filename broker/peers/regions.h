@@ -14,16 +14,17 @@
 
 namespace belfry::peers {
 
-// Of the peers in one region, without those that have stopped as planned.
+// Counts the peers in one region, except those that have shut down cleanly.
 struct RegionNodes {
   size_t known = 0;
   size_t up = 0;
 };
-// Without the region `own`.
+// Returns the counts for each region other than `own`.
 std::map<std::string, RegionNodes> FarRegions(const std::string& own,
                                               const std::vector<cluster::PeerStatus>& peers);
 
-// Empty: the nodes that store topics, `keepers`, are in one region.
+// Returns a warning if the storage nodes (`keepers`) span several regions, or else an empty string.
+// `self` is this node's id, and `own` its region.
 std::string SpanProblem(const std::string& self, const std::string& own,
                         const std::vector<std::string>& keepers,
                         const std::vector<cluster::PeerStatus>& peers);
