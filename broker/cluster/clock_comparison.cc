@@ -6,7 +6,7 @@
 namespace belfry::cluster {
 
 std::optional<peer::v1::ControlFrame> ClockComparison::TakeQuestion(const Clock& clock) {
-  // Not Now: the answer may have come before the machine was suspended.
+  // Use SinceBoot rather than Now, so that a suspension of the machine counts as round-trip time.
   const Duration now = clock.SinceBoot();
   if (asked_ != 0 && now - asked_at_ < (answered_ ? kPause : kPatience)) return std::nullopt;
   answered_ = false;

@@ -36,14 +36,14 @@ Status Looks::OnAnswer(std::string_view node_id, std::string_view message) {
     return InvalidArgument("malformed response from a peer to a status query");
   }
   const auto found = open_.find(answer.id());
-  // It came too late.
+  // Ignore an answer that arrives after its timeout.
   if (found == open_.end() || found->second.node_id != node_id) return {};
   const Done done = std::move(open_.extract(found).mapped().done);
   done(&answer);
   return {};
 }
 
-// `done` may ask for more.
+// Runs the callbacks only after erasing, because they may call Ask.
 template <class Which>
 void Looks::GiveUp(const Which& which) {
   std::vector<Done> given_up;

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What this node has asked others for an operator who looks at the whole cluster, until the answers
-// come. An operator asks again; so nothing is repeated here, and nobody waits long.
+// Tracks this node's pending requests to its peers. A "look" is the general request-response call
+// between nodes (peer::v1::LookQuestion). It carries operators' status queries, settings changes
+// with their ballots and leases, log moves, and recovery from quorum loss. The timeout depends on
+// the kind of request. Nothing is retried here; retries are up to the caller.
 //
-// Threads: Confined to the mesh. Ownership: connections belong to the mesh, which tells when one is
-// over. Fails: `done` gets null, once, when the other node has gone or does not answer in time, or
-// when kAtOnce questions are open.
+// Threads: Confined to the mesh. Ownership: connections belong to the mesh, which calls OnDown when
+// one closes. Fails: `done` gets null, once, if the peer disconnects or does not answer in time, or
+// if kAtOnce requests are already pending.
 #pragma once
 
 #include <cstddef>
@@ -22,24 +24,25 @@
 
 namespace belfry::cluster {
 
-// Whether a node does what it was asked, as its answer says it.
+// Convert between a Status and the refusal fields of an answer.
 void SetStatus(const Status& status, peer::v1::LookAnswer& answer);
 Status StatusOf(const peer::v1::LookAnswer& answer);
 
 class Looks {
  public:
   static constexpr size_t kAtOnce = 256;
+  // The default timeout.
   static constexpr Duration kPatience = std::chrono::seconds(1);
-  // For a promise or a confirmation, which is written to the disk first.
+  // The timeout for a promise or a confirmation, which the peer first writes to disk.
   static constexpr Duration kBallotPatience = std::chrono::seconds(3);
-  // For what is read from the disk, and not for an operator.
+  // The timeout for a part of a moving log, which the peer reads from disk.
   static constexpr Duration kLogsPatience = std::chrono::seconds(10);
-  // For a change that may copy all logs first.
+  // The timeout for a forwarded change or a recovery, which may first copy entire logs.
   static constexpr Duration kChangePatience = std::chrono::hours(24);
 
   using Done = std::function<void(const peer::v1::LookAnswer* answer)>;
 
-  // `node_id`: of the other end.
+  // Sends the request to `node_id`, the peer at the other end of `connection`.
   void Ask(const std::string& node_id, PeerConnection& connection, peer::v1::LookQuestion question,
            Instant now, Done done);
   Status OnAnswer(std::string_view node_id, std::string_view message);

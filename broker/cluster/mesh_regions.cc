@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The part of the mesh that concerns regions: which trunk each link takes, and the frames that come
-// in by one (trunk.h).
+// The part of Mesh that handles regions: chooses each link's trunk (trunk.h), and dispatches the
+// frames that arrive on trunks.
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -18,7 +18,8 @@ bool Mesh::Compresses(const peer::v1::Service& service) const {
   return options_.trunks && service.trunks() && IsFar(options_.region, service.region());
 }
 
-// Each sender prefers another entry node, and keeps it while that is there.
+// Hashing spreads the senders over a region's entry nodes, and keeps each choice stable while the
+// same nodes are up.
 void Mesh::ChooseTrunks(Instant now) {
   if (options_.region.empty()) return;
   const auto weight = [this](const std::string& node_id) {
@@ -48,11 +49,12 @@ void Mesh::ChooseTrunks(Instant now) {
   }
 }
 
-// Nothing reports a frame that an entry node could not pass on, and a stalled path between the
-// regions looks the same. There, sending each link's frames again would multiply the backlog. So a
-// link leaves its entry node only if that node, and then the peer, have answered in the meantime.
+// An entry node does not report frames that it cannot relay, so a failed relay looks like a stalled
+// path between the regions. On a stalled path, resending each link's frames would multiply the
+// backlog. So a link bypasses its entry node only after that node, and then the peer, have answered
+// a probe.
 void Mesh::WatchRelays(Instant now) {
-  // For the peer to acknowledge the frames that reached the entry node before the question.
+  // Time for the peer to acknowledge the frames that reached the entry node before the probe.
   constexpr Duration kAcknowledgedWithin = std::chrono::milliseconds(300);
   if (core::Mutated(core::Mutant::kNoFallbackFromRelay)) return;
   for (const auto& [node_id, peer] : peers_) {
@@ -60,7 +62,8 @@ void Mesh::WatchRelays(Instant now) {
     RelayProbe& probe = peer->probe;
     if (!link.IsStalled(now) || link.entry() == node_id) {
       probe = {};
-      // While the peer takes nothing by its own trunk, repeats would only gather at an entry node.
+      // Keep avoiding relays while the direct trunk is stalled too: resent frames would only pile
+      // up at an entry node.
       if (link.IsStalled(now) && link.AvoidsRelays(now)) link.AvoidRelays(now);
       continue;
     }
@@ -77,7 +80,8 @@ void Mesh::WatchRelays(Instant now) {
   }
 }
 
-// In rounds, so that the copies of a record lie close together.
+// Takes one frame from each link per round, so that duplicates of a record lie close together and
+// compress well.
 void Mesh::FillTrunks() {
   const Instant now = clock_.Now();
   for (const auto& [trunk, links] : trunk_users_) {
@@ -95,7 +99,7 @@ void Mesh::FillTrunks() {
 void Mesh::OnTrunkFrame(const std::string& sender, peer::v1::TrunkFrame& frame) {
   const std::string addressee = std::exchange(*frame.mutable_node_id(), sender);
   if (addressee == membership_.options().node_id) return OnRelayed(frame);
-  // It waits for no slow addressee: the window of the sender's link bounds what gathers here.
+  // Relaying applies no backpressure: the window of the sender's link bounds the backlog here.
   for (const auto& connection : dialled_) {
     if (connection->Relay(addressee, frame)) return;
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What an entry of cluster.seeds stands for now.
+// The addresses that an entry of cluster.seeds currently resolves to.
 //
 // Threads: a value.
 #pragma once

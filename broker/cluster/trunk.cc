@@ -11,7 +11,8 @@ namespace belfry::cluster {
 rpc::ByteChain& Trunk::Lane::StartMessage(PeerStream /*stream*/, size_t bytes) {
   using Frame = peer::v1::TrunkFrame;
   constexpr uint32_t kFramesField = peer::v1::TrunkFrames::kFramesFieldNumber;
-  // A round has a frame of each node of the region, and each may have the largest record.
+  // Flush early: a round has a frame for each node of the region, and each frame may hold a record
+  // of the maximum size.
   constexpr size_t kPartBytesMax = 8 << 20;
   if (trunk_.plain_.size() > kPartBytesMax) trunk_.Flush(trunk_.flushed_at_);
   const size_t size = wire::BytesFieldSize(Frame::kNodeIdFieldNumber, addressee_.size()) +

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The stream by which this node's records enter another region. The links to all nodes of that
-// region put their frames on it in turns. It is one zstd stream, so the second and third copy of a
-// record are references to the first: that is how a message crosses once. The node at the other
-// end, the entry node, passes each frame on to its addressee.
+// The stream that carries this node's records into another region. The links to all nodes of that
+// region take turns writing their frames to it. A trunk is a single zstd stream, so duplicates of a
+// record compress to references, and each message crosses between the regions only once. The node
+// at the other end, the entry node, relays each frame to its addressee.
 //
 //     SendingLink b ─┐                                ┌─▶ b, the entry node
 //     SendingLink c ─┼─▶ Trunk ══ zstd ══▶ Calling ───┼─ Relay ─▶ c
 //     SendingLink d ─┘                                └─ Relay ─▶ d
 //
-// Sequences and acknowledgements stay between the two ends of each link, so a trunk may lose
-// frames. docs/internals/adr has the reasons.
+// Sequence numbers and acknowledgements are end to end on each link, so a trunk may lose frames.
+// ADR 0028 gives the reasons.
 //
-// Threads: Confined to the mesh. Ownership: by the dialled connection that it writes to.
+// Threads: Confined to the mesh. Ownership: owned by the dialled connection that it writes to.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ namespace belfry::cluster {
 
 class Trunk {
  public:
-  // One link's way onto the trunk.
+  // Writes one link's frames to the trunk.
   class Lane final : public PeerWriter {
    public:
     Lane(Trunk& trunk, std::string_view addressee, uint64_t connection_id)
@@ -42,13 +42,13 @@ class Trunk {
     const uint64_t connection_id_;
   };
 
-  // Both outlive it.
+  // `connection` and `sent` must outlive the trunk.
   Trunk(PeerConnection& connection, CompressedBytes& sent) : connection_(connection), sent_(sent) {}
 
   bool writable() const { return connection_.writable(PeerStream::kTrunk); }
   // Sends what the lanes have written.
   void Flush(Instant now);
-  // An idle trunk gives its memory back, at both ends.
+  // Ends the zstd stream of an idle trunk, which frees its memory at both ends.
   void Tick(Instant now);
 
  private:
