@@ -13,7 +13,7 @@ namespace belfry::cluster {
 namespace {
 
 constexpr int kZstdLevel = 1;
-// Larger than the largest payload by default, so that its next copy is a reference.
+// The window exceeds the default maximum payload, so a duplicate compresses to a reference.
 constexpr int kZstdWindowLog = 22;
 using ZstdPiece = std::array<char, 32 << 10>;
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// zstd between regions: a stream whose later parts refer to earlier ones, and single messages.
+// zstd compression between regions, for streams whose later parts refer to earlier ones, and for
+// single messages.
 //
-// Threads: Confined to the mesh. Fails: decompressing, by a status for which the connection is to
-// be closed; the result is bounded by kPeerFrameBytesMax.
+// Threads: Confined to the mesh. Fails: Read returns an error for malformed data, or if the result
+// exceeds kPeerFrameBytesMax. The caller must then close the connection.
 #pragma once
 
 #include <memory>
@@ -18,13 +19,14 @@ struct ZSTD_DCtx_s;
 
 namespace belfry::cluster {
 
-// A stream has a window of 4 MiB, and each end about 5 MB of memory, from its first part until End.
+// A stream has a 4 MiB window, and uses about 5 MB at each end from its first part until End.
 class ZstdWriter {
  public:
   ZstdWriter();
-  // Consumes `plain`. With the parts before, the result decompresses to all of it.
+  // Consumes `plain` and returns the next part. A reader that has the earlier parts can decompress
+  // all of `plain` from it.
   std::string Flush(rpc::ByteChain& plain);
-  // The last part; another stream may follow.
+  // Returns the stream's last part. The next Flush starts a new stream.
   std::string End();
   bool begun() const { return context_ != nullptr; }
 
@@ -41,7 +43,7 @@ class ZstdReader {
   std::unique_ptr<ZSTD_DCtx_s, size_t (*)(ZSTD_DCtx_s*)> context_;
 };
 
-// A whole stream in one part.
+// Compresses `plain` as a complete stream of one part.
 std::string ZstdOf(std::string_view plain);
 
 }  // namespace belfry::cluster
