@@ -53,7 +53,7 @@ void Ballots::Recover(const std::string& self, const Nodes& nodes, const Nodes& 
   same.insert(self);
   const auto has_reported = [&same](const std::string& id) { return same.contains(id); };
   if (std::ranges::all_of(nodes, has_reported) || Mutated(Mutant::kEmptyNodeCounts)) return Count();
-  // A new cluster, of which some node has never started.
+  // The cluster is new, and one of its nodes has never started.
   if (highest_seen_ == 0 && IsMajority(same, nodes) &&
       std::ranges::all_of(reachable, has_reported)) {
     vote_.counts = true;

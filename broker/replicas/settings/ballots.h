@@ -9,9 +9,10 @@
 //                 ── ballot, its settings ───────▶ stores them; Confirms: no higher promise
 //     Round::done: the change has succeeded
 //
-// Any two majorities share a node. That node has either stored the earlier change, so that the
-// later one builds on it, or promised the later ballot, so that the earlier change is not
-// confirmed. A node that has lost its file would break this, so it does not count at first.
+// Any two majorities share a node. The shared node has either stored the earlier change, so that
+// the later change builds on it, or promised the later ballot, so that the earlier change is not
+// confirmed. A node that has lost its file would break this rule, so a node that starts without a
+// file does not count towards majorities until it has recovered.
 //
 // The caller stores vote() before it sends an answer, and merges settings only as a whole.
 // tests/sim/settings/ballots_test.cc explores all states of small clusters.
@@ -30,8 +31,8 @@ namespace belfry::replicas {
 class Ballots {
  public:
   using Nodes = std::vector<std::string>;
-  // Ballots are multiples of this. The versions in between are for the further writes of a change,
-  // and for unconfirmed changes.
+  // Ballots are multiples of kStep. The versions in between are left for the second write of a
+  // change, and for unconfirmed changes.
   static constexpr uint64_t kStep = 1'000'000;
 
   static bool IsMajority(const std::set<std::string>& some, const Nodes& nodes);
@@ -39,8 +40,9 @@ class Ballots {
   // ---- on a storage node
 
   struct Vote {
-    // The highest ballot promised. 1: none, but the node has heard from all storage nodes.
+    // The highest ballot promised. 1 means no promise yet, but the node has recovered.
     uint64_t promise = 0;
+    // Whether the node counts towards majorities: it has lost no promise or confirmation.
     bool counts = false;
 
     auto operator<=>(const Vote&) const = default;
@@ -49,36 +51,45 @@ class Ballots {
   explicit Ballots(Vote stored) : vote_(stored) {}
   const Vote& vote() const { return vote_; }
 
+  // Promises the ballot if this node counts, has the coordinator's settings, and has promised only
+  // lower ballots. Returns whether it promised.
   bool Promise(uint64_t ballot, bool has_same_settings);
-  // Of a write that this node has stored.
+  // Whether this node confirms a write that it has stored: it counts, and has promised no higher
+  // ballot.
   bool Confirms(uint64_t ballot) const;
 
-  // The node has forgotten nothing: it has a backup, or its cluster has had no ballots yet.
+  // Lets the node count at once. Call it only if the node can have forgotten nothing: it was
+  // restored from a backup, or its cluster has had no ballots yet.
   void Count();
-  // A majority has confirmed a write of the ballot, and this node has stored it.
+  // Call when a majority has confirmed a write of the ballot and this node has stored it. A
+  // recovering node counts from then on, if this process was asked to promise that ballot.
   void OnSucceeded(uint64_t ballot);
-  // The promise to report to a node that recovers. It includes this node's own ballots, which
-  // others may have promised before this node has.
+  // The promise to report to a recovering node. It covers this node's own ballots, which other
+  // nodes may have promised before this node has.
   uint64_t reported_promise() const { return std::max(vote_.promise, highest_seen_); }
-  // What another storage node has answered, since this process started.
+  // Records another storage node's answer to this process, for Recover.
   void OnReport(const std::string& node_id, bool has_same_settings, uint64_t promise);
-  // The node counts once the reports show that it has all that it may have lost.
+  // Lets the node count once every storage node has reported the same settings. In a cluster
+  // without any promise, a majority that includes all reachable storage nodes suffices.
   void Recover(const std::string& self, const Nodes& nodes, const Nodes& reachable);
 
   // ---- on the coordinator
 
-  // Another node has answered with this promise.
+  // Records another node's promise, so that the next ballot exceeds it.
   void OnPromiseSeen(uint64_t promise);
-  // The next ballot. `version`: the highest of this node's settings.
+  // Returns the next ballot. `version` is the highest version in this node's settings.
   uint64_t Begin(int64_t wall_unix_us, uint64_t version);
-  // The version of a change without a majority. It loses to every confirmed change that it missed.
+  // Returns the version for a change made without a majority. Such a change loses to every
+  // confirmed change that it missed.
   static uint64_t Unconfirmed(int64_t wall_unix_us, uint64_t version);
 
-  // One ballot. A change of the storage nodes has two writes: the unchanged nodes, which replace
-  // any interrupted change of them, and then the new ones.
+  // The coordinator's tally for one ballot. A change of the storage nodes takes two writes. The
+  // first repeats the current nodes, which supersedes any interrupted membership change; the second
+  // has the new nodes.
   class Round {
    public:
-    // `next` differs from `nodes` by at most one node.
+    // `nodes` and `next` are the storage nodes before and after the change. They differ by at most
+    // one node.
     Round(uint64_t ballot, Nodes nodes, Nodes next);
     uint64_t ballot() const { return ballot_; }
     const Nodes& nodes() const { return nodes_; }
@@ -87,16 +98,16 @@ class Ballots {
     void OnPromise(const std::string& node_id) { promised_.insert(node_id); }
     bool promised() const { return IsMajority(promised_, nodes_); }
 
-    // After promised(), or after confirmed() of the write before. The coordinator writes only if
-    // its settings are still those that were promised or confirmed.
+    // Starts a write, after promised() or once the previous write is confirmed(). The coordinator
+    // writes only if its settings are still the ones that were promised or confirmed.
     void BeginWrite();
     uint64_t version() const { return ballot_ + writes_ - 1; }
-    // False: the write repeats the unchanged nodes.
+    // Returns false for the first write of a membership change, which repeats the current nodes.
     bool writes_change() const;
     void OnConfirmed(const std::string& node_id, uint64_t version);
     bool HasConfirmed(const std::string& node_id) const { return confirmed_.contains(node_id); }
     bool confirmed() const;
-    // A majority has confirmed any write: see OnSucceeded.
+    // Whether a majority has confirmed any write of this ballot; see OnSucceeded.
     bool succeeded() const { return writes_ > 1 || confirmed(); }
     bool done() const { return writes_change() && confirmed(); }
 
@@ -115,10 +126,11 @@ class Ballots {
 
  private:
   Vote vote_;
-  // The last ballot for which this process was asked, so its round began after any loss.
+  // The last ballot that this process was asked to promise while it did not count. The round of
+  // that ballot began after any loss of the file.
   uint64_t asked_ = 0;
   uint64_t highest_seen_ = 0;
-  // The nodes that have reported the same settings as this one had then.
+  // The nodes whose report matched this node's settings at the time.
   std::set<std::string> same_;
 };
 

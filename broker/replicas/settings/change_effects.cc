@@ -79,12 +79,12 @@ PlaceSet TightenedPlaces(const store::TopicRules& before, const peer::v1::LookSe
   if (what.has_change()) {
     replicas = store::TightenedReplicas(before, *next, *ChangeIn(what));
   } else if (ChangesReplay(before, what)) {
-    // [[topics]] name all fields, which is consent to lower limits.
+    // [[topics]] tables set every field, which counts as consent to lower limits.
     replicas = before.ReplicasWithin({FilterKind::kWildcard, ">"});
   }
   PlaceSet places;
   for (const uint64_t count : replicas) {
-    // Such shards have never begun.
+    // Shards with more replicas than there are storage nodes were never created.
     if (count > storage_nodes && !what.has_change()) continue;
     if (what.has_change() && !what.change().wildcard()) {
       places.set(ShardMap::PlaceOf(what.change().topic(), count));

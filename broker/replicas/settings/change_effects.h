@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a change of the shared settings does, which decides whose answers it needs.
+// Works out what a change of the shared settings does to logs. The effects decide which nodes must
+// answer before the change is made.
 //
 // Threads: functions without state.
 #pragma once
@@ -22,25 +23,26 @@ inline FilterView TopicsOf(const v1::SetTopicRequest& request) {
   return request.wildcard() ? RuleFilter::Of(request.topic()).widest()
                             : FilterView{FilterKind::kLiteral, request.topic()};
 }
-// The rules with the change in them.
+// Returns `rules` with the change applied.
 StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
                                     const peer::v1::LookSettings& what);
 
-// Whether the change moves logs to or from groups of nodes, or needs groups that there may not be.
+// Whether the change moves logs to or from shards, or needs shards that may not exist yet.
 bool MovesLogs(const SettingsExchange& settings, const store::TopicRules& before,
                const peer::v1::LookSettings& what);
-// Whether it says how many copies topics have, or where they are kept.
+// Whether the request can affect replication or placement: it sets `replicas` or `replay`, or is a
+// reset.
 bool SaysCopies(const v1::SetTopicRequest& request);
-// Whether it makes or ends logs, so that a node which does not know of it loses messages.
+// Whether the change creates or removes logs, so that a node that misses it would lose messages.
 bool ChangesReplay(const store::TopicRules& before, const peer::v1::LookSettings& what);
 bool ChangesReplay(const std::vector<store::FilterSettings>& before,
                    const std::vector<store::FilterSettings>& next);
-// An operator's command that names retention limits and nothing else.
+// Whether the request is an operator's command that sets only retention limits.
 bool IsOnlyRetention(const v1::SetTopicRequest& request);
 
-// By ShardMap::PlaceOf.
+// Indexed by ShardMap::PlaceOf.
 using PlaceSet = std::bitset<ShardMap::kPlaces + 1>;
-// The places in whose logs the change may delete something without consent.
+// Returns the places (shards and homes) in whose logs the change may delete data without consent.
 PlaceSet TightenedPlaces(const store::TopicRules& before, const peer::v1::LookSettings& what,
                          size_t storage_nodes);
 

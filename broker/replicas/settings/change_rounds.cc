@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The part of SettingsChanges that talks to other nodes: the questions, the write, the
-// confirmations, and the wait until all nodes have the change.
+// The part of SettingsChanges that talks to other nodes: the checks, the write, the confirmations,
+// and the wait until all nodes have the change.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -18,17 +18,17 @@ namespace {
 
 using Way = SettingChange::Way;
 
-// So long a change asks again for answers that are missing, as during an election.
+// How long a change retries for missing answers, for example during an election.
 constexpr Duration kAnswersPatience = std::chrono::seconds(3);
 constexpr Duration kRetryAfter = std::chrono::milliseconds(100);
-// So long a change that was made waits for a majority, and then for the others to have it.
+// How long a written change waits for a majority, and then again for the other nodes to apply it.
 constexpr Duration kSpreadPatience = std::chrono::seconds(5);
-// The same with logs that have to move.
+// How long a written change waits for logs to move.
 constexpr Duration kMovedPatience = std::chrono::minutes(1);
 
 constexpr std::string_view kDeletes = "this deletes ";
 
-// Of a refusal by TopicCatalog, what would go.
+// Extracts the description of the lost messages from a refusal by TopicCatalog.
 std::string LossOf(const Status& status) {
   std::string text = MessageOf(status);
   text.resize(std::min(text.rfind("; "), text.size()));
@@ -47,7 +47,7 @@ bool IsIn(const std::vector<std::string>& nodes, const std::string& node_id) {
 
 }  // namespace
 
-// ---- what all nodes say
+// ---- asking the nodes
 
 std::vector<std::string> SettingsChanges::NodesToAsk(const SettingChange& change) const {
   std::vector<std::string> nodes = nodes_.present();
@@ -59,7 +59,7 @@ std::vector<std::string> SettingsChanges::NodesToAsk(const SettingChange& change
 }
 
 void SettingsChanges::Ask(const Pointer& change, State state) {
-  // The digest first: the rules change before it does.
+  // Read the digest first, because the rules change before it does.
   const SettingsExchange::Versions own = settings_.versions();
   const auto rules = node_.topics.rules();
   const bool is_outdated = change->kind == Kind::kTopic
@@ -117,7 +117,7 @@ void SettingsChanges::OnAnswer(const Pointer& change, const std::string& node_id
   Status status = answer != nullptr ? cluster::StatusOf(*answer)
                   : prepares        ? Unavailable(silent)
                                     : FailedPrecondition(silent);
-  // It has not heard of a setting that is to be reset.
+  // The peer has not heard of the setting that is being reset.
   if (status.code() == StatusCode::kNotFound && node_id != node_.node_id) status = {};
   if (!prepares && change->way == Way::kBallot && !TakeVote(*change, node_id, answer)) status = {};
   if (!prepares && answer != nullptr && node_id == change->command.origin) {
@@ -183,7 +183,7 @@ std::string SettingsChanges::Lacking(const SettingChange& change) const {
     std::string owner = "a shard has no leader";
     if (ShardMap::IsHome(place)) {
       const std::string home = ShardMap(settings_.homes()).OwnerOf(place);
-      // Before it was removed, the last log had left it.
+      // A home is removed only after its last log has moved away.
       if (!IsIn(storage, home)) continue;
       owner = fmt::format("node {} cannot check its topics", home);
     }
@@ -221,7 +221,7 @@ void SettingsChanges::Retry(const Pointer& change, const std::string& why) {
 
 void SettingsChanges::OnPrepared(const Pointer& change) {
   if (!change->answers.refusal.ok()) return Finish(change, change->answers.refusal);
-  // It is asked again with the next tick.
+  // The nodes are asked again on the next tick.
   if (change->answers.unfinished) return;
   if (change->state == State::kCopying) {
     change->state = State::kHolding;
@@ -240,7 +240,7 @@ void SettingsChanges::OnVerdict(const Pointer& change) {
   if (change->kind == Kind::kNodes && refusal.code() == StatusCode::kUnavailable) {
     Release(*change);
     change->state = State::kWaiting;
-    // Others have their turn before this one asks again.
+    // Other changes get their turn before this one retries.
     std::erase(changes_, change);
     changes_.push_back(change);
     return Wait(change, refusal);
@@ -276,7 +276,7 @@ bool SettingsChanges::Overtake(const SettingChange& change) {
     const bool same_topics =
         then.topic() == change.topic.topic() && then.wildcard() == change.topic.wildcard();
     if (earlier->kind != Kind::kTopic || !is_open || !same_topics) continue;
-    // Retention can change beside it.
+    // An earlier change of retention alone is not superseded, except by a reset.
     if (change.topic.reset() || SaysCopies(then)) overtaken.push_back(earlier);
   }
   for (const Pointer& earlier : overtaken) {
@@ -315,11 +315,11 @@ void SettingsChanges::Release(const SettingChange& change) {
   for (const std::string& node_id : NodesToAsk(change)) {
     mesh_->Look(node_id, question, [](const peer::v1::LookAnswer*) {});
   }
-  // Whatever this node answers, it does not hold the logs any more.
+  // Whatever Prepare returns, the logs are no longer paused on this node.
   (void)voter_.Prepare(what);
 }
 
-// ---- it is made
+// ---- writing and confirming
 
 void SettingsChanges::Make(const Pointer& change) {
   if (change->kind != Kind::kFile && !nodes_.coordinates()) return Forward(change);
@@ -432,14 +432,15 @@ void SettingsChanges::OnConfirmation(const Pointer& change, const std::string& n
   if (answer->vote().promise() > round.ballot()) change->outbid.insert(node_id);
   if (!round.confirmed()) return;
   if (!round.done()) return Write(change);
-  // Once more, with the lists of the majority: nodes that did not count do so from now on.
+  // Send once more, with the majority's merged lease lists, so that recovering nodes start to
+  // count.
   if (change->merges_leases) Replicate(change);
   if (change->state != State::kReplicating) return;
   BeginSpread(change);
   node_.post([this] { Run(); });
 }
 
-// ---- all nodes take it over
+// ---- spreading to all nodes
 
 void SettingsChanges::BeginSpread(const Pointer& change) {
   change->state = State::kSpreading;
@@ -458,7 +459,7 @@ std::vector<std::string> SettingsChanges::Unreached(const SettingChange& change)
   if (change.changes_replay && settings_.local().replay_spread() < change.replay_version) {
     const std::vector<std::string> awaited = leases_.Awaited();
     nodes.insert(awaited.begin(), awaited.end());
-    // The next tick finds out.
+    // Leases records the completed spread on the next tick.
     if (awaited.empty()) nodes.insert(node_.node_id);
   }
   return {nodes.begin(), nodes.end()};

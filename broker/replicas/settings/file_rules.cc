@@ -14,11 +14,11 @@
 namespace belfry::replicas {
 namespace {
 
-// Before [[topics]] that were refused are tried again.
+// The delay before refused [[topics]] tables are retried.
 constexpr Duration kTryAgain = std::chrono::seconds(5);
-// The same if nodes were not ready to vote.
+// The shorter delay if nodes were not ready to vote.
 constexpr Duration kTryAgainSoon = std::chrono::milliseconds(100);
-// So long a node that starts waits for them.
+// How long a starting node waits for the tables to take effect.
 constexpr Duration kPatience = std::chrono::seconds(2);
 
 }  // namespace
@@ -52,7 +52,7 @@ std::vector<std::string> FileRules::Missing() const {
 }
 
 bool FileRules::due() const {
-  // With older settings this node would undo what others have by now.
+  // A node with stale settings would undo changes that other nodes already have.
   return agreed_since_ && node_.clock.Now() >= again_at_ &&
          nodes_.file_coordinator() == node_.node_id && settings_.Others(/*ahead=*/true).empty();
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// [[topics]] of the nodes' files. They come into force when all nodes have the same ones in their
-// files: the coordinator makes that change, as any other (settings_changes.h).
+// Decides when the [[topics]] tables of the configuration files take effect: once all nodes have
+// the same tables. The coordinator then applies them like any other change (settings_changes.h).
 //
 // Threads: Confined to reactor 0.
 #pragma once
@@ -22,29 +22,30 @@ class FileRules {
       : settings_(settings), nodes_(nodes), node_(settings.options()) {}
 
   void Tick();
-  // The file has others since a reload.
+  // Forgets the last refusal, so that the reloaded tables are tried at once.
   void OnReload();
-  // This node is to put them in force now.
+  // Whether this node should start the change that applies the tables now.
   bool due() const;
-  // What has come of that.
+  // Records the result of that change, and when to retry it.
   void OnMade(const Status& status);
 
-  // A node that starts waits for them.
+  // Whether the tables are about to take effect. A starting node waits for them meanwhile.
   bool soon() const;
-  // Why they are not in force; empty: they are.
+  // Explains why this node's tables are not in effect. Empty if they are.
   std::string problem() const;
 
  private:
+  // Whether all nodes have the same tables in their files, and the tables are not in effect yet.
   bool AllAgree() const;
-  // The nodes whose files are needed, and which cannot be asked.
+  // Returns the unreachable nodes whose files must agree.
   std::vector<std::string> Missing() const;
 
   const SettingsExchange& settings_;
   const Participants& nodes_;
   const SettingsExchange::Options& node_;
-  // Since when all nodes have the same, and these are not in force.
+  // When AllAgree became true.
   std::optional<Instant> agreed_since_{};
-  // Why they were refused, and when they are tried again.
+  // Why the last attempt failed, and when to retry.
   std::string refusal_;
   Instant again_at_{};
 };

@@ -15,7 +15,7 @@ namespace {
 
 using Nodes = std::vector<std::string>;
 
-// Each list that a connected node has.
+// Returns the distinct lists of homes that connected nodes announce.
 std::set<Nodes> ListsOf(const cluster::Membership& membership) {
   std::set<Nodes> lists;
   for (const auto& [node_id, member] : membership.members()) {
@@ -66,7 +66,7 @@ Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::Seed
       const bool is_there =
           node_id == self || (member != membership.members().end() && member->second.connected() &&
                               !member->second.left && member->second.service.settings() != 0);
-      // It has just connected, and says next what it is.
+      // The node has just connected, and is about to announce its state.
       const bool is_new = node_id != self && member != membership.members().end() &&
                           member->second.connected() && member->second.service.version() == 0;
       found.soon = found.soon || is_new;
@@ -98,10 +98,10 @@ Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::Seed
     }
     return found;
   }
-  // Its cluster exists, and a node that is away may have the settings.
+  // A node that lost its settings has a cluster already, and an unavailable node may have them.
   const bool may_be_founded = lost && (!missing.empty() || seeds.size() == 1);
   if (membership.service().has_logs() && !may_be_founded) {
-    // Others may just be about to say that they are of a cluster.
+    // Peers may be about to announce that they belong to a cluster.
     if (mesh.ready()) found.nodes = {self};
     found.soon = true;
     found.missing = "a response from the other nodes";
@@ -161,7 +161,8 @@ Status Founding::FoundWith(std::set<std::string> homes) {
         "cluster; fix the links (see belfry cluster), or remove lost nodes from cluster.seeds",
         node_.node_id));
   }
-  // The seeds are founders as well. One name may stand for nodes that are to keep nothing.
+  // The seed nodes become storage nodes too, unless there is only one seed: its name may also
+  // resolve to nodes that should store nothing.
   if (seeds_.size() > 1) homes.insert(founders_.there.begin(), founders_.there.end());
   for (const std::string& node_id : homes) {
     const auto member = mesh_->membership().members().find(node_id);

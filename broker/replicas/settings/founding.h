@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Decides which nodes keep the topics of a new cluster, if cluster.nodes does not name them: those
-// in cluster.seeds. All of them have to be there at the same time, with the same seeds. The first
-// of them by name then writes the decision into the shared settings, which the others take over.
+// Bootstraps a new cluster: chooses its first storage nodes if cluster.nodes does not name them.
+// They are the nodes in cluster.seeds, which must all be up at the same time with the same seeds.
+// The first of them by name writes the decision into the shared settings, and the others adopt it.
 //
-// A node that has stored topics already begins the cluster alone. A single address does not say who
-// else there is: an operator founds such a cluster (belfry cluster add).
+// A node that already stores topics bootstraps alone. A single seed address does not identify the
+// other nodes, so an operator bootstraps such a cluster (belfry cluster add).
 //
 // Threads: Confined to reactor 0.
 #pragma once
@@ -21,25 +21,26 @@
 
 namespace belfry::replicas {
 
-// Of cluster.seeds, in any order. 0: there are none.
+// Returns a digest of cluster.seeds that ignores their order, or 0 if there are no seeds.
 uint64_t DigestOfSeeds(std::vector<std::string> seeds);
 
+// The nodes that would bootstrap the cluster, or what prevents the bootstrap.
 struct Founders {
-  // By name. None: some are missing.
+  // The first storage nodes, sorted. Empty while any is missing.
   std::vector<std::string> nodes{};
-  // What the cluster waits for, for people.
+  // What the bootstrap waits for, as text for operators.
   std::string missing{};
-  // That is about to come.
+  // Whether the wait is expected to end shortly.
   bool soon = false;
-  // Those of cluster.seeds that are there.
+  // The seed nodes that are up.
   std::vector<std::string> there{};
 };
-// `lost`: see SettingsExchange::lost.
+// `lost` is SettingsExchange::lost.
 Founders FindFounders(const cluster::Mesh& mesh, const std::vector<cluster::SeedAddresses>& seeds,
                       bool lost = false);
 
-// What other nodes have decided already, and an undecided one takes over: the nodes that keep their
-// topics. None: nobody has, or they are of different clusters and none of those has this node.
+// Returns the homes that connected nodes have already chosen, for an undecided node to adopt. Empty
+// if no node has any, or if the nodes belong to several clusters and none of those lists this node.
 std::vector<std::string> HomesOfOthers(const cluster::Membership& membership);
 
 class Founding {
@@ -47,19 +48,19 @@ class Founding {
   explicit Founding(SettingsExchange& settings) : settings_(settings), node_(settings.options()) {}
 
   void Join(const cluster::Mesh& mesh) { mesh_ = &mesh; }
-  // What cluster.seeds stand for.
+  // Sets the resolved addresses of cluster.seeds.
   void SetSeeds(std::vector<cluster::SeedAddresses> seeds) { seeds_ = std::move(seeds); }
-  // Founds the cluster if all founders are there, this node is the first of them, and there is a
-  // topic to keep.
+  // Bootstraps the cluster if all seed nodes are up, this node is the first by name, and there is a
+  // topic to store.
   void Tick();
 
   bool done() const { return !settings_.homes().empty(); }
   const Founders& founders() const { return founders_; }
-  // All founders are there, and no other node may know more.
+  // Whether all bootstrap nodes are up, and no peer may have newer settings.
   bool possible() const;
   void Found() { Found(founders_.nodes); }
-  // By an operator, who names the first nodes. UNAVAILABLE: other nodes have founded the cluster,
-  // are about to, or may have.
+  // Bootstraps with the nodes that an operator names. Returns UNAVAILABLE if other nodes have
+  // bootstrapped the cluster, are about to, or may have.
   Status FoundWith(std::set<std::string> homes);
 
  private:
@@ -70,7 +71,7 @@ class Founding {
   const cluster::Mesh* mesh_ = nullptr;
   std::vector<cluster::SeedAddresses> seeds_;
   Founders founders_;
-  // The decision is on its way to the disk.
+  // Whether the decision is being written to disk.
   bool deciding_ = false;
 };
 

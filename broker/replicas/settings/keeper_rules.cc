@@ -17,7 +17,7 @@ bool Has(const std::vector<std::string>& nodes, const std::string& node_id) {
   return std::find(nodes.begin(), nodes.end(), node_id) != nodes.end();
 }
 
-// How many copies topics get for which nobody has said a number.
+// Returns the rules with `copies` as the default replication factor.
 Rules WithCopies(uint64_t copies, const SettingsExchange& settings, const FileRules& files) {
   if (copies != 1 && copies != 3 && copies != 5) {
     return InvalidArgument(fmt::format("the replication factor must be 1, 3 or 5, not {}", copies));
@@ -25,7 +25,8 @@ Rules WithCopies(uint64_t copies, const SettingsExchange& settings, const FileRu
   if (Status enough = EnoughNodes(copies, settings.nodes().size()); !enough.ok()) return enough;
   if (settings.forming()) return FailedPrecondition(files.problem());
   if (settings.copies() == copies) return std::optional<peer::v1::SharedRules>();
-  // Those of the files hold, or will when all nodes have the same.
+  // If the file's [[topics]] are in effect, they get the new default now; otherwise they get it
+  // once all nodes have the same tables.
   peer::v1::SharedRules next =
       SharedRulesOf(settings.file_holds() ? settings.FileWith(copies) : settings.rules());
   next.set_copies(static_cast<uint32_t>(copies));
@@ -71,7 +72,7 @@ std::map<std::string, std::string> ZonesOf(const std::vector<std::string>& keepe
       service = &member->second.service;
     }
     if (service == nullptr) {
-      // It may be of an older release.
+      // The node may run an older release.
       if (recorded.empty()) return {};
       if (recorded.contains(node_id)) zones[node_id] = recorded.at(node_id);
     } else if (!service->knows_zones()) {
@@ -116,7 +117,7 @@ Rules RulesAfter(const v1::ChangeNodesRequest& request, const SettingsExchange& 
     node.set_node_id(node_id);
     node.set_zone(zone);
   }
-  // The copies may wait for the very node that is added.
+  // A forming cluster may be waiting for the very node that is being added.
   next.set_awaits_copies(settings.awaits_copies());
   return std::optional(next);
 }

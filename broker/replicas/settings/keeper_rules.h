@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What `belfry cluster add`, `remove` and `copies` make of the rules that all nodes share, or why
-// they cannot.
+// Computes the shared rules that result from `belfry cluster add`, `remove` and `replicas`, or the
+// reason to refuse the command.
 //
-// Threads: that of the mesh.
+// Threads: Confined to reactor 0.
 #pragma once
 
 #include <map>
@@ -23,13 +23,15 @@ namespace belfry::replicas {
 // The nodes that the request adds.
 std::set<std::string> AddedBy(const v1::ChangeNodesRequest& request);
 
-// The zones by which these nodes are to keep copies: those that they announce, and for a node that
-// is away the one that it had. None at all while one of them is of a release without zones.
+// Returns the zones by which replicas are placed on `keepers`: the zone that each node announces,
+// or the recorded zone of a node that has announced nothing. Empty while any of the nodes runs, or
+// may run, a release without zones.
 std::map<std::string, std::string> ZonesOf(const std::vector<std::string>& keepers,
                                            const SettingsExchange& settings,
                                            const cluster::Membership& membership);
 
-// None: it is so already.
+// Returns the rules after the request, or nullopt if it changes nothing. With ballots, one call
+// adds at most one node.
 StatusOr<std::optional<peer::v1::SharedRules>> RulesAfter(const v1::ChangeNodesRequest& request,
                                                           const SettingsExchange& settings,
                                                           const Participants& nodes,

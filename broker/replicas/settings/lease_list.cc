@@ -7,8 +7,8 @@
 namespace belfry::replicas {
 namespace {
 
-// An ended entry stays, so that it ends the same entry on a storage node that was away. Without it,
-// changes of replay wait for that entry to expire.
+// An ended entry is kept so that it also ends the entry on a storage node that was unavailable.
+// Otherwise changes of replay would wait for that node's entry to expire.
 constexpr Duration kEndedFor = std::chrono::hours(24);
 constexpr size_t kEndedMax = 1024;
 
@@ -104,7 +104,7 @@ peer::v1::LeaseList LeaseList::ToSend(Instant now, bool only_ended) const {
   const peer::v1::LeaseList all = ToStore();
   for (const peer::v1::LeaseHolder& holder : all.holders()) {
     const Entry& entry = entries_.at({holder.node_id(), holder.incarnation()});
-    // Rounded down, so that an entry does not live on by going from node to node.
+    // Round down, so that passing an entry from node to node cannot keep it alive.
     const auto seconds = std::chrono::floor<std::chrono::seconds>(entry.until - now).count() - 1;
     if (seconds <= 0 || (only_ended && entry.holds())) continue;
     peer::v1::LeaseHolder& sent = *list.add_holders() = holder;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The processes that may hold a lease (leases.h), and those that have lately given theirs up. Lists
-// are merged in any order, with the same result.
+// Lists the processes that may hold a lease (leases.h), and the processes that recently gave theirs
+// up. Merging lists in any order gives the same result.
 //
 // Threads: a value. No I/O.
 #pragma once
@@ -20,31 +20,34 @@ namespace belfry::replicas {
 
 class LeaseList {
  public:
-  // After a holder's last request. Longer than any lease.
+  // How long a holder stays listed after its last request. Longer than any lease.
   static constexpr Duration kListedFor = std::chrono::hours(1);
 
-  // The holder asks for a lease, so earlier processes of its node have ended. False: this renewal
-  // has ended, too.
+  // Lists a process that requests a lease, and ends the entries of its node's other processes.
+  // Returns false if the requested renewal has already ended.
   bool Add(const peer::v1::LeaseHolder& holder, Instant now);
-  // The process has given up its leases up to this renewal.
+  // Records that the process has given up its leases up to `renewal`.
   void End(const std::string& node_id, uint64_t incarnation, uint32_t renewal, Instant now);
-  // Of all listed processes of the node.
+  // Ends the leases of all listed processes of the node.
   void Remove(const std::string& node_id, Instant now);
-  // Entries without `seconds`, as from the disk, begin their time again.
+  // Merges another list. Entries without `seconds`, such as those read from disk, restart their
+  // expiry time.
   void Merge(const peer::v1::LeaseList& others, Instant now);
   void Expire(Instant now);
 
-  // The nodes of which a process may hold a lease.
+  // Returns the nodes that have a process that may hold a lease.
   std::set<std::string> holders() const;
   peer::v1::LeaseList ToSend(Instant now, bool only_ended = false) const;
   peer::v1::LeaseList ToStore() const;
 
-  // Rises whenever ToStore changes.
+  // Increases whenever the result of ToStore changes.
   uint64_t generation() const { return generation_; }
-  // The generation from which on the holder's entry is as it is now.
+  // Returns the generation in which the holder's entry last changed, or a future generation if the
+  // holder is not listed.
   uint64_t GenerationOf(const peer::v1::LeaseHolder& holder) const;
 
  private:
+  // A node ID and an incarnation.
   using Key = std::pair<std::string, uint64_t>;
   struct Entry {
     uint32_t renewal = 0;
@@ -55,7 +58,8 @@ class LeaseList {
     bool holds() const { return renewal > ended; }
   };
 
-  // `time`: for which the entry stays; none: as long as a new one.
+  // Raises the entry's counters to at least these values, and keeps the entry for `time`. Zero
+  // means the full time of a new entry.
   const Entry& Raise(const Key& key, uint32_t renewal, uint32_t ended, Instant now,
                      Duration time = {});
 

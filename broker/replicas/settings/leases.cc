@@ -24,7 +24,7 @@ constexpr Duration kAskUrgently = std::chrono::milliseconds(500);
 constexpr Duration kLongLease = std::chrono::minutes(50);
 constexpr Duration kShortLease = std::chrono::seconds(10);
 static_assert(kLongLease < LeaseList::kListedFor);
-// So long a node that starts waits for its first lease.
+// How long a starting node waits for its first lease.
 constexpr Duration kFirstLeasePatience = std::chrono::seconds(2);
 
 }  // namespace
@@ -70,7 +70,7 @@ void Leases::Leave() {
 void Leases::Tick() {
   const Instant now = node_.clock.Now();
   if (settings_.homes().empty()) {
-    // Its publishers do not notice the moment at which the cluster is founded.
+    // Hold a short lease in advance, so that publishers do not notice the bootstrap.
     if (serves_) Extend(Now() + kShortLease);
     return;
   }
@@ -146,7 +146,7 @@ void Leases::Ask() {
   });
   for (const std::string& node_id : nodes_.present_storage()) {
     if (!nodes_.members().at(node_id).service.ballots()) continue;
-    // A node may have said goodbye to this one while it reached no storage node.
+    // Pass on ended leases: their holder may have left while it could reach no storage node.
     what.clear_leases();
     if (!settings_.stores() && told_[node_id] != generation) {
       *what.mutable_leases() = settings_.local().With([this](const State& state) {
@@ -252,7 +252,7 @@ std::vector<std::string> Leases::Awaited() const {
   return {awaited.begin(), awaited.end()};
 }
 
-// ---- for people
+// ---- status for operators
 
 bool Leases::soon() const {
   if (informed() || nodes_.present_storage().empty()) return false;

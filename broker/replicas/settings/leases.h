@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Whether this node is informed: whether no topic can have got replay without it knowing. Only then
-// does it acknowledge a message that it does not store (core::Node::informed_until).
+// Decides whether this node is "informed": certain that no topic has become a replay topic without
+// its knowledge. Only an informed node acknowledges a message that it does not store
+// (core::Node::informed_until). These leases belong to nodes, and are unrelated to clients' leases.
 //
-// A storage node that counts is informed, because a change of replay waits for it. Any other node
-// needs a lease. The storage nodes list those that ask for one, and the change waits for them, too.
+// A storage node that counts (ballots.h) is informed, because a change of replay waits for it. Any
+// other node needs a lease. The storage nodes list every node that requests one, and a change of
+// replay waits for the listed nodes, too.
 //
 //     each node, every 3 s ── digest ─▶ storage node: lists it durably; grants if digests are equal
 //     granted by a majority: 50 minutes; by one: 10 s. The list keeps the node for an hour.
 //
-// Storage nodes ask each other as well. From the answers they merge their lists, recover their
-// votes (Ballots::Recover), and learn when a change of replay has reached everybody.
+// Storage nodes also send the requests to each other. They use the answers to merge their lists,
+// recover their votes (Ballots::Recover), and learn when a change of replay has reached all nodes.
 //
 // Threads: Confined to reactor 0. Ownership: what it is given outlives it.
 #pragma once
@@ -38,28 +40,28 @@ class Leases {
   void Join(cluster::Mesh& mesh);
   void Tick();
   void FillService(peer::v1::Service& service) const { service.set_lease_ended(ended_); }
-  // This node serves clients from now on.
+  // Call when the node starts to serve clients.
   void OnReady() { serves_ = true; }
-  // This node stops, and changes need not wait for it.
+  // Gives up the lease at shutdown, so that changes need not wait for this node.
   void Leave();
 
-  // Another node asks for a lease.
+  // Handles a peer's request for a lease.
   void Answer(const peer::v1::LookSettings& question,
               const std::function<void(peer::v1::LookAnswer)>& reply);
-  // An operator has removed the node. If it is away, nobody waits for it any more.
+  // Stops waiting for a node that an operator has removed. Does nothing if the node is connected.
   void Remove(const std::string& node_id);
 
-  // On a storage node: the nodes that the latest change of replay has yet to reach.
+  // Returns the nodes that the latest change of replay has yet to reach. Call it on a storage node.
   std::vector<std::string> Awaited() const;
-  // This node is not informed, but about to be. A node that starts waits for that.
+  // Whether this node is about to become informed. A starting node waits meanwhile.
   bool soon() const;
-  // Why this node is not informed; empty: it is.
+  // Explains why this node is not informed. Empty if it is.
   std::string problem() const;
 
  private:
-  // The requests of one moment.
+  // One round of requests to all reachable storage nodes.
   struct Round {
-    // By Clock::SinceBoot.
+    // When the requests were sent, by Clock::SinceBoot. The lease counts from this time.
     Duration sent{};
     uint32_t renewal = 0;
     std::vector<std::string> storage{};
@@ -71,14 +73,18 @@ class Leases {
   Duration Now() const { return node_.clock.SinceBoot(); }
   void Extend(Duration until);
   void End();
+  // Copies the lease state to core::Node.
   void Publish();
+  // Ends the listed leases that their holders have announced as given up.
   void NoteGoodbyes();
   void Ask();
   void OnAnswer(Round& round, const std::string& node_id, const peer::v1::SettingsVote& vote);
   void Recover();
-  // Whatever could make the next request succeed after the last one has failed.
+  // Returns the state that decides whether a request is granted. When it changes, an urgent request
+  // is repeated at once.
   std::vector<uint64_t> Situation() const;
-  // Notes who has the latest change of replay, and when all have it. Returns this node's digest.
+  // Tracks which nodes have the latest change of replay, and advances replay_spread once all have
+  // it. Returns this node's digest.
   uint64_t WatchSpread();
 
   SettingsExchange& settings_;
@@ -87,17 +93,18 @@ class Leases {
   cluster::Mesh* mesh_ = nullptr;
   bool serves_ = false;
   bool leaving_ = false;
-  // See peer::v1::LeaseHolder. The current renewal is the next one.
+  // The last renewal that has ended (see peer::v1::LeaseHolder). The current renewal is ended_ + 1.
   uint32_t ended_ = 0;
   Duration leased_until_{};
-  // Since when this node has been without a lease although it reaches a storage node.
+  // Since when this node has had no lease although it can reach a storage node.
   std::optional<Instant> asking_since_{};
   Instant asked_at_{};
+  // Situation() at the last request.
   std::vector<uint64_t> asked_in_{};
-  // By storage node: the generation of this node's list whose goodbyes that node has.
+  // The generation of this node's list whose ended entries each storage node has received.
   std::map<std::string, uint64_t> told_;
-  // Of the change of replay with this version: the nodes that have announced it, and the storage
-  // nodes that have sent their list since they stored it.
+  // The version of the latest change of replay, the nodes that have announced that change, and the
+  // storage nodes that have sent their list since they stored it.
   uint64_t watched_ = 0;
   std::set<std::string> reached_;
   std::set<std::string> reported_;

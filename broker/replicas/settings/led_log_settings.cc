@@ -23,7 +23,7 @@ std::vector<std::string> LedLogSettings::Conform(store::TopicStore& logs,
   const uint64_t kept = logs.Kept(kVersionName);
   const bool was_behind = std::exchange(is_behind_, rules->version() < kept);
   if (is_behind_ && !core::Mutated(core::Mutant::kStaleLeaderConforms)) return {};
-  // Also if no log changes, because new logs get these settings.
+  // Record the version even if no log changes, because new logs get these settings.
   if (rules->version() > kept) logs.KeepSoon(kVersionName, rules->version());
   std::vector<std::string> unserved;
   const auto conform = [&](const store::TopicScope& some, bool ends) {

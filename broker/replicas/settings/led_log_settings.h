@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Gives the logs of one shard the settings of the node that leads it. The shard's store keeps the
-// highest version of the settings that any leader has had, so that a leader with older settings
-// leaves the logs alone until it has caught up.
+// Applies the leader's settings to the logs of one shard. The shard's store records the highest
+// settings version that any leader has had, so that a leader with stale settings leaves the logs
+// alone until it has caught up.
 //
 // Threads: Thread-safe; does not wait for the disk.
 #pragma once
@@ -19,14 +19,15 @@ namespace belfry::replicas {
 
 class LedLogSettings {
  public:
-  // `may_end`: the settings of `scope` have changed just now, and a log goes if its topic is no
-  // longer on disk. Returns the topics of such logs that stay.
+  // Applies the current settings to the logs in `scope`. A log whose topic is no longer persistent
+  // is deleted if `may_end`, which means that the settings have only just changed. Otherwise it is
+  // kept. Returns the topics of the logs that were kept this way.
   std::vector<std::string> Conform(store::TopicStore& logs, const store::TopicCatalog& topics,
                                    const store::TopicScope& scope, bool may_end);
 
  private:
   Mutex mutex_;
-  // The logs were left alone the last time.
+  // Whether the last call skipped the logs because this node's settings were stale.
   bool is_behind_ BELFRY_GUARDED_BY(mutex_) = false;
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a node stores beside the shared settings, in the same file: peer::v1::LocalSettings. It is
-// changed in memory first. A caller that must not answer before it is on the disk waits for
-// SettingsExchange::Save.
+// The per-node state that is stored in the same file as the shared settings, but not shared:
+// peer::v1::LocalSettings, which describes the fields. It changes in memory first. A caller that
+// must not answer before the state is on disk calls SettingsExchange::Save.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -45,13 +45,15 @@ class LocalSettings {
   }
 
   void Load(const peer::v1::LocalSettings& stored, Instant now);
-  // Calls `write` with what is to be stored, without a lock. It returns whether it has succeeded.
+  // Calls `write` with the state to store, without holding the lock. `write` returns whether it
+  // succeeded.
   void Save(const std::function<bool(const peer::v1::LocalSettings&)>& write);
   bool is_saved() const;
+  // Whether the file has the holder's current entry, and says that this node counts.
   bool IsSaved(const peer::v1::LeaseHolder& holder) const;
 
  private:
-  // What is stored of a state; of the list its generation.
+  // A summary of a State, to detect unsaved changes. The generation stands for the lease list.
   struct Mark {
     Ballots::Vote vote{};
     bool met = false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What shared settings need of this node's logs, which may have to move before a setting holds.
+// The interface through which the shared settings reach this node's logs, which may have to move
+// before a change takes effect.
 //
 // Threads: Confined to reactor 0, unless said otherwise.
 #pragma once
@@ -21,18 +22,20 @@ class MovableLogs {
   virtual ~MovableLogs() = default;
   // Visits the stores of the shards that this node leads. Thread-safe.
   virtual void ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const = 0;
-  // The places of which this node has all logs, as peer::v1::SettingsVote::shards. Thread-safe.
+  // Returns the places of which this node has all logs, as a mask like
+  // peer::v1::SettingsVote::shards. Thread-safe.
   virtual uint64_t Served() const = 0;
-  // `done` gets those of these shards whose majority confirms that this node leads them.
+  // Calls `done` with the subset of `shards` in which a quorum confirms this node's leadership.
   virtual void ConfirmLed(uint64_t shards, std::function<void(uint64_t shards)> done) = 0;
-  // They get the settings that hold now. Thread-safe.
+  // Applies the current settings to the logs in `scope`. Thread-safe.
   virtual void Conform(const store::TopicScope& scope) = 0;
-  // Whether these nodes may keep copies from now on. UNAVAILABLE: not yet.
+  // Checks that `keepers` may become the storage nodes. Returns UNAVAILABLE if they may not yet.
   virtual Status MayMove(const std::vector<std::string>& keepers) const = 0;
-  // No log is on its way to where the settings want it.
+  // Whether every log has arrived where the settings place it.
   virtual bool settled() const = 0;
-  // Does what can be done before these settings hold (ReplicaHost::Prepare). UNAVAILABLE: not done
-  // yet.
+  // Creates the shards and copies the logs that `next` needs, before it takes effect. `hold` also
+  // pauses publishes to the affected shards. Returns UNAVAILABLE until the work is done. See
+  // ReplicaHost::Prepare.
   virtual Status Prepare(const store::TopicRules& next, bool hold) = 0;
 };
 

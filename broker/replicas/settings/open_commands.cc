@@ -7,7 +7,8 @@
 namespace belfry::replicas {
 namespace {
 
-// Shorter than the silence after which another node coordinates.
+// A gap between ticks that counts as a pause. Shorter than the time after which another node takes
+// over as coordinator.
 constexpr Duration kPause = std::chrono::milliseconds(1500);
 constexpr Duration kBacklogRead = std::chrono::seconds(1);
 

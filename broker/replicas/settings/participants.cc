@@ -49,7 +49,7 @@ std::vector<std::string> Participants::missing(Needs needs) const {
 bool Participants::lacks_ballots() const {
   return std::ranges::any_of(members(), [this](const auto& entry) {
     const cluster::Member& node = entry.second;
-    // Of a node of another cluster only the homes are known.
+    // A node of another cluster shows only its homes.
     const bool is_stranger = node.service.settings() == 0 && !node.service.homes().empty();
     if (node.service.ballots() || node.service.version() == 0 || is_stranger) return false;
     // A storage node that has stopped for its upgrade cannot vote meanwhile.
@@ -69,10 +69,10 @@ bool Participants::HasMajority(const std::vector<std::string>& nodes, bool count
 std::string Participants::coordinator() const {
   const std::vector<std::string> storage = settings_.nodes();
   const bool by_ballots = !storage.empty() && !lacks_ballots();
-  // The least is the coordinator.
+  // The node with the lowest rank coordinates.
   std::optional<std::tuple<bool, bool, std::string>> first;
   const auto consider = [&](const std::string& node_id, const peer::v1::Service& node) {
-    // One that joins may not get further.
+    // A node that is still joining may never finish.
     const bool serves = node.clients() || node.drained();
     if (by_ballots ? std::ranges::count(storage, node_id) == 0 : !serves) return;
     const std::tuple rank(by_ballots && !node.counts(), !serves, node_id);
@@ -80,7 +80,7 @@ std::string Participants::coordinator() const {
   };
   consider(self_, mesh_->membership().service());
   for (const auto& [node_id, member] : members()) {
-    // An older release has its settings for itself.
+    // A node of an older release does not share its settings.
     if (IsPresent(member) && member.service.settings() != 0) consider(node_id, member.service);
   }
   return first ? std::get<std::string>(*first) : self_;
@@ -88,7 +88,7 @@ std::string Participants::coordinator() const {
 
 std::string Participants::file_coordinator() const {
   if (!lacks_ballots()) return coordinator();
-  // Older releases expect that of the first node by name.
+  // Older releases expect the first node by name to apply the tables.
   const auto first =
       std::ranges::find_if(members(), [](const auto& one) { return !one.second.left; });
   return first == members().end() ? self_ : std::min(self_, first->first);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which nodes take part in a change of settings, and which of them coordinates it: the first
-// reachable storage node by name, or else this node. Two coordinators at once are safe (ballots.h),
-// but get in each other's way.
+// Decides which nodes take part in a change of settings, and which one coordinates it. The
+// coordinator is the first reachable storage node by name, preferring nodes that count (ballots.h)
+// and then nodes that serve clients; if there is none, it is this node. Two coordinators at once
+// are safe, but can outbid each other.
 //
 // Threads: Confined to reactor 0.
 #pragma once
@@ -25,33 +26,35 @@ class Participants {
   void Join(const cluster::Mesh& mesh) { mesh_ = &mesh; }
 
   const auto& members() const { return mesh_->membership().members(); }
-  // The others that can be asked.
+  // Returns the other nodes that are reachable.
   std::vector<std::string> present() const;
-  // Those of them that are storage nodes.
+  // Returns the other storage nodes that are reachable.
   std::vector<std::string> present_storage() const;
-  // Whom a change needs.
+  // The nodes that a change needs, besides the storage nodes that have not shut down.
   struct Needs {
-    // Storage nodes that have stopped as planned.
+    // Storage nodes that have shut down cleanly.
     bool stopped_storage = false;
-    // Edge nodes: the members that have not stopped as planned, and all that may hold a lease.
+    // All members that have not shut down cleanly, including edge nodes (which store no topics).
     bool members = true;
+    // All nodes that may hold a lease.
     bool lease_holders = false;
   };
-  // The others that it needs, and that cannot be asked.
+  // Returns the needed nodes that are unreachable.
   std::vector<std::string> missing(Needs needs) const;
-  // Some node is of a release without ballots, so changes are made as in that release.
+  // Whether some node runs a release without ballots. Changes are then made as in that release.
   bool lacks_ballots() const;
-  // Whether the reachable storage nodes are a majority; `counting`: those that count.
+  // Whether a majority of `nodes` is reachable. With `counting`, only nodes that count (ballots.h)
+  // are included.
   bool HasMajority(const std::vector<std::string>& nodes, bool counting) const;
   bool IsPresent(const cluster::Member& member) const;
-  // The node that makes changes.
   std::string coordinator() const;
   bool coordinates() const { return coordinator() == self_; }
-  // The node that puts the [[topics]] of the files in force.
+  // Returns the node that applies the [[topics]] of the configuration files.
   std::string file_coordinator() const;
-  // The first connected node that does not have this; empty: all do.
+  // Returns the first connected node for which `has` is false. Empty if there is none.
   std::string FirstWithout(const std::function<bool(const peer::v1::Service&)>& has) const;
-  // Such a node can keep topics. UNAVAILABLE: it may still come.
+  // Returns UNAVAILABLE unless the node is reachable and shares settings, as a new storage node
+  // must.
   Status MustBePresent(const std::string& node_id) const;
   bool IsKnown(const std::string& node_id) const {
     return node_id == self_ || members().contains(node_id) || lease_holders().contains(node_id);

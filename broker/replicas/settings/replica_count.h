@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How many replicas a topic has, as far as this node knows. A node's settings say 1 until they are
-// told otherwise, so that number alone never allows a log on a single disk.
+// A topic's replication factor, as far as this node knows. A node's settings say 1 until the
+// cluster's settings arrive, so the number alone never justifies a single-replica log.
 //
 // Threads: values.
 #pragma once
@@ -12,16 +12,17 @@ namespace belfry::replicas {
 
 struct ReplicaCount {
   enum class State : uint8_t {
-    // The cluster has recorded it.
+    // The cluster has recorded the count.
     kDecided,
-    // The cluster is forming, and records it when all of its nodes have been there.
+    // The cluster is forming, and records the count once all of its nodes have joined.
     kExpected,
-    // The cluster has not been founded, or this node has lost its record.
+    // The cluster is not bootstrapped, this node has lost its settings file, or a storage node that
+    // has not started yet may hold a backup of the topic.
     kUnknown,
   };
 
   State state = State::kUnknown;
-  // Without a meaning while the state is kUnknown.
+  // Meaningless while the state is kUnknown.
   uint64_t count = 0;
 
   static ReplicaCount Decided(uint64_t count) { return {State::kDecided, count}; }

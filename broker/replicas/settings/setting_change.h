@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One change of the settings that nodes share, on the node that makes it.
+// The state of one change of the shared settings, on the node that coordinates or forwards it.
 //
 //     kWaiting ─▶ kAsking ─────────────────────────────────────▶ kMaking ─▶ kReplicating
 //        │           └▶ kReady ─▶ kCopying ─▶ kHolding ─▶ kConfirming ┘          │
 //        │              (if it moves logs)                                       ▼
 //        └▶ kForwarded ─────────────────────────────────────────────────▶ kSpreading ─▶ kDone
 //
-// The last question before kMaking carries the ballot (ballots.h).
+// The last request before kMaking carries the ballot (ballots.h).
 //
 // Threads: Confined to reactor 0.
 #pragma once
@@ -37,20 +37,20 @@ namespace belfry::replicas {
 struct SettingChange {
   enum class Kind : uint8_t {
     kTopic,  // belfry topic set
-    kNodes,  // belfry cluster add, remove, copies
+    kNodes,  // belfry cluster add, remove, replicas
     kFile,   // [[topics]] that all nodes have in their files
   };
   enum class State : uint8_t {
-    kWaiting,      // for other changes, or until all nodes are there and up to date
-    kForwarded,    // to the node that makes changes
-    kAsking,       // all nodes whether their logs allow it
-    kReady,        // nodes still copy logs for an earlier change
-    kCopying,      // nodes copy what is large, while the topics are in use
-    kHolding,      // groups take no more messages, and finish what they have begun
-    kConfirming,   // as kAsking, while nodes hold
-    kMaking,       // it is written to disk here
+    kWaiting,      // waits for other changes, or until the nodes are up and current
+    kForwarded,    // waits for the coordinator's answer
+    kAsking,       // asks all nodes whether their logs allow the change
+    kReady,        // waits while nodes copy logs for an earlier change
+    kCopying,      // nodes copy the bulk of the logs while the topics are in use
+    kHolding,      // shards pause publishes, and finish the ones in flight
+    kConfirming,   // repeats kAsking while the shards are paused
+    kMaking,       // this node writes the change to disk
     kReplicating,  // a majority of the storage nodes stores and confirms it
-    kSpreading,    // the other nodes take it over, and logs move
+    kSpreading,    // the other nodes fetch the change, and logs move
     kDone,
   };
   using Answer = store::TopicRules::Answer;
@@ -59,94 +59,104 @@ struct SettingChange {
   bool Is(std::initializer_list<State> states) const {
     return std::find(states.begin(), states.end(), state) != states.end();
   }
-  // Nodes hold the logs that it moves.
+  // Whether publishes are paused on the logs that the change moves.
   bool holds() const {
     return Is({State::kHolding, State::kConfirming}) || (moves && state == State::kMaking);
   }
-  // Nodes are preparing for this change, and can do that only for one.
+  // Whether nodes are preparing for this change. They can prepare for only one at a time.
   bool occupies_nodes() const { return holds() || state == State::kCopying; }
-  // No other change may be made between the question and the change that follows from the answers.
+  // Whether the change is between its check and its confirmation. No other change may be made
+  // meanwhile, because that would invalidate the answers.
   bool is_deciding() const {
     return Is({State::kAsking, State::kConfirming, State::kMaking, State::kReplicating});
   }
 
-  // An operator decides what comes next; an application that declares its topics tries again.
+  // Returns the error for a change that cannot be made now: UNAVAILABLE if the caller retries by
+  // itself (an application that declares topics, or FileRules), FAILED_PRECONDITION for an
+  // operator.
   Status NotNow(const std::string& why) const {
     const bool is_repeated = topic.protect_messages() || kind == Kind::kFile;
     return is_repeated ? Unavailable(why) : FailedPrecondition(why);
   }
 
   Kind kind;
-  // What a user asked for, by its kind.
+  // The request: `topic` for kTopic, `nodes` for kNodes.
   v1::SetTopicRequest topic{};
   v1::ChangeNodesRequest nodes{};
   Done done;
-  // Until then it waits for what can still come.
+  // The deadline for waiting out temporary obstacles.
   Instant patient_until{};
-  // See OpenCommands. Without a node: the broker's own change, or one from an older release.
+  // See OpenCommands. The origin is empty for the broker's own changes, and for changes forwarded
+  // by an older release.
   OpenCommands::Id command{};
 
   State state = State::kWaiting;
-  // What follows from the request by the rules that hold.
+  // The change as it is sent to the nodes, and the rules in effect when they were last asked.
   peer::v1::LookSettings what{};
   std::shared_ptr<const store::TopicRules> based_on{};
-  // To other nodes, or to groups of nodes that there may not be yet.
+  // Whether the change moves logs to other nodes, or to shards that may not exist yet.
   bool moves = false;
-  // It is over when topics have moved, be it for an earlier change that said the same.
+  // Whether the change finishes only when logs have moved, even if an earlier, identical change
+  // started the move.
   bool awaits_moves = false;
-  // Every node has to take it over, or messages would bypass their log.
+  // Whether every node must apply the change, because messages would otherwise bypass their log.
   bool changes_replay = false;
-  // Edge nodes are neither asked nor awaited.
+  // Whether the change concerns the topics of consumer groups. Edge nodes, which store no topics,
+  // are then neither asked nor awaited.
   bool is_of_groups = false;
-  // Of the rules that `what` was worked out from.
+  // The version of the rules from which `what` was derived.
   uint64_t rules_version = 0;
 
+  // How the change gets its version.
   enum class Way : uint8_t {
     kBallot,
-    // Without a majority: only retention.
+    // No majority is available, so only retention may change.
     kUnconfirmed,
-    // Some node is of a release without ballots, so the wall clock gives the version.
+    // Some node runs a release without ballots, so the wall clock gives the version.
     kClock,
   };
   Way way = Way::kBallot;
-  // Of the coordinator's settings: when it asked, and after its last write.
+  // The digests of the coordinator's settings when it asked the nodes, and after its last write.
   uint64_t asked_digest = 0;
   uint64_t digest = 0;
   std::optional<Ballots::Round> round{};
   // The nodes that have yet to answer the request for their confirmation.
   std::set<std::string> confirming{};
-  // Those that have promised a higher ballot.
+  // The nodes that have promised a higher ballot.
   std::set<std::string> outbid{};
-  // The storage nodes merge their lists of leases, because one of them is new.
+  // Whether the storage nodes merge their lease lists, because the membership changes or one of
+  // them does not count yet.
   bool merges_leases = false;
-  // After answers that did not suffice: when it asks again, and when it gives up.
+  // When to retry after insufficient answers, and when to give up.
   Instant not_before{};
   std::optional<Instant> gives_up_at{};
 
-  // What nodes say to the question that they were asked last.
+  // The nodes' answers to the latest request.
   struct Answers {
+    // The number of answers still outstanding.
     size_t missing = 0;
-    // What messages would go.
+    // Descriptions of the messages that the change would delete.
     std::vector<std::string> losses{};
     Status refusal{};
+    // Whether some node is still preparing.
     bool unfinished = false;
     // The nodes that have answered with the coordinator's settings, and can write their file.
     std::set<std::string> current{};
-    // Why another one has not.
+    // Why some node is not in `current`.
     std::string lacking{};
     // The places whose owner or leader has yet to report that it loses nothing.
     PlaceSet unchecked{};
-    // The node that got the command still wants it.
+    // Whether the node that received the command has confirmed that it is still open.
     bool wanted = false;
   };
   Answers answers{};
 
   Answer result{};
   Instant spread_until{};
-  // Of the settings with the change; see SettingsExchange::Versions.
+  // The versions of the settings that include the change; see SettingsExchange::Versions.
   uint64_t version = 0;
   uint64_t replay_version = 0;
-  // Another node has made it.
+  // Whether another node, as the coordinator, has made the change.
   bool was_forwarded = false;
 };
 

@@ -18,11 +18,11 @@
 namespace belfry::replicas {
 namespace {
 
-// So long a change waits for logs that an earlier one moves.
+// How long a change waits for logs that an earlier change is moving.
 constexpr Duration kMovingPatience = std::chrono::minutes(1);
-// So long it waits for what this node lacks.
+// How long a topic change waits for other temporary obstacles.
 constexpr Duration kTopicPatience = std::chrono::seconds(3);
-// A change of nodes also waits until one that was added has its groups on the disk.
+// A membership change also waits until a newly added node has its shards on disk.
 constexpr Duration kNodesPatience = std::chrono::seconds(20);
 
 constexpr char kFounding[] = "the seed nodes to bootstrap the cluster";
@@ -215,7 +215,7 @@ void SettingsChanges::Answer(const peer::v1::LookSettings& question,
 
 void SettingsChanges::Add(SettingChange change) {
   changes_.push_back(std::make_shared<SettingChange>(std::move(change)));
-  // A copy: it may end at once.
+  // Step gets its own pointer, because the change may finish and leave changes_ at once.
   Step(Pointer(changes_.back()));
 }
 
@@ -269,7 +269,7 @@ bool SettingsChanges::AnyOther(const Pointer& change,
                      [&](const Pointer& other) { return other != change && is(*other); });
 }
 
-// ---- what it waits for
+// ---- before the nodes are asked
 
 void SettingsChanges::Begin(const Pointer& change) {
   if (stopped_) return Finish(change, Unavailable(kStopping));
@@ -298,7 +298,7 @@ void SettingsChanges::Begin(const Pointer& change) {
   if (!is_new.ok()) return Wait(change, is_new.status());
   if (!*is_new && change->changes_replay) return BeginSpread(change);
   if (!*is_new) {
-    // A minority knows neither whether the node stores topics now, nor who waits for it.
+    // A minority knows neither whether the node is a storage node now, nor which nodes wait for it.
     const Status found = change->nodes.has_remove() ? FindMajority(*change) : Status();
     return found.ok() ? Succeed(change) : Wait(change, found);
   }
@@ -323,12 +323,12 @@ StatusOr<bool> SettingsChanges::Plan(SettingChange& change) const {
   }
   const auto rules = node_.topics.rules();
   *change.what.mutable_change() = WithCopies(change.topic, *rules);
-  // Also nodes that are away: they take the setting over later.
+  // Unavailable nodes are included, because they fetch the setting later.
   change.what.set_partial(std::ranges::all_of(nodes_.members(), [](const auto& node) {
     return node.second.service.version() == 0 || node.second.service.partial_settings();
   }));
   change.is_of_groups = IsGroupTopic(change.topic.topic()) && !nodes_.lacks_ballots();
-  // An earlier command may have set the same, and then failed to reach some node.
+  // An earlier command may have made the same change, and then failed to reach some node.
   change.changes_replay = (change.topic.settings().has_replay() || change.topic.reset()) &&
                           settings_.ReplayIsSpreading(TopicsOf(change.topic));
   // The servers of an application often declare the same topics at the same time.
@@ -365,7 +365,7 @@ Status SettingsChanges::Found(const SettingChange& change) {
 }
 
 Status SettingsChanges::IsUpToDate() const {
-  // Before it has joined, it would lose the change to the settings of the cluster.
+  // A change made before the node has joined would be overwritten by the cluster's settings.
   if (!mesh_->ready() || settings_.rules_version() == 0) {
     return Unavailable(
         "this node has not joined its cluster yet; belfry wait shows what it is waiting for");
@@ -420,7 +420,7 @@ Status SettingsChanges::CheckReleases(const SettingChange& change, bool moves) c
         old));
   }
   if (change.topic.wildcard() && RuleFilter::Of(change.topic.topic()).has_globs()) {
-    // Also nodes that are away: they take the setting over later.
+    // Unavailable nodes are included, because they fetch the setting later.
     for (const auto& [node_id, member] : nodes_.members()) {
       if (member.service.version() == 0 || member.service.glob_rules()) continue;
       return FailedPrecondition(fmt::format(
@@ -473,7 +473,7 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
         missing.front()));
   }
   if (Status found = FindMajority(change); !found.ok()) return found;
-  // It waits for logs that an earlier change moves.
+  // The change may have to wait for logs that an earlier change is moving.
   if (moves && !change.moves && change.kind != Kind::kFile) {
     change.patient_until = node_.clock.Now() + kMovingPatience;
   }
@@ -500,7 +500,7 @@ Status SettingsChanges::FindMajority(SettingChange& change) const {
       (has_majority && nodes_.HasMajority(NodesAfter(change), false))) {
     return {};
   }
-  // Nodes that have just started count in a moment.
+  // Nodes that have just started will count towards the majority shortly.
   const bool may_come = change.kind != Kind::kTopic || nodes_.HasMajority(storage, false);
   const bool waits = may_come && node_.clock.Now() < change.patient_until;
   if (!waits && IsOnlyRetention(change.topic)) {
@@ -537,7 +537,7 @@ v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
     auto own = rules.OfFilter(request.topic());
     if (!own) own = rules.OfConfiguration(request.topic());
     if (own && own->replay == kind) return request;
-    // Its topics may have some by another filter.
+    // The filter's topics may already have a replication factor from another filter.
     const uint64_t copies = CopiesOf(rules, filter).value_or(0);
     if (kind == ReplayKind::kDisk && copies != 0) return with(copies);
   } else if (rules.ReplayOf(request.topic()) == kind) {
@@ -548,7 +548,7 @@ v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
 
 bool SettingsChanges::ComesBeforeCopies(const v1::SetTopicRequest& request) const {
   if (!settings_.forming() || request.reset()) return false;
-  // 0: the change is not possible.
+  // Returns 0 if the change is invalid.
   const auto copies_under = [&](const store::TopicRules& rules) -> uint64_t {
     const auto change = api::ChangeOf(WithCopies(request, rules));
     if (!change.ok()) return 0;
@@ -576,7 +576,7 @@ SettingChange::Answer SettingsChanges::ResultOf(const SettingChange& change) con
   return answer;
 }
 
-// ---- for people
+// ---- status for operators
 
 std::string SettingsChanges::waiting_for() const {
   const std::vector<std::string> ahead = settings_.Others(/*ahead=*/true);

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Changes of what is set for topics in a cluster, and of the nodes that keep copies. The
-// coordinator (participants.h) makes a change when the other nodes have said that their logs allow
-// it, and have copied the logs that it moves. A majority of the storage nodes confirms it, and the
-// exchange spreads it. setting_change.h draws the states of a change.
+// Changes a cluster's topic settings and storage nodes. The coordinator (participants.h) makes a
+// change once the other nodes have reported that their logs allow it, and have copied any logs that
+// it moves. A majority of the storage nodes confirms the change, and SettingsExchange spreads it.
+// setting_change.h draws the states of a change.
 //
 //     belfry topic set ─▶ Change ─▶ coordinator ─ may I? do you promise? ─▶ Voter of each node
 //                                    ├▶ SettingsExchange::Make
 //                                    └─ do you confirm? ──────────────────▶ Voter of storage nodes
 //
-// Lifecycle: Join, Tick and Stop, which do the same for the settings; Change until then. Threads:
-// Confined to reactor 0 but for Change and ChangeNodes. Ownership: what it is given outlives it.
+// Lifecycle: Join, then Tick and changes until Stop. Join, Tick and Stop also drive the
+// SettingsExchange. Threads: Confined to reactor 0, except for Change and ChangeNodes. Ownership:
+// what it is given outlives it.
 #pragma once
 
 #include <functional>
@@ -40,30 +41,31 @@ class SettingsChanges {
   void Join(cluster::Mesh& mesh);
   void Tick();
   void FillService(peer::v1::Service& service) const;
-  // This node serves clients from now on.
+  // Call when the node starts to serve clients.
   void OnReady();
-  // It has no clients any more, and is about to say goodbye.
+  // Gives up this node's lease. Call it when the node has no clients left and is about to leave.
   void Leave() { leases_.Leave(); }
   void SetSeeds(std::vector<cluster::SeedAddresses> seeds) { founding_.SetSeeds(std::move(seeds)); }
-  // What another node asks.
+  // Handles a peer's request: a forwarded change, a step of a change, a lease or a settings fetch.
   void Answer(const peer::v1::LookSettings& question,
               const std::function<void(peer::v1::LookAnswer)>& reply);
 
-  // As store::TopicCatalog::Change, for the whole cluster; it is done when all nodes that are there
-  // have it. Thread-safe.
+  // Like store::TopicCatalog::Change, but for the whole cluster. Calls `done` when all nodes that
+  // the change needs have applied it. Thread-safe.
   void Change(v1::SetTopicRequest request, Done done);
 
-  // The same for the nodes that keep copies. `done` gets them. Thread-safe.
+  // Changes the storage nodes or the default replication factor. `done` gets the resulting storage
+  // nodes. Thread-safe.
   using NodesDone = std::function<void(StatusOr<std::vector<std::string>>)>;
   void ChangeNodes(const v1::ChangeNodesRequest& request, const NodesDone& done);
 
-  // [[topics]] of the file, after a reload.
+  // Replaces the [[topics]] of the configuration file after a reload.
   void SetFile(std::vector<store::FilterSettings> file);
-  // What is under way ends with an error. Before the catalog goes.
+  // Makes pending changes fail at their next step. Call it before the catalog is destroyed.
   void Stop();
-  // What this node lacks before it serves clients, for people; empty: nothing.
+  // Describes what this node waits for before it serves clients. Empty if it is ready.
   std::string waiting_for() const;
-  // Why [[topics]] in this node's file are not in force; empty: they are.
+  // Explains why the [[topics]] in this node's file are not in effect. Empty if they are.
   std::string file_problem() const;
   std::string lease_problem() const { return leases_.problem(); }
 
@@ -72,72 +74,82 @@ class SettingsChanges {
   using State = SettingChange::State;
   using Pointer = std::shared_ptr<SettingChange>;
 
-  // `command`: of a forwarded change; otherwise this node opens one.
+  // `command` identifies a forwarded change. Without it, this node opens a new command.
   void AddTopicChange(const v1::SetTopicRequest& request, Done done,
                       const std::optional<OpenCommands::Id>& command);
   void AddNodesChange(const v1::ChangeNodesRequest& request, const NodesDone& done,
                       const std::optional<OpenCommands::Id>& command);
   void AddCommand(SettingChange change, const std::optional<OpenCommands::Id>& command);
-  // As Voter::Check. The answer also says whether this node has withdrawn the command.
+  // Calls Voter::Check, and adds to the answer whether this node has withdrawn the command.
   void Check(const peer::v1::LookSettings& what, const Voter::Reply& reply);
-  // The topics of groups and dead letters get the cluster's new number of copies, from the `next`
-  // of their filters on.
+  // Gives the consumer-group and dead-letter topics the cluster's new replication factor, one
+  // filter at a time. `next` is the index of the first filter left to change.
   void ReplicateOwnTopics(uint32_t copies, size_t next, const NodesDone& done);
-  // The coordinator records the zones of the nodes that keep copies, when they have changed.
+  // On the coordinator, records the zones of the storage nodes if they have changed.
   void AdoptZones();
   void Add(SettingChange change);
-  // Each change goes as far as it can.
+  // Advances each change as far as it can go.
   void Run();
   void Step(const Pointer& change);
   void Finish(const Pointer& change, StatusOr<SettingChange::Answer> result);
-  // It goes on with the next tick if `why` is UNAVAILABLE and it still has patience.
+  // Leaves the change for the next tick if `why` is UNAVAILABLE and patient_until has not passed.
+  // Otherwise fails the change.
   void Wait(const Pointer& change, const Status& why);
   bool AnyOther(const Pointer& change, const std::function<bool(const SettingChange&)>& is) const;
 
-  // kWaiting
+  // Handles the state kWaiting: forwards the change, or plans it and asks the nodes.
   void Begin(const Pointer& change);
-  // Whether this node knows the settings that the change is about. UNAVAILABLE: not yet.
+  // Returns UNAVAILABLE until this node has joined and has the cluster's latest settings.
   Status IsUpToDate() const;
-  // In a new cluster, decides first which nodes keep topics. UNAVAILABLE: that is under way.
+  // Bootstraps a new cluster before its first change. Returns UNAVAILABLE while the bootstrap is
+  // under way.
   Status Found(const SettingChange& change);
   void Forward(const Pointer& change);
-  // Works out `what`. False: it is so already.
+  // Derives `what` from the request. Returns false if there is nothing to change.
   StatusOr<bool> Plan(SettingChange& change) const;
-  // Whether all nodes that it needs can take part.
+  // Checks that all nodes that the change needs can take part, and records its effects in `change`.
   Status MayAsk(SettingChange& change) const;
+  // Fails if some node's release is too old for the change.
   Status CheckReleases(const SettingChange& change, bool moves) const;
-  // Chooses the way of the change.
+  // Sets `change.way`. Fails if the change needs a majority and none is reachable.
   Status FindMajority(SettingChange& change) const;
   // The storage nodes after the change.
   std::vector<std::string> NodesAfter(const SettingChange& change) const;
-  // If the change gives topics a log: with as many copies as is usual under these rules.
+  // Adds the default replication factor under `rules` to a request that enables replay without
+  // naming a factor.
   v1::SetTopicRequest WithCopies(v1::SetTopicRequest request, const store::TopicRules& rules) const;
-  // The change would fix its topics at the single copy that they have until the cluster is formed.
+  // Whether the change would pin its topics to the single replica that they have only until the
+  // cluster has formed.
   bool ComesBeforeCopies(const v1::SetTopicRequest& request) const;
-  // Topics wait for nodes that are away and may have their only messages. `so_far`: what has come
-  // of the change.
+  // Fails if a storage node is unavailable, because moving topics may have their only replica
+  // there. `so_far` opens the message, and says whether the setting was changed.
   Status AwaitsNodes(std::string_view so_far) const;
 
-  // The rest is in change_rounds.cc. Asks all nodes what the state of the change is about.
+  // The remaining methods, except ResultOf, are in change_rounds.cc.
+  //
+  // Enters `state`, and sends that state's request to this node and to NodesToAsk.
   void Ask(const Pointer& change, State state);
   std::vector<std::string> NodesToAsk(const SettingChange& change) const;
-  // `answer`: null if there is none.
+  // `answer` is null if the node did not respond.
   void OnAnswer(const Pointer& change, const std::string& node_id,
                 const peer::v1::LookAnswer* answer);
-  // Returns whether the node's verdict is about the settings that the change builds on.
+  // Tallies a node's vote. Returns whether its status must be heeded: the node has the settings
+  // that the change builds on, or is an edge node in a change of replay.
   bool TakeVote(SettingChange& change, const std::string& node_id,
                 const peer::v1::LookAnswer* answer);
   void OnPrepared(const Pointer& change);
   void OnVerdict(const Pointer& change);
-  // What the answers lack, for people; empty: nothing.
+  // Explains why the answers do not suffice. Empty if they do.
   std::string Lacking(const SettingChange& change) const;
-  // It begins again soon, or ends for this reason.
+  // Retries the change shortly, or fails it with `why` once its time is up.
   void Retry(const Pointer& change, const std::string& why);
-  // Ends earlier changes that say how many copies the same topics have. False: there are none.
+  // Fails the pending earlier changes of the same topics that this change supersedes (see
+  // SaysCopies). Returns whether there were any.
   bool Overtake(const SettingChange& change);
-  // Between questions: it can still be made here.
+  // Checks, between requests, that this node can still make the change. If not, forwards or fails
+  // the change and returns false.
   bool MayCopy(const Pointer& change);
-  // Nodes that hold logs for it go on at once.
+  // Resumes publishes on the logs that were paused for the change.
   void Release(const SettingChange& change);
 
   void Make(const Pointer& change);
@@ -148,9 +160,9 @@ class SettingsChanges {
                       const peer::v1::LookAnswer* answer);
   void BeginSpread(const Pointer& change);
   void FinishSpread(const Pointer& change);
-  // The nodes that have yet to take the change over.
+  // Returns the nodes that have yet to apply the change.
   std::vector<std::string> Unreached(const SettingChange& change) const;
-  // It has reached all nodes.
+  // Completes a change that has reached all nodes, or restarts it if it has more nodes to add.
   void Succeed(const Pointer& change);
   SettingChange::Answer ResultOf(const SettingChange& change) const;
 
@@ -166,7 +178,7 @@ class SettingsChanges {
   cluster::Mesh* mesh_ = nullptr;
   bool stopped_ = false;
   Instant zones_due_{};
-  // In the order in which they were asked for.
+  // Pending changes, oldest first.
   std::vector<Pointer> changes_;
 };
 

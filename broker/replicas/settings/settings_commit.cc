@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The part of SettingsExchange that runs on the catalog's thread: how other settings come to hold.
+// The part of SettingsExchange that checks, writes and applies settings, on the topic-changes
+// thread.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -29,7 +30,7 @@ bool SettingsExchange::StoresBy(const SharedSettings& settings) const {
 Status SettingsExchange::CheckLogs(const store::TopicRules& next, const Consent& consent) const {
   if (Status own = options_.topics.Check(next, consent); !own.ok()) return own;
   const auto before = options_.topics.rules();
-  // Logs move to where the settings want them; but not those that a node had before it joined.
+  // Logs move to where the settings place them, except logs that a node had before it joined.
   const bool joins = rules_version() == 0 && !lost_file_;
   std::string example;
   store::Losses losses;
@@ -105,8 +106,8 @@ StatusOr<bool> SettingsExchange::Merge(const std::string& node_id,
   if (Status owned = own.empty() ? CheckOwners(theirs) : Status(); !owned.ok()) {
     return refuse(MessageOf(owned));
   }
-  // What an operator has agreed to lose was not that of other topics. A node that joins has not
-  // been asked.
+  // An operator's consent to delete covers only the topics of that change. It does not cover a
+  // joining node, whose logs were never checked.
   Consent consent;
   const peer::v1::SharedSettings deletions = now.Deletions(others);
   if (now.rules_version() != 0 && !deletions.settings().empty()) {
@@ -130,7 +131,7 @@ StatusOr<bool> SettingsExchange::Merge(const std::string& node_id,
 Status SettingsExchange::Commit(const SharedSettings& next, const Consent& consent, Write write) {
   store::TopicRules rules = *options_.topics.rules();
   next.PutInto(rules);
-  // The backup's own node hands its logs to wherever the settings want them.
+  // The restored node hands its logs over to wherever the settings place them.
   const bool is_restore = !Current().rules() && next.begins_restored();
   if (Status allowed = is_restore ? Status() : CheckLogs(rules, consent); !allowed.ok()) {
     return allowed;
@@ -178,7 +179,7 @@ Status SettingsExchange::WriteRecord(const SharedSettings& settings) {
     written = stored_.Write(settings, &local);
     return written.ok();
   });
-  // The record is written, so this is no reason to refuse its settings. Save tries again.
+  // The settings are on disk, so a failure here must not refuse them. Save retries.
   if (written.ok() && !KeepsId()) {
     (void)store::ReplaceFile(config::KeptNodeIdPath(options_.data_dir), options_.node_id + "\n");
   }
@@ -191,7 +192,7 @@ Status SettingsExchange::Save() {
   if (!unsaved_ && local_.is_saved()) return {};
   Status written;
   if (unsaved_ && conformed_ != nullptr) {
-    // topic-settings may lack them, too.
+    // The topic-settings file may be out of date, too.
     const Status followed = options_.topics.Follow(
         *options_.topics.rules(), {},
         {.write = [&] { return WriteRecord(settings); }, .is_optional = true, .unsaved = &written});
@@ -211,9 +212,9 @@ void SettingsExchange::Apply(const SharedSettings& settings, const Status& writt
     MutexLock lock(mutex_);
     settings_ = settings;
   }
-  // Before logs can be made on the nodes that were just chosen.
+  // The counts must be current before logs are created on newly chosen nodes.
   TakeReplicaCounts();
-  // Before others hear that they hold here.
+  // The logs must have the settings before peers see the new digest.
   ConformLogs();
   TakeDigests();
   unsaved_ = !written.ok() || (IsRecord(settings) && !KeepsId());

@@ -19,20 +19,20 @@
 namespace belfry::replicas {
 namespace {
 
-// Between two questions, when the last one brought nothing.
+// The delay before the next request, if the last one failed.
 constexpr Duration kAskAgain = std::chrono::milliseconds(500);
 
 constexpr Duration kSaveAgain = std::chrono::seconds(1);
 
-// The node runs a release that does not share settings. A node that has announced nothing yet shows
-// no settings either, nor does one of another cluster.
+// Whether the node runs a release that does not share settings. A node that has announced nothing
+// yet also shows no settings, as does a node of another cluster.
 bool IsOlder(const cluster::Member& node) {
   const peer::v1::Service& service = node.service;
   return node.connected() && service.version() != 0 && service.settings() == 0 &&
          service.homes().empty();
 }
 
-// A store that is offline may have some.
+// An offline store may have logs, so it counts as having them.
 bool HasLogs(const store::TopicCatalog& topics) {
   bool any = topics.offline().has_value();
   if (topics.disk() != nullptr) topics.disk()->ForEach([&](const auto&...) { any = true; });
@@ -46,7 +46,7 @@ bool Exists(const std::string& path) {
 
 constexpr uint32_t kUsualCopies = 3;
 
-// Nodes that are further behind get all settings.
+// The number of earlier states kept for deltas. Nodes that are further behind get all settings.
 constexpr size_t kEarlierMax = 64;
 
 Status EnoughKeepers(const WantedCopies& wanted, const std::vector<std::string>& keepers) {
@@ -56,7 +56,7 @@ Status EnoughKeepers(const WantedCopies& wanted, const std::vector<std::string>&
   return {};
 }
 
-// Topics with a single copy need all homes.
+// Single-replica topics need every home to be a storage node.
 Status CheckHomes(const store::TopicRules& rules, const std::vector<std::string>& homes,
                   const std::vector<std::string>& keepers) {
   for (const std::string& first : homes) {
@@ -98,7 +98,7 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
   exchange->lost_file_ = !settings->rules() &&
                          (exchange->had_replicas_ || Exists(config::KeptNodeIdPath(node.data_dir)));
   if (local) exchange->local_.Load(*local, node.clock.Now());
-  // It comes from a release without ballots, with all that it has ever stored.
+  // A node upgraded from a release without ballots still has everything that it ever stored.
   const bool is_upgraded =
       !local && !exchange->lost_file_ && (settings->rules_version() != 0 || exchange->had_logs_);
   exchange->local_.With([&](LocalSettings::State& state) {
@@ -109,7 +109,7 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
   exchange->Begin(*settings);
   if (Status owned = exchange->CheckOwners(exchange->homes()); !owned.ok()) return owned;
   exchange->unsaved_ = exchange->Current() != *settings || !exchange->KeepsId();
-  // After an error the node says so as its problem, and tries again.
+  // If the save fails, the node reports it in problem() and retries.
   (void)exchange->Save();
   // The replicas are opened after this.
   exchange->conformed_ = nullptr;
@@ -180,7 +180,7 @@ bool SettingsExchange::AllHaveLost() const {
 }
 
 SharedSettings::FirstCopies SettingsExchange::FirstCopiesOf(size_t nodes) const {
-  // Topics with messages keep their number of copies until an operator changes it.
+  // Topics that have messages keep their replication factor until an operator changes it.
   if ((had_logs_ && !had_replicas_) || nodes < kUsualCopies) return {.usual = 1, .awaited = false};
   const uint64_t in_force = DigestOf(options_.topics.rules()->configuration());
   return {.usual = kUsualCopies, .awaited = DigestOf(FileWith(kUsualCopies)) != in_force};
@@ -224,7 +224,7 @@ std::vector<std::string> SettingsExchange::homes() const {
 
 Status SettingsExchange::CheckOwners(const std::vector<std::string>& homes) const {
   if (homes.empty() || options_.topics.disk() == nullptr) return {};
-  // The others fetch their logs from here.
+  // After a restore, the other nodes fetch their logs from this one.
   if (options_.topics.rules()->run_time().restored_by == options_.node_id) return {};
   const ShardMap owners(homes);
   size_t strangers = 0;
@@ -293,7 +293,7 @@ std::vector<store::FilterSettings> SettingsExchange::FileWithCopies(uint64_t usu
     if (rule.settings.replicas == 0) rule.settings.replicas = usual;
     any_copies = any_copies || rule.settings.replicas != 1;
   }
-  // They alone are no reason for groups of nodes, which need a disk.
+  // In-memory topics alone do not justify shards, which need a disk.
   for (store::FilterSettings& rule : file) {
     if (rule.settings.replicas == 0) rule.settings.replicas = any_copies ? usual : 1;
   }
@@ -352,14 +352,14 @@ uint64_t SettingsExchange::rules_version() const {
 std::vector<std::string> SettingsExchange::Others(bool ahead) const {
   const uint64_t own = digest_;
   const std::vector<std::string> decided = homes();
-  // It has to know all that it could join before it joins one.
+  // The node must see every cluster that it could join before it joins one.
   if (decided.empty() && !mesh_->membership().asked_all()) return {};
   const std::vector<std::string> cluster =
       decided.empty() ? HomesOfOthers(mesh_->membership()) : decided;
   std::vector<std::string> others;
   for (const auto& [node_id, member] : mesh_->membership().members()) {
     const uint64_t digest = member.service.settings();
-    // Also one that this node cannot ask yet.
+    // A node that is connected but cannot be asked yet is included.
     if (!member.connected() || member.left || digest == 0 || digest == own) continue;
     const auto& theirs = member.service.homes();
     const bool is_stranger = !theirs.empty() && !std::equal(theirs.begin(), theirs.end(),
@@ -419,7 +419,7 @@ void SettingsExchange::AskFor(const std::string& node_id) {
   mesh_->Look(node_id, std::move(question),
               [this, node_id, digest](const peer::v1::LookAnswer* answer) {
                 taking_ = false;
-                // It could not be asked yet.
+                // The peer could not be asked yet, so retry on the next tick.
                 if (answer == nullptr) ask_after_ = Instant();
                 if (answer != nullptr && !stopped_) Take(node_id, digest, answer->settings());
               });
@@ -433,7 +433,7 @@ void SettingsExchange::Take(const std::string& node_id, uint64_t digest,
     options_.post([this, digest, any, own = digest_.load()] {
       taking_ = false;
       if (!any.ok()) return;
-      // That node asks this one for what it lacks.
+      // A peer that is behind fetches what it lacks by itself.
       if (std::exchange(behind_of_, own) != own) behind_.clear();
       if (!*any) behind_.insert(digest);
       ask_after_ = options_.clock.Now();
@@ -446,7 +446,7 @@ void SettingsExchange::LearnFromOthers() {
   const uint64_t own = digest_;
   const std::vector<std::string> storage = nodes();
   if (storage.empty()) return;
-  // A cluster whose rules have changed takes no backup any more.
+  // A cluster whose rules have changed no longer accepts a backup.
   bool met = options_.nodes.empty() || rules_version() > 1;
   uint64_t spread = 0;
   auto together = std::ranges::count(storage, options_.node_id);
@@ -513,7 +513,7 @@ void SettingsExchange::TakeReplicaCounts() {
   }
   recorded_ = IsRecord(settings_);
   forming_ = when_formed_ != nullptr;
-  // Publishes that wait for copies may belong elsewhere now.
+  // Publishes that wait for replicas may belong elsewhere now.
   if (!decided_.exchange(recorded_ && met_ && !forming_)) options_.topics.RaiseVersion();
 }
 
@@ -570,7 +570,8 @@ void SettingsExchange::OnReady() {
 
 void SettingsExchange::Establish(SharedSettings& settings) const {
   settings.Establish();
-  // The cluster has let it in with these: they can be left out of its file from now on.
+  // The cluster admitted the node with this cluster.nodes, so its file may omit the key from now
+  // on.
   if (!options_.nodes.empty()) settings.SetHomes(options_.nodes);
 }
 
@@ -581,7 +582,7 @@ void SettingsExchange::Found(const std::vector<std::string>& homes,
                                  static_cast<uint64_t>(options_.clock.WallUnixMicros())};
   Edit(
       [homes, by, copies = FirstCopiesOf(homes.size())](SharedSettings& settings) {
-        // Another node may have done it meanwhile.
+        // Another node may have bootstrapped the cluster meanwhile.
         if (settings.homes().empty()) settings.Found(homes, copies, by);
       },
       Write::kRequired, std::move(done));

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What is set for topics, the same on all nodes of a cluster. A node takes it over when it sees
-// that others have other settings than it has, as does one that was away. Changes:
-// settings_changes.h.
+// Holds this node's shared settings and keeps them equal to the rest of the cluster's, by gossip.
+// Each node announces a digest, and a node that sees a different digest fetches and merges that
+// peer's settings, for example after it was unavailable. settings_changes.h makes the changes.
 //
 //     Make ──┐                                 ┌▶ TopicCatalog, logs
 //     Merge ─┴▶ SharedSettings, written first ─┴▶ Service.settings ─▶ other nodes
 //       ▲                                                                │
 //       └──────────────────── Tick: what are yours? ◀────────────────────┘
 //
-// Only Make creates versions, apart from founding or restoring a cluster.
+// Only Make creates versions, apart from the bootstrap or restore of a cluster.
 //
-// [[topics]] are such a setting, too: those that hold are kept here, beside those of the file.
+// The [[topics]] in effect are a shared setting, too. This class keeps them beside the tables of
+// this node's configuration file, which may differ.
 //
-// Lifecycle: Open, Join. Threads: Confined to reactor 0; what changes settings runs on the
-// catalog's thread. Ownership: what it is given outlives it. Errors: Open, if its file is damaged;
-// a node that cannot take a setting over tries again, and says so as its problem.
+// Lifecycle: Open, then Join. Threads: Confined to reactor 0; settings change on the catalog's
+// topic-changes thread. Ownership: what it is given outlives it. Errors: Open fails if the file is
+// damaged. A node that cannot apply a peer's settings retries, and reports why in problem().
 #pragma once
 
 #include <algorithm>
@@ -50,16 +51,16 @@ class SettingsExchange {
  public:
   struct Options {
     std::string node_id;
-    // It is noted in data_dir, for the next start (kept_node_id.h).
+    // Whether to record node_id in data_dir for the next start (kept_node_id.h).
     bool keep_id = true;
-    // cluster.nodes; none: the first nodes of the cluster decide (founding.h).
+    // cluster.nodes. If empty, the bootstrap chooses the storage nodes (founding.h).
     std::vector<std::string> nodes{};
     // DigestOfSeeds of cluster.seeds.
     uint64_t seeds = 0;
-    // [[topics]] of its file. With 0 for `replicas` a topic has as many copies as is usual.
+    // The [[topics]] of the configuration file. Zero `replicas` means the cluster's default.
     std::vector<store::FilterSettings> file;
     std::string data_dir;
-    // The logs that this node keeps alone, and the settings in force.
+    // The catalog, which has this node's single-replica logs and the settings in effect.
     store::TopicCatalog& topics;
     ServiceAnnouncer& announcer;
     const Clock& clock;
@@ -70,159 +71,170 @@ class SettingsExchange {
   static StatusOr<std::unique_ptr<SettingsExchange>> Open(Options options, MovableLogs& logs);
   const Options& options() const { return options_; }
   MovableLogs& logs() const { return logs_; }
-  // Its logs are not a part of a former cluster's, so no other node may share in them.
+  // Whether this node started with logs that are not its share of a former cluster's. Such a node
+  // must bootstrap as the only storage node.
   bool founds_alone() const { return had_logs_ && !(had_replicas_ && lost()); }
-  // This node was in a cluster, has lost the file with its settings, and has not got them back.
-  // Thread-safe.
+  // Whether this node was in a cluster, has lost its settings file, and has not fetched the
+  // settings again yet. Thread-safe.
   bool lost() const;
 
   void Join(cluster::Mesh& mesh) { mesh_ = &mesh; }
   void FillService(peer::v1::Service& service) const;
   void Tick();
-  // That keep topics with a single copy, by name. None: the cluster has not decided yet.
-  // Thread-safe.
+  // The nodes that store single-replica topics, sorted. Empty before the bootstrap. Thread-safe.
   std::vector<std::string> homes() const;
-  // It has: these do from now on. `done` on reactor 0.
+  // Records the bootstrap: `homes` store the single-replica topics. Calls `done` on reactor 0. If
+  // CheckOwners fails, sets problem() and never calls `done`.
   void Found(const std::vector<std::string>& homes, std::function<void(Status)> done);
-  // Whether the logs that this node keeps alone are to be here, if these are the homes.
+  // Fails if this node has single-replica logs that `homes` would assign to another node.
   Status CheckOwners(const std::vector<std::string>& homes) const;
-  // That keep topics with copies. Thread-safe.
+  // The storage nodes. Thread-safe.
   std::vector<std::string> nodes() const;
-  // Is one of them. Thread-safe.
+  // Whether this node is a storage node. Thread-safe.
   bool stores() const { return std::ranges::count(nodes(), options_.node_id) != 0; }
   // See SharedSettings::zones. Thread-safe.
   std::map<std::string, std::string> zones() const;
-  // None: they are still the homes. Thread-safe.
+  // Like nodes(), but empty while the storage nodes are still the homes. Thread-safe.
   std::vector<std::string> changed_nodes() const;
 
-  // How many copies are usual. Thread-safe.
+  // The default replication factor. Thread-safe.
   uint64_t copies() const;
   // See SharedSettings::awaits_copies.
   bool awaits_copies() const;
-  // What is set, for a node that asks. If this node has lately had settings with the digest
-  // `known`, then only the rules and what has changed since.
+  // Returns the settings for a peer that requests them. If this node recently had settings with the
+  // digest `known`, returns only the rules and what has changed since.
   peer::v1::SharedSettings all(uint64_t known = 0) const;
-  // Of the settings that are in force, and on the disk of a storage node. Thread-safe.
+  // Identifies the settings in effect. A storage node also has them on disk. Thread-safe.
   struct Versions {
     uint64_t digest = 0;
-    // As in SharedSettings.
+    // SharedSettings::version and replay_version.
     uint64_t highest = 0;
     uint64_t replay = 0;
   };
   Versions versions() const;
   uint64_t digest() const { return digest_; }
-  // This node has lately had settings with this digest, so it has all that they had. Thread-safe.
+  // Whether this node recently had settings with this digest, and so has all changes in them.
+  // Thread-safe.
   bool HasHad(uint64_t digest) const;
-  // A change of the replay of some of these topics has yet to reach every node. Thread-safe.
+  // Whether a change of replay for any of `topics` has yet to reach every node. Thread-safe.
   bool ReplayIsSpreading(FilterView topics) const;
   LocalSettings& local() const { return local_; }
-  // WantedBy. Thread-safe.
+  // Returns WantedBy(rules), from a cache. Thread-safe.
   WantedCopies Wanted(const store::TopicRules& rules) const { return *wanted_.Of(rules); }
 
-  // [[topics]] of the file, after a reload.
+  // Replaces the [[topics]] of the configuration file after a reload.
   void SetFile(std::vector<store::FilterSettings> file);
-  // The same with the usual number of copies where none is said, or with this one.
+  // Return the file's [[topics]] with each unset replication factor filled in: File uses the
+  // cluster's default, and FileWith uses `usual`.
   std::vector<store::FilterSettings> File() const;
   std::vector<store::FilterSettings> FileWith(uint64_t usual) const;
   uint64_t file_digest() const { return file_digest_; }
+  // Whether the file's [[topics]] are the ones in effect.
   bool file_holds() const { return file_digest_ == rules_digest_; }
-  // Those that hold. Thread-safe.
+  // The [[topics]] in effect. Thread-safe.
   std::vector<store::FilterSettings> rules() const;
   uint64_t rules_version() const;
-  // Of rules(). Thread-safe.
+  // The digest of rules(). Thread-safe.
   uint64_t rules_digest() const { return rules_digest_; }
 
-  // The cluster is new, and topics without a number of their own get the usual copies when all
-  // nodes have been there once. Until then no log of such a topic begins: it would be on one disk.
-  // Thread-safe.
+  // Whether the cluster is new and still waits for all its nodes to join once. Only then do topics
+  // without an explicit replication factor get the default. Until then their logs must not be
+  // created, because they would have a single replica. Thread-safe.
   bool forming() const { return forming_; }
-  // Of a topic with replay. Thread-safe.
+  // Returns the replication factor of a replay topic. Thread-safe.
   ReplicaCount ReplicasOf(std::string_view topic) const;
-  // ReplicasOf is what the settings in force say, for all topics. Thread-safe.
+  // Whether the replication factors in the current settings are decided for all topics.
+  // Thread-safe.
   bool decided() const { return decided_; }
-  // The rules by which topics have as many copies as they are to have.
+  // Returns the rules that will be in effect once the cluster has formed; afterwards, the current
+  // rules.
   std::shared_ptr<const store::TopicRules> RulesWhenFormed() const;
 
-  // All connected nodes that may have logs have the settings of this one, as of the last tick.
+  // Whether all connected nodes that may have logs had this node's settings at the last tick.
   // Thread-safe.
   bool agreed() const { return !saving_ && agreed_ == digest_ && !lost(); }
 
-  // This node serves clients from now on.
+  // Call when the node starts to serve clients. Establishes its settings as a cluster's if needed.
   void OnReady();
-  // Nothing is taken over any more. Before the catalog goes.
+  // Stops merging peers' settings. Call it before the catalog is destroyed.
   void Stop() { stopped_ = true; }
-  // Why settings do not hold here, or not yet; empty: they do.
+  // Explains why settings could not be applied or saved, or are missing. Empty if all is well.
   std::string problem() const;
-  // The last settings of another node could not be applied. Thread-safe.
+  // Whether this node failed to apply the settings that it last got from a peer. Thread-safe.
   bool refuses() const { return refuses_; }
-  // Why the storage nodes do not suffice for the settings in force; empty: they do. Thread-safe.
+  // Explains why the storage nodes do not suffice for the current settings. Empty if they do.
+  // Thread-safe.
   std::string lacking_nodes() const;
-  // Is a storage node, or still has logs as a former one.
+  // Whether `node` is a storage node, or a former one that may still have logs.
   bool MayHaveLogs(const cluster::Member& node) const;
-  // That node has others in its file than those that hold.
+  // Whether the [[topics]] in a peer's file differ from the ones in effect.
   bool DiffersInFile(const peer::v1::Service& service) const;
-  // Those that are connected and do not have the settings of this one; `ahead`: and may have later
-  // ones.
+  // Returns the connected nodes of this cluster whose settings differ from this node's. With
+  // `ahead`, returns only the nodes that may have newer settings.
   std::vector<std::string> Others(bool ahead) const;
 
-  // Whether `keepers` can keep all logs that the rules ask for.
+  // Checks that `keepers`, as the storage nodes, could store all logs that `rules` require.
   Status CheckKeepers(store::TopicRules rules, const std::vector<std::string>& keepers) const;
 
-  // The rest is for the catalog's thread (settings_commit.cc).
+  // The remaining public methods run on the topic-changes thread (settings_commit.cc).
   using Consent = store::TopicCatalog::Consent;
-  // Whether the logs of this node, and those that it leads, allow these rules.
+  // Checks that `next` deletes nothing without consent, in this node's own logs and in the shards
+  // that it leads.
   Status CheckLogs(const store::TopicRules& next, const Consent& consent) const;
-  // Makes a change of a topic, or of the rules. Without `what`, it repeats the rules.
+  // Writes and applies a change of a topic or of the rules. If `what` is null, rewrites the current
+  // rules under a new version.
   Status Make(const peer::v1::LookSettings* what, const SharedSettings::By& by);
-  // Takes over the later changes of another node, all or none. Returns whether there were any.
+  // Merges a peer's newer settings, all or none. Returns whether there were any.
   StatusOr<bool> Merge(const std::string& node_id, const peer::v1::SharedSettings& others);
-  // Writes what the file lacks of the settings and of local().
+  // Writes the settings and local() if the file is out of date.
   Status Save();
 
  private:
   SettingsExchange(Options options, MovableLogs& logs);
   std::string path() const;
-  // Begins with the settings from the disk.
+  // Starts from the settings that were read from disk.
   void Begin(const SharedSettings& stored);
-  // In place of Begin, if the node has a cluster's backup: it has the logs of all nodes.
+  // Replaces Begin on a node with a restored cluster backup, which has the logs of all nodes.
   Status BeginRestored(store::TopicRules::RunTime restored);
   void Establish(SharedSettings& settings) const;
-  // No other node has the settings that this one has lost, so it begins with its own.
+  // Whether every node of cluster.nodes has lost its settings, so that this node must start again
+  // from its own.
   bool AllHaveLost() const;
-  // Of a cluster that this node begins with so many nodes.
+  // Returns the initial replication factor of a cluster that this node starts with `nodes` nodes.
   SharedSettings::FirstCopies FirstCopiesOf(size_t nodes) const;
 
   std::vector<std::string> Homes() const BELFRY_REQUIRES(mutex_);
   SharedSettings Current() const;
-  // They are a cluster's, so they are written to the file.
+  // Whether `settings` belong to a cluster. Only such settings are written to the file.
   bool IsRecord(const SharedSettings& settings) const;
-  // Whether this node is a storage node by these settings.
+  // Whether `settings` make this node a storage node.
   bool StoresBy(const SharedSettings& settings) const;
-  // A change that leaves the settings of topics as they are. `done` on reactor 0.
+  // Whether settings must reach the disk before they take effect.
   enum class Write : uint8_t { kRequired, kMayFail };
+  // Writes and applies an edit that changes no topic's settings. Calls `done` on reactor 0.
   void Edit(const std::function<void(SharedSettings&)>& edit, Write write,
             std::function<void(Status)> done);
-  // As many as nodes can keep.
+  // The default replication factor, or 1 if there are too few storage nodes for it.
   uint64_t UsualCopies() const BELFRY_REQUIRES(mutex_);
   std::vector<store::FilterSettings> FileWithCopies(uint64_t usual) const BELFRY_REQUIRES(mutex_);
   void AskFor(const std::string& node_id);
-  // `digest`: of `others`, when that node was asked.
+  // Merges a peer's answer. `digest` is what the peer had announced when it was asked.
   void Take(const std::string& node_id, uint64_t digest, const peer::v1::SharedSettings& others);
-  // See peer::v1::LocalSettings::met and replay_spread.
+  // Updates peer::v1::LocalSettings::met and replay_spread from the peers' announcements.
   void LearnFromOthers();
   void SaveSoon();
 
-  // On the catalog's thread: the record is written, and then `next` holds.
+  // Checks the logs, writes `next` to the file, and then applies it. Runs on topic-changes.
   Status Commit(const SharedSettings& next, const Consent& consent, Write write);
   Status WriteRecord(const SharedSettings& settings);
-  // The settings hold from now on. `written`: what has come of writing them.
+  // Makes `settings` current. `written` is the result of writing them to the file.
   void Apply(const SharedSettings& settings, const Status& written);
   void ConformLogs();
   void TakeDigests();
   void TakeReplicaCounts();
-  // There is nothing to note of it, or it is noted.
+  // Whether the node ID is recorded in data_dir, or need not be.
   bool KeepsId() const;
-  // This node has assumed a new cluster, and is connected to a node of a release without copies.
+  // Whether this node assumed a new cluster, but is connected to a node that predates replication.
   bool FindsOlderCluster() const;
   void SetProblem(std::string problem);
 
@@ -230,51 +242,51 @@ class SettingsExchange {
   MovableLogs& logs_;
   mutable CopyRules wanted_;
   mutable LocalSettings local_;
-  // Used by Open, then on the catalog's thread: the file, and what the logs were last conformed to.
+  // The file, and the settings last applied to the logs. Used by Open, then only on topic-changes.
   SharedSettingsFile stored_;
   std::shared_ptr<const store::TopicRules> conformed_;
   SharedSettings conformed_shared_;
   const bool had_logs_;
   const bool had_replicas_;
-  // At the start. Not changed after Open.
+  // Whether Open found that the settings file was lost. Constant afterwards.
   bool lost_file_ = false;
   cluster::Mesh* mesh_ = nullptr;
-  // Other settings are being asked for, or saved.
+  // Whether a peer's settings are being fetched or merged, or Tick's Edit is under way.
   bool taking_ = false;
   Instant ask_after_{};
-  // Whom to ask next, of those ahead.
+  // The round-robin index into the nodes that are ahead.
   size_t next_ = 0;
-  // Digests of others, which had nothing new for a node with this one.
+  // The digests of peers that had nothing new for this node while its own digest was behind_of_.
   std::set<uint64_t> behind_;
   uint64_t behind_of_ = 0;
   bool stopped_ = false;
-  // A Save is under way, or has failed and is tried again after this time.
+  // The earliest time for the next Save. Instant::max() while one is under way.
   Instant save_after_{};
-  // The settings in force are not on the disk.
+  // Whether the settings in effect, or the node ID, have yet to reach the disk.
   std::atomic<bool> unsaved_{false};
   std::atomic<bool> refuses_{false};
-  // Of settings_, which may be many, as they are looked at with each tick.
+  // Cached digests: every tick reads them, and there may be many settings.
   std::atomic<uint64_t> digest_{0};
   std::atomic<uint64_t> rules_digest_{0};
   std::atomic<uint64_t> file_digest_{0};
-  // With which digest_ they do.
+  // The digest that all nodes with logs shared at the last tick, or 0; see agreed().
   std::atomic<uint64_t> agreed_{0};
   std::atomic<bool> forming_{false};
   std::atomic<bool> decided_{false};
-  // Others hold already than digest_ says.
+  // True during a commit, when the settings in effect may be newer than digest_.
   std::atomic<bool> saving_{false};
   mutable Mutex mutex_;
-  // Changed on the catalog's thread alone.
+  // Changed only on the topic-changes thread.
   SharedSettings settings_ BELFRY_GUARDED_BY(mutex_);
   Versions versions_ BELFRY_GUARDED_BY(mutex_);
-  // The last states of settings_, each with its digest.
+  // The most recent states of settings_, each with its digest.
   std::deque<std::pair<uint64_t, SharedSettings>> earlier_ BELFRY_GUARDED_BY(mutex_);
   std::vector<store::FilterSettings> file_ BELFRY_GUARDED_BY(mutex_);
-  // This node has the cluster's record of how many copies topics have.
+  // Whether settings_ belong to a cluster (IsRecord), and so have its replication factors.
   bool recorded_ BELFRY_GUARDED_BY(mutex_) = false;
-  // No storage node has a backup that this node does not know of.
+  // Whether this node can rule out an unknown backup on another storage node.
   bool met_ BELFRY_GUARDED_BY(mutex_) = false;
-  // None: the cluster is formed.
+  // The result of RulesWhenFormed. Null once the cluster has formed.
   std::shared_ptr<const store::TopicRules> when_formed_ BELFRY_GUARDED_BY(mutex_);
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
   std::string lacking_nodes_ BELFRY_GUARDED_BY(mutex_);

@@ -19,7 +19,7 @@ namespace {
 
 using peer::v1::SharedSetting;
 
-// New nodes begin with 0 or 1, and a change has a ballot or the time of the wall clock.
+// New nodes start at version 0 or 1, and a change has a ballot or a wall-clock time as its version.
 constexpr uint64_t kRestoredVersion = 2;
 
 // Topics come first, as in the digest of older releases.
@@ -36,14 +36,14 @@ std::pair<uint64_t, const std::string&> OrderOf(const SharedSetting& setting) {
   return {setting.version(), setting.node_id()};
 }
 
-// None: it was reset.
+// Returns nullopt if the setting was reset.
 std::optional<TopicSettings> SettingsOf(const SharedSetting& setting) {
   if (!setting.has_settings()) return std::nullopt;
   const auto settings = api::SettingsOf(setting.settings());
   return settings.ok() ? std::optional(*settings) : std::nullopt;
 }
 
-// The latest first. None: it was reset.
+// PartsOf returns a setting's parts, latest first, or none if the setting was reset.
 struct VersionedPart {
   store::PartialSettings set;
   uint64_t version;
@@ -76,7 +76,8 @@ void SetParts(const std::vector<VersionedPart>& parts, SharedSetting& setting) {
 }
 
 bool IsLater(const peer::v1::SharedRules& one, const std::optional<peer::v1::SharedRules>& other) {
-  // Of nodes that began apart, one that had messages is right about the number of copies.
+  // Among nodes that started separately, a node that already had messages decides the replication
+  // factor.
   const auto order = [](const peer::v1::SharedRules& rules) {
     return std::tuple(rules.version(), rules.copies() == 0, rules.node_id());
   };
@@ -110,7 +111,8 @@ uint64_t DigestOf(const std::vector<store::FilterSettings>& rules) {
     text += fmt::format("\n\n{}\n{} {} {} {} {}", rule.match, ReplayKindName(settings.replay),
                         DurabilityName(settings.durability), settings.retain_age.count(),
                         settings.retain_bytes, settings.retain_messages);
-    // So that nodes of a release before copies agree with those without.
+    // A single replica is left out, so that the digest matches that of releases without
+    // replication.
     if (settings.replicas != 1) text += fmt::format(" {}", settings.replicas);
     if (settings.keys != 0) text += fmt::format(" keys {}", settings.keys);
   }
@@ -157,7 +159,7 @@ void SharedSettings::Change(const std::string& name, bool is_filter, const store
   setting.set_delete_messages(delete_messages);
   std::vector<VersionedPart> parts;
   for (const store::PartialSettings& set : rules.run_time().PartsOf(name, is_filter)) {
-    // All but the first are what is left of earlier changes, and keep their precedence.
+    // All parts but the first remain from earlier changes, and keep their precedence.
     const auto earlier = std::find_if(before.begin(), before.end(), [&](const VersionedPart& part) {
       return part.set.whole() == set.whole() && (part.set.fields & set.fields) != 0;
     });
@@ -192,7 +194,7 @@ void SharedSettings::Learn(const store::TopicRules& rules, const std::string& no
     SetParts(parts, setting);
     Put(setting);
   };
-  // The one that was set first comes last.
+  // The list ends with the filter that was set first, which must get the lowest version.
   for (auto part = now.filters.rbegin(); part != now.filters.rend(); ++part) {
     add(part->match, part->set, /*is_filter=*/true);
   }
@@ -249,8 +251,8 @@ bool SharedSettings::assumes_new_cluster() const {
 }
 
 void SharedSettings::KeepOneCopy(const std::string& node_id) {
-  // The name changes the digest, so that other nodes ask. The version stays: every real change
-  // wins.
+  // The node ID changes the digest, so that other nodes fetch the rules. The version stays, so that
+  // every real change wins.
   rules_->set_node_id(node_id);
   rules_->clear_copies();
   rules_->clear_awaits_copies();
@@ -312,7 +314,7 @@ bool SharedSettings::IsNews(const SharedSetting& setting) const {
 
 bool SharedSettings::Take(const peer::v1::SharedSettings& others) {
   const bool joins = rules_ && rules_version() == 0 && others.rules().version() != 0;
-  // What this node had for itself is not that cluster's.
+  // A joining node drops the settings that it had on its own.
   if (joins) {
     settings_ = {};
     topics_ = {};
@@ -321,11 +323,11 @@ bool SharedSettings::Take(const peer::v1::SharedSettings& others) {
   bool any = others.has_rules() && IsLater(others.rules(), rules_);
   if (any) {
     const std::vector<std::string> known = homes();
-    // Before a node joins, only KeepOneCopy sets the name.
+    // Before a node joins, only KeepOneCopy sets the node ID.
     const std::string keeps_one_copy = joins ? rules_->node_id() : "";
     rules_ = others.rules();
     if (!keeps_one_copy.empty() && assumes_new_cluster()) KeepOneCopy(keeps_one_copy);
-    // An older release does not say them.
+    // An older release does not send the homes.
     if (rules_->homes().empty()) SetHomes(known);
   }
   for (const SharedSetting& setting : others.settings()) {
@@ -370,7 +372,7 @@ uint64_t SharedSettings::digest() const {
   if (has_partial()) {
     changes += std::to_string(hashes_);
   } else {
-    // Older releases compare this one.
+    // Older releases compute the digest this way.
     settings_.ForEach(
         "", [&](const std::string&, const SharedSetting& one) { changes += VersionText(one); });
   }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What was set for topics at run time, and the [[topics]] that hold, as the nodes of a cluster
-// share them: each setting with the version of its last change. Put together in any order they are
-// the same: of each setting the later change stands, and of filters the one that was set last comes
-// first.
+// The settings that the nodes of a cluster share: the run-time settings of topics and filters, and
+// the "rules" (the [[topics]] in effect, the storage nodes and the default replication factor).
+// Each setting carries the version of its last change, so merges in any order give the same result:
+// the later change of a setting wins, and the filter that was set last takes precedence.
 //
-// This is the record of a node's settings. It is written first (shared_settings_file.h); the
-// TopicRules in force, and their file, are derived from it.
+// These settings are the source of truth, and are written first (shared_settings_file.h). The
+// TopicRules in effect, and their file, are derived from them.
 //
-// A node that has been in no cluster yet has nothing to tell others. It begins one with its
-// settings (Establish), or joins one and takes what that has.
+// A node that has never been in a cluster shares nothing. It either starts a cluster with its own
+// settings (Establish), or joins one and adopts that cluster's settings.
 //
 // Threads: a value; copies share their settings.
 #pragma once
@@ -29,95 +29,97 @@ namespace belfry::replicas {
 
 peer::v1::SharedRules SharedRulesOf(const std::vector<store::FilterSettings>& rules);
 std::vector<store::FilterSettings> RulesOf(const peer::v1::SharedRules& rules);
-// The same for the same rules, and never 0.
+// Equal rules have equal digests. The digest is never 0.
 uint64_t DigestOf(const std::vector<store::FilterSettings>& rules);
 
 class SharedSettings {
  public:
-  // Who makes a change, and the least version that it gets (ballots.h).
+  // The node that makes a change, and the lowest version that the change may get (ballots.h).
   struct By {
     std::string node_id;
     uint64_t version = 0;
-    // It changes replay, and has to reach every node: see ChangesReplayAfter.
+    // Whether the change affects replay, and so must reach every node; see ChangesReplayAfter.
     bool changes_replay = false;
   };
-  // The setting of a topic or filter is what `rules` say now. `delete_messages`: as of
-  // store::TopicChange.
+  // Records what `rules` now set for one topic or filter, under a new version. For
+  // `delete_messages`, see store::TopicChange.
   void Change(const std::string& name, bool is_filter, const store::TopicRules& rules, const By& by,
               bool delete_messages);
-  // The same for all that `rules` have otherwise, before the node is in a cluster. They get the
-  // lowest versions, so that they undo no change of a cluster.
+  // Records every run-time setting in which `rules` differ, before the node is in a cluster. These
+  // settings get the lowest versions, so that they undo no change made in a cluster.
   void Learn(const store::TopicRules& rules, const std::string& node_id);
-  // With which a cluster begins: see copies() and awaits_copies().
+  // The initial values of copies() and awaits_copies() in a new cluster.
   struct FirstCopies {
     uint32_t usual;
     bool awaited;
   };
-  // [[topics]] of this node's file, which hold until a node has changed them.
+  // Starts with the [[topics]] of this node's file, unless there are rules already.
   void Begin(const std::vector<store::FilterSettings>& rules, FirstCopies copies = {1, false});
-  // This node has a cluster's backup, and begins that cluster again. These rules outrank those of
-  // new nodes, and no others.
+  // Starts a cluster from the backup that was restored on this node. These rules outrank only the
+  // rules of new nodes.
   void BeginRestored(const std::string& node_id, const std::vector<std::string>& homes,
                      uint32_t copies, const std::vector<store::FilterSettings>& rules);
-  // The rules are still those of BeginRestored.
+  // Whether the rules are unchanged since BeginRestored.
   bool begins_restored() const;
-  // The other node's cluster has not come from the same restore as this one's.
+  // Whether the other node's cluster and this one do not descend from the same restore.
   bool IsOfAnotherRestore(const peer::v1::SharedRules& others) const;
-  // It is all that of a cluster from now on, which new nodes take over.
+  // Marks the settings as a cluster's, so that they are shared and new nodes adopt them.
   void Establish();
-  // This node takes its cluster for a new one, and nothing has confirmed that yet.
+  // Whether this node assumes that its cluster is new, and no change has confirmed that yet.
   bool assumes_new_cluster() const;
-  // That node has found the cluster to come from a release without copies. Its topics keep their
-  // single copy, also on nodes that have assumed a new cluster.
+  // Records that `node_id` found the cluster to predate replication. Its topics keep a single
+  // replica, also on nodes that assumed a new cluster.
   void KeepOneCopy(const std::string& node_id);
-  // Without `copies`, `nodes` or `zones` these stay as they are.
+  // Replaces the rules under a new version. `copies`, `nodes`, `homes` and `zones` keep their
+  // values if `rules` leaves them unset.
   void ChangeRules(const peer::v1::SharedRules& rules, const By& by);
-  // None before Begin.
+  // The [[topics]] in effect, or nullopt before Begin.
   std::optional<std::vector<store::FilterSettings>> rules() const;
   uint64_t rules_version() const { return rules_ ? rules_->version() : 0; }
-  // The highest of all.
+  // The highest version of any setting or of the rules.
   uint64_t version() const { return std::max(version_, rules_version()); }
-  // At least that of the latest change of replay.
+  // At least the version of the latest change of replay.
   uint64_t replay_version() const {
     return std::max(replay_version_, rules_ ? rules_->replay_version() : 0);
   }
-  // Whether a change of replay with a higher version may concern some of these topics.
+  // Whether a change of replay later than `version` may affect any of `topics`.
   bool ChangesReplayAfter(uint64_t version, FilterView topics) const;
-  // That keep topics with copies. Empty: the homes.
+  // The storage nodes. Empty if they are still the homes.
   std::vector<std::string> nodes() const;
-  // By node, of those that keep copies and have one.
+  // The zone of each storage node that has one.
   std::map<std::string, std::string> zones() const;
-  // That keep topics with one copy. Empty: not decided yet.
+  // The nodes that store single-replica topics. Empty before the bootstrap.
   std::vector<std::string> homes() const;
-  // Those of cluster.nodes, which may be left out from now on; by name.
+  // Records the sorted cluster.nodes as the homes, so that the configuration can omit them.
   void SetHomes(const std::vector<std::string>& nodes);
-  // These do from now on.
+  // Records the bootstrap: `homes` store the single-replica topics.
   void Found(const std::vector<std::string>& homes, FirstCopies copies, const By& by);
-  // That topics on disk have for which nobody has said how many.
+  // The default replication factor of persistent topics.
   uint64_t copies() const { return rules_ && rules_->copies() != 0 ? rules_->copies() : 1; }
-  // No log has begun without copies: the [[topics]] of the files were not in force yet.
+  // Whether the cluster began before the files' [[topics]] were in effect, and their topics have
+  // waited for replicas instead of starting single-replica logs.
   bool awaits_copies() const { return rules_ && rules_->awaits_copies(); }
 
-  // The later changes of `others`. Returns whether there were any.
+  // Merges the newer settings of `others`. Returns whether there were any.
   bool Take(const peer::v1::SharedSettings& others);
-  // Those of them by which messages may go.
+  // Returns the newer settings of `others` that carry consent to delete messages.
   peer::v1::SharedSettings Deletions(const peer::v1::SharedSettings& others) const;
-  // Makes them the rules that hold.
+  // Writes these settings and their version into `rules`.
   void PutInto(store::TopicRules& rules) const;
 
-  // The same for the same settings, and never 0.
+  // Equal settings have equal digests. The digest is never 0.
   uint64_t digest() const;
-  // See TopicRules::has_partial. Then all nodes are of a later release than 0.3.
+  // See TopicRules::has_partial. If true, all nodes run a release later than 0.3.
   bool has_partial() const { return partial_ != 0; }
   bool operator==(const SharedSettings& other) const {
     return Whole().SerializeAsString() == other.Whole().SerializeAsString();
   }
 
-  // For other nodes.
+  // Returns the settings to send to other nodes. Empty until this node is in a cluster.
   peer::v1::SharedSettings all() const;
-  // The same, also before this node is in a cluster.
+  // Returns all settings, even before this node is in a cluster.
   peer::v1::SharedSettings Whole() const { return Since({}); }
-  // The rules, and the settings that have changed since `before`.
+  // Returns the rules, and the settings that have changed since `before`.
   peer::v1::SharedSettings Since(const SharedSettings& before) const;
   // Empty before Begin.
   peer::v1::SharedRules shared_rules() const { return rules_.value_or(peer::v1::SharedRules()); }
@@ -126,20 +128,20 @@ class SharedSettings {
   }
 
  private:
-  // Null: it is unknown.
+  // Returns null if the topic or filter has never been set.
   const peer::v1::SharedSetting* Find(std::string_view name, bool is_filter) const;
-  // With the next version, and no settings.
+  // Returns an empty setting that has the next version.
   peer::v1::SharedSetting Renewed(std::string_view name, bool is_filter, const By& by);
   void Put(const peer::v1::SharedSetting& setting);
   bool IsNews(const peer::v1::SharedSetting& setting) const;
 
-  // By a letter for topic or filter, and the name.
+  // Keyed by "t" for a topic or "w" for a filter, followed by the name.
   store::PersistentMap<peer::v1::SharedSetting> settings_;
   std::optional<peer::v1::SharedRules> rules_;
   uint64_t version_ = 0;
   uint64_t replay_version_ = 0;
-  // These follow from settings_: what is set for topics, how many settings are partial, and the sum
-  // of the hashes of their versions.
+  // Derived from settings_: the settings of single topics, the number of partial settings, and the
+  // sum of the hashes of all versions.
   store::PersistentMap<store::PartialSettings> topics_;
   size_t partial_ = 0;
   uint64_t hashes_ = 0;

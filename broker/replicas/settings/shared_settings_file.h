@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// <node.data_dir>/shared-settings:
+// Reads and writes <node.data_dir>/shared-settings:
 //
 //     format 1 = "belfry-shared-settings 1 " check "\n" peer::v1::SharedSettings
 //     check    = FNV-1a 64 of the message, 16 hexadecimal digits
 //     format 2 = "belfry-shared-settings 2\n" line, as the whole of a store/journal_file.h
 //
-// The text of each line is a peer::v1::SharedSettings in base64: the first one has all settings,
-// and the changes have those that have changed. Each also has the node's LocalSettings, which
-// releases up to 0.4 ignore.
+// The text of each line is a peer::v1::SharedSettings in base64. The first line has all settings,
+// and each appended line has the settings that changed. Every line also has the node's
+// LocalSettings, which releases up to 0.4 ignore.
 //
 // Format 2 is written only while a setting is partial, so that releases up to 0.3 read the file
 // whenever they can read topic-settings.
@@ -30,13 +30,14 @@ namespace belfry::replicas {
 class SharedSettingsFile {
  public:
   static std::string PathIn(const std::string& data_dir) { return data_dir + "/shared-settings"; }
-  // Nothing, if there is no such file. `local` stays as it is if the file has none.
+  // Returns empty settings if the file does not exist. Leaves `local` unchanged if the file has no
+  // local settings.
   static StatusOr<SharedSettings> Read(const std::string& path,
                                        std::optional<peer::v1::LocalSettings>* local = nullptr);
 
-  // Before the catalog starts: if the node has been in a cluster, its settings are those of this
-  // file. A topic-settings that says otherwise is kept aside, and written again. Returns a warning
-  // of that; empty: there is none.
+  // Starts the catalog from this file's settings, if the node has been in a cluster. A
+  // topic-settings file that differs is renamed to topic-settings.old and rebuilt. Returns a
+  // warning about the rebuild, or an empty string. Call it before the catalog is used.
   static StatusOr<std::string> DeriveTopicSettings(const std::string& data_dir,
                                                    store::TopicCatalog& topics);
 
@@ -45,7 +46,8 @@ class SharedSettingsFile {
 
  private:
   store::JournalFile file_;
-  // What the file says, if it has format 2; its list of leases encoded.
+  // The settings last written in format 2, and the encoded lease list last written. An appended
+  // line has only what differs from them.
   std::optional<SharedSettings> written_;
   std::string written_leases_;
 };

@@ -11,7 +11,7 @@
 namespace belfry::replicas {
 namespace {
 
-// None: they stay as they are.
+// Empty if the change leaves the storage nodes as they are.
 std::vector<std::string> NextNodesOf(const peer::v1::LookSettings& what) {
   return {what.rules().nodes().begin(), what.rules().nodes().end()};
 }
@@ -30,7 +30,7 @@ void Voter::Check(const peer::v1::LookSettings& what, const Reply& reply) {
     cluster::SetStatus(status, answer);
     if (status.ok() && what.ballot() != 0) Promise(what, vote);
     vote.set_promise(settings_.local().vote().promise);
-    // A store that is offline may have any messages.
+    // An offline store cannot be checked, and may hold any messages.
     vote.set_shards(node_.topics.offline() ? 0 : served & 1);
     node_.post([this, answer, reply, led = served & what.shards()] {
       settings_.logs().ConfirmLed(led, [answer = answer, reply](uint64_t shards) mutable {
@@ -45,15 +45,16 @@ Status Voter::CheckSettings(const peer::v1::LookSettings& what) const {
   const auto before = node_.topics.rules();
   const StatusOr<store::TopicRules> rules = Changed(*before, what);
   if (!rules.ok()) return rules.status();
-  // [[topics]] say all fields.
+  // [[topics]] tables set every field.
   const auto consent = what.has_change() ? SettingsExchange::Consent::Of(*ChangeIn(what))
                                          : SettingsExchange::Consent();
   const std::vector<std::string> now = settings_.nodes();
   const std::vector<std::string> next = what.rules().nodes().empty() ? now : NextNodesOf(what);
-  // It keeps nothing before it knows who does.
+  // Until this node knows the storage nodes, it has no replicas to check.
   if (next.empty()) return node_.topics.Check(*rules, consent);
   const Status enough = settings_.CheckKeepers(*rules, next);
-  // Nodes may be lacking already, after an interrupted change. They are added one by one.
+  // An interrupted change may have left too few storage nodes. Nodes are added one at a time, so a
+  // change that makes the shortage no worse must pass.
   const bool is_no_worse = !enough.ok() && !settings_.lacking_nodes().empty() &&
                            next.size() >= now.size() && !MovesLogs(settings_, *before, what);
   return enough.ok() || is_no_worse ? settings_.CheckLogs(*rules, consent) : enough;
@@ -85,7 +86,7 @@ void Voter::Confirm(const peer::v1::LookSettings& what, const Reply& reply) {
     peer::v1::LookAnswer answer;
     peer::v1::SettingsVote& vote = *answer.mutable_vote();
     bool has_it = settings_.HasHad(what.digest());
-    // A part of the coordinator's settings would make this node seem up to date.
+    // Merging a delta without its base would make this node seem up to date.
     if (!has_it && (what.known() == 0 || settings_.HasHad(what.known()))) {
       const StatusOr<bool> merged = settings_.Merge(what.coordinator(), what.record());
       has_it = merged.ok();

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// This node's answers to the coordinator of a change, which may be this node: whether its logs
-// allow the change, its promise, and its confirmation (ballots.h).
+// Answers the coordinator of a change, which may be this node: checks that the local logs allow the
+// change, promises the ballot, and confirms the write (ballots.h).
 //
-// Threads: Confined to reactor 0; it does its work on the catalog's thread, and replies on reactor
-// 0. Ownership: the settings outlive it.
+// Threads: Confined to reactor 0. Check and Confirm do their work on the topic-changes thread, and
+// reply on reactor 0. Ownership: the settings outlive it.
 #pragma once
 
 #include <functional>
@@ -21,18 +21,19 @@ class Voter {
 
   explicit Voter(SettingsExchange& settings) : settings_(settings), node_(settings.options()) {}
 
-  // Whether this node could make the change. With a ballot, it is asked for its promise.
+  // Replies whether this node could apply the change. If `what` has a ballot, the reply also gives
+  // or withholds this node's promise.
   void Check(const peer::v1::LookSettings& what, const Reply& reply);
   // See MovableLogs::Prepare.
   Status Prepare(const peer::v1::LookSettings& what);
-  // Stores the coordinator's record, and confirms it.
+  // Stores the coordinator's settings, and confirms the write unless Ballots::Confirms refuses.
   void Confirm(const peer::v1::LookSettings& what, const Reply& reply);
 
  private:
-  // These run on the catalog's thread.
+  // The private methods run on the topic-changes thread.
   Status CheckSettings(const peer::v1::LookSettings& what) const;
   void Promise(const peer::v1::LookSettings& what, peer::v1::SettingsVote& vote);
-  // The vote stands only if what it rests on is on the disk.
+  // Saves the settings file, and gives the vote only if the save succeeds.
   void Give(bool given, peer::v1::SettingsVote& vote);
 
   SettingsExchange& settings_;
