@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The address at which other nodes send clients to this one.
+// Chooses the address to which other nodes redirect clients of this node.
 //
 // Threads: may wait for the system's resolver.
 #pragma once
@@ -10,8 +10,9 @@
 
 namespace belfry::daemon {
 
-// advertise.grpc; or the host name in the node's certificate, if clients could not verify its
-// address and the name is this node's alone; or where it listens.
+// Returns advertise.grpc if it is set. Otherwise returns the host name in the node's certificate,
+// if the certificate does not cover the address and the name belongs to this node alone. Otherwise
+// returns the listening address, or port 0 for a Unix socket, to which no clients are redirected.
 reactor::HostPort AdvertisedAddress(const config::Config& config,
                                     const reactor::HostPort& listening);
 

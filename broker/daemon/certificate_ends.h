@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// When the certificates of a configuration are valid, as of the moment at which they were read.
+// The validity periods of a configuration's certificates, as of the time when the files were read.
 //
 // Threads: Immutable.
 #pragma once
@@ -14,21 +14,23 @@
 namespace belfry::daemon {
 
 struct CertificateEnd {
-  // The key that names its file.
+  // The configuration key that names the certificate's file.
   std::string setting;
-  // In seconds of Unix time.
+  // The validity period, in Unix seconds.
   int64_t begins = 0;
   int64_t ends = 0;
+  // Whether the certificate comes from an environment variable, so that replacing it needs a
+  // restart.
   bool is_in_variable = false;
 
-  // It is time to replace it, or too late.
+  // Whether the certificate expires soon or has expired.
   bool IsExpiring(int64_t now) const;
-  // Empty: there is none.
+  // Returns a warning if the certificate is expiring or not valid yet, or else an empty string.
   std::string ProblemAt(int64_t now) const;
 };
 
-// Of a chain, the certificate that ends first; of authorities, the one that ends last. A file that
-// cannot be read is left out.
+// Returns one entry per file: the certificate that expires first in a chain, or last in a CA
+// bundle. Skips files that cannot be read.
 std::vector<CertificateEnd> ReadCertificateEnds(const config::Config& config);
 
 }  // namespace belfry::daemon

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// All that is probably wrong with a configuration that starts, for --check-config, the log and
-// belfry status alike. Certificates are judged at each call, so that one that ends while the node
-// runs is reported too.
+// Collects the likely mistakes in a valid configuration, for --check-config, the log and belfry
+// status. Certificates are checked against the clock on each call, so that one that expires while
+// the node runs is reported too.
 //
-// Threads: Thread-safe, but Take and LogNews are Confined to the main thread.
+// Threads: Thread-safe, except that Take and LogNews are Confined to the main thread.
 #pragma once
 
 #include <memory>
@@ -25,18 +25,18 @@ class ConfigWarnings {
  public:
   explicit ConfigWarnings(const Clock& clock) : clock_(clock) {}
 
-  // Reads the files that it names.
+  // Replaces the warnings with those for `config`. Reads the files that `config` names.
   void Take(const config::Config& config, std::span<const std::string> environment);
 
   std::vector<std::string> All() const;
   std::vector<std::string> OfCertificates() const;
-  // Each warning once after Take, and those of certificates again every day.
+  // Logs each warning once after Take. Logs certificate warnings again when they change, and daily.
   void LogNews(observability::Log& log);
   void AddMetrics(observability::MetricsPage& page) const;
 
  private:
   struct Warning {
-    // Of its line in the log.
+    // The message of the warning's log line.
     std::string_view heading;
     std::string text;
   };

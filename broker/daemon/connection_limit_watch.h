@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Tells operators which limit turns clients away, and what to do: in the log, and for a minute as a
-// problem of the node.
+// Reports which limit is rejecting connections, and how to fix it: in the log, and for one minute
+// among the node's problems.
 //
 // Threads: Thread-safe. Ownership: the log and the clock outlive it.
 #pragma once
@@ -25,9 +25,9 @@ class ConnectionLimitWatch {
   ConnectionLimitWatch(observability::Log& log, const Clock& clock)
       : clock_(clock), warnings_(log, clock) {}
 
-  // For reactor::Acceptor::Options::on_full.
+  // The callback for reactor::Acceptor::Options::on_full.
   void OnFull(const reactor::Acceptor::Full& full);
-  // None: nobody was turned away in the last minute.
+  // Returns nullopt if no connection was rejected in the last minute.
   std::optional<std::string> Problem() const;
 
  private:

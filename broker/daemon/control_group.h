@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What systemd, a container or an administrator lets this process have of the machine: the least
-// limits of its control group and of those above it, of either version. Inside a container the
-// mount itself may be the group, whatever path the process finds for itself; so the root is looked
-// at in any case.
+// Reads the memory and CPU limits that systemd, a container or an administrator has set for this
+// process: the lowest limits of its cgroup (v1 or v2) and of that cgroup's ancestors. Inside a
+// container the mount point itself may be the cgroup, whatever path /proc reports, so the root is
+// always read too.
 //
 // Threads: Immutable; each call reads the files. Source: the kernel's Documentation/admin-guide,
 // cgroup-v2.rst (memory.max, cpu.max), cgroup-v1/memory.rst and scheduler/sched-bwc.rst.
@@ -17,19 +17,20 @@ namespace belfry::daemon {
 
 class ControlGroup {
  public:
-  // Tests have files of their own.
+  // Tests pass their own paths.
   explicit ControlGroup(std::string mount = "/sys/fs/cgroup",
                         std::string of_process = "/proc/self/cgroup")
       : mount_(std::move(mount)), of_process_(std::move(of_process)) {}
 
-  // SIZE_MAX: no limit. A part of a processor counts as one.
+  // Both return SIZE_MAX if there is no limit. A fractional CPU quota is rounded up.
   size_t memory_bytes() const;
   size_t processors() const;
 
  private:
-  // In the hierarchy `controller` of version 1; "" is version 2.
+  // Returns the process's cgroup path in the v1 hierarchy of `controller`, or in the v2 hierarchy
+  // if `controller` is empty.
   std::string PathIn(const std::string& controller) const;
-  // `limit_in` reads the limit from a group's folder.
+  // Returns the lowest limit along the cgroup path. `limit_in` reads the limit from one directory.
   template <class LimitIn>
   size_t Least(const std::string& controller, const LimitIn& limit_in) const;
 

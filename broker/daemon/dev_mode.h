@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What belfryd --dev changes: other defaults, and a data directory that goes with the process.
+// Implements belfryd --dev: development defaults, and a temporary data directory that the
+// destructor deletes.
 //
 // Threads: Confined to the main thread.
 #pragma once
@@ -21,16 +22,17 @@ class DevMode {
   DevMode(const DevMode&) = delete;
   DevMode& operator=(const DevMode&) = delete;
 
-  // Makes the directory. Returns the defaults, as "key=value".
+  // Creates the directory. Returns the defaults, as "key=value".
   StatusOr<std::vector<std::string>> Begin();
-  // After Begin: the variables of a ready Pusher app, with the settings of its topics.
+  // Returns the environment variables that configure a sample Pusher app and its topics, and writes
+  // the app's secret file. Call it after Begin.
   StatusOr<std::vector<std::string>> AddApp() const;
 
  private:
   std::string directory_;
 };
 
-// For people, one line each.
+// Returns the startup banner, with one line for each address.
 std::string AddressesOf(const config::Config& config, const Ports& ports);
 
 }  // namespace belfry::daemon

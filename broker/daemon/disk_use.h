@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the files of a data directory take up, by their purpose.
+// Measures the disk space that the files of a data directory use, by purpose.
 //
 // Threads: Thread-safe; it blocks on the disk.
 #pragma once

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A listener for clients of another protocol than gRPC. The gRPC server is not one of them: it
+// The interface of the client listeners other than gRPC. The gRPC server is separate because it
 // stops last, after the node has left its cluster.
 //
-// Lifecycle: Listen before the reactors start, Drain and Stop before they stop. Threads: Confined
-// to the main thread, but for what says otherwise. Fails: by naming the key that is wrong.
+// Lifecycle: Listen before the reactors start; Drain and Stop before they stop. Threads: Confined
+// to the main thread, unless a method says otherwise. Errors: name the configuration key that is
+// wrong.
 #pragma once
 
 #include <fmt/format.h>
@@ -23,7 +24,7 @@
 
 namespace belfry::daemon {
 
-// An error with the name of the setting listen.NAME before it.
+// Prefixes an error with the key listen.NAME.
 inline Status OfListener(std::string_view name, const Status& status) {
   return MakeStatus(status.code(), fmt::format("listen.{}: {}", name, MessageOf(status)));
 }
@@ -32,24 +33,24 @@ class Listener {
  public:
   virtual ~Listener() = default;
 
-  // `files`: of security.tls.
+  // `files` are the files of security.tls.
   virtual Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) = 0;
   virtual const reactor::HostPort& address() const = 0;
-  // Reads the certificates and secrets of the next configuration. What it returns puts them in
-  // force.
+  // Reads the certificates and secrets for a reload. Returns a function that applies them.
   virtual StatusOr<std::function<void()>> PrepareReload(const config::Config& next) = 0;
-  // On each reactor after a reload, when its broker has given all sessions their new bounds.
+  // Called on each reactor after a reload, once its broker has applied the new lane bounds to all
+  // sessions.
   virtual void OnLaneBounds(int /*reactor*/) {}
-  // When the node begins to serve, and each second.
+  // Does periodic work. Called when the node starts to serve, and then at least every second.
   virtual void LookAround() {}
 
-  // Asks its clients to leave, spread over the window. Thread-safe.
+  // Asks the clients to disconnect, spread over `window`. Thread-safe.
   virtual void GoAway(Duration window) = 0;
-  // The same, and accepts no more.
+  // Like GoAway, but also stops accepting connections.
   virtual void Drain(Duration window) = 0;
   virtual void Stop() = 0;
 
-  // Thread-safe, these two.
+  // connections and AddProblems are Thread-safe.
   virtual uint64_t connections() const = 0;
   virtual void AddProblems(std::vector<std::string>& /*problems*/) const {}
   virtual void AddMetrics(observability::MetricsPage& page) const = 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The users of this node at work: who logs in, who is refused what. Refusals are counted, and
-// logged at a bounded rate.
+// Owns the node's authenticator, and observes refused logins, denied permissions and exceeded user
+// limits. Refusals are counted, and logged at a bounded rate.
 //
 // Lifecycle: outlives everything that has a login. Threads: Thread-safe.
 #pragma once
@@ -31,8 +31,8 @@ class Logins final : public rights::RefusalObserver {
   Logins(observability::Log& log, const Clock& clock);
 
   auth::Authenticator& authenticator() { return authenticator_; }
-  // The login of a caller that sends this as "Authorization", if it may look at something here.
-  // Waits for a password to be checked: not for a reactor.
+  // Authenticates an HTTP Authorization header, and returns the login if it has the `operate`
+  // permission on anything. Blocks while a password is checked, so do not call it on a reactor.
   StatusOr<std::shared_ptr<const rights::Login>> Await(const std::string& authorization);
   void AddMetrics(observability::MetricsPage& page) const;
 
@@ -43,7 +43,7 @@ class Logins final : public rights::RefusalObserver {
 
  private:
   observability::RepeatedWarning refused_logins_;
-  // By user and kind, so that the log names each.
+  // Logs a warning. The rate limit is per user and kind, so that the log names each of them.
   void Warn(std::string_view user, std::string_view what,
             std::initializer_list<observability::LogField> fields);
 
@@ -55,7 +55,8 @@ class Logins final : public rights::RefusalObserver {
   TopicMap<std::unique_ptr<observability::RepeatedWarning>> warnings_ BELFRY_GUARDED_BY(mutex_);
   std::atomic<uint64_t> denied_{0};
   std::atomic<uint64_t> limited_{0};
-  // Its thread checks passwords, and ends before the authenticator does.
+  // workers_ checks passwords. It is declared last, so that its thread ends before the
+  // authenticator is destroyed.
   auth::Authenticator authenticator_;
   store::Workers workers_{"belfry-login", 1};
 };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// listen.metrics: /metrics, /healthz and /readyz for Prometheus and probes on other machines, with
-// the certificate of this node and a token of Prometheus.
+// The listener of listen.metrics. Serves /metrics, /healthz and /readyz to Prometheus and probes on
+// other machines, with this node's certificate and an optional token for Prometheus.
 //
-// Lifecycle: Listen once; what the pages show outlives it. Threads: Confined to the main thread.
-// Fails: Listen and PrepareReload name the key that is wrong.
+// Lifecycle: Listen once; the sources of the pages outlive it. Threads: Confined to the main
+// thread. Errors: Listen and PrepareReload name the configuration key that is wrong.
 #pragma once
 
 #include <cstdint>
@@ -24,14 +24,14 @@ class MetricsListener {
  public:
   using OnTlsFailure = decltype(frontend::http::HttpListener::Options::on_tls_failure);
 
-  // `config` outlives it.
+  // `config` must outlive the listener.
   explicit MetricsListener(const config::Config& config) : config_(config) {}
 
-  // `files` of security.tls.
+  // `files` are the files of security.tls. Client certificates are not required.
   Status Listen(const rpc::TlsFiles& files, frontend::http::HttpServer::Pages pages,
                 OnTlsFailure on_tls_failure);
   uint16_t port() const { return server_->port(); }
-  // As Listener's.
+  // See Listener::PrepareReload.
   StatusOr<std::function<void()>> PrepareReload(const rpc::TlsFiles& files);
 
  private:
@@ -39,7 +39,7 @@ class MetricsListener {
 
   const config::Config& config_;
   auth::TlsReloader tls_{&rpc::LoadPlainServerTls};
-  std::optional<auth::PasswordInForce> token_;  // none: everybody may look
+  std::optional<auth::PasswordInForce> token_;  // unset if no token is required
   std::unique_ptr<frontend::http::HttpServer> server_;
 };
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What this node gives to a backup: the store of the topics that it keeps alone, and of the groups
-// of nodes with copies those that it leads. A leader has all that was acknowledged.
+// Builds this node's part of a backup: its store of single-replica topics, and the stores of the
+// shards that it leads. A leader has every acknowledged message.
 //
-// Topics move between stores when settings ask for another number of copies. Nodes are asked one
-// after the other, so a topic that moved meanwhile could be in no part. Therefore each says by
-// which settings topics had their places when its copies were made, and gives none while topics
-// move.
+// Topics move between stores when their replication factor changes. The nodes are backed up one
+// after another, so a topic that moved meanwhile could be missing from every part. Each node
+// therefore reports a digest of the placement at the time of its snapshots, and contributes no
+// store while topics are moving.
 //
-// Threads: that of StoreHost::backups; it blocks on the disk, on other nodes and on reactor 0.
-// Ownership: what Around refers to outlives the call.
+// Threads: runs on StoreHost::backups; blocks on the disk, on other nodes and on reactor 0.
+// Ownership: what BackupAround refers to outlives the call.
 #pragma once
 
 #include <functional>
@@ -28,9 +28,9 @@ namespace belfry::daemon {
 struct BackupAround {
   const config::NodeConfig& node;
   StoreHost& stores;
-  // None: this node is alone.
+  // Null on a standalone node.
   const peers::ClusterHost* cluster;
-  // Runs it on reactor 0.
+  // Runs a function on reactor 0.
   std::function<void(std::function<void()>)> post;
 };
 

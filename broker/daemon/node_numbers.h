@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The numbers that the node's brokers keep, and where operators see them: a line for each. The
-// status page shows what is in Admin's NodeStatus.
+// The table of the brokers' counters: one entry each, with its metric and its field in Admin's
+// NodeStatus. The status page shows the NodeStatus fields.
 //
 // Threads: Immutable.
 #pragma once
@@ -16,10 +16,10 @@ namespace belfry::daemon {
 
 struct NodeNumber {
   core::Counter core::BrokerCounters::*counter;
-  // A gauge does not end in _total.
+  // The metric is a counter if its name ends in _total, and otherwise a gauge.
   std::string_view metric;
   std::string_view help;
-  // Null: it is a metric alone.
+  // The setter of the NodeStatus field. Null if the number is only a metric.
   void (v1::NodeStatus::*set)(uint64_t) = nullptr;
 };
 

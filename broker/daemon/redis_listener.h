@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The Redis listener, with its certificates, its password and its upstream. One node relays what
-// redis.upstream publishes to the cluster: of those that can and take clients, the first by name.
+// The Redis listener, with its certificates, its password and its upstream. One node relays the
+// messages of redis.upstream to the cluster: the first by name among the nodes that can relay and
+// that accept clients.
 //
-// Threads: as Listener.
+// Threads: see Listener.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +25,7 @@ namespace belfry::daemon {
 
 class RedisListener final : public Listener {
  public:
-  // All outlive it.
+  // The arguments must outlive the listener.
   RedisListener(const config::Config& config, const api::Context& shared,
                 const frontend::admin::NodeSources& sources)
       : config_(config), sources_(sources), context_(shared) {}
@@ -41,23 +42,23 @@ class RedisListener final : public Listener {
   void AddProblems(std::vector<std::string>& problems) const override {
     if (context_.upstream != nullptr) context_.upstream->AddProblems(problems);
   }
-  // In redis_metrics.cc.
+  // Defined in redis_metrics.cc.
   void AddMetrics(observability::MetricsPage& page) const override;
 
-  // Before the reactors start. See RedisContext::ask_counts and ask_arrival.
+  // Sets RedisContext::ask_counts and ask_arrival. Call it before the reactors start.
   using Ask = std::function<bool(std::function<void()>)>;
   void AskClusterBy(Ask counts, Ask arrival) {
     context_.ask_counts = std::move(counts);
     context_.ask_arrival = std::move(arrival);
   }
-  // Calls `done` when all nodes have the messages of the upstream that this node has relayed so
-  // far. On the first reactor.
+  // Calls `done` when all nodes have the upstream messages that this node has relayed so far. Call
+  // it on reactor 0.
   void AwaitRelayed(std::function<void()> done);
 
  private:
-  // The same for the node that relays for all, on any thread.
+  // Like AwaitRelayed, but waits on whichever node relays for the cluster. Thread-safe.
   void AskRelayed(std::function<void()> done);
-  // The first by name of the other nodes that could relay. Empty: there is none.
+  // Returns the first other node by name that could relay. Empty if there is none.
   std::string FirstOtherRelay() const;
   void SetRelays(bool relays);
   reactor::Reactor& first_reactor() const { return *context_.shared.reactors.front(); }
@@ -66,10 +67,10 @@ class RedisListener final : public Listener {
   const frontend::admin::NodeSources& sources_;
   auth::TlsReloader tls_{&rpc::LoadPlainServerTls};
   std::optional<auth::PasswordInForce> password_;
-  std::unique_ptr<RedisUpstream> upstream_;  // none: redis.upstream is empty
+  std::unique_ptr<RedisUpstream> upstream_;  // null if redis.upstream is empty
   frontend::redis::RedisContext context_;
   std::unique_ptr<frontend::redis::RedisServer> server_;
-  // Both on the first reactor. None: there is no upstream.
+  // watch_ and relay_ are Confined to reactor 0. Both are null without an upstream.
   std::unique_ptr<frontend::redis::UpstreamWatch> watch_;
   std::unique_ptr<frontend::redis::UpstreamRelay> relay_;
 };

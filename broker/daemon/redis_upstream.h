@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The Redis behind listen.redis, with what it needs of the configuration: its password, and the
-// certificates of both sides.
+// The upstream Redis server behind listen.redis, with the credentials for connecting to it: the
+// password, the CA and the client certificate.
 //
-// Lifecycle: Open, then any use; it outlives the listener's connections. Threads: Open and
-// PrepareReload on the main thread; server() is Thread-safe. Fails: Open says which key is wrong.
+// Lifecycle: created by Open; outlives the listener's connections. Threads: Open and PrepareReload
+// run on the main thread; server() is Thread-safe. Errors: Open names the configuration key that is
+// wrong.
 #pragma once
 
 #include <functional>
@@ -23,14 +24,14 @@ namespace belfry::daemon {
 
 class RedisUpstream {
  public:
-  // All outlive it.
+  // The arguments must outlive the result.
   static StatusOr<std::unique_ptr<RedisUpstream>> Open(const config::Config& config,
                                                        observability::Log& log, const Clock& clock);
 
   frontend::redis::UpstreamServer& server() { return *server_; }
-  // Empty: none is wanted.
+  // Returns an empty string if no password is configured.
   static StatusOr<std::string> ReadPassword(const config::RedisConfig& config);
-  // The files as they are now. What it returns puts them in force.
+  // Rereads the password and certificate files. Returns a function that applies them.
   StatusOr<std::function<void()>> PrepareReload();
 
  private:

@@ -4,14 +4,14 @@
 // `systemctl reload` runs, so it needs no address, certificate or configuration:
 //
 //     belfryd --reload                                   the broker
-//     connects to $RUNTIME_DIRECTORY/reload              (it waits in the socket's queue)
-//     sends SIGHUP to who listens there      ──SIGHUP──▶ takes all who wait, and reloads
-//     prints the line, ends with the status  ◀──answer── "0reloaded" or "1reload refused: …"
+//     connects to $RUNTIME_DIRECTORY/reload              (the connection waits in the backlog)
+//     sends SIGHUP to the listening process  ──SIGHUP──▶ accepts all connections, and reloads
+//     prints the line, exits with the status ◀──answer── "0reloaded" or "1reload refused: …"
 //
-// So each request is answered by a reload that began after it arrived, however many arrive.
+// Each request is therefore answered by a reload that began after it arrived, however many arrive.
 //
-// Threads: ReloadSocket is Confined to the main thread, ReloadAskers to its current owner.
-// Errors: Open says what is wrong; a broker that ends meanwhile is a refusal.
+// Threads: ReloadSocket is Confined to the main thread, ReloadAskers to its current owner. Errors:
+// Open names the path and the cause. If the broker exits before it answers, the request fails.
 #pragma once
 
 #include <string>
@@ -21,8 +21,8 @@
 
 namespace belfry::daemon {
 
-// Those who wait for one reload. They are answered when the last owner lets go of it: for a part of
-// the reload may be done on other threads.
+// The connections that wait for one reload. The destructor answers them, because parts of a reload
+// run on other threads, which share ownership until they finish.
 class ReloadAskers {
  public:
   ReloadAskers() = default;
@@ -31,7 +31,7 @@ class ReloadAskers {
   ReloadAskers& operator=(const ReloadAskers&) = delete;
 
   void Add(int fd) { fds_.push_back(fd); }
-  // Before it is shared.
+  // Sets the answer. Call it before the object is shared with other threads.
   void SetAnswer(bool done, const std::string& text) { answer_ = (done ? "0" : "1") + text; }
 
  private:
@@ -48,15 +48,16 @@ class ReloadSocket {
 
   // Does nothing without $RUNTIME_DIRECTORY.
   Status Open();
-  // Requests that still wait are refused.
+  // Closes the socket, which fails the requests that still wait.
   void Close();
+  // Accepts all waiting connections into `askers`.
   void TakeAskers(ReloadAskers& askers);
 
  private:
   int fd_ = -1;
 };
 
-// Prints the result, and returns the exit status.
+// Implements `belfryd --reload`. Prints the result, and returns the exit status.
 int AskForReload();
 
 }  // namespace belfry::daemon

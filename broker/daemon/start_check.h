@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// For `belfryd --check-config`: what a start would refuse although the configuration is right by
-// itself, because of the files, folders and addresses that it names. Nothing is made or changed,
-// and a broker that is running is not disturbed.
+// Finds, for `belfryd --check-config`, what would make a valid configuration fail at startup:
+// problems with the files, directories and addresses that it names. The check creates and changes
+// nothing, and does not disturb a running broker.
 //
-// Threads: a function without state; it reads files. Errors: those of the start.
+// Threads: functions without state; they read files. Errors: the same as at startup.
 #pragma once
 
 #include "broker/config/config.h"
@@ -15,7 +15,7 @@ namespace belfry::daemon {
 
 Status CheckStart(const config::Config& config);
 
-// The errno that listening there would meet. 0: none.
+// Returns the errno of a trial bind to `address`, or 0 if the bind succeeds.
 int BindError(const reactor::HostPort& address);
 
 }  // namespace belfry::daemon

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The HTTP listener for applications (listen.web), with its certificates, the web sites whose
-// pages may use it, and the apps of [[pusher]].
+// The HTTP listener for applications (listen.web), with its certificates, its allowed origins and
+// the apps of [[pusher]].
 //
-// Threads: as Listener.
+// Threads: see Listener.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@ namespace belfry::daemon {
 
 class WebListener final : public Listener {
  public:
-  // The first two outlive it.
+  // `config` and `shared` must outlive the listener.
   WebListener(const config::Config& config, const api::Context& shared,
               frontend::pusher::Service::Sources sources);
 
