@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How many sockets each client address has on this node, and how fast it opens them. An IPv6 client
-// has a whole /64, which counts as one address.
+// Limits how many sockets each client address has on this node, and how fast it opens them. An IPv6
+// client has a whole /64, which counts as one address.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -19,10 +19,11 @@ namespace belfry::frontend::pusher {
 
 class AddressLimits {
  public:
-  // `host`: numeric, without a port. False: it has `most` sockets, or has opened too many just now.
+  // Counts a new socket of `host`, a numeric address without a port. Returns false if the address
+  // already has `most` sockets, or has opened too many recently.
   [[nodiscard]] bool Enter(const std::string& host, uint64_t most, Instant now);
   void Leave(const std::string& host);
-  // Forgets addresses that have gone.
+  // Forgets addresses that have no sockets and have opened none recently.
   void Sweep(Instant now);
   size_t size() const;
 

@@ -22,26 +22,26 @@ namespace belfry::frontend::pusher {
 
 inline constexpr std::string_view kApiPath = "/apps/";
 
-// Calls `done`, on any thread, when the interest table has the counts that all nodes have now.
-// False: there are no other nodes.
+// Refreshes the interest table with the current counts of all nodes, then calls `done` on any
+// thread. Returns false, and does not call `done`, if there are no other nodes.
 using AskCounts = std::function<bool(std::function<void()> done)>;
 
-// How a request has come in.
+// A request, and what the web listener knows about its connection.
 struct Arrival {
   belfry::http::Request request;
   belfry::http::Responder& responder;
   const stream::Connection& connection;
-  // Why its page may not use this node (web.origins). Empty: it may.
+  // Why web.origins rejects the page that sent the request. Empty if the page is allowed.
   std::string refused_site;
-  // Why this node does not serve the request. kNone: it does.
+  // Why this node refuses the request, or kNone if it serves it.
   ErrorCode closed;
-  // The connection publishes, and takes part in back-pressure from now on.
+  // Marks the connection as a publisher, so that back-pressure applies to it from now on.
   std::function<void()> join_intake;
-  // The node has no room for a socket on this connection.
+  // Returns true if the node has no room to turn this connection into a socket.
   std::function<bool()> refuses_socket;
 };
 
-// All arguments but the last outlive the handler.
+// `context`, `apps` and `ask_counts` must outlive the handler.
 std::unique_ptr<belfry::http::Handler> HandleApiRequest(const api::Context& context,
                                                         const Apps& apps,
                                                         const AskCounts& ask_counts,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The apps of [[pusher]], with their secrets. Each acts as a user that has permissions for its own
-// topics alone. A reload makes new ones.
+// The apps of [[pusher]], with their secrets. Each app acts as a user with permissions for its own
+// topics only. A reload creates new App objects.
 //
-// Threads: Thread-safe; an App is Immutable but for its counters.
+// Threads: Thread-safe; an App is Immutable except for its AppState.
 #pragma once
 
 #include <atomic>
@@ -23,7 +23,7 @@
 
 namespace belfry::frontend::pusher {
 
-// What an app keeps across reloads.
+// The counters and limits that an app keeps across reloads.
 struct AppState {
   std::atomic<uint64_t> sockets{0};
   std::atomic<uint64_t> events{0};
@@ -33,31 +33,31 @@ struct AppState {
   std::atomic<uint64_t> webhook_failures{0};
   std::atomic<uint64_t> webhook_events_lost{0};
   AddressLimits addresses;
-  // See occupancy.h.
+  // True while a linked node is too old to count sockets (see occupancy.h).
   std::atomic<bool> has_older_nodes{false};
 };
 
-// One URL of an app.
+// One webhook URL of an app.
 struct WebhookTarget {
-  // Of config::kPusherWebhookEvents.
+  // Whether this URL receives `event`, one of config::kPusherWebhookEvents.
   bool Posts(std::string_view event) const;
 
-  // The same on all nodes. That of pusher.webhook_url stays when the URL changes.
+  // Identifies the target on all nodes. The id of pusher.webhook_url survives a change of the URL.
   std::string id;
   auth::WebAddress address;
-  // Empty: all.
+  // The events to post. Empty means all events.
   std::vector<std::string> events;
   std::string channel_prefix;
 };
 
 struct App : config::PusherConfig {
-  // Whether `auth`, "KEY:SIGNATURE", is this app's for the text.
+  // Whether `auth`, in the form "KEY:SIGNATURE", is this app's signature of `text`.
   bool Signs(std::string_view auth, std::string_view text) const;
   bool IsSignature(std::string_view signature, std::string_view text) const;
-  // It has a webhook for this one of config::kPusherWebhookEvents.
+  // Whether any webhook of the app receives `event`.
   bool Posts(std::string_view event) const;
 
-  // The first signs webhooks.
+  // Any of these secrets verifies a signature. The first one signs webhooks.
   std::vector<std::string> secrets{};
   std::vector<WebhookTarget> webhooks{};
   std::shared_ptr<const rights::Login> login{};
@@ -68,16 +68,16 @@ class Apps {
  public:
   using List = std::vector<std::shared_ptr<const App>>;
 
-  // `users` outlives it and its apps.
+  // `users` must outlive this object and its apps.
   explicit Apps(const rights::UsersInForce& users) : users_(users) {}
 
-  // Reads the secrets. What it returns puts the apps in force.
+  // Reads the secrets, and returns a function that activates the new apps.
   StatusOr<std::function<void()>> Prepare(const config::Config& config);
-  // Whether Prepare would take them.
+  // Returns the error that Prepare would return for `config`.
   static Status Check(const config::Config& config);
 
   std::shared_ptr<const List> all() const;
-  // Null: there is none.
+  // Returns the app whose `field` equals `value`, or null.
   std::shared_ptr<const App> Find(std::string config::PusherConfig::*field,
                                   std::string_view value) const;
 

@@ -2,9 +2,9 @@
 //
 // Pusher's channels, and the topics that carry them. All topics of an app begin with its id:
 //
-//     APP.events.CHANNEL      what servers publish      APP.members.CHANNEL   presence members
-//     APP.cache.CHANNEL       the same, cache channels  APP.users.USER        events to a user
-//     APP.client.CHANNEL      client events             APP.control.…         between nodes
+//     APP.events.CHANNEL   events from servers        APP.members.CHANNEL   presence members
+//     APP.cache.CHANNEL    events of cache channels   APP.users.USER        events to a user
+//     APP.client.CHANNEL   client events              APP.control.…         signals between nodes
 //
 // Threads: values and pure functions.
 #pragma once
@@ -20,9 +20,9 @@
 namespace belfry::frontend::pusher {
 
 inline constexpr std::string_view kEventHeader = "pusher-event";
-// The socket that does not get the event.
+// Names the socket that is excluded from the event.
 inline constexpr std::string_view kExceptHeader = "pusher-except";
-// The member that has sent a client event.
+// Names the member that sent a client event.
 inline constexpr std::string_view kUserHeader = "pusher-user";
 
 inline constexpr size_t kNameBytesMax = 200;
@@ -40,15 +40,15 @@ struct TopicParts {
 };
 std::optional<TopicParts> PartsOf(std::string_view topic);
 
-// In Area::kControl. The payload of the first two is a channel's name.
+// Topics in Area::kControl. A message on the first two carries a channel's name.
 inline constexpr std::string_view kOccupiedTopic = "occupied";
 inline constexpr std::string_view kCacheMissTopic = "missed";
-// Before a user's id. Any message closes the user's sockets.
+// A user's id follows this prefix. Any message on the topic closes that user's sockets.
 inline constexpr std::string_view kTerminatePrefix = "terminate.";
 
 struct ChannelType {
   enum class Kind : uint8_t { kPublic, kPrivate, kEncrypted, kPresence, kUser };
-  // None: it is no channel's name.
+  // Returns nullopt if `channel` is not a valid channel name.
   static std::optional<ChannelType> Of(std::string_view channel);
   bool takes_client_events() const { return kind == Kind::kPrivate || kind == Kind::kPresence; }
 
@@ -56,11 +56,12 @@ struct ChannelType {
   bool caches = false;
 };
 
-// Where servers publish to the channel.
+// Returns the topic to which servers publish the channel's events.
 std::string EventTopicOf(std::string_view app, std::string_view channel, ChannelType type);
 bool IsUserId(std::string_view id);
 
-// Empty: the topics of this area have the settings that the channel needs. Otherwise which to make.
+// Returns a message that names the [[topics]] table the channel lacks in `area` (kMembers or
+// kCache), or an empty string if none is missing.
 std::string MissingSetting(core::Broker& broker, std::string_view app, Area area,
                            std::string_view channel);
 

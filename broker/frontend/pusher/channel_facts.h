@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What Pusher's HTTP API says about channels, over the whole cluster: sockets from the
-// interest table, members and cached events from their logs. A log that cannot be read is an error,
-// never an empty channel.
+// Answers the channel queries of Pusher's HTTP API for the whole cluster. Socket counts come from
+// the interest table, members and cached events from their logs. A log that cannot be read is an
+// error, never an empty channel.
 //
 // Threads: Confined to the caller's reactor. Ownership: may be destroyed at any time, except by
 // `done`.
@@ -25,7 +25,7 @@ namespace belfry::frontend::pusher {
 class ChannelFacts final : private core::History::Reader {
  public:
   struct Wanted {
-    // Of the parameter `info`. INVALID_ARGUMENT: it names something else.
+    // Parses the parameter `info`. Fails with INVALID_ARGUMENT for an unknown attribute.
     static StatusOr<Wanted> Parse(std::string_view info);
     bool any() const { return subscription_count || user_count || cache || users; }
 
@@ -39,8 +39,8 @@ class ChannelFacts final : private core::History::Reader {
     std::string channel;
     Wanted wanted;
   };
-  // For each question a JSON object, with what applies to its kind of channel. In a turn of its
-  // own.
+  // Receives one JSON object per question, with the attributes that apply to the channel's type.
+  // Runs in a reactor turn of its own.
   using Done = std::function<void(ErrorCode error, const std::vector<std::string>& answers)>;
 
   ChannelFacts(api::Caller& caller, reactor::Reactor& reactor, std::shared_ptr<const App> app,
@@ -49,12 +49,13 @@ class ChannelFacts final : private core::History::Reader {
  private:
   enum class Read : uint8_t { kMembers, kCache, kNothing };
 
-  // One listing has the user counts of many channels. False: there are too few for that.
+  // Fetches the user counts of many channels with one listing of logs. Returns false if there are
+  // so few channels that each is read instead.
   bool ListUserCounts();
   void OnListed(const core::ReplayCatalog::Listing& listing);
-  // Goes on with the next read, or the next question.
+  // Starts the next read, or moves to the next question.
   void Step();
-  // False: there is nothing to read.
+  // Returns false if the question needs no further read.
   bool BeginRead(const Question& question, ChannelType type);
   void EndRead(ErrorCode error);
   void StepLater();
@@ -77,15 +78,15 @@ class ChannelFacts final : private core::History::Reader {
   const Done done_;
   std::vector<std::string> answers_;
   ErrorCode error_ = ErrorCode::kNone;
-  // By topic. None: each is read.
+  // User counts by topic, if ListUserCounts fetched them.
   std::optional<TopicMap<uint64_t>> user_counts_;
 
-  // Of the question that is being answered.
+  // The state of the current question.
   std::string fields_;
   Read read_ = Read::kMembers;
   bool reading_ = false;
   uint64_t user_count_ = 0;
-  // JSON: the users, without brackets; or the cached event.
+  // The JSON that the current read has found: the users, without brackets, or the cached event.
   std::string found_;
   std::unique_ptr<core::History> history_;
   // Expires with this object.

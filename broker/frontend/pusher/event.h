@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Messages as the frames that sockets get. A frame is the same for all sockets, so each reactor
-// makes it once.
+// Converts messages to the frames that sockets receive. A frame is the same for all sockets, so
+// each reactor builds it once.
 //
 // Threads: SharedEvents is Confined to its reactor; the rest are values and pure functions.
 #pragma once
@@ -19,14 +19,14 @@
 
 namespace belfry::frontend::pusher {
 
-// Names that only the server's own events may have.
+// Whether `name` is reserved for the protocol's own events.
 bool IsReservedName(std::string_view name);
 
-// An event of the protocol itself. `data` is JSON, and goes as a string, which mobile clients need.
-// `channel` may be empty.
+// Builds the frame of a protocol event. `data` is JSON, and is sent as a string because mobile
+// clients need that. `channel` may be empty.
 std::string SystemFrame(std::string_view name, std::string_view channel, std::string_view data);
 
-// The headers of a message that the protocol knows.
+// The pusher-* headers of a message.
 struct EventHeaders {
   explicit EventHeaders(const wire::MessageView& message);
   std::string_view name;
@@ -36,21 +36,21 @@ struct EventHeaders {
 
 struct Event {
   enum class Kind : uint8_t {
-    kCounted,    // pusher-resume.js advances its position by it
-    kUncounted,  // it does not
-    kNotText,    // the frame is a gap in its place
-    kTerminate,  // no frame: the socket is to be closed
+    kCounted,    // advances the position in pusher-resume.js
+    kUncounted,  // leaves that position unchanged
+    kNotText,    // the payload is not UTF-8, so the frame reports a gap
+    kTerminate,  // has no frame, and closes the socket
   };
   static Event Of(const wire::MessageView& message);
 
   Kind kind = Kind::kUncounted;
   std::string frame{};
-  // The id of the socket that does not get it.
+  // The id of the socket that is excluded from the event.
   std::string except{};
   int64_t time_unix_us = 0;
 };
 
-// `count`: JSON.
+// Builds the frame that reports a gap. `count` is a JSON number or "null".
 std::string GapFrame(std::string_view name, std::string_view channel, std::string_view cause,
                      std::string_view count);
 inline constexpr std::string_view kGapEvent = "pusher:gap";
@@ -58,12 +58,12 @@ inline constexpr std::string_view kGapEvent = "pusher:gap";
 class SharedEvents {
  public:
   explicit SharedEvents(reactor::Reactor& reactor) : expiry_(reactor, [this] { Clear(); }) {}
-  // Valid until the next call.
+  // Returns the record's event from a short-lived cache. The result is valid until the next call.
   const Event& Of(const core::Record& record);
 
  private:
   struct Entry {
-    // So that no other record gets its address.
+    // Keeps the record alive, so that no other record reuses its address as a key.
     Ref<const core::Record> record;
     Event event;
   };

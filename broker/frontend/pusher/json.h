@@ -16,21 +16,21 @@
 
 namespace belfry::frontend::pusher {
 
-// Of UTF-8: a JSON string.
+// Encodes `text`, which must be UTF-8, as a JSON string.
 std::string Quote(std::string_view text);
 void AppendQuoted(std::string_view text, std::string& to);
 
-// The members of an object. Ownership: the text is the caller's.
+// The members of a JSON object. Ownership: refers to the caller's text, which must outlive it.
 class Fields {
  public:
-  // Anything but an object has none.
+  // A value that is not an object has no members.
   explicit Fields(std::optional<auth::JsonText> object);
   static Fields Parse(std::string_view text);
 
   bool is_object() const { return is_object_; }
-  // None: it is absent or null.
+  // Returns nullopt if the member is absent or null.
   std::optional<auth::JsonText> Find(std::string_view name) const;
-  // A string's text, or any other value's JSON. Empty: it is absent or null.
+  // Returns a string's text, or any other value's JSON. Empty if the member is absent or null.
   std::string Text(std::string_view name) const;
 
  private:

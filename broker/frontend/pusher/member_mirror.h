@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Follows the members of one presence channel, or of all channels of an app: the values of their
-// topics, by a session of the broker itself. After a gap the values come again, and the members
-// that do not are gone.
+// Mirrors the members of one presence channel, or of all channels of an app. Members are key-value
+// entries, which the mirror reads through an internal session. After a gap it receives a new
+// snapshot, and removes the members that the snapshot lacks.
 //
-// Threads: Confined to its broker's reactor. Ownership: not to be destroyed while any session is
-// being flushed, so not from within its observer.
+// Threads: Confined to its broker's reactor. Ownership: must not be destroyed while any session is
+// being flushed, which includes the callbacks of its observer.
 #pragma once
 
 #include <cstdint>
@@ -23,21 +23,21 @@ namespace belfry::frontend::pusher {
 class MemberMirror final : private groups::InternalSink {
  public:
   struct Member {
-    // JSON.
+    // The member's user_info, as JSON.
     std::string user_info;
-    // Contains the name of each of its holders.
+    // The names of the member's holders, concatenated.
     std::string holders;
   };
   using Members = std::map<std::string, Member, std::less<>>;
-  // Is called once the mirror is complete, except for OnMirrorFailed.
+  // Only OnMirrorFailed can be called before the mirror is complete.
   class Observer {
    public:
     virtual void OnMemberAdded(std::string_view topic, std::string_view user_id,
                                const Member& member) = 0;
     virtual void OnMemberRemoved(std::string_view topic, std::string_view user_id) = 0;
-    // After any change, and when it has become complete.
+    // Called after each change, and when the mirror becomes complete.
     virtual void OnMirrorMoved() {}
-    // It follows no more.
+    // The subscription has failed, so no more changes will arrive.
     virtual void OnMirrorFailed(ErrorCode error) = 0;
 
    protected:
@@ -46,11 +46,11 @@ class MemberMirror final : private groups::InternalSink {
 
   MemberMirror(core::Broker& broker, FilterView filter, Observer& observer);
 
-  // It has had all members that there were when it began.
+  // Whether the first snapshot has arrived in full.
   bool complete() const { return complete_; }
   const Members& Of(std::string_view topic) const;
   const std::map<std::string, Members, std::less<>>& topics() const { return topics_; }
-  // Of a mirror of one topic: it has all changes before this position.
+  // The position before which all changes are applied. Meaningful only for a mirror of one topic.
   const core::Position& through() const { return through_; }
 
  private:
@@ -65,11 +65,11 @@ class MemberMirror final : private groups::InternalSink {
   void Moved();
 
   Observer& observer_;
-  // Only those that have members.
+  // Topics without members are left out.
   std::map<std::string, Members, std::less<>> topics_;
-  // Topics whose values are coming, with the members that have not come again.
+  // The topics whose snapshot is arriving, each with the known members that it has not listed yet.
   std::map<std::string, std::set<std::string>, std::less<>> missing_;
-  // Of the first snapshot: topics whose values are still to be completed.
+  // The number of topics whose first snapshot is still incomplete.
   uint64_t topics_due_ = UINT64_MAX;
   bool complete_ = false;
   core::Position through_;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How many sockets each channel has, on all nodes that are reachable. Other clients may subscribe
-// to a channel's topic, too, so sockets are counted under hidden names of their own in the interest
-// table, which the nodes share:
+// Counts the sockets of each channel on all reachable nodes. Other clients may also subscribe to a
+// channel's topic, so sockets are counted under hidden names in the interest table, which the nodes
+// share:
 //
 //     $wAPP            all sockets of the app          $wAPP.CHANNEL   those in the channel
 //
-// Nodes of version 0.4 have no such counts. While one is linked, a topic's subscribers stand in.
+// Nodes of version 0.4 lack these counts. While such a node is linked, the subscribers of the
+// channel's topic are counted instead.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -22,11 +23,11 @@
 
 namespace belfry::frontend::pusher {
 
-// Without a channel, these two are about all sockets of the app. `by`: 1 or -1.
+// In both functions, an empty `channel` means all sockets of the app. `by` is 1 or -1.
 void CountSocket(core::Broker& broker, const App& app, std::string_view channel, int32_t by);
 uint32_t SocketsOf(const core::InterestTable& interest, const App& app, std::string_view channel);
 
-// The channels of the app that have sockets, in one of the interest table's parts.
+// Returns the app's channels that have sockets, from one part of the interest table.
 std::vector<std::string> OccupiedChannels(const core::InterestTable& interest, size_t part,
                                           const App& app);
 

@@ -16,13 +16,13 @@
 
 namespace belfry::frontend::pusher {
 
-// `path`: from "/apps/" on, because a proxy may add or remove what stands before. Empty: the
-// request is the app's. Otherwise why not.
+// Returns why the request is not validly signed by `app`, or an empty string if it is. `path`
+// starts at "/apps/", because a proxy may add or remove a prefix.
 std::string_view SignatureProblem(const App& app, const belfry::http::Request& request,
                                   std::string_view path, const belfry::http::Query& query,
                                   int64_t now_unix_s);
 
-// With each %XX as its byte.
+// Decodes each %XX in `path`. A plus sign stays as it is.
 std::string DecodedPath(std::string_view path);
 
 }  // namespace belfry::frontend::pusher

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Where a socket continues a channel. pusher-resume.js keeps the last position that it was told,
-// and counts the events since.
+// The position from which a socket resumes a channel. pusher-resume.js keeps the last position that
+// it received, and counts the events since then.
 //
 //     EPOCH-OFFSET           the next event
-//     after:STORE-COMMIT,…   the topic had no log: all that is committed later
+//     after:STORE-COMMIT,…   the topic had no log: resume with everything committed later
 //
 // Threads: pure functions.
 #pragma once
@@ -22,7 +22,7 @@ namespace belfry::frontend::pusher {
 std::string PositionText(const core::Position& next);
 std::string PositionText(const std::vector<core::StorePosition>& as_of);
 
-// None: that is no position.
+// Returns the start `events_since` events after `position`, or nullopt if that is invalid.
 std::optional<core::ReplayStart> StartAt(std::string_view position, uint64_t events_since,
                                          const std::string& topic);
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The members of a presence channel, for the sockets of one reactor that are in it.
+// The members of a presence channel, shared by the channel's sockets on one reactor.
 //
-// Threads: Confined to its reactor. Ownership: shared by those sockets; as MemberMirror, it must
-// not go while a session is being flushed.
+// Threads: Confined to its reactor. Ownership: shared by those sockets; like a MemberMirror, it
+// must not be destroyed while a session is being flushed.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -22,7 +22,7 @@ class Roster final : private MemberMirror::Observer {
   // No callback may enter or leave a roster.
   class Occupant {
    public:
-    // member_added or member_removed.
+    // `frame` is a member_added or member_removed event.
     virtual void OnMemberFrame(std::string_view frame) = 0;
     virtual void OnRosterMoved() = 0;
     virtual void OnRosterFailed(ErrorCode error) = 0;
@@ -30,7 +30,7 @@ class Roster final : private MemberMirror::Observer {
    protected:
     ~Occupant() = default;
   };
-  // By topic.
+  // The rosters of one reactor, by topic.
   using All = absl::flat_hash_map<std::string, std::weak_ptr<Roster>>;
 
   static std::shared_ptr<Roster> Of(All& all, core::Broker& broker, const std::string& topic);
@@ -42,10 +42,10 @@ class Roster final : private MemberMirror::Observer {
   void Enter(Occupant& occupant) { occupants_.insert(&occupant); }
   void Leave(Occupant& occupant) { occupants_.erase(&occupant); }
 
-  // It has the change at this position.
+  // Whether the roster has applied the change at this position.
   bool Has(const core::Position& change) const;
   bool IsHolder(std::string_view user_id, std::string_view holder) const;
-  // The data of subscription_succeeded.
+  // Returns the data of the subscription_succeeded event.
   std::string Json() const;
 
  private:
@@ -55,7 +55,7 @@ class Roster final : private MemberMirror::Observer {
   void OnMirrorMoved() override;
   void OnMirrorFailed(ErrorCode error) override;
   void Tell(std::string_view event, std::string_view data);
-  // Later sockets get a new one.
+  // Removes this roster from `all_`, so that later sockets get a new one.
   void Withdraw();
 
   All& all_;

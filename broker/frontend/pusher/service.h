@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Pusher's protocol on listen.web: which requests are its own, the sockets of each reactor, and the
-// webhooks.
+// Serves Pusher's protocol on listen.web: claims and routes its requests, and owns the webhooks and
+// the state that each reactor's sockets share.
 //
 // Lifecycle: Prepare before the listener serves and at each reload, LookAround each second, Stop
 // after the listener and before the reactors. Threads: Thread-safe; a request is handled on its
@@ -29,27 +29,27 @@ class Webhooks;
 
 class Service {
  public:
-  // Thread-safe, and each may be null.
+  // Each function is thread-safe, and may be null.
   struct Sources {
     AskCounts ask_counts{};
-    // See occupancy.h.
+    // Whether a linked node is too old to count sockets (see occupancy.h).
     std::function<bool()> has_older_nodes{};
-    // Asked once the reactors run.
+    // Provides the means to configure the webhook ledger's topics. Called once the reactors run.
     std::function<groups::GroupTopicRules::Sources()> own_topics{};
   };
 
   Service(const api::Context& context, Sources sources);
   ~Service();
 
-  // Reads the secrets. What it returns puts the apps in force.
+  // Reads the secrets, and returns a function that activates the new apps.
   StatusOr<std::function<void()>> Prepare(const config::Config& config);
   void LookAround();
   void Stop();
 
   bool Takes(const belfry::http::Request& request) const;
   std::unique_ptr<belfry::http::Handler> Handle(Arrival arrival);
-  // Strangers reach the listener for the apps' sake, and it cannot tell them from others: its other
-  // routes would show them all channels.
+  // Whether the listener must refuse this request to its other routes. Apps expose the listener to
+  // the public, so without authentication those routes would show every channel to anyone.
   bool BarsOtherRoutes(const belfry::http::Request& request, const rpc::PeerInfo& peer) const;
 
   uint64_t sockets() const;
@@ -60,7 +60,7 @@ class Service {
   class Handshake;
 
   Hall& HallOf(reactor::Reactor& reactor);
-  // On the last reactor.
+  // Runs on the last reactor.
   void UpdateWebhooks();
 
   const api::Context& context_;
@@ -70,9 +70,9 @@ class Service {
   std::atomic<bool> bars_other_routes_{false};
   std::atomic<bool> behind_proxy_{false};
   std::atomic<bool> stopped_{false};
-  // By reactor, and Confined to it. Null until it has had a socket.
+  // One element per reactor, Confined to that reactor. Null until the reactor has had a socket.
   std::vector<std::unique_ptr<Hall>> halls_;
-  // These two are Confined to the last reactor. The webhooks are by app.
+  // Both members are Confined to the last reactor. `webhooks_` is keyed by app id.
   std::optional<groups::GroupTopicRules> own_topics_;
   std::map<std::string, std::unique_ptr<Webhooks>> webhooks_;
 };

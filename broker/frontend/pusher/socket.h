@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // One client's WebSocket in Pusher's protocol 7: a session that subscribes to the topics of its
-// channels. The client is a stranger, so each request is counted and checked before it has any
-// effect. socket.cc has the requests, socket_limits.cc those that wait for their turn, and
-// socket_channel.cc what becomes of a subscription.
+// channels. The client is untrusted, so each request is rate-limited and checked before it has any
+// effect. socket.cc handles requests, socket_limits.cc delays those that exceed a limit, and
+// socket_channel.cc runs each subscription.
 //
-// Threads: Confined to its reactor. Ownership: by its WebSocket.
+// Threads: Confined to its reactor. Ownership: owned by its WebSocket.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -34,7 +34,8 @@
 
 namespace belfry::frontend::pusher {
 
-// pusher-js stops for good at 4000 to 4099, waits at 4100, and reconnects at once from 4200.
+// Close codes. pusher-js gives up after 4000 to 4099, reconnects with a delay after 4100, and
+// reconnects at once after 4200 and above.
 enum class Code : uint16_t {
   kTooLarge = 1009,
   kUnknownApp = 4001,
@@ -43,17 +44,18 @@ enum class Code : uint16_t {
   kOverCapacity = 4100,
   kReconnect = 4200,
   kNoPong = 4201,
-  // Of pusher:error alone.
+  // These codes appear only in pusher:error events.
   kClientEventRefused = 4301,
   kWatchlistRefused = 4302,
 };
 
 inline constexpr auto kActivityTimeout = std::chrono::seconds(30);
 
-// Sends pusher:error, and closes.
+// Closes the socket. For a code below kReconnect, sends pusher:error first.
 void CloseWith(belfry::http::WebSocket& wire, Code code, std::string_view why);
 
-// Until a socket has subscribed or resumed, a message may have the positions of all its channels.
+// Returns a socket's limits. `may_resume` allows a message large enough for the positions of all
+// channels, and is true until the socket has subscribed or resumed.
 belfry::http::WebSocket::Limits LimitsOf(const config::PusherConfig& app, bool may_resume);
 
 class Socket;
@@ -68,7 +70,7 @@ struct Hall {
   absl::flat_hash_set<Socket*> sockets{};
 };
 
-// It is made first, because a Subscriber refers to its caller.
+// A base class of Socket, so that the caller is constructed before the Subscriber that uses it.
 struct SocketCaller {
   api::Caller own_caller;
 };
@@ -77,19 +79,20 @@ class Socket final : public belfry::http::WebSocket::Handler,
                      private SocketCaller,
                      private api::Subscriber {
  public:
-  // `counted_host`: has entered the app's AddressLimits; empty: it is exempt.
+  // `counted_host` is the address under which AddressLimits has counted the socket, or empty if the
+  // socket is exempt.
   Socket(Hall& hall, belfry::http::WebSocket& wire, std::shared_ptr<const App> app,
          const rpc::PeerInfo& peer, std::string counted_host);
   ~Socket() override;
 
-  // Greets the client, or closes. `library`: for operators.
+  // Opens the session and greets the client, or closes the socket. `library` is shown to operators.
   void Begin(std::string library);
-  // After a reload.
+  // Applies the app's new settings after a reload. Closes the socket if the app is gone.
   void Follow(const Apps& apps);
 
  private:
   class Channel;
-  // A position of pusher:resume, and the events since. An empty one: the client has none.
+  // A position from pusher:resume, empty if the client has none, and the number of events since.
   struct Resume {
     std::string position;
     uint64_t count = 0;
@@ -99,10 +102,10 @@ class Socket final : public belfry::http::WebSocket::Handler,
     std::string data;
   };
 
-  // A subscription or a sign-in that waits for the socket's limits. pusher-js would not repeat one
-  // that is refused.
+  // A subscription or sign-in that waits for the socket's limits. It is delayed rather than
+  // refused, because pusher-js would not retry it.
   struct Delayed {
-    // None: it signs in.
+    // Unset for a sign-in.
     std::optional<std::string> channel;
     std::string data;
   };
@@ -117,25 +120,26 @@ class Socket final : public belfry::http::WebSocket::Handler,
   void Take(const Delayed& request);
   void EndResuming();
   void OnSubscribe(const Fields& request);
-  // Returns the id of the subscription.
+  // Subscribes to the user's termination topic, and returns the id of the subscription.
   uint32_t FollowTerminations(const std::string& user_id);
-  // Code: UNAUTHENTICATED, or INVALID_ARGUMENT. The membership is empty unless it is of presence.
+  // Fails with UNAUTHENTICATED or INVALID_ARGUMENT. The membership is empty except for a presence
+  // channel.
   StatusOr<Membership> Authorize(const std::string& name, ChannelType type,
                                  const Fields& request) const;
   void OnSignIn(const Fields& request);
   void OnResume(const Fields& request);
   void OnClientEvent(const std::string& name, const Fields& request);
-  // 0: without a code.
+  // A `code` of zero is sent as null.
   void SendError(uint16_t code, std::string_view why);
   void RefuseSubscription(std::string_view channel, int status, std::string_view why);
   void Leave(const std::string& channel);
-  // For the node that posts webhooks.
+  // Notifies the node that posts webhooks, by publishing `channel` to a control topic.
   void Hint(std::string_view topic, std::string_view channel);
   SocketMembers& members();
-  // In a turn of its own, if the socket is still there.
+  // Runs `work` in a later turn, if the socket still exists.
   void Later(std::function<void()> work) { wire_.connection().AtHome(std::move(work))(); }
 
-  // ---- what the session brings
+  // ---- callbacks of the session
   bool writable() const override { return wire_.writable(); }
   void OnSubscribed(const core::SubscribeResult& result) override;
   bool OnRecord(uint32_t lane, const core::Record& record) override;
@@ -143,7 +147,7 @@ class Socket final : public belfry::http::WebSocket::Handler,
                  const core::Position& position) override;
   void OnAttached(uint32_t lane, const core::TopicAttached& attached) override;
   void OnGap(uint32_t lane, const core::Gap& gap) override;
-  // The listener asks its sockets to leave, one after the other.
+  // Does nothing, because the listener drains its sockets one by one through OnLeave.
   void OnGoAway(ErrorCode /*reason*/) override {}
   void OnClosed(ErrorCode reason) override;
   bool NeedsOtherNode() const override;
@@ -162,22 +166,23 @@ class Socket final : public belfry::http::WebSocket::Handler,
   // When a subscription last began or succeeded.
   Instant subscribed_at_{};
   bool may_resume_ = true;
-  // The users that it has joined presence channels as.
+  // The user ids under which the socket has joined presence channels.
   std::set<std::string> member_ids_;
-  // None: it has not signed in.
+  // Unset until the socket signs in.
   std::optional<Membership> user_;
-  // The subscription to the user's terminations, until it is in force, and what waits for that.
+  // The id of the pending subscription to the user's terminations, or zero, and the sign-in reply
+  // that waits for it.
   uint32_t terminations_ = 0;
   std::string signin_reply_;
-  // None: the client has no pusher-resume.js. Otherwise the channels that it is about to resume.
+  // The channels that the client is about to resume. Unset if the client lacks pusher-resume.js.
   std::optional<std::map<std::string, Resume, std::less<>>> resumes_;
-  // Null until it joins a presence channel.
+  // Null until the socket joins a presence channel.
   std::unique_ptr<SocketMembers> members_;
   uint32_t last_subscription_ = 0;
   absl::flat_hash_map<uint32_t, Channel*> by_subscription_;
-  // Of those that read a log.
+  // The channels that read a log, by lane.
   absl::flat_hash_map<uint32_t, Channel*> by_lane_;
-  // Last, because they use the rest until they are gone.
+  // Declared last, because a channel uses the other members until it is destroyed.
   std::map<std::string, std::unique_ptr<Channel>, std::less<>> channels_;
 };
 

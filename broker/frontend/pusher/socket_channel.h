@@ -2,14 +2,14 @@
 //
 // A socket's subscription to one channel.
 //
-//     kSubscribing ─ its topics are in force ─▶ kJoining ─ the roster has the member ─▶ kSubscribed
-//                                 (presence channels alone)
-//     any ─▶ kRefused, and the socket removes it in a later turn
+//     kSubscribing ─ topics are subscribed ─▶ kJoining ─ the roster has the member ─▶ kSubscribed
+//                                    (presence channels only)
+//     any ─▶ kRefused, and the socket removes the channel in a later turn
 //
 // A cache channel, and a channel that can be resumed, reads its topic's log. Others are live.
 //
-// Threads: Confined to the socket's reactor. Ownership: by its socket, which does not destroy it
-// from within a callback of a session.
+// Threads: Confined to the socket's reactor. Ownership: owned by its socket, which does not destroy
+// it from within a callback of a session.
 #pragma once
 
 #include <cstdint>
@@ -29,22 +29,22 @@ class Socket::Channel final : private Roster::Occupant {
   Channel& operator=(const Channel&) = delete;
   ~Channel();
 
-  // None: the client has not had this channel before.
+  // Subscribes to the channel's topics. `resume` is unset if the channel is new to the client.
   void Begin(const std::optional<Resume>& resume);
-  // As pusher.client_events says now.
+  // Subscribes to client events if pusher.client_events now allows them.
   void FollowClientEvents();
-  // The client subscribes again.
+  // Sends subscription_succeeded if the channel is subscribed. Also answers a repeated subscribe.
   void Confirm();
-  // Before it is destroyed while its socket lives on.
+  // Must be called before the channel is destroyed, unless the socket is being destroyed too.
   void Unsubscribe();
 
   void OnSubscribed(const core::SubscribeResult& result);
   void OnJoined(const std::string& user_id, const core::PublishOutcome& outcome);
-  // These three are of its log.
+  // The next three callbacks come from the subscription to the channel's log.
   void OnEvent(const Event& event, const core::Position& position);
   void OnAttached(const core::TopicAttached& attached);
   void OnGap(const core::Gap& gap);
-  // Of the socket's live topics, which may be others than this channel's.
+  // Handles a gap in the socket's live lane, which may concern only other channels.
   void OnLiveGap(const core::Gap& gap);
 
   bool subscribed() const { return state_ == State::kSubscribed; }
@@ -55,31 +55,31 @@ class Socket::Channel final : private Roster::Occupant {
 
  private:
   enum class State : uint8_t { kSubscribing, kJoining, kSubscribed, kRefused };
-  // Of a cache channel. kAwaited: it begins with its last event. kStale: it has resumed behind a
-  // gap, and has had no event since.
+  // The state of a cache channel. kAwaited means that the last event is being fetched, and kMissed
+  // that there is none. kStale means that no event has arrived since a gap.
   enum class Cache : uint8_t { kSettled, kAwaited, kMissed, kStale };
   using At = core::ReplayStart::At;
 
   std::string Topic(Area area) const { return TopicOf(socket_.app_->id, area, name_); }
   std::string EventTopic() const { return EventTopicOf(socket_.app_->id, name_, type_); }
-  // Without a position.
+  // Returns the start for a client that has no position, or nullopt for a live subscription.
   std::optional<core::ReplayStart> FirstStart() const;
   uint32_t Subscribe(const std::string& topic, const std::optional<core::ReplayStart>& start);
   void SubscribeToEvents(const std::optional<core::ReplayStart>& start);
   void Drop(uint32_t& subscription);
   void OnEventsInForce(const core::SubscribeResult& result);
-  // Leaves out what it has not delivered, behind a gap. In a later turn.
+  // Reports a gap, and resubscribes at `start` in a later turn.
   void SkipTo(std::optional<core::ReplayStart> start, core::GapCause cause);
   void Resubscribe(std::optional<core::ReplayStart> start);
   void EnterRoster();
   void Succeed();
-  // Behind `subscription_succeeded`, in whose callback many pages bind their handlers.
+  // Holds `frame` until after subscription_succeeded, in whose callback many pages bind handlers.
   void Send(std::string_view frame);
   void SendHeld();
   void TellCacheMiss();
   void Refuse(ErrorCode error);
   void SendGap(std::string_view event, core::GapCause cause, std::optional<uint64_t> count);
-  // Empty: the client cannot resume.
+  // An empty `position` tells the client that it cannot resume.
   void SendPosition(std::string_view position);
   void SendPosition(const core::Position& next);
 
@@ -93,31 +93,31 @@ class Socket::Channel final : private Roster::Occupant {
   Membership member_;
   State state_ = State::kSubscribing;
   Cache cache_ = Cache::kSettled;
-  // The client gets positions.
+  // Whether the client receives positions.
   bool resumable_ = false;
-  // The client had the channel before, and cannot resume it.
+  // Whether a gap must be reported, because the client had the channel and cannot resume it.
   bool owes_gap_ = false;
-  // Until SkipTo has subscribed again.
+  // True while Resubscribe is pending. Events of the old subscription are ignored meanwhile.
   bool skipping_ = false;
-  // Ids of subscriptions; 0: there is none. And those that are not in force yet.
+  // The ids of the two subscriptions (zero means none), and whether each is still pending.
   uint32_t events_ = 0;
   uint32_t client_events_ = 0;
   bool awaits_events_ = false;
   bool awaits_client_events_ = false;
-  // None: it is live.
+  // Unset for a live subscription.
   std::optional<At> start_;
   std::optional<uint32_t> lane_;
-  // What the client takes for its next event.
+  // The position that the client assumes for its next event.
   core::Position told_;
-  // Where a cache channel resumes if it has no event.
+  // The position from which a cache channel resumes if it has no event.
   std::string position_of_miss_;
-  // The client gets no older events.
+  // The start of the resume window. Older events are skipped and reported as a gap.
   int64_t oldest_unix_us_ = 0;
   // Frames that wait for kSubscribed.
   std::string held_;
 
   std::shared_ptr<Roster> roster_;
-  // Where its member was stored.
+  // The position at which the socket's join was stored.
   std::optional<core::Position> joined_;
   std::unique_ptr<reactor::Timer> patience_;
 };

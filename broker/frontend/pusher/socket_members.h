@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Writes the joins and leaves of one socket, which is their holder. A write that may pass later is
-// repeated until it does, or until a later one for the same member replaces it.
+// Publishes the joins and leaves of one socket, which is the holder of those members. A write is
+// retried after a transient error until it succeeds, or a later write for the same member replaces
+// it.
 //
-// Threads: Confined to the socket's reactor. Ownership: by its socket.
+// Threads: Confined to the socket's reactor. Ownership: owned by its socket.
 #pragma once
 
 #include <functional>
@@ -20,11 +21,11 @@ namespace belfry::frontend::pusher {
 
 class SocketMembers {
  public:
-  // Of a join: stored, or refused for good. Not called for one that was replaced.
+  // Called when a join is stored or permanently refused, but not for a join that was replaced.
   using Joined = std::function<void(const std::string& topic, const std::string& user_id,
                                     const core::PublishOutcome& outcome)>;
 
-  // The socket subscribes to holder().
+  // The socket must subscribe to holder(), which keeps its members present.
   SocketMembers(const api::Caller& caller, reactor::Reactor& reactor, Joined joined);
 
   const std::string& holder() const { return holder_; }
@@ -34,7 +35,7 @@ class SocketMembers {
   }
 
  private:
-  // By topic and user: the data. Empty: it leaves.
+  // Member data by topic and user id. Empty data means a leave.
   using Writes = std::map<std::pair<std::string, std::string>, std::string>;
 
   void Write();

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The events in the body of POST /events or /batch_events. All are checked before any is published.
+// Parses the events in the body of POST /events or /batch_events. All are checked before any is
+// published.
 //
-// Threads: values and pure functions. Errors: INVALID_ARGUMENT, or OUT_OF_RANGE for too many.
+// Threads: values and pure functions. Errors: INVALID_ARGUMENT, or OUT_OF_RANGE for too many
+// events.
 #pragma once
 
 #include <string>
@@ -17,9 +19,9 @@ namespace belfry::frontend::pusher {
 struct Trigger {
   std::string name;
   std::string data;
-  // Valid names.
+  // Valid channel names, sorted and without duplicates.
   std::vector<std::string> channels;
-  // The socket that does not get it.
+  // The id of the socket that is excluded from the event.
   std::string except;
   ChannelFacts::Wanted info;
 };

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the servers behind an app's webhook URLs have been told. A *subject* is a channel or a
-// member as one URL sees it: "TARGET CHANNEL" or "TARGET CHANNEL USER". Each subject that a server
-// may take for present is a key-value entry in the topic belfry.webhooks.APP:
+// Records the state that an app's webhooks have posted to each URL. A *subject* is a channel or a
+// member as one URL sees it: "TARGET CHANNEL" or "TARGET CHANNEL USER". Each subject that a
+// receiver may consider present is a key-value entry in the topic belfry.webhooks.APP:
 //
-//     key: the MD5 of the subject      value: "+SUBJECT"   the server takes it for present
+//     key: the MD5 of the subject      value: "+SUBJECT"   posted as present
 //                                             "?SUBJECT"   an event about it may have been posted
 //
 // "?" is stored before an event is posted, so the next node that posts knows what to correct. While
-// the topic is unavailable the ledger works from memory, and merges the two later.
+// the topic is unavailable the ledger works from memory, and merges that state with the topic
+// later.
 //
 // Threads: Confined to its broker's reactor.
 #pragma once
@@ -36,25 +37,27 @@ class WebhookLedger final : private core::History::Reader {
  public:
   enum class Told : uint8_t { kAbsent, kPresent, kUnsure };
 
-  // `on_news`: it has loaded, or has stored changes.
+  // `on_news` is called when the ledger has loaded, and whenever it has stored changes.
   WebhookLedger(core::Broker& broker, reactor::Reactor& reactor, std::string_view app,
                 std::function<void()> on_news);
 
-  // Unless it is loading or has loaded. Until then it stores nothing.
+  // Starts to read the topic, unless that is under way or done. Nothing is stored until it is done.
   void Load();
   bool loaded() const { return state_ == State::kLoaded; }
   bool IsStored(uint64_t change) const { return loaded() && stored_ >= change; }
-  // Since the last call, some subject may have been left otherwise than its last event said.
+  // Returns true if, since the last call, the ledger has loaded or a subject has ended in another
+  // state than its last event reported. The caller must then compare all subjects.
   bool TakeDoubt() { return std::exchange(has_doubt_, false); }
 
-  // What the server will have been told when its queue is empty.
+  // Returns the subject's posted state as it will be once its queued events are posted.
   Told Outlook(const std::string& subject) const;
   std::vector<std::string> Subjects() const;
-  // An event enters its queue. Returns the change that says so.
+  // Records that an event was queued. Returns a change number for IsStored.
   uint64_t Begin(const std::string& subject, bool is_present);
-  // It leaves the queue. None: it was never sent.
+  // Records that an event left the queue. `told` is the receiver's resulting state, or nullopt if
+  // the event was never sent.
   void End(const std::string& subject, std::optional<Told> told);
-  // Without an event, which the server does not want.
+  // Records a state without posting it, because the URL does not receive that type of event.
   void Assume(const std::string& subject, bool is_present);
   void Forget(const std::string& subject);
 
@@ -62,7 +65,7 @@ class WebhookLedger final : private core::History::Reader {
   enum class State : uint8_t { kInMemory, kLoading, kLoaded };
   struct Entry {
     Told told = Told::kAbsent;
-    // Of the last event in the queue, and how many there are.
+    // The state that the last queued event reports, and the number of queued events.
     Told next = Told::kAbsent;
     uint32_t queued = 0;
   };
@@ -86,10 +89,10 @@ class WebhookLedger final : private core::History::Reader {
   bool has_doubt_ = false;
 
   State state_ = State::kInMemory;
-  // The topic may have subjects that were posted as gone.
+  // Whether memory is ahead of the topic, which may still list subjects that were posted as absent.
   bool is_ahead_ = false;
   std::optional<core::History> history_;
-  // Of the log; 0: there is none yet.
+  // The epoch of the topic's log, or zero until the first write after a load.
   core::Epoch epoch_ = 0;
   // Changes are numbered. A round writes the subjects that had changed when it began.
   uint64_t changes_ = 0;

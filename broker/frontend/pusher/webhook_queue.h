@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Posts webhook events to one URL, in order, some at a time. A request that fails is repeated with
-// growing pauses. If the server is there and keeps refusing it, one of its events may be the cause:
+// Posts webhook events to one URL, in order and in batches. A failed request is retried with
+// exponential backoff. If the server is up but keeps refusing a batch, one event may be the cause:
 //
-//     a batch is refused four times ─▶ its events are posted one by one ─▶ a refused one is a
-//     suspect
-//                         ─ the server takes another event, and refuses it again ─▶ it is set aside
+//     a batch is refused four times          ─▶ its events are posted one by one
+//     a single event is refused              ─▶ it becomes a *suspect*
+//     a suspect is refused, but others pass  ─▶ it is *set aside*
 //
 // Suspects keep their order, with the later events of their channels behind them, so a server that
 // refuses everything for a while gets each channel in order. An event that is set aside holds up
@@ -33,11 +33,11 @@ namespace belfry::frontend::pusher {
 struct WebhookEvent {
   std::string json;
   std::string channel;
-  // Of the channel or member that it says is there or gone (webhook_ledger.h). Empty: it is about
-  // neither.
+  // The channel or member that the event reports as present or absent (see webhook_ledger.h). Empty
+  // for other events.
   std::string subject{};
   bool is_present = false;
-  // The change of the ledger that is to be stored first.
+  // The ledger change that should be stored before the event is posted.
   uint64_t change = 0;
 
   // The queue sets these.
@@ -50,16 +50,16 @@ class WebhookQueue {
  public:
   enum class Fate : uint8_t {
     kPosted,
-    // The server takes others, and has refused this one for five minutes.
+    // The server accepts other events, but has refused this one for five minutes.
     kRefused,
     kLost,
   };
-  // For events with a subject.
+  // Called only for events that have a subject.
   class Owner {
    public:
-    // False: it waits until GoOn.
+    // Returns false to hold the event back until the next call of GoOn.
     virtual bool IsReady(const WebhookEvent& event) = 0;
-    // In the order of each subject, but for kLost.
+    // Reports the events of each subject in order, except for those with the fate kLost.
     virtual void OnSettled(const WebhookEvent& event, Fate fate) = 0;
 
    protected:
@@ -68,13 +68,13 @@ class WebhookQueue {
 
   WebhookQueue(const api::Context& context, reactor::Reactor& reactor, Owner& owner);
 
-  // Before the first event, and after a reload. The target is one of the app's.
+  // Must be called before the first event and after each reload. `target` belongs to `app`.
   void SetTarget(std::shared_ptr<const App> app, const WebhookTarget& target);
   const WebhookTarget& target() const { return *target_; }
   bool full() const;
   void Add(WebhookEvent event);
   void GoOn();
-  // Another node posts the state of the subjects from now on. The owner is not called.
+  // Drops all events that have a subject, because another node takes over. Does not call the owner.
   void DropSubjects();
 
  private:
@@ -88,21 +88,21 @@ class WebhookQueue {
   };
   struct Aside {
     std::deque<WebhookEvent> events;
-    // `accepted_` when the first of them was refused.
+    // The value of `accepted_` when the first of the events was set aside.
     uint64_t accepted = 0;
   };
 
   void Post();
   void OnPosted(const Status& status);
-  // The first that waits.
+  // Moves the first waiting event to the suspects.
   void Suspect();
-  // Without a fate, it is set aside.
+  // Settles the first suspect with `fate`, or sets it aside if `fate` is unset.
   void PopSuspect(std::optional<Fate> fate);
   void SetAside(std::deque<WebhookEvent>& events);
   void Retry();
   void OnSuspectRetried(const Status& status);
   void OnRetried(const Status& status);
-  // The first `count` of the events.
+  // Posts the first `count` events in one request.
   void Send(std::deque<WebhookEvent>& events, size_t count, Poster& poster,
             void (WebhookQueue::*then)(const Status&));
   bool IsOld(const WebhookEvent& event) const;
@@ -116,27 +116,28 @@ class WebhookQueue {
   const WebhookTarget* target_ = nullptr;
   observability::RepeatedWarning failures_;
   observability::RepeatedWarning losses_;
-  // Of all events; and how many requests have succeeded.
+  // The size of all queued events, and the number of requests that have succeeded.
   size_t bytes_ = 0;
   uint64_t accepted_ = 0;
 
   std::deque<WebhookEvent> waiting_;
-  // So many of them are the request. It is the same at each attempt, so that a server can tell a
-  // repeat. 0: there is none.
+  // The number of waiting events in the current request, or zero. Each attempt posts the same
+  // events, so that the server can detect a duplicate.
   size_t batch_ = 0;
   size_t refusals_ = 0;
-  // So many of them are posted one by one.
+  // The number of waiting events that must be posted one by one.
   size_t singles_ = 0;
   Poster poster_;
 
   std::deque<WebhookEvent> suspects_;
-  // How many of them have each OrderOf.
+  // The number of suspects for each ordering key (see OrderOf).
   std::map<std::string, size_t> suspect_orders_;
-  // `accepted_` when the first of them came, and how often that one has been refused since.
+  // The value of `accepted_` when `suspects_` became non-empty, and the refusals of the first
+  // suspect.
   uint64_t accepted_before_suspects_ = 0;
   size_t suspect_refusals_ = 0;
 
-  // By subject, or by a number if there is none; and whose turn is next.
+  // The events set aside, by subject or else by a serial number, and their keys in retry order.
   std::map<std::string, Aside> aside_;
   std::deque<std::string> turns_;
   uint64_t last_number_ = 0;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Follows what the webhooks of one app report, in the whole cluster:
+// Watches the whole cluster for the changes that an app's webhooks report:
 //
-//     members                     the values of the members' topics
-//     client_event, cache_miss    live messages
-//     an occupied channel         a socket's hint; or a walk through the interest table, which
-//     makes
-//                                 up for hints that were lost, and for nodes that return
-//     a vacated channel           it has had no socket for two seconds, and their members have left
+//     members                    the key-value entries of the members' topics
+//     client_event, cache_miss   live messages
+//     an occupied channel        a socket's hint, or a scan of the interest table, which covers
+//                                lost hints and nodes that return
+//     a vacated channel          no socket for two seconds, and the sockets' members have left
 //
-// It tells its observer what changes after it has begun, and answers questions about the rest.
+// The source reports changes from its construction on. TellPresent and TellIfAbsent report the
+// state that existed before.
 //
 // Threads: Confined to its broker's reactor. Ownership: the observer outlives it.
 #pragma once
@@ -29,12 +29,12 @@ namespace belfry::frontend::pusher {
 
 class WebhookSource final : private groups::InternalSink, private MemberMirror::Observer {
  public:
-  // Without a user, a pair of channel and user means the channel itself.
+  // An empty `user_id` means the channel itself.
   class Observer {
    public:
-    // It may repeat the state.
+    // May report the same state more than once.
     virtual void OnState(std::string_view channel, std::string_view user_id, bool is_present) = 0;
-    // `more`: further members of the event's JSON, each after a comma.
+    // `more` holds further members of the event's JSON, each preceded by a comma.
     virtual void OnEvent(std::string_view name, std::string_view channel,
                          std::string_view more) = 0;
 
@@ -43,10 +43,12 @@ class WebhookSource final : private groups::InternalSink, private MemberMirror::
   };
 
   WebhookSource(core::Broker& broker, std::shared_ptr<const App> app, Observer& observer);
-  // Each second. True: it has got to know all members since the last time.
+  // Called each second. Returns true if the list of members has become complete since the last
+  // call.
   bool Tick();
 
-  // Each tells the observer the state, as soon as it is known.
+  // Both functions report through Observer::OnState. They skip members until the list of members is
+  // complete. A later Tick reports an absent channel.
   void TellPresent();
   void TellIfAbsent(std::string_view channel, std::string_view user_id);
 
@@ -69,9 +71,9 @@ class WebhookSource final : private groups::InternalSink, private MemberMirror::
   const std::shared_ptr<const App> app_;
   Observer& observer_;
   const bool follows_occupancy_;
-  // With the time since which each has had no socket.
+  // The occupied channels, each with the time at which it lost its last socket, if it has none.
   std::map<std::string, std::optional<Instant>, std::less<>> occupied_;
-  // Where the next tick goes on, in occupied_ and in the interest table.
+  // Where the next tick continues its scans of `occupied_` and of the interest table.
   std::string checked_through_;
   size_t next_part_ = 0;
   std::optional<MemberMirror> members_;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The webhooks of one app. The node that leads the topic APP.members.webhooks, which has no
-// messages, posts them:
+// Posts the webhooks of one app. Only the leader of the topic APP.members.webhooks posts; that
+// topic has no messages.
 //
-//     source: what is true ─▶ differs from the ledger? ─▶ the queue of each URL ─▶ the ledger
+//     source: actual state ─▶ differs from the ledger? ─▶ the queue of each URL ─▶ the ledger
 //
-// It compares each change as it comes, and everything when it takes over or has lost an event. So
-// the last webhook about each channel and member ends at the truth.
+// Each change is compared with the ledger as it arrives. Everything is compared when this node
+// takes over or has lost an event. So the last webhook about each channel and member eventually
+// reports its actual state.
 //
 // Threads: Confined to the last reactor. Ownership: the arguments of the constructor outlive it.
 #pragma once
@@ -24,15 +25,15 @@
 
 namespace belfry::frontend::pusher {
 
-// In Area::kMembers.
+// The topic in Area::kMembers whose leader posts the webhooks.
 inline constexpr std::string_view kWebhookLeaderTopic = "webhooks";
 
 class Webhooks final : private WebhookSource::Observer, private WebhookQueue::Owner {
  public:
-  // Without `own_topics`, the ledger stays in memory.
+  // If `own_topics` is null, the ledger stays in memory.
   Webhooks(const api::Context& context, const groups::GroupTopicRules* own_topics);
 
-  // Each second, and after a reload. The app has webhooks.
+  // Called each second and after a reload. `app` must have webhooks.
   void Tick(const std::shared_ptr<const App>& app);
 
  private:
@@ -42,11 +43,12 @@ class Webhooks final : private WebhookSource::Observer, private WebhookQueue::Ow
   void OnSettled(const WebhookEvent& event, WebhookQueue::Fate fate) override;
 
   std::string LeaderTopic() const;
-  // As ReplayCatalog::TenureOf.
+  // Returns ReplayCatalog::TenureOf for the leader topic, or zero if the topic lacks its settings.
   uint64_t Tenure() const;
   void FollowTargets();
   void Resign();
-  // The members would not outlive the process either.
+  // Whether the ledger is not stored: without `own_topics_`, or on a single node that keeps the
+  // members in memory too.
   bool IsInMemoryOnly() const;
   void LoadLedger();
   void OnLedgerNews();
@@ -57,15 +59,15 @@ class Webhooks final : private WebhookSource::Observer, private WebhookQueue::Ow
   core::Broker& broker_;
   const groups::GroupTopicRules* const own_topics_;
   std::shared_ptr<const App> app_;
-  // By the id of their targets.
+  // One queue per target, by its id.
   std::map<std::string, WebhookQueue, std::less<>> queues_;
 
-  // The rest is of the tenure in which this node posts. 0: it does not.
+  // The tenure in which this node posts, or zero if it does not. The members below belong to it.
   uint64_t tenure_ = 0;
   Instant leads_since_{};
   bool must_compare_ = false;
   Instant next_rule_attempt_{};
-  // While a queue is full, it compares again only then.
+  // The earliest time for the next CompareAll while a queue is full.
   Instant next_full_compare_{};
   std::optional<WebhookLedger> ledger_;
   std::optional<WebhookSource> source_;
