@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a message looks like in a stream of server-sent events, and which ones the client gets.
+// Formats the messages of a stream of server-sent events, and selects those that the client gets.
 //
-// Threads: Confined to the stream's reactor. Ownership: by its EventStream.
+// Threads: Confined to the stream's reactor. Ownership: owned by its EventStream.
 #pragma once
 
 #include <cstdint>
@@ -21,25 +21,25 @@ class EventFormat {
  public:
   virtual ~EventFormat() = default;
 
-  // `is_seamless`: the stream continues without a gap.
+  // Adds headers to the response. `is_seamless` is true if the stream resumes without a gap.
   virtual void AddHeaders(bool /*is_seamless*/, Response& /*response*/) const {}
-  // A subscription has begun, or has lost its right.
+  // Called when a subscription starts or is refused, and when it loses its permission.
   virtual void OnResult(const core::SubscribeResult& /*result*/) {}
-  // False: the client does not want the message, or has it by another subscription.
+  // Returns false if the client does not want the message, or gets it through another subscription.
   virtual bool Takes(uint32_t /*lane*/, const wire::MessageView& /*message*/,
                      const core::Position& /*position*/) {
     return true;
   }
-  // What its publisher calls it; the id of its event in a stream that has no position.
+  // Returns the id that the publisher gave the message, if any. A live stream uses it as event id.
   virtual std::string_view NameOf(const wire::MessageView& /*message*/) const { return {}; }
-  // The lines of its event, but for the id.
+  // Appends the lines of the message's event, except for the id.
   virtual void Append(const wire::MessageView& message, const core::Position& position,
                       std::string& out) const = 0;
 };
 
-// A line for each of the text's, as the format of events asks.
+// Appends one "data:" line for each line of `text`.
 void AppendData(std::string_view text, std::string& out);
-// The same; of a payload that is no text an event "base64".
+// Like AppendData, but a payload that is not UTF-8 becomes an event of the type "base64".
 void AppendPayload(std::string_view payload, std::string& out);
 
 }  // namespace belfry::frontend::web

@@ -3,18 +3,18 @@
 // A session whose messages go out as server-sent events:
 //
 //     retry: 2173                  spreads clients that reconnect at the same time
-//     id: 5bd32507f0d9c4b-41       where to continue; sent back as Last-Event-ID
+//     id: 5bd32507f0d9c4b-41       where to resume; sent back as Last-Event-ID
 //     event: subscribed
 //     data: {}
 //
 //     id: 5bd32507f0d9c4b-42
-//     data: the payload            one line for each of its own
+//     data: the payload            one "data:" line for each line of the payload
 //
 //     event: gap                   messages were lost here
 //     data: {"cause":"reconnect","count":null,"topics":[]}
 //
-// The response begins when all subscriptions are in force, so that its first id covers them all. A
-// subscription whose node is away does not hold up the others for long.
+// The response begins when all subscriptions are active, so that its first id covers them all. A
+// subscription whose node is unavailable delays the others only briefly.
 //
 // Threads: Confined to the client's reactor.
 #pragma once
@@ -38,38 +38,39 @@ namespace belfry::frontend::web {
 struct StreamRequest {
   struct Subscription {
     Filter filter;
-    // None: live.
+    // Unset for a live subscription.
     std::optional<core::ReplayStart> start{};
   };
 
   std::vector<Subscription> subscriptions{};
   core::KeySelection keys{};
   core::OverflowPolicy overflow = core::OverflowPolicy::kDropOldest;
-  // The starts are Belfry's choice, not the client's: a subscription whose logs cannot be read
+  // Set if Belfry chose the starts, not the client. A subscription whose logs cannot be read then
   // becomes live.
   bool may_be_live = false;
-  // An event "caught-up" follows the stored messages.
+  // Whether to send the event "caught-up" after the stored messages.
   bool wants_caught_up = false;
-  // None: the client has no id.
+  // Unset if the client sent no event id.
   std::optional<Resume> resume{};
-  // Appended to each position: together they are the id of an event.
+  // A suffix that is appended to the position in each event id.
   std::string id_end{};
   std::unique_ptr<EventFormat> format{};
-  // A stream with members begins when they have joined and all its subscriptions are in force. So a
-  // list that the client then reads has its own members, and it misses no later change.
+  // The presence members to join. The response begins only after they have joined and the
+  // subscriptions are active. So a member list that the client then reads includes these members,
+  // and the stream misses no later change.
   std::vector<api::Members::Member> members{};
 
   std::vector<Filter> Filters() const;
 };
 
-// The id after which the client wants to continue. Empty: it has none.
+// Returns the id after which the client wants to resume, or an empty string.
 std::string_view LastEventId(const Request& request, const Query& query);
 
-// Answers with a stream that ends at once. Browsers come back after that, but not after an error
+// Answers with a stream that ends at once. Browsers reconnect after that, but not after an error
 // status.
 void SendElsewhere(Asker& asker, ErrorCode why);
 
-// Null: it was answered at once.
+// Returns null if the request has already been answered.
 std::unique_ptr<Exchange> BeginEvents(Asker& asker, StreamRequest request);
 
 }  // namespace belfry::frontend::web

@@ -2,8 +2,8 @@
 //
 // A request that is not answered at once: it waits for a log, or its answer is a stream.
 //
-// Threads: Confined to its client's reactor. Ownership: by its RequestHandler, which ends
-// soon after Asker::Answer or Asker::EndStream.
+// Threads: Confined to its client's reactor. Ownership: owned by its RequestHandler, which is
+// destroyed soon after Asker::Answer or Asker::EndStream.
 #pragma once
 
 #include <cstddef>
@@ -20,29 +20,29 @@ namespace belfry::frontend::web {
 class Exchange {
  public:
   virtual ~Exchange() = default;
-  // The client has taken some of the output.
+  // Called when the client has read some of the output.
   virtual void OnRoom() {}
-  // The node asks its clients to leave.
+  // Called when the node drains its clients.
   virtual void GoAway() {}
-  // The client sends nothing more. It may still wait for the response.
+  // Called when the client has stopped sending. It may still wait for the response.
   virtual void OnInputEnd() {}
 };
 
-// Who has sent the request.
+// The sender of a request: its identity, and the means to answer it.
 class Asker {
  public:
   virtual api::Caller& caller() = 0;
   core::Broker& broker() { return caller().broker(); }
   virtual reactor::Reactor& reactor() = 0;
-  // Of this node, as the client knows it: "https://hub.example".
+  // Returns this node's origin as the client sees it, such as "https://hub.example".
   virtual std::string Origin() const = 0;
 
   virtual void Answer(Response response) = 0;
-  // The answer is a stream of parts.
+  // Starts a streamed response. Stream sends each part, and EndStream ends it.
   virtual void BeginStream(Response response) = 0;
   virtual void Stream(std::string_view part) = 0;
   virtual void EndStream() = 0;
-  // The client reads fast enough for more.
+  // Whether the output has room for more.
   virtual bool writable() const = 0;
 
  protected:
@@ -50,10 +50,10 @@ class Asker {
 };
 
 int StatusOf(ErrorCode error);
-// For people: the name of the error, what is wrong, and what to do.
+// Returns a plain-text response with the error's name, what is wrong, and what to do.
 Response ResponseOf(ErrorCode error, std::string_view text = {});
 
-// Answers a request that is wrong, or that its sender may not make.
+// Refuses a request that is invalid or not permitted. Returns null, in place of an Exchange.
 inline std::nullptr_t Refuse(Asker& asker, int status, std::string_view why) {
   asker.Answer(Response::Refusal(status, why));
   return nullptr;
@@ -62,7 +62,7 @@ inline std::nullptr_t Refuse(Asker& asker, ErrorCode error) {
   asker.Answer(ResponseOf(error));
   return nullptr;
 }
-// A request that is too large, in an unknown format, not permitted, or wrong.
+// Chooses the HTTP status from the code: too large, unknown format, not permitted, or invalid.
 inline std::nullptr_t Refuse(Asker& asker, const Status& why) {
   const int status = why.code() == StatusCode::kOutOfRange         ? 413
                      : why.code() == StatusCode::kUnimplemented    ? 415

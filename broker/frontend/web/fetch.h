@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// GET /fetch: what a topic's log has, as lines of JSON.
+// GET /fetch: reads a topic's log as lines of JSON.
 //
 //     /fetch?topic=orders&from=last:10&limit=5
 //
-// A line is a message, or {"gap": ...} where the log no longer has some.
+// Each line is a message, or {"gap": ...} where messages were removed from the log.
 //
 // Threads: Confined to the client's reactor.
 #pragma once
@@ -15,7 +15,7 @@
 
 namespace belfry::frontend::web {
 
-// Null: it was answered at once.
+// Returns null if the request has already been answered.
 std::unique_ptr<Exchange> Fetch(Asker& asker, const Query& query);
 
 }  // namespace belfry::frontend::web

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Workers of groups by HTTP, with two calls:
+// Consumer groups over HTTP. A worker uses two calls:
 //
 //     POST /pull?group=billing&topic=orders.>&limit=10&wait=20s
 //     POST /ack?group=billing&receipt=…&receipt=…[&error=TEXT]
@@ -14,7 +14,7 @@
 
 namespace belfry::frontend::web {
 
-// Null: it was answered at once.
+// Both functions return null if they have already answered the request.
 std::unique_ptr<Exchange> Pull(Asker& asker, const Request& request, const Query& query);
 std::unique_ptr<Exchange> Acknowledge(Asker& asker, const Request& request, const Query& query);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The types of net/http that all of this listener uses.
+// Aliases for the types of net/http that this listener uses throughout.
 //
 // Threads: values.
 #pragma once

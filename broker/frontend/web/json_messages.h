@@ -16,11 +16,11 @@
 namespace belfry::frontend::web {
 
 struct Messages {
-  // As of a PublishRequest.
+  // The same limit as for a PublishRequest.
   static constexpr size_t kCountMax = 10'000;
 
   std::vector<v1::Publish> all{};
-  // The client has sent a list, and gets one.
+  // Whether the client sent a list, and therefore gets a list of results.
   bool is_list = false;
 };
 

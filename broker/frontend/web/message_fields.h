@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The fields of a message that is published by HTTP. A URL, a form and JSON have the same ones.
+// The fields of a message that is published over HTTP. They are the same in a URL, a form and JSON.
 //
 // Threads: pure functions. Errors: INVALID_ARGUMENT names the field.
 #pragma once
@@ -14,13 +14,13 @@
 
 namespace belfry::frontend::web {
 
-// By v1::AckLevel.
+// The names of the acknowledgement levels, indexed by v1::AckLevel.
 inline constexpr std::array<std::string_view, 4> kAcks = {"none", "accepted", "stored",
                                                           "replicated"};
 
 // Whether `name` is topic, payload, key, ack, if, add or ttl.
 bool IsMessageField(std::string_view name);
-// One of those. It replaces what the message had.
+// Sets a field for which IsMessageField is true, and replaces any earlier value.
 Status SetMessageField(std::string_view name, std::string text, v1::Publish& message);
 
 }  // namespace belfry::frontend::web

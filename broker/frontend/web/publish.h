@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// POST /publish: one message, whose topic is a parameter and whose payload is the body; or messages
-// as JSON, or one as a form.
+// POST /publish. The body is the payload if the URL names the topic. Otherwise the body is JSON
+// with one or more messages, or a form with one.
 //
 //     /publish?topic=a.b&ack=stored      the body, whatever it is
 //     /publish                           {"topic": "a.b", "payload": ...}, or a list of such
 //     /publish                           topic=a.b&payload=...
 //
-// With if, add and ttl it changes the value of a key only if..., adds to it, or lets it expire
-// (core/message/value_change.h).
+// The fields if, add and ttl change a key-value entry conditionally, add to its value, or make it
+// expire (core/message/value_change.h).
 //
 // Threads: Confined to the client's reactor.
 #pragma once
@@ -19,7 +19,7 @@
 
 namespace belfry::frontend::web {
 
-// Null: it was answered at once.
+// Returns null if the request has already been answered.
 std::unique_ptr<Exchange> Publish(Asker& asker, const Request& request, const Query& query);
 
 }  // namespace belfry::frontend::web

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Finds the topic and the time of a message by its id, so that the id of a publish can continue a
-// stream with other topics. An id names its log only by the epoch, so the logs are listed: those of
+// Finds the topic and the time of a message by its id, so that a stream of other topics can resume
+// from the id of a publish. An id names its log only by the epoch, so the logs are listed: those of
 // the stream's filters, then those that the caller may read. A listing is incomplete while a leader
 // changes, so the search is repeated for some seconds.
 //
@@ -24,10 +24,10 @@ class PublishFinder final : private core::History::Reader {
  public:
   struct Found {
     std::string topic{};
-    // 0: the message is gone, or cannot be read.
+    // Zero if the message is gone or cannot be read.
     uint64_t time_unix_us = 0;
   };
-  // None: there is no such log. Is called in a turn of its own.
+  // Called in a turn of its own, with nullopt if no log matches the id.
   using Done = std::function<void(const std::optional<Found>&)>;
 
   PublishFinder(api::Caller& caller, reactor::Reactor& reactor, std::vector<Filter> filters,

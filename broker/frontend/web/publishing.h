@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Messages of one request on their way: the answer waits for their logs.
+// Publishes the messages of one request, and answers when all publish results are known.
 //
-// Threads: Confined to the client's reactor. Ownership: by its request.
+// Threads: Confined to the client's reactor. Ownership: owned by its request.
 #pragma once
 
 #include <functional>
@@ -19,15 +19,15 @@ namespace belfry::frontend::web {
 
 class Publishing : public Exchange {
  public:
-  // False: outcomes are still to come. `complete` adds what all messages share. That may be large,
-  // so it is added to one message at a time.
+  // Publishes `messages`. Returns false if the answer has to wait for results. `complete` adds the
+  // fields that all messages share; they may be large, so it runs on one message at a time.
   bool Take(std::vector<v1::Publish> messages,
             const std::function<void(v1::Publish&)>& complete = nullptr);
 
  protected:
   explicit Publishing(Asker& asker) : asker_(asker), batch_(asker.caller()) {}
 
-  // In the order of the messages.
+  // `outcomes` is in the order of the messages.
   virtual void Answer(std::span<const core::PublishOutcome> outcomes) = 0;
   std::string TextOf(const core::PublishOutcome& outcome) const { return batch_.TextOf(outcome); }
   Asker& asker() { return asker_; }

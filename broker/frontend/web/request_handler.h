@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The requests of one connection: whether their sender may make them, and what answers each.
+// Checks the origin and login of each request on a connection, and routes the request.
 //
 //     origin ─▶ login ─▶ publish | subscribe | fetch ─▶ Response, now or by an Exchange
 //
-// Threads: Confined to the connection's reactor. Ownership: by the connection.
+// Threads: Confined to the connection's reactor. Ownership: owned by the connection.
 #pragma once
 
 #include <memory>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The page that sends a request, if a browser does: browsers send requests of any site to any
-// other, with what they know of the user there.
+// Identifies the web page behind a request, and how far to trust it. Browsers let any site send
+// requests to any other, with the user's cookies for that site.
 //
 // Threads: a pure function; the result refers to the request.
 #pragma once
@@ -16,18 +16,18 @@ namespace belfry::frontend::web {
 
 struct SenderPage {
   enum class Trust : uint8_t {
-    kFull,   // of the site that this node belongs to, or of one in web.origins; or there is none
-    kGuest,  // of any other, which "*" in web.origins lets in: cookies do not count
+    kFull,   // this node's own site, a site in web.origins, or no page at all
+    kGuest,  // another site, which "*" in web.origins admits; its cookies are ignored
     kNone,
   };
   Trust trust = Trust::kFull;
   std::string_view site{};
 };
 
-// `loopback`: the request comes from this machine.
+// `loopback` is true if the request comes from this machine.
 SenderPage SenderOf(const Request& request, bool loopback, const WebContext& context);
 
-// Adds the CORS headers by which a browser shows the response to that page.
+// Adds the CORS headers that let the page read the response.
 void ShowToPage(const Request& request, const SenderPage& page, Response& response);
 
 }  // namespace belfry::frontend::web

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Where a stream or a fetch begins, as `from` says it: now, earliest, state, last:N,
-// offset:N, time:RFC3339, age:DUR. The same words as --from of the command line.
+// Parses `from`, the start position of a stream or a fetch: now, earliest, state, last:N,
+// last-matching:N, offset:N, time:RFC3339 or age:DUR. The command line's --from uses the same
+// words.
 //
-// Threads: of the broker's reactor. Errors: INVALID_ARGUMENT that says what to write.
+// Threads: called on the broker's reactor. Errors: INVALID_ARGUMENT lists the valid forms.
 #pragma once
 
 #include <string_view>

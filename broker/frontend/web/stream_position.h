@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How far a stream of events has come in all its topics, and its id (stream_id.h).
+// Tracks the progress of an event stream in all its topics, and encodes it as an id (stream_id.h).
 //
-// Topics without a position continue at their filter's rest. That begins where the stream began,
-// and the checkpoints of the filter's lane move it on. Positions that do not fit into the id are
-// dropped. So what a client gets twice is bounded by the time between checkpoints, and no clock is
-// trusted.
+// A topic without a position resumes at its filter's Rest, which begins at the stream's start and
+// advances with the checkpoints of the filter's lane. Positions that do not fit into the id are
+// dropped. So duplicates are bounded by the time between checkpoints, and no clock is trusted.
 //
 // Threads: Confined to the stream's reactor.
 #pragma once
@@ -33,54 +32,55 @@ class StreamPosition {
  public:
   explicit StreamPosition(const std::vector<Filter>& filters, size_t id_bytes_max = kIdBytesMax);
 
-  // A filter is subscribed to; without a start, live. `now_unix_us`: the wall clock.
+  // Records that filter `id` is being subscribed, live if `start` is unset.
   void OnStart(uint32_t id, const std::optional<core::ReplayStart>& start, int64_t now_unix_us);
-  // What the stream brings.
+  // The stream passes on its session's callbacks to these functions.
   void OnResult(const core::SubscribeResult& result);
   void OnAttached(uint32_t lane, const core::TopicAttached& attached);
   void OnGap(uint32_t lane, const core::Gap& gap);
   void OnCaughtUp(uint32_t lane);
-  // The message, and all before it.
+  // Advances the topic's position past this message.
   void OnMessage(uint32_t lane, std::string_view topic, const core::Position& position);
 
   // Whether the filter's start means the same whenever it is resolved.
   bool HasPlace(uint32_t id) const { return parts_[id].rest.kind != Rest::Kind::kNone; }
-  // No filter has a start.
+  // Whether all filters are live.
   bool is_live() const { return with_start_ == 0; }
-  // Each filter that reads logs has said so.
+  // Whether every filter that reads logs has caught up.
   bool has_caught_up() const;
   std::string Id();
 
-  // True once after each message that a stream whose id lacks positions would repeat until the next
-  // checkpoint.
+  // Returns true once after each advance, if the id lacks positions. The caller should then hurry
+  // the next checkpoint, because a resume would repeat messages until then.
   bool TakeWishForCheckpoint();
-  // After OnAttached with a checkpoint: the new id spares the client repeats or a gap.
+  // After a checkpoint, returns true if sending the new id now spares the client duplicates or a
+  // gap.
   bool TakeUrgency() { return std::exchange(is_urgent_, false); }
 
  private:
   struct Entry {
     uint32_t part;
     std::string topic;
-    // The next message.
+    // The position of the next message.
     core::Position next;
   };
-  // Of one filter.
+  // The state of one filter.
   struct Part {
     enum class State : uint8_t { kLive, kStarting, kReading, kRefused };
     Filter filter;
     State state = State::kLive;
     core::ReplayStart::At at{};
     bool caught_up = false;
-    // A resume would bring a gap again until a checkpoint has passed it.
+    // Whether a resume would report a gap again, because no checkpoint has passed the gap yet.
     bool has_gap = false;
     bool awaits_checkpoint = false;
     Rest rest{};
-    // The views are the entries' own.
+    // The keys point into the entries.
     absl::flat_hash_map<std::string_view, std::list<Entry>::iterator> topics{};
   };
 
   Part* PartOf(uint32_t lane);
-  // `is_active`: it becomes the most recent topic. Otherwise a new one is the least recent.
+  // With `is_active`, the topic becomes the most recent. Otherwise a new topic is the least recent.
   void Advance(Part& part, std::string_view topic, const core::Position& next, bool is_active);
   void Forget(Part& part, std::string_view topic);
   void OnCheckpoint(Part& part, const core::Checkpoint& checkpoint);
@@ -91,12 +91,12 @@ class StreamPosition {
   absl::flat_hash_map<uint32_t, uint32_t> by_lane_;
   // The most recently active first.
   std::list<Entry> entries_;
-  // By covers_all. None: to be made again.
+  // Cached heads, indexed by `covers_all`. An unset head must be rebuilt.
   std::array<std::optional<StreamIdWriter::Head>, 2> heads_;
   size_t with_start_ = 0;
-  // The stream began with key-value entries.
+  // Whether the stream began with key-value entries.
   bool has_values_ = false;
-  // An id has lacked positions.
+  // Whether any id so far has had to leave out positions.
   bool overflows_ = false;
   bool has_news_ = true;
   bool is_urgent_ = false;

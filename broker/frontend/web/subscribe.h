@@ -16,7 +16,7 @@
 
 namespace belfry::frontend::web {
 
-// Null: it was answered at once.
+// Returns null if the request has already been answered.
 std::unique_ptr<Exchange> Subscribe(Asker& asker, const Request& request, const Query& query);
 
 }  // namespace belfry::frontend::web

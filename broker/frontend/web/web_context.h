@@ -23,14 +23,14 @@ namespace belfry::frontend::web {
 struct WebContext {
   const api::Context& shared;
   size_t body_bytes_max = 8 << 20;
-  // Of pages on other sites that may use this node, as browsers name them; "*": all.
+  // The origins of other sites whose pages may use this node. "*" allows all.
   std::vector<std::string> origins{};
-  // Clients connect by TLS.
+  // Whether clients connect with TLS.
   bool has_tls = false;
   bool behind_proxy = false;
-  // The node has no room for this client's WebSocket or event stream. Thread-safe.
+  // Returns true if the node has no room for this client's WebSocket or event stream. Thread-safe.
   std::function<bool(const rpc::PeerInfo&)> refuses_browser = [](const auto&) { return false; };
-  // Null: the listener has none (tests).
+  // Null only in tests.
   pusher::Service* pusher = nullptr;
 };
 

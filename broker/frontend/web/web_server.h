@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The HTTP listener for applications (listen.web). Pages for operators are those of frontend/http.
+// The HTTP listener for applications (listen.web). The pages for operators are in frontend/http.
 //
 // Lifecycle: construct with a context that outlives it, Listen() (before the reactors
 // start), Drain() when the node leaves, Stop() before they stop, destroy. Threads: Drain, GoAway,
@@ -19,7 +19,7 @@ namespace belfry::frontend::web {
 
 class WebServer final : private stream::Server::Service {
  public:
-  // `options.full` and `options.has_reserve` are ours.
+  // Overwrites `options.full` and `options.has_reserve`.
   WebServer(stream::Server::Options options, const WebContext& context);
   ~WebServer() { Stop(); }
 
@@ -34,7 +34,7 @@ class WebServer final : private stream::Server::Service {
 
  private:
   std::unique_ptr<stream::Talk> Open(stream::Connection& connection, size_t reactor) override;
-  // Requests are answered with the reason.
+  // Always true, so that a closed node can answer each request with the reason.
   bool open() const override { return true; }
   void OnTlsFailure(const stream::Connection& connection, size_t reactor,
                     const std::string& why) override;
@@ -43,9 +43,9 @@ class WebServer final : private stream::Server::Service {
   const rpc::ConnectionLimits http2_limits_;
   rpc::ConnectionCounters http2_counters_;
   const rpc::Http2Callbacks http2_callbacks_{http2_limits_};
-  // Requests are no gRPC calls.
+  // Stays empty, because these requests are not gRPC calls.
   const rpc::ServiceTable no_methods_;
-  std::vector<belfry::http::ConnectionContext> connection_contexts_;  // of each reactor
+  std::vector<belfry::http::ConnectionContext> connection_contexts_;  // one per reactor
   stream::Server server_;
 };
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who subscribes to a topic: the members of Laravel's presence channels. Each stream whose token
-// has a payload for a topic is a member of that topic's subscriptions (mercure_subscriptions.h).
+// Records the subscribers of a topic, which are the members of Laravel's presence channels. A
+// stream whose token has a payload for a topic joins that topic's subscriptions
+// (mercure_subscriptions.h).
 //
 // Threads: Confined to the client's reactor.
 #pragma once
@@ -17,14 +18,15 @@
 
 namespace belfry::frontend::web::mercure {
 
-// False: the settings give these topics no keys, so subscriptions are not recorded.
+// Returns false if the topics are not key-value stores, and so cannot record subscriptions.
 bool AreRecorded(const Filter& subscriptions, Asker& asker);
-// What a stream with these filters joins.
+// Returns the members as which a stream with these filters joins.
 std::vector<api::Members::Member> MembersOf(const std::vector<Filter>& filters, Asker& asker);
-// The event for a join or a leave, without its id.
+// Appends the event for a join or a leave, without its id.
 void AppendSubscriptionEvent(const wire::MessageView& message, std::string& out);
 
-// GET /.well-known/mercure/subscriptions/exact/TOPIC[/SUBSCRIBER]. Null: it was answered at once.
+// GET /.well-known/mercure/subscriptions/exact/TOPIC[/SUBSCRIBER]. Returns null if the request has
+// already been answered.
 std::unique_ptr<Exchange> ListSubscriptions(Asker& asker, const Request& request);
 
 }  // namespace belfry::frontend::web::mercure

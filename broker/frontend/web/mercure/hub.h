@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// /.well-known/mercure: this node as a Mercure hub, for Laravel, Symfony and other clients of that
-// protocol. They share their topics with all other clients.
+// Serves /.well-known/mercure, which makes this node a Mercure hub for Laravel, Symfony and other
+// clients of that protocol. Mercure clients share their topics with all other clients.
 //
 //     POST    an update (publication.h)
 //     GET     updates, as server-sent events (subscription.h)
@@ -22,19 +22,19 @@ inline constexpr std::string_view kPath = "/.well-known/mercure";
 inline constexpr std::string_view kMetadataPath =
     "/.well-known/oauth-protected-resource/.well-known/mercure";
 
-// A request for the hub.
 bool IsHubPath(std::string_view path);
-// The topic names a resource of the hub itself, on any host.
+// Whether the topic names a resource of the hub itself, on any host.
 bool IsHubTopic(std::string_view topic);
 
-// Null: it was answered at once.
+// Returns null if the request has already been answered.
 std::unique_ptr<Exchange> Answer(Asker& asker, const Request& request, const Query& query);
-// `url`: of this node, as "https://hub.example".
+// Returns the document at kMetadataPath. `url` is this node's origin, such as
+// "https://hub.example".
 Response Metadata(std::string_view url);
 
-// The token that the client has sent.
+// Whether the client sent a token, and whether it was accepted.
 enum class Token : uint8_t { kNone, kRefused, kGood };
-// To a refusal: what token the client needs.
+// Adds a WWW-Authenticate challenge to a refusal. Without a token, the status becomes 401.
 void AddChallenge(Token token, std::string_view url, Response& response);
 
 }  // namespace belfry::frontend::web::mercure

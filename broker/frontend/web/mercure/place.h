@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Where a page continues. Laravel Echo keeps the id of its last event when it joins or leaves a
-// channel, so the topics may have changed, and an id has to name those that it is about:
+// The event ids of Mercure streams. Laravel Echo keeps the id of its last event when it joins or
+// leaves a channel. A page may thus resume with different topics, so an id names its own topics:
 //
 //     POSITION~TOPICS      an id of stream_id.h, and a hash of each topic
 //
-// A page gets an update for several topics by the first of them in the stream's order: topics that
-// the id knows, in its order, then new ones; those without replay last. So the choice stays the
-// same after a reconnect, and is never a topic that has only just been joined.
+// An update with several topics is delivered through the first of them in the stream's order: the
+// topics of the id, in the id's order, then new topics, with live topics last. So the choice stays
+// the same after a reconnect, and never falls on a topic that was only just joined.
 //
 // Threads: pure functions.
 #pragma once
@@ -22,15 +22,15 @@
 
 namespace belfry::frontend::web::mercure {
 
-// What stands behind the positions of a stream with these topics.
+// Returns the suffix "~TOPICS" for a stream with these topics.
 std::string IdEnd(const std::vector<Filter>& topics);
 
-// The hashes of an id; empty: it has none.
+// Returns the topic hashes of an id, or an empty string if it has none.
 std::string TopicsOf(std::string_view id);
-// The place of a topic among them; one that was not there comes last.
+// Returns the index of `topic` in `hashes`. An unknown topic ranks last.
 size_t RankIn(std::string_view hashes, const Filter& topic);
 
-// Where each of the topics continues; a new one begins now. None: the id is unknown.
+// Returns where each topic resumes; a new topic starts now. Returns nullopt for an unknown id.
 std::optional<Resume> ParsePlace(std::string_view id, const std::vector<Filter>& topics);
 
 }  // namespace belfry::frontend::web::mercure

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// POST /.well-known/mercure: an update. The answer is an id, as soon as the message is taken in; if
-// its topic has replay, that is its place in the log. Otherwise it is the publisher's id, or one
-// that has the time.
+// POST /.well-known/mercure: publishes an update, and answers with an id as soon as the update is
+// accepted. For a replay topic the id is the message's position in the log. Otherwise it is the
+// publisher's id, or a new id that contains the time.
 //
-// Only clients with a right to its topics may read a private update. Rights belong to topics, so
-// the update is refused if clients that do not log in could read one of them, on any listener.
+// A private update is only for clients with a permission for its topics. Permissions apply to whole
+// topics, so the update is refused if anonymous clients could read one of them, on any listener.
 //
 // Threads: Confined to the client's reactor.
 #pragma once
@@ -16,7 +16,7 @@
 
 namespace belfry::frontend::web::mercure {
 
-// Null: it was answered at once.
+// Returns null if the request has already been answered.
 std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request);
 
 }  // namespace belfry::frontend::web::mercure

@@ -5,7 +5,7 @@
 //     ?match=https://a.b/1&match_urlpattern=https://a.b/books/:id      Mercure 1.0
 //     ?topic=https://a.b/1&topic=https://a.b/books/{id}                0.x
 //
-// Topics with replay go on at `last_event_id`, or at the header Last-Event-ID.
+// Replay topics resume at `last_event_id`, or at the header Last-Event-ID.
 //
 // Threads: Confined to the client's reactor. Source: draft-dunglas-mercure, "Subscription".
 #pragma once
@@ -16,7 +16,7 @@
 
 namespace belfry::frontend::web::mercure {
 
-// Null: it was answered at once.
+// Returns null if the request has already been answered.
 std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request, const Query& query);
 
 }  // namespace belfry::frontend::web::mercure

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An update of Mercure, as publishers send it and as it travels here. Each of its topics gets a
-// message, with what is not data in headers:
+// A Mercure update, as publishers send it and as Belfry carries it. Each of its topics gets one
+// message, with the data as payload and the other fields in headers:
 //
 //     topic=https://a.b/1&topic=https://a.b/all&data=hi&type=note
 //
-//     https://a.b/1      hi    mercure-type: note    mercure-topics: https://a.b/1 \n
-//     https://a.b/all https://a.b/all    hi    the same
+//     topic              payload    headers
+//     https://a.b/1      hi         mercure-type: note, mercure-topics: both topics, one per line
+//     https://a.b/all    hi         the same
 //
-// A client that subscribes to several of the topics gets the update by one of them, which the list
-// decides (place.h). So the update arrives once, from any node, also after a reconnect.
+// A client that subscribes to several of the topics gets the update through only one of them, which
+// is chosen from the list in mercure-topics (place.h). So the update arrives once, from any node,
+// even after a reconnect.
 //
-// Readers of a private update may have no right to its other topics, so the list has their hashes.
+// Readers of a private update may lack permission for its other topics, so the list hashes those.
 //
-// Threads: values. Fails: INVALID_ARGUMENT with what to correct; OUT_OF_RANGE: it is too large.
-// Source: draft-dunglas-mercure, "Publication".
+// Threads: values. Fails: INVALID_ARGUMENT says what to correct; OUT_OF_RANGE means too many
+// topics. Source: draft-dunglas-mercure, "Publication".
 #pragma once
 
 #include <string>
@@ -28,20 +30,21 @@
 namespace belfry::frontend::web::mercure {
 
 inline constexpr std::string_view kTopicsHeader = "mercure-topics";
-// The same in all messages of a private update, which patterns cannot find in the list.
+// A random id that all messages of a private update share. Patterns cannot match the hashes in the
+// list, so streams drop duplicates by this id.
 inline constexpr std::string_view kCopyHeader = "mercure-copy-of";
 inline constexpr std::string_view kTypeHeader = "mercure-type";
 inline constexpr std::string_view kRetryHeader = "mercure-retry";
-// What the publisher calls it.
+// The id that the publisher gave the update.
 inline constexpr std::string_view kIdHeader = "mercure-id";
 
-// Of an event of the stream itself (event_stream.h), which no publisher may imitate.
+// Whether `type` is reserved for the stream's own events (event_stream.h).
 bool IsOwnType(std::string_view type);
-// Of a topic: what stands for it in the list of a private update. It is never a topic itself.
+// Returns the hash that replaces `topic` in a private update's list. It is never a valid topic.
 std::string HiddenName(std::string_view topic);
 
 struct Update {
-  // Each once.
+  // The topics, without duplicates.
   std::vector<std::string> topics{};
   std::string data{};
   bool is_private = false;
@@ -50,7 +53,7 @@ struct Update {
   std::string id{};
 
   static StatusOr<Update> Read(const Query& form, size_t topic_bytes_max);
-  // One for each topic.
+  // Returns one message for each topic.
   std::vector<v1::Publish> Messages() const;
 };
 
