@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A Redis client on its connection: what it says goes to its Conversation, which asks here for what
-// other threads, nodes and the upstream know.
+// Connects a Redis client's connection to its Conversation. It passes the input on, and queries
+// other threads, other nodes and the upstream on the conversation's behalf.
 //
-// Threads: Confined to the connection's reactor. Ownership: by the connection.
+// Threads: Confined to the connection's reactor. Ownership: owned by the connection.
 #pragma once
 
 #include <functional>
@@ -51,7 +51,7 @@ class Client final : public stream::Talk, private Conversation::Owner {
   std::unique_ptr<Upstream> OpenUpstream(const UpstreamState& state, Duration pause,
                                          Upstream::User& user) override;
 
-  // An answer on any thread, for the conversation.
+  // Returns a function that any thread may call to run `answer` on the conversation's reactor.
   std::function<void()> Later(void (Conversation::*answer)());
 
   const Host& host_;

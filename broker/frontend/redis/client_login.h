@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who a Redis client is: until it says AUTH, the user of its certificate or the default user, as in
-// Redis.
+// The identity of a Redis client. Until AUTH, it is the user of the client's certificate or, as in
+// Redis, the default user.
 //
-// Threads: Confined to the client's reactor. Ownership: by its conversation; context and broker
-// outlive it.
+// Threads: Confined to the client's reactor. Ownership: owned by its conversation; context and
+// broker outlive it.
 #pragma once
 
 #include <functional>
@@ -21,27 +21,26 @@ namespace belfry::frontend::redis {
 
 class ClientLogin {
  public:
-  // `peer` outlives it. `on_answer`: see Answer::kLater.
+  // `peer` must outlive this object. See Answer::kLater for `on_answer`.
   ClientLogin(const RedisContext& context, core::Broker& broker, const rpc::PeerInfo& peer,
               std::function<void()> on_answer);
 
-  // It may do more than log in.
+  // Whether the client is authenticated, and so may run more than the login commands.
   bool in() const { return in_; }
-  // It was in, and is no user any more.
+  // Returns true once if the client was authenticated, but its user has since been revoked.
   bool TakeEnd();
-  // None: there is neither a password nor a user, so that a login with a password alone is a
-  // mistake.
+  // Whether a password or users are configured. If not, AUTH with only a password is an error.
   bool asked_for() const;
   api::Caller& caller() { return caller_; }
   rights::Guard& guard() { return caller_.guard(); }
 
-  // kFull: the user has as many connections as it may. kBusy: too many clients log in; it may try
-  // again. kLater: the password is being checked. `on_answer` is called, and the same question then
-  // has its answer.
+  // kFull means that the user is at its connection limit. kBusy means that too many logins are
+  // pending, and the client may retry. kLater means that the password is being checked: after
+  // `on_answer` is called, Try with the same credentials returns the result.
   enum class Answer : uint8_t { kYes, kNo, kFull, kLater, kBusy };
   Answer Try(std::string_view user, std::string_view password);
   bool waiting() const { return attempt_.has_value(); }
-  // As at the beginning.
+  // Restores the identity that the client had when it connected.
   void Reset();
 
  private:
@@ -55,7 +54,7 @@ class ClientLogin {
   const std::function<void()> on_answer_;
   api::Caller caller_;
   bool in_ = false;
-  // The last question that had to wait, and its answer.
+  // The last login that had to wait: its attempt, credentials and result.
   std::optional<api::LoginAttempt> attempt_;
   auth::Credentials asked_;
   std::optional<Result> answer_;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What operators can do about commands of Redis that Belfry does not have.
+// Advice for operators about Redis commands that Belfry does not implement.
 //
 // Threads: a pure function.
 #pragma once
@@ -9,8 +9,8 @@
 
 namespace belfry::frontend::redis {
 
-// `command` is in lower case, "client|list" if it is one of a group. Empty: there is nothing to do,
-// because clients send it to every server and go on without an answer.
+// `command` is in lower case, and a subcommand is written as "client|list". Returns an empty string
+// for commands that clients send to every server and can do without.
 std::string_view AdviceOn(std::string_view command);
 
 }  // namespace belfry::frontend::redis

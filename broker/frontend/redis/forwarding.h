@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What one client has sent on to the upstream, and the replies that are still to come. They go to
-// the client as they come, so a large one needs no room.
+// Tracks the requests that one client has forwarded to the upstream, and their pending replies.
+// Replies are streamed to the client as they arrive, so a large one is never buffered whole.
 //
 //     Room(), Count() ─▶ upstream ─▶ Owner::ReplyRoom(), OnReplies()
 //
-// The connection opens with the first request, and with the next one after a loss. If it breaks
-// while the upstream works for the client, nobody knows what was done: the client is cut, as it
-// would be by the upstream itself.
+// The connection opens with the first request, and again with the first request after a loss. If it
+// breaks while requests are in flight, their outcome is unknown. The client is then disconnected,
+// as it would be by the upstream itself.
 //
-// Messages of a transaction are published here, so that they keep their place among the client's
-// others. The upstream has a PING where such a PUBLISH stood, and its reply is replaced:
+// A PUBLISH in a transaction is executed on this node, so that it stays in order with the client's
+// other messages. The upstream gets a PING in its place, and the reply to that PING is replaced:
 //
 //     client:    MULTI  SET k v  PUBLISH town hi  EXEC        *2  +OK  :3
 //     upstream:  MULTI  SET k v  PING             EXEC        *2  +OK  +PONG
@@ -35,7 +35,7 @@ namespace belfry::frontend::redis {
 
 // A PUBLISH between MULTI and EXEC.
 struct TransactionMessage {
-  // Commands of its transaction before it.
+  // The index of the PUBLISH among the commands of its transaction.
   size_t position = 0;
   std::string topic{};
   std::string payload{};
@@ -46,21 +46,21 @@ class Forwarding final : private Upstream::User {
   class Owner {
    public:
     virtual std::unique_ptr<Upstream> OpenUpstream(Upstream::User& user) = 0;
-    // Where the next replies go.
+    // Returns the buffer for the next replies.
     virtual rpc::ByteChain& ReplyRoom() = 0;
-    // Some have gone there, or the last that was to come has come.
+    // Called after reply bytes have arrived, even if none were for the client.
     virtual void OnReplies() = 0;
-    // full() has become false.
+    // Called when full() becomes false.
     virtual void OnForwardingRoom() = 0;
-    // A request has taken the client to this database.
+    // Called when a SELECT has succeeded.
     virtual void OnDatabase(int64_t database) = 0;
-    // Its transaction was done. The owner publishes it, and replies if the client wants replies.
+    // Called when the message's transaction has run. The owner publishes the message, and replies
+    // if `answered` is true.
     virtual void OnTransactionMessage(const TransactionMessage& message, bool answered) = 0;
-    // The connection is gone, or could not be opened. So many requests had no reply yet, and get an
-    // error instead: none of them was sent.
+    // Called when the connection could not be opened, or was lost while idle. The `unanswered`
+    // requests were never sent, and must get an error reply.
     virtual void OnForwardingLost(const UpstreamLoss& loss, size_t unanswered) = 0;
-    // The connection broke while the upstream worked for the client, or the client cannot go on
-    // without what the connection was to bring.
+    // Called when the connection broke with requests in flight, or after Depend.
     virtual void OnForwardingCut(const UpstreamLoss& loss) = 0;
 
    protected:
@@ -69,68 +69,68 @@ class Forwarding final : private Upstream::User {
 
   explicit Forwarding(Owner& owner) : owner_(owner) {}
 
-  // Where to write a request, for which Count is called then.
+  // Returns the buffer for the next request. Call Count after writing the request.
   rpc::ByteChain& Room();
-  // Unless `answered`, the client does not get the reply. `database`: where the client is if the
-  // reply is OK.
+  // Sends the request. The client gets the reply only if `answered` is true. `database` is the
+  // client's new database if the reply is OK.
   void Count(bool answered, std::optional<int64_t> database = std::nullopt);
-  // The same for an EXEC, with the messages of its transaction.
+  // Like Count, for an EXEC with the messages of its transaction.
   void CountExec(bool answered, std::vector<TransactionMessage> messages);
-  // No more follow on this connection: Redis does what it has, ends what blocks, and closes.
+  // Half-closes the connection. Redis then runs what it has, ends blocking commands, and closes.
   void EndRequests();
-  // The client counts on what comes without a request, and cannot go on without this connection.
+  // Records that the client cannot continue without this connection, as after MONITOR.
   void Depend() { depends_ = true; }
 
   bool open() const { return upstream_ != nullptr; }
-  // Replies are still to come, or the rest of what the client has the beginning of.
+  // Whether any reply is pending or only partly passed on.
   bool busy() const { return halfway_ || !waiting_.empty(); }
-  // Messages of transactions wait for their replies.
+  // Whether messages of transactions wait for the reply to their EXEC.
   bool has_messages() const { return message_bytes_ != 0; }
-  // The client has the beginning of one.
+  // Whether the client has received only part of a reply.
   bool halfway() const { return halfway_; }
-  // It takes no more requests for now: the upstream is slow, or messages wait for its replies.
+  // Whether to pause requests, because the upstream is slow or too many messages wait for replies.
   bool full() const;
-  // Whether the client takes replies.
+  // Pauses or resumes reading replies from the upstream.
   void SetReading(bool reading);
-  // See Upstream.
+  // See Upstream::MoveTo.
   void MoveTo(std::string_view run_id) {
     if (upstream_ != nullptr) upstream_->MoveTo(run_id);
   }
 
  private:
-  // Requests that follow each other and are alike.
+  // Consecutive requests whose replies are handled alike.
   struct Run {
     bool answered = true;
     std::optional<int64_t> database{};
     size_t count = 0;
-    // Of the one EXEC that it is; otherwise none.
+    // The messages of the transaction, if this run is a single EXEC.
     std::vector<TransactionMessage> messages{};
   };
 
   struct ExecReply {
-    // 0: none is coming.
+    // Zero unless the reply to an EXEC is being read.
     size_t commands_left = 0;
     size_t position = 0;
-    // Of Run::messages.
+    // The number of Run::messages that have been published.
     size_t messages_done = 0;
   };
 
   bool OnUpstreamBytes(std::string_view bytes) override;
   void OnUpstreamRoom() override { owner_.OnForwardingRoom(); }
   void OnUpstreamLost(const UpstreamLoss& loss) override;
-  // For which the next reply stands, within that of an EXEC; null: for none.
+  // Returns the message that the next element of an EXEC reply stands for, or null.
   const TransactionMessage* NextMessage() const;
-  // A reply has come whole, or the next one within that of an EXEC.
+  // Handles the end of a reply, or of one element of an EXEC reply.
   void EndReply();
 
   Owner& owner_;
   std::unique_ptr<Upstream> upstream_;
   std::deque<Run> waiting_;
-  // Of the messages there.
+  // The size of the messages in `waiting_`.
   size_t message_bytes_ = 0;
   ReplyScanner scanner_;
   bool halfway_ = false;
-  // While the reply to an EXEC with messages comes, command by command.
+  // The progress through the reply to an EXEC that has messages.
   ExecReply exec_{};
   bool requests_ended_ = false;
   bool depends_ = false;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The nodes of the cluster as clients of Redis Sentinel see them: all of this region that are up,
-// in an order in which all nodes have them. The first one is the master.
+// The cluster as Redis Sentinel clients see it: the nodes of this region that are up, sorted by id
+// so that all nodes agree. The first one is the master.
 //
 // Threads: a pure function of Thread-safe sources.
 #pragma once
@@ -15,7 +15,7 @@ namespace belfry::frontend::redis {
 
 struct RedisNode {
   std::string node_id{};
-  // Where clients of Redis reach it.
+  // The address at which Redis clients reach the node.
   std::string address{};
 };
 

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Tells operators in the log what Redis clients are refused, and what to do about it: many
-// applications hide such an error, and then only do not work. One line for each client, command and
-// kind of refusal, however often it comes.
+// Logs the commands that Redis clients are refused, with advice, because many applications hide
+// such errors and fail silently. Each combination of client, command and kind is logged once.
 //
-// Threads: Thread-safe. Ownership: the log and the clock outlive it. Bounds: after kLinesMax lines
-// of their own the others share one every ten seconds.
+// Threads: Thread-safe. Ownership: the log and the clock outlive it. Bounds: after kLinesMax
+// combinations, all others share one line every ten seconds.
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
@@ -26,14 +25,14 @@ class RefusedCommands {
   static constexpr size_t kLinesMax = 1000;
 
   struct Refusal {
-    // What it calls itself, or its library; may be empty.
+    // The client's name or library. May be empty.
     std::string_view client{};
-    // "10.0.0.7:51234"; the port does not matter, because a client may come again for each command.
+    // "10.0.0.7:51234". The port is ignored, because a client may reconnect for each command.
     std::string_view address{};
-    // In lower case.
+    // The command's name, in lower case.
     std::string_view command{};
     std::string_view kind{};
-    // With what to do.
+    // The reason, with advice.
     std::string_view why{};
   };
 

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Finds where replies of a Redis server end, in any pieces of bytes, without keeping any of them:
-// RESP2 and RESP3.
+// Finds the ends of RESP2 and RESP3 replies in a byte stream, without buffering them.
 //
-// Threads: Confined to its connection. Units: bytes. Fails: kError when the bytes are no reply; it
-// is of no use afterwards. Source: the RESP3 specification.
+// Threads: Confined to its connection. Units: bytes. Fails: kError if the bytes are not valid RESP;
+// the scanner is unusable afterwards. Source: the RESP3 specification.
 #pragma once
 
 #include <cstddef>
@@ -16,35 +15,35 @@ namespace belfry::frontend::redis {
 class ReplyScanner {
  public:
   enum class Outcome : uint8_t {
-    // The reply goes on behind these bytes.
+    // The reply continues after these bytes.
     kPart,
-    // It ends here.
+    // The reply ends here.
     kReply,
-    // So does something that nobody asked for.
+    // A push message ends here.
     kPush,
     kError,
   };
 
-  // How many of the bytes belong to the reply that is under way, or begins with them: *taken.
+  // Scans to the end of the current reply or of `bytes`, and sets *taken to the bytes consumed.
   Outcome Scan(std::string_view bytes, size_t* taken);
-  // Whether a reply that is an array is to end with its size: what stands in it then comes as
-  // replies of their own. Between two replies.
+  // If `split` is true, an array reply ends after its header, and each element is scanned as a
+  // reply of its own. Call this only between replies.
   void SplitArray(bool split) { splits_array_ = split; }
-  // How many those are.
+  // The number of elements of the array that was just split.
   uint64_t elements() const { return elements_; }
-  // Some of a reply has come, and not all.
+  // Whether a reply has been scanned only in part.
   bool halfway() const { return values_left_ != 0; }
-  // Of the reply that is under way, or that has ended just now: '+', '-', '*', …
+  // The type byte of the current reply, or of the one that just ended: '+', '-', '*', …
   char kind() const { return kind_; }
 
  private:
   enum class Within : uint8_t { kKind, kLine, kNumber, kBytes };
 
-  // Of a value. False: it has none that is known.
+  // Consumes a value's type byte. Returns false for an unknown type.
   bool TakeKind(char kind);
-  // Of a size. False: it is none.
+  // Consumes one character of a size. Returns false if the size is invalid.
   bool TakeDigit(char c);
-  // The size of a string, or of a collection, has come whole.
+  // Handles the complete size of a string or a collection.
   void TakeSize();
   void EndValue() {
     within_ = Within::kKind;
@@ -52,16 +51,16 @@ class ReplyScanner {
   }
 
   Within within_ = Within::kKind;
-  // Values that are still to come, so that no depth is a problem.
+  // The values left in the reply. One counter instead of a stack allows any depth of nesting.
   uint64_t values_left_ = 0;
   bool splits_array_ = false;
   uint64_t elements_ = 0;
   char kind_ = 0;
   char value_kind_ = 0;
   bool is_outermost_ = false;
-  // While it is read: the size; then bytes of a string that are still to come, its end too.
+  // The size being parsed; afterwards the remaining bytes of a string, including its CRLF.
   uint64_t size_ = 0;
-  // "$-1", and the like.
+  // Whether the size is negative, as in "$-1".
   bool is_null_ = false;
 };
 

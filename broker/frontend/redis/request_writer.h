@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A command as a client sends it: an array of its words.
+// Encodes a command as a client sends it: an array of bulk strings.
 //
 // Threads: a pure function.
 #pragma once

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One connection to the upstream, the Redis behind this node, as its user sees it: a client that
-// sends commands of which Belfry has none. It opens by itself, logged in and in the state that its
-// user asked for; what is sent before waits.
+// The interface of one connection to the upstream, the Redis server behind this node that runs the
+// commands Belfry lacks. The connection opens by itself, logs in and sets up the requested
+// UpstreamState. Output that is sent earlier waits until then.
 //
 //     output().Append(…), Send()  ─▶  OnUpstreamBytes …  ─▶  OnUpstreamLost
 //
-// Lifecycle: destroy it to close it, at any moment but inside OnUpstreamBytes. Threads: Confined to
-// its user's reactor. Fails: by OnUpstreamLost, once and last.
+// Lifecycle: destroy it to close it, at any time except inside OnUpstreamBytes. Threads: Confined
+// to its user's reactor. Fails: calls OnUpstreamLost once, as its last callback.
 #pragma once
 
 #include <chrono>
@@ -23,31 +23,31 @@
 
 namespace belfry::frontend::redis {
 
-// What a connection begins with.
+// The state in which a connection starts.
 struct UpstreamState {
   Resp resp = Resp::k2;
   int64_t database = 0;
-  // As CLIENT SETNAME; may be empty.
+  // The name for CLIENT SETNAME. May be empty.
   std::string name{};
-  // While the upstream restarts, it is dialled that often.
+  // The interval between connection attempts while the upstream restarts.
   Duration dials_every = std::chrono::milliseconds(100);
 };
 
 struct UpstreamLoss {
   enum class Kind : uint8_t {
-    // Nothing that was sent has arrived.
+    // The upstream is unavailable. With every kind but kBroken, no request has reached it.
     kAway,
-    // The same, and it will not get better by itself: it is no Redis, or refuses us.
+    // The server is not Redis, or rejects this node. Retrying will not help.
     kRefused,
-    // The same: it does not have the state that was asked for.
+    // The upstream does not support the requested UpstreamState.
     kStateRefused,
-    // The same: it runs a script, and does nothing else until that ends or is killed.
+    // The upstream runs a script, and does nothing else until the script ends or is killed.
     kBusy,
-    // It was open: what was sent may have been done.
+    // The connection was open, so requests may have been executed.
     kBroken,
   };
   Kind kind = Kind::kAway;
-  // With the address.
+  // The reason, which starts with the upstream's address.
   std::string why{};
 };
 
@@ -55,9 +55,9 @@ class Upstream {
  public:
   class User {
    public:
-    // Pieces of replies. False: they are none, and the connection ends.
+    // Receives pieces of replies. Returning false means invalid RESP, and ends the connection.
     virtual bool OnUpstreamBytes(std::string_view bytes) = 0;
-    // All that stood in its output has gone out.
+    // Called when all output has been written.
     virtual void OnUpstreamRoom() = 0;
     virtual void OnUpstreamLost(const UpstreamLoss& loss) = 0;
 
@@ -67,23 +67,23 @@ class Upstream {
 
   virtual ~Upstream() = default;
 
-  // What is to be sent, after Send.
+  // The buffer for requests. Call Send after appending to it.
   virtual rpc::ByteChain& output() = 0;
-  // At the end of the turn.
+  // Schedules a write for the end of the turn.
   virtual void Send() = 0;
-  // Nothing more follows: once all has gone out, the other side hears of the end.
+  // Half-closes the connection once all output is written.
   virtual void EndOutput() = 0;
-  // Whether it may bring more bytes; at first it may.
+  // Pauses or resumes reading. A new connection reads.
   virtual void SetReading(bool reading) = 0;
-  // It is there, and takes what is sent.
+  // Whether the connection is established and logged in.
   virtual bool open() const = 0;
-  // By which the server at the other end tells itself from others; empty: it has not said.
+  // The server's unique run_id, or empty if it is unknown.
   virtual std::string_view run_id() const = 0;
-  // The upstream is another server now: unless this one leads there, it breaks.
+  // Reports a failover to the server `run_id`. A connection to any other server breaks.
   virtual void MoveTo(std::string_view run_id) = 0;
 };
 
-// Opens one after `pause`.
+// Opens a connection after `pause`.
 using UpstreamOpen = std::function<std::unique_ptr<Upstream>(const UpstreamState& state,
                                                              Duration pause, Upstream::User& user)>;
 

@@ -4,10 +4,10 @@
 //
 //     pause → look-up → dialling → TLS → greeting → open → closed
 //       ↑______________________________________|
-//               it may just restart
+//               retry, while the upstream may be restarting
 //
-// Lifecycle and errors: see upstream.h. Ownership: reactor, buffer and server outlive it; the
-// descriptor is its own. Threads: Confined to its reactor.
+// Lifecycle and errors: see upstream.h. Ownership: reactor, buffer and server outlive it; it owns
+// the descriptor. Threads: Confined to its reactor.
 #pragma once
 
 #include <memory>
@@ -34,7 +34,7 @@ class UpstreamConnection final : public Upstream,
                                  private rpc::ConnectionSeat::Occupant,
                                  private reactor::TurnEnd {
  public:
-  // It begins after `pause`. `read_buffer` and `lookup` are shared with others of the reactor.
+  // Starts to connect after `pause`. The reactor's connections share `read_buffer` and `lookup`.
   UpstreamConnection(reactor::Reactor& reactor, std::span<char> read_buffer, UpstreamServer& server,
                      reactor::SharedLookup& lookup, const UpstreamState& state, Duration pause,
                      User& user);
@@ -56,21 +56,21 @@ class UpstreamConnection final : public Upstream,
   void OnTick() override {}
   void OnTurnEnd() override { Transmit(); }
 
-  // Its user may have it wait with replies; the greeting is none.
+  // The user can pause replies, but the greeting is always read.
   bool reads() const { return reading_ || stage_ != Stage::kOpen; }
   void LookUp();
   void Dial(const reactor::NameLookup::Addresses& addresses);
   void OnDialled(const StatusOr<reactor::Dialer::Connected>& outcome);
   void Handshake();
-  // False: the connection is over, and so may this object be.
+  // Returns false if the connection is lost, in which case this object may have been destroyed.
   bool Greet(std::string_view answer);
   void Read();
   void Transmit();
-  // The same.
+  // Handles the outcome of a read or write. Returns false as Greet does.
   bool Goes(rpc::IoOutcome outcome);
-  // Without a word.
+  // Closes the socket without calling the user.
   void Close();
-  // Calls the user, which may destroy this.
+  // Closes the socket, then retries or calls the user, which may destroy this object.
   void Lose(UpstreamLoss::Kind kind, std::string_view why);
 
   reactor::Reactor& reactor_;
@@ -78,15 +78,15 @@ class UpstreamConnection final : public Upstream,
   UpstreamServer& server_;
   User& user_;
   const UpstreamState state_;
-  // Of this attempt.
+  // The greeting of the current attempt.
   std::optional<UpstreamGreeting> greeting_;
   rpc::ByteChain output_;
-  // Once it is open.
+  // Set once the connection is open.
   std::string run_id_;
   Stage stage_ = Stage::kDialling;
   bool reading_ = true;
   bool output_ended_ = false;
-  // Why the last attempt failed, and that there is no time for another one.
+  // Why the last attempt failed, and whether the time for further attempts is up.
   std::string failure_;
   bool is_late_ = false;
   reactor::Timer pause_;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The first words with the upstream: we log in and say in which state the connection is to begin,
-// and find out whether it is a Redis at all. A Belfry would send the commands back to where they
-// came from.
+// The handshake with the upstream: logs in, sets up the UpstreamState, and checks that the server
+// is really Redis. A Belfry node would send the commands back to where they came from.
 //
 //     text()  ─▶  Take(bytes) … kMore … kWelcome, or kRefused: why()
 //
@@ -24,27 +23,27 @@ namespace belfry::frontend::redis {
 
 class UpstreamGreeting {
  public:
-  // The options outlive it.
+  // `options` must outlive the greeting.
   UpstreamGreeting(const UpstreamServer::Options& options, const UpstreamState& state);
 
-  // What is to be said, all at once.
+  // All requests of the handshake, which are sent together.
   rpc::ByteChain& text() { return text_; }
   enum class Outcome : uint8_t { kMore, kWelcome, kRefused };
   Outcome Take(std::string_view bytes);
   const std::string& why() const { return why_; }
-  // Of the Redis that is there; empty: it does not say.
+  // The server's version, or empty if it is unknown.
   const std::string& version() const { return version_; }
-  // The same, which no two servers share.
+  // The server's unique run_id, or empty if it is unknown.
   const std::string& run_id() const { return run_id_; }
-  // Of what kind that is.
+  // The kind of loss, after Take has returned kRefused.
   UpstreamLoss::Kind refusal() const { return refusal_; }
 
  private:
-  // In which order they are asked.
+  // The requests of the handshake. `questions_` has them in the order sent.
   enum class Question : uint8_t { kProtocol, kLogin, kName, kDatabase, kWho };
 
   void Ask(Question question, std::vector<std::string_view> words);
-  // What is wrong with the answer; empty: nothing.
+  // Returns what is wrong with the answer, or an empty string.
   std::string ProblemWith(Question question, std::string_view answer);
   std::string ProblemWithServer(std::string_view info);
 

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What is published here is heard at the upstream, by clients that still connect to it: a
-// subscriber of this node to all channels, and a publisher there.
+// Relays Belfry's messages to the upstream, for clients that still connect to it directly. It
+// subscribes to all channels on this node, and publishes each message at the upstream.
 //
 //     fan-out ─▶ session's lane ─▶ SendDeliver ─▶ PUBLISH ─▶ upstream
-//     upstream ─▶ UpstreamRelay: TakeEcho, because what was sent from here comes back
+//     upstream ─▶ UpstreamRelay: TakeEcho, which drops the messages that were sent from here
 //
-// Lifecycle: construct when the relay hears the upstream, so that everything comes back, and
-// destroy with the relay's connection, or once it has ended(). What is published meanwhile is not
-// heard there. Threads: Confined to its reactor. Ownership: broker and server outlive it.
+// Lifecycle: construct once the relay is subscribed at the upstream, so that every message is
+// echoed. Destroy with the relay's connection, or once ended() is true. Messages are not relayed
+// while there is no publisher. Threads: Confined to its reactor. Ownership: broker and server
+// outlive it.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -33,9 +34,9 @@ class UpstreamPublisher final : private core::SessionSink, private Upstream::Use
  public:
   UpstreamPublisher(core::Broker& broker, UpstreamServer& server, const UpstreamOpen& open);
 
-  // Its connection is gone, or this node has ended its session.
+  // Whether the connection is lost, or this node has ended the session.
   bool ended() const { return ended_; }
-  // Whether a message that was published there came from here.
+  // Whether a message from the upstream is the echo of one sent from here. Each matches only once.
   bool TakeEcho(std::string_view channel, std::string_view payload);
 
  private:
@@ -56,7 +57,7 @@ class UpstreamPublisher final : private core::SessionSink, private Upstream::Use
   void OnUpstreamRoom() override { session_->Touch(); }
   void OnUpstreamLost(const UpstreamLoss&) override { ended_ = true; }
 
-  // By what they are, because a message has no number there.
+  // A hash of channel and payload, because Redis messages have no id.
   using Fingerprint = uint64_t;
   static Fingerprint Of(std::string_view channel, std::string_view payload);
   void CrossOff(Fingerprint message);
@@ -64,10 +65,10 @@ class UpstreamPublisher final : private core::SessionSink, private Upstream::Use
   UpstreamServer& server_;
   bool ended_ = false;
   std::unique_ptr<Upstream> upstream_;
-  // In the order in which they were published there.
+  // The publishes without a reply yet, oldest first.
   std::deque<Fingerprint> unanswered_;
   ReplyScanner scanner_;
-  // How many of each are still to come back.
+  // The number of echoes still expected for each fingerprint.
   absl::flat_hash_map<Fingerprint, size_t> under_way_;
   std::unique_ptr<core::Session> session_;
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the upstream publishes is heard here: by its scripts, about its keys, and by clients that
-// still connect to it. One node of the cluster relays for all.
+// Relays the upstream's messages into Belfry: those of its scripts, its keyspace notifications, and
+// those of clients that still connect to it directly. One node relays for the whole cluster.
 //
 //     interest table, replay settings ─▶ RelaySubscriptions ─▶ upstream
 //     upstream ─▶ Publish ─▶ broker, as from any publisher
@@ -41,12 +41,12 @@ class UpstreamRelay final : private Upstream::User,
                             private core::Intake {
  public:
   struct Options {
-    // The longest message that it takes in, as it comes. Of a longer one nothing is kept.
+    // The maximum size of an encoded message. A longer message is dropped.
     size_t message_bytes_max = 8 << 20;
-    // What is published here is heard there, too.
+    // Whether Belfry's messages are also relayed to the upstream.
     bool both_ways = false;
-    // Filters of the replay topics. None: it stays subscribed to all channels, as `both_ways`
-    // needs.
+    // Returns the filters of the replay topics. If null, the relay stays subscribed to all
+    // channels, as `both_ways` requires.
     std::function<std::vector<Filter>()> stored{};
   };
 
@@ -56,15 +56,16 @@ class UpstreamRelay final : private Upstream::User,
   UpstreamRelay(const UpstreamRelay&) = delete;
   UpstreamRelay& operator=(const UpstreamRelay&) = delete;
 
-  // Whether it is this node that relays. Called once a second: it looks after the other way, too.
+  // Sets whether this node is the relay. Call it once a second, because it also detects a stalled
+  // upstream and restarts the UpstreamPublisher.
   void SetActive(bool active);
   bool active() const { return active_; }
-  // Calls `done` when this node has published what the upstream had published by now; at once if it
-  // does not relay, and after some seconds in any case.
+  // Calls `done` once this node has relayed all that the upstream has published so far. Calls it at
+  // once if this node does not relay, and after a few seconds at the latest.
   void AwaitMessages(std::function<void()> done);
   // Returns a function that any thread calls when Options::stored has changed.
   std::function<void()> StoredChanged() const;
-  // See Upstream.
+  // See Upstream::MoveTo.
   void MoveTo(std::string_view run_id);
 
  private:
@@ -79,22 +80,22 @@ class UpstreamRelay final : private Upstream::User,
   // Returns a function that any thread may call, and that runs `step` on the relay's reactor.
   std::function<void()> Later(std::function<void(UpstreamRelay&)> step) const;
   void Connect(Duration pause);
-  // A whole one: the answer to PSUBSCRIBE, then messages.
+  // Handles a complete reply. The first is the answer to PSUBSCRIBE.
   void TakeReply(std::string_view reply);
   void TakeAnswer(std::string_view answer);
   void TakePong();
   void TakeConfirmation(std::string_view reply);
   void TakeRefusal(std::string_view reply);
   void SubscribeToEverything();
-  // While it is subscribed to all channels.
+  // Starts to follow the interest table. The relay must be subscribed to all channels.
   void BeginToFollow();
-  // The next part of the interest table, after the upstream has confirmed the last.
+  // Subscribes to the next part of the interest table, once the previous part is confirmed.
   void SubscribeToNextPart();
   // Sends the changes of the interest table.
   void FollowInterest();
-  // No subscription waits for the upstream any more.
+  // Stops following the interest table, so that subscriptions no longer wait for the upstream.
   void StopHoldingBack();
-  // Its answer comes behind the messages so far.
+  // Sends a PING, whose reply follows all messages that the upstream has published so far.
   void Ping();
   void TellWaiting(size_t count);
   void SendToo();
@@ -108,40 +109,40 @@ class UpstreamRelay final : private Upstream::User,
   const uint64_t waiter_;
   uint64_t last_sequence_ = 0;
   bool active_ = false;
-  // None: another node relays.
+  // Null while another node relays.
   std::unique_ptr<Upstream> upstream_;
-  // Of this connection.
+  // The state of the current connection.
   ReplyScanner scanner_;
-  // Of the reply that is under way: all of it so far, unless it is too long.
+  // The part of the current reply that has arrived, unless the reply is too long.
   std::string beginning_;
   size_t reply_bytes_ = 0;
   bool subscribed_ = false;
-  // PSUBSCRIBE was.
+  // Whether the upstream refused the first PSUBSCRIBE.
   bool refused_ = false;
   RequestReader messages_;
   std::optional<RelaySubscriptions> subscriptions_;
-  // None: it has subscribed to all parts, or does not follow the interest.
+  // Set only while the relay subscribes to the interest table part by part.
   std::optional<core::InterestWalk> walk_;
   bool follows_interest_ = false;
-  // After a refusal: the upstream has yet to confirm the subscription to all channels; and whether
-  // to follow the interest again afterwards.
+  // After a refused subscription: whether the subscription to all channels is still unconfirmed,
+  // and whether to follow the interest table again afterwards.
   bool needs_everything_ = false;
   bool may_follow_ = true;
   // Changes of subscriptions that the upstream has not confirmed.
   size_t unconfirmed_ = 0;
-  // Counts connections.
+  // Incremented by StopHoldingBack, so that stale callbacks can be ignored.
   uint64_t connection_ = 0;
-  // PINGs without an answer, also those that nobody waits for any more.
+  // The number of unanswered PINGs, including those that have timed out.
   size_t pings_ = 0;
-  // Who waits for AwaitMessages; the first `pinged_` of them for the next answer to PING.
+  // The callbacks of AwaitMessages. The first `pinged_` of them wait for the last PING.
   std::deque<std::function<void()>> waiting_;
   size_t pinged_ = 0;
   bool is_late_ = false;
-  // A PING has had no answer for a second or two.
+  // Whether a PING has gone unanswered for a second or two.
   bool is_stalled_ = false;
-  // While it hears the upstream, if it relays both ways.
+  // Exists while the relay is subscribed, if `both_ways` is set.
   std::unique_ptr<UpstreamPublisher> publisher_;
-  // Kept for its capacity.
+  // A scratch buffer for topic names, kept to avoid allocations.
   std::string room_;
   const std::shared_ptr<UpstreamRelay*> self_ = std::make_shared<UpstreamRelay*>(this);
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The upstream: the Redis behind this node, which does what Belfry does not. How to reach it, and
-// what all connections to it have found out, for operators.
+// The upstream is the Redis server behind this node, which runs the commands that Belfry lacks.
+// This class holds its settings, and the status that all its connections report for operators.
 //
 // Threads: Thread-safe; the options are immutable. Ownership: the log and the clock outlive it.
 #pragma once
@@ -25,9 +25,9 @@
 
 namespace belfry::frontend::redis {
 
-// The publisher of messages that come from there.
+// The publisher's name on messages that are relayed from the upstream.
 inline constexpr std::string_view kUpstreamPrincipal = "redis.upstream";
-// By which the connections of the relay are known there.
+// The client name of this node's own connections at the upstream.
 inline constexpr std::string_view kRelayName = "belfry-relay";
 
 class UpstreamServer {
@@ -35,16 +35,16 @@ class UpstreamServer {
   struct Options {
     // "10.0.0.5:6379", "[::1]:6379" or "redis.example:6379".
     std::string address{};
-    // Empty: the default user.
+    // Empty for the default user.
     std::string user{};
-    // Where connections begin.
+    // The database in which connections start.
     int64_t database = 0;
-    // By which this node and its cluster are known, should they be at the other end.
+    // Used to detect an upstream that is this node, or another node of its cluster.
     std::string node_id{};
     std::string cluster_id{};
-    // None, or an empty one: it wants none.
+    // Null, or returns an empty string, if the upstream needs no password.
     std::function<std::string()> password{};
-    // None: plaintext.
+    // Null for plaintext.
     std::function<std::shared_ptr<SSL_CTX>()> tls_context{};
   };
 
@@ -59,25 +59,25 @@ class UpstreamServer {
 
   const Options& options() const { return options_; }
 
-  // A connection is open, to a Redis of that version (empty: it does not say), and no more.
+  // Record that a connection has opened or closed. `version` is empty if it is unknown.
   void NoteOpen(std::string_view version);
   void NoteClosed() { connections_.fetch_sub(1, std::memory_order_relaxed); }
-  // None could be opened, or one broke.
+  // Records that a connection broke or could not be opened.
   void NoteLoss(const UpstreamLoss& loss);
-  // It has been away so shortly that it may just restart.
+  // Whether the upstream became unavailable so recently that it may only be restarting.
   bool MayBeBack() const;
-  // A client was disconnected, because its connection there broke.
+  // Records that a client was disconnected because its upstream connection broke.
   void NoteCut(std::string_view why);
-  // Whether it is a replica, which takes no writes.
+  // Records whether the upstream is a replica, which rejects writes.
   void NoteReplica(bool is_replica);
-  // Whether this node relays what is published there, and why it cannot; empty: it can.
+  // Records whether this node is the relay. `problem` is empty if the relay works.
   void NoteRelay(bool active, std::string_view problem);
-  // The upstream has refused a subscription, so the relay stays subscribed to all channels.
+  // Warns that the upstream refused a subscription, so the relay stays subscribed to all channels.
   void NoteCountsRelay(std::string_view why);
-  // A message that was published there was published here, or was not taken.
+  // Count a message from the upstream that was relayed or rejected.
   void NoteHeard() { heard_count_.fetch_add(1, std::memory_order_relaxed); }
   void NoteUnheard(std::string_view why);
-  // The same of what was published here, and there.
+  // Count messages that were, or were not, relayed to the upstream.
   void NoteSent() { sent_count_.fetch_add(1, std::memory_order_relaxed); }
   void NoteUnsent(std::string_view why, uint64_t messages);
 
@@ -88,9 +88,9 @@ class UpstreamServer {
   uint64_t sent() const { return sent_count_.load(std::memory_order_relaxed); }
   uint64_t unsent() const { return unsent_count_.load(std::memory_order_relaxed); }
   bool relays() const;
-  // As far as it is known.
+  // The upstream's last known version, or empty.
   std::string version() const;
-  // For /readyz: none of it keeps clients away.
+  // Adds the problems to show in /readyz. None of them makes the node unready.
   void AddProblems(std::vector<std::string>& reasons) const;
 
  private:
@@ -110,7 +110,7 @@ class UpstreamServer {
   mutable Mutex mutex_;
   std::string version_ BELFRY_GUARDED_BY(mutex_);
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
-  // None: it is there, as far as it is known.
+  // Unset unless the upstream is known to be unavailable.
   std::optional<Instant> away_since_ BELFRY_GUARDED_BY(mutex_);
   bool is_replica_ BELFRY_GUARDED_BY(mutex_) = false;
   bool relays_ BELFRY_GUARDED_BY(mutex_) = false;

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One connection of this node to the upstream, open as long as the node runs: operators see at once
-// if the upstream is away. INFO for clients comes over it, so that those that only use Pub/Sub need
-// no connection of their own there.
+// A permanent connection to the upstream, so that operators see at once when it is unavailable. It
+// also carries INFO for clients, so that Pub/Sub clients need no upstream connection of their own.
 //
 //     Ask ─▶ INFO ─▶ answer
-//     Tick ─▶ ROLE ─▶ a replica: the name may lead elsewhere by now, so connect again
+//     Tick ─▶ ROLE ─▶ a replica: the name may resolve to a new primary, so reconnect
 //                     the primary again: MovedTo, and other connections leave the old one
 //
-// A Redis that fails over often keeps its name, while the old primary lives on as a replica and
-// closes no connection.
+// In a failover, the host name often moves to the new primary, while the old primary keeps running
+// as a replica and closes no connections.
 //
 // Lifecycle: construct, Tick each second. Threads: Confined to its reactor. Ownership: the server
-// outlives it. Fails: by answers without a text.
+// outlives it. Fails: by answering with nullopt.
 #pragma once
 
 #include <cstddef>
@@ -33,20 +32,20 @@ namespace belfry::frontend::redis {
 
 class UpstreamWatch final : private Upstream::User {
  public:
-  // None: the upstream is away, busy, or does not tell.
+  // `text` is unset if the upstream is unavailable, is busy, or refuses INFO.
   using Answer = std::function<void(const std::optional<std::string>& text)>;
-  // The upstream is the server with this run_id now.
+  // Called after a failover, with the run_id of the new primary.
   using MovedTo = std::function<void(const std::string& run_id)>;
 
   UpstreamWatch(UpstreamServer& server, UpstreamOpen open, MovedTo moved_to);
 
   void Tick();
-  // INFO with these sections. The answer comes at once, or within some seconds.
+  // Sends INFO with these sections. `answer` is called at once, or within a few seconds.
   void Ask(std::span<const std::string> sections, Answer answer);
 
  private:
   struct Question {
-    // None: it is ROLE, or nobody waits any more.
+    // Null for ROLE, and after a timeout.
     Answer answer{};
     uint64_t tick = 0;
     bool is_role = false;
@@ -60,7 +59,7 @@ class UpstreamWatch final : private Upstream::User {
   void Send(std::span<const std::string_view> words, Question question);
   void TakeReply();
   void TakeRole();
-  // Nobody waits for these.
+  // Answers the oldest `questions` questions with nullopt.
   void GiveUp(size_t questions);
 
   UpstreamServer& server_;
@@ -68,15 +67,15 @@ class UpstreamWatch final : private Upstream::User {
   const MovedTo moved_to_;
   std::unique_ptr<Upstream> upstream_;
   uint64_t ticks_ = 0;
-  // In the order in which they were sent.
+  // The unanswered questions, oldest first.
   std::deque<Question> questions_;
   ReplyScanner scanner_;
-  // As far as it has come.
+  // The part of the current reply that has arrived.
   std::string reply_;
   bool is_replica_ = false;
-  // The run_id of the last one that was met; empty: none, or unknown.
+  // The run_id of the last primary seen, or empty if it is unknown.
   std::string primary_;
-  // The next tick connects again.
+  // Whether the next tick reconnects.
   bool looks_again_ = false;
 };
 
