@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Admin.Backup: a copy of stores of this node, piece by piece as the reader takes it.
+// Admin.Backup: streams a copy of this node's stores, piece by piece, at the reader's pace.
 //
 //     make the copy ─▶ read a piece ─▶ write it ─▶ (reader has room) ─▶ read a piece … ─▶ end
 //       └───── context.backups' thread ─────┘  └──── the call's reactor ────┘
 //
-// Threads: Confined to the call's reactor. Ownership: by the connection, as every CallHandler; the
-// copy goes, on its own thread, when the call does.
+// Threads: Confined to the call's reactor. Ownership: owned by the connection, as every
+// CallHandler; when the call ends, the copy is deleted on the backup thread.
 #pragma once
 
 #include <memory>
@@ -22,7 +22,7 @@ namespace belfry::frontend::grpc {
 
 class BackupCall final : public rpc::CallHandler {
  public:
-  // `place` is let go when the copy is gone.
+  // `place` is the call's backup slot, and is released once the copy is deleted.
   BackupCall(const ServiceContext& context, const v1::BackupRequest& request, rpc::Call& call,
              std::shared_ptr<void> place);
   ~BackupCall() override;
@@ -34,18 +34,18 @@ class BackupCall final : public rpc::CallHandler {
   void OnClosed(const Status& how) override;
 
  private:
-  // What the two threads hand to each other.
+  // The state that the reactor and the backup thread share.
   struct Shared {
     v1::BackupRequest request;
     std::shared_ptr<void> place;
     std::unique_ptr<store::Backup> files;
-    // Of the reactor; null once the call is gone.
+    // Used only on the reactor. Null once the call is destroyed.
     BackupCall* call = nullptr;
   };
-  // None: that was all.
+  // Nullopt marks the end of the backup.
   using Piece = StatusOr<std::optional<v1::BackupPiece>>;
 
-  // On the backups' thread.
+  // Runs on the backup thread.
   static Piece Next(const ServiceContext& context, Shared& shared);
   void ReadNext();
   void OnPiece(const Piece& piece);
@@ -53,7 +53,7 @@ class BackupCall final : public rpc::CallHandler {
   const ServiceContext& context_;
   rpc::Call& call_;
   const std::shared_ptr<Shared> shared_;
-  // For the reader to take what is written.
+  // Whether the call waits for the reader to drain the output.
   bool waiting_ = false;
   bool ended_ = false;
 };

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Admin.ListDeadLetters: asks the group which offsets of its dead-letter topic wait, and reads them
-// with the caller's permissions, at the caller's pace.
+// Admin.ListDeadLetters: asks the consumer group for the offsets of its waiting dead letters, and
+// reads those messages with the caller's permissions, at the caller's pace.
 //
-// Threads: Confined to the call's reactor. Ownership: by the connection, as every CallHandler.
+// Threads: Confined to the call's reactor. Ownership: owned by the connection, as every
+// CallHandler.
 #pragma once
 
 #include <memory>
@@ -38,7 +39,7 @@ class DeadLetterList final : public rpc::CallHandler, private core::History::Rea
   void OnEnd(ErrorCode error) override;
 
   void OnReply(const v1::GroupReply& reply);
-  // The next ranges that lie close together.
+  // Reads the next ranges of offsets, several at once if they are close together.
   void ReadOn();
 
   rpc::Call& call_;
@@ -47,7 +48,7 @@ class DeadLetterList final : public rpc::CallHandler, private core::History::Rea
   v1::GroupStatus group_;
   core::Epoch epoch_ = 0;
   groups::OffsetRanges waiting_;
-  // The letters before it are listed, or being read.
+  // The dead letters before this offset have been listed, or are being read.
   core::Offset next_ = 0;
   std::unique_ptr<core::History> history_;
   // Null once the call is closed.

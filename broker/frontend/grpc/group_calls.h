@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Admin.GetGroup and Admin.ChangeGroup.
+// Admin.GetGroup, Admin.ChangeGroup and Admin.ListDeadLetters.
 //
 // Threads: called once, before the table serves.
 #pragma once
@@ -13,7 +13,8 @@ namespace belfry::frontend::grpc {
 
 void AddGroupCalls(rpc::ServiceTable& table, const ServiceContext& context);
 
-// `needs_letters`: an older node would have taken the request for another.
+// Converts a group's reply to a call status. With `needs_letters`, fails if the group's node is too
+// old for dead-letter requests, because it would have mistaken the request for another.
 Status StatusOfReply(const v1::GroupReply& reply, bool needs_letters);
 
 }  // namespace belfry::frontend::grpc

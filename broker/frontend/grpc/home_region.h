@@ -22,7 +22,8 @@
 
 namespace belfry::frontend::grpc {
 
-// The token of a new session. `offered`: that of the client's Hello. `region`: this node's.
+// Returns the resume token of a new session. `offered` is the token in the client's Hello, and
+// `region` is this node's region.
 std::string WithHomeRegion(std::string random_token, std::string_view offered,
                            std::string_view region);
 
@@ -30,18 +31,18 @@ class HomeRegion {
  public:
   static constexpr Duration kCheckEvery = std::chrono::seconds(1);
 
-  // None: the session with this token is in its client's region, or the client has none.
+  // Returns nullopt if the session is in its client's region, or the client has no region.
   static std::optional<HomeRegion> Of(std::string_view token);
 
   void OnLiveMessage() { is_busy_ = true; }
-  // Every kCheckEvery. The nodes to which the client is to move now; empty: it stays.
+  // Called every kCheckEvery. Returns the nodes to which the client should move now, if any.
   std::vector<std::string> Check(const api::ClientEndpoints::List& nodes);
 
  private:
   HomeRegion(std::string_view hash, Duration patience) : hash_(hash), patience_(patience) {}
 
   std::string hash_;
-  // How long the region must have had a node, and how long it has.
+  // How long the region must have had a node before the client moves, and how long it has had one.
   Duration patience_;
   Duration served_for_{0};
   bool is_busy_ = false;

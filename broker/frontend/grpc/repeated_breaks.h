@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Notices when the connections of one client break again and again at the same age, or after the
-// same number of bytes. A network does not do that; a proxy does that limits requests, and a
-// session is one long request. The log then says so, and names the page that helps.
+// Detects that one client's connections repeatedly break at the same age, or after the same number
+// of bytes. The cause is usually a proxy that limits requests, because a session is one long
+// request. Logs a warning that names the page of the manual with the fix.
 //
 // Lifecycle: the log and the clock outlive it. Threads: Thread-safe.
 #pragma once
@@ -20,23 +20,24 @@ namespace belfry::frontend::grpc {
 
 class RepeatedBreaks {
  public:
-  // So many in a row are a habit.
+  // The number of similar breaks in a row that triggers the warning.
   static constexpr int kHabit = 3;
 
   RepeatedBreaks(observability::Log& log, const Clock& clock) : warning_(log, clock) {}
 
-  // The client did not end its session. `bytes`: of what it had sent on this connection.
+  // Records a connection that broke while its session was open. `bytes` is how much the client had
+  // sent on that connection.
   void OnBreak(std::string_view client_id, Duration age, uint64_t bytes);
 
  private:
   struct Last {
     Duration age{};
     uint64_t bytes = 0;
-    // In a row, with this one.
+    // The numbers of similar breaks in a row, including this one.
     int same_age = 0;
     int same_bytes = 0;
   };
-  // With more clients, all begin again.
+  // When this many clients are tracked, all records are cleared.
   static constexpr size_t kClientsMax = 1'000;
 
   observability::RepeatedWarning warning_;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Admin.ListTopicRules: the rules in force on this node when the call begins, in steps.
+// Admin.ListTopicRules: streams the rules that this node has when the call begins, in short steps.
 //
-// Threads: Confined to the call's reactor. Ownership: by the connection, as every CallHandler.
+// Threads: Confined to the call's reactor. Ownership: owned by the connection, as every
+// CallHandler.
 #pragma once
 
 #include <memory>
@@ -32,13 +33,13 @@ class RuleList final : public rpc::CallHandler {
   rpc::Call& call_;
   admin::Permission permission_;
   const std::shared_ptr<const store::TopicRules> rules_;
-  // The last topic that was listed; then how many filters and tables were.
+  // The last topic that was listed, and the number of filters and tables listed after the topics.
   std::string after_;
   size_t filters_ = 0;
-  // For the reader to take what is written.
+  // Whether the call waits for the reader to drain the output.
   bool waiting_ = false;
   bool ended_ = false;
-  // A step that is due when this is gone finds out by it.
+  // Lets a queued step detect that this object has been destroyed.
   const std::shared_ptr<RuleList*> self_ = std::make_shared<RuleList*>(this);
 };
 

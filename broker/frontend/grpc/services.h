@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// All that a listener for gRPC clients serves.
+// Registers all services of a gRPC client listener.
 //
 // Threads: called once, before the table serves.
 #pragma once
@@ -11,8 +11,8 @@
 namespace belfry::frontend::grpc {
 
 void AddServices(rpc::ServiceTable& table, const ServiceContext& context);
-// For connections beyond the node's limits: Admin and health work, calls of clients fail with the
-// reason.
+// Registers the services for connections beyond the node's limits. Admin and health calls work, and
+// client calls fail with the reason.
 void AddServicesOfFullNode(rpc::ServiceTable& table, const ServiceContext& context);
 
 }  // namespace belfry::frontend::grpc
