@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The lists of an overview for the whole cluster. Each node says what is foremost there; then all
-// are asked for the numbers of the topics that stand in several of those lists, or in one alone, so
-// that what is shown is the sum of all nodes:
+// Builds the overview's lists for the whole cluster. Each node reports its top topics. Then all
+// nodes are asked for their figures on the best of these, so that the lists show cluster totals:
 //
-//     own board, others' boards ─▶ the foremost of all ─▶ their numbers on every node ─▶ lists
+//     each node's board ─▶ the top topics overall ─▶ their figures on every node ─▶ lists
 //
-// A topic that is foremost on no node is not shown, even if its sum would be.
+// A topic that is in no node's top list is not shown, even if its total would qualify.
 //
-// Threads: may be called from any; `done` is called once, on reactor 0. Ownership: the sources, all
-// that they point at, and the board stay until then.
+// Threads: callable on any thread; `done` is called once, on reactor 0. Ownership: the sources, all
+// that they point at, and the board must live until then.
 #pragma once
 
 #include <functional>
@@ -20,7 +19,7 @@
 
 namespace belfry::frontend::admin {
 
-// `board`: of this node alone.
+// `board` is this node's own overview board.
 void GatherClusterLists(const NodeSources& sources, OverviewBoard& board,
                         std::function<void(v1::Overview)> done);
 

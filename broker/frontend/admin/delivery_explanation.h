@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Puts together what all nodes know of a client and a topic: which of its sessions count, and what
-// consumer groups and missing links change about their verdicts.
+// Combines what all nodes know about a client and a topic. It selects the relevant sessions, and
+// adjusts their verdicts for consumer groups and missing links.
 //
 // Threads: Thread-safe, a pure function.
 #pragma once
@@ -12,7 +12,7 @@
 
 namespace belfry::frontend::admin {
 
-// `nodes`: the answers to a LookDelivery. The result lacks missing_nodes.
+// `nodes` has the answers to a LookDelivery. The caller fills in the result's missing_nodes.
 v1::DeliveryExplanation Explain(const v1::ExplainDeliveryRequest& request,
                                 const OtherAnswers& nodes, Permission& permission);
 

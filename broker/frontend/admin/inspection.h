@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A node's answers about its clients and its disk, which it gives to itself as it does to other
-// nodes. Each visits the reactors in short steps.
+// Answers queries about a node's clients and disk, from the node itself or from its peers. Each
+// query visits the reactors in short steps.
 //
 // Threads: Inspect is called on reactor 0, and answers there. The others are called on the reactor
-// `home` and answer there; of `then` holds what ask_broker.h says.
+// `home` and answer there; the rules of ask_broker.h apply to `then`.
 #pragma once
 
 #include <functional>
@@ -16,14 +16,14 @@
 
 namespace belfry::frontend::admin {
 
-// For questions about sessions, subscriptions, holders, a delivery and the disk.
+// Answers a question about sessions, subscriptions, holders, a delivery or the disk.
 void Inspect(const NodeSources& sources, const peer::v1::LookQuestion& question,
              std::function<void(peer::v1::LookAnswer)> reply);
 
-// As AskNode, but it may be this node.
+// Like AskNode, but `node_id` may be this node.
 void InspectNode(const NodeSources& sources, core::DestinationId home, const std::string& node_id,
                  const peer::v1::LookQuestion& question, cluster::Looks::Done then);
-// This node's answer comes first. Nodes that do not know the question are missing.
+// Asks all nodes. This node's answer comes first. Nodes too old for the question count as missing.
 void InspectAll(const NodeSources& sources, core::DestinationId home,
                 const peer::v1::LookQuestion& question, std::function<void(OtherAnswers)> then);
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What this node answers another one, for an operator who looks at the whole cluster from there
-// (proto/belfry/peer/v1/peer.proto). It costs the reactors no more than an operator who looks at
-// this node does.
+// Answers the queries of a peer on which an operator views the whole cluster
+// (proto/belfry/peer/v1/peer.proto). They load the reactors no more than a local operator does.
 //
 // Threads: called on reactor 0; `reply` is called there once, at any time.
 #pragma once
@@ -20,7 +19,7 @@ void AnswerLook(const NodeSources& sources, OverviewBoard& board,
                 const peer::v1::LookQuestion& question,
                 std::function<void(peer::v1::LookAnswer)> reply);
 
-// Of one answer into what is known of the topic.
+// Adds one node's figures for a topic to `sums`.
 void AddNumbers(const peer::v1::TopicNumbers& numbers, TopicSums* sums);
 
 }  // namespace belfry::frontend::admin

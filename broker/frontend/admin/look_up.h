@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One topic or one session, by what it is called: of this node, or of the whole cluster.
+// Looks up a topic by name or a session by id, on this node or in the whole cluster.
 //
-// Threads: the functions with `then` are called on the reactor `home` and answer there, see
-// ask_broker.h; those that wait are for threads that are no reactor's. Errors: INVALID_ARGUMENT:
-// that cannot be a topic, or a session's id. NOT_FOUND: there is no such session.
-// DEADLINE_EXCEEDED: a reactor hangs.
+// Threads: the functions with `then` are called on the reactor `home` and answer there (see
+// ask_broker.h). The Await functions block, and must not run on a reactor. Errors: INVALID_ARGUMENT
+// for a malformed topic or id, NOT_FOUND for an unknown session, DEADLINE_EXCEEDED if a reactor
+// hangs.
 #pragma once
 
 #include <chrono>
@@ -22,7 +22,7 @@ namespace belfry::frontend::admin {
 
 enum class Whose : uint8_t { kNode, kCluster };
 
-// Whether or not anybody uses it.
+// Succeeds even for a topic that is not in use.
 void LookUpTopic(const NodeSources& sources, core::DestinationId home, Whose whose,
                  const std::string& topic,
                  std::function<void(const StatusOr<v1::TopicStatus>&)> then);
@@ -32,7 +32,7 @@ void LookUpSession(const NodeSources& sources, core::DestinationId home, Whose w
 
 Status NoSession(std::string_view id);
 
-// Of the cluster. Other nodes have a second.
+// The Await functions search the whole cluster. Other nodes get one second of this timeout.
 inline constexpr Duration kLookUpPatience = std::chrono::seconds(2);
 StatusOr<v1::TopicStatus> AwaitTopic(const NodeSources& sources, const std::string& topic,
                                      Duration patience = kLookUpPatience);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How the node did in the last five minutes: for the graphs of the console, which are full as
-// soon as it opens. It keeps totals and works the rates out when somebody looks: 6 KiB, and nothing
-// where messages are counted.
+// The node's figures for the last five minutes, so that the console's graphs are full as soon as it
+// opens. It stores totals (6 KiB) and computes rates on request, so the message path pays nothing.
 //
 // Threads: Thread-safe. Observe is called about once a second, by one thread.
 #pragma once
@@ -23,7 +22,7 @@ class NodeHistory {
   static constexpr Duration kSpan = std::chrono::minutes(5);
   static constexpr Duration kSpacing = std::chrono::seconds(2);
 
-  // The first three since the start.
+  // The first three fields count from the node's start.
   struct Totals {
     uint64_t messages_in = 0;
     uint64_t deliveries_out = 0;
@@ -33,9 +32,9 @@ class NodeHistory {
 
   explicit NodeHistory(const Clock& clock) : clock_(clock), kept_{{{clock.Now(), {}}}} {}
 
-  // Keeps it, if the last one that it kept is old enough.
+  // Stores a sample, if the previous one is about kSpacing old or older.
   void Observe(const Totals& totals);
-  // `started_at`: of the node.
+  // `started_at` is the node's start time.
   v1::NodeHistory Report(Instant started_at) const;
 
  private:
@@ -43,7 +42,7 @@ class NodeHistory {
     Instant at;
     Totals totals;
   };
-  // One more, from which the first rates count.
+  // One extra sample is the baseline for the first rates.
   static constexpr size_t kKept = kSpan / kSpacing + 1;
 
   const Clock& clock_;

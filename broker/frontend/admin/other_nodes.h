@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Questions to other nodes of the cluster, or one to all of them. They are asked at the same time,
-// over the connections that stand anyway, and each has a second to answer. One that cannot be
-// asked, because it is away or an older version, is missing from the answer, and named.
+// Queries one or all other nodes of the cluster, in parallel, over the existing peer connections.
+// Each node has one second to answer. A node that is unavailable or too old is listed as missing.
 //
-// Threads: AskNode and AskOthers are called on the reactor `home` and answer there; of `then` holds
-// what ask_broker.h says.
+// Threads: AskNode and AskOthers are called on the reactor `home` and answer there; the rules of
+// ask_broker.h apply to `then`.
 #pragma once
 
 #include <functional>
@@ -21,22 +20,22 @@
 namespace belfry::frontend::admin {
 
 struct OtherNodes {
-  // Those that can be asked.
+  // The nodes that can be queried.
   std::vector<std::string> ids;
   std::vector<v1::MissingNode> missing;
 };
 OtherNodes OthersOf(const NodeSources& sources);
 
 v1::MissingNode Silent(const std::string& node_id);
-// It does not know the question.
+// Describes a node that is too old to know the question.
 v1::MissingNode Outdated(const std::string& node_id);
 
-// One of them. `then` gets null if it does not answer.
+// Asks one other node. `then` gets null if the node does not answer.
 void AskNode(const NodeSources& sources, core::DestinationId home, const std::string& node_id,
              const peer::v1::LookQuestion& question, cluster::Looks::Done then);
 
 struct OtherAnswers {
-  // By node id.
+  // Each answer with the id of its node.
   std::vector<std::pair<std::string, peer::v1::LookAnswer>> answers;
   std::vector<v1::MissingNode> missing;
 };

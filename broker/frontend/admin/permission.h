@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a caller may see and do at the listeners of operators. PERMISSION_DENIED names the user, the
-// right and the topic, and is the same whether or not there is such a topic.
+// Decides what a caller may see and do on the operator listeners. PERMISSION_DENIED names the user,
+// the permission and the topic, and does not reveal whether the topic exists.
 //
 //     look at a topic                   operate that topic
 //     the node, its numbers             operate any topic
@@ -23,12 +23,12 @@
 
 namespace belfry::frontend::admin {
 
-// Every topic: what it takes to do something with the node itself.
+// Operations on the node itself need a permission for this filter, which matches every topic.
 inline constexpr FilterView kEveryTopic = {FilterKind::kWildcard, ">"};
 
 class Permission {
  public:
-  // Null: everything is permitted.
+  // A null `login` permits everything.
   explicit Permission(std::shared_ptr<const rights::Login> login) : guard_(std::move(login)) {}
 
   [[nodiscard]] Status Ask(Right right, FilterView what) {
@@ -36,18 +36,18 @@ class Permission {
   }
   [[nodiscard]] Status AskAny(Right right) { return rights::AskAny(guard_, right); }
 
-  // For lists, which leave out the rest.
+  // The Sees functions filter lists, which omit what the caller may not see.
   bool SeesTopic(std::string_view topic);
-  // Of a topic that it sees: whose session reads it.
+  // Removes the topic's slowest reader, unless the caller may see other users' sessions.
   void LeaveOutHidden(v1::TopicStatus& topic);
   bool SeesOthers() { return guard_.Shows(Right::kOperate, kEveryTopic); }
   bool SeesUser(std::string_view user) { return SeesOthers() || user == guard_.access()->user(); }
-  // The permission rules of other users.
+  // Whether the caller may see the permission rules of other users.
   bool SeesRules() { return guard_.Shows(Right::kAdminister, kEveryTopic); }
   bool Sees(const v1::SessionStatus& session);
   bool Sees(const v1::SubscriptionStatus& subscription);
   bool Sees(const v1::GroupStatus& group);
-  // Of a rule, which may be for topics that the caller does not see.
+  // Whether the caller may see every topic of `filter`, such as the filter of a topic rule.
   bool SeesAllOf(FilterView filter) { return guard_.Shows(Right::kOperate, filter); }
   void LeaveOutHidden(v1::Overview& overview);
 

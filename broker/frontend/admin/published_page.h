@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A part of what a reactor knows of the topics that were published to through it: of a list that
-// may be long, for this node and for others.
+// One page of a reactor's list of topics with recent publishes. The list can be long, so this node
+// and its peers read it in pages.
 //
 // Threads: PageOf is called on the broker's reactor; the rest are values.
 #pragma once
@@ -17,31 +17,31 @@
 
 namespace belfry::frontend::admin {
 
-// Which topics are of interest.
+// Selects the topics to list.
 struct TopicRange {
-  // The text of a RuleFilter, or empty: all.
+  // The text of a RuleFilter. Empty selects all topics.
   std::string filter{};
-  // After this one.
+  // The exclusive lower bound.
   std::string after{};
-  // Before this one; empty: to the end.
+  // The exclusive upper bound. Empty means no bound.
   std::string below{};
 
   bool Holds(std::string_view topic) const;
-  // It holds no topic before this one.
+  // Returns a lower bound for the topics in the range.
   std::string_view first() const;
-  // It holds neither this topic, which is not before first(), nor a later one.
+  // Whether `topic` and all later topics are outside the range. Requires `topic` >= first().
   bool EndsBefore(std::string_view topic) const;
 };
 
 struct PublishedPage {
   std::vector<std::pair<std::string, core::TopicLedger::Published>> topics;
-  // Where the ledger goes on; 0: that was all.
+  // Where the next page starts in the ledger, or zero after the last page.
   size_t next_place = 0;
   bool incomplete = false;
 };
 
-// From `place` on (at first TopicLedger::kFromTheEnd): topics looked at in a step, which takes half
-// a millisecond if all of them are kept.
+// Returns the page that starts at `place`, which is TopicLedger::kFromTheEnd for the first page. A
+// page takes half a millisecond if all of its topics are in the range.
 PublishedPage PageOf(core::Broker& broker, size_t place, const TopicRange& range);
 
 }  // namespace belfry::frontend::admin

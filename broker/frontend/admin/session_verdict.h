@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Whether a message of a topic would reach one session, as far as its own node can tell, and what
-// an operator is to do if not.
+// Decides whether a message on a topic would reach one session, as far as the session's node can
+// tell, and what an operator should do if not.
 //
 // Threads: called on the session's reactor.
 #pragma once
@@ -25,7 +25,7 @@ inline constexpr char kCutOff[] = "cut_off";
 inline constexpr char kUnknown[] = "unknown";
 }  // namespace reason
 
-// Without the session's node.
+// The caller fills in the session's node id.
 v1::DeliveryVerdict VerdictOf(const core::Broker& broker, const core::Session& session,
                               const peer::v1::LookDelivery& question);
 v1::DeliveryVerdict VerdictOf(const core::Departure& departure, Instant now);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Subscriptions as operators see them, a page at a time, in the order of their sessions and ids. A
-// page of a topic's subscribers comes from the fan-out, so it costs by them. With very many of
-// them, it comes from a walk through the sessions, in the same order.
+// Lists subscriptions for operators, a page at a time, ordered by session and id. A page of one
+// topic's subscribers comes from the fan-out, in time proportional to their number. If there are
+// very many, the page comes from a scan of the sessions instead, in the same order.
 //
 // Threads: called on the broker's reactor.
 #pragma once
@@ -26,24 +26,24 @@ struct SubscriptionPlace {
 };
 
 struct SubscriptionsPage {
-  // Without their node.
+  // The caller fills in the node ids.
   std::vector<v1::SubscriptionStatus> subscriptions;
-  // None: those were all of this reactor.
+  // Where the next page begins. Unset after this reactor's last page.
   std::optional<SubscriptionPlace> next;
 };
 SubscriptionsPage ListSubscriptions(const core::Broker& broker,
                                     const v1::ListSubscriptionsRequest& request,
                                     SubscriptionPlace from);
 
-// The sessions that subscribe to these holders.
+// Returns the subscriptions to the holders in `request`, which identify the holders' sessions.
 std::vector<v1::SubscriptionStatus> FindHolders(const core::Broker& broker,
                                                 const v1::FindHoldersRequest& request);
 
 v1::SubscriptionStatus StatusOf(const core::Session& session,
                                 const core::Subscription& subscription);
-// As SubscriptionStatus.kind.
+// Returns the value for SubscriptionStatus.kind.
 std::string KindOf(FilterView filter);
-// As the fan-out matches, which keeps hidden topics from wildcards and globs.
+// Whether the fan-out delivers `topic` to `filter`. Wildcards and globs do not match hidden topics.
 bool Receives(FilterView filter, std::string_view topic);
 
 }  // namespace belfry::frontend::admin
