@@ -15,7 +15,7 @@
 
 namespace belfry::http {
 
-// For a whole request, from its first byte; and between requests.
+// The time limits for receiving a whole request, from its first byte, and for an idle connection.
 inline constexpr Duration kRequestTime = std::chrono::seconds(30);
 inline constexpr Duration kIdleTime = std::chrono::seconds(75);
 
@@ -23,7 +23,7 @@ struct Http1Context {
   size_t body_bytes_max;
   std::function<std::unique_ptr<HandlerFactory>(const stream::Connection&, Throttle&)> open;
   Duration request_time = kRequestTime;
-  // The connection ends after its first response, which the client has request_time to take.
+  // If set, the connection closes after one response, which the client must read in request_time.
   bool one_request = false;
 };
 

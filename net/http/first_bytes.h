@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A connection whose client has not yet said which version of HTTP it speaks. In TLS, ALPN says so;
-// otherwise an HTTP/2 client begins with a line that no HTTP/1 client sends.
+// Detects the HTTP version of a new connection, and hands it to Http1Client or Http2Client. Unless
+// ALPN has chosen HTTP/2, the first bytes decide: HTTP/2 begins with a line that HTTP/1 never has.
 //
 // Threads: Confined to the connection's reactor. Source: RFC 9113, 3.3 and 3.4.
 #pragma once

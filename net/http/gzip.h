@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Bodies that are compressed with gzip: those of requests, and those of responses.
+// gzip for the bodies of requests and responses.
 //
 // Threads: pure functions.
 #pragma once
@@ -15,10 +15,11 @@
 
 namespace belfry::http {
 
-// UNIMPLEMENTED: the body has another encoding, or more than one.
+// Fails with UNIMPLEMENTED if the body has another encoding, or more than one.
 StatusOr<bool> IsGzipped(const Request& request);
 
-// OUT_OF_RANGE as soon as the result exceeds `bytes_max`. INVALID_ARGUMENT: the bytes are not gzip.
+// Fails with OUT_OF_RANGE as soon as the result exceeds `bytes_max`, and with INVALID_ARGUMENT if
+// the bytes are not gzip.
 StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max);
 
 // Compresses the body if the request says that its client accepts gzip.

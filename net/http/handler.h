@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the HTTP server and an application see of each other, in either version of HTTP.
+// The interfaces between the HTTP server and an application, for both versions of HTTP.
 //
 //     connection ─▶ HandlerFactory ─▶ Handler, one for each request ─▶ Responder
 //
@@ -18,18 +18,18 @@
 
 namespace belfry::http {
 
-// Answer once; or BeginStream, Stream as often as there is something, EndStream. The response to
-// HEAD ends with BeginStream, and later calls are ignored.
+// Sends one response. Call Answer once; or call BeginStream, then Stream any number of times, then
+// EndStream. A response to HEAD ends with BeginStream, and later calls are ignored.
 class Responder {
  public:
   virtual void Answer(const Response& response) = 0;
   virtual void BeginStream(const Response& response) = 0;
   virtual void Stream(std::string_view part) = 0;
   virtual void EndStream() = 0;
-  // The client reads fast enough for more.
+  // Whether the output has room for more.
   virtual bool writable() const = 0;
-  // In place of an answer, within Handler::Begin: sends the response, and what `open` returns takes
-  // over the connection. False: this version of HTTP cannot, and nothing was done.
+  // Sends `response`, and hands the connection to the Talk that `open` returns. Call it within
+  // Handler::Begin, instead of Answer. Returns false and does nothing unless this is HTTP/1.1.
   using Opener = std::function<std::unique_ptr<stream::Talk>(stream::Connection&)>;
   virtual bool Upgrade(const Response& /*response*/, const Opener& /*open*/) { return false; }
 
@@ -40,13 +40,13 @@ class Responder {
 class Handler {
  public:
   virtual ~Handler() = default;
-  // Once. The handler may respond before it returns.
+  // Called once. The handler may respond before it returns.
   virtual void Begin() = 0;
-  // The client has taken some of the output.
+  // Called when the client has read some of the output.
   virtual void OnRoom() = 0;
-  // The server asks its clients to leave.
+  // Called when the server drains its clients.
   virtual void GoAway() = 0;
-  // The client sends nothing more. It may still wait for the response.
+  // Called when the client has stopped sending. It may still wait for the response.
   virtual void OnInputEnd() = 0;
 };
 
@@ -54,14 +54,15 @@ class HandlerFactory {
  public:
   virtual ~HandlerFactory() = default;
   virtual std::unique_ptr<Handler> Make(Request request, Responder& responder) = 0;
-  // The server refuses a request itself. `head` has at least its headers Origin and Host.
+  // Lets the application add to a refusal by the server itself. Of the request's headers, `head`
+  // keeps at least Origin and Host.
   virtual void CompleteRefusal(const Request& head, Response& refusal) const = 0;
 };
 
 // Back-pressure on a connection.
 class Throttle {
  public:
-  // False: no further request begins.
+  // While `reading` is false, no new request begins.
   virtual void SetReading(bool reading) = 0;
 
  protected:

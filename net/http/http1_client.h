@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An HTTP/1 client on its connection: one request after the other, each answered before the next
-// one begins.
+// Serves one HTTP/1 client. Each request is answered before the next one begins.
 //
 //     bytes ─▶ RequestReader ─▶ Handler ─▶ response
 //
-// Threads: Confined to the connection's reactor. Ownership: by the connection.
+// Threads: Confined to the connection's reactor. Ownership: owned by the connection.
 #pragma once
 
 #include <memory>
@@ -31,15 +30,15 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   bool ending() const override { return !busy() && (!keep_alive_ || (input_ended_ && !behind())); }
 
  private:
-  // What may wait behind the request that is being answered.
+  // Limits the pipelined input behind the request that is being answered.
   static constexpr size_t kInputBytesMax = 64 << 10;
 
-  // Of the request that was read last.
+  // The state of the last request that was read.
   enum class State : uint8_t {
     kDone,
     kBeginning,  // in Handler::Begin
     kPending,    // the answer comes later, or is a stream
-    kAnswered,   // the answer is out; its handler may be what calls, and goes in the next turn
+    kAnswered,   // the handler may still be on the stack, so it is destroyed later
   };
 
   bool busy() const { return state_ != State::kDone; }
@@ -61,10 +60,10 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   RequestReader reader_;
   std::string input_;
   State state_ = State::kDone;
-  // Of the request that is being answered.
+  // Properties of the request that is being answered.
   bool is_head_ = false;
   bool takes_chunks_ = true;
-  // Another request may follow.
+  // Whether another request may follow.
   bool keep_alive_ = true;
 
   bool input_ended_ = false;
@@ -72,7 +71,7 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   bool reading_ = true;
   const std::unique_ptr<HandlerFactory> handlers_;
   std::unique_ptr<Handler> handler_;
-  // From Upgrade until the connection has it.
+  // The Talk that Upgrade created, until the connection takes it over.
   std::unique_ptr<stream::Talk> successor_;
 };
 

@@ -2,7 +2,7 @@
 //
 // Parses HTTP/1 with libhttp-parser: the requests of a client, or the response of a server.
 //
-// Threads: Confined to the caller. Fails: nothing behind a refused request can be read any more.
+// Threads: Confined to the caller. Fails: after a refused request, no further input can be read.
 #pragma once
 
 #include <http_parser.h>
@@ -20,24 +20,24 @@ namespace belfry::http {
 class RequestReader {
  public:
   explicit RequestReader(size_t body_bytes_max);
-  // The parser points to it.
+  // Not copyable, because the parser points to this object.
   RequestReader(const RequestReader&) = delete;
   RequestReader& operator=(const RequestReader&) = delete;
 
-  // Takes bytes up to the end of a request, and returns how many.
+  // Consumes bytes up to the end of a request, and returns their number.
   size_t Read(std::string_view bytes);
-  // A request has begun, and is not whole.
+  // Whether a request has begun that Take has not returned yet.
   bool in_request() const { return in_request_; }
-  // One is whole: take it before you read on.
+  // Whether a complete request is ready. Call Take before the next Read.
   bool has_request() const { return has_request_; }
-  // Of the one that is whole. The client may send another one behind it.
+  // Whether the client may send another request after the complete one.
   bool keep_alive() const;
-  // HTTP/1.0 knows no chunks.
+  // Whether the client accepts a chunked response, which HTTP/1.0 does not.
   bool takes_chunks() const { return parser_.http_major > 1 || parser_.http_minor > 0; }
   Request Take();
-  // The client waits for "100 Continue" before it sends the body. Once.
+  // Returns true once if the client waits for "100 Continue" before it sends the body.
   bool TakeExpectation() { return std::exchange(expects_, false); }
-  // The builder says why.
+  // Whether the request was refused. builder() has the reason.
   bool refused() const { return refused_; }
   const RequestBuilder& builder() const { return builder_; }
 
@@ -53,18 +53,18 @@ class RequestReader {
   bool refused_ = false;
 };
 
-// What has arrived of the response to a GET. Interim responses (1xx) are passed over.
+// What has arrived of the response to a GET. Interim responses (1xx) are skipped.
 struct ReceivedResponse {
   enum class Stage : uint8_t { kHead, kBody, kComplete, kMalformed };
   Stage stage = Stage::kHead;
-  // From kBody on. Names are in lower case.
+  // Valid from kBody on. Header names are in lower case.
   Response response{};
   std::string reason{};
 };
-// `ended`: the server has closed the connection.
+// `ended` is true if the server has closed the connection.
 ReceivedResponse ParseResponse(std::string_view received, bool ended);
 
-// "Not Found"
+// Returns the reason phrase of a status, such as "Not Found".
 std::string_view ReasonOf(int status);
 
 }  // namespace belfry::http

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An HTTP/2 client on its connection: many requests at once, each on a stream of its own. A
-// response that the client does not read delays no other.
+// Serves one HTTP/2 client, with many requests at once, each on a stream of its own. A response
+// that the client does not read delays no other.
 //
-// Threads: Confined to the connection's reactor. Ownership: by the connection.
+// Threads: Confined to the connection's reactor. Ownership: owned by the connection.
 #pragma once
 
 #include <memory>
@@ -21,7 +21,7 @@ class Http2Client final : public stream::Talk, private rpc::Http2Session::Owner,
 
   void OnInput(std::string_view bytes) override;
   void Continue() override {}
-  // Also while no request may begin: streamed responses wait for the client's window updates.
+  // Reads even while throttled, because streamed responses need the client's window updates.
   bool reading() const override { return true; }
   bool behind() const override { return false; }
   void EndInput() override;
@@ -30,7 +30,7 @@ class Http2Client final : public stream::Talk, private rpc::Http2Session::Owner,
   void GoAway() override;
   bool ending() const override { return input_ended_ || session_.finished(); }
 
-  // For Http2Request.
+  // Http2Request uses these accessors.
   const ConnectionContext& context() const { return context_; }
   HandlerFactory& handlers() { return *handlers_; }
   bool begins_requests() const { return begins_requests_; }
@@ -38,8 +38,8 @@ class Http2Client final : public stream::Talk, private rpc::Http2Session::Owner,
  private:
   enum class Leaving : uint8_t {
     kNo,
-    kNotified,  // by a GOAWAY that names no stream: requests may be on their way
-    kLast,      // the second GOAWAY is out; the connection ends with its last stream
+    kNotified,  // the first GOAWAY is sent; requests may still be in flight
+    kLast,      // the second GOAWAY is sent; the connection ends with its last stream
   };
 
   void OnWork() override { connection_.Send(); }
@@ -56,7 +56,7 @@ class Http2Client final : public stream::Talk, private rpc::Http2Session::Owner,
   const std::unique_ptr<HandlerFactory> handlers_;
   rpc::Http2Session session_;
   reactor::Timer tick_;
-  // None: there are requests.
+  // Unset while any stream is open.
   std::optional<Instant> idle_since_;
   Leaving leaving_ = Leaving::kNo;
   bool output_full_ = false;

@@ -4,8 +4,8 @@
 //
 //     fields, DATA ─▶ RequestBuilder ─▶ Handler ─▶ response, as windows allow
 //
-// Threads: Confined to the connection's reactor. Ownership: by the HTTP/2 session. Source: RFC
-// 9113, 8.
+// Threads: Confined to the connection's reactor. Ownership: owned by the HTTP/2 session. Source:
+// RFC 9113, 8.
 #pragma once
 
 #include <memory>
@@ -24,7 +24,7 @@ class Http2Request final : public rpc::Http2Stream, private Responder {
   Http2Request(rpc::Http2Session& session, int32_t id, Http2Client& client);
   ~Http2Request() override;
 
-  // If the request is complete and the connection is not throttled.
+  // Starts the handler if the request is complete and the connection is not throttled.
   void BeginIfWaiting();
   void GoAway();
 
@@ -42,7 +42,7 @@ class Http2Request final : public rpc::Http2Stream, private Responder {
  private:
   enum class State : uint8_t {
     kReceiving,
-    kWaiting,  // whole; the connection is throttled
+    kWaiting,  // complete, but the connection is throttled
     kBegun,
   };
 
@@ -62,7 +62,7 @@ class Http2Request final : public rpc::Http2Stream, private Responder {
   const Instant begun_at_;
   State state_ = State::kReceiving;
   bool is_head_ = false;
-  // Of its body, as accounted with the session.
+  // The bytes of the request body that are accounted to the session.
   size_t held_bytes_ = 0;
   std::unique_ptr<Handler> handler_;
 };

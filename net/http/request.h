@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a client asks for, whichever version of HTTP it speaks.
+// An HTTP request, in either version of HTTP.
 //
 // Threads: a value.
 #pragma once
@@ -17,9 +17,9 @@ inline constexpr std::string_view kFormType = "application/x-www-form-urlencoded
 
 struct Request {
   std::string method{};
-  // As it was sent: path, and parameters behind a '?'.
+  // The path and query string, as the client sent them.
   std::string target{};
-  // Names in lower case. With HTTP/2, "host" is what the client calls the authority.
+  // Names are in lower case. HTTP/2's ":authority" appears as "host".
   std::vector<std::pair<std::string, std::string>> headers{};
   std::string body{};
 
@@ -29,13 +29,13 @@ struct Request {
     return mark == std::string::npos ? std::string_view()
                                      : std::string_view(target).substr(mark + 1);
   }
-  // The first of that name; empty: there is none.
+  // Returns the first header with this name, or an empty string.
   std::string_view Header(std::string_view lower_case_name) const;
   // Whether the content type is this one, in any case and with any parameters.
   bool HasType(std::string_view type) const;
-  // The client waits for "100 Continue" before it sends the body.
+  // Whether the client waits for "100 Continue" before it sends the body.
   bool expects_continue() const;
-  // A proxy has added its headers.
+  // Whether a proxy has added forwarding headers.
   bool is_forwarded() const {
     return std::ranges::any_of(headers, [](const auto& header) {
       const std::string& name = header.first;

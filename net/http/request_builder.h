@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Puts a request together from the pieces that come in, within limits.
+// Assembles a request from the pieces that arrive, and enforces its size limits.
 //
 // Threads: Confined to its client's reactor. Fails: each Add returns false once the request is
 // refused. The rest of its head may still be added: a browser shows a refusal only if the response
@@ -25,22 +25,22 @@ class RequestBuilder {
 
   void SetMethod(std::string_view method) { request_.method = method; }
   bool AddTarget(std::string_view part);
-  // Of a header's name, then of its value.
+  // Add a piece of a header's name, then of its value.
   bool AddName(std::string_view part);
   bool AddValue(std::string_view part);
-  // A whole one, as HTTP/2 has them: there, each cookie may have a header of its own.
+  // Adds a whole header, as HTTP/2 delivers them. Joins the cookies that HTTP/2 sends separately.
   bool AddHeader(std::string_view name, std::string_view value);
-  // The length of the body, as the client announces it.
+  // Checks the body length that the client announces.
   bool Expect(size_t body_bytes);
   bool AddBody(std::string_view part);
   bool Refuse(int status, std::string_view why);
 
   const Request& request() const { return request_; }
   bool refused() const { return refusal_.has_value(); }
-  // Only if refused.
+  // Requires refused().
   const Response& refusal() const { return *refusal_; }
   Response Refusal(const HandlerFactory& application) const;
-  // Then the next one begins.
+  // Returns the request, and resets the builder for the next one.
   Request Take();
 
  private:

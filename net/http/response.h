@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What HTTP clients are answered: a whole response, or a stream.
+// An HTTP response, and functions that write it as HTTP/1, whole or as a stream.
 //
 // Threads: pure functions.
 #pragma once
@@ -23,7 +23,7 @@ struct Response {
   static Response Refusal(int status, std::string_view why);
 };
 
-// `keep_alive`: another request may follow. `head`: the client wants no body.
+// With `keep_alive`, another request may follow. With `head`, the body is left out.
 void Write(const Response& response, bool keep_alive, bool head, rpc::ByteChain& out);
 
 // Begins a response of unknown length: its parts follow, each by WriteChunk.

@@ -4,7 +4,8 @@
 // and answers pings and closes. Data frames are written straight to the output, so that one frame
 // can serve many sockets. No extensions.
 //
-// Threads: Confined to the connection's reactor. Ownership: by the connection; it owns its handler.
+// Threads: Confined to the connection's reactor. Ownership: owned by the connection; owns its
+// handler.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +25,7 @@ struct wslay_event_context;
 
 namespace belfry::http {
 
-// "101 Switching Protocols", or why the request opens no WebSocket.
+// Returns "101 Switching Protocols", or a refusal if the request is not a valid handshake.
 Response AnswerToWebSocket(const Request& request);
 
 class WebSocket final : public stream::Talk {
@@ -32,36 +33,36 @@ class WebSocket final : public stream::Talk {
   class Handler {
    public:
     virtual ~Handler() = default;
-    // Valid UTF-8.
+    // `text` is valid UTF-8.
     virtual void OnText(std::string_view text) = 0;
-    // writable() was false, and is true again.
+    // Called when writable() becomes true again.
     virtual void OnRoom() = 0;
-    // The server asks its clients to leave.
+    // Called when the server drains its clients.
     virtual void OnLeave() = 0;
   };
   struct Limits {
     size_t message_bytes_max = 0;
-    // Of any kind, fragments too.
+    // The rate limit counts frames of every kind, including fragments.
     double frames_per_second = 0;
     double frames_burst = 0;
-    // A client that is silent for so long gets a ping, and is closed with `silent_code` after as
-    // long again.
+    // A client that is silent for this long gets a ping. After twice this time, the socket is
+    // closed with `silent_code`.
     Duration silence{0};
     uint16_t silent_code = 0;
   };
 
   WebSocket(stream::Connection& connection, const Limits& limits);
-  // Without one, it can only be closed.
+  // A WebSocket without a handler can only be closed.
   void SetHandler(std::unique_ptr<Handler> handler) { handler_ = std::move(handler); }
-  // Those on size and rate. The size applies from the next message on.
+  // Changes only the limits on size and rate. The size applies from the next message on.
   void SetLimits(const Limits& limits);
 
   static std::string FrameOf(std::string_view text);
-  // Of FrameOf. A client that lets megabytes gather is closed.
+  // Sends a frame from FrameOf. Closes the socket if the client has left megabytes unread.
   void SendFrame(std::string_view frame);
   void SendText(std::string_view text) { SendFrame(FrameOf(text)); }
   bool writable() const;
-  // Nothing is sent or received afterwards. The handler is not called, and goes in a later turn.
+  // Nothing is sent or received afterwards. The handler is not called, and is destroyed later.
   void Close(uint16_t code, std::string_view reason);
   bool closed() const { return closed_; }
   stream::Connection& connection() const { return connection_; }
@@ -86,14 +87,14 @@ class WebSocket final : public stream::Talk {
   const uint16_t silent_code_;
   reactor::TokenBucket frames_;
   std::unique_ptr<wslay_event_context, void (*)(wslay_event_context*)> wslay_;
-  // During OnInput: what wslay has not read yet.
+  // The input that wslay has not read yet. Set only during OnInput.
   std::string_view input_;
   Instant heard_at_;
   reactor::Timer silence_timer_;
   size_t largest_frame_ = 0;
   mutable bool was_full_ = false;
   bool closed_ = false;
-  // Last, because it uses the rest until it is gone.
+  // Declared last, because the handler uses the other members until it is destroyed.
   std::unique_ptr<Handler> handler_;
 };
 
