@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A listener for a protocol over a plain stream of bytes: accepts on the first reactor, and gives
+// A listener for a protocol over a plain byte stream. It accepts on the first reactor, and assigns
 // each connection to a reactor (placement.h).
 //
 // Lifecycle: construct with reactors that outlive it, Listen() (before the reactors start), Drain()
@@ -28,25 +28,26 @@ class Server {
   struct Options {
     std::string address;
     reactor::Acceptor::Options accept{};
-    // As rpc::ServerOptions.
+    // See rpc::ServerOptions.
     std::function<std::shared_ptr<SSL_CTX>()> tls_context{};
-    // Sent to a client that is refused because a limit is reached. Not with TLS: the client could
-    // not read it.
+    // Sent to a client that is refused because a limit is reached. A TLS client gets nothing,
+    // because it could not read plaintext.
     std::string full{};
-    // With more connections on a reactor, the oldest one that waits for its client is closed. 0: no
-    // limit.
+    // Beyond this many connections on a reactor, the oldest one that waits for its client is
+    // closed. Zero means no limit.
     size_t evicts_beyond = 0;
-    // The last tenth of each limit on connections is a reserve; see RefusesToStay. While half of it
-    // is taken, a connection in it that waits for its client is soon closed.
+    // Reserves the last tenth of each connection limit for short requests; see RefusesToStay. While
+    // half of the reserve is used, its connections are soon closed if they wait for their clients.
     bool has_reserve = false;
   };
 
-  // The protocol.
+  // The protocol that the listener serves.
   class Service {
    public:
-    // A connection of that reactor begins. On its thread.
+    // Creates the Talk for a new connection. Runs on that connection's reactor.
     virtual std::unique_ptr<Talk> Open(Connection& connection, size_t reactor) = 0;
-    // False: clients are disconnected at once. They reconnect, here or to another node.
+    // While this is false, new clients are disconnected at once. They retry here or on another
+    // node.
     virtual bool open() const = 0;
     virtual void OnTlsFailure(const Connection& connection, size_t reactor,
                               const std::string& why) = 0;
@@ -69,11 +70,11 @@ class Server {
   // Closes everything, and returns when it is closed.
   void Stop();
 
-  // Asked before a connection becomes one that stays open for a subscriber. True: that would take a
-  // place of the reserve, and the refusal is counted and reported. Thread-safe.
+  // Called before a connection becomes a long-lived subscriber. Returns true, and counts and
+  // reports the refusal, if the connection would occupy the reserve. Thread-safe.
   bool RefusesToStay(const std::string& peer_address);
 
-  // On the thread of that reactor: what is said over its connections.
+  // Visits the Talk of each connection of one reactor. Must be called on that reactor.
   void ForEach(size_t reactor, const std::function<void(Talk&)>& visit);
 
   const reactor::Acceptor::Counters& accept_counters() const { return accept_counters_; }
@@ -81,7 +82,7 @@ class Server {
  private:
   class Hall;
 
-  // The limit of which less than 1 / `share` is free, if any.
+  // Returns a limit that has less than 1 / `share` of its capacity free, if there is one.
   std::optional<reactor::Acceptor::Full> NearlyFull(std::string_view peer_address,
                                                     size_t share) const;
   bool UsesTls(std::string_view peer_address) const;

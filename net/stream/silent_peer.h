@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Whether there is still somebody at the other end of a TCP connection. A program that reads
-// nothing is there: its kernel goes on answering, for hours if need be, which is why
-// TCP_USER_TIMEOUT will not do (it ends such a connection, too). Keep-alive probes ask only while
-// nothing is under way.
+// Detects a dead peer on a TCP connection. A program that merely reads nothing is alive: its kernel
+// keeps answering, for hours if need be. TCP_USER_TIMEOUT is unsuitable, because it closes such a
+// connection too. Keep-alive probes are sent only while no data is in flight.
 //
 // Threads: a pure function of what the kernel knows. Source: tcp(7), and struct tcp_info of Linux.
 #pragma once
@@ -15,16 +14,16 @@
 namespace belfry::stream {
 
 enum class PeerState : uint8_t {
-  // It has acknowledged all.
+  // The peer has acknowledged all data.
   kHasAll,
   kAnswers,
-  // Something is under way, and for `silence` nothing has come back, though it was asked again.
+  // Data is in flight, and the peer has acknowledged nothing for `silence`, despite retries.
   kSilent,
 };
 
 PeerState StateOfPeer(int fd, Duration silence);
 
-// When the kernel asks a peer to which nothing is under way, and how often before it gives up.
+// When the kernel probes an idle peer, and how many probes it sends before it gives up.
 struct KeepAlive {
   int after_seconds;
   int every_seconds;

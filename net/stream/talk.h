@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What is said over one connection, whatever the protocol: bytes come in, and what is to go out
-// stands in the connection's output.
+// The protocol side of one connection: it receives the client's bytes, and appends its replies to
+// the connection's output.
 //
-// Lifecycle: made by the server's Service after the handshake; it ends before its connection.
-// Threads: Confined to the connection's reactor.
+// Lifecycle: created by the server's Service after the handshake, and destroyed before its
+// connection. Threads: Confined to the connection's reactor.
 #pragma once
 
 #include <string_view>
@@ -15,22 +15,22 @@ class Talk {
  public:
   virtual ~Talk() = default;
 
-  // What it does not come to, because it is not reading(), waits for Continue.
+  // The Talk buffers input that it cannot process yet, and Continue processes it later.
   virtual void OnInput(std::string_view bytes) = 0;
   virtual void Continue() = 0;
-  // False: it takes no input for now. Connection::ReadOn tells that it does again.
+  // Returns false to pause input. The Talk calls Connection::ReadOn to resume.
   virtual bool reading() const = 0;
-  // There is input that Continue would come to now.
+  // Whether Continue could process buffered input now.
   virtual bool behind() const = 0;
-  // The client sends no more. What it has sent is done all the same.
+  // Called when the client has stopped sending. Buffered input is still processed.
   virtual void EndInput() = 0;
-  // The client has taken some of the output. True: there may be more for it in the broker.
+  // Called after output was written. Returns true if the broker may have more for this client.
   virtual bool OnRoom() = 0;
-  // The output is about to be written: the Talk adds what it has held back.
+  // Called just before the output is written, so that the Talk can add what it has held back.
   virtual void OnTurnEnd() {}
-  // The client is to go elsewhere.
+  // Asks the client to move to another node.
   virtual void GoAway() = 0;
-  // When the output is out, the connection is over.
+  // Whether the connection should close once the output is written.
   virtual bool ending() const = 0;
 };
 
