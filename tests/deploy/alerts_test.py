@@ -41,7 +41,8 @@ class Nodes(AlertCase):
     def test_drained(self):
         node, _ = (node.start() for node in self.cluster("ab"))
         calm = self.calm()
-        node.belfry("node", "drain", node.name)
+        # The other node is ready a moment before this one hears of it, and until then a drain is refused.
+        eventually("the node is drained", lambda: node.attempt("node", "drain", node.name))
         self.assert_fires(calm, self.shows("belfry_daemon_ready", is_zero), "BelfryNodeNotReady")
 
     @raises("BelfryReloadRefused")

@@ -171,11 +171,11 @@ class ClusterBackup(ClusterCase):
         a, b, c = self.start_cluster()
         self.publish(a, *TOPICS)
         self.ok("topic", "set", "copied.1", "--retain-age", "3d", "--server", b.server)
-        lines = self.stage.folder / "lines"
-        lines.write_text("".join(f"{number}\n" for number in range(1_000_000)))
-        with open(lines, "rb") as source:
-            writer = self.stage.run("belfry", "pub", "copied.busy", "--lines", "--ack", "stored", "--server", c.server,
-                                    stdin=source, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        # The input has no end, so the writer outlasts a backup of any duration.
+        numbers = self.stage.run("/usr/bin/seq", 0, "inf", stdout=subprocess.PIPE)
+        writer = self.stage.run("belfry", "pub", "copied.busy", "--lines", "--ack", "stored", "--server", c.server,
+                                stdin=numbers.stdout, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        numbers.stdout.close()
         sub = self.subscribe(a, "copied.0", "--from", "earliest")
         eventually("it reads", lambda: self.next_event(sub).get("payload") == "of copied.0")
 
