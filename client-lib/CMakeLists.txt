@@ -63,6 +63,7 @@ belfry_library(belfry_client_core
     src/publish_encoding.cc
     src/publish_queue.cc
     src/record.cc
+    src/released_work_options.cc
     src/replay_progress.cc
     src/requests.cc
     src/serving.cc

@@ -19,7 +19,9 @@ std::string EncodeSettings(const GroupSettings& settings) {
     if (time) PutNumber(out, field, static_cast<uint64_t>(time->count()));
   };
   put_time(1, settings.deadline);
-  if (settings.tries) PutNumber(out, 2, *settings.tries);
+  if (const auto attempts = settings.max_attempts ? settings.max_attempts : settings.tries) {
+    PutNumber(out, 2, *attempts);
+  }
   put_time(3, settings.backoff);
   if (settings.dead_letter) PutBytes(out, 4, *settings.dead_letter);
   if (settings.order_by_key) PutNumber(out, 5, *settings.order_by_key ? 1 : 0);
@@ -119,7 +121,7 @@ std::string Encode(const Membership& membership, const WorkerRequest& request,
   PutBytes(out, 5, EncodeSettings(membership.options.settings));
   PutBytes(out, 6, EncodeStart(membership.options.start));
   PutBytes(out, 7, request.worker);
-  PutNumber(out, 8, membership.options.parallel);
+  PutNumber(out, 8, membership.concurrency());
   PutNumber(out, 9, request.window);
   PutNumber(out, 10, request.held);
   PutReceipts(out, 11, results.done);

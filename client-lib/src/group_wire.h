@@ -27,6 +27,8 @@ struct Membership {
   std::string group;
   std::string filter;
   WorkOptions options;
+
+  uint32_t concurrency() const { return options.concurrency.value_or(options.parallel); }
 };
 
 // What a worker has finished since its last request.

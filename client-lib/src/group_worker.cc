@@ -41,10 +41,18 @@ Error CheckMembership(const Membership& membership) {
     return MakeError(ErrorCode::kBadStart,
                      "a consumer group must start at Earliest, Now, AtTime or Age");
   }
-  if (options.parallel < 1 || options.parallel > kWorkerParallelMax ||
+  if (options.settings.max_attempts && options.settings.tries) {
+    return MakeError(ErrorCode::kInvalidOption,
+                     "tries is an older spelling of max_attempts, so give only one");
+  }
+  if (options.concurrency && options.parallel != 1) {
+    return MakeError(ErrorCode::kInvalidOption,
+                     "parallel is an older spelling of concurrency, so give only one");
+  }
+  if (membership.concurrency() < 1 || membership.concurrency() > kWorkerParallelMax ||
       options.prefetch.value_or(0) > kPrefetchMax) {
     return MakeError(ErrorCode::kInvalidOption,
-                     "parallel must be 1 to 1024, and prefetch at most 1000");
+                     "concurrency (or parallel) must be 1 to 1024, and prefetch at most 1000");
   }
   if (!IsPlainText(options.settings.dead_letter.value_or(""))) {
     return MakeError(ErrorCode::kBadTopic, "dead_letter is not a valid topic");
@@ -133,7 +141,7 @@ void GroupWorker::OnReply(ClientCore& core, const Message& carrier) {
       queue_.push_back({delivery.id, Message({reply, &delivery.record}), &delivery.deadline});
     }
     gives_back = stage_ != Stage::kWorking ||
-                 (reply->give_back && running_.size() >= membership_.options.parallel);
+                 (reply->give_back && running_.size() >= membership_.concurrency());
     gives_back = gives_back && !queue_.empty();
     if (joined) changed_.notify_all();
   }
@@ -200,7 +208,7 @@ void GroupWorker::StartHandlers(ClientCore& core) {
   {
     MutexLock lock(mutex_);
     if (confirming_ || stage_ != Stage::kWorking) return;
-    more = std::min<size_t>(membership_.options.parallel - loops_, queue_.size());
+    more = std::min<size_t>(membership_.concurrency() - loops_, queue_.size());
     loops_ += static_cast<uint32_t>(more);
   }
   for (; more > 0; --more) Call(core, [this, &core] { RunHandlers(core); });
@@ -278,10 +286,10 @@ bool GroupWorker::Finish(ClientCore& core, uint64_t id, std::optional<std::strin
 
 uint32_t GroupWorker::Window() const {
   const WorkOptions& options = membership_.options;
-  const auto in_time = static_cast<uint64_t>(kPrefetchTime * options.parallel /
+  const auto in_time = static_cast<uint64_t>(kPrefetchTime * membership_.concurrency() /
                                              std::max(handler_time_, Duration(1)));
   const auto prefetch = static_cast<uint32_t>(std::min({in_time, handled_, kPrefetchMax}));
-  return options.parallel + options.prefetch.value_or(prefetch);
+  return membership_.concurrency() + options.prefetch.value_or(prefetch);
 }
 
 // ---- requests

@@ -18,7 +18,7 @@ import belfry
 import model
 
 JOBS = "answers.jobs"
-TRIES = 3
+ATTEMPTS = 3
 KEEP_ALIVE_SECONDS = 15
 
 
@@ -31,7 +31,7 @@ async def lifespan(_: FastAPI) -> AsyncIterator[None]:
     async with belfry.connect(os.environ.get("BELFRY_SERVERS", "127.0.0.1:7450")) as client:
         Shared.client = client
         await client.work("answer-writers", JOBS, write, concurrency=100, prefetch=0, deadline=30, backoff=0.1,
-                          tries=TRIES + 1)
+                          max_attempts=ATTEMPTS + 1)
         yield
 
 
@@ -49,8 +49,8 @@ async def write(job: belfry.Job) -> None:
     parts = [message.json() async for message in client.fetch(topic)]
     if not parts or any(map(is_end, parts)):
         return
-    if job.tries > TRIES:
-        await client.publish(topic, {"failed": f"no answer after {TRIES} attempts"}, ack="stored")
+    if job.attempt > ATTEMPTS:
+        await client.publish(topic, {"failed": f"no answer after {ATTEMPTS} attempts"}, ack="stored")
         return
     text = ""
     for part in parts[1:]:

@@ -13,6 +13,7 @@
 #include <stdexcept>
 
 #include "belfry/belfry.h"
+#include "client-lib/src/released_work_options.h"
 #include "tests/support/belfryd_process.h"
 
 namespace belfry::test {
@@ -130,6 +131,42 @@ TEST_F(Groups, AFailingMessageComesAgainAndEndsAsADeadLetter) {
     return true;
   });
   EXPECT_THAT(letter, ElementsAre("bad", "ann", "orders.eu", "3", "no such card"));
+}
+
+TEST_F(Groups, TheManualsWordsNameTheSameOptions) {
+  const auto fail = [&](const Message& message) {
+    handled_.Add(message);
+    EXPECT_EQ(message.attempt(), message.tries());
+    if (message.payload() == "bad") throw std::runtime_error("no such card");
+  };
+  const Worker worker =
+      Join(*client_, fail,
+           {.settings = {.backoff = milliseconds(1), .order_by_key = true, .max_attempts = 2},
+            .concurrency = 2});
+  Publish("bad", "orders.eu", "ann");
+  Publish("good", "orders.eu", "ann");
+  EXPECT_THAT(handled_.Await(3), ElementsAre("bad/1", "bad/2", "good/1"));
+  for (const WorkOptions& wrong :
+       {WorkOptions{.settings = {.tries = 1, .max_attempts = 2}},
+        WorkOptions{.parallel = 2, .concurrency = 3}, WorkOptions{.concurrency = 0}}) {
+    const Worker refused = client_->Work("g", "orders.>", fail, wrong);
+    EXPECT_FALSE(refused.WaitUntilConfirmed(kGroupPatience));
+    EXPECT_EQ(refused.error().code, Error::kInvalidOption);
+  }
+}
+
+TEST_F(Groups, AProgramThatWasBuiltWithSmallerOptionsKeepsWorking) {
+  EXPECT_EQ(sizeof(client::ReleasedWorkOptions), 336U);
+  const auto fail = [&](const Message& message) {
+    handled_.Add(message);
+    if (message.payload() == "bad") throw std::runtime_error("no such card");
+  };
+  const Worker worker =
+      client::ReleasedWork(client_.get(), "g", "orders.>", fail,
+                           {.tries = 2, .backoff = milliseconds(1), .order_by_key = true});
+  Publish("bad", "orders.eu", "ann");
+  Publish("good", "orders.eu", "ann");
+  EXPECT_THAT(handled_.Await(3), ElementsAre("bad/1", "bad/2", "good/1"));
 }
 
 TEST_F(Groups, AnotherWorkerGetsTheMessageOfOneThatIsStuckOrGone) {

@@ -45,7 +45,7 @@ struct HoldOptions {
 // The lease is this client's. Each new lease of a topic has a greater number. Write it with all
 // that the lease protects, and let the storage refuse lower numbers: a process that stood still may
 // go on working before it learns of a loss.
-using LeaseHeldCallback = std::function<void(uint64_t number)>;
+using LeaseHeldCallback = std::function<void(uint64_t fencing_token)>;
 // Stop working: another client may have the lease. The library waits for it again, unless the error
 // says that the client was closed, or that the broker refuses the lease.
 using LeaseLostCallback = std::function<void(const Error& why)>;
@@ -71,7 +71,9 @@ class BELFRY_API Hold {
   // Waits until the member has joined, or the lease is this client's. False: it has ended (see
   // error()), or the time is over.
   bool WaitUntilHeld(std::chrono::milliseconds timeout) const;
-  // None: it is no lease, or not held now.
+  // Empty unless this is a lease that is held now.
+  std::optional<uint64_t> fencing_token() const { return lease_number(); }
+  // An older spelling.
   std::optional<uint64_t> lease_number() const;
   Error error() const;
 

@@ -46,7 +46,9 @@ class BELFRY_API Message {
   std::chrono::system_clock::time_point time() const;
   // Replay topics only, in live subscriptions too.
   std::optional<Position> position() const;
-  // For a worker of a group: which try this is. Otherwise 1.
+  // In a consumer group, the number of this delivery attempt. Otherwise 1.
+  uint32_t attempt() const { return tries(); }
+  // An older spelling.
   uint32_t tries() const;
   // Identifies a stored message for good, also after a restore, so use it as the idempotency key.
   // Empty for a live message.

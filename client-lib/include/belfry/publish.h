@@ -71,6 +71,7 @@ struct PublishOutcome {
   bool ok() const { return kind == Kind::kOk; }
 };
 
+using PublishResult = PublishOutcome;
 using PublishCallback = std::function<void(const PublishOutcome&)>;
 
 // Of Client::Add.
@@ -79,6 +80,7 @@ struct AddOutcome : PublishOutcome {
   std::optional<int64_t> sum;
 };
 
+using AddResult = AddOutcome;
 using AddCallback = std::function<void(const AddOutcome&)>;
 
 }  // namespace belfry

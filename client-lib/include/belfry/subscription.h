@@ -56,7 +56,11 @@ struct SubscribeOptions {
   // Gap without topics alone; a Gap with topics comes in parts, each in order with its topics. The
   // executor must have as many threads for it to help. The queue's bounds are divided by this
   // number.
-  int parallel = 1;
+  union {
+    int concurrency = 1;
+    // An older spelling.
+    int parallel;
+  };
   // 0: the client's default.
   size_t queue_messages_max = 0;
   size_t queue_bytes_max = 0;

@@ -35,12 +35,12 @@ class GroupWorker;
 }  // namespace client
 
 // Settings that are given replace those of the group when the worker starts.
-struct GroupSettings {
-  // A message that is not done after this time comes again. 30 s.
+struct [[gnu::abi_tag("v5")]] GroupSettings {
+  // A message that is not acknowledged within this time is redelivered. 30 s.
   std::optional<std::chrono::milliseconds> deadline{};
-  // After so many tries a message goes to the dead-letter topic. 5; 0: never.
+  // An older spelling of max_attempts.
   std::optional<uint32_t> tries{};
-  // The pause before the second try, which doubles with each further one. 1 s.
+  // The pause before the second delivery attempt, which doubles with each further one. 1 s.
   std::optional<std::chrono::milliseconds> backoff{};
   // A topic with replay. belfry.dead.GROUP.
   std::optional<std::string> dead_letter{};
@@ -48,13 +48,16 @@ struct GroupSettings {
   std::optional<bool> order_by_key{};
   // The group is deleted when it has had no worker for so long. 0, the default: never.
   std::optional<std::chrono::milliseconds> expire_after{};
+  // Delivery attempts before a message goes to the dead-letter topic. 5; 0 means no limit.
+  std::optional<uint32_t> max_attempts{};
 };
 
-struct WorkOptions {
+// The tag keeps it apart from the smaller struct of programs that were built with 0.3 or 0.4.
+struct [[gnu::abi_tag("v5")]] WorkOptions {
   GroupSettings settings{};
   // Where a new group begins: Earliest, Now, AtTime or Age.
   Start start = Start::Earliest();
-  // How many handlers may run at once, 1 to 1024. The executor needs as many threads.
+  // An older spelling of concurrency.
   uint32_t parallel = 1;
   // How many more messages may wait in this process. By default as many as the handlers finish in
   // 50 ms, at most 1,000. Their deadlines run while they wait.
@@ -66,6 +69,8 @@ struct WorkOptions {
   // The worker has ended, because the broker refuses it: kBadGroup, kPermissionDenied. Refusals
   // that may pass go to ClientOptions::on_notice.
   std::function<void(const Error&)> on_refused{};
+  // How many handlers may run at once, 1 to 1024; by default 1. The executor needs as many threads.
+  std::optional<uint32_t> concurrency{};
 };
 
 class BELFRY_API Worker {

@@ -93,10 +93,11 @@ export function shareInstanceof(type: { readonly prototype: object; readonly nam
   });
 }
 
-/** `code` says what happened, the message why, and `cure` what to do about it. */
+/** `code` says what happened, the message why, and `fix` what to do about it. */
 export class BelfryError extends Error {
   override name = 'BelfryError';
   readonly code: string;
+  /** An older spelling of `fix`. */
   readonly cure: string;
   /** The same may work later. */
   readonly retryable: boolean;
@@ -106,6 +107,10 @@ export class BelfryError extends Error {
     this.code = code;
     this.cure = cure;
     this.retryable = retryable;
+  }
+
+  get fix(): string {
+    return this.cure;
   }
 }
 

@@ -62,6 +62,8 @@ export class Lease implements AsyncDisposable {
   readonly topic: string;
   readonly key: string;
   /** Greater than that of each earlier lease of the topic. Write it with all that the lease protects, and let storage refuse lower ones. */
+  readonly fencingToken: number;
+  /** An older spelling of `fencingToken`. */
   readonly number: number;
   /** Aborts when the lease ends. The code of its reason is LEASE_LOST, or CLIENT_CLOSED after `release()` and `client.close()`. */
   readonly signal: AbortSignal;
@@ -71,12 +73,12 @@ export class Lease implements AsyncDisposable {
   constructor(claim: Claim, number: number, signal: AbortSignal) {
     this.topic = claim.topic;
     this.key = claim.key;
-    this.number = number;
+    this.fencingToken = this.number = number;
     this.signal = signal;
     this.#claim = claim;
   }
 
-  /** Replaces the data; the number stays. Resolves when it is stored, or later data is. */
+  /** Replaces the data; the fencing token stays. Resolves when it is stored, or later data is. */
   update(data: Payload): Promise<void> {
     return this.#claim.update(data);
   }

@@ -32,7 +32,9 @@ type Source = Pick<Delivery, 'buffer' | 'positionOf' | 'arrived'>;
 export class Message<T = Untyped> {
   /** Tells messages from gaps and the other items of a stream. */
   declare readonly kind: 'message';
-  /** For a worker of a group: which try this is. Otherwise 1. */
+  /** In a consumer group, the number of this delivery attempt. Otherwise 1. */
+  declare readonly attempt: number;
+  /** An older spelling of `attempt`. */
   declare readonly tries: number;
   readonly topic: string;
   // Truly private: the frame has the messages of others, which no logger or serializer must find.
@@ -151,5 +153,6 @@ export class Message<T = Untyped> {
     return `Message ${this.topic}: ${text.length > 200 ? `${text.slice(0, 200)}…` : text}`;
   }
 }
-Object.defineProperties(Message.prototype, { kind: { value: 'message' }, tries: { value: 1 } });
+Object.defineProperties(Message.prototype, { kind: { value: 'message' }, tries: { value: 1 },
+  attempt: { get(this: Message) { return this.tries; } } });
 shareInstanceof(Message);

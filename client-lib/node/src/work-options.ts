@@ -15,11 +15,13 @@ import * as wire from './wire.js';
  * worker starts.
  */
 export interface WorkOptions {
-  /** A message that is not done after this time comes again: 30 s. */
+  /** A message that is not acknowledged within this time is redelivered: 30 s. */
   deadline?: number | string;
-  /** After so many tries a message goes to the dead-letter topic: 5. 0 or Infinity: never. */
+  /** Delivery attempts before a message goes to the dead-letter topic: 5. 0 or Infinity means no limit. */
+  maxAttempts?: number;
+  /** An older spelling of `maxAttempts`. */
   tries?: number;
-  /** The pause before the second try, which doubles with each further one: 1 s. */
+  /** The pause before the second delivery attempt, which doubles with each further one: 1 s. */
   backoff?: number | string;
   /** A topic with replay: belfry.dead.GROUP. */
   deadLetter?: string;
@@ -48,8 +50,8 @@ export interface Membership extends Pick<WorkOptions, 'prefetch' | 'onGap' | 'on
   fields(): Field[];
 }
 
-const OPTIONS = new Set(['deadline', 'tries', 'backoff', 'deadLetter', 'orderByKey', 'expireAfter', 'start', 'concurrency', 'prefetch',
-  'onGap', 'onEnd', 'signal']);
+const OPTIONS = new Set(['deadline', 'maxAttempts', 'tries', 'backoff', 'deadLetter', 'orderByKey', 'expireAfter', 'start', 'concurrency',
+  'prefetch', 'onGap', 'onEnd', 'signal']);
 const START_FIELDS = new Map<number, number>([
   [wire.Start.now, wire.GroupStart.now], [wire.Start.timeUnixUs, wire.GroupStart.timeUnixUs], [wire.Start.ageUs, wire.GroupStart.ageUs],
 ]);
@@ -80,14 +82,16 @@ export function checkMembership(group: string, filter: string, options: WorkOpti
 
 function settingsOf(options: WorkOptions): Field[] {
   const { GroupSettings } = wire;
-  const { tries, deadLetter, orderByKey } = options;
+  const { maxAttempts, tries, deadLetter, orderByKey } = options;
   const fields: Field[] = [];
   for (const name of ['deadline', 'backoff', 'expireAfter'] as const) {
     const time = name === 'expireAfter' && (options[name] === 'never' || options[name] === Infinity) ? 0 : options[name];
     // The broker names the range.
     if (isGiven(time)) fields.push([GroupSettings[name], Math.min(Math.ceil(millisecondsOf(name, time)), Number.MAX_SAFE_INTEGER)]);
   }
-  if (isGiven(tries)) fields.push([GroupSettings.tries, tries === Infinity ? 0 : Math.min(checkWhole('tries', tries), 2 ** 32 - 1)]);
+  if (isGiven(maxAttempts) && isGiven(tries)) throw new InvalidOption('maxAttempts: tries is an older spelling of it, so give only one');
+  const [spelling, attempts] = isGiven(tries) ? ['tries', tries] : ['maxAttempts', maxAttempts];
+  if (isGiven(attempts)) fields.push([GroupSettings.tries, attempts === Infinity ? 0 : Math.min(checkWhole(spelling, attempts), 2 ** 32 - 1)]);
   if (isGiven(deadLetter)) {
     if (typeof deadLetter !== 'string') throw new InvalidOption(`deadLetter: must be a topic, not ${describe(deadLetter)}`);
     fields.push([GroupSettings.deadLetter, deadLetter]);

@@ -54,9 +54,9 @@ test('a stored message has the same uid for workers and readers, and a live one 
 test('a handler that rejects gets the message again, before later ones of its key', async () => {
   const got = [];
   await client.work(group, topic, async message => {
-    got.push(`${message.text()}/${message.tries}`);
+    got.push(`${message.text()}/${message.attempt}`);
     if (message.text() === 'bad') throw new Error('no such card');
-  }, { tries: 2, backoff: '1ms', orderByKey: true, concurrency: 4 });
+  }, { maxAttempts: 2, backoff: '1ms', orderByKey: true, concurrency: 4 });
   await Promise.all(['bad', 'good'].map(text => client.publish(topic, text, { key: 'ann' })));
   await eventually('both are over', () => got.length === 3);
   assert.deepEqual(got, ['bad/1', 'bad/2', 'good/1']);

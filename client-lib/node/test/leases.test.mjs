@@ -25,7 +25,7 @@ test('workers in two clients take turns, each with a greater number', async () =
     for (let round = 0; round < 10; round++) {
       const lease = await client.acquire(topic, 'job');
       assert.equal(++holders, 1);
-      numbers.push(lease.number);
+      numbers.push(lease.fencingToken);
       await client.publish('town.square', 'work');
       assert.ok(!lease.signal.aborted);
       --holders;

@@ -17,7 +17,8 @@ const fails = (code, published = false) => error => {
   assert.ok(error instanceof PublishError, error);
   assert.equal(error.code, code);
   assert.equal(error.published, published);
-  assert.notEqual(error.cure, '');
+  assert.notEqual(error.fix, '');
+  assert.equal(error.cure, error.fix);
   return true;
 };
 

@@ -97,7 +97,7 @@ def test_a_handler_past_its_deadline_keeps_its_slot(stage, client):
         job.extend_deadline()
         assert not job.expired
         worker.stop()
-    worker = client.work("g", "log.jobs", handler, deadline=1, backoff=0.01, tries=0)
+    worker = client.work("g", "log.jobs", handler, deadline=1, backoff=0.01, max_attempts=0)
     client.publish("log.jobs", "x", ack="stored")
     block_until("the deadline has passed", lambda: "TIMEOUT" in stage.codes())
     assert [job.expired for job in attempts] == [True]

@@ -117,7 +117,7 @@ async def test_an_extended_deadline_outlasts_that_of_the_group(stage, broker):
             job.extend_deadline(timedelta(hours=1))
             await go_on.wait()
             attempts.append(("finished", job.tries))
-        elif job.tries < 3:
+        elif job.attempt < 3:
             await forever()
     async with client.work("g", "log.jobs", handler, deadline=1, backoff=0.01, concurrency=3):
         for name in ("long", "clock"):

@@ -113,7 +113,7 @@ test("jobs have failed", async () => {
     if (id % 3 === 0) throw new Error("no such customer");
     if (!isFixed) throw new Error("card declined");
     done.push(id);
-  }, { tries: 1 });
+  }, { maxAttempts: 1 });
   for (let id = 1; id <= 6; ++id) a.belfry("pub", "orders.eu", JSON.stringify({ id, total: 17.5 }), "--ack", "stored");
   await follow(page, "Overview");
   await see(page, "#notices li", "6 dead letters are waiting");

@@ -255,7 +255,7 @@ test("the keyboard alone finds a topic and opens a message", async () => {
 });
 
 test("every page fits a phone", async () => {
-  await client.work("mail", "log.chat", () => Promise.reject(new Error("no such address")), { tries: 1, start: "earliest" });
+  await client.work("mail", "log.chat", () => Promise.reject(new Error("no such address")), { maxAttempts: 1, start: "earliest" });
   const page = await open("", { viewport: { width: 360, height: 740 }, colorScheme: "dark" });
   const { session_id } = node.rows("sessions")[0];
   for (const [address, selector] of [

@@ -21,7 +21,7 @@ E = TypeVar("E", bound="BelfryError")
 
 
 class BelfryError(Exception):
-    """`code` says what happened, `cure` suggests a fix, and `retryable` says whether the call may succeed later."""
+    """`code` says what happened, `fix` what to do, and `retryable` whether the call may succeed later."""
 
     def __init__(self, code: str, message: str, *, retryable: bool = False, advise: bool = False,
                  cause: BaseException | None = None) -> None:
@@ -32,6 +32,11 @@ class BelfryError(Exception):
         super().__init__(f"{message}; {self.cure}" if advise else message)
         if cause is not None:
             self.__cause__ = cause
+
+    @property
+    def fix(self) -> str:
+        """`cure` is an older spelling."""
+        return self.cure
 
     def __reduce__(self) -> tuple[Any, ...]:
         # Celery and multiprocessing pickle exceptions.

@@ -46,8 +46,10 @@ class Lease(_Hold):
 
     def __init__(self, claim: Claim) -> None:
         super().__init__(claim)
+        self.fencing_token = claim.number
+        """Greater than that of each earlier lease of the topic."""
         self.number = claim.number
-        """The fencing token: greater than that of each earlier lease of the topic."""
+        """An older spelling of `fencing_token`."""
         self._interrupted: asyncio.Task[object] | None = None
 
     @property

@@ -25,10 +25,15 @@ class Job(Message):
         if delivery.has(field.epoch):
             self.position = Position(delivery.id(field.epoch), delivery.number(field.offset))
         self.tries = delivery.number(field.tries)
-        """The delivery attempt, starting at 1."""
+        """An older spelling of `attempt`."""
         self._receipt = delivery.number(field.id)
         self._deadline, self._group_deadline = deadline, group_deadline
         self._extended, self._on_extended = False, on_extended
+
+    @property
+    def attempt(self) -> int:
+        """The delivery attempt, starting at 1."""
+        return self.tries
 
     @property
     def expired(self) -> bool:

@@ -75,7 +75,7 @@ class NamedChannels:
         try:
             await self._topics.open(client, topic, lambda: client.work(
                 topic, topic, lambda job: self._hand_over(client, channel, job), prefetch=0, deadline=_DEADLINE,
-                tries=0, backoff=0, expire_after=_DAY, on_gap=lambda gap: _warn(client, gap)))
+                max_attempts=0, backoff=0, expire_after=_DAY, on_gap=lambda gap: _warn(client, gap)))
         except BelfryError as error:
             if not error.retryable:  # An outage must not end `runworker`.
                 raise

@@ -166,7 +166,8 @@ class Lease(_Handle[belfry.Lease]):
 
     def __init__(self, thread: LoopThread, inner: belfry.Lease) -> None:
         super().__init__(thread, inner)
-        self.topic, self.key, self.number = inner.topic, inner.key, inner.number
+        self.topic, self.key = inner.topic, inner.key
+        self.fencing_token = self.number = inner.fencing_token
 
     @property
     def held(self) -> bool:
