@@ -7,6 +7,7 @@
 
 #include "cli/text.h"
 #include "common/base64.h"
+#include "common/json_string.h"
 #include "common/utf8.h"
 
 namespace belfry::cli {
@@ -15,12 +16,6 @@ namespace {
 void AppendEscaped(std::string& out, std::string_view character) {
   const char c = character[0];
   switch (c) {
-    case '"':
-      out += "\\\"";
-      return;
-    case '\\':
-      out += "\\\\";
-      return;
     case '\n':
       out += "\\n";
       return;
@@ -33,8 +28,8 @@ void AppendEscaped(std::string& out, std::string_view character) {
     default:
       break;
   }
-  if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-    out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
+  if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f || c == '"' || c == '\\') {
+    AppendJsonEscape(static_cast<unsigned char>(c), out);
   } else {
     out += character;
   }

@@ -2,9 +2,9 @@
 configure_file(version.h.in "${PROJECT_BINARY_DIR}/generated/common/version.h" @ONLY)
 
 belfry_library(belfry_common
-  SOURCES authorization.cc base64.cc broker_url.cc check.cc clock.cc connect_failure.cc error_code.cc quantity.cc random_id.cc rfc3339.cc saved_text.cc
-          setting_file.cc spelling.cc url.cc wall_history.cc
-  DEPS absl::status absl::statusor fmt::fmt Threads::Threads)
+  SOURCES authorization.cc broker_url.cc check.cc clock.cc connect_failure.cc error_code.cc ip_address.cc json_string.cc
+          percent_encoding.cc quantity.cc random_id.cc rfc3339.cc saved_text.cc setting_file.cc spelling.cc url.cc wall_history.cc
+  DEPS absl::status absl::statusor absl::strings fmt::fmt Threads::Threads)
 target_include_directories(belfry_common PUBLIC "${PROJECT_BINARY_DIR}/generated")
 
 # A library of its own, so that a commit compiles one small file again.

@@ -5,11 +5,15 @@
 // Threads: pure functions.
 #pragma once
 
+#include <absl/strings/escaping.h>
+
 #include <string>
 #include <string_view>
 
 namespace belfry {
 
-std::string Base64(std::string_view bytes);
+inline std::string Base64(std::string_view bytes) {
+  return absl::Base64Escape({bytes.data(), bytes.size()});
+}
 
 }  // namespace belfry

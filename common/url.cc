@@ -5,25 +5,12 @@
 #include <cctype>
 #include <charconv>
 
+#include "common/percent_encoding.h"
+
 namespace belfry {
 namespace {
 
 constexpr std::string_view kAfterScheme = "://";
-
-// A % without two hexadecimal digits stands for itself.
-std::string PercentDecoded(std::string_view text) {
-  std::string decoded;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const std::string_view digits = text.substr(at + 1, 2);
-    uint8_t byte = 0;
-    const bool is_escape =
-        text[at] == '%' && digits.size() == 2 &&
-        std::from_chars(digits.data(), digits.data() + 2, byte, 16).ptr == digits.data() + 2;
-    decoded += is_escape ? static_cast<char>(byte) : text[at];
-    if (is_escape) at += 2;
-  }
-  return decoded;
-}
 
 // 0: the text has no scheme.
 size_t SchemeBytes(std::string_view text) {
@@ -48,8 +35,8 @@ std::optional<Url> Url::Split(std::string_view text, Login login) {
   const size_t last = login == Login::kToLastAt ? text.size() : text.find_first_of("/?#");
   if (const size_t at = text.rfind('@', last); at != std::string_view::npos) {
     const size_t colon = std::min(text.find(':'), at);
-    url.user = PercentDecoded(text.substr(0, colon));
-    if (colon != at) url.password = PercentDecoded(text.substr(colon + 1, at - colon - 1));
+    url.user = PercentDecode(text.substr(0, colon));
+    if (colon != at) url.password = PercentDecode(text.substr(colon + 1, at - colon - 1));
     text.remove_prefix(at + 1);
   }
   const size_t end = std::min(text.find_first_of("/?#"), text.size());

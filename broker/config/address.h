@@ -14,17 +14,15 @@
 #include <string>
 #include <string_view>
 
+#include "common/ip_address.h"
 #include "common/status.h"
 #include "common/unix_address.h"
 
 namespace belfry::config {
 
-struct Address {
-  std::string host;  // without brackets
-  uint16_t port = 0;
-};
+using Address = IpAddress;
 
-StatusOr<Address> ParseAddress(std::string_view text);
+inline StatusOr<Address> ParseAddress(std::string_view text) { return ParseIpAddress(text); }
 
 // The TCP address of a listener that may also have a Unix socket. Fails if it has none.
 StatusOr<Address> TcpAddressOf(std::string_view listener);
@@ -35,9 +33,12 @@ StatusOr<Address> ParseHostPort(std::string_view text);
 
 // True only for what cannot be reached from another machine: 127.0.0.0/8 and ::1 (also as
 // ::ffff:127.x.x.x).
-bool IsLoopback(const Address& address);
+inline bool IsLoopback(const Address& address) { return IsLoopbackHost(address.host); }
 
 // True for 0.0.0.0 and ::, which a listener takes for every interface of its machine.
-bool IsAnyInterface(const Address& address);
+inline bool IsAnyInterface(const Address& address) { return IsAnyInterfaceHost(address.host); }
+
+// Adds the name of the setting listen.NAME to a listener's error.
+Status OfListener(std::string_view name, const Status& status, std::string_view fix_if_taken = {});
 
 }  // namespace belfry::config

@@ -348,13 +348,8 @@ Status Application::StartGrpc(const reactor::Acceptor::Options& accept) {
   options.accept.spare_places = kOperatorPlaces;
   options.spare_table = &full_methods_;
   grpc_server_ = std::make_unique<rpc::Server>(std::move(options), shared_.reactors, methods_);
-  if (const Status status = grpc_server_->Listen(); !status.ok()) {
-    const bool taken = status.code() == StatusCode::kAlreadyExists;
-    return MakeStatus(status.code(),
-                      fmt::format("listen.grpc: {}{}", MessageOf(status),
-                                  taken ? "; stop the program that uses this address" : ""));
-  }
-  return Status();
+  return config::OfListener("grpc", grpc_server_->Listen(),
+                            "stop the program that uses this address");
 }
 
 groups::GroupTopicRules::Sources Application::SourcesOfOwnTopics() {
@@ -606,7 +601,7 @@ Status Application::StartHttp() {
   frontend::http::HttpServer::Pages pages = Pages();
   pages.api = std::bind_front(&frontend::console::ConsoleApi::Answer, console_.get());
   http_server_ = std::make_unique<frontend::http::HttpServer>(std::move(pages), settings);
-  return OfListener("http", http_server_->Start(config_.listen.http));
+  return config::OfListener("http", http_server_->Start(config_.listen.http));
 }
 
 uint64_t Application::Connections() const {

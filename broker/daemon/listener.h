@@ -8,8 +8,6 @@
 // wrong.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -23,11 +21,6 @@
 #include "net/rpc/tls_context.h"
 
 namespace belfry::daemon {
-
-// Prefixes an error with the key listen.NAME.
-inline Status OfListener(std::string_view name, const Status& status) {
-  return MakeStatus(status.code(), fmt::format("listen.{}: {}", name, MessageOf(status)));
-}
 
 class Listener {
  public:

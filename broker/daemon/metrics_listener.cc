@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/auth/secret_file.h"
+#include "broker/config/address.h"
 #include "broker/daemon/listener.h"
 
 namespace belfry::daemon {
@@ -40,7 +41,7 @@ Status MetricsListener::Listen(const rpc::TlsFiles& files, frontend::http::HttpS
   settings.tls_context = tls_.Source();
   settings.on_tls_failure = std::move(on_tls_failure);
   server_ = std::make_unique<frontend::http::HttpServer>(std::move(pages), std::move(settings));
-  return OfListener("metrics", server_->Start(config_.listen.metrics));
+  return config::OfListener("metrics", server_->Start(config_.listen.metrics));
 }
 
 StatusOr<std::function<void()>> MetricsListener::PrepareReload(const rpc::TlsFiles& files) {

@@ -6,6 +6,7 @@
 
 #include "broker/auth/tls_files.h"
 #include "broker/cluster/peer_status.h"
+#include "broker/config/address.h"
 
 namespace belfry::daemon {
 
@@ -28,7 +29,8 @@ Status RedisListener::Listen(const reactor::Acceptor::Options& accept, const rpc
     context_.upstream = &upstream_->server();
   }
   server_ = std::make_unique<frontend::redis::RedisServer>(std::move(options), context_);
-  if (const Status status = server_->Listen(); !status.ok()) return OfListener("redis", status);
+  if (const Status status = server_->Listen(); !status.ok())
+    return config::OfListener("redis", status);
   context_.port = address().port;
   context_.master_name = config_.redis.master_name;
   if (context_.upstream != nullptr) {

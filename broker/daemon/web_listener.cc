@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/auth/tls_files.h"
+#include "broker/config/address.h"
 #include "broker/config/origin.h"
 
 namespace belfry::daemon {
@@ -31,7 +32,7 @@ Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::
   };
   server_ = std::make_unique<frontend::web::WebServer>(
       stream::Server::Options{config_.listen.web, accept, tls_.Source()}, context_);
-  return OfListener("web", server_->Listen());
+  return config::OfListener("web", server_->Listen());
 }
 
 StatusOr<std::function<void()>> WebListener::PrepareReload(const config::Config& next) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <iterator>
 
+#include "common/json_string.h"
 #include "common/topic/topic.h"
 
 namespace belfry::observability {
@@ -93,12 +94,10 @@ std::string JsonField(std::string_view value, size_t bytes_max) {
   const auto append = [&](const Character& character) {
     if (!character.valid) {
       out += "\\ufffd";
-    } else if (character.code_point == '"' || character.code_point == '\\') {
-      out += '\\';
-      out += character.bytes;
-    } else if (!IsHarmless(character.code_point)) {
+    } else if (character.code_point == '"' || character.code_point == '\\' ||
+               !IsHarmless(character.code_point)) {
       // All of these lie below U+10000: one \u each.
-      fmt::format_to(std::back_inserter(out), "\\u{:04x}", character.code_point);
+      AppendJsonEscape(character.code_point, out);
     } else {
       out += character.bytes;
     }

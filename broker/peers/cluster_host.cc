@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "broker/auth/tls_files.h"
+#include "broker/config/address.h"
 #include "broker/config/topic_tables.h"
 #include "broker/peers/clock_problems.h"
 #include "broker/peers/peer_limits.h"
@@ -140,8 +141,7 @@ Status ClusterHost::Listen() {
           {{"peer", address().ToString()}});
     }
   }
-  if (status.ok()) return status;
-  return MakeStatus(status.code(), fmt::format("listen.peer: {}", MessageOf(status)));
+  return config::OfListener("peer", status);
 }
 
 Status ClusterHost::ShareLogs(core::Node& node, store::TopicCatalog& own,

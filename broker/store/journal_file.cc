@@ -19,16 +19,6 @@ constexpr size_t kSectorBytes = 512;
 
 std::string MarkOf(size_t bytes) { return JournalFile::LineOf(fmt::format("{:016x}", bytes)); }
 
-// The text of the first line, which is taken away. None: it is damaged.
-std::optional<std::string_view> TakeText(std::string_view& lines) {
-  const size_t end = lines.find('\n');
-  if (end == std::string_view::npos || end <= kDigits) return std::nullopt;
-  const std::string_view text = lines.substr(kDigits + 1, end - kDigits - 1);
-  if (!lines.starts_with(JournalFile::LineOf(text))) return std::nullopt;
-  lines.remove_prefix(end + 1);
-  return text;
-}
-
 }  // namespace
 
 bool JournalFile::takes_changes() const {
@@ -60,6 +50,15 @@ Status JournalFile::Append(std::string_view text, const std::function<Status()>&
 
 std::string JournalFile::LineOf(std::string_view text) {
   return fmt::format("{:016x} {}\n", Fnv1a(text), text);
+}
+
+std::optional<std::string_view> JournalFile::TakeText(std::string_view& lines) {
+  const size_t end = lines.find('\n');
+  if (end == std::string_view::npos || end <= kDigits) return std::nullopt;
+  const std::string_view text = lines.substr(kDigits + 1, end - kDigits - 1);
+  if (!lines.starts_with(LineOf(text))) return std::nullopt;
+  lines.remove_prefix(end + 1);
+  return text;
 }
 
 std::optional<std::vector<std::string_view>> JournalFile::ChangesIn(std::string_view rest) {

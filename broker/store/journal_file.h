@@ -40,7 +40,9 @@ class JournalFile {
   Status Append(std::string_view text, const std::function<Status()>& before_it_counts = {});
 
   static std::string LineOf(std::string_view text);
-  // The texts of the changes in what follows the whole. None: it is damaged.
+  // Removes the first line from `lines` and returns its text, or nothing if the line is damaged.
+  static std::optional<std::string_view> TakeText(std::string_view& lines);
+  // Returns the texts of the changes in what follows the whole, or nothing if that is damaged.
   static std::optional<std::vector<std::string_view>> ChangesIn(std::string_view rest);
 
  private:

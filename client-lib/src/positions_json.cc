@@ -9,21 +9,15 @@
 #include <vector>
 
 #include "client-lib/src/json_reader.h"
+#include "common/json_string.h"
 
 namespace belfry::client {
 namespace {
 
-std::string JsonEscaped(std::string_view text) {
-  std::string escaped;
-  for (const char c : text) {
-    if (static_cast<unsigned char>(c) < ' ') {
-      escaped += fmt::format("\\u{:04x}", static_cast<int>(c));
-      continue;
-    }
-    if (c == '"' || c == '\\') escaped += '\\';
-    escaped += c;
-  }
-  return escaped;
+std::string JsonQuoted(std::string_view text) {
+  std::string quoted;
+  AppendJsonString(text, quoted);
+  return quoted;
 }
 
 // An object with an id and a number, such as {"epoch":"9f3c","offset":1000}.
@@ -47,7 +41,7 @@ std::string PositionsToJson(const Positions& positions) {
   std::vector<std::string> topics;
   topics.reserve(positions.topics.size());
   for (const auto& [topic, next] : positions.topics) {
-    topics.push_back(fmt::format(R"("{}":{{"epoch":"{:x}","offset":{}}})", JsonEscaped(topic),
+    topics.push_back(fmt::format(R"({}:{{"epoch":"{:x}","offset":{}}})", JsonQuoted(topic),
                                  next.epoch, next.offset));
   }
   std::vector<std::string> stores;

@@ -4,7 +4,8 @@
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
-#include <charconv>
+
+#include "common/percent_encoding.h"
 
 namespace belfry {
 namespace {
@@ -56,36 +57,15 @@ std::optional<Filter> SubscriptionsAt(std::string_view path, bool is_pattern) {
 }
 
 std::string EncodePathSegment(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  constexpr std::string_view kMarks = "-._~";
-  std::string encoded;
-  for (const char each : text) {
-    const auto byte = static_cast<unsigned char>(each);
-    if (absl::ascii_isalnum(byte) || kMarks.find(each) != std::string_view::npos) {
-      encoded += each;
-    } else {
-      encoded.append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
-    }
-  }
-  return encoded;
+  return PercentEncode(text, [](unsigned char byte) {
+    return absl::ascii_isalnum(byte) || byte == '-' || byte == '.' || byte == '_' || byte == '~';
+  });
 }
 
 std::optional<std::string> DecodePathSegment(std::string_view text) {
-  std::string decoded;
-  while (!text.empty()) {
-    if (!Consume(text, "%")) {
-      decoded += text.front();
-      text.remove_prefix(1);
-      continue;
-    }
-    unsigned char byte = 0;
-    const char* const digits = text.data();
-    if (text.size() < 2 || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) {
-      return std::nullopt;
-    }
-    decoded += static_cast<char>(byte);
-    text.remove_prefix(2);
-  }
+  size_t stray_at = 0;
+  std::string decoded = PercentDecode(text, &stray_at);
+  if (stray_at != std::string::npos) return std::nullopt;
   return decoded;
 }
 

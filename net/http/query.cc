@@ -5,30 +5,18 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
+
+#include "common/percent_encoding.h"
 
 namespace belfry::http {
 StatusOr<std::string> DecodeUrl(std::string_view text) {
-  std::string decoded;
-  decoded.reserve(text.size());
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '+') {
-      decoded.push_back(' ');
-    } else if (text[at] != '%') {
-      decoded.push_back(text[at]);
-    } else {
-      const std::string_view digits = text.substr(at + 1, 2);
-      uint8_t byte = 0;
-      const char* const end = digits.data() + digits.size();
-      if (digits.size() != 2 || std::from_chars(digits.data(), end, byte, 16).ptr != end) {
-        return InvalidArgument(fmt::format(
-            "'%' at byte {} of the parameters is not followed by two hexadecimal digits", at));
-      }
-      decoded.push_back(static_cast<char>(byte));
-      at += 2;
-    }
-  }
-  return decoded;
+  std::string spaced(text);
+  std::ranges::replace(spaced, '+', ' ');
+  size_t stray_at = 0;
+  std::string decoded = PercentDecode(spaced, &stray_at);
+  if (stray_at == std::string::npos) return decoded;
+  return InvalidArgument(fmt::format(
+      "'%' at byte {} of the parameters is not followed by two hexadecimal digits", stray_at));
 }
 
 StatusOr<Query> Query::Parse(std::string_view text) {

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/percent_encoding.h"
 #include "common/status.h"
 
 namespace belfry::rpc {
@@ -25,7 +26,7 @@ struct GrpcStatusText {
 
 std::string PercentEncode(std::string_view text);
 // What is no %XX stays as it is.
-std::string PercentDecode(std::string_view text);
+using belfry::PercentDecode;
 
 // UNKNOWN for a code that is no number from 0 to 16.
 Status ParseGrpcStatus(std::string_view code, std::string_view encoded_message);

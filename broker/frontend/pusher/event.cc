@@ -8,6 +8,7 @@
 
 #include "broker/frontend/pusher/channel.h"
 #include "broker/frontend/pusher/json.h"
+#include "common/json_string.h"
 #include "common/topic/topic.h"
 #include "net/http/websocket.h"
 
@@ -19,8 +20,8 @@ std::string BeginFrame(std::string_view name, std::string_view channel, size_t d
   std::string text;
   text.reserve(name.size() + channel.size() + data_bytes + data_bytes / 4 + 48);
   text += R"({"event":)";
-  AppendQuoted(name, text);
-  if (!channel.empty()) AppendQuoted(channel, text += R"(,"channel":)");
+  AppendJsonString(name, text);
+  if (!channel.empty()) AppendJsonString(channel, text += R"(,"channel":)");
   return std::move(text += R"(,"data":)");
 }
 
@@ -32,7 +33,7 @@ bool IsReservedName(std::string_view name) {
 
 std::string SystemFrame(std::string_view name, std::string_view channel, std::string_view data) {
   std::string text = BeginFrame(name, channel, data.size());
-  AppendQuoted(data, text);
+  AppendJsonString(data, text);
   return belfry::http::WebSocket::FrameOf(text += '}');
 }
 
@@ -78,9 +79,9 @@ Event Event::Of(const wire::MessageView& message) {
   if (of_client && auth::JsonText::Parse(message.payload).ok()) {
     text += message.payload;
   } else {
-    AppendQuoted(message.payload, text);
+    AppendJsonString(message.payload, text);
   }
-  if (of_client && !headers.user.empty()) AppendQuoted(headers.user, text += R"(,"user_id":)");
+  if (of_client && !headers.user.empty()) AppendJsonString(headers.user, text += R"(,"user_id":)");
   event.frame = belfry::http::WebSocket::FrameOf(text += '}');
   return event;
 }

@@ -5,29 +5,13 @@
 
 #include <algorithm>
 
-namespace belfry::frontend::pusher {
+#include "common/json_string.h"
 
-void AppendQuoted(std::string_view text, std::string& to) {
-  const auto needs_escape = [](char c) {
-    return c == '"' || c == '\\' || static_cast<unsigned char>(c) < ' ';
-  };
-  to += '"';
-  for (const auto* next = text.begin();; ++next) {
-    const auto* const plain = std::exchange(next, std::find_if(next, text.end(), needs_escape));
-    to.append(plain, next);
-    if (next == text.end()) break;
-    if (*next == '"' || *next == '\\') {
-      to.append({'\\', *next});
-    } else {
-      to += fmt::format("\\u{:04x}", static_cast<unsigned char>(*next));
-    }
-  }
-  to += '"';
-}
+namespace belfry::frontend::pusher {
 
 std::string Quote(std::string_view text) {
   std::string quoted;
-  AppendQuoted(text, quoted);
+  AppendJsonString(text, quoted);
   return quoted;
 }
 

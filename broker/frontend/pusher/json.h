@@ -18,7 +18,6 @@ namespace belfry::frontend::pusher {
 
 // Encodes `text`, which must be UTF-8, as a JSON string.
 std::string Quote(std::string_view text);
-void AppendQuoted(std::string_view text, std::string& to);
 
 // The members of a JSON object. Ownership: refers to the caller's text, which must outlive it.
 class Fields {

@@ -28,7 +28,7 @@ std::string TextOf(const peer::v1::SharedSettings& message) {
   return absl::Base64Escape(message.SerializeAsString());
 }
 
-// Empty: the file is damaged.
+// Returns no messages if the file is damaged.
 std::vector<std::string> MessagesIn(std::string_view file) {
   if (!file.starts_with(kFormat2)) {
     const std::string_view message = file.substr(file.find('\n') + 1);
@@ -36,12 +36,10 @@ std::vector<std::string> MessagesIn(std::string_view file) {
     return {std::string(message)};
   }
   file.remove_prefix(kFormat2.size());
-  const std::string_view first = file.substr(0, file.find('\n'));
-  const std::string_view whole = first.substr(first.find(' ') + 1);
-  if (!file.starts_with(store::JournalFile::LineOf(whole))) return {};
-  auto texts = store::JournalFile::ChangesIn(file.substr(first.size() + 1));
+  const auto whole = store::JournalFile::TakeText(file);
+  auto texts = whole ? store::JournalFile::ChangesIn(file) : std::nullopt;
   if (!texts) return {};
-  texts->insert(texts->begin(), whole);
+  texts->insert(texts->begin(), *whole);
   std::vector<std::string> messages;
   for (const std::string_view text : *texts) {
     if (!absl::Base64Unescape({text.data(), text.size()}, &messages.emplace_back())) return {};
