@@ -73,7 +73,7 @@ RaftCore::RaftCore(const RaftLibrary& library, RaftLog& log, GroupId group,
   out.learner_count = members.learners.size();
   out.term = stored.ballot.term;
   out.vote = stored.ballot.vote;
-  // What was applied was committed, even if that was forgotten.
+  // Applied entries are committed, even if the stored commit index is older.
   out.commit = std::max(stored.ballot.commit, applied);
   out.applied = applied;
   out.last = stored.last;

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One member of one group: etcd's raft core with its inputs and outputs as C++ has them. It
-// decides; storing, sending and applying are its owner's, who says Advance when an output is done
-// with.
+// One member of one shard: the C++ wrapper of etcd's Raft core. The core only makes decisions. Its
+// owner stores, sends and applies each output, and then calls Advance.
 //
-//     Tick, Step, Propose … ──▶ Drive ──▶ output.more? store ─▶ send ─▶ apply ─▶ Advance ──▶ Drive
-//     …
+//     Tick, Step, Propose … ─▶ Drive ─▶ output.more? store ─▶ send ─▶ apply ─▶ Advance ─▶ Drive …
 //
 // Threads: Confined to its owner. Ownership: library and log outlive it.
 #pragma once
@@ -21,8 +19,9 @@
 
 namespace belfry::replicas {
 
-// kBroken: it has forgotten what it had stored, and takes no part any more. kReplaced: the others
-// have recovered the group without this member, which has to begin again (Replicas::Reopen).
+// kBroken: the core has panicked, typically because stored state is missing, and the member takes
+// no further part. kReplaced: other nodes have recovered the shard without this member, which must
+// start over (Replicas::Reopen).
 enum class Role : uint8_t { kFollower, kCandidate, kLeader, kPreCandidate, kBroken, kReplaced };
 
 enum class MemberChange : uint8_t {
@@ -30,45 +29,45 @@ enum class MemberChange : uint8_t {
   kRemove = kBelfryRaftRemove,
   kAddLearner = kBelfryRaftAddLearner
 };
-// The note of a committed entry that changed the members; none: it is another one. Proposed data
-// never begins with kBelfryRaftChanged.
+// Returns the note of a membership change, or nullopt if `data` is any other entry. Proposed data
+// must therefore never begin with kBelfryRaftChanged.
 std::optional<std::string_view> ReadMemberChange(std::string_view data);
 
 struct RaftOptions {
-  // A member that hears of no leader for one to two times as long wants to lead.
+  // A member campaigns after one to two times this many ticks without hearing from a leader.
   int election_ticks = 5;
   int heartbeat_ticks = 1;
   uint64_t message_bytes_max = 1 << 20;
   int messages_in_flight_max = 64;
-  // Proposals beyond it are dropped.
+  // The leader drops proposals while this many bytes are uncommitted.
   uint64_t uncommitted_bytes_max = 64 << 20;
-  // Of the newest entries, which it keeps in memory.
+  // Size of the in-memory cache of the newest entries.
   uint64_t cache_bytes = 16 << 20;
 };
 
-// Views are good until the next Drive.
+// The result of RaftCore::Drive. Its views are valid until the next Drive.
 struct RaftOutput {
   struct Stored {
     MemberId member = 0;
     LogIndex last = 0;
   };
   Role role = Role::kFollower;
-  // With kBroken: the core's own words.
+  // The core's panic message, if the role is kBroken.
   std::string_view why_broken{};
-  // 0: it knows of none.
+  // Zero if no leader is known.
   MemberId leader = 0;
-  // This one has cut off entries that are missing here: Install a copy from there. 0: none,
-  // or that member has stopped offering one.
+  // The leader from which this member must fetch a snapshot, and then Install it. Zero if no
+  // snapshot is needed, or if the leader has stopped offering one.
   MemberId lacks = 0;
-  // Of the leader: how far the log of each member reaches.
+  // The last index that each member has stored. Empty unless this member leads.
   std::vector<Stored> stored{};
-  // Tokens of proposals that were not taken: it does not lead, or too much is under way.
+  // Tokens of rejected proposals. A member rejects them if it does not lead, is transferring its
+  // leadership, or has too many uncommitted bytes.
   std::vector<uint64_t> dropped{};
 
-  // There is something to do; none of the following stands otherwise.
+  // True if the owner has work to do. Otherwise, only the term and commit index below are valid.
   bool more = false;
-  // To be stored, safely if `sync`. The entries come in the place of any at and behind theirs.
-  // `begin`: as RaftLog::Change.
+  // The state to store, as in RaftLog::Change. If `sync` is set, the write must be synced.
   Ballot ballot{};
   bool sync = false;
   std::optional<RaftLog::Run> begin{};
@@ -84,61 +83,64 @@ struct RaftOutput {
     Kind kind = Kind::kOther;
     std::string_view bytes{};
 
-    // May go before anything is stored, if term and vote are as they were (section 10.2.1 of the
-    // raft thesis).
+    // Returns true if the message may be sent before the write, provided that term and vote are
+    // unchanged (section 10.2.1 of the Raft thesis).
     bool early() const { return kind != Kind::kOther; }
   };
-  // To be sent when that is done.
+  // Messages to send after the write, unless they are early().
   std::vector<Message> messages{};
   std::vector<LogEntry> committed{};
-  // Rounds of Confirm that a majority has answered, in their order.
+  // The rounds of Confirm that a quorum has answered, in order.
   std::vector<uint64_t> confirmed{};
 };
 
 class RaftCore {
  public:
-  // `stored`: what the log has of the group. `applied`: what the owner has applied already.
-  // `members`: as of then; none: it is new, and has to be given a copy first.
+  // `stored` is the result of RaftLog::Load. `applied` is the last index that the owner has
+  // applied, and `members` the membership at that index. If `members` is empty, the member is new
+  // and takes no part until it has installed a snapshot.
   RaftCore(const RaftLibrary& library, RaftLog& log, GroupId group, const RaftLog::Stored& stored,
            MemberId self, const Members& members, LogIndex applied, const RaftOptions& options);
   ~RaftCore();
   RaftCore(const RaftCore&) = delete;
   RaftCore& operator=(const RaftCore&) = delete;
 
-  // Inputs, which wait for Drive.
+  // The following inputs are queued until the next Drive.
   void Tick() { Put<uint8_t>(kBelfryRaftTick); }
-  // From another member. One that is malformed is as good as lost.
+  // Takes a message from another member. Malformed messages are dropped.
   void Step(std::string_view message) {
     Put<uint8_t>(kBelfryRaftStep);
     PutBytes(message);
   }
-  // `token`: see RaftOutput::dropped.
+  // Proposes an entry. If it is rejected, RaftOutput::dropped lists `token`.
   void Propose(std::string_view data, uint64_t token);
-  // Another member should lead, if this one does.
+  // Transfers leadership to `member`. Ignored unless this member leads.
   void Lead(MemberId member) {
     Put<uint8_t>(kBelfryRaftLead);
     Put<uint64_t>(member);
   }
-  // It leads no more in this term, if it does.
+  // Steps down to follower in the next term. Ignored unless this member leads.
   void Resign() { Put<uint8_t>(kBelfryRaftResign); }
-  // Asks a majority whether this member still leads. No answer comes if it does not.
+  // Asks a quorum to confirm that this member still leads. If it does not, no answer comes.
   void Confirm(uint64_t round) {
     Put<uint8_t>(kBelfryRaftConfirm);
     Put<uint64_t>(round);
   }
-  // The entries up to here are not needed any more: see RaftLog.
+  // Reports that the log is compacted up to and including `through` (RaftLog::Forget).
   void Forget(LogIndex through) {
     Put<uint8_t>(kBelfryRaftForget);
     Put<uint64_t>(through);
   }
-  // Of the members, if this one leads. Dropped while another change is under way. `note` comes back
-  // with the entry (ReadMemberChange).
+  // Proposes a membership change. Ignored unless this member leads and no other change is pending.
+  // The committed entry carries `note` (ReadMemberChange).
   void Propose(MemberChange change, MemberId member, std::string_view note);
-  // The owner has a copy of what `from` had applied up to `at`, when these were the members.
+  // Reports that the owner has installed a snapshot from member `from`. The snapshot ends with
+  // entry `at`, and `members` is its membership.
   void Install(MemberId from, RaftLog::Run at, const Members& members);
-  // All that the last output asked for is done.
+  // Reports that the last output has been stored, sent and applied.
   void Advance() { Put<uint8_t>(kBelfryRaftAdvance); }
 
+  // Passes all queued inputs to the core in one call, and returns what to do next.
   const RaftOutput& Drive();
 
  private:
@@ -163,10 +165,10 @@ class RaftCore {
   const GroupId group_;
   uintptr_t core_ = 0;
   std::string input_;
-  // Of the proposals in the input.
+  // Tokens of the proposals in `input_`, in order.
   std::vector<uint64_t> tokens_;
   RaftOutput output_;
-  // Entries that the core wanted to see again.
+  // Buffer for the entries that the core reads back from the log.
   std::string read_;
 };
 

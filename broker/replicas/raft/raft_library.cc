@@ -13,7 +13,7 @@ namespace belfry::replicas {
 namespace {
 
 constexpr int kProcessors = 2;
-// Beyond it Go frees memory sooner, and gives none of it up.
+// A soft limit: near it Go collects garbage more often, but no allocation fails.
 constexpr int64_t kBytes = int64_t{512} << 20;
 // Go's monitor thread polls every 20 µs while Go code is being called. Timer slack makes it wake
 // less often. Threads inherit their slack from the one that loads the library.
@@ -31,7 +31,7 @@ StatusOr<RaftLibrary> Open() {
   const std::string path = program.parent_path().parent_path() / "lib/belfry/libbelfry-raft.so";
   const int own_slack = prctl(PR_GET_TIMERSLACK);
   prctl(PR_SET_TIMERSLACK, kRuntimeTimerSlackNs);
-  // Go cannot be unloaded.
+  // The Go runtime cannot be unloaded.
   void* const handle = dlopen(path.c_str(), RTLD_NOW | RTLD_NODELETE);
   prctl(PR_SET_TIMERSLACK, static_cast<unsigned long>(std::max(own_slack, 0)));
   RaftLibrary library;

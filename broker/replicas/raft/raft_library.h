@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// libbelfry-raft.so: the raft core of etcd, and Go's runtime with it. That takes memory and threads
-// from the moment it is loaded, so only nodes that replicate load it. It stays for the life of the
-// process, which must not fork from then on.
+// Loads libbelfry-raft.so, which contains etcd's Raft core and the Go runtime. The runtime takes
+// memory and threads as soon as it is loaded, so only nodes that replicate load it. The library is
+// never unloaded, and the process must not fork after loading it.
 //
-// Threads: Load: Thread-safe. The functions: see raft_core_abi.h.
+// Threads: Thread-safe (Load). raft_core_abi.h has the rules for the library's functions.
 #pragma once
 
 #include <cstddef>
@@ -17,26 +17,23 @@
 namespace belfry::replicas {
 
 struct RaftLibrary {
-  // From ../lib/belfry beside the program.
+  // Loads the library once, from ../lib/belfry relative to the program's directory.
   static StatusOr<const RaftLibrary*> Load();
 
-  // Runs `work` on this thread, from where the functions below cost little. They may stand no more
-  // than some 20 KiB of stack below this call.
+  // Runs `work` on this thread inside one Go callback, which makes calls of the functions below
+  // cheap. `work` must make those calls within about 20 KiB of stack from here.
   template <class Work>
   void Enter(Work work) const {
     enter([](void* own) { (*static_cast<Work*>(own))(); }, &work);
   }
 
-  // 0: the options do not go together.
-  uintptr_t (*open)(const belfry_raft_options* options) = nullptr;
-  void (*close)(uintptr_t core) = nullptr;
-  void (*drive)(uintptr_t core, const uint8_t* in, size_t in_size, const uint8_t** out,
-                size_t* out_size) = nullptr;
-  void (*enter)(belfry_raft_work work, void* argument) = nullptr;
-  // How many processors and bytes all cores together may use.
-  void (*limit)(int processors, int64_t bytes) = nullptr;
-  // For tests: chance in elections is the same each time.
-  void (*seed)(int64_t seed) = nullptr;
+  // raft_core_abi.h describes these functions.
+  belfry_raft_open_fn open = nullptr;
+  belfry_raft_close_fn close = nullptr;
+  belfry_raft_drive_fn drive = nullptr;
+  belfry_raft_enter_fn enter = nullptr;
+  belfry_raft_limit_fn limit = nullptr;
+  belfry_raft_seed_fn seed = nullptr;
 };
 
 }  // namespace belfry::replicas

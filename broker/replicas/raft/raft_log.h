@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Where the members of this node keep their logs, and what they have promised. A member that
-// forgets either must not come back under its old number: it could vote twice.
+// The storage interface for the Raft logs, terms and votes of this node's members. A member that
+// loses any of them must not return under its old id, because it could vote twice.
 //
 //     first run: {0, 0}   entries:  1  2  3 | 4  5 | 6        runs: {0, 0} {1, 1} {4, 2} {6, 5}
-//                         term:     1  1  1 | 2  2 | 5        4 forgotten: {4, 2} {6, 5}
+//                         term:     1  1  1 | 2  2 | 5        after Forget(4): {4, 2} {6, 5}
 //
-// Threads: called by the thread that drives the members. Errors: a failure to store ends the
-// process.
+// Threads: Confined to the thread that drives the members. Errors: a failed write ends the process.
 #pragma once
 
 #include <cstdint>
@@ -20,35 +19,36 @@
 namespace belfry::replicas {
 
 using GroupId = uint64_t;
-// Of a member of a group. Never 0.
+// Identifies a member of a shard. Never 0.
 using MemberId = uint64_t;
 using Term = uint64_t;
 using LogIndex = uint64_t;
 
-// A group that has lost its majority can be recovered with the copy of one member. The upper half
-// of its terms says when that was last, in seconds since 1970; 0: never. So it is newer than all
-// that members from before have agreed on, also afterwards.
+// A shard that has lost its quorum can be recovered from one replica. The upper 32 bits of a term
+// hold the time of the last recovery in Unix seconds, or 0 if there was none. The recovered shard's
+// terms are therefore higher than any that its former members can reach (ADR 0018).
 constexpr int kRecoveryShift = 32;
 constexpr uint64_t RecoveryOf(Term term) { return term >> kRecoveryShift; }
 
 struct LogEntry {
   LogIndex index = 0;
   Term term = 0;
-  // Empty: the core's own.
+  // Empty if the Raft core appended the entry itself, as a new leader does.
   std::string_view data{};
 };
 
-// Who decides in a group, and who only gets everything.
+// The membership of a shard. Learners receive all entries, but do not vote.
 struct Members {
   std::vector<MemberId> voters{};
   std::vector<MemberId> learners{};
 };
 
+// Raft's hard state.
 struct Ballot {
   Term term = 0;
-  // In this term; 0: for nobody.
+  // The vote cast in `term`, or 0 if there was none.
   MemberId vote = 0;
-  // Known to be committed. The one thing here that may be forgotten.
+  // The highest index known to be committed. Unlike term and vote, it may be lost in a crash.
   LogIndex commit = 0;
 
   bool operator==(const Ballot&) const = default;
@@ -58,7 +58,8 @@ class RaftLog {
  public:
   virtual ~RaftLog() = default;
 
-  // Entries from here to the next run are of this term.
+  // The entries from index `first` up to the next run have this term. The first run of a log starts
+  // one index before the first entry. A Run also serves as the index and term of one entry.
   struct Run {
     LogIndex first = 0;
     Term term = 0;
@@ -80,19 +81,19 @@ class RaftLog {
   struct Change {
     GroupId group = 0;
     Ballot ballot{};
-    // If set: all entries go, and the log continues behind it.
+    // If set, all entries are discarded, and the log continues after this index and term.
     std::optional<Run> begin{};
-    // Instead of any at and behind the place of the first.
+    // New entries. They replace any stored entries from the first one's index on.
     std::span<const LogEntry> entries{};
   };
-  // All or none of them. `sync`: a power cut takes none of this, nor of what came before.
+  // Stores the changes atomically. With `sync`, they and all earlier writes survive a power cut.
   virtual void Store(std::span<const Change> changes, bool sync) = 0;
 
-  // The entries up to `through` are not needed any more: this member has applied them, and others
-  // have them or get a copy of what they came to.
+  // Compacts the log up to and including `through`. This member must have applied those entries. A
+  // member that still lacks them gets a snapshot instead.
   virtual void Forget(GroupId group, LogIndex through) = 0;
 
-  // The entries from `from` on, until `take` returns false.
+  // Passes the entries from index `from` on to `take`, until it returns false.
   virtual void Read(GroupId group, LogIndex from,
                     const std::function<bool(const LogEntry&)>& take) = 0;
 };

@@ -54,7 +54,7 @@ void Replicas::Tick() {
 void Replicas::GiveUpLeader(GroupId group, bool run) {
   Member* const member = Touch(group);
   if (member == nullptr) return;
-  // So many that no chance is left.
+  // Timeouts are below 2 * election_ticks, so with `run` the timer expires whatever was drawn.
   const int ticks = run ? 2 * options_.election_ticks - 1 : options_.election_ticks;
   for (int tick = 0; tick < ticks; ++tick) member->core.Tick();
 }
@@ -88,7 +88,7 @@ void Replicas::Propose(GroupId group, MemberChange change, MemberId member, std:
 void Replicas::Pause(GroupId group) {
   Member& member = members_.at(group);
   member.paused = true;
-  // What it has been given until now waits, too.
+  // Inputs that are already queued wait, too.
   member.touched = false;
   std::erase(touched_, &member);
 }
@@ -143,7 +143,7 @@ void Replicas::Send(GroupId group, const RaftOutput::Message& message) {
     commit_notices_[{group, message.to}] = message.bytes;
     return;
   }
-  // In the old order, so that a follower knows the commit index before it takes over as leader.
+  // Keep the original order, so that a follower knows the commit index before it becomes leader.
   const auto notice = commit_notices_.extract({group, message.to});
   if (notice && message.kind != Kind::kAppend) owner_.Send(group, message.to, notice.mapped());
   owner_.Send(group, message.to, message.bytes);

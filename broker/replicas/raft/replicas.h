@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The members that this node has in all groups, and the order of what each turn does for them. It
-// is the order that keeps raft's promises: nothing is said to others before it is stored, and all
-// groups share one write.
+// Drives this node's Raft members of all shards. A turn processes all queued inputs, in the order
+// below. Raft's safety depends on this order: votes and acknowledgements are sent only after they
+// are stored. All shards share one write.
 //
-//     early messages ─▶ one write of all groups ─▶ other messages ─▶ committed entries ─▶ again
+//     early messages ─▶ one write of all shards ─▶ other messages ─▶ committed entries ─▶ again
 //
-// A leader holds back messages that only announce a new commit index. In a busy group the next
-// append follows at once and has that index, which saves each follower a turn and an answer. The
-// commit index alone is not stored either: a member that restarts learns it from the leader.
+// A leader holds back commit notices, the messages that only announce a new commit index. In a busy
+// shard the next append follows at once and carries that index, which saves each follower a turn
+// and a response. A new commit index alone is not stored either: a member that restarts learns it
+// from the leader.
 //
 // Threads: Confined to the thread that drives it. Ownership: library, log and owner outlive it.
 #pragma once
@@ -28,16 +29,16 @@ namespace belfry::replicas {
 
 class Replicas {
  public:
-  // Called within a turn. It may give inputs, which this turn takes, too.
+  // Callbacks that run within a turn. They may queue inputs, which the same turn processes.
   class Owner {
    public:
-    // To another member of the group, or to nobody: a message may be lost, or come twice.
+    // Sends a message to another member of the shard. It may be lost or duplicated.
     virtual void Send(GroupId group, MemberId to, std::string_view message) = 0;
-    // They are committed: every member gets the same, in this order, without holes.
+    // Applies committed entries. Every member gets the same entries, in order and without gaps.
     virtual void Apply(GroupId group, std::span<const LogEntry> entries) = 0;
-    // This proposal was not taken, and is certainly not in the log.
+    // Reports that a proposal was rejected, and is certainly not in the log.
     virtual void OnDropped(GroupId group, uint64_t token) = 0;
-    // A majority has confirmed this round and all earlier ones (Confirm).
+    // Reports that a quorum has confirmed this round of Confirm and all earlier ones.
     virtual void OnConfirmed(GroupId /*group*/, uint64_t /*round*/) {}
 
    protected:
@@ -47,54 +48,55 @@ class Replicas {
   Replicas(const RaftLibrary& library, RaftLog& log, Owner& owner, const RaftOptions& options)
       : library_(library), log_(log), owner_(owner), options_(options) {}
 
-  // `members`: as RaftCore has them. `applied`: the last entry that its owner has applied already,
-  // of term 0 if that is unknown. If it is not in the log, a copy of it has come and Install has
-  // not: the log continues behind it.
+  // Starts this node's member of a shard. `applied` is the last entry that the owner has applied,
+  // with term 0 if the term is unknown, and `members` is as in RaftCore. If the log lacks that
+  // entry, the owner's state came from a snapshot or a recovery, and the log restarts after it.
   void Open(GroupId group, MemberId self, const Members& members, RaftLog::Run applied);
 
   struct State {
     Role role = Role::kFollower;
     Term term = 0;
-    // 0: it knows of none.
+    // Zero if no leader is known.
     MemberId leader = 0;
     LogIndex commit = 0;
-    // See RaftOutput.
+    // RaftOutput describes `lacks` and `stored`.
     MemberId lacks = 0;
     std::vector<RaftOutput::Stored> stored{};
   };
-  // As of the last turn.
+  // Returns the member's state as of the last turn.
   const State& state(GroupId group) const { return members_.at(group).state; }
-  // Of a member whose role is kBroken.
+  // Returns the core's panic message. Valid only if the role is kBroken.
   std::string_view why_broken(GroupId group) const { return members_.at(group).output->why_broken; }
 
-  // Inputs, which wait for the next turn. Those of a group that is not here are ignored.
+  // The following inputs are queued until the next turn; RaftCore describes most of them. Inputs
+  // for an unknown or paused shard are ignored.
   void Tick();
-  // As if nothing had been heard of the leader for long enough to vote for another member; with
-  // `run`, to want to lead. Not two members at the same time.
+  // Fast-forwards the election timer, so that this member is willing to vote for a new leader, and
+  // may campaign. With `run`, it is certain to campaign. Pass `run` to only one member at a time,
+  // or the vote may split.
   void GiveUpLeader(GroupId group, bool run);
   void Step(GroupId group, std::string_view message);
-  // `token`: see Owner::OnDropped. What is in the log comes as an entry.
+  // Proposes an entry. Owner::OnDropped gets `token` if it is rejected, and Owner::Apply gets the
+  // entry if it is committed.
   void Propose(GroupId group, std::string_view data, uint64_t token);
   void Lead(GroupId group, MemberId member);
   void Resign(GroupId group);
-  // See RaftCore.
   void Confirm(GroupId group, uint64_t round);
   void Propose(GroupId group, MemberChange change, MemberId member, std::string_view note);
-  // The entries up to here are not needed any more (RaftLog).
+  // Compacts the log up to and including `through` (RaftLog::Forget).
   void Forget(GroupId group, LogIndex through);
-  // The owner replaces what it has applied by a copy: nothing is applied until Install. See
-  // RaftCore.
+  // Suspends the member while the owner replaces or deletes its replica. Nothing is applied until
+  // Install, Resume or Reopen.
   void Pause(GroupId group);
   void Install(GroupId group, MemberId from, RaftLog::Run at, const Members& members);
   void Resume(GroupId group) { members_.at(group).paused = false; }
-  // As Open, of a group that is open: what it had in the log and has applied is gone, but for
-  // `applied`.
+  // Discards the shard's open member, with its queued inputs, and opens a new one.
   void Reopen(GroupId group, MemberId self, const Members& members, RaftLog::Run applied = {});
 
-  // Until there is nothing to do.
+  // Drives the members until none has work left.
   void Turn();
   bool has_commit_notices() const { return !commit_notices_.empty(); }
-  // Sends those that no append has replaced.
+  // Sends the held-back commit notices that no append has replaced.
   void SendCommitNotices();
 
  private:
@@ -113,17 +115,18 @@ class Replicas {
     Vote stored_vote;
     State state{};
     const RaftOutput* output = nullptr;
-    // After the other inputs: those may read these entries, or confirm that they are stored. 0:
-    // none.
+    // The index to compact through, or 0. Compaction follows the other inputs, because they may
+    // still read these entries or report them as stored.
     LogIndex forget_through = 0;
     bool sent_early = false;
     bool touched = false;
     bool paused = false;
   };
 
+  // Schedules the shard's member for the next Drive. Returns null if it is unknown or paused.
   Member* Touch(GroupId group);
   void Touch(Member& member);
-  // What was touched has outputs now, and `changes_` what they want to have stored.
+  // Drives each touched member, sends its early messages, and collects its writes in `changes_`.
   void Drive();
   void SendMessages(const Member& member, bool early);
   void Send(GroupId group, const RaftOutput::Message& message);
@@ -134,9 +137,9 @@ class Replicas {
   const RaftOptions options_;
   std::map<GroupId, Member> members_;
   std::vector<Member*> touched_;
-  // Held back, by group and follower.
+  // Held-back commit notices, by shard and follower.
   std::map<std::pair<GroupId, MemberId>, std::string> commit_notices_;
-  // In a turn.
+  // The members with work, and their writes, in the current pass of Turn.
   std::vector<Member*> working_;
   std::vector<RaftLog::Change> changes_;
   bool sync_ = false;

@@ -12,7 +12,7 @@ import (
 	"go.etcd.io/etcd/raft"
 )
 
-// Shared by all cores of the process.
+// The source of election timeouts, shared by all cores of the process.
 var timeouts = struct {
 	sync.Mutex
 	random *rand.Rand
@@ -38,7 +38,7 @@ func electionStateOf(node *raft.RawNode) electionState {
 type electionTimer struct {
 	// A timeout is at least this long, and less than twice as long.
 	ticksMin int
-	// 0 until the first tick.
+	// Zero until the first tick.
 	timeout int
 	elapsed int
 	state   electionState
@@ -54,7 +54,8 @@ func (timer *electionTimer) tick(node *raft.RawNode) {
 		node.Tick()
 		return
 	}
-	// The core's own count goes on, because it refuses votes while it has heard from a leader lately.
+	// The core's own timer must advance too: it refuses votes if it has recently heard from a
+	// leader.
 	node.TickQuiesced()
 	timer.elapsed++
 	if timer.elapsed >= timer.timeout {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The raft core of etcd (go.etcd.io/etcd/raft) behind the C functions that raft_core_abi.h
-// describes. No goroutines, no I/O, no timers: all of those are the host's.
+// etcd's Raft core (go.etcd.io/etcd/raft) behind the C functions that raft_core_abi.h describes.
+// Threads, I/O and timers are left to the host. ADR 0012 lists the decisions that this file adds to
+// the core, with their reasons and tests.
 package main
 
 /*
@@ -38,17 +39,18 @@ import (
 
 var le = binary.LittleEndian
 
-// ---- what is stored, as far as the core has to know it
+// ---- the core's view of the stored log
 
 type termRun struct{ first, term uint64 }
 
 type storage struct {
 	hard    pb.HardState
 	members pb.ConfState
-	// By index; the first run begins before the first entry.
+	// Sorted by index. The first run starts one index before the first entry.
 	runs []termRun
 	last uint64
-	// The newest entries. The core holds parts of it, so what is in it never changes.
+	// A cache of the newest entries. The core keeps slices of it, so its elements are never
+	// modified.
 	tail      []pb.Entry
 	tailBytes uint64
 	tailMax   uint64
@@ -62,13 +64,14 @@ func (s *storage) InitialState() (pb.HardState, pb.ConfState, error) {
 func (s *storage) FirstIndex() (uint64, error) { return s.runs[0].first + 1, nil }
 func (s *storage) LastIndex() (uint64, error)  { return s.last, nil }
 
-// Says only where the log begins: a member that has less asks for a copy.
+// Returns only the index and term at which the log starts. A follower that is further behind
+// fetches the actual snapshot itself.
 func (s *storage) Snapshot() (pb.Snapshot, error) {
 	begin := s.runs[0]
 	return pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: begin.first, Term: begin.term}}, nil
 }
 
-// All entries go, and the log continues behind it.
+// Discards all entries. The log continues after `at`.
 func (s *storage) begin(at pb.SnapshotMetadata) {
 	s.runs = []termRun{{at.Index, at.Term}}
 	s.last = at.Index
@@ -86,7 +89,7 @@ func (s *storage) Term(index uint64) (uint64, error) {
 	return s.runs[next-1].term, nil
 }
 
-// The entries up to there are not needed any more.
+// Drops the entries up to and including `through`.
 func (s *storage) forget(through uint64) {
 	term, err := s.Term(through)
 	if err != nil || through <= s.runs[0].first {
@@ -96,7 +99,7 @@ func (s *storage) forget(through uint64) {
 	for kept < len(s.runs) && s.runs[kept].first <= through+1 {
 		kept++
 	}
-	// The last of these runs goes on behind it, unless it begins there.
+	// The new first run stands for the dropped ones. A run that starts right after `through` stays.
 	rest := s.runs[kept:]
 	if next := s.runs[kept-1]; next.first == through+1 {
 		rest = s.runs[kept-1:]
@@ -133,7 +136,7 @@ func (s *storage) Entries(from, to, bytesMax uint64) ([]pb.Entry, error) {
 	if C.belfry_raft_call_read(s.read, s.host, C.uint64_t(from), C.uint64_t(to), C.uint64_t(bytesMax), &data, &size) != 0 {
 		return nil, raft.ErrUnavailable
 	}
-	// A copy: the core may hold entries for longer.
+	// Copy the bytes, because the core may keep entries after the host has reused its buffer.
 	in := input{C.GoBytes(unsafe.Pointer(data), C.int(size))}
 	var entries []pb.Entry
 	for len(in.left) > 0 {
@@ -142,7 +145,7 @@ func (s *storage) Entries(from, to, bytesMax uint64) ([]pb.Entry, error) {
 	return entries, nil
 }
 
-// Instead of any at and behind their place.
+// Appends entries, replacing any from the first one's index on.
 func (s *storage) append(entries []pb.Entry) {
 	if len(entries) == 0 {
 		return
@@ -170,7 +173,7 @@ func (s *storage) append(entries []pb.Entry) {
 	if s.tailBytes <= s.tailMax {
 		return
 	}
-	// Down to the half, so that each entry is copied once.
+	// Shrink the cache to half its limit, so that each entry is copied only once.
 	begin := len(s.tail) - 1
 	for bytes := s.tail[begin].Size(); begin > 0 && uint64(bytes) < s.tailMax/2; begin-- {
 		bytes += s.tail[begin-1].Size()
@@ -186,7 +189,7 @@ func (s *storage) keep(entries []pb.Entry) {
 	}
 }
 
-// ---- what comes in and goes out
+// ---- encoding of inputs and outputs
 
 type input struct{ left []byte }
 
@@ -243,13 +246,13 @@ func changeOf(entry *pb.Entry) (change pb.ConfChange) {
 	return change
 }
 
-// Written where the host reads it: in memory of C's.
+// The output buffer. It is allocated in C memory, because the host reads it after the call.
 type output struct {
 	bytes []byte
 	host  unsafe.Pointer
 }
 
-// Room for so many more bytes.
+// Makes room for `more` bytes.
 func (out *output) grow(more int) {
 	if len(out.bytes)+more <= cap(out.bytes) {
 		return
@@ -326,26 +329,27 @@ func (out *output) message(message *pb.Message) {
 	}
 }
 
-// ---- one member of one group
+// ---- one member of one shard
 
 type core struct {
 	node      *raft.RawNode
 	storage   *storage
 	elections electionTimer
-	// What the core panicked with; empty: it has not.
+	// The core's panic message, or empty if it has not panicked.
 	broken string
-	// The others have recovered the group without this member, and are at this term; 0: they have not.
+	// The term of a message from a later recovery of the shard, or 0 if none has arrived.
 	replaced uint64
-	// It has no members yet, and takes no part until a copy has come.
+	// True while the member knows no membership. It takes no part until it has installed a
+	// snapshot.
 	isNew bool
-	// Whom it needs a copy of, and that member's term.
+	// The leader that offers the snapshot which this member needs, and that leader's term.
 	lacks, lacksTerm uint64
-	// `ticks` when that member last showed that it leads this one.
+	// The value of `ticks` at the last offer.
 	offeredAt int
 	ticks     int
-	// It is to lead as soon as it has applied what is committed.
+	// A MsgTimeoutNow that is held back until all committed entries are applied.
 	called *pb.Message
-	// What the host is at work on, if anything.
+	// The output that the host is processing, or nil.
 	ready *raft.Ready
 	out   output
 }
@@ -382,7 +386,7 @@ func belfry_raft_open(options *C.belfry_raft_options) C.uintptr_t {
 		CheckQuorum:               true,
 		PreVote:                   true,
 		DisableProposalForwarding: true,
-		// What it has to say the host knows from the output. What it cannot go on with it panics about.
+		// The log is discarded: the host learns of state from the output, and fatal errors panic.
 		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
 	}) {
 		return 0
@@ -390,7 +394,8 @@ func belfry_raft_open(options *C.belfry_raft_options) C.uintptr_t {
 	return C.uintptr_t(cgo.NewHandle(self))
 }
 
-// False: the options do not go together. What was stored may not, either: then it is broken.
+// Returns false if NewRawNode returns an error. If it panics, as it does for invalid options or
+// inconsistent stored state, the member opens as broken.
 func (self *core) open(config *raft.Config) (good bool) {
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -433,7 +438,8 @@ func belfry_raft_drive(handle C.uintptr_t, in *C.uint8_t, inSize C.size_t, out *
 	*outSize = C.size_t(len(self.out.bytes))
 }
 
-// The core panics when what others say cannot be: its host has forgotten what it had stored.
+// Turns a panic into a broken member. The core panics if a message contradicts its own state, which
+// means that the host has lost stored data.
 func (self *core) drive(in input) {
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -462,18 +468,21 @@ func (self *core) take(in input) (dropped []int) {
 			}
 			proposals++
 		case C.kBelfryRaftLead:
-			// A follower would pass it on, in its own name.
+			// A follower would forward the request in its own name, and so ask for leadership
+			// itself.
 			if to := in.u64(); self.node.BasicStatus().RaftState == raft.StateLeader {
 				self.node.TransferLeader(to)
 			}
 		case C.kBelfryRaftResign:
-			// As if it had heard of a later term, which it has to store. An answer would not count: the
-			// leader may not be a member any more.
+			// The core cannot be told to step down, so feed it a message of the next term, which it
+			// then stores. The message must be a request: the core ignores responses from
+			// non-members, and this leader may have been removed.
 			if status := self.node.BasicStatus(); status.RaftState == raft.StateLeader {
 				_ = self.node.Step(pb.Message{Type: pb.MsgReadIndex, From: status.ID, To: status.ID, Term: status.Term + 1})
 			}
 		case C.kBelfryRaftConfirm:
-			// A follower would pass it on.
+			// A follower would forward the request to the leader, whose answer proves nothing about
+			// this member.
 			if round := in.u64(); self.node.BasicStatus().RaftState == raft.StateLeader {
 				self.node.ReadIndex(le.AppendUint64(nil, round))
 			}
@@ -494,14 +503,14 @@ func (self *core) take(in input) (dropped []int) {
 	return dropped
 }
 
-// One that is malformed, or of a stranger, is as good as lost.
+// Handles a message from another member. Malformed messages are dropped.
 func (self *core) step(bytes []byte) {
 	var message pb.Message
 	if message.Unmarshal(bytes) != nil {
 		return
 	}
 	status := self.node.BasicStatus()
-	// To the member that this node was before it lost its disk.
+	// The message is for the member that this node was before it lost its disk.
 	if message.To != status.ID {
 		return
 	}
@@ -512,14 +521,15 @@ func (self *core) step(bytes []byte) {
 	fromLeader := message.Type == pb.MsgApp || message.Type == pb.MsgHeartbeat || message.Type == pb.MsgSnap
 	if self.isNew || (message.Type == pb.MsgSnap && message.Snapshot.Metadata.Index > status.Commit) {
 		if fromLeader && message.Term < status.Term {
-			// What that one has may lack what was promised since then. The core tells it to step down.
+			// A stale leader's snapshot may lack entries that were acknowledged since. The core's
+			// response makes that leader step down.
 			_ = self.node.Step(message)
 		} else if fromLeader && message.Term >= self.lacksTerm {
 			self.lacks, self.lacksTerm, self.offeredAt = message.From, message.Term, self.ticks
 		}
 		return
 	}
-	// The core would lead without a look at changes of the members that it has not applied yet.
+	// etcd 3.4 would campaign at once, ignoring membership changes that it has not applied yet.
 	if message.Type == pb.MsgTimeoutNow && status.Applied < status.Commit {
 		self.called = &message
 		return
@@ -534,13 +544,13 @@ func (self *core) step(bytes []byte) {
 }
 
 const (
-	// A leader repeats its offer of a copy this often.
+	// A leader repeats its offer of a snapshot this often.
 	remindTicks = 10
 	// An offer expires if it is not repeated: the leader is gone, or has removed this member.
 	offerTicks = 3 * remindTicks
 )
 
-// What it said to a member that needs a copy may have been lost.
+// Makes a leader repeat its snapshot offers, because they may have been lost.
 func (self *core) remind() {
 	if self.ticks%remindTicks != 0 || self.node.BasicStatus().RaftState != raft.StateLeader {
 		return
@@ -556,6 +566,7 @@ func (self *core) remind() {
 	}
 }
 
+// Reports a snapshot that the host has installed to the core, as a made-up MsgSnap from its source.
 func (self *core) install(in *input) {
 	message := pb.Message{Type: pb.MsgSnap, From: in.u64(), To: self.node.BasicStatus().ID}
 	message.Snapshot.Metadata = pb.SnapshotMetadata{Index: in.u64(), Term: in.u64()}
@@ -639,7 +650,7 @@ func (self *core) tellProgress(leads bool) {
 	members := uint32(0)
 	self.node.WithProgress(func(id uint64, _ raft.ProgressType, progress tracker.Progress) {
 		stored := progress.Match
-		// Its own it counts before they are.
+		// The leader counts its own entries before the host has stored them.
 		if stored > self.storage.last {
 			stored = self.storage.last
 		}
@@ -652,25 +663,26 @@ func (self *core) tellProgress(leads bool) {
 
 // ---- the runtime
 
-// The thread stays registered with the Go runtime while it works: calls from there neither register
-// it again nor wake the runtime's monitor, which would take longer than the calls themselves.
+// Keeps the calling thread registered with the Go runtime while `work` runs. Calls from `work` then
+// neither register it again nor wake the runtime's monitor, which would take longer than the calls
+// themselves.
 //
 //export belfry_raft_enter
 func belfry_raft_enter(work C.belfry_raft_work, argument unsafe.Pointer) {
 	C.belfry_raft_call_work(work, argument)
 }
 
-// How many processors and bytes all cores together may use.
+// Sets the number of CPUs and the soft memory limit for all cores together.
 //
 //export belfry_raft_limit
 func belfry_raft_limit(processors C.int, bytes C.int64_t) {
 	runtime.GOMAXPROCS(int(processors))
 	debug.SetMemoryLimit(int64(bytes))
-	// Entries come and go by megabytes, and little else is there to be looked through.
+	// Entries cause megabytes of garbage while the live heap is small, so collect less often.
 	debug.SetGCPercent(400)
 }
 
-// For tests: elections of all cores begin at the same ticks each time.
+// Seeds the election timeouts of all cores, so that simulations are repeatable.
 //
 //export belfry_raft_seed
 func belfry_raft_seed(seed C.int64_t) { seedTimeouts(int64(seed)) }
