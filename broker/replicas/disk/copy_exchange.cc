@@ -13,12 +13,13 @@
 namespace belfry::replicas {
 namespace {
 
-// Heartbeats wait behind one, and so do live messages.
+// Pieces are small, because heartbeats and live messages queue behind them.
 constexpr uint64_t kPieceBytes = 256 << 10;
-// What the rate allows until the next Tick comes at once.
+// The bytes that the rate limit allows for one tick may arrive in a burst.
 constexpr double kTickSeconds = 0.125;
-// However much came before the rate was lowered.
+// The longest wait for the rate limit, however much arrived before the limit was lowered.
 constexpr double kDebtSeconds = 2;
+// The part of each tick in which pieces are requested.
 constexpr Duration kWork = std::chrono::milliseconds(100);
 constexpr char kQuestion = 1;
 constexpr char kPiece = 2;
@@ -31,7 +32,7 @@ std::string Head(char kind, uint64_t copy, uint64_t piece) {
   return message;
 }
 
-// What a folder of RocksDB's has: no more than names in it.
+// Accepts only plain file names: a RocksDB directory has no subdirectories.
 bool IsName(std::string_view name) {
   return name.find('/') == std::string_view::npos && name != "." && name != "..";
 }
@@ -84,7 +85,7 @@ void CopyExchange::CheckTimeouts() {
   busy_ = arriving_ || !leaving_.empty();
 }
 
-// ---- the member that wants it
+// ---- the receiver
 
 void CopyExchange::Begin(GroupId group, MemberId from) {
   const std::string folder = ArrivingIn(options_.owner.FolderOf(group));
@@ -130,7 +131,7 @@ void CopyExchange::TakePiece(GroupId group, std::string_view message) {
   arriving_->asked.reset();
   ahead_ += static_cast<double>(piece.rest().size());
   const bool whole = name.empty();
-  // It comes while this one is written.
+  // Request the next piece first, so that it travels while this one is written.
   if (!whole) AskIfAllowed();
   if (Status done = whole ? Finish() : Write(name, piece.rest()); !done.ok()) return GiveUp(done);
   if (!whole) return;
@@ -166,7 +167,7 @@ void CopyExchange::GiveUp(const Status& why) {
   options_.owner.OnCopy(gone.group, gone.from, false);
 }
 
-// ---- the member that has it
+// ---- the sender
 
 void CopyExchange::Answer(GroupId group, MemberId to, std::string_view message) {
   store::BytesReader question(message.substr(1));
@@ -197,7 +198,7 @@ void CopyExchange::Answer(GroupId group, MemberId to, std::string_view message) 
 CopyExchange::Leaving* CopyExchange::Find(GroupId group, uint64_t copy, uint64_t piece) {
   const auto found = leaving_.find(copy);
   if (found != leaving_.end()) {
-    // The next one, or the last one again.
+    // Only the next piece or a repeat of the last one can be served.
     const bool has = piece == found->second.piece || piece + 1 == found->second.piece;
     return has ? &found->second : nullptr;
   }

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Brings a group's whole copy to a member that entries cannot bring up to date: it is new, or was
-// away for so long that the others have cut off what it lacks.
+// Transfers a snapshot of a shard to a member that cannot catch up from the Raft log, because it is
+// new or the entries that it lacks have been compacted.
 //
-//     the member that lacks it                      one that has it
-//       Want ─────────── question, piece 0 ───────▶ a checkpoint of its copy
+//     receiver                                      sender
+//       Want ─────────── question, piece 0 ───────▶ checkpoints its replica
 //            ◀────────── piece 0 ──────────────────
 //              ───────── question, piece 1 ───────▶ …
-//       whole, and on the disk ─▶ Owner::OnCopy
+//       complete and synced ─▶ Owner::OnCopy
 //
-// Any message may be lost: what is not answered is asked for again. A node gets one copy at a time,
-// and asks for the next piece when its rate allows it. A fifth of the time it asks for nothing:
-// live messages that have piled up behind the pieces get through then.
+// Any message may be lost, so the receiver repeats unanswered requests. A node fetches one snapshot
+// at a time, and requests the next piece when its rate limit allows. It pauses for a fifth of the
+// time, so that live messages queued behind the pieces get through.
 //
 //     question = 1:1 copy:8 piece:8
-//     piece    = 2:1 copy:8 piece:8 name_size:2 name bytes       without a name: that was all
+//     piece    = 2:1 copy:8 piece:8 name_size:2 name bytes       an empty name ends the snapshot
 //
-// Threads: Thread-safe; works on `worker`, where it calls its owner. Ownership: what Options refers
-// to outlives the worker.
+// Threads: Thread-safe; all work and all calls of the owner run on `worker`. Ownership: all that
+// Options refers to outlives the worker.
 #pragma once
 
 #include <atomic>
@@ -44,15 +44,16 @@ class CopyExchange {
  public:
   class Owner {
    public:
-    // To another member; it may lose messages.
+    // Sends a message to another member; it may be lost.
     virtual void Send(GroupId group, MemberId to, std::string_view message) = 0;
-    // Where copies of a group stand while they are on their way.
+    // Returns the directory that holds the shard's incoming and outgoing snapshots.
     virtual std::string FolderOf(GroupId group) const = 0;
-    // Puts what this member has of the group into `path`, which is not there yet.
+    // Writes a snapshot of the local replica to `path`, which does not exist yet.
     virtual Status CopyTo(GroupId group, const std::string& path) = 0;
-    // What was wanted is whole, ArrivingIn the group's folder; or it does not come.
+    // Reports the end of a transfer that Want began. If `whole`, the snapshot is in
+    // ArrivingIn(FolderOf(group)); otherwise the transfer has failed.
     virtual void OnCopy(GroupId group, MemberId from, bool whole) = 0;
-    // Bytes per second that this node may get; 0: no limit.
+    // Returns the bytes per second that this node may receive. Zero means no limit.
     virtual uint64_t copy_rate() const = 0;
 
    protected:
@@ -60,27 +61,27 @@ class CopyExchange {
   };
   struct Options {
     Owner& owner;
-    // Of the disk, for what comes here.
+    // Watches the disk that receives snapshots.
     store::SpaceWatch& space;
-    // Gives each copy a number that is not 0, and none twice.
+    // Generates a unique, nonzero id for each transfer.
     std::function<uint64_t()> random = RandomId;
     const Clock& clock;
     observability::Log& log;
-    // One thread.
+    // Must have a single thread.
     store::Executor worker;
   };
   explicit CopyExchange(Options options) : options_(std::move(options)) {}
 
-  // What members say to each other: a message of the raft core begins with another byte.
+  // Returns true for a message of this protocol. Raft messages begin with a different byte.
   static bool IsPart(std::string_view message);
   static std::string ArrivingIn(const std::string& folder) { return folder + "/arriving"; }
-  // What a process that ended meanwhile has left.
+  // Deletes the snapshots that a previous process has left in `folder`.
   static void Tidy(const std::string& folder);
 
-  // One at a time: the next when this one is `got`.
+  // Starts fetching a snapshot from member `from`. Do not call it again before Owner::OnCopy.
   void Want(GroupId group, MemberId from);
   void Receive(GroupId group, MemberId from, std::string message);
-  // Asks again, and gives up those that are gone. Cheap.
+  // Repeats unanswered requests, and abandons transfers that have timed out. Cheap when idle.
   void Tick();
 
  private:
@@ -93,13 +94,13 @@ class CopyExchange {
     uint64_t copy = 0;
     uint64_t piece = 0;
     uint64_t bytes = 0;
-    // None since the last piece came: it waits for the next Tick.
+    // When the next piece was requested. Empty while the request waits for the next Tick.
     std::optional<Instant> asked{};
     Instant came{};
   };
   struct Leaving {
     std::unique_ptr<store::FolderPieces> files{};
-    // The next one, and the message with the last.
+    // The number of the next piece, and the last message sent, in case it is requested again.
     uint64_t piece = 0;
     std::string last{};
     Instant asked{};
@@ -107,7 +108,7 @@ class CopyExchange {
 
   void Begin(GroupId group, MemberId from);
   void Ask();
-  // If it may now. If not, Tick tries again.
+  // Requests the next piece, unless the rate limit or the pause defers that to a later Tick.
   void AskIfAllowed();
   void TakePiece(GroupId group, std::string_view message);
   Status Write(std::string_view name, std::string_view bytes);
@@ -118,13 +119,13 @@ class CopyExchange {
   void CheckTimeouts();
 
   const Options options_;
-  // Tick has something to look at.
+  // True while a transfer is in progress in either direction.
   std::atomic<bool> busy_{false};
-  // Of the worker.
+  // The remaining members are used only on the worker.
   std::optional<Arriving> arriving_;
-  // The last Tick: copies rest before the next one.
+  // When the last Tick ran. Requests pause from kWork after it until the next one.
   Instant ticked_{};
-  // Bytes that had come by then before the rate allowed them.
+  // Bytes received in excess of the rate limit, as of `covered_`.
   double ahead_ = 0;
   Instant covered_{};
   std::map<uint64_t, Leaving> leaving_;

@@ -35,7 +35,7 @@ Ref<store::DiskTopic> CopyReader::Find(const ReplayTopic& topic) {
   };
   const std::string key = store::TopicKey(id->second);
   const std::string end_key = store::EndKey(id->second);
-  // In this order: a head that was seen can be read up to.
+  // Read the end row first, so that all messages up to its head are readable.
   const auto end_row = get(end_key);
   const auto row = get(key);
   if (!row || !end_row) return {};
@@ -46,7 +46,7 @@ Ref<store::DiskTopic> CopyReader::Find(const ReplayTopic& topic) {
   if (!same) return {};
   Ref<store::DiskTopic> known = topics_.FindId(id->second);
   if (!known || known->handle->epoch() != log->epoch) {
-    // One of the same name may have been there before.
+    // An earlier topic may have had the same name.
     topics_.Remove(topic.name());
     known = topics_
                 .FindOrAdd(topic.name(), log->settings,
@@ -55,7 +55,8 @@ Ref<store::DiskTopic> CopyReader::Find(const ReplayTopic& topic) {
                                  log->past.empty() ? 0 : log->past.back().end;
                              auto handle = Ref<const ReplayTopic>::Adopt(
                                  new ReplayTopic(face_, log->name, log->epoch, id->second, begin));
-                             // What is missing is no damage: the leader has it.
+                             // The reader does not report gaps in a dead topic as damage. Messages
+                             // missing here may still be on the leader.
                              handle->Die();
                              return Ref<store::DiskTopic>::Adopt(
                                  new store::DiskTopic(std::move(handle), {}, log->past));
@@ -74,7 +75,7 @@ std::optional<core::ReadAnswer> CopyReader::Read(const core::ReadRequest& reques
     topic = Find(*request.topic);
   }
   if (!topic || topic->handle->head() <= request.from) return std::nullopt;
-  // What was removed, the leader knows best.
+  // Let the leader answer for messages that retention has removed.
   if (topic->handle->floor() > request.from) return std::nullopt;
   core::ReadRequest here = request;
   here.topic = topic->handle;

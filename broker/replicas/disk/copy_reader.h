@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads history from the copy that this node has, also while another node leads: what stands there
-// was agreed on, and does not change. The copy may be a little behind, in what it has and in what
-// retention has removed; what is not there, the leader is asked for.
+// Reads history from the local replica, even on a follower: its messages are committed and never
+// change. The replica may lag slightly, in new messages and in what retention has removed. The
+// caller asks the leader for anything that the replica lacks.
 //
-// Threads: Confined to its owner; may block on the disk. Ownership: what it is given outlives it.
+// Threads: Confined to its owner; may block on the disk. Ownership: the constructor's arguments
+// outlive it.
 #pragma once
 
 #include <map>
@@ -19,16 +20,17 @@ namespace belfry::replicas {
 
 class CopyReader {
  public:
-  // `face`: of handles in what it gives.
+  // `face` is the log that the topic handles in its answers point to.
   CopyReader(store::RocksStore& store, core::MessageLog& face, core::MemoryBudget* budget,
              const Clock& clock, observability::Log& log)
       : store_(store), face_(face), reader_(store, topics_, counters_, budget, clock, log) {}
 
-  // Not of values: only the leader has the recent ones. None: it is not here, or not yet.
+  // Returns nullopt if the replica lacks the messages. Do not use it for key-value entries, because
+  // only the leader has the recent ones.
   std::optional<core::ReadAnswer> Read(const core::ReadRequest& request);
 
  private:
-  // As the copy has the log now; none: it has none of that epoch.
+  // Returns the topic's current state in the replica, or null if the replica lacks that epoch.
   Ref<store::DiskTopic> Find(const core::ReplayTopic& topic);
   void LearnNames();
 
@@ -37,7 +39,7 @@ class CopyReader {
   store::DiskTopics topics_;
   store::DiskCounters counters_;
   store::DiskReader reader_;
-  // Numbers of topics, as of when one was looked for in vain.
+  // Topic ids by name, reloaded whenever a lookup fails.
   std::map<std::string, uint64_t, std::less<>> ids_;
 };
 

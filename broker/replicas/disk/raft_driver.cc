@@ -25,7 +25,7 @@ RaftThreads::RaftThreads(std::function<void()> wake)
                      .keepers = keepers_,
                      .clock = wait_clock_} {
   keepers_.Start("replica-keeper");
-  // Of this thread alone: live messages come first.
+  // Lowers the priority of this thread only, so that live messages come before snapshots.
   copies_.Post([] { setpriority(PRIO_PROCESS, 0, kCopyingNiceness); });
 }
 
@@ -40,7 +40,7 @@ StatusOr<std::unique_ptr<RaftDriver>> RaftDriver::Open(Options options) {
 
 RaftDriver::~RaftDriver() {
   Stop();
-  // Others may have let go of a log since then.
+  // Other threads may have released a log since Stop, which queues its destruction.
   store::Drain(leads_.executor());
 }
 

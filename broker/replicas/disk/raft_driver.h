@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Turns this node's groups (raft_host.h) on one thread, and has a few others for all of them.
+// A RaftHost with threads: one runs the turns of all shards, and a few workers serve all shards.
 //
-// Lifecycle: Open, Start, Stop (or destroy). After that, appends that wait for agreement fail, and
-// the logs refuse requests.
-// Threads: Thread-safe; its own are replicas, and replica-… for leads, copies, commits, reader and
-// keeper. Ownership: what Options refers to outlives it. Errors: Open and Start, as Status.
+// Lifecycle: Open, Start, Stop (or destroy). Stop fails uncommitted appends, and the logs then
+// refuse requests.
+// Threads: Thread-safe. Starts the threads replicas, replica-leads, replica-copies,
+// replica-commits, replica-reader and replica-keeper. Ownership: all that Options refers to
+// outlives it. Errors: Open and Start return a Status.
 #pragma once
 
 #include <memory>
@@ -20,7 +21,7 @@
 
 namespace belfry::replicas {
 
-// Of a RaftDriver: they are there before its groups, and end after them.
+// The workers of a RaftDriver. They are a base class, so that they outlive its RaftHost.
 class RaftThreads {
  protected:
   explicit RaftThreads(std::function<void()> wake);
@@ -39,7 +40,7 @@ class RaftDriver final : private RaftThreads, public RaftHost {
   static StatusOr<std::unique_ptr<RaftDriver>> Open(Options options);
   ~RaftDriver();
 
-  // Each group once; the first ones before anything that follows.
+  // Calls RaftHost::Start and waits for the result. The first call starts the thread of the turns.
   Status Start(const std::vector<Group>& groups);
   void Stop();
 

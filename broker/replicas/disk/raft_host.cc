@@ -23,40 +23,40 @@ namespace {
 using core::Mutant;
 using core::Mutated;
 
-// More entries are not kept, however small.
+// A Raft log is compacted at this many entries, however small they are.
 constexpr LogIndex kLogEntries = 10'000;
-// Less is not worth the flush that a truncation costs.
+// A smaller log is not worth the flush that compaction needs.
 constexpr uint64_t kLogBytesMin = 64 << 10;
-// Ticks between the turns of two groups, so that their replicas do not all flush at once.
+// Ticks between the periodic compactions of two shards, so that they do not all flush at once.
 constexpr uint64_t kLogTurnTicks = 29;
-// Of members that want to lead in place of one that is gone. Then chance decides, as ever.
+// Ticks for which members campaign in rotation after losing a leader. Random timeouts follow.
 constexpr uint64_t kTurnsMax = 8;
-// In ticks: a node that gets a copy from here is at work on it, and a change of the members may
-// have been lost.
+// Ticks for which compaction waits after the last message of a snapshot transfer.
 constexpr uint64_t kLeavingTicks = 300;
+// Ticks after which a membership change or a barrier counts as lost, and is proposed again.
 constexpr uint64_t kChangeTicks = 20;
-// After a copy that did not arrive.
+// Ticks to wait after a failed snapshot transfer.
 constexpr uint64_t kCopyAgainTicks = 80;
-// In ticks, too: how often a leader checks which nodes lack entries.
+// Ticks between a leader's checks of which nodes lack entries.
 constexpr uint64_t kReportTicks = 5;
-// Entries that a member may lack when it gets its vote.
+// Entries by which a member may lag and still count as caught up.
 constexpr LogIndex kNearly = 100;
 constexpr std::string_view kOutdatedNote = "outdated";
-// In ticks.
+// Ticks between checks of the disk, each of which may also raise the mark.
 constexpr uint64_t kMarkTicks = 40;
 
-// Of a group that this node is no member of any more.
+// Names the note which records that this node has begun to delete its replica of the shard.
 std::string DroppedNote(GroupId group) { return fmt::format("dropped {}", group); }
 
 RaftHost::Options Completed(RaftHost::Options options, store::DiskCounters* counters) {
-  // RocksDB wants to know all of it.
+  // RocksDB needs an absolute path.
   options.directory = std::filesystem::absolute(options.directory).string();
   if (!options.disk.random) options.disk.random = RandomId;
   options.disk.counters = counters;
   return options;
 }
 
-// The same on all its members, and no other group's.
+// Returns an id that is the same on all members of the shard, and differs between shards.
 uint64_t StoreIdOf(const RaftHost::Group& group) {
   std::string bytes;
   store::PutNumber(bytes, group.id);
@@ -129,7 +129,7 @@ void RaftHost::Start(const std::vector<Group>& groups, std::function<void(const 
 Status RaftHost::Check(GroupId group, const ReplicaStore& store) {
   const RaftLog::Stored stored = raft_log_->Load(group);
   if (stored.last != 0 && store.applied() == 0 && !Note(DroppedNote(group)).empty()) {
-    // The process ended between the two.
+    // The process ended after deleting the replica, but before emptying its Raft log.
     ForgetLog(group);
     return {};
   }
@@ -173,7 +173,7 @@ void RaftHost::End() {
   for (const auto& [group, copy] : copies_) {
     threads_.leads([store = copy.store.get()] { store->Yield(); });
   }
-  // The first gives them up, and then they are closed.
+  // The first round releases the logs, which queues their destruction for the second.
   for (int round = 0; round < 2; ++round) store::Drain(threads_.leads);
 }
 
@@ -258,7 +258,7 @@ void RaftHost::Outdate() {
 
 void RaftHost::SetOutdated(GroupId group, std::string_view why) {
   if (outdated_.exchange(true)) return;
-  // A leader of tomorrow may have nothing to hold against it.
+  // Persist the finding, because a later leader may have no evidence of it.
   SetNote(kOutdatedNote, "yes");
   options_.log.Error(
       "this node's replicas are older than the data that it acknowledged to other nodes, which "
@@ -365,7 +365,7 @@ void RaftHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
   Post([this, done = std::move(done)] {
     std::vector<Remains> all;
     for (const auto& [group, copy] : copies_) {
-      // It is not known what will be here in a moment.
+      // The replica is being replaced or deleted. Reporting a leader prevents a recovery.
       if (copy.state != CopyState::kActive) {
         all.push_back({.group = group, .leader = self()});
         continue;
@@ -378,7 +378,7 @@ void RaftHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
                                                   .members = copy.store->members(),
                                                   .replaced = copy.superseded});
       if (remains.members.empty()) remains.members = copy.first;
-      // It has forgotten its log.
+      // A superseded member has emptied its Raft log, so report the replica's position.
       if (!copy.superseded) continue;
       remains.term = copy.store->applied_term();
       remains.last = copy.store->applied();
@@ -406,7 +406,7 @@ void RaftHost::RecoverCopy(GroupId group, const RaftMember& alone,
   replicas_->Pause(group);
   orphans_.erase(group);
   copy.state = CopyState::kPaused;
-  // Others may have acknowledged it with this member.
+  // Keep the unapplied entries: they may have been committed and acknowledged to publishers.
   struct Rest {
     std::vector<LogEntry> entries;
     std::deque<std::string> data;
@@ -497,7 +497,7 @@ void RaftHost::TakeInput() {
     next_tick_ = now + options_.tick;
     return;
   }
-  // After a pause of the process one tick, not all that were missed.
+  // After a stall, run one tick instead of all that were missed.
   if (now >= next_tick_) {
     if (now >= sure_until_.load()) DoubtLeadership();
     sure_until_ = now + kElectionTicks * options_.tick;
@@ -520,7 +520,7 @@ void RaftHost::DoubtLeadership() {
 void RaftHost::Tick() {
   ++ticks_;
   if (ticks_ % kMarkTicks == 0) {
-    // Also when nothing is stored: others count on what is here.
+    // Check the disk even when idle, because other nodes rely on the data stored here.
     raft_log_->CheckDisk();
     raft_log_->RaiseMark();
   }
@@ -570,7 +570,7 @@ void RaftHost::Propose() {
     if (copy.led_term == 0 || state.role != Role::kLeader || state.term != copy.led_term) continue;
     if (copy.refuses) continue;
     if (!copy.proposal) {
-      // Heartbeats come before the next log.
+      // Send due heartbeats before planning another shard's batch.
       if (has_planned && threads_.clock.Now() >= next_tick_) return threads_.wake();
       const rocksdb::WriteBatch* const changes = copy.store->Plan(copy.led_term);
       if (changes == nullptr) continue;
@@ -596,7 +596,7 @@ void RaftHost::AwaitConfirmedRefusals(Copy& copy) {
   copy.refuses = true;
   copy.reads.Add([this, &copy](bool leads) {
     copy.refuses = false;
-    // Otherwise the log steps down, and the next leader is asked.
+    // If leadership is lost, the log steps down and the publishes go to the next leader.
     if (!leads) return;
     copy.store->Finish(copy.led_term);
     threads_.wake();
@@ -605,7 +605,7 @@ void RaftHost::AwaitConfirmedRefusals(Copy& copy) {
 
 void RaftHost::OnDropped(GroupId group, uint64_t token) {
   std::optional<Proposal>& proposal = copies_.at(group).proposal;
-  // While it hands over to another member, it may still have to go on itself.
+  // Propose again later: a leadership transfer drops proposals, but the transfer may fail.
   if (proposal && proposal->token == token) proposal->under_way = false;
 }
 
@@ -624,7 +624,7 @@ void RaftHost::Apply(GroupId group, std::span<const LogEntry> entries) {
   for (const LogEntry& entry : entries) {
     copy.bytes += entry.data.size();
     const ReplicaStore::Entry said = ReplicaStore::Decode(entry.data);
-    // The last leader may have had no time to send it to subscribers.
+    // The previous leader may have had no time to deliver the entry to subscribers.
     const bool leads = state.role == Role::kLeader;
     if (leads && entry.term < state.term && said.kind == ReplicaStore::Entry::Kind::kChanges) {
       copy.unheard = true;
@@ -632,16 +632,16 @@ void RaftHost::Apply(GroupId group, std::span<const LogEntry> entries) {
     if (copy.proposal && said.token == copy.proposal->token) {
       copy.proposal.reset();
       copy.store->Finish(copy.led_term);
-      // More may have come meanwhile.
+      // More appends may be waiting.
       threads_.wake();
     } else if (said.kind == ReplicaStore::Entry::Kind::kForget && said.through > copy.forgotten) {
       copy.forgotten = said.through;
       copy.bytes = 0;
-      // What its copy would lose with the process has to stay in the log.
+      // Flush first: entries that the replica would lose in a crash must stay in the Raft log.
       threads_.copies([this, group, through = said.through, store = copy.store.get()] {
         if (!Mutated(Mutant::kForgetsUnflushed) && !store->Flush()) return;
         Post([this, group, through] {
-          // Unless the copy was dropped meanwhile.
+          // Skip the compaction if the replica was deleted meanwhile.
           if (copies_.at(group).forgotten >= through) replicas_->Forget(group, through);
         });
       });
@@ -649,7 +649,8 @@ void RaftHost::Apply(GroupId group, std::span<const LogEntry> entries) {
       copy.change_after = 0;
       copy.barrier = 0;
       ProposeBarrier(group, copy);
-      // The last leader has begun to remove this one, which would go on leading and take nothing.
+      // The previous leader proposed this member's removal. Unless it resigns, it stays leader but
+      // rejects all proposals.
       if (leads && !Contains(copy.store->members(), self())) replicas_->Resign(group);
     } else if (said.kind == ReplicaStore::Entry::Kind::kForget && said.through == 0) {
       copy.barrier = entry.index;
@@ -706,8 +707,8 @@ void RaftHost::StepDown(GroupId group, Copy& copy) {
 
 void RaftHost::CompactLog(GroupId group, Copy& copy) {
   if (copy.led_term == 0) return;
-  // Another node gets a copy, and needs what comes behind it. It has to begin again if that takes
-  // the disk's room.
+  // A node that is fetching a snapshot needs the entries after it. If they fill the disk, compact
+  // anyway; that node then needs another snapshot.
   if (ticks_ < copy.leaving_until && !space_.full()) return;
   LogIndex through = copy.store->applied();
   const bool is_large = copy.bytes >= options_.log_bytes || through - copy.forgotten >= kLogEntries;
@@ -726,7 +727,7 @@ void RaftHost::CompactLog(GroupId group, Copy& copy) {
 
 bool RaftHost::IsFirst(const Copy& copy) const {
   if (copy.superseded) return false;
-  // A node that was to delete its copy, and ended before it did, is still what it was.
+  // A node that crashed before it had deleted its replica is still an initial member.
   const bool has_gone = copy.dropped && copy.store->applied() == 0;
   return Contains(copy.first, self()) && !has_gone;
 }
@@ -735,7 +736,7 @@ RaftMembers RaftHost::MembersOf(const Copy& copy) const {
   if (copy.superseded) return {};
   RaftMembers members = copy.store->members();
   if (members.empty() && IsFirst(copy)) members = copy.first;
-  // Its operator may have given a node another name since.
+  // The operator may have renamed a node since the membership was stored.
   for (const auto& [node_id, id] : nodes_) {
     for (RaftMember& member : members) {
       if (member.id == id) member.node = node_id;
@@ -768,7 +769,7 @@ void RaftHost::ReconcileMembers(GroupId group, Copy& copy) {
   if (!keepers_agreed_ || copy.barrier == 0 || !Lacking(group, copy).empty()) return;
   for (auto member = members.begin(); member != members.end(); ++member) {
     const auto& keepers = copy.keepers;
-    // Another one leads soon in place of this one.
+    // A leader does not remove itself. It hands over soon, and its successor removes it.
     if (member->id == self() ||
         std::find(keepers.begin(), keepers.end(), member->node) != keepers.end()) {
       continue;
@@ -795,7 +796,7 @@ LogIndex RaftHost::StoredBy(GroupId group, MemberId member) const {
 bool RaftHost::HasNearlyAll(GroupId group, MemberId member) const {
   const Replicas::State& state = replicas_->state(group);
   const LogIndex stored = StoredBy(group, member);
-  // 0: it is new, and has no copy yet.
+  // Zero means that the member is new and has no snapshot yet.
   return stored != 0 && stored + kNearly >= state.commit;
 }
 
@@ -838,7 +839,7 @@ void RaftHost::TakeCopy(GroupId group, MemberId from) {
   threads_.leads([this, group, from, began, term, store = Find(group)] {
     const bool taken =
         store->Replace(CopyExchange::ArrivingIn(FolderOf(group)), self(), began, term);
-    // Of no use.
+    // Delete a rejected snapshot.
     std::error_code ignored;
     if (!taken) std::filesystem::remove_all(CopyExchange::ArrivingIn(FolderOf(group)), ignored);
     Post([this, group, from, taken] {

@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// This node's members of all groups, and which of them lead. It has no threads: raft_driver.h, or
-// a simulation, calls Turn when something has come, and with time.
+// Runs this node's replicas of all shards: their Raft members, leadership, membership changes and
+// snapshots. RaftHost has no threads. RaftDriver or a simulation calls Turn, which processes all
+// pending input, whenever input arrives and at next_turn().
 //
 //     appends to a leader's log ─┐                   ┌─▶ StoredRaftLog: one write for all
 //     messages of other nodes ───┼─▶ Turn (Replicas) ┼─▶ messages to other nodes
 //     time ──────────────────────┘                   └─▶ ReplicaStore::Apply ─▶ commits
 //
-// A member that has become the leader, and has applied all that came before, opens its ReplicaStore
-// for appends on another thread (replica-leads); one that steps down closes it there.
+// A new leader first applies all earlier entries, and then opens its ReplicaStore for appends on
+// another thread (replica-leads). A leader that steps down closes the store's log on that thread.
 //
-// A node that has lost its directory comes back as another member. Each leader then takes the old
-// one out of its group, and the new one in: without a vote until it has a copy (copy_exchange.h)
-// and nearly all that came since.
+// A node that has lost its directory returns with a new member id. Each leader removes the old
+// member and adds the new one as a learner, which becomes a voter once it has a snapshot
+// (copy_exchange.h) and nearly all later entries.
 //
-// Lifecycle: Open, Start, turns, End. After that, appends that wait for agreement fail, and the
-// logs refuse requests. Threads: Thread-safe, but turns come one after the other, and End after the
-// last. Ownership: what Options refers to outlives it, as do the threads. Errors: Open and Start,
-// as Status.
+// Lifecycle: Open, Start, turns, End. End fails uncommitted appends, and the logs then refuse
+// requests. Threads: Thread-safe, but turns must not overlap, and End follows the last one.
+// Ownership: the threads and all that Options refers to outlive it. Errors: Open and Start report a
+// Status.
 #pragma once
 
 #include <algorithm>
@@ -48,64 +49,64 @@ namespace belfry::replicas {
 
 class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
  public:
-  // A member that hears nothing for so long may elect another leader.
+  // Ticks without hearing from the leader, after which a member may elect another one.
   static constexpr int kElectionTicks = 4;
-  // Ahead of what a member has acknowledged: one that was away gets a few MiB at a time.
+  // Unacknowledged appends per follower, so a lagging follower gets a few MiB at a time.
   static constexpr int kMessagesInFlight = 8;
-  // Of each group's newest entries.
+  // Size of each shard's cache of its newest entries.
   static constexpr uint64_t kCacheBytes = 2 << 20;
   // How long followers may wait to hear of a commit when no other entry follows (replicas.h).
   static constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
 
-  // Of a group, as the leader of this term knows it.
+  // A shard's state as its leader in `term` sees it.
   struct LeaderView {
     Term term = 0;
-    // The nodes that are to keep it and are away, or do not have all of it. Without the others it
-    // can do.
+    // The shard's storage nodes that are unavailable, not yet voters, or lagging.
     std::vector<std::string> lacking{};
     std::vector<MemberId> members{};
-    // `members` holds as of the entry with this index. 0: an older release leads.
+    // The log index at which `members` is valid. Zero if the leader runs an older release.
     LogIndex as_of = 0;
 
     bool operator==(const LeaderView&) const = default;
   };
 
-  // In a turn, if nothing else is said.
+  // Callbacks. They run within a turn, unless stated otherwise.
   class Owner {
    public:
-    // To another member, also on GroupThreads::copies; it may lose messages.
+    // Sends a message to another member; it may be lost. Also called on GroupThreads::copies.
     virtual void Send(GroupId group, MemberId to, std::string_view message) = 0;
-    // On GroupThreads::leads: this node leads the group from now on, or (term 0) does not any more.
-    // `unheard`: it has messages that were committed when the last leader was gone, and that
-    // subscribers may not have got.
+    // Reports that this node now leads the shard, or with term 0 that it no longer does. `unheard`
+    // is true if subscribers may have missed messages that were committed after the previous leader
+    // had gone. Called on GroupThreads::leads.
     virtual void OnLeading(GroupId group, Term term, bool unheard) = 0;
-    // Who belongs to a group that this node leads.
+    // Reports a changed view of a shard that this node leads.
     virtual void OnMembers(GroupId, const LeaderView&) {}
-    // This node leads the group, but stood still for so long that another one may lead by now
-    // (false); a majority has confirmed since then that it does lead (true).
+    // Called with false if this leader has stalled for so long that another node may lead by now,
+    // and with true once a quorum has confirmed its leadership again.
     virtual void OnSure(GroupId, bool /*sure*/) {}
-    // See CopyExchange::Owner. On GroupThreads::copies.
+    // Returns the rate limit for snapshots (CopyExchange::Owner). Called on GroupThreads::copies.
     virtual uint64_t copy_rate() const { return 0; }
 
    protected:
     ~Owner() = default;
   };
   struct Options {
-    // Holds the logs of all groups and a folder for each copy.
+    // Holds the Raft logs of all shards, and a subdirectory for each replica.
     std::string directory;
-    // A follower that hears nothing for 4 to 8 of them wants to lead.
+    // Raft's unit of time. A follower campaigns after 4 to 7 ticks without hearing from a leader.
     Duration tick = std::chrono::milliseconds(125);
-    // Of each copy that leads. `random` also gives the numbers of this member and of its proposals.
+    // Options for the DiskLog of each shard that this node leads. `random` also generates this
+    // node's member id and the tokens of its proposals.
     store::DiskLogOptions disk{};
-    // So much of a group's log is kept before its beginning is forgotten; while a member lacks it,
-    // so much more. One that is away for longer gets a copy. `log_bytes` is also the size of the
-    // files with the logs of all groups.
+    // A shard's Raft log is compacted once it has `log_bytes`, but entries that a member lacks are
+    // kept up to `log_bytes_max`. A member that is further behind gets a snapshot. `log_bytes` is
+    // also the size of a segment file.
     uint64_t log_bytes = 8 << 20;
     uint64_t log_bytes_max = 256 << 20;
     // A log that fills slowly is truncated once in this many ticks, so that the space and the
     // memtables of messages that have expired do not wait for `log_bytes`.
     uint64_t log_ticks = 480;
-    // Of few idle groups: sixteen of them cost something with each tick.
+    // Heartbeats go out only every second tick, because idle shards use CPU for each one.
     RaftOptions raft{.election_ticks = kElectionTicks,
                      .heartbeat_ticks = 2,
                      .messages_in_flight_max = kMessagesInFlight,
@@ -122,96 +123,103 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
 
   Status Open();
 
-  // This node, as a member of any group. One that has lost its directory is another.
+  // Returns this node's member id in all shards. A node that loses its directory gets a new id.
   MemberId self() const { return raft_log_->id(); }
 
   struct Group {
     GroupId id = 0;
-    // That it began with: the same on all. One without this member gives it a copy first.
+    // The initial members, identical on all nodes. A node that is not among them needs a snapshot.
     RaftMembers members;
-    // The nodes that are to keep it.
+    // The storage nodes that should hold the shard's replicas.
     std::vector<std::string> keepers{};
   };
-  // Each group once; the first ones before anything that follows. `done` in the next turn.
+  // Opens the replicas and starts their members. Start each shard only once, and call Start before
+  // any method below. `done` runs in the next turn, or at once if opening fails.
   void Start(const std::vector<Group>& groups, std::function<void(const Status&)> done);
 
-  // Takes what has come, and does what follows from it.
+  // Processes pending messages, tasks, appends and ticks.
   void Turn();
-  // Time for the next one, if nothing comes before.
+  // Returns when the next turn is due if no input arrives.
   Instant next_turn() const { return std::min(next_tick_, commit_notices_due_); }
   void End();
 
-  // None: it has not started.
+  // Returns null if the shard has not been started.
   ReplicaStore* Find(GroupId group) const;
   std::vector<GroupId> groups() const;
-  // History from this node's copy of the group; `done` gets none if it is not there. False: it has
-  // no copy.
+  // Reads history from the local replica. `done` gets nullopt if the replica lacks the messages.
+  // Returns false, without calling `done`, if the shard has not been started or after End.
   bool ReadCopy(GroupId group, const core::ReadRequest& request,
                 std::function<void(std::optional<core::ReadAnswer>)> done);
-  // From another member.
+  // Queues a Raft message or a snapshot message from another member.
   void Receive(GroupId group, MemberId from, std::string message);
-  // Other nodes are to keep the groups from now on. They get copies, and what others had goes when
-  // all of them are members; but not before `agreed`: nodes may know of different changes.
+  // Sets the storage nodes of each shard. Leaders add the new nodes at once. They remove the old
+  // ones when all new nodes have caught up, but only if `agreed`: until then, nodes may know of
+  // different changes.
   void SetKeepers(std::map<GroupId, std::vector<std::string>> keepers, bool agreed);
-  // Deletes this node's copy if the view does not list this node. A node that has the entry `as_of`
-  // ignores the view: the group may have added it again, and may count on what it has stored.
+  // Deletes the local replica if the view does not list this node. A node that has the entry
+  // `as_of` ignores the view: the shard may have added it again, and may rely on what it has
+  // stored.
   void DropIfRemoved(GroupId group, LeaderView view);
-  // No other node leads what this one does. False after it stood still, until Owner::OnSure.
+  // Returns false if the turns have stalled for an election timeout, so that other nodes may lead
+  // this node's shards by now. The next tick reports that for each shard (Owner::OnSure).
   bool sure() const { return threads_.clock.Now() < sure_until_.load(); }
-  // Asks a majority whether this node still leads the group. `done` in a turn, or at once after
-  // End.
+  // Asks a quorum whether this node still leads the shard. `done` runs in a turn, or at once with
+  // false if the shard is unknown or after End.
   void ConfirmLeadership(GroupId group, const ReadRounds::Done& done);
-  // What this node has of a group, for one that has lost too many of its members.
+  // Describes the local replica, so that recovery from quorum loss can choose the best one.
   struct Remains {
     GroupId group = 0;
-    // Of the last entry that it has: who has the greatest term, and of these the greatest index,
-    // has all that the others have.
+    // Term and index of the last entry. The replica with the highest term, and among those the
+    // highest index, is the most complete.
     Term term = 0;
     LogIndex last = 0;
-    // 0: it knows of none. Itself also while its copy is about to change.
+    // Zero if no leader is known. This node's own id while its replica is being replaced or
+    // deleted, which prevents a recovery.
     MemberId leader = 0;
     RaftMembers members{};
-    // The others have recovered the group without this copy, which has no vote.
+    // True if other nodes have recovered the shard without this replica, which has no vote.
     bool replaced = false;
   };
-  // `done` in the next turn.
+  // Describes all local replicas. `done` runs in the next turn.
   void InspectCopies(std::function<void(std::vector<Remains>)> done);
-  // The group goes on with what this node has, which is its only member from now on, as `node`.
-  // Others join it with a new copy, also those that were members before. UNAVAILABLE: not now, for
-  // the group has a leader, or its copy here is about to change. `done` in a turn.
+  // Recovers the shard from the local replica, with this node, named `node`, as its only member.
+  // All other nodes rejoin from a snapshot, even former members. `done` runs in a turn. It gets
+  // UNAVAILABLE if the shard has a leader or the replica is being replaced, and RESOURCE_EXHAUSTED
+  // if the disk is full.
   void Recover(GroupId group, const std::string& node, std::function<void(const Status&)> done);
 
-  // Another member shall lead, if this one does: as soon as it has all that this one has.
+  // Transfers leadership to `to` once it has caught up. Ignored unless this node leads the shard.
   void HandOver(GroupId group, MemberId to);
 
-  // The disk has no room for what is published, as of the last tick. Until there is very little
-  // left, it still takes part.
+  // Returns true if the disk had no space for publishes at the last turn. The node still takes part
+  // in Raft until the disk is almost completely full (IsFull).
   bool full() const { return full_; }
-  // Counts what this node has done as a leader since its start, and the topics that it leads now.
-  // So each message and topic counts once in a cluster.
+  // Counts this node's work as a leader since it started, and the topics that it leads now. Each
+  // message and topic therefore counts once in the cluster.
   store::StoreStats stats() const;
 
-  // What is here is older than what it has promised to others; some groups go on without it.
+  // Returns true if this node has lost data that it acknowledged to other nodes, for example
+  // because an old directory was restored. Some shards continue without it.
   bool outdated() const { return outdated_; }
-  // Another node says so.
+  // Marks this node as outdated, because another node has seen a later state of its directory.
   void Outdate();
-  // See StoredRaftLog.
+  // StoredRaftLog describes these two marks.
   uint64_t mark() const { return raft_log_->mark(); }
   uint64_t began() const { return raft_log_->began(); }
-  // The nodes that are there, and as which member each of them is. Where one is missing that leads,
-  // the others need not wait until they miss its messages.
+  // Sets the connected nodes and their member ids. If a shard's leader is no longer among them, an
+  // election starts without waiting for the election timeout.
   void Meet(std::map<std::string, MemberId> nodes);
 
-  // A note that is kept beside what the members have promised. Before Start.
+  // Read and write a named value that is stored beside the Raft logs. Call them only before Start.
   std::string Note(std::string_view name) { return raft_log_->Note(name); }
   void SetNote(std::string_view name, std::string_view value) { raft_log_->SetNote(name, value); }
-  // The same at any time: soon, and before groups that start from now on.
+  // Writes a note at any time: in the next turn, and before any shard that is started later.
   void KeepNote(std::string name, std::string value) {
     Post([this, name = std::move(name), value = std::move(value)] { SetNote(name, value); });
   }
 
  private:
-  // What a log has planned, and its group is to agree on.
+  // A write batch that the leader's DiskLog has planned, encoded as a Raft entry.
   struct Proposal {
     uint64_t token = 0;
     std::string entry;
@@ -219,100 +227,110 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   };
   enum class CopyState : uint8_t {
     kActive,
-    // Its member waits while threads.leads deletes the copy, or replaces it by another member's or
-    // a recovered one.
+    // The Raft member is suspended while threads.leads deletes, replaces or recovers the replica.
     kPaused,
   };
   struct Copy {
     std::unique_ptr<ReplicaStore> store{};
-    // That the group began with.
+    // The shard's initial members.
     RaftMembers first{};
-    // That are to keep it.
+    // The storage nodes that should hold the shard's replicas.
     std::vector<std::string> keepers{};
     CopyState state = CopyState::kActive;
-    // This node has begun to delete its copy once. After that it needs a new copy to be a member.
+    // True if this node has ever begun to delete the replica. Once it is deleted, even an initial
+    // member needs a snapshot to rejoin.
     bool dropped = false;
-    // The others have recovered the group without this copy, which stays until theirs has come.
+    // True if other nodes have recovered the shard without this replica, which is kept until their
+    // snapshot has arrived.
     bool superseded = false;
-    // The term in which this node leads, and has applied all earlier entries.
+    // The last term in which this node, as leader, has applied all entries of earlier terms.
     Term caught_up = 0;
-    // The term in which this node leads and may append; 0: none.
+    // The term in which this node leads and may append, or 0.
     Term led_term = 0;
     std::optional<Proposal> proposal{};
     ReadRounds reads{};
-    // Its log has planned only refusals that depend on its values, and waits among `reads`.
+    // True while a batch in which every condition failed waits in `reads` for confirmation.
     bool refuses = false;
     // See Owner::OnLeading.
     bool unheard = false;
-    // The token of the barrier that confirms that this node still leads; 0: it is sure.
+    // After a stall, the token of the barrier that will confirm this node's leadership. Otherwise
+    // 0.
     uint64_t doubt = 0;
-    // Since the log was last compacted, and through which entry.
+    // Bytes applied since the last compaction, and the index through which it compacted.
     uint64_t bytes = 0;
     LogIndex forgotten = 0;
-    // Ticks until which another node gets a copy from here, and until the members may change again.
+    // Deadlines in ticks: compaction waits for a snapshot transfer until `leaving_until`, and the
+    // next membership change waits until `change_after`.
     uint64_t leaving_until = 0;
     uint64_t change_after = 0;
-    // What Owner::OnMembers got last in this term.
+    // The last view passed to Owner::OnMembers in this term.
     std::optional<LeaderView> reported{};
-    // A member that has this entry knows the current members; 0: it is not applied yet.
+    // Index of the last barrier, or 0 until it is applied. A member that has this entry knows the
+    // current membership.
     LogIndex barrier = 0;
+    // The tick at which a barrier that has not been applied is proposed again.
     uint64_t barrier_after = 0;
   };
 
-  // In the next turn.
+  // Runs `task` in the next turn.
   void Post(std::function<void()> task);
 
-  // Nothing of it is missing.
+  // Fails if the replica is behind the start of its Raft log. Also completes a deletion of the
+  // replica that a crash interrupted.
   Status Check(GroupId group, const ReplicaStore& store);
   void Add(const Group& group, std::unique_ptr<ReplicaStore> store);
-  // Messages, tasks and ticks since the last turn.
+  // Processes the messages, tasks and reads that arrived since the last turn, and a tick if due.
   void TakeInput();
-  // The disk has no room for what others send: this node is as good as away, until it has.
+  // Returns true if the disk has no space even for Raft entries. The node then steps down and drops
+  // all Raft messages until it has space again.
   bool IsFull();
+  // Proposes the next write batch of each shard that this node leads, one per shard at a time.
   void Propose();
-  // A later leader may have changed the values that conditions have failed on.
+  // Holds back the results of failed conditions until a quorum confirms this node's leadership,
+  // because a later leader may have changed the values.
   void AwaitConfirmedRefusals(Copy& copy);
   void SendDueCommitNotices();
   void Tick();
-  // After this node has stood still.
+  // After a stall, proposes a barrier in each shard that this node leads, to confirm that it does.
   void DoubtLeadership();
   void SetOutdated(GroupId group, std::string_view why);
-  // After each turn: follows the roles that raft has given.
+  // Opens or closes each shard's log to match the member's Raft role. Runs after each turn.
   void ReconcileLeadership();
   void BecomeLeader(GroupId group, Copy& copy);
   void StepDown(GroupId group, Copy& copy);
   void CompactLog(GroupId group, Copy& copy);
-  // The group began with this node, which has not deleted its copy since.
+  // Returns true if this node is an initial member whose replica is neither deleted nor superseded.
   bool IsFirst(const Copy& copy) const;
-  // As of what this member has applied, by the names that nodes have now. None: it has to be given
-  // a copy first.
+  // Returns the membership as of the last applied entry, with the nodes' current names. Empty if
+  // this member needs a snapshot first.
   RaftMembers MembersOf(const Copy& copy) const;
   void OnMemberGone(MemberId gone);
   void CampaignForOrphans();
-  // One step towards the members that the nodes are now.
+  // Proposes at most one membership change towards the shard's storage nodes and their current ids.
   void ReconcileMembers(GroupId group, Copy& copy);
   void ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
                      const RaftMembers& members);
   LogIndex StoredBy(GroupId group, MemberId member) const;
   bool HasNearlyAll(GroupId group, MemberId member) const;
-  // A member has the entry that changes them before it knows that the change holds. If the leader
-  // goes then, the rest may lack a vote for the next one. So another entry follows it.
+  // Proposes a barrier, an entry that changes nothing. A member stores a membership change before
+  // it knows that the change is committed. If the leader failed then, the others might lack a vote
+  // to elect the next one. A member that has the following barrier knows of the commit.
   void ProposeBarrier(GroupId group, Copy& copy);
-  // Of the nodes that are to keep it.
+  // Returns the nodes for LeaderView::lacking.
   std::vector<std::string> Lacking(GroupId group, const Copy& copy) const;
   void ReportView(GroupId group, Copy& copy);
-  // The next copy that a group lacks, if none is on its way.
+  // Requests the next snapshot that a shard needs, unless one is already being fetched.
   void WantCopy();
-  // It begins again, with nothing; and in no earlier term than this one.
+  // Empties the shard's Raft log, and raises its stored term to at least `term`.
   void ForgetLog(GroupId group, Term term = 0);
-  // The others have recovered the group, and are at this term.
+  // Abandons the Raft log, because other nodes have recovered the shard and are at `term`.
   void Supersede(GroupId group, Copy& copy, Term term);
-  // Its copy and what its log has besides, on threads.leads.
+  // Applies the rest of the Raft log and makes `alone` the only member, on threads.leads.
   void RecoverCopy(GroupId group, const RaftMember& alone,
                    const std::function<void(const Status&)>& done);
-  // Of one that has come.
+  // Replaces the replica with the snapshot that has arrived, if the snapshot is usable.
   void TakeCopy(GroupId group, MemberId from);
-  // Of both owners.
+  // Implements both Owner interfaces.
   void Send(GroupId group, MemberId to, std::string_view message) final {
     options_.owner.Send(group, to, message);
   }
@@ -330,10 +348,10 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   const Options options_;
   const store::GroupThreads& threads_;
   std::unique_ptr<StoredRaftLog> raft_log_;
-  // Of the turns.
+  // Used only in turns.
   std::map<GroupId, Copy> copies_;
   mutable Mutex stores_mutex_;
-  // Those of copies_.
+  // The stores of `copies_`, for lookups from other threads.
   std::map<GroupId, ReplicaStore*> stores_ BELFRY_GUARDED_BY(stores_mutex_);
   std::unique_ptr<Replicas> replicas_;
 
@@ -348,20 +366,21 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   std::atomic<bool> outdated_{false};
   std::atomic<bool> full_{false};
 
-  // Of the turns.
+  // The remaining members are used only in turns, except `exchange_`, which is thread-safe.
   store::SpaceWatch space_;
   Instant next_tick_{};
   Instant commit_notices_due_ = Instant::max();
   uint64_t ticks_ = 0;
   bool keepers_agreed_ = false;
-  // Whose leader is gone. From the next tick on, when all have noticed, the others take turns in
-  // wanting to lead until one does: who has all messages, and no rival, wins.
+  // A shard whose leader has disconnected. From the next tick on, when all members have noticed,
+  // they campaign one per tick until one leads. A member with all entries thus wins without a
+  // rival.
   struct Orphan {
     MemberId gone = 0;
     uint64_t since = 0;
   };
   std::map<GroupId, Orphan> orphans_;
-  // Of one of the groups.
+  // True while a snapshot of any shard is being fetched.
   bool gets_copy_ = false;
   uint64_t copy_after_ = 0;
   std::map<std::string, MemberId> nodes_;

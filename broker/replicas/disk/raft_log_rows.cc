@@ -86,7 +86,7 @@ Status FreeRaftLogRows(store::RocksStore& store) {
   uint64_t bytes = 0;
   store.db().GetIntProperty(store.batches(), rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
   if (bytes == 0) return {};
-  // This needs no room, but leaves the tables of level 0.
+  // Deleting files needs no free space, but leaves the tables of level 0 to the compaction.
   rocksdb::Status freed =
       rocksdb::DeleteFilesInRange(&store.db(), store.batches(), nullptr, nullptr);
   rocksdb::CompactRangeOptions options;

@@ -6,7 +6,7 @@
 //     family state     "ballot" group:8         = term:8 vote:8 commit:8      sealed
 //                      "run" group:8 first:8    = term:8                      sealed
 //
-// Threads: functions without state. Errors: as Status; DATA_LOSS for damage.
+// Threads: Thread-safe; the functions have no state. Errors: a Status; DATA_LOSS for corruption.
 #pragma once
 
 #include <functional>
@@ -17,11 +17,11 @@
 
 namespace belfry::replicas {
 
-// Gives `take` the changes that build the same logs again, until one fails.
+// Passes `take` the changes that rebuild the logs, and stops at the first error.
 Status ReadRaftLogRows(store::RocksStore& store,
                        const std::function<Status(const RaftLog::Change&)>& take);
 void DeleteRaftLogRows(store::RocksStore& store, rocksdb::WriteBatch& batch);
-// Removes the tables of deleted rows, if there are any. No later write would.
+// Deletes any table files that still hold deleted rows. No later write would compact them away.
 Status FreeRaftLogRows(store::RocksStore& store);
 
 }  // namespace belfry::replicas

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The members of a group by the names of their nodes, and as the text that is stored: a line
-// "NODE ID" for each, with "learner" behind it if it has no vote yet.
+// A shard's members with the names of their nodes. The stored form has one line "NODE ID" for each
+// member, followed by "learner" if the member does not vote yet.
 //
-// Threads: Immutable; functions of their arguments.
+// Threads: Thread-safe; the functions have no state.
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@ namespace belfry::replicas {
 
 struct RaftMember {
   std::string node{};
-  // Of the node's directory with copies: one that has lost it is another member.
+  // Identifies the node's replica directory. A node that loses the directory gets a new id.
   MemberId id = 0;
   bool learner = false;
 };

@@ -133,7 +133,7 @@ bool RaftRecords::ApplyExtent(Group& group, store::BytesReader& reader) {
     runs.push_back({.first = reader.Take<uint64_t>(), .term = reader.Take<uint64_t>()});
   }
   if (!reader.good() || runs.empty() || last < runs.front().first) return false;
-  // Older segments have said the same already.
+  // Older segments have already built this state, so only compare.
   if (!group.places.empty())
     return group.begin() == runs.front().first && group.stored.last == last;
   group.stored.runs = std::move(runs);

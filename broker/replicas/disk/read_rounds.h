@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads that wait until a majority has confirmed that this member still leads its group. All that
-// have come since the last round began share the next one.
+// Holds reads until a quorum has confirmed that this member still leads its shard. All reads that
+// arrived since the last round began share the next round.
 //
 // Threads: Confined to the turns of its RaftHost.
 #pragma once
@@ -22,7 +22,8 @@ class ReadRounds {
 
   void Add(Done done) { waiting_.push_back(std::move(done)); }
 
-  // The number of a round that is to begin now, if any.
+  // Begins a round and returns its number. Returns nullopt if no read waits, or if too many rounds
+  // are in flight.
   std::optional<uint64_t> Begin() {
     if (waiting_.empty() || begun_.size() >= kUnderWayMax) return std::nullopt;
     begun_.emplace_back(++last_, std::exchange(waiting_, {}));
@@ -33,14 +34,14 @@ class ReadRounds {
     while (!begun_.empty() && begun_.front().first <= through) Answer(true);
   }
 
-  // This member does not lead any more.
+  // Fails all reads, because this member no longer leads.
   void Fail() {
     begun_.emplace_back(++last_, std::exchange(waiting_, {}));
     while (!begun_.empty()) Answer(false);
   }
 
  private:
-  // More than one, so that a read need not wait for the round before its own.
+  // Several rounds may be in flight, so that a read need not wait for the previous round.
   static constexpr size_t kUnderWayMax = 4;
 
   void Answer(bool leads) {

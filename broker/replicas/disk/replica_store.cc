@@ -28,11 +28,11 @@ constexpr std::string_view kAppliedTermKey = "applied-term";
 constexpr std::string_view kMembersKey = "members";
 constexpr size_t kAppliedRowsBytes = 128;
 
-// More than a group can have agreed on without the member that it is recovered with.
+// More entries than a shard can have committed without the member that it is recovered from.
 constexpr LogIndex kLostEntriesMax = LogIndex{1} << 32;
 
 std::string PathIn(const std::string& directory) { return directory + "/db"; }
-// While another copy takes its place.
+// Holds the old database while a new one takes its place.
 std::string ReplacedIn(const std::string& directory) { return directory + "/replaced"; }
 
 }  // namespace
@@ -73,12 +73,12 @@ ReplicaStore::Entry ReplicaStore::Decode(std::string_view data) {
     entry.through = reader.Take<uint64_t>();
     if (!reader.rest().empty()) entry.token = reader.Take<uint64_t>();
   }
-  // One of a newer release cannot be passed over: the copies would differ.
+  // An entry of a newer release cannot be skipped, because the replicas would diverge.
   BELFRY_CHECK(reader.good() && entry.kind <= Entry::Kind::kForget);
   return entry;
 }
 
-// ---- the copy
+// ---- the replica
 
 StatusOr<ReplicaStore::Opened> ReplicaStore::OpenCopy(const std::string& path,
                                                       observability::Log& log) {
@@ -116,7 +116,7 @@ StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(Around around) {
   if (Status made = store::MakeFolder(around.directory); !made.ok()) return made;
   const std::string path = PathIn(around.directory);
   std::error_code unknown;
-  // A process ended while it replaced the copy: with the old one it is as if that had not begun.
+  // If a crash interrupted a replacement, restore the old database.
   if (!std::filesystem::exists(path, unknown)) {
     std::filesystem::rename(ReplacedIn(around.directory), path, unknown);
   }
@@ -180,7 +180,7 @@ bool ReplicaStore::Clear() {
   if (logs_ != 0) return false;
   const std::string folder = around_.directory + "/empty";
   std::error_code ignored;
-  // Of a process that ended meanwhile.
+  // A crash may have left the directory behind.
   std::filesystem::remove_all(folder, ignored);
   Status made = store::MakeFolder(folder);
   if (made.ok()) {
@@ -212,7 +212,7 @@ bool ReplicaStore::Recover(std::span<const LogEntry> rest, const RaftMember& sel
             store::Seal(kMembersKey, TextOf(members())));
   applied_ += kLostEntriesMax;
   Write(batch, {.index = applied_, .term = term});
-  // Before the group's log says the same.
+  // The replica must be durable before the Raft log records the new position.
   const rocksdb::Status flushed = store_->Flush();
   if (!flushed.ok()) store::FailStop(around_.log, "a write", around_.directory, flushed.ToString());
   return true;
@@ -242,7 +242,7 @@ void ReplicaStore::PutInPlace(const std::string& path) {
 void ReplicaStore::Apply(std::span<const LogEntry> entries) {
   const LogEntry* unwritten = nullptr;
   for (const LogEntry& entry : entries) {
-    // What was applied before a crash comes again.
+    // After a restart, Raft may deliver entries that are already applied.
     if (entry.index <= applied_) continue;
     BELFRY_CHECK(entry.index == applied_ + 1);
     const Entry said = Decode(entry.data);
@@ -250,7 +250,7 @@ void ReplicaStore::Apply(std::span<const LogEntry> entries) {
     rocksdb::WriteBatch batch;
     if (said.kind == Entry::Kind::kChanges && said.term == entry.term) {
       std::string rows;
-      // So that the rows that Write adds do not move all others.
+      // Reserve space for the rows that Write adds, so that the batch is not copied again.
       rows.reserve(said.changes.size() + kAppliedRowsBytes);
       rows = said.changes;
       batch = rocksdb::WriteBatch(std::move(rows));
@@ -307,7 +307,7 @@ void ReplicaStore::Lead(Term term) {
   auto opened = store::DiskLog::OpenShared(
       std::move(options), {.store = *store_, .face = *this, .group = around_.threads},
       around_.listener, around_.clock, around_.log);
-  // Its rows were read a moment ago, or written by this process.
+  // The rows were read a moment ago or written by this process, so a failure means a bad disk.
   if (!opened.ok()) {
     store::FailStop(around_.log, "a read", around_.directory, MessageOf(opened.status()));
   }
@@ -341,7 +341,7 @@ void ReplicaStore::Yield() {
     MutexLock lock(mutex_);
     inner_.swap(inner);
   }
-  // Others may hold it, and wait for what it does not store any more.
+  // Other threads may still hold the log, and wait for appends that it will never store.
   if (inner) inner->StepDown();
 }
 
@@ -372,7 +372,7 @@ std::shared_ptr<store::DiskLog> ReplicaStore::inner() const {
   return inner_;
 }
 
-// ---- what the leader has
+// ---- requests that only the leader serves
 
 void ReplicaStore::Append(core::Append append) {
   if (const auto log = inner()) return log->Append(std::move(append));

@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// This node's copy of the topics of one group. What the group has agreed on is written into it, in
-// the same order on each member:
+// This node's replica of one shard's topics. Every member applies the shard's committed entries to
+// its replica, in the same order:
 //
-//     another member leads    Apply ─▶ RocksDB
-//     this one does           Append ─▶ DiskLog over that RocksDB ─▶ Plan ─▶ the group ─▶ Apply
+//     on a follower    Apply ─▶ RocksDB
+//     on the leader    Append ─▶ DiskLog over that RocksDB ─▶ Plan ─▶ Raft ─▶ Apply
 //
-// So an entry of the group's log is what a DiskLog would have written: offsets, epochs, the windows
-// of producers and retention are the same everywhere, and the next leader continues from them.
+// A Raft entry is the batch that a DiskLog would have written. Offsets, epochs, deduplication
+// windows and retention are thus the same on all replicas, and a new leader continues from them.
 //
-//     entry = kind:1(=1) term:8 token:8 rocksdb::WriteBatch   as the leader of that term wrote it
-//             kind:1(=2) index:8 [token:8]                    the log up to there is not needed
-//             kind:1(=3) …                                    other members (raft_core_abi.h)
+//     entry = kind:1(=1) term:8 token:8 rocksdb::WriteBatch   planned by the leader of that term
+//             kind:1(=2) index:8 [token:8]                    compact through index; 0 is a barrier
+//             kind:1(=3) …                                    membership change (raft_core_abi.h)
 //
-// How far the copy is, and who the members are, stands in its family `state`:
+// The column family `state` holds the replica's position and the membership:
 //
 //     "applied"  index    "applied-term"  term of that entry    "members"  raft_members.h
-//     "settled"  by which settings all logs of the group are here (arriving_logs.h)
+//     "settled"  the settings under which all of the shard's logs have arrived (arriving_logs.h)
 //
-// An entry that stands in another term than its own was made by a leader that did not know the end
-// of the log any more: it is passed over, everywhere.
+// All members skip a batch that was committed in another term than it was planned in, because its
+// leader no longer knew the end of the log.
 //
-// Handles of topics point here, and outlive a term. While another node leads, their appends and
-// reads end with kOwnerAway.
+// Topic handles point to this object and outlive a term. While another node leads, their appends
+// and reads fail with kOwnerAway.
 //
-// Threads: Thread-safe but for what the driver does (raft_driver.h): Apply and the rest of its
-// part come one after the other, and Lead and Yield are of threads.leads. Ownership: handles of its
-// topics may be used for as long as it lives. Errors: a write that fails ends the process.
+// Threads: Thread-safe, except for the calls of RaftHost: Apply, Plan, Finish and StepDown must not
+// overlap, and Lead and Yield run on threads.leads. Ownership: topic handles are usable for as long
+// as the store lives. Errors: a failed write ends the process.
 #pragma once
 
 #include <atomic>
@@ -54,83 +54,86 @@ namespace belfry::replicas {
 class ReplicaStore final : public core::MessageLog {
  public:
   struct Around {
-    // Of the group; made if there is none.
+    // The shard's directory, created if it does not exist.
     std::string directory;
-    // The same on all members.
+    // Must be the same on all members.
     uint64_t store_id = 0;
     store::DiskLogOptions options{};
     core::CommitListener& listener;
     const Clock& clock;
     observability::Log& log;
-    // They end before this does.
+    // Must finish their tasks for this store before it is destroyed.
     const store::GroupThreads& threads;
   };
   static StatusOr<std::unique_ptr<ReplicaStore>> Open(Around around);
 
-  // What an entry says.
+  // A decoded Raft entry.
   struct Entry {
     enum class Kind : uint8_t { kNone = 0, kChanges = 1, kForget = 2, kMembers = 3 };
     Kind kind = Kind::kNone;
     Term term = 0;
     uint64_t token = 0;
-    // Of kForget.
+    // The index to compact through, if the kind is kForget.
     LogIndex through = 0;
     std::string_view changes{};
-    // Of kMembers: who they are from there on.
+    // The new membership, if the kind is kMembers.
     std::string_view members{};
   };
   static std::string Encode(Term term, uint64_t token, const rocksdb::WriteBatch& changes);
   static std::string EncodeForget(LogIndex through, uint64_t token = 0);
   static Entry Decode(std::string_view data);
 
-  // Up to here it has applied its group's log.
+  // Returns the index of the last applied entry.
   LogIndex applied() const { return applied_; }
-  // Of that entry; 0: unknown.
+  // Returns the term of the last applied entry, or 0 if it is unknown.
   Term applied_term() const { return applied_term_; }
-  // As of then. None: those that the group began with.
+  // Returns the membership as of the last applied entry. Empty if it has never changed.
   RaftMembers members() const;
   void Apply(std::span<const LogEntry> entries);
-  // What it has applied until now survives the process; false: not yet. Until then it is applied
-  // again in the next life, from the group's log, so that each message is logged once. Thread-safe.
+  // Makes all applied entries durable; returns false if it cannot yet. The replica has no
+  // write-ahead log, so that each message is logged only once: after a crash, unflushed entries are
+  // applied again from the Raft log. Thread-safe.
   bool Flush();
 
-  // For simulations: what stands in the copy, until another one takes its place.
+  // Exposes the database to simulations. The reference is valid until the replica is replaced.
   store::RocksStore& rows() { return *store_; }
 
-  // Puts the copy as it stands into a new folder.
+  // Writes a snapshot of the replica into a new directory.
   Status CopyTo(const std::string& path) {
     MutexLock lock(replacing_);
     return store_->CopyTo(path);
   }
-  // On `threads.leads`, while nothing is applied: another member's copy in `path` replaces this
-  // one. That copy must have `self` among its members; with `began`, it may also know of no change
-  // of members. It must not be from before the last recovery in `term`. It must have applied at
-  // least as much as this copy, unless this one is from before that recovery. False: this copy
-  // stays, as it does while a log over it is still closing.
+  // Replaces the replica with the snapshot in `path`. The snapshot must list `self` as a member; if
+  // `began` (this node is an initial member), it may instead have no membership change. It must not
+  // predate the recovery encoded in `term`. It must have applied at least as much as the replica,
+  // unless the replica predates that recovery. Returns false if the snapshot is rejected, or while
+  // the leader's log is still closing. Call it on `threads.leads`, with Apply paused.
   bool Replace(const std::string& path, MemberId self, bool began, Term term);
-  // The same with an empty one: this node is no member any more.
+  // Replaces the replica with an empty one, after this node has left the shard. Called like
+  // Replace.
   bool Clear();
-  // On `threads.leads`, while nothing is applied: the group goes on with this copy, of which `self`
-  // is the only member, as if an entry of `term` had come far behind the `rest` of the log. False:
-  // it stays as it is, while a log over it is still closing.
+  // Recovers the shard from this replica: applies `rest`, the unapplied Raft entries, makes `self`
+  // the only member, begins new epochs, and skips far ahead to an index in `term` (ADR 0018).
+  // Returns false while the leader's log is still closing. Called like Replace.
   bool Recover(std::span<const LogEntry> rest, const RaftMember& self, Term term);
 
-  // History that this copy has, also while another node leads; none: it is to be asked for there.
-  // Blocks. Thread-safe.
+  // Reads history from the replica, even on a follower. Returns nullopt if the leader must be
+  // asked. Blocks. Thread-safe.
   std::optional<core::ReadAnswer> ReadCopy(const core::ReadRequest& request);
 
-  // On `threads.leads`: this node leads the group, and has applied all that came before.
+  // Lead opens the DiskLog once this node leads and has applied all earlier entries; Yield releases
+  // it. Both run on `threads.leads`.
   void Lead(Term term);
   void Yield();
-  // Of a leader, while it leads in this term: see DiskWriter.
+  // These three forward to the DiskLog of `term` (see DiskWriter), if it is open.
   const rocksdb::WriteBatch* Plan(Term term);
   void Finish(Term term);
   void StepDown(Term term);
-  // In which it led last.
+  // Returns the last term in which this node led.
   Term term() const { return term_; }
   bool leads() const { return inner() != nullptr; }
-  // The topics of the group, for one term: when that has ended, nothing more is stored. Null:
-  // another node leads. The copy cannot be replaced while this is held.
+  // Returns the shard's topics for the current term, or null if another node leads. They store
+  // nothing after that term. The replica cannot be replaced while the pointer is held.
   std::shared_ptr<store::TopicStore> led() const { return inner(); }
 
   void Append(core::Append append) override;
@@ -141,7 +144,7 @@ class ReplicaStore final : public core::MessageLog {
   uint64_t StoreOf(const core::ReplayTopic&) const override { return around_.store_id; }
 
  private:
-  // What stands in a copy's folder of RocksDB's.
+  // An opened RocksDB directory, and the state read from it.
   struct Opened {
     std::unique_ptr<store::RocksStore> store{};
     LogIndex applied = 0;
@@ -154,26 +157,26 @@ class ReplicaStore final : public core::MessageLog {
     Take(std::move(opened));
   }
   void Take(Opened opened);
-  // The store in `path` is the copy from now on.
+  // Moves the database in `path` into the replica's place, and opens it.
   void PutInPlace(const std::string& path);
-  // None: another node leads.
+  // Returns the leader's DiskLog, or null if another node leads.
   std::shared_ptr<store::DiskLog> inner() const;
-  // The same, or none if it leads in another term.
+  // Returns the leader's DiskLog, or null unless this node leads in `term`.
   std::shared_ptr<store::DiskLog> InnerOf(Term term) const;
   void SetMembers(RaftMembers members);
   void Write(rocksdb::WriteBatch& batch, const LogEntry& last);
 
   const Around around_;
-  // Held while the store is copied, or another one takes its place. Apply does without: nothing is
-  // applied meanwhile.
+  // Held while the database is snapshotted, flushed, recovered or replaced. Apply does not take it,
+  // because Apply is paused during a replacement.
   Mutex replacing_;
   std::unique_ptr<store::RocksStore> store_;
-  // Held while it is read, or replaced with the store.
+  // Held while `reader_` is used, or replaced together with the database.
   Mutex reading_;
   std::unique_ptr<CopyReader> reader_ BELFRY_GUARDED_BY(reading_);
   std::atomic<LogIndex> applied_{0};
   Term applied_term_ = 0;
-  // Of `threads.leads`: logs that are open over it.
+  // Number of open DiskLogs over the database. Used only on `threads.leads`.
   int logs_ = 0;
   std::atomic<Term> term_{0};
   mutable Mutex mutex_;

@@ -21,7 +21,7 @@ using store::StatusOf;
 constexpr size_t kCheckedBytes = sizeof(uint32_t) + sizeof(uint64_t);
 constexpr size_t kHeaderBytes = kCheckedBytes + sizeof(uint32_t);
 constexpr size_t kFileBytesMax = std::numeric_limits<uint32_t>::max();
-// A larger buffer is given back after its write.
+// A larger buffer is freed after its write.
 constexpr size_t kKeptBufferBytes = size_t{4} << 20;
 constexpr std::string_view kSuffix = ".seg";
 
@@ -46,8 +46,8 @@ Parsed::Kind WhyBroken(std::string_view bytes, uint64_t offset, size_t size) {
   return ends_in_zeros ? Parsed::Kind::kCutOff : Parsed::Kind::kDamaged;
 }
 
-// `bytes` begin at this place of a file. The header has a checksum of its own, or a damaged size
-// would pass for an end that was cut off.
+// Parses the record at `offset` of a segment, where `bytes` begin. The header has its own checksum;
+// otherwise a corrupt size would look like a truncated file.
 Parsed Parse(std::string_view bytes, uint32_t segment, uint64_t offset) {
   store::BytesReader reader(bytes);
   const auto size = reader.Take<uint32_t>();
@@ -69,8 +69,8 @@ Status Damaged(const std::string& path, uint64_t offset) {
   return DataLoss(fmt::format("{} is damaged at byte {}", path, offset));
 }
 
-// The last process may not have synced the end of the file. If its sync failed, the page cache has
-// bytes that the disk lacks, so the cache is dropped. Room that was reserved is given back.
+// The previous process may not have synced the end of the file. If its sync failed, the page cache
+// has bytes that the disk lacks, so the cache is dropped. Reserved space is released.
 Status SyncForReplay(rocksdb::Env& env, const std::string& path) {
   std::unique_ptr<rocksdb::WritableFile> file;
   rocksdb::Status status = env.ReopenWritableFile(path, &file, {});
@@ -147,7 +147,8 @@ Status SegmentFiles::StartSegment(uint64_t reserved_bytes) {
   sizes_[next] = 0;
   Status made = StatusOf(env_.NewWritableFile(PathOf(next), &writer_, {}));
   if (!made.ok()) return made;
-  // So that a node whose disk fills up at once can still resign. The size of the file stays.
+  // Reserve space, so that a node whose disk suddenly fills can still resign. The file size is
+  // unchanged.
   writer_->Allocate(/*offset=*/0, reserved_bytes).PermitUncheckedError();
   return store::SyncFolder(folder_);
 }
@@ -203,7 +204,7 @@ StatusOr<std::string_view> SegmentFiles::Read(RecordPlace place) {
 void SegmentFiles::RetireOldest() {
   BELFRY_CHECK(oldest() != newest());
   if (read_segment_ == oldest()) {
-    // An open file keeps its room.
+    // A deleted file keeps its disk space while it is open.
     read_segment_ = 0;
     reader_.reset();
   }

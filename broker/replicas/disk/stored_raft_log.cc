@@ -23,17 +23,17 @@ namespace {
 using core::Mutant;
 using core::Mutated;
 
-// In the row "format", once the logs are in segments. Higher than that of any store of topics in
-// the releases that would look for them in RocksDB.
+// The version in the row "format" once the logs are in segments. It is higher than any that the
+// releases with logs in RocksDB accept, so they refuse the directory.
 constexpr uint32_t kFormatWithSegments = 4;
 constexpr std::string_view kSegmentsFolder = "/segments";
 constexpr std::string_view kManifestNote = "segments";
-// Of the logs in RocksDB.
+// The note that held the mark while the logs were in RocksDB.
 constexpr std::string_view kOldMarkNote = "mark";
-// Entries that keep old segments alive are copied when the files are larger than twice the entries
-// that are needed, and so many segments more.
+// Live entries are moved out of old segments when the files exceed twice the live bytes plus this
+// many segments.
 constexpr uint64_t kSpareSegments = 4;
-// At a time, because heartbeats wait meanwhile.
+// Segments deleted per call; few, because heartbeats wait meanwhile.
 constexpr int kDeletionsMax = 4;
 
 std::string NoteKey(std::string_view name) { return fmt::format("note {}", name); }
@@ -111,7 +111,8 @@ Status StoredRaftLog::Replay() {
   return status.ok() ? StoreManifest(store::RocksStore::NewBatch(0)) : status;
 }
 
-// Also of a new directory. Nothing counts until the format is written, so a crash only repeats it.
+// Also initializes a new directory. The migration takes effect only when the format row is written,
+// so a crash merely repeats it.
 Status StoredRaftLog::Migrate() {
   const std::string folder = directory_ + std::string(kSegmentsFolder);
   std::error_code ignored;
@@ -127,7 +128,7 @@ Status StoredRaftLog::Migrate() {
   const bool has_rows = !records_.groups().empty();
   if (has_rows) DeleteRaftLogRows(*store_, batch);
   if (Status stored = StoreManifest(std::move(batch)); !stored.ok()) return stored;
-  // Into a table, so that RocksDB's log is not all that keeps the next start from migrating again.
+  // Flush, so that the format row does not depend on RocksDB's write-ahead log alone.
   store_->Flush().PermitUncheckedError();
   if (has_rows) log_.Info("raft logs migrated to segment files", {{"directory", directory_}});
   return {};
@@ -219,7 +220,7 @@ void StoredRaftLog::RaiseMark() {
   if (!std::exchange(has_promised_, false)) return;
   BELFRY_CHECK(Add(RaftRecords::MarkRecord(mark_ + 1)));
   Write(/*sync=*/true);
-  // Others hear of it when it is safe.
+  // Other nodes may see the new mark only after it is synced.
   ++mark_;
 }
 
@@ -295,7 +296,7 @@ bool StoredRaftLog::RetireSegments() {
 }
 
 void StoredRaftLog::SyncSegments() {
-  // First the records that have moved or removed the entries of retired segments.
+  // Sync first the records that moved or removed the entries of retired segments.
   Require(files_.has_unwritten() ? files_.Write(/*sync=*/true) : files_.Sync());
   if (is_segment_full()) Require(StartSegment());
   Require(StoreManifest(store::RocksStore::NewBatch(0)));
@@ -303,7 +304,7 @@ void StoredRaftLog::SyncSegments() {
 
 void StoredRaftLog::MoveEntriesOf(uint32_t segment) {
   for (const auto& [id, group] : records_.groups()) {
-    // Copies, because each move changes the place of its entry.
+    // Iterate by value, because each move changes the place of its entry.
     for (const RecordPlace place : group.places) {
       if (place.segment != segment) continue;
       const LogEntry entry = ReadEntry(place);

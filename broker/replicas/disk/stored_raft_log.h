@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The entries and promises of all groups that this node is a member of. They are in the same files,
-// so that they share a write and its sync:
+// Stores the Raft logs, terms and votes of all shards on this node. They share the same files, so
+// that a turn needs only one write and one sync:
 //
 //     DIRECTORY/lock
 //               segments/      raft_records.h in segment_files.h
 //               db/            RocksDB, family state: "format" as in every store, "note NAME"
 //
-// Notes are sealed (store_seal.h); the note "segments" is the manifest of those files. Open
-// migrates a directory that has its logs in RocksDB (raft_log_rows.h).
+// Notes have checksums (store_seal.h); the note "segments" is the manifest of the segment files.
+// Open migrates a directory that has its logs in RocksDB (raft_log_rows.h).
 //
-// Threads: Confined to the thread that drives the members. Errors: Open, as Status: DATA_LOSS if
-// promises may be missing, for then this node must not vote any more. Later ones end the process.
+// Threads: Confined to the thread that drives the members. Errors: Open returns DATA_LOSS if votes
+// or acknowledged entries may be missing; the node must then not vote again. Later errors end the
+// process.
 #pragma once
 
 #include <atomic>
@@ -33,32 +34,33 @@ namespace belfry::replicas {
 
 class StoredRaftLog final : public RaftLog {
  public:
-  // Makes the directory if there is none: then this is a new member, whose id `random` gives.
+  // Creates the directory if it does not exist. The node is then a new member, with a random id.
   static StatusOr<std::unique_ptr<StoredRaftLog>> Open(const std::string& directory,
                                                        const std::function<uint64_t()>& random,
                                                        uint64_t segment_bytes,
                                                        observability::Log& log);
 
-  // Of this store: the member that it has promised for.
+  // Returns the id of the member whose votes and entries are stored here.
   uint64_t id() const { return id_; }
 
-  // A row of the owner's, for what has to be stored beside the logs; empty: there is none.
+  // Returns a named value that the owner has stored beside the logs, or an empty string.
   std::string Note(std::string_view name);
   void SetNote(std::string_view name, std::string_view value);
 
-  // Ends the process if the disk takes no writes any more, or its files were removed.
+  // Ends the process if the disk no longer takes writes, or the files were removed.
   void CheckDisk() const;
 
-  // Rises with the first promise of each process, and with RaiseMark. Others remember the mark:
-  // with a lower one an old directory has come back. Starts alone do not raise it, or an old
-  // directory would catch up before others hear of it. Thread-safe, as is began.
+  // Returns a counter that exposes restored directories: other nodes remember it, and an old
+  // directory has a lower one. It rises with each process's first promise (a synced Store) and with
+  // RaiseMark. A start alone does not raise it, or an old directory could catch up unnoticed.
+  // Thread-safe, as is began.
   uint64_t mark() const { return mark_; }
-  // The mark from the first promise of this process on.
+  // Returns the mark that this process sets with its first promise.
   uint64_t began() const { return began_; }
-  // If anything was promised since it rose last.
+  // Raises the mark if there has been a promise since the last call.
   void RaiseMark();
-  // Deletes a few segments that are not needed any more. Call it regularly, with the room on the
-  // disk: the entries that keep a segment alive are copied only if they fit.
+  // Deletes a few segments that are no longer needed. Call it regularly, with the free disk space:
+  // live entries are moved out of an old segment only if they fit.
   void Reclaim(uint64_t free_bytes);
 
   Stored Load(GroupId group) override;
@@ -74,26 +76,26 @@ class StoredRaftLog final : public RaftLog {
   Status Replay();
   Status Migrate();
   Status CopyRows();
-  // For the next write of `files_`. False: the record does not fit what is stored.
+  // Queues records for the next write of `files_`. Returns false if they contradict the stored log.
   [[nodiscard]] bool Add(std::string_view head, std::string_view body = {});
   [[nodiscard]] bool Add(const Change& change);
   void Write(bool sync);
   bool is_segment_full() const { return files_.newest_bytes() >= segment_bytes_; }
-  // With a checkpoint. The manifest has to be stored before anything is promised there.
+  // Starts a segment with a checkpoint. Store the manifest before writing anything else to it.
   Status StartSegment();
-  // False: all are still needed. SyncSegments has to follow.
+  // Takes old segments out of the manifest. Returns true if it did; SyncSegments must then follow.
   bool RetireSegments();
   // Syncs the newest segment, starts the next one if it is full, and stores the manifest.
   void SyncSegments();
-  // Adds copies of the entries in that segment, so that it can go.
+  // Rewrites the segment's live entries into the newest segment, so that it can be deleted.
   void MoveEntriesOf(uint32_t segment);
   LogEntry ReadEntry(RecordPlace place);
   Status StoreManifest(rocksdb::WriteBatch batch);
   void PutNote(std::string_view name, std::string_view value, rocksdb::WriteBatch& batch);
   Status WriteRows(rocksdb::WriteBatch& batch);
-  // Not OK: the disk takes no writes any more, or the files were removed.
+  // Fails if the disk no longer takes writes, or the files were removed.
   Status Probe() const;
-  // Ends the process unless it is OK.
+  // Ends the process unless `written` is OK.
   void Require(const Status& written) const;
 
   const std::string directory_;
@@ -105,12 +107,12 @@ class StoredRaftLog final : public RaftLog {
   const uint64_t segment_bytes_;
   SegmentFiles files_;
   RaftRecords records_;
-  // That of `records_`, once it is synced.
+  // The mark of `records_`, updated only after it is synced.
   std::atomic<uint64_t> mark_{0};
   uint64_t began_ = 0;
-  // Since the mark rose last.
+  // True if there has been a promise since the last RaiseMark.
   bool has_promised_ = false;
-  // As of the last Reclaim, less the copies since.
+  // Free disk space at the last Reclaim, less the entries moved since.
   uint64_t free_bytes_ = 0;
 };
 
