@@ -20,13 +20,13 @@ namespace {
 constexpr std::string_view kDead = "belfry-dead-";
 constexpr std::string_view kFirst = "belfry-dead-first-";
 constexpr std::string_view kDeadTries = "belfry-dead-tries";
-// The groups in which the message has failed before the last one, each followed by a blank.
+// The groups in which the message failed before the last one, each followed by a space.
 constexpr std::string_view kEarlierGroups = "belfry-dead-earlier-groups";
 constexpr size_t kEarlierGroupsBytesMax = 1024;
-// A dead letter has an identity of its own; a retry gives the message its identity back.
+// Holds the original message's identity, which a retry restores. The dead letter has its own.
 constexpr std::string_view kDeadOrigin = "belfry-dead-origin";
 
-// The first one, as in the client libraries. Empty: there is none.
+// Returns the first header with this name, as the client libraries do, or "" if there is none.
 std::string_view HeaderOf(const wire::MessageView& message, std::string_view name) {
   std::optional<std::string_view> value;
   message.headers.ForEach([&](const wire::HeaderView& header) {
@@ -42,7 +42,7 @@ bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
   wire::MessageView message;
   wire::MessageView::Parse(letter.record->bytes(), &message);
   const std::string_view last_group = HeaderOf(message, kDeadGroupHeader);
-  // Any other message has such headers only because its publisher has forwarded them.
+  // On any other message, belfry-dead-* headers were merely forwarded by its publisher.
   const bool has_failed_before = !last_group.empty() || letter.is_retry;
   std::string earlier;
   if (!last_group.empty())
@@ -51,7 +51,7 @@ bool AddDeadLetter(core::BatchPublisher& batch, const Dispatcher::DeadLetter& le
   const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
   wire::HeaderBlock headers;
   message.headers.ForEach([&](const wire::HeaderView& header) {
-    // These would be instructions to the dead-letter topic, or are replaced below.
+    // These headers would act on the dead-letter topic, or are replaced below.
     if (core::ChangesValue(header.key) || header.key == kReplyToHeader ||
         header.key == kOriginHeader) {
       return;
@@ -117,7 +117,8 @@ Ref<core::Record> MessageOfDeadLetter(std::string_view letter, std::string_view 
   const std::string_view topic = HeaderOf(message, kDeadTopicHeader);
   const bool has_first = !HeaderOf(message, "belfry-dead-first-topic").empty();
   wire::HeaderBlock headers;
-  // In front, where forwarded headers cannot look like those of a restore (identity_headers.h).
+  // The origin goes first, so that forwarded headers cannot pass for those that a restore adds
+  // (identity_headers.h).
   const std::string_view origin = HeaderOf(message, kDeadOrigin);
   if (!origin.empty()) headers.Add(kOriginHeader, origin);
   message.headers.ForEach([&](const wire::HeaderView& header) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The messages of a Dispatcher. Its workers are in dispatcher_workers.cc.
+// The message side of Dispatcher. The worker side is in dispatcher_workers.cc.
 #include "broker/groups/dispatcher.h"
 
 #include <algorithm>
@@ -20,12 +20,12 @@ namespace {
 using core::Mutant;
 using core::Mutated;
 
-// Reading stops at so many messages that are not done, or that wait for a worker.
+// Reading pauses at these limits on unacknowledged messages (kTask…) and on ready ones (kReady…).
 constexpr size_t kTasksMax = 20'000;
 constexpr size_t kTaskBytesMax = 64 << 20;
 constexpr size_t kReadyMax = 4096;
 constexpr size_t kReadyBytesMax = 2 << 20;
-// What a task takes besides its record, about.
+// Approximate memory of a task, without its record.
 constexpr size_t kTaskBytes = 256;
 constexpr uint64_t kReceiptsPerTask = 256;
 constexpr Duration kBackoffMax = std::chrono::hours(1);
@@ -34,7 +34,7 @@ std::string OrderKeyOf(const core::Record& record) {
   return std::string(record.topic()).append(1, '\0').append(record.key());
 }
 
-// None: it is no request, or does not say.
+// Returns a request's timeout, or nullopt if the message has no valid timeout header.
 std::optional<Duration> TimeoutOf(const core::Record& record) {
   wire::MessageView message;
   wire::MessageView::Parse(record.bytes(), &message);
@@ -66,7 +66,7 @@ void Dispatcher::SetWallClock(Instant now, int64_t unix_us) {
 // ---- messages
 
 bool Dispatcher::wants_messages() const {
-  // Also over the budget, a group goes on at the pace of its workers.
+  // Even over the budget, a group keeps reading at the pace of its workers.
   const bool has_room = budget_.used < budget_.limit || by_id_.size() == open();
   return has_room && by_id_.size() < kTasksMax && bytes_ < kTaskBytesMax &&
          ready_.tasks.size() < kReadyMax && ready_.bytes < kReadyBytesMax;
@@ -139,7 +139,7 @@ void Dispatcher::MakeReady(TaskRef task) {
       key == nullptr || (key->under_way == 1 &&
                          (key->behind.tasks.empty() || key->behind.tasks.front().id > task->id));
   if (is_first) return Move(task, task->suspect ? suspects_ : ready_, /*to_front=*/true);
-  // It was sent before the order was turned on.
+  // The task was delivered before ordering was turned on, and must now wait for its key.
   Move(task, key->behind);
   key->behind.tasks.sort([](const Task& a, const Task& b) { return a.id < b.id; });
   ReleaseKey(*task->record);
@@ -203,7 +203,7 @@ void Dispatcher::ReleaseKey(const core::Record& record) {
 }
 
 void Dispatcher::LoseLive(TaskRef task, core::GapCause cause) {
-  // A requester notices by itself.
+  // A lost request needs no gap, because the requester times out.
   if (task->expires_at == Instant::max()) {
     core::Gap gap{.cause = cause};
     gap.Add(task->record->topic(), 1);
@@ -269,7 +269,8 @@ void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instan
   }
   task->suspect = how == Failure::kWorkerLost && (failed > 1 || tries == 2) &&
                   !Mutated(Mutant::kSuspectsPrefetched);
-  // Mostly it is the worker that has failed then, and the message has waited long enough.
+  // A first attempt without a result is usually the worker's fault, and the message has waited long
+  // enough, so there is no backoff.
   Duration pause = std::chrono::milliseconds(no_result && failed == 1 ? 0 : settings_.backoff_ms());
   for (uint32_t i = 1; i < failed && pause.count() != 0 && pause < kBackoffMax; ++i) pause *= 2;
   const Instant due = now + std::min(pause, kBackoffMax);

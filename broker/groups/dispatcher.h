@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Gives each message of a group to one worker, and decides what happens when a try fails.
+// Assigns each message of a consumer group to one worker, and decides what happens when a delivery
+// attempt fails. A message moves through these states:
 //
-//     Add ─▶ behind its key ─▶ ready ─▶ open, with a worker ─▶ done
-//                                ▲        │ failed, past its deadline, or the worker is gone
-//                                └─ delayed ◀─┴─▶ dead letter ─▶ done
+//     Add ─▶ waiting for its key ─▶ ready ─▶ in flight ─▶ acknowledged
+//                                     ▲          │ failed, past its deadline, or worker gone
+//                                     └ backoff ◀┴─▶ dead letter (no attempts left)
 //
-// Workers that can begin a message at once get it first. Others get some ahead while they make
-// progress, and are asked to give those back when they stall beside an idle worker.
+// Workers with a free concurrency slot get messages first. Busy workers prefetch while they make
+// progress, and are asked to give prefetched messages back if they stall while another worker is
+// idle.
 //
-// A worker that dies takes all of its messages with it, also those that only waited there. So a
-// message whose tries keep ending that way is a *suspect*, and goes only to a worker that begins it
-// at once; for its last try, to one that has nothing else, if one becomes so in time. Then only the
-// message that kills workers becomes a dead letter.
+// When a worker dies, all its messages fail, including those it had only prefetched. A message
+// whose attempts keep ending that way is a *suspect*: it may be the poison message that kills
+// workers. A suspect is never prefetched. For its last attempt it waits a limited time for a worker
+// with nothing else in flight, so that only the poison message becomes a dead letter.
 //
-// Threads: Confined to the group's reactor. It has no clock and does no I/O.
-// Ownership: the arguments of the constructor outlive it.
+// Threads: Confined to the group's reactor. The dispatcher reads no clock and does no I/O.
+// Ownership: the constructor's arguments outlive the dispatcher.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -39,17 +41,18 @@
 
 namespace belfry::groups {
 
+// The dispatcher's transport to workers. Each worker receives replies on its own mailbox topic.
 class Mailboxes {
  public:
   virtual bool IsConnected(const std::string& mailbox) = 0;
-  // An encoded GroupReply. It may be lost.
+  // Sends an encoded GroupReply. Delivery is best effort.
   virtual void Send(const std::string& mailbox, std::string_view reply) = 0;
 
  protected:
   ~Mailboxes() = default;
 };
 
-// For the messages of all groups of a node.
+// The memory budget, in bytes, that the messages of all groups on a node share.
 struct TaskBudget {
   size_t limit = std::numeric_limits<size_t>::max();
   size_t used = 0;
@@ -57,100 +60,108 @@ struct TaskBudget {
 
 class Dispatcher {
  public:
+  // A message that has used up its delivery attempts.
   struct DeadLetter {
     uint64_t id;
     Ref<const core::Record> record;
     uint32_t tries;
     std::string reason;
-    // It was a dead letter before, and belfry group retry has delivered it again.
+    // True if the message was a dead letter before, and an operator has retried it.
     bool is_retry = false;
   };
-  // The group's progress does not have picked letters.
+  // Where a message comes from: GroupReader, RetryReader or PickedReader. Progress does not track
+  // picked letters.
   enum class Source : uint8_t { kTopics, kDeadLetters, kPickedLetters };
 
-  // `settings` may change; call FollowOrder then. The counters of `totals` are raised.
-  // `first_id`: far from the ids of earlier dispatchers. `budget` may be null.
+  // Call FollowOrder after changing `settings`. The dispatcher increments the counters in `totals`.
+  // `first_id` must be far from the ids of earlier dispatchers, so that their receipts match no
+  // message here. A null `budget` means no shared limit.
   Dispatcher(Mailboxes& mailboxes, Progress& progress, const v1::GroupSettings& settings,
              v1::GroupStatus& totals, uint64_t first_id, TaskBudget* budget = nullptr);
   ~Dispatcher();
   Dispatcher(const Dispatcher&) = delete;
   Dispatcher& operator=(const Dispatcher&) = delete;
 
-  // Applies order_by_key to the messages that wait. Those with workers stay there, and backoffs
-  // continue.
+  // Applies a change of order_by_key to the waiting messages. Messages in flight stay with their
+  // workers, and backoffs continue.
   void FollowOrder();
-  // Backoffs are stored by the wall clock.
+  // Relates `now` to the wall clock, because backoffs are stored as Unix times.
   void SetWallClock(Instant now, int64_t unix_us);
 
-  // Messages and gaps of the group's topics, in their order.
+  // Readers pass messages and gaps in log order, and pause while wants_messages() is false. Add
+  // ignores a message that is already acknowledged.
   bool wants_messages() const;
   void Add(Ref<const core::Record> record, Instant now = {}, Source source = Source::kTopics);
   void AddGap(const core::Gap& gap);
-  // The picked letter at this offset is neither acknowledged nor dead again.
+  // Returns true until the picked letter at `offset` is acknowledged or dead-lettered again.
   bool HasPicked(core::Offset offset) const { return picked_.contains(offset); }
 
-  // Topics of which stored messages have waited for a worker since before that time.
+  // Returns the replay topics with messages that were added by `before` and wait for a worker.
   std::set<std::string> WaitingTopics(Instant before) const;
-  // Drops those of them for which `why_gone` gives a cause, with a gap.
+  // Drops each such message for which `why_gone` returns a cause, and reports a gap.
   using WhyGone = std::function<std::optional<core::GapCause>(const core::Record&)>;
   void DropGone(Instant before, const WhyGone& why_gone);
 
-  // Of a worker. Returns how many of its receipts were valid.
+  // Applies a worker's request: its results, then its capacity or its leave. Returns the number of
+  // valid receipts among its acknowledgements, failures and extensions.
   uint32_t OnRequest(const v1::GroupRequest& request, Instant now);
-  // `more_coming`: messages are being read, which a last pull waits for.
+  // Sends ready messages and pending gaps to workers. `more_coming` says that the readers are still
+  // catching up, which delays the empty reply to a LAST_PULL by up to a second.
   void Dispatch(Instant now, bool more_coming);
-  // Deadlines, delays, and workers that are gone or stalled.
+  // Enforces deadlines, ends backoffs, and handles workers that are gone or stalled.
   void Tick(Instant now);
 
-  // They stay until OnDeadLetterStored.
+  // Returns the next messages to dead-letter. Each stays pending until OnDeadLetterStored.
   std::vector<DeadLetter> DeadLetters() const;
   void OnDeadLetterStored(uint64_t id);
 
-  // Messages that are not done; and those of them that workers have.
+  // messages() counts all unacknowledged messages held here, and open() those in flight.
   size_t messages() const { return by_id_.size(); }
   size_t open() const;
+  // Returns true if every message is a request with a timeout, or there are no messages.
   bool has_only_requests() const;
   size_t bytes() const { return bytes_; }
-  // Workers that take messages. Finished pulls are not among them.
+  // Counts the workers that accept messages. Unlike in_use(), excludes pulls that were answered.
   size_t workers() const;
   bool in_use() const { return !workers_.empty(); }
-  // A new dispatcher would know as much from the stored positions.
+  // Returns true if a new dispatcher could rebuild this one's state from the stored positions.
   bool is_replaceable() const;
-  // Tick has something to do soon.
+  // Returns true if Tick has a deadline, a backoff or another timeout to watch.
   bool has_timers() const {
     return in_use() && (open() != 0 || !delayed_.tasks.empty() || !suspects_.tasks.empty() ||
                         !last_pulls_.empty());
   }
-  // Adds to `lag` and `dead_retrying`.
+  // Fills in the dispatcher's part of `status`. Adds to `lag` and `dead_retrying`.
   void Describe(Instant now, int64_t now_unix_us, v1::GroupStatus& status) const;
 
  private:
   struct Worker;
   struct Queue;
+  // An unacknowledged message and its delivery state.
   struct Task {
-    // A receipt is this plus `attempt`.
+    // The receipt of a delivery is `id + attempt`.
     uint64_t id = 0;
     Ref<const core::Record> record;
     Source source = Source::kTopics;
-    // Counts all its deliveries, and wraps.
+    // Number of deliveries, modulo 256. Includes deliveries that the worker gave back.
     uint8_t attempt = 0;
     uint32_t failed_tries = 0;
     bool suspect = false;
-    // It has an entry in due_.
+    // True while the task has an entry in due_.
     bool backs_off = false;
-    // It was sent to wait behind others, so its worker may never have begun it.
+    // True if the worker had no free slot at delivery, so it may never have started the message.
     bool prefetched = false;
-    // The queue says which state the task is in.
+    // The queue that holds the task, and thereby its state.
     Queue* queue = nullptr;
     Instant added_at{};
-    // Of a request: then its requester has given up.
+    // When a request's sender gives up. Other messages never expire.
     Instant expires_at = Instant::max();
     Instant sent_at{};
     Instant extended_until{};
-    // Of its last failure.
+    // Why the last attempt failed. Set when the task becomes a dead letter.
     std::string reason{};
 
-    // Under which Progress knows it.
+    // Returns the name under which Progress tracks the message; empty for a picked letter.
     std::string_view topic() const {
       if (source == Source::kPickedLetters) return {};
       return source == Source::kTopics ? record->topic() : kRetryTopic;
@@ -160,40 +171,46 @@ class Dispatcher {
   struct Queue {
     std::list<Task> tasks;
     size_t bytes = 0;
-    // Set if these are the open messages of a worker.
+    // Set if this queue holds a worker's in-flight messages.
     Worker* worker = nullptr;
   };
+  // The ordering state of one topic and message key, when order_by_key is on.
   struct Key {
-    // Its messages that are not `behind`. More than one only just after the order was turned on.
+    // Number of the key's messages that are not in `behind`. Exceeds 1 only just after ordering was
+    // turned on.
     uint32_t under_way = 0;
-    // By their ids.
+    // Messages that wait for an earlier message with this key, sorted by id.
     Queue behind{};
   };
-  // Workers that may have room, in the order of their turns.
+  // A round-robin queue of workers that may have capacity.
   using Line = std::list<Worker*>;
   struct Worker {
+    // kSilent: unresponsive or past a deadline; gets nothing until its next request.
+    // kPulling: a pull that awaits its one reply. kPulled: a pull that was answered.
     enum class State : uint8_t { kWorking, kSilent, kPulling, kPulled };
     std::string mailbox;
     std::string name;
     State state = State::kWorking;
+    // The worker's concurrency, and its limit on messages including prefetched ones.
     uint32_t parallel = 1;
     uint32_t window = 0;
-    // By its own count, which includes messages whose deadline has passed.
+    // Messages that the worker reports holding, including those past their deadline.
     uint32_t held = 0;
     Instant heard_at{};
-    // Of its last result, or since when it has had any message.
+    // Time of the worker's last result, or of the delivery that ended its idleness.
     Instant progress_at{};
     Instant asked_back_at{};
-    // Its clock in milliseconds, less this node's. None: it does not tell.
+    // The worker's clock minus this node's. Empty if the worker does not report its clock.
     std::optional<int64_t> clock_ahead_ms;
+    // Since when the worker's mailbox has had no subscriber.
     std::optional<Instant> absent_since;
     Queue open;
-    // The id of the last suspect that it got.
+    // Id of the last suspect delivered to this worker.
     uint64_t suspect = 0;
-    // Null: it stands in none.
+    // The Line that holds the worker, or null, and the worker's position in it.
     Line* line = nullptr;
     Line::iterator place;
-    // Gathered within one Dispatch.
+    // The encoded reply that the current Dispatch is building.
     std::string reply;
     uint64_t done = 0;
     uint64_t failed = 0;
@@ -203,18 +220,23 @@ class Dispatcher {
   enum class Failure : uint8_t { kReported, kDeadline, kWorkerLost };
 
   static void Move(TaskRef task, Queue& to, bool to_front = false);
-  // None: it is not known.
+  // Returns the task for a receipt of any attempt, or nullopt if there is no such task.
   std::optional<TaskRef> Find(uint64_t receipt);
-  // Only if the receipt is of the attempt that a worker has now.
+  // Like Find, but only for the receipt of the attempt that is now in flight.
   std::optional<TaskRef> FindOpen(uint64_t receipt);
+  // Requeues a task ahead of new messages, unless an earlier message with its key must go first.
   void MakeReady(TaskRef task);
+  // Removes a task for good, records that in Progress, and releases its key.
   void Finish(TaskRef task);
-  // Null: the group has no order, or the key has no message.
+  // Returns null if ordering is off, or no message with this key is held.
   Key* KeyOf(const core::Record& record);
   void ReleaseKey(const core::Record& record);
-  // Moves a task that no other one holds back any more.
+  // Queues a task that no longer waits for its key.
   void Release(TaskRef task);
+  // Ends the attempt in flight. A stored message is redelivered or dead-lettered; a live message is
+  // dropped.
   void Fail(TaskRef task, Failure how, std::string_view reason, Instant now);
+  // Drops a live message, and reports a gap unless the message is a request.
   void LoseLive(TaskRef task, core::GapCause cause);
   void Report(const core::Gap& gap);
   bool IsWaiting(const Task& task, Instant before) const;
@@ -224,25 +246,28 @@ class Dispatcher {
 
   uint32_t TakeResults(const v1::GroupRequest& request, Worker* sender, Instant now);
   void Register(const v1::GroupRequest& request, Instant now);
-  // Null: it leaves its line.
+  // Moves the worker to the back of `line`. A null `line` takes it out of its current one.
   static void Stand(Worker& worker, Line* line);
-  // The suspect that the worker has; null: none.
+  // Returns the suspect in flight with this worker, or null.
   const Task* SuspectOf(const Worker& worker) const;
   bool CanBegin(const Worker& worker, Instant now) const;
   bool CanPrefetch(const Worker& worker, Instant now) const;
-  // The first of the line that can take a message; null: none.
+  // Returns the first worker in `line` that can take a message, or null. Workers that cannot are
+  // moved from beginners_ to prefetchers_, or out of line.
   Worker* NextIn(Line& line, Instant now);
   void PlaceSuspects(Instant now, std::vector<Worker*>& served);
   void Assign(TaskRef task, Worker& worker, Instant now, std::vector<Worker*>& served);
   void Send(Worker& worker, Instant now, bool give_back = false);
   void AnswerLastPulls(Instant now, bool more_coming);
-  // False: the worker is to be removed.
+  // Enforces the worker's deadlines and liveness. Returns false if the worker must be removed.
   bool CheckOn(Worker& worker, Instant now);
+  // Asks stalled workers to give back prefetched messages if another worker has a free slot.
   void AskBack(Instant now);
   Duration deadline() const { return std::chrono::milliseconds(settings_.deadline_ms()); }
 
   Mailboxes& mailboxes_;
   Progress& progress_;
+  // Offsets of the picked letters held here.
   std::set<core::Offset> picked_;
   const v1::GroupSettings& settings_;
   bool by_key_;
@@ -250,7 +275,7 @@ class Dispatcher {
   TaskBudget own_budget_;
   TaskBudget& budget_;
   uint64_t next_id_;
-  // The time of the Unix epoch.
+  // The Unix epoch on the monotonic clock.
   Instant wall_origin_{};
 
   absl::flat_hash_map<uint64_t, TaskRef> by_id_;
@@ -259,20 +284,21 @@ class Dispatcher {
   Queue suspects_;
   Queue delayed_;
   Queue dead_letters_;
-  // Of delayed tasks. One that is done meanwhile keeps its entry until then.
+  // Task ids by the end of their backoff. An entry stays until then, even if its task has finished.
   std::multimap<Instant, uint64_t> due_;
-  // For each topic and key with a message under way.
+  // Ordering state by topic and key, for keys with an unacknowledged message.
   std::unordered_map<std::string, Key> keys_;
 
-  // By mailbox.
+  // Workers by mailbox.
   std::unordered_map<std::string, Worker> workers_;
+  // Workers that may have a free slot, and workers that can at most prefetch.
   Line beginners_;
   Line prefetchers_;
-  // Since when the first suspect waits for a worker that has nothing else, and the worker that gets
-  // nothing meanwhile.
+  // Since when the first suspect has waited for a worker with nothing in flight, and the worker
+  // that is being drained for it.
   std::optional<Instant> isolating_since_;
   const Worker* reserved_ = nullptr;
-  // Mailboxes, and until when they wait for messages that are being read.
+  // Unanswered LAST_PULLs: the mailbox, and until when it waits for the readers to catch up.
   std::vector<std::pair<std::string, Instant>> last_pulls_;
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The workers of a Dispatcher: their results, their turns and their deadlines.
+// The worker side of Dispatcher: results, round-robin assignment and deadlines.
 #include <algorithm>
 #include <chrono>
 #include <iterator>
@@ -20,16 +20,16 @@ constexpr size_t kOpenBytesMax = 2 << 20;
 constexpr size_t kReplyBytesMax = 256 << 10;
 constexpr uint32_t kWindowMax = 2048;
 
-// Workers send a request each second: after one that is missing, and after three.
+// Workers send a request every second. These limits mean one missed request, and three.
 constexpr Duration kQuietAfter = std::chrono::milliseconds(1500);
 constexpr Duration kSilentAfter = std::chrono::seconds(3);
 // Time for a worker to connect to another node.
 constexpr Duration kGoneAfter = std::chrono::seconds(1);
 constexpr Duration kLastPullWait = std::chrono::seconds(1);
-// Without a result for so long, a worker gets no messages ahead, and those that it has may go to an
-// idle one.
+// A worker with no result for this long stops prefetching, and its prefetched messages may go to an
+// idle worker.
 constexpr Duration kStalledAfter = std::chrono::milliseconds(100);
-// So long at most a worker gets nothing else for the sake of a suspect, before it and beside it.
+// The longest that a worker is kept free for a suspect, both before and after the delivery.
 constexpr Duration kIsolationMax = std::chrono::seconds(5);
 constexpr uint64_t kExtensionMsMax = uint64_t{24} * 3'600'000;
 
@@ -37,7 +37,7 @@ int64_t MillisecondsAt(Instant now) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
 }
 
-// GroupReply.deliveries. Generated code would copy the message twice.
+// Appends an element of GroupReply.deliveries. Generated code would copy the message twice.
 void AppendDelivery(uint64_t id, uint32_t tries, const core::Record& record, uint64_t waited_ms,
                     std::string& reply) {
   using Delivery = v1::GroupDelivery;
@@ -85,7 +85,7 @@ uint32_t Dispatcher::OnRequest(const v1::GroupRequest& request, Instant now) {
 
 uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender, Instant now) {
   uint32_t valid = 0;
-  // Also after the deadline: the work is done, and need not be done again.
+  // A late acknowledgement counts too: the work is done and need not be repeated.
   for (const uint64_t receipt : request.done()) {
     const auto task = Find(receipt);
     // A message that was never sent has no result.
@@ -98,7 +98,7 @@ uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender
     ++valid;
   }
   totals_.set_done(totals_.done() + valid);
-  // Of an earlier attempt, the deadline has counted the failure.
+  // Ignore the failure of an earlier attempt, which was counted when its deadline passed.
   for (const v1::GroupRequest::Failure& failure : request.failed()) {
     const auto task = FindOpen(failure.id());
     if (!task) continue;
@@ -108,7 +108,7 @@ uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender
   if (sender != nullptr && request.done_size() + request.failed_size() != 0) {
     sender->progress_at = now;
   }
-  // The first of them is the next to go out.
+  // Requeue in reverse, so that the first returned message is redelivered first.
   for (auto receipt = request.returned().rbegin(); receipt != request.returned().rend();
        ++receipt) {
     if (const auto task = FindOpen(*receipt)) MakeReady(*task);
@@ -133,7 +133,8 @@ void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {
     worker.open.worker = &worker;
   }
   if (request.clock_ms() != 0) {
-    // The request that was quickest knows best. Clocks drift, so that wears off.
+    // The request with the least latency gives the best estimate. The estimate decays by 1 ms per
+    // second to follow clock drift.
     const auto ahead =
         static_cast<int64_t>(request.clock_ms() % (uint64_t{1} << 53)) - MillisecondsAt(now);
     const int64_t drift = MillisecondsAt(now) / 1000 - MillisecondsAt(worker.heard_at) / 1000;
@@ -149,12 +150,12 @@ void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {
   worker.parallel = std::min(std::max(request.parallel(), 1U), worker.window);
   worker.held = request.held();
   if (is_last) last_pulls_.emplace_back(worker.mailbox, now + kLastPullWait);
-  // It is about to leave.
+  // A worker with no window is about to leave.
   if (worker.window == 0) return Stand(worker, nullptr);
   if (worker.line != &beginners_) Stand(worker, &beginners_);
 }
 
-// ---- turns
+// ---- assignment
 
 void Dispatcher::Stand(Worker& worker, Line* line) {
   if (worker.line != nullptr && line != nullptr) {
@@ -199,7 +200,7 @@ Dispatcher::Worker* Dispatcher::NextIn(Line& line, Instant now) {
   const bool begins = &line == &beginners_;
   while (!line.empty()) {
     Worker& worker = *line.front();
-    // Its next request puts it in line again.
+    // The worker's next request puts it back in line.
     if (worker.reply.empty() && !mailboxes_.IsConnected(worker.mailbox)) {
       Stand(worker, nullptr);
     } else if (begins ? CanBegin(worker, now) : CanPrefetch(worker, now)) {
@@ -276,7 +277,7 @@ void Dispatcher::Assign(TaskRef task, Worker& worker, Instant now, std::vector<W
   const bool is_request = task->expires_at != Instant::max();
   AppendDelivery(task->id + task->attempt, task->failed_tries + 1, *task->record,
                  is_request ? ToMilliseconds(now - task->added_at) : 0, worker.reply);
-  // Handlers past their deadline are among what it holds, and not among what is open.
+  // `held` exceeds the in-flight count while handlers run past their deadline. Keep that surplus.
   if (worker.held > worker.open.tasks.size()) ++worker.held;
   Move(task, worker.open);
   Stand(worker, worker.line);
@@ -309,12 +310,12 @@ void Dispatcher::AnswerLastPulls(Instant now, bool more_coming) {
   });
 }
 
-// ---- with time
+// ---- timeouts
 
 bool Dispatcher::CheckOn(Worker& worker, Instant now) {
   std::list<Task>& open = worker.open.tasks;
   const bool is_silent = now - worker.heard_at > kSilentAfter;
-  // A handler that hangs in a worker which lives harms no other message.
+  // A hung handler in a responsive worker harms no other message, so it creates no suspect.
   const Failure late =
       now - worker.heard_at > kQuietAfter ? Failure::kWorkerLost : Failure::kDeadline;
   bool is_late = false;
@@ -345,7 +346,7 @@ void Dispatcher::AskBack(Instant now) {
     if (worker.has() <= worker.parallel || worker.open.tasks.empty()) continue;
     const Task& last = worker.open.tasks.back();
     const Instant since = std::max(last.sent_at, worker.asked_back_at);
-    // Older libraries do not tell their clock, and give nothing back.
+    // Older libraries report no clock, and never give messages back.
     if (!worker.clock_ahead_ms || !last.prefetched || now - since < kStalledAfter) continue;
     worker.asked_back_at = now;
     Send(worker, now, /*give_back=*/true);
@@ -361,7 +362,7 @@ void Dispatcher::Tick(Instant now) {
       worker = workers_.erase(worker);
     }
   }
-  // Before new messages, and among themselves in their order.
+  // Requeue in reverse, so that due messages go out in order and ahead of new ones.
   const auto end = due_.upper_bound(now);
   for (auto due = std::make_reverse_iterator(end); due != due_.rend(); ++due) {
     const auto task = Find(due->second);
@@ -371,7 +372,7 @@ void Dispatcher::Tick(Instant now) {
   }
   due_.erase(due_.begin(), end);
   if (workers() != 0) return AskBack(now);
-  // Live messages are for workers that are there.
+  // Live messages are not kept for workers that may join later.
   for (auto task = ready_.tasks.begin(); task != ready_.tasks.end();) {
     const auto next = std::next(task);
     if (!task->record->has_position()) LoseLive(task, core::GapCause::kReconnect);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A gap as the bytes of a belfry.v1.Gap, which is how replies and the stored group have it.
+// Converts a gap to and from an encoded belfry.v1.Gap, the form in GroupReply and StoredGroup.
 //
 // Threads: pure functions.
 #pragma once
@@ -29,7 +29,7 @@ inline std::string EncodeGap(const core::Gap& gap) {
   return out.SerializeAsString();
 }
 
-// None: malformed.
+// Returns nullopt if the bytes are malformed.
 inline std::optional<core::Gap> DecodeGap(const std::string& bytes) {
   v1::Gap in;
   if (!in.ParseFromString(bytes)) return std::nullopt;

@@ -17,15 +17,16 @@
 namespace belfry::groups {
 namespace {
 
-// Of deadlines and delays. Also how often positions are stored: what was done since then is done
-// again if the node dies.
+// How often deadlines and backoffs are checked and positions are stored. If the node dies, messages
+// acknowledged since the last write are redelivered.
 constexpr Duration kCheckEvery = std::chrono::milliseconds(50);
 constexpr Duration kRetryWriteAfter = std::chrono::seconds(1);
-// Workers send their requests again.
+// Limits queued requests and pending replies. Dropping more is safe, because senders retry.
 constexpr size_t kWaitingMax = 10'000;
 constexpr Duration kCountingMax = std::chrono::seconds(1);
 constexpr Duration kWakingMax = std::chrono::milliseconds(500);
-// A group without workers keeps no more in memory, and checks its logs only every so many ticks.
+// A group without workers buffers at most this many bytes, and checks its logs only every few
+// ticks.
 constexpr size_t kIdleBytesMax = 64 << 10;
 constexpr uint64_t kIdleCheckTicks = 5;
 
@@ -78,12 +79,12 @@ void Group::OnRequest(v1::GroupRequest request) {
     Handle(request);
     AskForStep();
   } else if (waiting_.size() < kWaitingMax) {
-    // Its results are of an earlier dispatcher.
+    // The request's receipts come from an earlier dispatcher.
     request.clear_done();
     request.clear_failed();
     request.clear_returned();
     request.clear_extend();
-    // A copy, because a cleared field keeps its memory.
+    // Copy rather than move, because a cleared field keeps its memory.
     waiting_.push_back(request);
   }
 }
@@ -134,7 +135,7 @@ void Group::Handle(const v1::GroupRequest& request) {
                     name_, filter, request.filter()));
   }
   if (request.kind() <= v1::GroupRequest::KIND_ACKNOWLEDGE) return HandleWorker(request);
-  // A command that has timed out has reported that nothing changed.
+  // Skip a command that has timed out, because it has already reported that nothing changed.
   if (IsConnected(request.mailbox())) HandleOperator(request);
 }
 
@@ -142,7 +143,8 @@ void Group::HandleWorker(const v1::GroupRequest& request) {
   using Request = v1::GroupRequest;
   was_used_ = true;
   if (request.kind() == Request::KIND_JOIN) ChangeSettings(request.settings());
-  // This worker had joined before the group lost track of it, or began on this node.
+  // This worker joined before the group lost track of it or moved to this node, so live messages
+  // may have been lost.
   if (request.kind() == Request::KIND_WORK && dispatcher_->workers() == 0 &&
       !broker().node().replay->OnlyReplay({FilterKind::kWildcard, store_.group().filter()})) {
     dispatcher_->AddGap(core::Gap::OfUnknownCount(core::GapCause::kReconnect));
@@ -199,7 +201,7 @@ void Group::ChangeLetters(const v1::GroupRequest& request,
                           const core::ReplayCatalog::Listing& letters) {
   using Request = v1::GroupRequest;
   waiting_letters_.OnListed(letters);
-  // The request comes again.
+  // Drop the request; its sender repeats it.
   if (waiting_letters_.IsAhead(request)) return changed_for_.clear();
   const core::Epoch epoch = store_.group().retry_epoch();
   const bool was_retrying = RetryReader::IsNeeded(store_);
@@ -218,7 +220,7 @@ void Group::ChangeLetters(const v1::GroupRequest& request,
                         ? "consumer group retries its dead letters"
                         : "consumer group discards dead letters",
                     {{"group", name_}, {"letters", letters_changed_.value_or(0)}});
-  // The reader's offset is one of another log, or before letters that were skipped.
+  // The retry reader's offset belongs to another log, or lies before letters that were skipped.
   if (store_.group().retry_epoch() != epoch || !was_retrying) retries_.reset();
   next_save_ = {};
   AwaitSave(request);
@@ -235,7 +237,7 @@ void Group::AwaitSave(const v1::GroupRequest& request) {
 
 void Group::AfterListing(const v1::GroupRequest& request, FilterView filter,
                          std::function<void(const core::ReplayCatalog::Listing&)> then) {
-  // The request comes again.
+  // Drop the request; its sender repeats it.
   if (std::exchange(listing_, true)) return;
   const auto on_listed = [mailbox = request.mailbox(), text = std::string(filter.text),
                           then = std::move(then)](Group& group, const auto& listing) {
@@ -348,7 +350,7 @@ void Group::Confirm() {
     }
     return true;
   });
-  // It is loaded again without the change.
+  // End the group, so that it is reloaded without the unsaved change.
   if (is_unsaved) End(ErrorCode::kGroupUnavailable, problem);
 }
 
@@ -431,7 +433,8 @@ void Group::FollowReader() {
   }
   if (!reader_ || reader_->state() != GroupReader::State::kReading) return;
   if (group.as_of().empty() && !reader_->as_of().empty()) SetAsOf(reader_->as_of());
-  // While live messages wait, those after them must not go missing. Requesters hear of it.
+  // Stay subscribed while live messages wait, so that later ones are not lost unnoticed. Requests
+  // are exempt, because their senders get an error.
   if (dispatcher_->workers() == 0 && dispatcher_->has_only_requests() &&
       context_.rules.IsLive(group.filter())) {
     reader_.reset();
@@ -440,7 +443,7 @@ void Group::FollowReader() {
 
 void Group::Write(Instant now) {
   if (store_.changed() && !store_.writing() && now >= next_save_) {
-    // A little less than the timer, which would otherwise come just too early.
+    // Slightly less than the timer's period, or the timer would fire just too early.
     next_save_ = now + (store_.error().empty() ? kCheckEvery * 9 / 10 : kRetryWriteAfter);
     store_.Save(tenure_);
   }
@@ -494,7 +497,7 @@ void Group::Tick() {
 }
 
 void Group::CountUnused(Instant now) {
-  // Workers could not reach a node that stood still, so that time does not count.
+  // Time in which this node was stalled does not count, because workers could not reach it.
   const Duration passed = std::min<Duration>(now - counted_at_, std::chrono::seconds(2));
   counted_at_ = now;
   const bool is_used = std::exchange(was_used_, false) || dispatcher_->in_use();
@@ -510,7 +513,7 @@ void Group::CountUnused(Instant now) {
   }
 }
 
-// ---- the end
+// ---- deletion and ending
 
 void Group::Delete(const std::string& mailbox) {
   phase_ = Phase::kDeleting;
@@ -523,7 +526,7 @@ void Group::Delete(const std::string& mailbox) {
     } else if (!mailbox.empty()) {
       SendError(group.broker(), mailbox, ErrorCode::kGroupUnavailable, MessageOf(status));
     }
-    // Requests that came meanwhile are sent again.
+    // Requests that arrived meanwhile are dropped; their senders retry.
     group.phase_ = Phase::kEnded;
   };
   broker().node().replay->Delete(

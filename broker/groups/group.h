@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One group, on the node that runs it.
+// One consumer group, on the node that runs it.
 //
 //     topics ─▶ GroupReader ─▶ Dispatcher ◀─▶ workers
 //                                  └─▶ GroupStore, dead letters
 //
-// Events only take note, and ask for a Step in a turn of its own. So all requests of a turn share
-// one dispatch, and nothing is published from within a session's flush.
+// Event handlers only record what happened and schedule a Step, which runs in its own reactor turn.
+// All requests of a turn therefore share one dispatch, and nothing is published from within a
+// session's flush.
 //
-// A group belongs to one tenure of its node over the group's state (ReplayCatalog::TenureOf). It
-// stands still while the node has none, and ends with the next one: another node has run it since.
+// A Group is bound to one *tenure*: an unbroken period in which this node leads the group's state
+// topic (ReplayCatalog::TenureOf). The Group does nothing while the node has no tenure, and ends
+// when a new tenure begins, because another node may have run the group in between.
 //
-// Threads: Confined to the host's reactor. Ownership: by the host, which removes it once it has
-// ended. The next request then loads the group again.
+// Threads: Confined to the host's reactor. Ownership: GroupHost owns the Group and removes it once
+// it has ended. The next request then loads the group again.
 #pragma once
 
 #include <cstdint>
@@ -40,6 +42,7 @@
 
 namespace belfry::groups {
 
+// Publishes a GroupReply with this error to `mailbox`.
 void SendError(core::Broker& broker, const std::string& mailbox, ErrorCode code,
                const std::string& text);
 std::string NoGroupText(const std::string& name);
@@ -61,11 +64,11 @@ class Group final : public std::enable_shared_from_this<Group>,
   Group(const Context& context, std::string name, uint64_t tenure);
   void Load() { store_.Load(); }
 
-  // Its rights have been checked.
+  // Handles a request, or queues it while the group loads. The caller has checked permissions.
   void OnRequest(v1::GroupRequest request);
-  // Once a second.
+  // The host calls Tick once a second.
   void Tick();
-  // The node stops: no more messages go out.
+  // Stops dispatching because the node is shutting down. Results are still accepted and stored.
   void Pause() {
     if (phase_ == Phase::kLoading) phase_ = Phase::kEnded;
     if (phase_ == Phase::kRunning) phase_ = Phase::kPaused;
@@ -73,12 +76,12 @@ class Group final : public std::enable_shared_from_this<Group>,
   bool has_open_messages() const { return dispatcher_ && dispatcher_->open() != 0; }
   bool is_saved() const { return ended() || (!store_.changed() && !store_.writing()); }
 
-  // Empty: it is not loaded.
+  // Returns the group's filter, or "" unless the group is running.
   std::string filter() const {
     return phase_ == Phase::kRunning ? store_.group().filter() : std::string();
   }
   bool ended() const { return phase_ == Phase::kEnded; }
-  // None: it does not run.
+  // Returns nullopt unless the group is running or paused.
   std::optional<v1::GroupStatus> Describe() const;
   void RecordLag(uint64_t lag) { lag_history_.Observe(broker().now(), lag); }
 
@@ -90,7 +93,7 @@ class Group final : public std::enable_shared_from_this<Group>,
     v1::GroupRequest::Kind kind;
     uint64_t version;
     bool lists_letters;
-    // Until then it also waits for the number of dead letters.
+    // Until this time, the reply also waits for the count of waiting dead letters.
     Instant counts_until;
   };
 
@@ -100,40 +103,48 @@ class Group final : public std::enable_shared_from_this<Group>,
   void OnStoreNews() override { AskForStep(); }
 
   void AskForStep();
+  // Does all pending work: finishes loading, reads, dispatches, writes and replies.
   void Step();
   void FinishLoading();
   void Handle(const v1::GroupRequest& request);
   void HandleWorker(const v1::GroupRequest& request);
   void HandleOperator(const v1::GroupRequest& request);
+  // Retries or discards dead letters. `letters` is the listing of the dead-letter topic.
   void ChangeLetters(const v1::GroupRequest& request, const core::ReplayCatalog::Listing& letters);
-  // For changes that must not be made unless they can be made now. Calls `then` with the complete
-  // listing if the requester still waits, or tells the requester why not.
+  // Lists the logs that match `filter`, for a change that must happen now or not at all. Calls
+  // `then` if the listing is complete and the requester still waits; otherwise replies with an
+  // error. Drops the request if another listing is in progress.
   void AfterListing(const v1::GroupRequest& request, FilterView filter,
                     std::function<void(const core::ReplayCatalog::Listing&)> then);
-  // `now`: see BeginAt.
+  // Creates the group's definition from the request. See BeginAt for `now`.
   void Create(const v1::GroupRequest& request, const std::vector<core::StorePosition>& now);
-  // With these settings, dead letters that are to be retried would no longer be found.
+  // Returns true if `given` changes the dead-letter topic while retried letters are still unread.
   bool AbandonsRetries(const v1::GroupSettings& given) const;
   void ChangeSettings(const v1::GroupSettings& given);
-  // `now`: where the stores are; none: the reader finds out.
+  // Moves the group to `start` and forgets its positions. `now` holds the current commit of each
+  // store; if it is empty, the reader's subscription supplies them.
   void BeginAt(v1::GroupStart start, const std::vector<core::StorePosition>& now);
   void SetAsOf(const std::vector<core::StorePosition>& positions);
+  // Queues the reply to `request` until the current definition is stored. Confirm sends it.
   void AwaitSave(const v1::GroupRequest& request);
-  // With a new dispatcher, which knows no worker and no open message.
+  // Replaces the dispatcher and the readers, which forgets all workers and in-flight messages.
   void Restart();
+  // Starts and stops the readers as needed, and records the commits at which reading began.
   void FollowReader();
   void Dispatch(Instant now);
-  // False: another node may run the group.
+  // Returns false if another node may be running the group. Ends the group in a new tenure.
   bool HasTenure();
-  // The group's start is fixed and stored.
+  // Returns true once the group's start position is resolved and stored.
   bool has_begun() const;
   void Confirm();
   void Write(Instant now);
   void WriteDeadLetters();
+  // Accumulates the time without workers, and deletes the group when it expires.
   void CountUnused(Instant now);
-  // `mailbox`: who has asked for it; empty: it has expired.
+  // Deletes the group and replies to `mailbox`, which is empty if the group has expired.
   void Delete(const std::string& mailbox);
   void End(ErrorCode code, const std::string& why);
+  // Describes for operators what hinders the group. Returns "" if nothing does.
   std::string Problem() const;
   core::Broker& broker() const { return context_.home.broker(); }
 
@@ -143,11 +154,11 @@ class Group final : public std::enable_shared_from_this<Group>,
   const uint64_t tenure_;
   Phase phase_ = Phase::kLoading;
   GroupStore store_;
-  // Only its counters are used.
+  // Totals since the group was loaded. Only the counter fields are used.
   v1::GroupStatus totals_;
   LagHistory lag_history_;
   std::optional<Dispatcher> dispatcher_;
-  // None while a group of live topics has no worker, so that requests find nobody there.
+  // Empty while a group on live topics has no worker, so that requests fail with NOBODY_THERE.
   std::optional<GroupReader> reader_;
   std::optional<RetryReader> retries_;
   std::optional<PickedReader> picked_;
@@ -156,20 +167,21 @@ class Group final : public std::enable_shared_from_this<Group>,
   core::BatchPublisher dead_letters_;
   std::string dead_letter_error_;
 
-  // Those that came while it was loading.
+  // Requests that arrived while the group was loading.
   std::deque<v1::GroupRequest> waiting_;
   std::vector<Confirmation> confirmations_;
-  // The mailbox of the last replay, retry or discard, whose request may come more than once; and
-  // the number of its dead letters.
+  // The mailbox of the last replay, retry or discard, to recognize a repeat of that request, and
+  // the number of dead letters that the last retry or discard affected.
   std::string changed_for_;
   std::optional<uint64_t> letters_changed_;
-  // AfterListing is under way.
+  // True while AfterListing waits for its listing.
   bool listing_ = false;
-  // It had no workers at the last step; and until when its first ones wait for fresh messages.
+  // True if the group had no workers at the last step.
   bool idle_ = true;
+  // After an idle period, dispatch waits until this time at most for the readers and LogCheck.
   Instant waking_until_{};
   uint64_t ticks_ = 0;
-  // The version of the definition that has the start.
+  // The version of the definition that contains the current start position.
   uint64_t start_version_ = 0;
   bool step_due_ = false;
   reactor::Timer timer_;
@@ -178,9 +190,9 @@ class Group final : public std::enable_shared_from_this<Group>,
   Instant next_dead_letters_{};
   Instant counted_at_;
   Duration unused_{0};
-  // A worker has sent a request since the last tick.
+  // True if a worker has sent a request since the last tick.
   bool was_used_ = false;
-  // What the log has said last.
+  // The problem and the gap count that were last logged, to avoid repeating a warning.
   std::string logged_problem_;
   uint64_t logged_gaps_ = 0;
 };

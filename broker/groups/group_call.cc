@@ -14,9 +14,9 @@ namespace {
 
 // Less than the 10 s that the command line waits.
 constexpr Duration kCallPatience = std::chrono::seconds(7);
-// A change is not asked for so late that it could be made after the call has failed.
+// A change is not resent after this time, or it could take effect after the call has failed.
 constexpr Duration kChangePatience = std::chrono::milliseconds(3500);
-// The broker ticks once a second, so this means each tick.
+// The broker ticks once a second, so the request is repeated on every tick.
 constexpr Duration kAskAgainAfter = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -91,7 +91,7 @@ void GroupCall::Return(const v1::GroupReply& reply) {
   back.set_group(request_.group());
   back.set_mailbox(request_.mailbox());
   for (const v1::GroupDelivery& delivery : reply.deliveries()) back.add_returned(delivery.id());
-  // Otherwise they wait for their deadline.
+  // If this request is lost, the messages are redelivered after their deadline.
   (void)broker_.node().groups->Submit(back.SerializeAsString(), caller_.user(), nullptr);
 }
 

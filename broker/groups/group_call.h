@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One request to a group and its reply, for callers that have no mailbox: HTTP and the Admin
-// service. The request is repeated each second, which covers a change of leader.
+// One request to a consumer group and its reply, for callers without a mailbox of their own: HTTP
+// and the Admin service. The call opens a temporary mailbox and repeats the request every second,
+// so it survives a change of leader.
 //
-// Threads: Confined to the caller's reactor. Ownership: by the caller; `done` is called in a turn
-// of its own, and may destroy the call.
+// Threads: Confined to the caller's reactor. Ownership: the caller owns the call. `done` runs in
+// its own reactor turn, and may destroy the call.
 #pragma once
 
 #include <functional>
@@ -21,9 +22,9 @@ class GroupCall final : private InternalSink {
  public:
   using Done = std::function<void(const v1::GroupReply&)>;
 
-  // `wait`: after so long a pull ends without messages, within a second more.
+  // A pull that gets no messages ends after `wait`, or up to a second later.
   GroupCall(api::Caller& caller, v1::GroupRequest request, Duration wait, Done done);
-  // A pull waits no longer.
+  // Ends a pull's wait now.
   void Hurry();
 
  private:
@@ -32,7 +33,7 @@ class GroupCall final : private InternalSink {
   void SendHeartbeat() override { Ask(); }
   void Close(ErrorCode reason) override { Fail(reason); }
   void Ask();
-  // The caller will not get these messages.
+  // Gives the reply's messages back to the group, because the caller will not receive them.
   void Return(const v1::GroupReply& reply);
   void Fail(ErrorCode code);
   void Finish(v1::GroupReply reply);
@@ -41,15 +42,15 @@ class GroupCall final : private InternalSink {
   api::Caller& caller_;
   v1::GroupRequest request_;
   Instant wait_until_;
-  // From then on the call counts how long it has had no reply.
+  // When a reply is due. The call's timeouts count from here.
   Instant due_ = wait_until_;
-  // The last refusal that may pass.
+  // Text of the last GROUP_UNAVAILABLE reply, reported if the call times out.
   std::string refusal_;
   bool subscribed_ = false;
   // Null once there is a reply.
   Done done_;
   std::unique_ptr<core::Session> session_;
-  // Expires with this object.
+  // Lets a posted callback detect that the call was destroyed.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 

@@ -70,7 +70,7 @@ ErrorCode GroupHost::Submit(std::string_view encoded, std::string_view user, rig
   if (!request.ParseFromArray(encoded.data(), static_cast<int>(encoded.size()))) {
     return ErrorCode::kBadGroup;
   }
-  // Those of the settings would be stored.
+  // Unknown fields in the settings would otherwise be stored.
   request.DiscardUnknownFields();
   const std::optional<ClientTopic> mailbox = ClientTopic::Parse(request.mailbox());
   if (!mailbox || mailbox->kind != ClientTopic::Kind::kMailbox || mailbox->owner != user) {
@@ -139,7 +139,7 @@ void GroupHost::OnFilter(const std::string& group, ErrorCode error, const std::s
 
 void GroupHost::RouteWithFilter(Submitted submitted, const std::string& filter) {
   posted_bytes_ -= submitted.bytes;
-  // The group refuses the request if its filter is another one by now.
+  // The group rejects the request if its filter has changed since the lookup.
   submitted.request.set_filter(filter);
   rights::Guard guard(submitted.login);
   const std::string user = guard.access()->user();
@@ -170,7 +170,7 @@ void GroupHost::Route(v1::GroupRequest request, Origin origin) {
     if (!rules_.keeps_state()) return SendNoGroup(request.mailbox(), request.group());
   }
   const std::string_view node = NodeOf(request.group());
-  // Workers that have joined go on asking.
+  // Workers that have joined need no error, because they keep sending requests.
   const bool awaits_reply = request.kind() != v1::GroupRequest::KIND_WORK &&
                             request.kind() != v1::GroupRequest::KIND_LEAVE;
   if (awaits_reply && broker().node().partitioned &&
@@ -183,7 +183,8 @@ void GroupHost::Route(v1::GroupRequest request, Origin origin) {
     return;
   }
   groups_.erase(request.group());
-  // Otherwise the nodes disagree about the leader for now, and the client asks again.
+  // Forward at most once. While the nodes disagree about the leader, the request is dropped and the
+  // client retries.
   if (origin == Origin::kClient && !node.empty()) {
     broker().PublishInternal(std::string(kGroupHostPrefix).append(node),
                              request.SerializeAsString());
@@ -201,7 +202,7 @@ void GroupHost::SendNoGroup(const std::string& mailbox, const std::string& group
 }
 
 void GroupHost::CompleteRules(v1::GroupRequest request) {
-  // The others are sent again.
+  // Further requests are dropped; their senders retry.
   constexpr size_t kRulesWaitersMax = 100;
   if (waiting_for_rules_.size() == kRulesWaitersMax) return;
   waiting_for_rules_.push_back(std::move(request));
@@ -274,7 +275,7 @@ void GroupHost::UpdateStatuses() {
 void GroupHost::ListenToPeers() {
   if (!broker().node().replay->shared()) return;
   if (inbox_ == nullptr) inbox_ = broker().OpenInternal(*this, {.client_id = "groups"});
-  // A node that is short of memory refuses it.
+  // Retried on every tick, because a node that is short of memory refuses the subscription.
   if (inbox_->subscriptions() != 0) return;
   const std::string topic = std::string(kGroupHostPrefix) + context_.node_id;
   inbox_->Subscribe(0, {FilterKind::kLiteral, topic}, core::OverflowPolicy::kDropOldest);
@@ -297,7 +298,8 @@ void GroupHost::FindStoredGroups() {
 }
 
 void GroupHost::OnGroupsFound(const std::vector<std::string>& names, Instant search_began) {
-  // A search looks at each log of the node, so it gets at most a hundredth of the time.
+  // A search scans every log of the node, so it gets about 1% of the time, but runs at least once a
+  // minute.
   const Duration rest = 100 * (broker().now() - search_began);
   next_search_ = search_began + std::min<Duration>(rest, std::chrono::minutes(1));
   for (const std::string& name : names) {

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The groups of a node. A group runs where the log of its state is led, so it needs no election of
-// its own. Requests for other groups are passed on to their nodes as live messages.
+// Runs the consumer groups of a node and routes requests to them. A group runs on the leader of its
+// state topic, so it needs no election of its own. Requests for groups on other nodes are forwarded
+// as live messages.
 //
-//     client ─ "$g" ─▶ Submit: rights ─▶ Route ─▶ Group
-//                                          └─ "$g.NODE" ─▶ that node's Route
+//     client ─ "$g" ─▶ Submit (authorizes) ─▶ Route ─▶ Group
+//                                               └─ "$g.NODE" ─▶ that node's Route
 //
-// For a moment after a change of leader two nodes may deliver messages of a group. That repeats
-// messages, and loses none (progress.h).
+// Briefly after a change of leader, two nodes may both deliver a group's messages. This causes
+// duplicates but no loss (see progress.h).
 //
-// Lifecycle: Start and Stop on the main thread, while the reactor runs. Threads: Submit and
-// the statuses are Thread-safe; the rest is Confined to the reactor. Ownership: the arguments
-// outlive it.
+// Lifecycle: call Start and Stop on the main thread while the reactor runs.
+// Threads: Submit, is_setting_up and the status getters are Thread-safe; the rest is Confined to
+// the reactor. Ownership: the constructor's arguments outlive the host.
 #pragma once
 
 #include <atomic>
@@ -31,19 +32,20 @@ namespace belfry::groups {
 
 class GroupHost final : public core::GroupRequests, private InternalSink {
  public:
-  // `logs`: those of this node, with those of the shards that it leads.
+  // `logs` lists this node's own logs and the logs of the shards that it leads.
   GroupHost(reactors::BrokerReactor& home, std::string node_id, GroupTopicRules::Sources sources,
             const core::ReplayCatalog& logs, observability::Log& log);
 
   void Start();
-  // Waits a moment for the results of open messages, and stores the positions. Again: nothing.
+  // Waits up to a second in all for the results of in-flight messages and for the positions to be
+  // stored, then destroys the groups. Idempotent.
   void Stop();
 
   ErrorCode Submit(std::string_view encoded, std::string_view user, rights::Guard* guard) override;
   bool is_setting_up() const override { return is_setting_up_; }
-  // As of the last second, without their workers.
+  // Returns the status of each group on this node as of the last tick, without the workers.
   std::vector<v1::GroupStatus> Statuses() const;
-  // Those that consume the topic, with their workers.
+  // Returns the statuses of the groups that consume `topic`, with their workers.
   std::vector<v1::GroupStatus> StatusesOf(std::string_view topic) const;
 
  private:
@@ -52,7 +54,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   struct Submitted {
     v1::GroupRequest request;
     size_t bytes = 0;
-    // Not null: the request has yet to be checked with the group's filter.
+    // Set if the request must still be authorized against the group's stored filter.
     std::shared_ptr<const rights::Login> login{};
   };
   // The requests that wait for the filter of one group.
@@ -65,21 +67,25 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   void OnFilter(const std::string& group, ErrorCode error, const std::string& filter);
   void RouteWithFilter(Submitted submitted, const std::string& filter);
 
-  // A request that another node has passed on.
+  // Receives a request that another node has forwarded.
   void OnRecord(Ref<const core::Record> record) override;
   void Route(v1::GroupRequest request, Origin origin);
-  // Or GROUP_UNAVAILABLE, if this node may have missed the settings of the cluster's first group.
+  // Replies NO_GROUP, or GROUP_UNAVAILABLE if this node may have missed the topic settings that the
+  // cluster's first group created.
   void SendNoGroup(const std::string& mailbox, const std::string& group);
+  // Creates the topic settings that groups need (see GroupTopicRules), then routes the request.
   void CompleteRules(v1::GroupRequest request);
   void OnRulesSet(const std::optional<std::string>& error);
-  // Empty: no node does now.
+  // Returns the id of the node that runs the group, or "" if no node does now.
   std::string_view NodeOf(const std::string& group) const;
-  // Null: this node cannot load it now.
+  // Returns the group, loading it if necessary. Returns null unless this node leads its state
+  // topic.
   Group* GroupNamed(const std::string& name);
   void Tick();
   void UpdateStatuses();
   void ListenToPeers();
-  // Groups without workers run, too: they have a lag, and they expire.
+  // Loads the stored groups that belong on this node. Groups without workers must run too, to
+  // report their lag and to expire.
   void FindStoredGroups();
   void OnGroupsFound(const std::vector<std::string>& names, Instant search_began);
   core::Broker& broker() const { return context_.home.broker(); }
@@ -89,23 +95,24 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   const GroupTopicRules rules_;
   TaskBudget budget_;
   const Group::Context context_;
-  // None: stopped, or not started.
+  // Empty before Start and after Stop.
   std::optional<reactor::Timer> timer_;
-  // Lists a group soon after it was loaded, not only with the next tick.
+  // Updates the statuses soon after a group is loaded, ahead of the next tick.
   std::optional<reactor::Timer> list_soon_;
   std::map<std::string, std::shared_ptr<Group>> groups_;
   std::map<std::string, FilterLookup> lookups_;
+  // The subscription to "$g.NODE", on which peers forward requests.
   std::unique_ptr<core::Session> inbox_;
   std::vector<v1::GroupRequest> waiting_for_rules_;
   Instant next_search_{};
 
-  // Of requests on their way to the reactor.
+  // Bytes of the requests that were submitted and are not routed yet.
   std::atomic<size_t> posted_bytes_{0};
   std::atomic<bool> is_setting_up_{false};
 
   mutable Mutex mutex_;
   std::vector<v1::GroupStatus> statuses_ BELFRY_GUARDED_BY(mutex_);
-  // Of each of them.
+  // The workers of each element of statuses_.
   std::vector<google::protobuf::RepeatedPtrField<v1::WorkerStatus>> workers_
       BELFRY_GUARDED_BY(mutex_);
 };

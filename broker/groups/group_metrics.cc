@@ -9,7 +9,7 @@
 namespace belfry::groups {
 namespace {
 
-// With more groups, those with the greatest lag have series.
+// Beyond this many groups, only those with the greatest lag are exported.
 constexpr size_t kGroupsWithSeriesMax = 1000;
 
 template <class Read>

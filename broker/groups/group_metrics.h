@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The metrics belfry_group_*, with the label `group`. Only the node that runs a group has them.
+// The belfry_group_* metrics, labelled by `group`. Only the node that runs a group exports them.
 //
 // Threads: as MetricsPage. Ownership: the host outlives the page.
 #pragma once

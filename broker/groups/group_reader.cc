@@ -64,7 +64,8 @@ void GroupReader::SkipDamaged() {
 }
 
 ErrorCode GroupReader::trouble() const {
-  // Nothing reports that a node is back; belfry status shows nodes that are away.
+  // No event says that a node is available again, so such notices are not reported here. `belfry
+  // status` shows unavailable nodes.
   const bool has_passed = state_ == State::kReading && trouble_ != ErrorCode::kStoreDamaged;
   return has_passed ? ErrorCode::kNone : trouble_;
 }
@@ -90,7 +91,7 @@ void GroupReader::OnRecord(Ref<const core::Record> record) {
 
 void GroupReader::SendChunk(uint32_t /*lane*/, const Ref<const core::RecordBatch>& chunk) {
   if (IsOwn(chunk->topic().name())) return;
-  // Copies, so that a message that keeps failing does not keep its whole chunk in memory.
+  // Copy each record, so that a message that keeps failing does not pin its whole chunk in memory.
   core::Position at = {chunk->topic().epoch(), chunk->base()};
   core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view bytes) {
     if (Ref<core::Record> record = core::Record::Copy(bytes, {.budget = &broker_.node().memory})) {
@@ -117,7 +118,8 @@ void GroupReader::SendAttached(uint32_t lane, const core::TopicAttached& attache
     store_.OnCheckpoint(*attached.checkpoint);
     return owner_.OnReaderNews();
   }
-  // The lane follows a forgotten log into the next without a gap. It does not know what is undone.
+  // The lane moves from a forgotten log to its successor without a gap, because it does not know
+  // that messages of the old log are unacknowledged. Report that gap here.
   if (const auto undone = store_.progress().UndoneBefore(attached.topic, attached.next.epoch)) {
     SendGap(lane, core::Gap::OfReset(attached.topic, undone->epoch, undone->offset));
   }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A group's one subscription to its topics. It is an ordinary session, so it follows new topics,
-// moves and changes of leader as any reader does. It reads only while the dispatcher wants more;
-// without workers just enough to know the oldest message.
+// A consumer group's single subscription to its topics, which feeds the dispatcher. The reader is
+// an ordinary session, so it follows new topics, log moves and changes of leader like any
+// subscriber. It reads only while the dispatcher wants more. Without workers, it reads just enough
+// to know the oldest unacknowledged message.
 //
-// Threads: Confined to the group's reactor. Ownership: the arguments of the constructor outlive it.
+// Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive the
+// reader.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +27,8 @@ class GroupReader final : private InternalSink {
   enum class State : uint8_t { kStarting, kReading, kRefused };
   class Owner {
    public:
-    // Called within the session's flush, where nothing may be published.
+    // Signals new messages or a change of state. Runs within the session's flush, where nothing may
+    // be published.
     virtual void OnReaderNews() = 0;
 
    protected:
@@ -36,15 +39,15 @@ class GroupReader final : private InternalSink {
               Dispatcher& dispatcher);
 
   State state() const { return state_; }
-  // Why it was refused, or why some topics cannot be read. kNone: all is well.
+  // Returns why the subscription was refused or some topics cannot be read, or else kNone.
   ErrorCode trouble() const;
-  // Once it is reading: what "now" is counted from.
+  // The commit of each store when the subscription began, which defines "now". Set in kReading.
   const std::vector<core::StorePosition>& as_of() const { return as_of_; }
-  // From now on it skips corrupt messages, with a gap.
+  // Makes the subscription skip corrupt messages from now on, and report them as gaps.
   void SkipDamaged();
-  // The dispatcher may want messages again.
+  // Resumes or pauses reading. Call when the dispatcher's demand may have changed.
   void ReadOn();
-  // Messages that the dispatcher has not got yet. Counts those of at most so many topics.
+  // Counts the messages not yet passed to the dispatcher, in at most `topics_max` topics.
   uint64_t Behind(size_t topics_max) const;
 
  private:
@@ -56,7 +59,9 @@ class GroupReader final : private InternalSink {
   void SendGap(uint32_t lane, const core::Gap& gap) override;
   void SendNotice(ErrorCode code, uint32_t lane) override;
   core::ReadAhead ReadAhead() const;
-  // Groups that read ">" would feed on their states and dead letters.
+  // Returns true for topics that the group must skip: group state, its own dead letters, and other
+  // belfry.* topics unless the filter starts with "belfry.". A group on ">" would otherwise consume
+  // its own output.
   bool IsOwn(std::string_view topic) const;
 
   core::Broker& broker_;

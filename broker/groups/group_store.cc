@@ -144,7 +144,8 @@ void GroupStore::TakeCheckpoint() {
 }
 
 void GroupStore::Save(uint64_t tenure) {
-  // Without the setting keys the log would take the values, and retention would remove them.
+  // The condition makes the write fail if the topic lacks the `keys` setting. Otherwise the entries
+  // would be stored as plain messages, and retention would remove them.
   wire::HeaderBlock condition;
   condition.Add(kValueIfHeader, "any");
   const auto add = [&](std::string_view key, std::string_view value) {
@@ -157,7 +158,7 @@ void GroupStore::Save(uint64_t tenure) {
   };
   if (checkpoint_ && changes_before_ == 0) TakeCheckpoint();
   changes_before_ -= std::min(changes_before_, kPositionsPerWrite);
-  // In one write with the positions that have passed them.
+  // Gaps go in the same write as the positions that have moved past them.
   if (progress_.TakeChangeOfGaps()) {
     Change().clear_gaps();
     for (const core::Gap& gap : progress_.gaps()) group_.add_gaps(EncodeGap(gap));

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A group's definition and positions, and how they are kept: as the values of the topic
-// belfry.group.NAME (StoredGroup and StoredPosition in groups.proto). So they have that topic's
-// copies, moves and backups.
+// Loads and stores a consumer group's definition and positions (StoredGroup and StoredPosition in
+// groups.proto). Both are key-value entries of the group's *state topic*, belfry.group.NAME, so
+// they are replicated, moved and backed up with that topic.
 //
-// Topics without a position begin at the group's last checkpoint. The writes for a new one come in
-// this order, each after the one before has succeeded, so that a crash can only repeat messages:
+// Topics without a position start at the group's last checkpoint. A new checkpoint is written in
+// this order, each step after the previous one has succeeded, so that a crash can cause redelivery
+// but no loss:
 //
-//     positions of topics with undone messages ─▶ the checkpoint ─▶ removal of dropped positions
+//     positions with unacknowledged messages ─▶ the checkpoint ─▶ deletion of dropped positions
 //
 // Threads: Confined to the group's reactor.
 #pragma once
@@ -34,12 +35,12 @@ class GroupStore final : private core::History::Reader {
     // Nothing is stored.
     kEmpty,
     kLoaded,
-    // See error(): it could not be read, or its log was replaced since.
+    // The state topic could not be read, or its log was replaced since. See error().
     kFailed,
   };
   class Owner {
    public:
-    // The state has changed, or a write has ended.
+    // Signals that state() has changed or a write has finished.
     virtual void OnStoreNews() = 0;
 
    protected:
@@ -50,25 +51,27 @@ class GroupStore final : private core::History::Reader {
   void Load() { history_.Begin(); }
 
   State state() const { return state_; }
-  // Of the load or of the last write; empty: none.
+  // The error of the load or of the last write. Empty if there was none.
   const std::string& error() const { return error_; }
   const v1::StoredGroup& group() const { return group_; }
   Progress& progress() { return progress_; }
 
-  // Changes are numbered from 1: the caller makes change version() of the definition.
+  // Returns the definition for the caller to modify, and increments version(). The change is stored
+  // once saved_version() reaches that version.
   v1::StoredGroup& Change();
   uint64_t version() const { return version_; }
   uint64_t saved_version() const { return saved_version_; }
-  // Forgets all positions.
+  // Sets a new start and forgets the positions in all topics.
   void BeginAt(const v1::GroupStart& start);
-  // Where topics without a position begin, and when that was.
+  // Sets the commits after which topics without a position start, and when they were taken.
   void SetAsOf(const std::vector<core::StorePosition>& as_of, int64_t unix_us);
-  // Of the group's reader, after all messages before it.
+  // Accepts a checkpoint from the group's reader. Progress must have seen all earlier messages.
   void OnCheckpoint(const core::Checkpoint& checkpoint);
 
   bool writing() const { return writer_.busy(); }
   bool changed() const { return saved_version_ != version_ || progress_.changed() || checkpoint_; }
-  // Writes what has changed, or a part of it. Not while it is writing. `tenure`: see core::Append.
+  // Writes the pending changes, or the first batch of them. Must not be called while writing(). See
+  // core::Append for `tenure`.
   void Save(uint64_t tenure);
 
  private:
@@ -79,10 +82,12 @@ class GroupStore final : private core::History::Reader {
                  const std::optional<core::Gap>& /*gap*/) override {}
   void OnNoLog() override { OnEnd(ErrorCode::kNone); }
   void OnEnd(ErrorCode error) override;
+  // TakeValues and TakePages parse the loaded entries, and mark stale ones for deletion.
   State TakeValues();
   void TakePages(bool group_exists);
+  // Moves the pending checkpoint into the definition.
   void TakeCheckpoint();
-  // A topic, and none for its position or one of its pages.
+  // Identifies a written entry: a topic and a page number, or nullopt for the position itself.
   using Entry = std::pair<std::string, std::optional<uint64_t>>;
   void OnSaved(uint64_t version, const std::vector<Entry>& entries,
                std::span<const core::PublishOutcome> outcomes);
@@ -93,18 +98,19 @@ class GroupStore final : private core::History::Reader {
   core::BatchPublisher writer_;
   State state_ = State::kLoading;
   std::string error_;
-  // By key, while it is loading.
+  // The state topic's entries by key, during the load only.
   TopicMap<std::string> values_;
-  // Of its log; 0: there is none yet.
+  // Epoch of the state topic's log. Zero means that there is no log yet.
   core::Epoch epoch_ = 0;
   v1::StoredGroup group_;
   Progress progress_;
   uint64_t version_ = 0;
   uint64_t saved_version_ = 0;
-  // The checkpoint that waits for so many of the progress's changes. It has no topics.
+  // The pending checkpoint, without its list of topics, and how many changed positions must be
+  // written before it.
   std::optional<core::Checkpoint> checkpoint_;
   size_t changes_before_ = 0;
-  // How many checkpoints have come, and how many of them the definition has.
+  // Checkpoints received, and how many of them the definition includes.
   uint64_t checkpoints_ = 0;
   uint64_t checkpoints_taken_ = 0;
 };

@@ -38,7 +38,7 @@ void GroupTopicRules::KeepValues(std::string_view prefix,
                                  const std::function<void(Status)>& done) const {
   v1::SetTopicRequest state = OnDisk(prefix);
   state.mutable_settings()->set_keys(kKeysMax);
-  // Only the values count, and they outlive retention.
+  // Only the key-value entries matter, and retention does not remove them.
   state.mutable_settings()->set_retain_bytes(1 << 20);
   Set(state, done);
 }
@@ -65,7 +65,7 @@ void GroupTopicRules::Complete(const std::function<void(Status)>& done) const {
     if (!before.ok() || keeps_state()) return done(before);
     KeepValues(kGroupStatePrefix, done);
   };
-  // Dead letters that a user's wildcard has stored already stay under it.
+  // Dead letters that are already stored under a user's wildcard rule stay under that rule.
   std::string filter;
   sources_.topics->rules()->For(std::string(kDeadLetterPrefix) + "any", &filter);
   if (keeps_dead_letters() && (keeps_state() || IsOwnTopic(filter))) return set_state(Status());

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Groups need settings for belfry.group.> and belfry.dead.>. Unless the operator has made them, the
-// first group does, as `belfry topic set` would. So a node that never has a group stores nothing.
+// Checks and creates the topic settings that consumer groups need for belfry.group.> and
+// belfry.dead.>. Unless the operator has set them, the first group does, as `belfry topic set`
+// would. A node that never has a group therefore stores nothing for groups.
 //
-// Threads: Thread-safe. Ownership: the catalog outlives it.
+// Threads: Thread-safe. Ownership: the catalog outlives this object.
 #pragma once
 
 #include <functional>
@@ -16,6 +17,7 @@
 
 namespace belfry::groups {
 
+// Returns true if the request creates its group when the group does not exist.
 inline bool MayCreate(const v1::GroupRequest& request) {
   return !request.filter().empty() && request.kind() != v1::GroupRequest::KIND_LEAVE &&
          request.kind() != v1::GroupRequest::KIND_ACKNOWLEDGE;
@@ -25,7 +27,7 @@ class GroupTopicRules {
  public:
   struct Sources {
     store::TopicCatalog* topics = nullptr;
-    // Changes a topic's settings on all nodes. None: this node has settings of its own.
+    // Changes a topic's settings on all nodes. Null if this node's settings are local.
     std::function<void(const v1::SetTopicRequest&,
                        std::function<void(StatusOr<store::TopicRules::Answer>)>)>
         set_topic;
@@ -34,18 +36,19 @@ class GroupTopicRules {
 
   explicit GroupTopicRules(Sources sources) : sources_(std::move(sources)) {}
 
-  // The state of groups can be stored.
+  // Each returns true if the settings allow storing that data: group state, or dead letters.
   bool keeps_state() const;
   bool keeps_dead_letters() const;
-  // Sets what is missing. `done` is called on any thread.
+  // Creates the missing settings. `done` may run on any thread.
   void Complete(const std::function<void(Status)>& done) const;
 
-  // The same for other state of the broker: key-value entries in the topics with this prefix.
+  // Like keeps_state and Complete, for any of the broker's topics that hold key-value entries:
+  // KeepsValues checks the settings for the topics under `prefix`, and KeepValues creates them.
   bool KeepsValues(std::string_view prefix) const;
   void KeepValues(std::string_view prefix, const std::function<void(Status)>& done) const;
 
   bool HasReplay(std::string_view topic) const;
-  // No topic that matches has replay.
+  // Returns true if no topic that matches `filter` has replay.
   bool IsLive(std::string_view filter) const;
 
  private:

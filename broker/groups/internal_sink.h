@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The sink of a session of the broker itself (Broker::OpenInternal). It takes each message as a
-// record, and ignores what only a client needs.
+// A base class for the sinks of the broker's internal sessions (Broker::OpenInternal). Passes each
+// delivered record to OnRecord, and ignores all other events by default.
 //
 // Threads: Confined to the session's reactor.
 #pragma once

@@ -21,7 +21,7 @@ class LagHistory {
   static constexpr Duration kSpacing = std::chrono::seconds(5);
   static constexpr size_t kSamplesMax = 60;
 
-  // Keeps the value if the last sample is old enough.
+  // Records a sample unless the previous one is less than kSpacing old.
   void Observe(Instant now, uint64_t lag) {
     if (!samples_.empty() && now - samples_[samples_.size() - 1].at < kSpacing) return;
     if (samples_.size() == kSamplesMax) samples_.pop_front();

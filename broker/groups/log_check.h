@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Messages wait in a dispatcher while their logs go on. This asks the logs whether they still have
-// them, and drops those that were deleted or have expired.
+// Drops messages that wait in a dispatcher but are no longer in their logs, because retention has
+// removed them or the topic was deleted. The dispatcher reports them as gaps.
 //
-// Threads: Confined to the group's reactor. Ownership: the arguments of the constructor outlive it.
+// Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive this
+// object.
 #pragma once
 
 #include <functional>
@@ -18,11 +19,11 @@ namespace belfry::groups {
 
 class LogCheck {
  public:
-  // `done` after each check.
+  // Calls `done` after each check that had topics to look up.
   LogCheck(core::Broker& broker, Dispatcher& dispatcher, std::function<void()> done)
       : broker_(broker), dispatcher_(dispatcher), done_(std::move(done)) {}
 
-  // Of messages that have waited for so long, unless a check is under way.
+  // Checks the messages that have waited at least `waited`. Does nothing while busy().
   void Begin(Duration waited);
   bool busy() const { return missing_ != 0; }
 
@@ -33,10 +34,11 @@ class LogCheck {
   Dispatcher& dispatcher_;
   const std::function<void()> done_;
   Instant before_{};
+  // Listings not yet answered.
   size_t missing_ = 0;
-  // Null: the topic has no log.
+  // The listed logs by topic. Null if the topic has no log.
   std::map<std::string, Ref<const core::ReplayTopic>, std::less<>> logs_;
-  // Of many topics, the next check begins behind this one.
+  // The last topic checked. A check covers at most 1,000 topics, and the next one continues here.
   std::string last_;
   const std::shared_ptr<LogCheck*> self_ = std::make_shared<LogCheck*>(this);
 };

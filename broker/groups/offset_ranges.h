@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A set of offsets, as ranges.
+// A set of offsets, stored as half-open ranges.
 //
 // Threads: a value.
 #pragma once
@@ -18,7 +18,7 @@ class OffsetRanges {
  public:
   using Offset = core::Offset;
 
-  // Of numbers as in StoredGroup.settled_letters.
+  // Decode and Encode use the (distance, length) pairs of StoredGroup.settled_letters.
   template <class Numbers>
   static OffsetRanges Decode(const Numbers& numbers) {
     OffsetRanges decoded;
@@ -41,7 +41,7 @@ class OffsetRanges {
     }
   }
 
-  // Each from `from` up to, but without, `to`.
+  // Adds the offsets in [from, to).
   void Add(Offset from, Offset to) {
     if (from >= to) return;
     auto next = ranges_.upper_bound(to);
@@ -72,7 +72,7 @@ class OffsetRanges {
     for (const auto& [from, to] : ranges_) count += to - from;
     return count;
   }
-  // They neither overlap nor touch.
+  // Maps the start of each range to its end. Ranges neither overlap nor touch.
   const std::map<Offset, Offset>& ranges() const { return ranges_; }
 
  private:

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Hands the dead letters that an operator has picked (StoredGroup.picked_letters) back to the
-// group's dispatcher, and takes each off that list when it is acknowledged or dead again. Their
-// attempts are not stored, so they begin again when the group moves.
+// Redelivers the dead letters that an operator has retried by id (StoredGroup.picked_letters), and
+// removes each from that list once it is acknowledged or dead-lettered again. Their delivery
+// attempts are not stored, so the count restarts when the group moves to another node.
 //
-// Threads: Confined to the group's reactor. Ownership: the arguments of the constructor outlive it.
+// Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive the
+// reader.
 #pragma once
 
 #include <cstdint>
@@ -25,9 +26,9 @@ class PickedReader final : private core::History::Reader {
                GroupStore& store, Dispatcher& dispatcher)
       : broker_(broker), owner_(owner), name_(name), store_(store), dispatcher_(dispatcher) {}
 
-  // The dispatcher may have finished some, or want more.
+  // Removes finished letters from the list, and reads the next one if the dispatcher wants more.
   void Step();
-  // Letters that the dispatcher has not got yet.
+  // Counts the picked letters not yet passed to the dispatcher.
   uint64_t Behind() const;
 
  private:
@@ -44,11 +45,12 @@ class PickedReader final : private core::History::Reader {
   const std::string& name_;
   GroupStore& store_;
   Dispatcher& dispatcher_;
-  // Those that the dispatcher has got, or that the log no longer has.
+  // Offsets of the letters that were passed to the dispatcher or are no longer in the log.
   std::set<core::Offset> read_;
   std::optional<core::Offset> reading_;
-  // The dispatcher has got that one.
+  // True once the letter at reading_ has been passed to the dispatcher.
   bool is_delivered_ = false;
+  // Earliest time of the next read, after a failed one.
   Instant begin_at_{};
   std::optional<core::History> history_;
 };

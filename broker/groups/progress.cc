@@ -14,14 +14,14 @@ using core::Mutated;
 
 namespace {
 
-// Of the stored format.
+// Offsets per page. Part of the stored format.
 constexpr core::Offset kPageOffsets = 256;
-// A position with more numbers begins to use pages.
+// A position that encodes to more numbers than this starts to use pages.
 constexpr int kUnpagedNumbersMax = 300;
 
 }  // namespace
 
-// ---- as it is stored
+// ---- stored format
 
 bool Progress::Decode(const v1::StoredPosition& stored, core::Offset from, Topic& topic) {
   // Far more than a dispatcher ever has.
@@ -268,7 +268,7 @@ std::vector<core::Gap> Progress::TakeGaps() {
   return std::exchange(gaps_, {});
 }
 
-// ---- what is to be stored
+// ---- pending changes
 
 void Progress::MarkChanged(std::string_view topic, std::optional<uint64_t> page) {
   auto found = changed_.find(topic);

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which messages of its topics a group has done. Workers finish in any order, so a topic has
+// Tracks which messages a consumer group has acknowledged, and the failed attempts and backoffs of
+// the others. Workers finish in any order, so the position in a topic has holes:
 //
-//     done, but for the offsets in `undone` | not read yet
-//                                           ^ end
+//     acknowledged, except the offsets in `undone` | not read yet
+//                                                  ^ end
 //
-// Each stored position is true by itself, whenever it was written. So a write that is lost or late
-// repeats messages, and never loses one. A position with many holes has its older part in pages,
-// which are written with it when they change.
+// Each stored position is valid by itself, whenever it was written. A lost or late write therefore
+// causes redelivery, never loss. A position with many holes keeps its older part in *pages* of 256
+// offsets, and only the changed pages are written with it.
 //
 // Threads: Confined to the group's reactor.
 #pragma once
@@ -30,64 +31,69 @@
 
 namespace belfry::groups {
 
-// In place of a topic: the dead letters that are retried.
+// The pseudo-topic under which Progress tracks the dead letters that RetryReader redelivers.
 inline constexpr std::string_view kRetryTopic = "$retry";
 
 class Progress {
  public:
+  // What GroupStore must write for one topic.
   struct Change {
     std::string topic;
-    // None: the topic has no position any more.
+    // Empty if the topic's stored position must be deleted.
     std::optional<v1::StoredPosition> position;
-    // By their numbers. None: the page goes.
+    // Changed pages by page number. An empty value deletes the page.
     std::map<uint64_t, std::optional<v1::StoredPosition>> pages{};
   };
 
-  // False: it is malformed.
+  // Restores a topic's position. Returns false if `stored` is malformed.
   bool Load(const std::string& topic, const v1::StoredPosition& stored);
-  // After its position. False: it is not of that position.
+  // Restores a page; call Load first. Returns false if the page is malformed or does not belong to
+  // the topic's position.
   bool LoadPage(std::string_view topic, uint64_t page, const v1::StoredPosition& stored);
-  // Where each topic with a position is read from.
+  // Returns where reading resumes in each topic: at its first unacknowledged or unread message.
   std::vector<core::ReplayStart::TopicNext> Resume() const;
   std::optional<core::Position> ResumeOf(std::string_view topic) const;
 
-  // The message was read. Returns how many of its tries have failed; none: it is done already.
+  // Records that a message was read. Returns its number of failed attempts, or nullopt if it is
+  // already acknowledged.
   std::optional<uint32_t> OnRead(std::string_view topic, const core::Position& position);
   void OnDone(std::string_view topic, const core::Position& position);
-  // `due_unix_ms`: the end of its backoff; 0: it has none.
+  // Records a message's failed attempts and the end of its backoff. Zero means no backoff.
   void OnFailed(std::string_view topic, const core::Position& position, uint32_t tries,
                 int64_t due_unix_ms = 0);
   int64_t DueOf(std::string_view topic, const core::Position& position);
-  // Returns the gap without the messages that were done before.
+  // Moves past the lost messages. Returns `gap` without counting those already acknowledged.
   core::Gap OnGap(core::Gap gap);
-  // The topic's log goes on in the epoch of `next`, and has the old one's messages up to its
-  // offset.
+  // Moves a position from epoch `old` to the epoch of `next`. The new log has the same messages as
+  // the old one before `next.offset`.
   void Continue(std::string_view topic, core::Epoch old, const core::Position& next);
   void Forget(std::string_view topic);
-  // A checkpoint has dropped the topic. Unless it is read again, ForgetDropped with this number or
-  // a later one forgets it, once all its messages are done.
+  // Records that checkpoint number `checkpoint` has dropped the topic. Unless the topic is read
+  // again, ForgetDropped with this or a later number forgets it once all its messages are
+  // acknowledged.
   void Drop(std::string_view topic, uint64_t checkpoint);
   void ForgetDropped(uint64_t checkpoint);
-  // The first undone message of the topic, if it is of another epoch than this.
+  // Returns the topic's first unacknowledged message if its epoch is not `epoch`.
   std::optional<core::Position> UndoneBefore(std::string_view topic, core::Epoch epoch) const;
-  // But for kRetryTopic.
+  // Forgets all positions except that of kRetryTopic.
   void ForgetAll();
 
-  // Gaps that no worker has got yet, at most one for each cause. False: it has joined another one.
+  // Keeps a gap until a worker receives it. Returns false if it was merged into a pending gap with
+  // the same cause.
   bool KeepGap(const core::Gap& gap);
   const std::vector<core::Gap>& gaps() const { return gaps_; }
   std::vector<core::Gap> TakeGaps();
-  // Since the last call.
+  // Returns whether gaps() has changed since the last call.
   bool TakeChangeOfGaps() { return std::exchange(gaps_changed_, false); }
 
   bool changed() const { return !changed_.empty() || gaps_changed_; }
-  // Topics whose positions are to be stored or removed.
+  // Counts the topics whose positions must be stored or deleted.
   size_t changes() const { return change_order_.size(); }
-  // Marks each topic as changed that has undone messages and no stored position.
+  // Marks each topic as changed that has unacknowledged messages and no stored position.
   void MarkUnstored();
-  // Of at most so many topics, those that have waited longest first.
+  // Removes and returns the changes of at most `most` topics, oldest first.
   std::vector<Change> TakeChanges(size_t most);
-  // Its position is to be stored, or removed, again; with that page.
+  // Marks the topic's position, and `page` if given, to be stored or deleted.
   void MarkChanged(std::string_view topic, std::optional<uint64_t> page = std::nullopt);
 
  private:
@@ -98,29 +104,34 @@ class Progress {
   struct Topic {
     core::Epoch epoch = 0;
     core::Offset end = 0;
+    // Holes before this offset are stored in pages.
     core::Offset paged_until = 0;
-    // Messages under way may still have this epoch, before this offset.
+    // After Continue, the previous epoch and its end. The dispatcher may still hold its messages.
     core::Position former{};
     absl::btree_map<core::Offset, Undone> undone{};
-    // A position of this topic has been loaded, or taken to be stored.
+    // True once a position of this topic has been loaded or handed out by TakeChanges.
     bool is_stored = false;
   };
 
-  // Null: the position is not in the topic's present log.
+  // Returns null if the topic is unknown, or `position` is not in its current log.
   Topic* Find(std::string_view topic, const core::Position& position);
   Topic& FindOrBegin(std::string_view topic, const core::Position& first);
   void MarkOffset(std::string_view name, const Topic& topic, core::Offset offset);
   void MarkPages(std::string_view name, const Topic& topic, core::Offset from, core::Offset to);
   static bool Decode(const v1::StoredPosition& stored, core::Offset from, Topic& topic);
-  // The offsets in [from, to). `first`: where a range begins that lasts until `from`.
+  // Encodes the unacknowledged offsets in [from, to), after one range [first, from) that stands for
+  // the paged part.
   static v1::StoredPosition Encode(const Topic& topic, core::Offset first, core::Offset from,
                                    core::Offset to);
+  // Encodes the topic's position. If it is too large, moves older holes to pages and adds their
+  // numbers to `pages`.
   static v1::StoredPosition Store(Topic& topic, std::set<uint64_t>& pages);
 
   TopicMap<Topic> topics_;
-  // By the numbers of their checkpoints.
+  // Dropped topics, each with the number of the checkpoint that dropped it.
   TopicMap<uint64_t> dropped_;
-  // The same topics, with their changed pages and in their order.
+  // Changed topics with their changed pages, and the same topics in the order of their first
+  // change.
   TopicMap<std::set<uint64_t>> changed_;
   std::vector<std::string> change_order_;
   std::vector<core::Gap> gaps_;

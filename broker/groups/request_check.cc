@@ -28,7 +28,7 @@ Status Validate(const v1::GroupRequest& request) {
     return InvalidArgument(
         "only a retry or discard of single dead letters names them, and it names 1 to 1,000");
   }
-  // Without a filter there would be nothing to check the right to read against.
+  // Without a filter, the read permission could not be checked.
   const bool takes_messages = request.kind() < Request::KIND_ACKNOWLEDGE;
   if (takes_messages || !request.filter().empty()) {
     Status valid = ValidateFilter({FilterKind::kWildcard, request.filter()}, kTopicBytesMax);
@@ -75,7 +75,7 @@ std::optional<Refusal> CheckRequest(const v1::GroupRequest& request, std::string
     if (guard == nullptr || guard->Authorize(right, what)) continue;
     return Refusal{ErrorCode::kPermissionDenied, rights::DeniedText(user, right, what.text)};
   }
-  // A worker that has joined goes on, whatever happens to that topic.
+  // A worker that has joined keeps working even if its dead-letter topic loses replay.
   const bool sets = request.kind() != v1::GroupRequest::KIND_WORK &&
                     request.kind() != v1::GroupRequest::KIND_LEAVE;
   if (sets && !dead_letter.empty() && !dead_letter.starts_with(kDeadLetterPrefix) &&

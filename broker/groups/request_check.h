@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Whether a request is valid, and whether its sender may make it. The sender's own node decides
-// that, because only it knows the rights of a token. With STATE for belfry.group.NAME:
+// Validates and authorizes a GroupRequest. The sender's own node does this, because only that node
+// knows the permissions of the sender's token. The required permissions, where STATE is
+// belfry.group.NAME:
 //
 //     work, pull, acknowledge           publish STATE
 //     show                              operate STATE
-//     set, replay, delete               administer STATE
-//     with a filter                     subscribe and, unless all its topics are live, read it
-//     with a dead-letter topic          publish it
+//     any other operator command        administer STATE
+//     with a filter                     subscribe FILTER; read FILTER unless its topics are live
+//     with a dead-letter topic          publish TOPIC
 //
-// A request that acknowledges messages or redirects dead letters is checked with the group's
-// filter, whether or not it names it.
+// A request that acknowledges messages or sets the dead-letter topic is checked against the group's
+// filter, even if the request does not name the filter.
 //
 // Threads: Confined to the sender's reactor.
 #pragma once
@@ -31,11 +32,11 @@ struct Refusal {
   std::string text;
 };
 
-// `guard`: null if the sender may do everything.
+// Returns nullopt if the request may proceed. A null `guard` permits everything.
 std::optional<Refusal> CheckRequest(const v1::GroupRequest& request, std::string_view user,
                                     rights::Guard* guard, const GroupTopicRules& rules);
 
-// The request has to be checked again, with the group's filter.
+// Returns true if the request must be checked again with the group's stored filter.
 bool NeedsStoredFilter(const v1::GroupRequest& request, rights::Guard* guard);
 
 }  // namespace belfry::groups

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Hands a group's dead letters back to its dispatcher, as the messages that they were, up to
-// StoredGroup.retry_end and but for settled_letters. Their progress stands under kRetryTopic, so
-// each is retried once.
+// Retries a consumer group's dead letters in bulk: passes those before StoredGroup.retry_end,
+// except settled_letters, to the dispatcher as the original messages. Progress tracks them under
+// kRetryTopic, so each is retried once.
 //
-// Threads: Confined to the group's reactor. Ownership: the arguments of the constructor outlive it.
+// Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive the
+// reader.
 #pragma once
 
 #include <cstdint>
@@ -20,18 +21,20 @@ namespace belfry::groups {
 
 class RetryReader final : private core::History::Reader {
  public:
-  // Moves the group's marks into the epoch of this log, as far as it has their letters.
+  // Moves the group's dead-letter offsets (retry_end, settled and picked letters, retry progress)
+  // to the epoch of `log`, and drops those that `log` did not inherit.
   static void FollowEpoch(GroupStore& store, const core::ReplayTopic& log);
-  // The letters before `end` are not to be retried. Only if no reader IsNeeded.
+  // Advances retry_end to `end` without retrying anything. Requires that IsNeeded is false.
   static void SkipTo(GroupStore& store, core::Offset end);
+  // Returns true if letters before retry_end are still unread or unacknowledged.
   static bool IsNeeded(GroupStore& store);
 
   RetryReader(core::Broker& broker, GroupReader::Owner& owner, const std::string& name,
               GroupStore& store, Dispatcher& dispatcher);
 
-  // The dispatcher may want messages again.
+  // Starts or resumes reading. Call when the dispatcher may want more messages.
   void ReadOn();
-  // Letters that the dispatcher has not got yet.
+  // Counts the letters not yet passed to the dispatcher.
   uint64_t Behind() const;
   bool is_behind() const { return next_ < end(); }
 
@@ -43,9 +46,9 @@ class RetryReader final : private core::History::Reader {
                  const std::optional<core::Gap>& /*gap*/) override {}
   void OnNoLog() override { GiveUp(); }
   void OnEnd(ErrorCode error) override;
-  // The log has none of the letters before it that are still to be read.
+  // Skips to `offset` because the log lacks the letters before it. Reports a gap if any were due.
   void LoseUntil(core::Offset offset);
-  // The letters are gone with their log.
+  // Abandons the retry because the log that held the letters is gone.
   void GiveUp();
   core::Offset end() const { return store_.group().retry_end(); }
 
@@ -55,7 +58,7 @@ class RetryReader final : private core::History::Reader {
   GroupStore& store_;
   Dispatcher& dispatcher_;
   core::Offset next_ = 0;
-  // Then the history has ended, and is begun again if letters are left.
+  // Earliest time to start the next read. Instant::max() while history_ is reading.
   Instant begin_at_{};
   std::optional<core::History> history_;
 };

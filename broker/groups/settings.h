@@ -12,9 +12,9 @@
 
 namespace belfry::groups {
 
-// Has every field.
+// Returns settings with every field present.
 v1::GroupSettings DefaultSettings(std::string_view group);
-// Of the fields that are present. Code: INVALID_ARGUMENT.
+// Checks the fields that are present. Fails with INVALID_ARGUMENT.
 Status ValidateSettings(const v1::GroupSettings& settings);
 
 }  // namespace belfry::groups

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads the filter of a group from its stored definition, wherever the group runs.
+// Reads a consumer group's filter from its stored definition, on any node. GroupHost needs the
+// filter to authorize a request that does not name it.
 //
-// Threads: Confined to the broker's reactor. Ownership: `done` may not destroy it.
+// Threads: Confined to the broker's reactor. Ownership: `done` must not destroy the StoredFilter.
 #pragma once
 
 #include <functional>
@@ -16,7 +17,7 @@ namespace belfry::groups {
 
 class StoredFilter final : private core::History::Reader {
  public:
-  // kNone, with the filter; kNoGroup; or why the definition cannot be read now.
+  // Receives kNone and the filter, kNoGroup, or the reason why the definition cannot be read now.
   using Done = std::function<void(ErrorCode, const std::string& filter)>;
 
   StoredFilter(core::Broker& broker, const std::string& group, Done done);

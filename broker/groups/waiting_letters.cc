@@ -16,10 +16,10 @@
 namespace belfry::groups {
 namespace {
 
-// Retention, a deletion and other publishers change the topic unnoticed.
+// Polling is needed because retention, deletion and other publishers change the topic unnoticed.
 constexpr Duration kRefreshLettersEvery = std::chrono::seconds(5);
 constexpr Duration kRefreshNoLettersEvery = std::chrono::minutes(1);
-// Both are part of the group's definition.
+// Both lists are bounded because they are stored in the group's definition.
 constexpr size_t kSettledRangesMax = 10'000;
 constexpr int kPickedLettersMax = 10'000;
 constexpr core::Offset kNoEnd = std::numeric_limits<core::Offset>::max();
@@ -69,7 +69,7 @@ OffsetRanges WaitingLetters::Waiting() const {
   OffsetRanges waiting;
   if (!log_) return waiting;
   const v1::StoredGroup& group = store_.group();
-  // The group's marks may be of an earlier epoch, or of another log.
+  // The stored offsets may belong to an earlier epoch, or to another log.
   const core::Offset marked_until =
       group.retry_epoch() == log_->epoch() ? kNoEnd : log_->EndOf(group.retry_epoch()).value_or(0);
   OffsetRanges settled = OffsetRanges::Decode(group.settled_letters());
@@ -136,7 +136,7 @@ std::optional<uint64_t> WaitingLetters::RetryAll() {
   const std::optional<uint64_t> before = is_reading_ ? std::nullopt : count_;
   if (!log_) return before;
   RetryReader::FollowEpoch(store_, *log_);
-  // What retention has removed was not waiting, so it is no loss of this retry.
+  // Letters that retention has already removed were not waiting, so they cause no gap.
   if (!RetryReader::IsNeeded(store_)) RetryReader::SkipTo(store_, floor_);
   store_.Change().set_retry_end(std::max(head_, store_.group().retry_end()));
   Count();
@@ -185,7 +185,7 @@ StatusOr<uint64_t> WaitingLetters::Settle(const v1::GroupRequest& request) {
   return chosen.count();
 }
 
-// While no retry of all letters is under way, retry_end passes what is settled right behind it.
+// Unless a bulk retry is in progress, advances retry_end over the settled range that follows it.
 void WaitingLetters::StoreSettled(OffsetRanges settled) {
   v1::StoredGroup& group = store_.Change();
   if (!RetryReader::IsNeeded(store_)) {

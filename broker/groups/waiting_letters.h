@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The dead letters of a group that wait for an operator. In the dead-letter topic they are
+// Counts the dead letters of a consumer group that wait for an operator, and records which ones are
+// retried or discarded. The dead-letter topic divides into:
 //
-//     retried all at once | waiting, but for StoredGroup.settled_letters | not written yet
-//                         ^ retry_end                                    ^ head
+//     retried or discarded | waiting, except StoredGroup.settled_letters | not written yet
+//                          ^ retry_end                                   ^ head
 //
-// So their number follows from the log and the group's definition, whichever node runs the group.
-// A topic that the group may share with others is read to count only its own letters.
+// The count therefore follows from the log and the group's definition, whichever node runs the
+// group. Any topic but the default one may be shared, so it is read to count only this group's
+// letters.
 //
-// Threads: Confined to the group's reactor. Ownership: the arguments of the constructor outlive it.
+// Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive this
+// object.
 #pragma once
 
 #include <cstdint>
@@ -29,24 +32,26 @@ class WaitingLetters final : private core::History::Reader {
                  GroupStore& store)
       : broker_(broker), owner_(owner), name_(name), store_(store) {}
 
-  // The topic may have changed: the next Step looks at it.
+  // Makes the next Step list the dead-letter topic again, because it may have changed.
   void Refresh() { due_ = {}; }
   void Step();
-  // count() may be outdated.
+  // Returns true while a refresh is pending, so that count() may be outdated.
   bool busy() const { return is_listing_ || is_reading_ || due_ == Instant(); }
-  // Of the dead-letter topic.
+  // Updates the count from a listing of the dead-letter topic.
   void OnListed(const core::ReplayCatalog::Listing& listing);
 
-  // None: the topic cannot be read, or has not been yet.
+  // Returns nullopt if the topic cannot be read, or has not been read yet.
   std::optional<uint64_t> count() const { return count_; }
   void Describe(v1::GroupReply& reply) const;
 
-  // The request names a letter of a shared topic that has not been read yet.
+  // Returns true if the request names a letter of a shared topic that has not been read yet.
   bool IsAhead(const v1::GroupRequest& request) const;
-  // Each after OnListed, for the requests of operators. They return how many letters that was.
+  // The operator's commands. Call OnListed first. Each returns the number of letters affected, or
+  // nullopt if that is unknown.
   std::optional<uint64_t> RetryAll();
   std::optional<uint64_t> DiscardAll();
-  // FAILED_PRECONDITION: one of them does not wait, or there are too many; nothing has changed.
+  // Retries or discards the letters that the request names. Fails with FAILED_PRECONDITION and
+  // changes nothing if one of them is not waiting, or too many were settled individually.
   StatusOr<uint64_t> Settle(const v1::GroupRequest& request);
 
  private:
@@ -60,7 +65,8 @@ class WaitingLetters final : private core::History::Reader {
 
   const std::string& topic() const { return store_.group().settings().dead_letter(); }
   bool is_shared() const;
-  // With the messages of others.
+  // Returns the offsets that are neither retried nor discarded, including other publishers'
+  // messages.
   OffsetRanges Waiting() const;
   void Count();
   void StoreSettled(OffsetRanges settled);
@@ -69,12 +75,12 @@ class WaitingLetters final : private core::History::Reader {
   GroupReader::Owner& owner_;
   const std::string& name_;
   GroupStore& store_;
-  // As of the last listing. Null: the topic has no log.
+  // The last listing: whether it was complete, the log (null if there is none), and its bounds.
   bool is_known_ = false;
   Ref<const core::ReplayTopic> log_;
   core::Offset floor_ = 0;
   core::Offset head_ = 0;
-  // Of a shared topic: the messages of others, before `read_until_`.
+  // In a shared topic, the offsets before read_until_ that are not this group's letters.
   OffsetRanges foreign_;
   core::Offset read_until_ = 0;
   core::Offset reading_until_ = 0;
