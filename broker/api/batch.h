@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The messages of one request: published as their caller, traced, and answered together when the
-// last log has answered. Add each, then Send in the same turn.
+// Publishes the messages of one request on behalf of a Caller, logs traced ones, and reports all
+// publish results together once the last log has answered. Call Add for each message, then Send, in
+// the same reactor turn.
 //
 // Threads: Confined to the caller's reactor. Ownership: as core::BatchPublisher.
 #pragma once
@@ -26,13 +27,13 @@ class Batch {
   // See core::BatchPublisher.
   void Send(core::BatchPublisher::Done done) { publisher_.Send(std::move(done)); }
   bool busy() const { return publisher_.busy(); }
-  // Why a message of this batch was refused.
+  // Explains why a message of this batch was refused.
   std::string TextOf(const core::PublishOutcome& outcome) const;
 
  private:
   Caller& caller_;
   core::BatchPublisher publisher_;
-  // By sequence: the topics that the user may not publish to.
+  // The topic of each message that was denied permission, by sequence number.
   absl::flat_hash_map<uint64_t, std::string> denied_;
 };
 

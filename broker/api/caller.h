@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One client on one reactor, after its login. Whatever it does goes through here, so that no
-// listener can forget its permissions, its user's connection limit or the log.
+// An authenticated client on one reactor. All its operations pass through this class, so that no
+// listener can forget the permission checks, the user's connection limit or the logging.
 //
-// Threads: Confined to its reactor. Ownership: by the connection or the request. It outlives the
-// sessions, batches and histories that it makes; the context and the broker outlive it.
+// Threads: Confined to its reactor. Ownership: the connection or request owns the Caller, which
+// must outlive the sessions, batches and histories that it creates. The context and the broker
+// outlive the Caller.
 #pragma once
 
 #include <memory>
@@ -23,9 +24,10 @@ class Caller {
  public:
   using Login = std::shared_ptr<const rights::Login>;
 
-  // Without a login it is the user of its certificate, the default user, or nobody.
+  // If `login` is null, the client acts as the user of its certificate, or else as the default
+  // user, or else has no permissions.
   Caller(const Context& context, core::Broker& broker, const rpc::PeerInfo& peer, Login login);
-  // It has logged in again.
+  // Switches to a new login after the client has authenticated again.
   void Become(Login login);
 
   const Context& context() const { return context_; }
@@ -33,28 +35,30 @@ class Caller {
   const std::string& user() const { return user_; }
   const std::string& address() const { return address_; }
   const Login& login() const { return guard_.login(); }
-  // See rights::Identity::broad_claims; otherwise login().
+  // Returns the login widened to rights::Identity::broad_claims, or login() if there are none.
   const Login& broad_login();
   rights::Guard& guard() { return guard_; }
   bool token_ended() const { return guard_.Ended(broker_.clock()); }
   core::Publisher publisher() { return {user_, guard_}; }
 
-  // Its place among its user's connections. False: the user has as many as it may.
+  // Takes a slot in the user's connection limit, unless the caller has one. Returns false if the
+  // user is at the limit.
   [[nodiscard]] bool TakePlace() { return has_place() || place_.TryAdd(login()); }
-  // Beyond the limit, too: for a client that had a place before.
+  // Takes a slot even beyond the limit, for a client that had one before.
   void RegainPlace() { place_.Add(login()); }
   void LeavePlace() { place_.Clear(); }
   bool has_place() const { return !place_.empty(); }
 
-  // A session, with a place. Null: refused, for the reason left in `*refused`. The user and the
-  // address of the options are the caller's; so is the login, unless they have one.
+  // Opens a session and takes a connection slot. Returns null and sets `*refused` on failure. Fills
+  // in the principal and address of `options`, and the login unless one is set.
   std::unique_ptr<core::Session> Open(core::SessionSink& sink, core::SessionOptions options,
                                       ErrorCode* refused);
-  // The same for a client that only listens. It could not be asked to move, so a node that is
+  // Like Open, for a receive-only client. Such a client cannot be asked to move, so a node that is
   // leaving refuses it.
   std::unique_ptr<core::Session> OpenStream(core::SessionSink& sink, core::SessionOptions options,
                                             ErrorCode* refused);
-  // Not begun yet. Code: PERMISSION_DENIED. It ends when the permission or the token does.
+  // Creates a history read, which the caller must Begin. Fails with PERMISSION_DENIED. The read
+  // ends when the permission is revoked or the token expires.
   StatusOr<std::unique_ptr<core::History>> Read(core::History::Request request,
                                                 core::History::Reader& reader);
   // Counts and logs that the broker has ended the client's connection.

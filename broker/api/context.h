@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What all listeners of a node share.
+// The services and state that all listeners of a node share.
 //
-// Threads: Thread-safe once the listeners serve. Ownership: everything referred to outlives it.
+// Threads: Thread-safe once the listeners serve. Ownership: everything referred to outlives the
+// context.
 #pragma once
 
 #include <atomic>
@@ -20,7 +21,7 @@ struct Context {
   auth::Authenticator& authenticator;
   observability::Log& log;
   const Clock& clock;
-  // By reactor index.
+  // Both are indexed by reactor.
   std::vector<core::Broker*> brokers{};
   std::vector<reactor::Reactor*> reactors{};
   mutable observability::RepeatedWarning refused_logins{log, clock};
@@ -28,7 +29,7 @@ struct Context {
   mutable observability::RepeatedWarning webhook_rules{log, clock};
   // See trace_log.h.
   std::atomic<bool> log_traces{false};
-  // Why only operators are served: kNodeJoining or kNodeDrained. kNone: clients are, too.
+  // kNodeJoining or kNodeDrained while the node serves only operators; otherwise kNone.
   std::atomic<ErrorCode> closed{ErrorCode::kNone};
 
   core::Broker& broker(const reactor::Reactor& reactor) const {

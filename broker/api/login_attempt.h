@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Finds out who a client is, and logs a refusal. Most attempts have their result at once; a new
-// password is checked on another thread.
+// Authenticates a client, and logs a refusal. Most attempts have their result immediately; a
+// password that was not seen before is checked on another thread.
 //
 // Threads: Confined to the client's reactor. Ownership: may be moved, and destroyed at any time.
 #pragma once
@@ -24,9 +24,9 @@ class LoginAttempt {
   LoginAttempt(const Context& context, core::Broker& home, const rpc::PeerInfo& peer,
                const StatusOr<auth::Credentials>& credentials);
 
-  // None: the password is being checked.
+  // Empty while the password is being checked.
   const std::optional<Result>& result() const { return result_; }
-  // Only without a result. `done` gets it in a later turn, unless the attempt is gone by then.
+  // Call only if result() is empty. `done` runs in a later turn, unless the attempt was destroyed.
   void Then(Done done) { *done_ = std::move(done); }
 
  private:

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The members that a client's stream holds (docs/use/presence.md). The stream's session subscribes
-// to the holder, so the members leave kLeaveAfter after the stream has ended, for whatever reason.
-// A browser that reconnects is back by then.
+// The presence members that a client's stream holds (docs/use/presence.md). The stream's session
+// subscribes to the holder topic, so the members leave kLeaveAfter after the stream ends for any
+// reason. A browser that reconnects is back by then.
 //
-// Members are written once. If one is lost, or was refused for now, the stream ends, and the
-// client's next one joins again.
+// Each member is written once. If a member is lost or was temporarily refused, the stream ends, and
+// the client's next stream joins again.
 //
-// Threads: Confined to the stream's reactor. Ownership: by its stream.
+// Threads: Confined to the stream's reactor. Ownership: the stream owns this object.
 #pragma once
 
 #include <memory>
@@ -24,9 +24,9 @@
 
 namespace belfry::api {
 
-// A new holder for the members of one connection of this user.
+// Returns a new holder topic for the members of one connection of `user`.
 std::string NewHolder(std::string_view user);
-// Of a message by which that holder joins, or leaves.
+// Returns the headers of a message with which `holder` joins or leaves.
 wire::HeaderBlock HeadersOfMember(std::string_view holder);
 
 class Members {
@@ -36,28 +36,28 @@ class Members {
     std::string key;
     std::string data;
   };
-  // Is called in a turn of its own, never from within a call of this class.
+  // Callbacks run in their own reactor turn, never from within a call to Members.
   class Observer {
    public:
-    // All are stored, or were refused.
+    // Every member has been stored or refused.
     virtual void OnJoined() = 0;
     virtual void OnJoinRefused(std::string_view topic, ErrorCode error) = 0;
-    // Another attempt may succeed.
+    // The stream should end so that the client joins again, which may succeed.
     virtual void OnMembersLost(ErrorCode why) = 0;
 
    protected:
     ~Observer() = default;
   };
 
-  // The listener has checked the permissions.
+  // The listener must have checked the permissions.
   Members(const Caller& caller, Observer& observer, std::vector<Member> members);
 
   const std::string& holder() const { return holder_; }
   void Join();
-  // At least with each heartbeat.
+  // Call at least on every heartbeat.
   void Tick();
 
-  // What the stream gets, if it follows the topics of its members.
+  // A stream that subscribes to its members' topics passes its events here, to detect lost members.
   void OnMessage(const wire::MessageView& message);
   void OnAttached(const core::TopicAttached& attached);
 
@@ -72,11 +72,11 @@ class Members {
   const std::vector<Member> members_;
   const std::string holder_;
   core::BatchPublisher joins_;
-  // One for each member, once all have come.
+  // The publish result of each member, once all have arrived.
   std::vector<core::PublishOutcome> outcomes_;
-  // Of a refusal that may pass. Until then the stream delivers without the member.
+  // When to end the stream after a retryable refusal. Until then it delivers without the member.
   std::optional<Instant> retry_at_;
-  // Expires with this object.
+  // Lets a posted callback detect that this object was destroyed.
   const std::shared_ptr<Members*> self_ = std::make_shared<Members*>(this);
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The core hands out messages as records, or as a chunk of a log. Both become calls of
-// visit(const wire::MessageView&, const core::Position&).
+// The core delivers messages either as records or as a chunk of a log. ForEachMessage turns both
+// into calls of visit(const wire::MessageView&, const core::Position&).
 //
 // Threads: pure functions.
 #pragma once

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A session for a client that only listens, and whose listener formats each message itself.
+// A base class for the session of a receive-only client whose listener formats each message itself.
 //
-// A token may permit a URL pattern such as "orders/{id}", which no filter expresses. Its bearer may
-// subscribe to the pattern's glob, and hears nothing of the topics that only the glob matches.
+// A token may permit a URL pattern such as "orders/{id}", which no filter can express. The client
+// may then subscribe to the pattern's glob, and this class hides the topics that match only the
+// glob.
 //
-// Threads: Confined to the caller's reactor. As with core::SessionSink, a callback may not
-// subscribe or unsubscribe; it may End.
+// Threads: Confined to the caller's reactor. As with core::SessionSink, a callback must not
+// subscribe or unsubscribe, but may call End.
 #pragma once
 
 #include <memory>
@@ -18,54 +19,56 @@
 
 namespace belfry::api {
 
-// Whether a subscription of this caller can have a position: some of its topics may have replay,
-// and the caller may read them.
+// Returns true if a subscription to `filter` can resume from a position: some of its topics may
+// have replay, and the caller may read them.
 bool CanResume(Caller& caller, FilterView filter);
 
-// "overflow", "peer-link"…
+// Returns the cause as clients see it, such as "overflow" or "peer-link".
 std::string_view NameOf(core::GapCause cause);
 
 class Subscriber : private core::SessionSink {
  protected:
   explicit Subscriber(Caller& caller) : caller_(caller) {}
 
-  // kNone: the session is open. OnIdle is called after a silence of `heartbeat`.
+  // Opens the session; returns kNone on success. OnIdle runs after a silence of `heartbeat`.
   ErrorCode Open(std::string client_id, Duration heartbeat, std::string library = {});
-  // Without a start it is live.
+  // Subscribes with replay from `start`, or live if there is no start.
   void Subscribe(uint32_t id, FilterView filter, core::OverflowPolicy overflow,
                  const std::optional<core::ReplayStart>& start = {},
                  const core::KeySelection& keys = {});
   void Unsubscribe(uint32_t id) { session_->Unsubscribe(id); }
   void HurryCheckpoints() { session_->HurryCheckpoints(); }
-  // It has become writable.
+  // Resumes delivery. Call when writable() has become true.
   void GoOn();
-  // Calls OnClosed, once.
+  // Ends the session and calls OnClosed. Further calls do nothing.
   void End(ErrorCode reason);
   bool ended() const { return ended_; }
   Caller& caller() const { return caller_; }
-  // It has ended with kOwnerAway because NeedsOtherNode() held for some seconds. Its client cannot
-  // choose a node, so it has to reconnect through its load balancer.
+  // Returns true if the session ended with kOwnerAway because NeedsOtherNode() stayed true for
+  // several seconds. The client cannot choose a node, so it must reconnect through its load
+  // balancer.
   bool is_cut_off() const { return strikes_ == kStrikesMax; }
+  // Returns true if this node cannot reach a subscribed topic's leader, but other nodes might.
   virtual bool NeedsOtherNode() const;
   bool OthersMayReach(FilterView filter) const;
-  // For `belfry why`: the listener has refused a subscription.
+  // Records for `belfry why` that the listener has refused a subscription.
   void NoteRefusal(FilterView filter, ErrorCode error) { session_->NoteRefusal(filter, error); }
-  // The client may hear of this topic. `stored`: of its log.
+  // Returns true if the client may see this topic. `stored` also requires the read permission.
   bool Shows(std::string_view topic, bool stored);
 
-  // False: messages wait in their lanes. Results of subscriptions come all the same.
+  // While this returns false, messages wait in their lanes. Subscribe results still arrive.
   bool writable() const override = 0;
   virtual void OnSubscribed(const core::SubscribeResult& result) = 0;
   virtual void OnMessage(uint32_t lane, const wire::MessageView& message,
                          const core::Position& position) = 0;
   virtual void OnGap(uint32_t lane, const core::Gap& gap) = 0;
   virtual void OnClosed(ErrorCode reason) = 0;
-  // For a listener that shares what it makes of a record between subscribers. False: OnMessage is
+  // Lets a listener format a record once for all subscribers. If this returns false, OnMessage is
   // called instead, as it always is for history.
   virtual bool OnRecord(uint32_t /*lane*/, const core::Record& /*record*/) { return false; }
-  // The client is to reconnect, to this node or to another one.
+  // The node asks the client to reconnect, here or to another node.
   virtual void OnGoAway(ErrorCode reason) { End(reason); }
-  // After a run of OnMessage.
+  // Called after each batch of OnMessage calls.
   virtual void OnDelivered() {}
   virtual void OnAttached(uint32_t /*lane*/, const core::TopicAttached& /*attached*/) {}
   virtual void OnIdle() {}
@@ -90,10 +93,10 @@ class Subscriber : private core::SessionSink {
 
   Caller& caller_;
   std::unique_ptr<core::Session> session_;
-  // The session may subscribe to more than the caller may get.
+  // True if the session may subscribe to more than the caller may see, so that Shows must filter.
   bool is_broad_ = false;
   bool ended_ = false;
-  // How often in a row it has needed another node, and when that was last looked at.
+  // Consecutive checks at which NeedsOtherNode() was true, and the time of the last check.
   uint8_t strikes_ = 0;
   Instant looked_at_{};
 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Settings of topics between the Admin service's messages and the store.
+// Converts topic settings between the Admin service's messages and the store's types.
 //
-// Threads: functions of their arguments. Errors: INVALID_ARGUMENT for what no store knows.
+// Threads: pure functions. Errors: INVALID_ARGUMENT for unknown or out-of-range values.
 #pragma once
 
 #include "belfry/v1/admin.pb.h"
@@ -13,7 +13,7 @@
 namespace belfry::api {
 
 void FillSettings(const TopicSettings& settings, v1::TopicSettings& out);
-// Of what FillSettings made, here or on another node.
+// The inverse of FillSettings, which may have run on another node.
 StatusOr<TopicSettings> SettingsOf(const v1::TopicSettings& settings);
 StatusOr<store::TopicChange> ChangeOf(const v1::SetTopicRequest& request);
 

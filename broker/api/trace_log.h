@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A line in the log for each message that belongs to a traced request, where log.traces asks for
-// it. Such a message has the header `traceparent` of W3C Trace Context, with the flag "sampled":
+// Logs a line for each message that belongs to a traced request, if log.traces is on. Such a
+// message has the W3C Trace Context header `traceparent` with the flag "sampled":
 //
 //     00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
 //        trace                            span             flags
 //
-// Subscribers get the header as every other, and go on with the trace. Source:
+// Subscribers receive the header like any other, and can continue the trace. Source:
 // https://www.w3.org/TR/trace-context/#traceparent-header
 //
 // Threads: Thread-safe.
