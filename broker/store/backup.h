@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A copy of stores as each stands at one moment, read piece by piece by who takes it elsewhere. It
-// stands beside the store, mostly as further names of the same files, and goes with this object:
+// A point-in-time snapshot of each of the given stores, which the caller reads piece by piece to
+// send elsewhere. The snapshot lies in the data directory, mostly as hard links, and is deleted
+// with this object:
 //
 //     DATA_DIR/backup/topic-settings
-//              backup/store/db/          a checkpoint of RocksDB's, for each store
+//              backup/store/db/          a RocksDB checkpoint, one for each store
 //
-// The tip is not in it. So a store that begins with this copy gives all topics new epochs
-// (recovery.h), because their readers may have seen more than it has.
+// The tip file is left out. A store that starts from the backup therefore gives all topics new
+// epochs (recovery.h), because readers may have seen messages that the backup lacks.
 //
 // Threads: Next and Make block on the disk, one at a time. Errors: as Status, naming the file.
 #pragma once
@@ -27,9 +28,9 @@ class Backup {
  public:
   using Piece = FolderPieces::Piece;
   struct Store {
-    // In the copy.
+    // The store's directory within the backup.
     std::string folder;
-    // Puts a copy of the database into this folder, which is not there yet.
+    // Writes a checkpoint of the database to `path`, which does not exist yet.
     std::function<Status(const std::string& path)> copy;
   };
 
@@ -37,10 +38,10 @@ class Backup {
                                                 const std::vector<Store>& stores,
                                                 bool with_settings = true);
 
-  // None: that was all.
+  // Returns the next piece, or nullopt after the last one.
   StatusOr<std::optional<Piece>> Next() { return pieces_.Next(kPieceBytes); }
 
-  // What a process that died has left.
+  // Deletes a backup directory that a crashed process has left behind.
   static void Tidy(const std::string& data_dir);
 
  private:

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Values of keys on disk, written in the same batch as their messages. This file changes and reads
-// them wherever they are: among the recent ones (recent_values.h) or in rows (value_rows.h).
+// Changes and reads the key-value entries of a disk store, whether they are recent
+// (recent_values.h) or in rows (value_rows.h). An entry is written in the same RocksDB batch as its
+// message.
 //
-// Threads: ValueChanges and DiskValues are the writer's; the functions may block on the disk.
-// Errors: rows that cannot be read refuse the change, or the read, with kStoreDamaged.
+// Threads: ValueChanges and DiskValues are Confined to the writer; the functions may block on the
+// disk. Errors: an unreadable row fails the change or the read with kStoreDamaged.
 #pragma once
 
 #include <absl/container/node_hash_map.h>
@@ -31,15 +32,15 @@
 
 namespace belfry::store {
 
-// What one write makes of values. Only the last change of each key gets to the store.
+// Collects the changes that one write makes to entries. Only each key's last change is stored.
 class ValueChanges {
  public:
   struct Key {
     enum class Place : uint8_t { kNowhere, kRecent, kRows, kDamaged };
-    // Before the write.
+    // Where the entry was before the write, and its value then.
     Place place = Place::kNowhere;
     LatestValues::Value before{};
-    // The last change, which may be a removal. Null: the write has not changed the key.
+    // The message of the last change, which may be a removal. Null if the key is unchanged.
     Ref<core::Record> message{};
     LatestValues::Value after{};
     bool has_value = false;
@@ -47,7 +48,7 @@ class ValueChanges {
   struct Topic {
     std::shared_ptr<RecentValues::Topic> recent{};
     TopicMap<Key*> keys{};
-    // What `keys` points to, in the order of the messages.
+    // Owns the elements that `keys` points to, in message order.
     std::deque<Key> prepared{};
   };
 
@@ -55,9 +56,9 @@ class ValueChanges {
 
   // Looks up the keys of all these messages at once.
   Topic& Prepare(const Ref<DiskTopic>& log, std::span<const Ref<core::Record>> records);
-  // Once, at the end of the write.
+  // Adds all changes to the batch. Call once, at the end of the write.
   void Write(rocksdb::WriteBatch& batch);
-  // When the first value expires that was set.
+  // Returns the earliest expiry among the entries that this write has set.
   int64_t due_us() const { return due_us_; }
 
  private:
@@ -65,16 +66,17 @@ class ValueChanges {
 
   RocksStore& store_;
   RecentValues& recent_;
-  // A topic whose values are dropped during the write has a second entry.
+  // A topic whose entries are dropped during the write appears twice.
   absl::node_hash_map<const RecentValues::Topic*, Topic> topics_;
-  // In the order of their first change, so that the same work gives the same batch.
+  // Topics in the order of their first change, which makes the batch deterministic.
   std::vector<const Topic*> order_;
   int64_t due_us_ = std::numeric_limits<int64_t>::max();
 };
 
+// Implements LatestValues for one topic within one write.
 class DiskValues final : public LatestValues {
  public:
-  // `changes`: prepared for all messages that it gets.
+  // `changes` must have been prepared for every message that this object will receive.
   DiskValues(RocksStore& store, DiskTopic& topic, uint64_t keys_max, int64_t now_us,
              ValueChanges::Topic& changes, HolderWatch* holders)
       : LatestValues(topic.handle, keys_max, now_us, holders),
@@ -96,24 +98,25 @@ class DiskValues final : public LatestValues {
   RocksStore& store_;
   DiskTopic& topic_;
   ValueChanges::Topic& changes_;
-  // Of the last Find. LatestValues asks about no other key until the next one.
+  // The key of the last Find. LatestValues touches no other key until the next Find.
   ValueChanges::Key* key_ = nullptr;
 };
 
-// For a request with `values`.
+// Answers a read request that has `values` set.
 core::ReadAnswer ReadValues(RocksStore& store, RecentValues& recent,
                             const core::ReadRequest& request, int64_t now_us,
                             core::MemoryBudget* budget);
 
-// Calls `visit` with the values from an offset on, expired ones included, until it returns false.
-// It must do so by the time it has had `bytes_max` of messages and is called again. False: the
-// values are damaged.
+// Calls `visit` for each entry from offset `from` on, including expired ones, until it returns
+// false. `visit` must return false at the latest on the first call after it has received
+// `bytes_max` bytes of messages. Returns false if the entries are corrupt.
 bool ScanValues(RocksStore& store, RecentValues& recent, uint64_t topic, core::Offset from,
                 size_t bytes_max, VisitValueRow visit);
 
+// Returns true if the topic has ephemeral keys.
 bool HasHeldValues(RocksStore& store, RecentValues& recent, uint64_t topic);
-// Values that expire at `now_us` or before: up to `most` recent ones, and as many in rows. No
-// row expires before `from_us`.
+// Returns entries that have expired by `now_us`: up to `most` recent ones, and up to `most` in
+// rows. No row may expire before `from_us`.
 DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t from_us, int64_t now_us,
                   size_t most);
 

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A store keeps only so many logs that have neither messages nor values. Beyond that it forgets
-// those that have been empty for longest, unless somebody subscribes to them by name:
+// Limits the number of logs that have neither messages nor key-value entries. Beyond the limit, the
+// store forgets the logs that have been empty longest, unless a client subscribes to them by name:
 //
 //     empty ─ too many ─▶ idle ─ not opened for a second ─▶ forgotten
 //
-// Publishers open an idle log again, which keeps it, so that none of their appends meets its end.
+// A publisher reopens an idle log before appending, which keeps the log. No append therefore
+// reaches a log that is being forgotten.
 //
-// `Topic` is counted, and has a `handle` and a `bool is_listed_empty` that is this class's alone.
+// `Topic` is reference-counted, and has a `handle` and a `bool is_listed_empty` that only this
+// class uses.
 //
 // Threads: Confined to its owner.
 #pragma once
@@ -26,8 +28,9 @@
 namespace belfry::store {
 
 struct EmptyLogOptions {
+  // Maximum number of empty logs to keep.
   size_t kept = std::numeric_limits<size_t>::max();
-  // Outlives the store. Null: nobody subscribes.
+  // Must outlive the store. Null means that no log has subscribers.
   const core::InterestTable* interest = nullptr;
 };
 
@@ -41,7 +44,7 @@ class EmptyLogs {
     if (!std::exchange(topic->is_listed_empty, true)) empty_.push_back(topic);
   }
 
-  // The logs to forget now, each if it is still idle and empty.
+  // Returns the logs to forget now. The caller must check that each is still idle and empty.
   std::vector<Ref<Topic>> Step(Duration now) {
     if (now - stepped_ < std::chrono::seconds(1)) return {};
     stepped_ = now;
@@ -85,7 +88,7 @@ class EmptyLogs {
   const EmptyLogOptions options_;
   Duration stepped_{0};
   std::deque<Ref<Topic>> empty_;
-  // Those that stay for their subscribers.
+  // Empty logs that are kept because they have subscribers.
   std::deque<Ref<Topic>> read_;
   std::vector<Ref<Topic>> idle_;
 };

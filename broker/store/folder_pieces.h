@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The files of a folder, read piece by piece by a caller that takes them elsewhere. The folder goes
-// with this object.
+// Reads the files of a directory piece by piece, for a caller that sends them elsewhere. The
+// destructor deletes the directory.
 //
 // Threads: Next and List block on the disk, one at a time. Errors: as Status, naming the file.
 #pragma once
@@ -19,10 +19,10 @@ namespace belfry::store {
 class FolderPieces {
  public:
   struct Piece {
-    // Below the folder, with slashes.
+    // The path relative to the directory, with forward slashes.
     std::string file{};
     uint64_t file_bytes = 0;
-    // What comes next of the file; nothing of an empty one.
+    // The next bytes of the file. Empty only for an empty file.
     std::string bytes{};
   };
 
@@ -32,14 +32,14 @@ class FolderPieces {
   FolderPieces& operator=(const FolderPieces&) = delete;
 
   const std::string& folder() const { return folder_; }
-  // What stands there now is to be read. Before Next.
+  // Records the files that the directory has now. Call before Next.
   Status List();
-  // Up to so many bytes of the next file. None: that was all.
+  // Returns the next piece, of at most `bytes_max` bytes, or nullopt after the last one.
   StatusOr<std::optional<Piece>> Next(uint64_t bytes_max);
 
  private:
   const std::string folder_;
-  // To be read; the last is next.
+  // Files still to be read, from back to front.
   std::vector<Piece> files_;
   std::ifstream reading_;
   uint64_t left_ = 0;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A bounded summary of the logs that a store has forgotten, so that a reader that has missed their
-// messages still gets a gap. The name of each log, and each of its prefixes that ends with a dot,
-// has a cell with the last message of any such log. Names share cells, so a reader may get a gap
-// although it has missed nothing; never the reverse.
+// A bounded summary of the logs that a store has forgotten, so that a reader that missed their
+// messages still gets a gap. Each log's name, and each of its prefixes that ends with a dot, hashes
+// to a cell that records the last message of any such log. Cells are shared, so a reader may get a
+// gap although it missed nothing, but never the reverse.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -26,21 +26,21 @@ class ForgottenLogs {
     uint64_t since = 0;
   };
 
-  // Returns the cells that have changed.
+  // Records a forgotten log. Returns the numbers of the cells that have changed.
   std::vector<uint32_t> Add(std::string_view topic, const Cell& lost);
-  // Commit 0: no log that matches was forgotten.
+  // Returns the filter's cell. Commit 0 means that no matching log was forgotten.
   Cell LastOf(FilterView filter) const;
 
-  // For a store that keeps the cells on disk.
+  // Read and restore a cell, for a store that persists the summary.
   Cell cell(uint32_t number) const;
   void Load(uint32_t number, const Cell& lost);
 
  private:
-  // True: the cell has changed.
+  // Returns true if the cell has changed.
   bool Raise(uint32_t number, const Cell& lost) BELFRY_REQUIRES(mutex_);
 
   mutable Mutex mutex_;
-  // None until the first log is forgotten.
+  // Empty until the first log is forgotten.
   std::vector<Cell> cells_ BELFRY_GUARDED_BY(mutex_);
 };
 

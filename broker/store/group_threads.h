@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What works for the groups of which this node is a member, beside the thread that turns them: few
-// threads, whatever the number of groups (raft_driver.h), or what a simulation has in their place.
+// The helper threads that all shards of a node share, besides the thread that drives Raft
+// (raft_driver.h). Their number does not grow with the number of shards. Simulations supply
+// substitutes.
 //
 // Threads: Immutable; what the members refer to is Thread-safe.
 #pragma once
@@ -15,17 +16,18 @@
 namespace belfry::store {
 
 struct GroupThreads {
-  // The groups want a turn soon: something has come, or waits to be stored. Thread-safe.
+  // Wakes the Raft thread because input has arrived or data waits to be stored. Thread-safe.
   std::function<void()> wake;
-  // Of one thread each: opens and closes the logs that this node leads; brings copies to nodes that
-  // lack them; hands commits on, in their order; reads history.
+  // Each executor is one thread. `leads` opens and closes the logs of the shards that this node
+  // leads. `copies` handles shard snapshots. `dispatch` passes commits on, in order. `read` reads
+  // history.
   Executor leads;
   Executor copies;
   Executor dispatch;
   Executor read;
   // Applies retention.
   KeeperThread& keepers;
-  // By which members miss each other.
+  // The clock for Raft's ticks and timeouts.
   const Clock& clock;
 };
 

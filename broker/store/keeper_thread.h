@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One thread for what stores do in the background: each gets a turn ten times a second.
+// One thread for the background work of stores, such as retention. Each registered Keeper gets a
+// turn ten times a second.
 //
-// Lifecycle: Start, and it runs until it is destroyed; nobody is in it any more then. Threads:
-// Thread-safe. Ownership: who is added removes itself before it ends.
+// Lifecycle: the thread runs from Start until destruction, when no Keeper may be registered.
+// Threads: Thread-safe. Ownership: a Keeper removes itself before it is destroyed.
 #pragma once
 
 #include <string>
@@ -31,20 +32,20 @@ class KeeperThread {
 
   void Start(const std::string& name);
   void Add(Keeper& keeper);
-  // Returns when it has no turn, and gets none any more.
+  // Unregisters the keeper, and waits for its current turn to finish.
   void Remove(Keeper& keeper);
-  // The next turns come now.
+  // Starts the next round of turns now.
   void Wake();
 
  private:
   void Run();
-  // False: it was removed meanwhile.
+  // Marks the keeper as running. Returns false if it was removed meanwhile.
   bool Begin(Keeper* keeper);
 
   Mutex mutex_;
   Condition changed_;
   std::vector<Keeper*> keepers_ BELFRY_GUARDED_BY(mutex_);
-  // Whose turn it is.
+  // The keeper whose turn is running, or null.
   Keeper* at_work_ BELFRY_GUARDED_BY(mutex_) = nullptr;
   bool woken_ BELFRY_GUARDED_BY(mutex_) = false;
   bool ending_ BELFRY_GUARDED_BY(mutex_) = false;

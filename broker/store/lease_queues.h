@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who waits for which lease, in the order of their first refusal. The message that frees a lease
-// names the first of them (belfry-next), so that the others need not ask. It is only advice: the
-// lease goes to whoever asks first, and a queue that is lost is built again from the next refusals.
+// The clients that wait for each lease, in the order of their first refusal. The message that frees
+// a lease names the first few waiters (belfry-next), so that the others need not ask. The order is
+// only advisory: the first request wins the lease, and a lost queue is rebuilt from the next
+// refusals.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -23,15 +24,15 @@ namespace belfry::store {
 class LeaseQueues {
  public:
   void OnRefused(core::Epoch log, std::string_view key, std::string_view holder);
-  // Those before the holder have had their turn, so they have left.
+  // Removes the holder and the waiters ahead of it, which missed their turn and must have left.
   void OnGranted(core::Epoch log, std::string_view key, std::string_view holder);
-  // The first few, separated by spaces. Empty: nobody is known to wait.
+  // Returns the first few waiters, separated by spaces, or "" if none is known.
   std::string Next(core::Epoch log, std::string_view key) const;
 
  private:
   struct Queue {
     std::list<std::string> holders;
-    // The views are those of `holders`.
+    // An index of `holders`, whose strings the views point into.
     std::unordered_set<std::string_view> known;
   };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Counts the messages and key-value entries that a change of settings deletes, for the question
-// to the operator and for the log.
+// Counts the messages and key-value entries that a change of settings would delete, for the
+// operator's confirmation prompt and for the node's log.
 //
 // Threads: a value.
 #pragma once
@@ -16,21 +16,22 @@
 
 namespace belfry::store {
 
-// Whether a log may lose something by the new settings, other than by the fields `may_shrink`.
+// Returns true if a log may lose data under `next`, ignoring lower limits in the fields
+// `may_shrink`.
 bool Tightens(const TopicSettings& before, const TopicSettings& next, SettingFields may_shrink);
 
 class Losses {
  public:
-  // The whole log goes.
+  // Counts a log that is deleted entirely.
   void Add(const core::ReplayTopic& log);
-  // The log stays. Counts what lower limits take from it, except in the fields `may_shrink`.
-  // May block on the disk.
+  // Counts what lower limits remove from a log that stays, ignoring the fields `may_shrink`. May
+  // block on the disk.
   void AddShrinking(const TopicStore& store, const core::ReplayTopic& log,
                     const TopicSettings& before, const TopicSettings& next,
                     SettingFields may_shrink);
 
   bool any() const { return !topics_.empty(); }
-  // "3 messages and 1 key-value entry of 2 topics: a, b"
+  // Returns text such as "3 messages and 1 key-value entry of 2 topics: a, b".
   std::string Text() const;
 
  private:
@@ -38,7 +39,7 @@ class Losses {
 
   uint64_t messages_ = 0;
   uint64_t values_ = 0;
-  // Limits of age and size may take fewer messages.
+  // True if messages_ is only an upper bound, as it is for limits on age and size.
   bool at_most_ = false;
   std::set<std::string> topics_;
 };

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Keeps RocksDB's merges of tables (its compactions) within the room that the disk has. A merge
-// writes its result before it removes what it was made from, and Debian's build of RocksDB ends the
-// process when the disk is full meanwhile. One that does not fit waits, and is looked at again each
-// second.
+// Keeps RocksDB's compactions (*merges*) within the free disk space. A compaction writes its output
+// before it deletes its input, and Debian's build of RocksDB aborts the process if the disk fills
+// up meanwhile. A compaction that does not fit waits, and is reconsidered every second.
 //
-// A SpaceWatch says how much room there is. While there is none, as in a copy of topics
-// that another node leads, it is half of what was free when the last table was written.
+// A SpaceWatch sets the allowance. Without one, as on a follower's replica, the allowance is half
+// of the space that was free at the last flush.
 //
-// Lifecycle: Allow before it is given to a database: until then nothing is merged. Threads:
-// Thread-safe. Ownership: shared with RocksDB. Units: bytes. Source: RocksDB 7.8,
-// file/sst_file_manager_impl.cc (EnoughRoomForCompaction).
+// Lifecycle: call Allow before GiveTo, because the initial allowance is zero. Threads: Thread-safe.
+// Ownership: shared with RocksDB. Units: bytes. Source: RocksDB 7.8, file/sst_file_manager_impl.cc
+// (EnoughRoomForCompaction).
 #pragma once
 
 #include <rocksdb/listener.h>
@@ -32,12 +31,12 @@ class MergeRoom final : public rocksdb::EventListener,
   static std::shared_ptr<MergeRoom> Make() { return std::shared_ptr<MergeRoom>(new MergeRoom()); }
   void GiveTo(rocksdb::DBOptions& options);
 
-  // What all merges together may take from now on, those under way included.
+  // Sets the space that all compactions together may use from now on, including running ones.
   void Allow(uint64_t bytes);
-  // From now on somebody watches, until as many calls of Unwatch.
+  // Registers a watcher that calls Allow. Flushes set the allowance only while there is none.
   void Watch() { ++watchers_; }
   void Unwatch() { --watchers_; }
-  // What those under way may still write.
+  // Returns the bytes that running compactions may still write.
   uint64_t owed() const;
 
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& job) override;
@@ -51,7 +50,7 @@ class MergeRoom final : public rocksdb::EventListener,
   const std::shared_ptr<rocksdb::SstFileManager> files_;
   std::atomic<int> watchers_{0};
   mutable Mutex mutex_;
-  // By job.
+  // Bytes still to be written, by compaction job.
   std::map<int, uint64_t> owed_ BELFRY_GUARDED_BY(mutex_);
 };
 

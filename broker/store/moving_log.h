@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How a log moves from one store to another and stays the same: epoch, offsets, times, and what is
-// known of its producers.
+// Moves a log from one store to another, preserving its epoch, offsets, times, producer state and
+// key-value entries.
 //
 //     the old store: Seal, Export ── rows ──▶ Import: the new one
 //
-// Rows come as they stand in the old store; the new one gives the topic a number of its own. Until
-// all are there, the log stands in the new store with replay = none, and is not among its topics. A
-// log that is not sealed yet may be exported as well: what is appended meanwhile comes later.
+// Rows travel in the old store's encoding; the new store assigns its own topic id. Until all rows
+// have arrived, the new store holds the log with replay = none and does not list it. A log can be
+// exported before it is sealed; later appends follow in a later export.
 //
 //     rows = format:4 store:8 (kind:1 key_size:2 key value_size:4 value)*
-//     kind = 'T' of a topic, before all others of it    'E' where it ends    'B' a batch
-//            'P' of a producer    'V' a value of a key    'W' that was all of the topic
+//     kind = 'T' a topic, before its other rows    'E' the log's end    'B' a batch
+//            'H' a hole of corrupt messages    'P' a producer    'V' a key-value entry
+//            'W' the topic is complete
 //
-// Clocks of two stores differ, so that the last message counts as stored when the log has come, and
-// the others as much earlier as their times say.
+// The clocks of two stores differ. For retention, the last message therefore counts as stored when
+// the log arrived, and earlier messages as older by the difference of their timestamps.
 //
-// Threads: Import and Export on any; they block. Ownership: what Around refers to outlives them.
+// Threads: ExportLog and ImportLogs block, and may run on any thread. Ownership: everything that
+// MovingAround refers to outlives the calls.
 #pragma once
 
 #include <atomic>
@@ -35,28 +37,28 @@
 
 namespace belfry::store {
 
-// What a store has to do with logs that move.
+// The parts of a disk store that a log move needs.
 struct MovingAround {
   RocksStore& store;
   uint64_t store_id;
   DiskTopics& topics;
-  // Of which a part is here.
+  // Logs that have only partly arrived.
   DiskTopics& arriving;
   ChangedTopics& changed;
   RecentValues& recent;
   DiskWriter& writer;
   StorageTimes& times;
-  // Its topics' handles lead there.
+  // The MessageLog to which the topics' handles refer.
   core::MessageLog& face;
   std::atomic<uint64_t>& last_topic_id;
 };
 
-// All rows of a topic but its own number.
+// Deletes a topic's own row, end row, batches and producers. DropValueRows deletes its entries.
 void DropRows(RowEraser& rows, uint64_t topic);
-// For a log that has only partly arrived. After a restart, another topic may get its id.
+// Deletes all rows of a partly arrived log, because another topic may get its id after a restart.
 void DropArrivingRows(RocksStore& store, uint64_t topic, rocksdb::WriteBatch& batch);
 
-// See TopicStore for all of them.
+// Implement TopicStore::Export and TopicStore::Import.
 Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t bytes_max,
                  MovingPlace& place, std::string& rows);
 StatusOr<std::vector<MovingLog>> ImportLogs(const MovingAround& around, std::string_view rows,

@@ -20,7 +20,7 @@ namespace belfry::store {
 
 class OnDemandWorker {
  public:
-  // `name` as the system shows it: up to 15 bytes.
+  // `name` is the thread's name, of at most 15 bytes.
   explicit OnDemandWorker(std::string name) : name_(std::move(name)) {}
   ~OnDemandWorker() { Stop(); }
 
@@ -29,7 +29,7 @@ class OnDemandWorker {
     if (stopped_) return;
     jobs_.push_back(std::move(job));
     if (std::exchange(running_, true)) return;
-    // The last thread has found no job, and is about to exit.
+    // The previous thread has found no more jobs, and has exited or is about to.
     if (thread_.joinable()) thread_.join();
     thread_ = std::thread([this] {
       pthread_setname_np(pthread_self(), name_.c_str());

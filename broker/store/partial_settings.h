@@ -11,7 +11,7 @@
 
 namespace belfry::store {
 
-// A set of the bits below. They are stored, and sent to other nodes.
+// A mask of the bits below. The bit values are stored on disk and sent to other nodes.
 using SettingFields = uint32_t;
 
 namespace field {
@@ -23,7 +23,8 @@ inline constexpr SettingFields kRetainMessages = 16;
 inline constexpr SettingFields kReplicas = 32;
 inline constexpr SettingFields kKeys = 64;
 inline constexpr SettingFields kAll = 127;
-// All fields, of the broker's own topics too. Every setting of releases up to 0.3 is whole.
+// Like kAll, but a filter with this mask also applies to the broker's own topics. Every setting
+// written by releases up to 0.3 has this mask.
 inline constexpr SettingFields kWhole = 255;
 }  // namespace field
 
@@ -33,6 +34,7 @@ struct PartialSettings {
 
   bool whole() const { return fields == field::kWhole; }
 
+  // Returns `below` with the set fields replaced.
   TopicSettings Over(TopicSettings below) const {
     const auto take = [&](SettingFields bit, auto member) {
       if ((fields & bit) != 0) below.*member = values.*member;
@@ -55,8 +57,8 @@ struct PartialSettings {
   bool operator==(const PartialSettings&) const = default;
 };
 
-// Fields that come from different rules may not go together. Those without a meaning are dropped,
-// and replicas outrank async durability.
+// Resolves conflicts between fields that come from different rules. Resets fields that have no
+// meaning for the kind of replay, and makes replicated topics sync even if a rule says async.
 inline TopicSettings Consistent(TopicSettings settings) {
   if (settings.replay == ReplayKind::kNone) return {};
   if (settings.replay != ReplayKind::kDisk || settings.replicas != 1) {

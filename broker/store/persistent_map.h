@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An ordered map whose copies share their entries. A copy costs nothing, a change O(log n), and a
-// comparison of two related maps costs by their differences.
+// An ordered map whose copies share their entries. Copying takes O(1), a change O(log n), and
+// comparing two related maps takes time that grows with their differences rather than their size.
 //
-// It is a treap with immutable nodes. A key's priority is its hash, so the same keys always give
-// the same tree, and equal subtrees of two maps can be skipped by their address.
+// The map is a treap with immutable nodes. A key's priority is its hash, so the same keys always
+// give the same tree, and a comparison can skip shared subtrees by their address.
 //
 // Threads: a value. Different threads can use different copies.
 #pragma once
@@ -45,12 +45,12 @@ class PersistentMap {
     root_ = Join(left, right);
   }
 
-  // test(key, value), in order, for the keys with this prefix, until it returns true.
+  // Calls test(key, value) in order for the keys with this prefix, until it returns true.
   template <class Test>
   bool Any(std::string_view prefix, const Test& test) const {
     return AnyIn(root_, prefix, test);
   }
-  // The same for the keys after this one.
+  // Like Any, for the keys after `key`.
   template <class Test>
   bool AnyAfter(std::string_view key, const Test& test) const {
     return AnyIn(Split(root_, key).second, "", test);
@@ -62,8 +62,8 @@ class PersistentMap {
       return false;
     });
   }
-  // visit(key, value), in order, for each key that was added, changed or removed (null) since
-  // `before`. A value without operator== counts as changed whenever it was set.
+  // Calls visit(key, value) in order for each key that was added, changed or removed (null value)
+  // since `before`. A value without operator== counts as changed whenever it was set.
   template <class Visit>
   void ForEachChange(const PersistentMap& before, const Visit& visit) const {
     Compare(before.root_, root_, visit);
@@ -96,13 +96,13 @@ class PersistentMap {
     if (left == node->left && right == node->right) return node;
     return Make(node->entry, std::move(left), std::move(right));
   }
-  // `one` belongs nearer to the root.
+  // Returns true if `one` belongs nearer to the root.
   static bool Outranks(const Link& one, const Link& other) {
     if (one == nullptr || other == nullptr) return one != nullptr;
     return std::tie(one->entry->priority, one->entry->key) >
            std::tie(other->entry->priority, other->entry->key);
   }
-  // The keys before `key`, and those after it.
+  // Returns the trees of the keys before and after `key`. Neither contains `key`.
   static std::pair<Link, Link> Split(const Link& node, std::string_view key) {
     if (node == nullptr) return {};
     const int order = key.compare(node->entry->key);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A cluster's backup is restored into one node, where its topics have one replica. The file
-// <node.data_dir>/restored-settings has the settings as the backup had them (settings_file.h), for
-// the case that the node starts as one of a cluster's nodes.
+// A cluster's backup is restored onto one node, where each topic has one replica. The marker file
+// <node.data_dir>/restored-settings keeps the backup's original settings (settings_file.h), so that
+// the replication factors return if the node starts in a cluster.
 //
 // Threads: functions without state; they block on the disk. Errors: as those of settings_file.h.
 #pragma once
@@ -18,8 +18,8 @@ namespace belfry::store {
 // Writes the marker, and lowers the replication factors in the directory's settings.
 Status MarkRestored(const std::string& data_dir);
 
-// The settings for a cluster: those of the backup, unless `now` were changed since the restore.
-// None: the directory has no marker.
+// Returns the settings to use in a cluster: the backup's, or `now` if the settings have changed
+// since the restore. Returns nullopt if the directory has no marker.
 std::optional<TopicRules::RunTime> RestoredSettings(const std::string& data_dir,
                                                     const TopicRules::RunTime& now);
 

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Completes a data directory into which a backup was copied, and checks it. A backup of a cluster
-// has many stores, which become one:
+// Completes and verifies a data directory into which a backup was copied. A cluster's backup has
+// many stores, which are merged into one:
 //
-//     parts              the stores that there have to be
+//     parts              lists the stores that must be present
 //     groups/7/db  ─┐
-//     nodes/a/db   ─┴─ log by log ─▶ store/db ─▶ each of its tables is read
+//     nodes/a/db   ─┴─ log by log ─▶ store/db ─▶ every table file is verified
 //
-// That of a single node has store/db already, and no `parts`. Topics have one copy afterwards,
-// until the node starts in a cluster (restore_marker.h).
+// A single node's backup already has store/db, and no `parts`. Afterwards each topic has one
+// replica, until the node starts in a cluster (restore_marker.h).
 //
-// Threads: a function; it blocks on the disk. Errors: as Status, saying what is missing or damaged;
-// the directory is of no use then. Damaged messages are none: readers stop there.
+// Threads: a function that blocks on the disk. Errors: the Status says what is missing or corrupt,
+// and the directory is then unusable. Corrupt messages do not fail the restore; they are reported
+// in CheckedStore::damage, and readers stop at them.
 #pragma once
 
 #include <string>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What happens when another program fills the disk just when RocksDB puts rows from memory into a
-// table. RocksDB then refuses to be written to, before anything of a write reaches its log, until
-// DB::Resume. So a write that is refused for this alone is not lost, and can be tried again. An
-// error of the log or of the manifest is another matter: then it is not known what is on disk.
+// Lets writes survive when another program fills the disk during a RocksDB flush or compaction.
+// RocksDB then rejects every write, before it reaches the write-ahead log, until DB::Resume. A
+// write that was rejected only for this reason can safely be retried. After an error in the
+// write-ahead log or the manifest it cannot, because the state on disk is unknown.
 //
-// RocksDB 7.8 could resume by itself, from a thread of its own. But that thread may still be at
-// work in a database that is closed meanwhile, which ends the process.
+// RocksDB's automatic resume is disabled. In 7.8 its thread may still be running when the database
+// is closed, which crashes the process.
 //
 // Threads: Thread-safe. Ownership: shared with RocksDB. Source: RocksDB 7.8, db/error_handler.cc
 // (HandleKnownErrors), db/db_impl/db_impl_write.cc (PreprocessWrite).
@@ -22,10 +22,10 @@ namespace belfry::store {
 
 class RoomForTables final : public rocksdb::EventListener {
  public:
-  // Whether a write that failed with this may be tried again, which it may after a while. Returns
-  // when it should.
+  // Returns true, after a short wait, if the write that failed with `error` may be retried.
+  // Otherwise returns false immediately.
   [[nodiscard]] bool AwaitAfter(const rocksdb::Status& error);
-  // There is no more waiting: the store is about to be closed.
+  // Ends all waiting, because the store is about to close.
   void Stop();
 
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
@@ -37,7 +37,8 @@ class RoomForTables final : public rocksdb::EventListener {
 
   Mutex mutex_;
   Condition changed_;
-  // Once and for all: a write that fails later for another reason brings an error of its own.
+  // Set when a flush or compaction runs out of space. Never reset, because a write that later fails
+  // for another reason has its own error.
   bool table_found_none_ BELFRY_GUARDED_BY(mutex_) = false;
   bool other_error_ BELFRY_GUARDED_BY(mutex_) = false;
   bool stopped_ BELFRY_GUARDED_BY(mutex_) = false;

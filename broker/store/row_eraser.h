@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Deletes ranges of rows. After each range deletion, the next read makes RocksDB sort all range
-// deletions in memory again. So a small range is deleted row by row.
+// deletions in memory again, so a small range is deleted row by row instead.
 //
-// Threads: Confined. Its calls may block on the disk.
+// Threads: Confined. Calls may block on the disk.
 #pragma once
 
 #include <optional>
@@ -14,14 +14,15 @@
 
 namespace belfry::store {
 
-// The keys in [from, to). None: there are too many for single deletions, or they cannot be read.
+// Returns the keys in [from, to), or nullopt if they are too many to delete singly or unreadable.
 std::optional<std::vector<std::string>> FewRowsIn(RocksStore& store,
                                                   rocksdb::ColumnFamilyHandle* family,
                                                   const std::string& from, const std::string& to);
 
 class RowEraser {
  public:
-  // Rows that are in the batch already cannot be looked up, so then it deletes whole ranges.
+  // If `batch` is not empty, Erase always deletes whole ranges, because rows in the batch cannot be
+  // looked up.
   RowEraser(RocksStore& store, rocksdb::WriteBatch& batch)
       : store_(store), batch_(batch), sees_all_(batch.Count() == 0) {}
 

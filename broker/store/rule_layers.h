@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The rules for filters, of the configuration and of run time, flattened: each layer has all
-// fields, and there is a layer for each intersection of filters. The first layer that matches
-// decides. Layers are indexed by the levels before their first wildcard, so a lookup costs by the
-// rules that can match.
+// The filter rules from the configuration and from runtime changes, flattened into *layers*. Each
+// layer has all fields, and each intersection of filters has a layer. The first layer that matches
+// a topic gives its settings. Layers are indexed by the levels before their first wildcard, so a
+// lookup examines only the rules that can match.
 //
 // Threads: Immutable. Errors: none; the filters passed ValidateRule.
 #pragma once
@@ -32,6 +32,7 @@ struct FilterSettings {
   bool operator==(const FilterSettings&) const = default;
 };
 
+// A runtime rule: the fields that were set for a filter.
 struct FilterPart {
   std::string match;
   PartialSettings set;
@@ -39,37 +40,39 @@ struct FilterPart {
   bool operator==(const FilterPart&) const = default;
 };
 
-// Setting `filter` leaves the topics of this rule alone.
+// Returns true if setting `filter` must not affect `rule`, because only `rule` names the broker's
+// own topics.
 bool Spares(std::string_view filter, std::string_view rule);
 
 class RuleLayers {
  public:
   struct Layer {
     std::string match;
-    // Before they are made Consistent.
+    // The settings before Consistent is applied.
     TopicSettings values{};
-    // The filter that has changed it last.
+    // The filter of the rule that last changed this layer.
     std::string origin{};
     SettingsSource source = SettingsSource::kDefault;
     bool of_run_time = false;
-    // The higher one comes first.
+    // A higher rank takes precedence.
     size_t rank = 0;
 
     TopicSettings settings() const { return of_run_time ? Consistent(values) : values; }
   };
 
   RuleLayers() = default;
-  // Both in their precedence.
+  // Both lists are in order of precedence, highest first.
   RuleLayers(const std::vector<FilterSettings>& configuration,
              const std::vector<FilterPart>& parts);
 
-  // The layer that decides for the topic; the default one if no rule matches.
+  // Returns the layer that applies to the topic, or the default layer if no rule matches.
   const Layer& Of(std::string_view topic) const;
-  // The layers that decide for topics of the filter, in their precedence. The last one covers it.
+  // Returns the layers that apply to the filter's topics, by precedence. The last covers the
+  // filter.
   std::vector<const Layer*> Below(const RuleFilter& filter) const;
-  // The first layer of run time with exactly this filter, or null.
+  // Returns the first runtime layer with exactly this filter, or null.
   const Layer* Find(std::string_view filter) const;
-  // The layers of run time, in their precedence.
+  // Returns the runtime layers, by precedence.
   const std::vector<FilterSettings>& run_time() const { return run_time_; }
 
  private:
@@ -77,7 +80,7 @@ class RuleLayers {
   void Lay(const FilterPart& part);
 
   Layer default_{">"};
-  // Each list by rank.
+  // Layers by the levels before their first wildcard, each list in ascending rank.
   std::map<std::string, std::vector<Layer>, std::less<>> by_stem_;
   size_t ranks_ = 0;
   std::vector<FilterSettings> run_time_;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a simulation (tests/sim) changes in the store, whose nodes are objects of one process and
-// whose runs must repeat. The broker sets none of these.
+// Hooks for simulations (tests/sim), whose nodes are objects in one process and whose runs must be
+// repeatable. The broker sets none of them.
 //
 // Threads: set before a simulation starts, or by its one running thread.
 #pragma once
@@ -13,7 +13,7 @@ namespace belfry::store {
 // Called before FailStop ends the process; throws if only one simulated node is to end.
 inline std::function<void()> end_process;
 
-// The order of a hash table differs from run to run.
+// Makes topic listings sorted, because a hash table's order differs from run to run.
 inline bool list_topics_in_order = false;
 
 }  // namespace belfry::store

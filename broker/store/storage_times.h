@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// When a batch was stored, by the retention clock. Batches carry the time of the wall clock, raised
-// where it was set back, because readers look for times in them. Beside them stands how far the
-// wall clock was ahead of the retention clock, as *runs* of commits:
+// Computes when a batch was stored, by the retention clock. Batches carry wall-clock timestamps,
+// because readers search them by time; if the wall clock was set back, the timestamps are *raised*
+// so that they never decrease. This class records how far the wall clock was ahead of the retention
+// clock, for *runs* of commits:
 //
 //     wall clock    10:00 ─────── 10:30 │ set 2 h ahead: 12:30 ───── 13:00 │ corrected: 11:00 ──
 //     runs          ahead by 0          │ by 2 h                           │ by 0
 //
-// There is one run while the wall clock is even. As long as batches get a raised time, one begins
-// every minute. When there are too many, neighbours become one, and their messages count as a few
-// percent younger than they are: an error never deletes a message too early.
+// A single run lasts until the wall clock jumps. While timestamps are raised, a new run begins
+// every minute. When there are too many runs, neighbours are merged, and their messages count as a
+// few percent younger than they are, so the error never deletes a message too early.
 //
 //     row = now:8 boot:8 since_boot:8 (commit:8 began:8 ahead:8)*runs      RetentionClock::Kept
 //
-// Threads: Thread-safe. Units: µs of the retention clock, but where a wall clock is named.
+// Threads: Thread-safe. Units: µs of the retention clock, except where the wall clock is named.
 #pragma once
 
 #include <cstdint>
@@ -29,10 +30,10 @@ namespace belfry::store {
 
 class StorageTimes {
  public:
-  // What a store has kept of them.
+  // The state that a store persists.
   struct Kept {
     std::optional<RetentionClock::Kept> clock{};
-    // From this commit on, stored at `began` or later, the wall clock was so much ahead.
+    // From `commit` on, which was stored at `began_us` or later, the wall clock led by `ahead_us`.
     struct Run {
       uint64_t commit = 0;
       int64_t began_us = 0;
@@ -44,18 +45,18 @@ class StorageTimes {
   };
   static std::optional<Kept> Decode(std::string_view row);
 
-  // `last_commit`: the last one that the store has.
+  // `last_commit` is the store's latest commit.
   StorageTimes(const Clock& clock, Kept kept, uint64_t last_commit);
 
   int64_t NowMicros() const { return clock_.NowMicros(); }
 
-  // For the writer: this commit is stored now, with this time of the wall clock, and its batch
-  // carries `stamped`. True: the row has to be stored with the batch, because a run begins, or this
-  // is the first commit since the store was opened.
+  // Records that the writer stores `commit` now, at wall-clock time `wall_us`, in a batch with the
+  // timestamp `stamped_us`. Returns true if the row must be stored with the batch, because a run
+  // begins or this is the first commit since the store was opened.
   bool Note(uint64_t commit, int64_t wall_us, int64_t stamped_us);
-  // Of a batch that was stored with this commit sequence, and carries this time.
+  // Returns when the batch with this commit and timestamp was stored.
   int64_t StoredAt(uint64_t commit, int64_t stamped_us) const;
-  // The row as of now.
+  // Encodes the row with the current state.
   std::string Encode();
 
  private:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One store's part of a listing (core::ReplayCatalog::List), by the settings that hold: its logs,
-// and its evidence of messages that no listed log accounts for.
+// Builds one store's part of a listing (core::ReplayCatalog::List) under the current settings: its
+// logs, and its evidence of messages that no listed log accounts for.
 //
 // Threads: Thread-safe; may block on the disk.
 #pragma once
@@ -16,12 +16,12 @@
 
 namespace belfry::store {
 
-// The topics that the settings give to a store.
+// Describes which topics the settings assign to a store.
 struct StoreShare {
   ReplayKind kind = ReplayKind::kDisk;
-  // Of a store on disk.
+  // The replication factor of a disk store's topics.
   uint64_t replicas = 1;
-  // Of a store in memory: whether this node leads a topic with several replicas. None: never.
+  // Tells a memory store whether this node leads a replicated topic. Null means it never does.
   std::function<bool(std::string_view topic, uint64_t replicas)> leads{};
 
   bool MayKeep(const TopicSettings& settings) const {
@@ -35,7 +35,7 @@ void AddToListing(const TopicStore& store, const StoreShare& share, const TopicR
                   FilterView filter, const core::ReplayCatalog::Query& query,
                   core::ReplayCatalog::Listing& listing);
 
-// After a change of the settings within this scope: see TopicStore::FollowPlacement.
+// Calls TopicStore::FollowPlacement after the settings have changed within `scope`.
 void FollowPlacement(TopicStore& store, const StoreShare& share, const TopicRules& rules,
                      const TopicScope& scope);
 

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Finds a topic's batches in RocksDB. Each is verified before anything of it is used: checksum,
-// topic and epoch.
+// Finds a topic's batches in RocksDB, and verifies each one's checksum, topic and epoch before use.
 //
-// RocksDB looks for a position in all of its files at once. If the block that it looks into is
-// damaged in one of them, the search fails, though another file may have the batch. DamagedScan
-// looks into each file by itself; it is slow, and for that case.
+// A RocksDB seek searches all files at once. If it hits a corrupt block in one file, the seek
+// fails, although another file may have the batch. DamagedScan is the slow fallback for that case:
+// it searches each file separately.
 //
-//     000012.sst   a:0 a:9 | a:17 b:0 | b:8      the second block is damaged:
-//     000019.sst   a:40 b:30                     that hides a:40, which is whole
+//     000012.sst   a:0 a:9 | a:17 b:0 | b:8      the second block is corrupt,
+//     000019.sst   a:40 b:30                     which hides the intact a:40
 //
-// Lifecycle: one for each read; what it found is good until the next call. Threads: Confined; may
-// block on the disk.
+// Lifecycle: one scan per read; a returned batch is valid until the next call. Threads: Confined;
+// may block on the disk.
 #pragma once
 
 #include <rocksdb/iterator.h>
@@ -35,19 +34,20 @@ class TopicScan {
   enum class Part { kAll, kMemory };
 
   TopicScan(RocksStore& store, const DiskTopic& topic, size_t readahead, Part part = Part::kAll);
-  // One table alone.
+  // Scans a single table file.
   TopicScan(std::unique_ptr<rocksdb::SstFileReader> table, const DiskTopic& topic);
   TopicScan(const TopicScan&) = delete;
   TopicScan& operator=(const TopicScan&) = delete;
 
-  // The batch that has this offset.
+  // Returns the batch that contains `offset`, or nullopt if it is missing or corrupt.
   std::optional<StoredBatch> Find(core::Offset offset);
-  // The one behind what was found last, if it has this offset.
+  // Returns the batch after the one last found, if it contains `offset`.
   std::optional<StoredBatch> Next(core::Offset offset);
-  // Where the first batch begins that is whole, and not before `from`; `to`: none before that.
+  // Returns the start of the first intact batch that starts in [from, to), or `to` if there is
+  // none.
   core::Offset NextWhole(core::Offset from, core::Offset to);
 
-  // Why nothing was found.
+  // Explains why the last search found nothing.
   std::string problem() const;
 
  private:
@@ -55,11 +55,11 @@ class TopicScan {
             const DiskTopic& topic);
 
   void Open();
-  // To the first batch that begins there or behind.
+  // Moves to the first batch that starts at or after `offset`.
   void Seek(core::Offset offset);
   std::optional<StoredBatch> Current(core::Offset offset) const;
   bool is_damaged() const { return !at_->Valid() && !at_->status().ok(); }
-  // The first offset behind the damaged block at `from`, where the scan stands.
+  // Returns the first offset after the corrupt block that the last Seek, to `from`, has hit.
   core::Offset BehindDamage(core::Offset from, core::Offset to);
 
   RocksStore* const store_;
@@ -67,7 +67,7 @@ class TopicScan {
   const DiskTopic& topic_;
   const std::string first_;
   const std::string behind_;
-  // Of the two above, to which the iterator refers.
+  // The iterator's bounds, which point into first_ and behind_.
   const rocksdb::Slice lower_;
   const rocksdb::Slice upper_;
   rocksdb::ReadOptions options_;
@@ -79,15 +79,15 @@ class DamagedScan {
   DamagedScan(RocksStore& store, const DiskTopic& topic);
 
   std::optional<StoredBatch> Find(core::Offset offset);
-  // `from` itself if it can be read, or else the first offset behind it; `to`: none before that.
+  // Returns the first readable offset in [from, to), or `to` if there is none.
   core::Offset FirstWhole(core::Offset from, core::Offset to);
 
  private:
-  // False: a merge has taken a table away meanwhile.
+  // Returns false if a compaction has deleted a table file meanwhile.
   bool OpenAll(RocksStore& store, const DiskTopic& topic);
 
   std::vector<std::unique_ptr<TopicScan>> parts_;
-  // That had the last batch, and probably has the next one.
+  // The part that had the last batch, and probably has the next one.
   TopicScan* last_ = nullptr;
 };
 

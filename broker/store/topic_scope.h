@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The topics that a change of settings can affect, so that it looks at their logs only.
+// The topics that a change of settings can affect, so that the change visits only their logs.
 //
 // Threads: a value.
 #pragma once
@@ -16,11 +16,11 @@ struct TopicScope {
   static TopicScope All() { return {.all = true}; }
 
   bool all = false;
-  // Wildcard filters. They may overlap each other and the topics.
+  // Wildcard filters, which may overlap each other and `topics`.
   std::vector<std::string> filters{};
   std::vector<std::string> topics{};
 
-  // Visits each of their logs once.
+  // Visits each log in the scope once.
   void ForEachLog(const TopicStore& store, const TopicStore::Visit& visit) const;
 };
 

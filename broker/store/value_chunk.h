@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Collects values, in the order of their offsets, into the answer to a read. Expired values are
-// left out.
+// Collects key-value entries, in offset order, into the answer to a read. Skips expired entries.
 //
 // Threads: Confined to the read. Ownership: the request outlives the chunk.
 #pragma once
@@ -19,15 +18,15 @@ namespace belfry::store {
 
 class ValueChunk {
  public:
-  // `now_us`: by the log's clock.
+  // `now_us` is by the log's clock.
   ValueChunk(const core::ReadRequest& request, int64_t now_us)
       : request_(request), now_us_(now_us), through_(request.to) {}
 
   const core::ReadRequest& request() const { return request_; }
-  // The encoded message is `head`, then `rest`. False: the chunk is full, and the value is left for
-  // the next read.
+  // Adds an entry whose encoded message is `head` followed by `rest`. Returns false if the chunk is
+  // full, which leaves the entry for the next read.
   bool Add(const LatestValues::Value& value, std::string_view head, std::string_view rest = {});
-  // Adds values with higher offsets, or leaves all of them for the next read.
+  // Adds entries with higher offsets, or leaves all of them for the next read if they do not fit.
   void Append(ValueChunk later);
   core::ReadAnswer Finish(core::MemoryBudget* budget);
 

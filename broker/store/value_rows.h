@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The rows of values on disk that have not changed recently (recent_values.h):
+// The RocksDB rows of key-value entries that have not changed recently (see recent_values.h). An
+// entry has up to three rows:
 //
-//     place  key ──▶ offset          to look one up
-//     value  offset ──▶ message      to read all, in the order in which they were published
-//     due    time ──▶ key            of those that expire, or are held (LatestValues::kHeld)
+//     place  key ──▶ offset          to look up a key
+//     value  offset ──▶ message      to read all entries in publish order
+//     due    time ──▶ key            only if it expires or is ephemeral (LatestValues::kHeld)
 //
 // Threads: Thread-safe; the functions may block on the disk.
 #pragma once
@@ -28,23 +29,23 @@
 
 namespace belfry::store {
 
-// `values`: in the order of their offsets.
+// `values` must be in offset order.
 void PutValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic,
                   std::span<const ValueTable::Entry> values);
-// Needs no messages.
+// Uses only the key, offset and expiry of each entry, so the message may be empty.
 void DeleteValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic,
                      std::span<const ValueTable::Entry> values);
-// All values of a topic, also those in the journal.
+// Deletes all entries of a topic, including those in the journal.
 void DropValueRows(RowEraser& rows, uint64_t topic);
 
-// Calls `visit` once for each key that has a place. The place is none if it is damaged.
+// Calls `visit` once for each key that has a place row, with nullopt if that row is corrupt.
 void FindPlaces(
     RocksStore& store, const rocksdb::ReadOptions& options, uint64_t topic,
     std::span<const std::string_view> keys,
     absl::FunctionRef<void(std::string_view key, const std::optional<PlaceRow>& place)> visit);
 
-// These call `visit` in the order of offsets, until it returns false. They return false if a row is
-// damaged or missing.
+// ScanValueRows and GetValueRows call `visit` in offset order, until it returns false. They return
+// false if a row is corrupt or missing.
 using VisitValueRow = absl::FunctionRef<bool(core::Offset, const ValueRow&)>;
 bool ScanValueRows(RocksStore& store, const rocksdb::ReadOptions& options, uint64_t topic,
                    core::Offset from, core::Offset to, VisitValueRow visit);
@@ -58,16 +59,16 @@ struct DueValue {
   uint64_t topic = 0;
   core::Offset offset = 0;
   std::string key{};
-  // Its row of expiry, which remains when a topic is deleted. Empty for a recent value.
+  // The key of the entry's due row, which outlives a deleted topic. Empty for a recent entry.
   std::string row{};
 };
 struct DueValues {
   std::vector<DueValue> values{};
-  // When to look again.
+  // When to search again.
   int64_t next_us = std::numeric_limits<int64_t>::max();
 };
-// Adds the first `most` values that expire from `from_us` to `now_us`. The bounds keep the search
-// away from the rows that were deleted.
+// Adds the first `most` entries that expire between `from_us` and `now_us`. The bounds keep the
+// search away from the tombstones of deleted rows.
 void FindDueRows(RocksStore& store, int64_t from_us, int64_t now_us, size_t most, DueValues& due);
 
 }  // namespace belfry::store

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Values of one topic's keys in memory. Their messages are packed into segments in the order of
-// their offsets, without the topic's name, and a hash table finds them by key:
+// The key-value entries of one topic, in memory. Their messages are packed into segments in offset
+// order, without the topic's name, and a hash table finds them by key:
 //
 //     segment   │ first offset │ header [expiry] message │ header [expiry] message │ …
 //
-// A value that is replaced or removed leaves a hole. A segment is packed again when a third of it
-// is holes.
+// An entry that is replaced or removed leaves a hole. A segment is repacked when a third of it is
+// holes.
 //
 // Threads: Confined to its owner. Ownership: the budget, which is charged with the segments,
 // outlives the table.
@@ -45,7 +45,7 @@ class ValueTable {
     std::string message() const { return std::string(head).append(rest); }
   };
 
-  // `budget`: may be null.
+  // `budget` may be null.
   ValueTable(std::string_view topic, core::MemoryBudget* budget);
   ValueTable(const ValueTable&) = delete;
   ValueTable& operator=(const ValueTable&) = delete;
@@ -53,30 +53,30 @@ class ValueTable {
 
   uint64_t count() const { return index_.size(); }
   std::optional<Entry> Find(std::string_view key) const;
-  // Faster than one Find for each. Calls `visit` for the keys that have a value, with their index.
+  // Calls `visit` with the index and entry of each key that has one. Faster than a Find per key.
   void FindAll(std::span<const std::string_view> keys,
                absl::FunctionRef<void(size_t index, const Entry&)> visit) const;
-  // For a loop over `count` keys, at the start of each step. A lookup mostly waits for memory, so
-  // this has the processor fetch what the next steps need.
+  // Call at the start of each step of a loop over `count` keys. A lookup mostly waits for memory,
+  // so this prefetches into the CPU cache what the next steps need.
   void PrefetchAhead(size_t step, size_t count,
                      absl::FunctionRef<std::string_view(size_t step)> key_of) const;
   std::optional<Entry> At(core::Offset offset) const;
-  // In the order of offsets, until `visit` returns false.
+  // Visits the entries in [from, to) in offset order, until `visit` returns false.
   void ForEach(core::Offset from, core::Offset to,
                absl::FunctionRef<bool(const Entry&)> visit) const;
-  // Adds the values that the chunk's request asks for.
+  // Adds the entries that the chunk's request asks for.
   void Read(ValueChunk& chunk) const;
 
-  // The offset is higher than all before. `key` is a part of `message`.
+  // The offset must exceed all earlier ones. `key` must point into `message`.
   void Set(const Value& value, std::string_view message, std::string_view key);
   void Remove(std::string_view key);
   void RemoveBefore(core::Offset end);
 
-  // When the first value expires.
+  // Returns the earliest expiry of any entry.
   int64_t due_us() const {
     return due_.empty() ? std::numeric_limits<int64_t>::max() : due_.begin()->first.time_us;
   }
-  // Up to `most` values that have expired, in the order of offsets.
+  // Returns up to `most` expired entries, in offset order.
   std::vector<Entry> Expired(int64_t now_us, size_t most) const;
   bool has_held() const {
     return !due_.empty() && due_.rbegin()->first.time_us == LatestValues::kHeld;
@@ -87,10 +87,10 @@ class ValueTable {
   struct Segment {
     // Never grows beyond its first capacity, because the index points into it.
     std::vector<char> bytes{};
-    // Bytes of values, without holes.
+    // Bytes of live entries, excluding holes.
     size_t live = 0;
   };
-  // By their first offset, which stays when that value goes.
+  // Segments by their first offset. The key stays when that entry is removed.
   using Segments = absl::btree_map<core::Offset, Segment>;
   struct Due {
     int64_t time_us = 0;
@@ -104,7 +104,8 @@ class ValueTable {
     std::string_view key{};
     size_t hash = 0;
   };
-  // Equal to any key with a similar hash, so that a search does not read the key of a value.
+  // A probe that equals any key with a similar hash, so that a search does not read the entry's
+  // key.
   struct Hash {
     size_t hash = 0;
   };
@@ -121,32 +122,32 @@ class ValueTable {
     bool operator()(Slot one, Slot other) const;
   };
 
-  // Fetches the slots of up to kTogether keys, and then their values. Sets their hashes.
+  // Prefetches the slots of up to kTogether keys, and then their entries. Fills in `hashes`.
   template <class KeyOf>
   void Prefetch(size_t begin, std::span<size_t> hashes, const KeyOf& key_of) const;
   // Calls visit(size_t index, const Header&).
   template <class Keys, class Visit>
   void FindHeaders(const Keys& keys, const Visit& visit) const;
   Entry EntryOf(const Header& header) const;
-  // `room`: for values.
+  // `room` is the capacity for entries, in bytes.
   Segment NewSegment(core::Offset first, size_t room);
-  // The last segment, or a new one if that cannot take the value.
+  // Returns the last segment, or a new one if the entry does not fit there.
   Segments::iterator SegmentFor(core::Offset offset, size_t size);
-  // Makes a hole of a value that the index no longer has.
+  // Turns an entry that is no longer in the index into a hole.
   void Release(Header& header);
   void PackIfSparse(core::Offset first);
 
-  // How messages of the topic begin: with its name.
+  // The encoded topic field with which the topic's messages begin.
   std::string topic_field_;
   core::MemoryBudget* const budget_;
   Segments segments_;
-  // The segment with the latest hole. Values often change in the order in which they were set, so
-  // it is not packed until a hole is made elsewhere: it may be empty by then.
+  // The segment with the latest hole. Entries often change in the order in which they were set, so
+  // repacking waits for a hole in another segment; this one may be empty by then.
   core::Offset latest_hole_ = 0;
   // The capacity of all segments.
   size_t bytes_ = 0;
   absl::flat_hash_set<Slot, ByKey, ByKey> index_;
-  // How many values expire at each time, by segment. Those of one write usually share an entry.
+  // Number of entries that expire at each time, by segment. One write usually needs one element.
   absl::btree_map<Due, uint32_t> due_;
 };
 
