@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A client's socket, for protocols over a plain byte stream. It passes input to its Talk, and
-// writes the Talk's output once, at the end of the turn.
+// A client's socket, for protocols over a plain stream of bytes: brings what comes in to its Talk,
+// and writes what that has to say once, at the end of the turn.
 //
-//     handshake → open → farewell → closed
+//     handshake → open → farewell (the last words are out; a second for the client to read them) →
+//     closed
 //
-// In the farewell, all output is written and the client has one second to read it.
-//
-// Lifecycle: the host creates the connection, calls Start once, and releases it in OnClosed.
-// Threads: Confined to its host's reactor, except for the function that AtHome returns. Ownership:
-// owns the descriptor. Fails: by closing.
+// Lifecycle: made by its host, Start()ed once, reports its end to the host, which lets go of it.
+// Threads: Confined to its host's reactor, but for what AtHome returns. Ownership: of the
+// descriptor, too. Fails: by closing.
 #pragma once
 
 #include <functional>
@@ -35,13 +34,13 @@ class Connection final : public reactor::TurnEnd,
                          private rpc::ConnectionSeat::Occupant,
                          public std::enable_shared_from_this<Connection> {
  public:
-  // Owns the connections of one reactor.
+  // The connections of one reactor.
   class Host {
    public:
     virtual reactor::Reactor& reactor() = 0;
-    // The buffer that all its connections read into, one at a time.
+    // What all of them read into, one after the other.
     virtual std::span<char> read_buffer() = 0;
-    // Creates the connection's Talk, after the handshake.
+    // After the handshake.
     virtual std::unique_ptr<Talk> Open(Connection& connection) = 0;
     virtual void OnTlsFailure(const Connection& connection, const std::string& why) = 0;
     virtual void OnClosed(Connection& connection) = 0;
@@ -56,36 +55,36 @@ class Connection final : public reactor::TurnEnd,
 
   void Start();
   void Close();
-  // Schedules Talk::GoAway for `time`. Pending output is still sent.
+  // The client is sent away then, with what it still is to hear.
   void GoAwayAt(Instant time);
 
-  // The Talk uses the functions below.
+  // For the Talk.
   reactor::Reactor& reactor() const { return host_.reactor(); }
   const rpc::PeerInfo& peer() const { return peer_; }
-  // The protocol that ALPN negotiated; see rpc::Transport.
+  // See rpc::Transport.
   std::string_view protocol() const { return transport_->Protocol(); }
   rpc::ByteChain& output() { return output_; }
-  // Schedules a write for the end of the turn. Call it after adding output, or when the Talk ends.
+  // There is something in the output, or the end has come.
   void Send() { host_.reactor().ScheduleTransmit(this); }
-  // Resumes input once Talk::reading is true again.
+  // It may take input again: see Talk::reading.
   void ReadOn();
-  // Sets a deadline at which the connection closes, unless Stay cancels it.
+  // The client is to be gone by then, unless Stay comes before.
   void LeaveBy(Instant time);
   void Stay() { until_.reset(); }
   bool waits_for_client() const { return until_.has_value(); }
-  // Hands the connection to `next`, which receives `input` first. A Talk calls this in its OnInput
-  // or Continue, and is replaced after it returns.
+  // Called by a Talk in its OnInput or Continue: `next` takes over the connection afterwards, and
+  // begins with this input.
   void GoOnWith(std::unique_ptr<Talk> next, std::string input) {
     next_talk_ = std::move(next);
     next_input_ = std::move(input);
   }
-  // Returns the local address at which the client reached this node.
+  // By which address the client has reached this node.
   std::string OwnAddress() const;
-  // Returns a function that any thread may call. It runs `then` on this connection's reactor, if
-  // the connection still has a Talk.
+  // Runs `then` on the reactor if the Talk is still there then. What is returned may be called on
+  // any thread.
   std::function<void()> AtHome(std::function<void()> then);
 
-  // Null before the handshake is complete, and once the connection is ending.
+  // None: the handshake is not over, or the connection is.
   Talk* talk() { return talk_.get(); }
 
  private:
@@ -99,18 +98,17 @@ class Connection final : public reactor::TurnEnd,
 
   void Handshake();
   void Read();
-  // Lets the Talk process its buffered input, and returns true if it accepts no more for now.
+  // The talk takes no more for now.
   bool Holds();
   void HandOver();
   void AwaitInput();
   void Transmit();
   rpc::IoResult Write();
-  // Handles the outcome of a read or write. Returns false if the input has ended, in which case the
-  // connection may be closed.
+  // False: the client sends no more, and the connection may be over.
   bool Goes(rpc::IoOutcome outcome);
-  // Ends the input. Buffered requests still run, and get their replies unless the client is `gone`.
+  // What the client has sent is done all the same, and it gets the replies if it is still there.
   void EndInput(bool gone);
-  // Returns false, and closes the connection, if the peer is dead.
+  // False: nobody is there any more, and it is closed.
   bool LookAtPeer(Instant now);
 
   Host& host_;
@@ -120,20 +118,20 @@ class Connection final : public reactor::TurnEnd,
   rpc::PathWatch path_;
   std::shared_ptr<rpc::ConnectionSeat> seat_;
   rpc::ByteChain output_;
-  // Null until the handshake is complete.
+  // From the handshake on.
   std::unique_ptr<Talk> talk_;
   std::unique_ptr<Talk> next_talk_;
   std::string next_input_;
   State state_ = State::kHandshake;
-  // Whether reading is paused because the Talk accepted no more input.
+  // The talk took no more, when there was something to read.
   bool held_ = false;
-  // Whether the client has stopped sending, and whether it has also stopped receiving.
+  // The client sends no more; it does not read either.
   bool input_ended_ = false;
   bool gone_ = false;
-  // The deadline that LeaveBy set.
+  // When it must be gone, or have got on.
   std::optional<Instant> until_;
   std::optional<Instant> goes_away_at_;
-  // When to check next whether the peer is alive. Unset if it has acknowledged all output.
+  // When to look whether the client is still there. None: it has acknowledged all that was written.
   std::optional<Instant> look_at_;
 };
 
