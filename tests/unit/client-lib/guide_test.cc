@@ -122,17 +122,17 @@ TEST(Guide, PublishWithAFuture) {
   const auto client = Unconnected();
   client->Close();
   // clang-format off
-  std::future<belfry::PublishOutcome> sent = client->Publish("rooms.7.events", "hello");
-  const belfry::PublishOutcome outcome = sent.get();
+  std::future<belfry::PublishResult> sent = client->Publish("rooms.7.events", "hello");
+  const belfry::PublishResult outcome = sent.get();
   switch (outcome.kind) {
-    case belfry::PublishOutcome::Kind::kOk:
+    case belfry::PublishResult::Kind::kOk:
       break;
-    case belfry::PublishOutcome::Kind::kFailed:  // definitely not published
-    case belfry::PublishOutcome::Kind::kUnknown:  // may have been published
+    case belfry::PublishResult::Kind::kFailed:  // definitely not published
+    case belfry::PublishResult::Kind::kUnknown:  // may have been published
       std::clog << outcome.error.text << "\n";
   }
   // clang-format on
-  EXPECT_EQ(outcome.kind, belfry::PublishOutcome::Kind::kFailed);
+  EXPECT_EQ(outcome.kind, belfry::PublishResult::Kind::kFailed);
 }
 
 TEST(Guide, PublishWithACallbackAndDrain) {
@@ -142,7 +142,7 @@ TEST(Guide, PublishWithACallbackAndDrain) {
   belfry::PublishOptions publish;
   publish.headers = {{"content-type", "text/plain"}};
   publish.timeout = std::chrono::seconds(2);
-  client->Publish("rooms.7.events", "hello", publish, [](const belfry::PublishOutcome& done) {
+  client->Publish("rooms.7.events", "hello", publish, [](const belfry::PublishResult& done) {
     if (!done.ok()) std::clog << done.error.text << "\n";
   });
   client->Publish("metrics.load", "0.7", {}, nullptr);
@@ -155,14 +155,14 @@ TEST(Guide, PublishWithACallbackAndDrain) {
 
 // clang-format off
 Task Greet(belfry::Client& client) {
-  const belfry::PublishOutcome outcome = co_await belfry::AwaitPublish(client, "rooms.7.events", "hello");
+  const belfry::PublishResult outcome = co_await belfry::AwaitPublish(client, "rooms.7.events", "hello");
   if (!outcome.ok()) std::clog << outcome.error.text << "\n";
 }
 // clang-format on
 
 Task Outcomes(belfry::Client& client, std::vector<std::string> payloads,
-              std::promise<std::vector<belfry::PublishOutcome>> done) {
-  std::vector<belfry::PublishOutcome> outcomes;
+              std::promise<std::vector<belfry::PublishResult>> done) {
+  std::vector<belfry::PublishResult> outcomes;
   for (const std::string& payload : payloads) {
     belfry::PublishOptions options;
     options.timeout = std::chrono::milliseconds(1);
@@ -174,7 +174,7 @@ Task Outcomes(belfry::Client& client, std::vector<std::string> payloads,
 TEST(Guide, PublishFromACoroutine) {
   const auto client = Unconnected();
   // Those of a client that is not connected come later, on its executor.
-  std::promise<std::vector<belfry::PublishOutcome>> promise;
+  std::promise<std::vector<belfry::PublishResult>> promise;
   auto outcomes = promise.get_future();
   Outcomes(*client, {"1", "2", "3"}, std::move(promise));
   const auto later = outcomes.get();
@@ -218,7 +218,7 @@ TEST(Guide, OverflowAndParallel) {
   // clang-format off
   belfry::SubscribeOptions prices;
   prices.overflow = belfry::OverflowPolicy::kConflate;
-  prices.parallel = 4;  // with options.handler_threads = 4
+  prices.concurrency = 4;  // with options.handler_threads = 4
   belfry::Subscription latest = client->Subscribe(
       belfry::Wildcard("prices.>"), [](const belfry::Message&) {}, prices);
   // clang-format on
@@ -304,9 +304,9 @@ TEST(Guide, Values) {
   belfry::PutOptions claim;
   claim.if_absent = true;
   claim.ttl = std::chrono::seconds(30);
-  const belfry::PublishOutcome claimed = client->Put("rooms.7", "owner", "ann", claim).get();
+  const belfry::PublishResult claimed = client->Put("rooms.7", "owner", "ann", claim).get();
   if (claimed.error.code == belfry::Error::kConditionFailed) std::cout << "somebody else has it\n";
-  client->Add("rooms.7", "visits", 1, {}, [](const belfry::AddOutcome& outcome) {
+  client->Add("rooms.7", "visits", 1, {}, [](const belfry::AddResult& outcome) {
     if (outcome.ok()) std::cout << *outcome.sum << " visits\n";
   });
   // clang-format on
