@@ -6,7 +6,7 @@ import tseslint from 'typescript-eslint';
 const GLOBALS = ['AbortController', 'AbortSignal', 'Buffer', 'Event', 'EventSource', 'MutationObserver', 'ReadableStream', 'Response', 'URL', 'URLSearchParams',
   'clearInterval', 'clearTimeout', 'console', 'document', 'fetch', 'getComputedStyle', 'innerWidth', 'performance', 'process', 'setImmediate',
   'setInterval', 'setTimeout', 'structuredClone', 'Blob', 'FormData', 'TextDecoder', 'TextDecoderStream', 'TextEncoder', 'addEventListener', 'atob',
-  'btoa', 'location', 'requestAnimationFrame', 'scrollTo'];
+  'btoa', 'location', 'navigator', 'requestAnimationFrame', 'scrollTo'];
 
 export default tseslint.config(
   { ignores: ['**/dist/', '**/build/', '**/.react-router/'] },

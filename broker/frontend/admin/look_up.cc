@@ -39,7 +39,7 @@ StatusOr<Answer> Await(const NodeSources& sources, const std::string& name, Dura
   });
   if (answered.wait_for(patience) != std::future_status::ready) {
     return DeadlineExceeded(
-        "the node did not respond in time: a reactor may be stuck, see /healthz");
+        "no answer in time: another node is not responding, or a reactor is stuck (see /healthz)");
   }
   return answered.get();
 }

@@ -64,7 +64,7 @@ test("the box publishes, and the tail shows the message", async () => {
 
 test("history goes backwards, and by key and time", async () => {
   await Promise.all(Array.from({ length: 120 }, (_, i) => client.publish("log.pages", `m${i}`, { key: i % 40 === 7 ? "rare" : "usual", ack: "stored" })));
-  const page = await open("topic/log.pages?tab=history");
+  const page = await open("topic/log.pages?tab=history", { timezoneId: "Asia/Kolkata" });
   const shows = (first, last) => eventually(`${first} to ${last}`, async () => {
     const shown = await previews(page);
     return shown[0] === first && shown.at(-1) === last;
@@ -76,9 +76,9 @@ test("history goes backwards, and by key and time", async () => {
   await shows("m19", "m0");
   assert.equal(await page.getByRole("link", { name: "Older" }).count(), 0);
   await follow(page, "Newer");
-  await shows("m20", "m69");
+  await shows("m69", "m20");
   await page.reload();
-  await shows("m20", "m69");
+  await shows("m69", "m20");
 
   await page.getByLabel("Key").fill("rare");
   await press(page, "Show");
@@ -90,8 +90,11 @@ test("history goes backwards, and by key and time", async () => {
   await eventually("the next second begins", () => Date.now() > next);
   await client.publish("log.pages", "late", { ack: "stored" });
   await page.getByLabel("Key").fill("");
-  await page.getByLabel("From time").fill(new Date(next - new Date(next).getTimezoneOffset() * 60_000).toISOString().slice(0, 19).replace(/:00$/, ""));
+  await page.getByLabel("Up to").fill(new Date(next - 1000 + 5.5 * 3_600_000).toISOString().slice(0, 19).replace(/:00$/, ""));
   await press(page, "Show");
+  await shows("m119", "m70");
+  assert.ok(decodeURIComponent(page.url()).includes(new Date(next - 1000).toISOString()), "the address means the same in every time zone");
+  await follow(page, "Newer");
   await shows("late", "late");
   await follow(page, "Latest");
   await shows("late", "m71");
@@ -125,6 +128,45 @@ test("an entry is deleted only as the user has seen it", async () => {
   await press(dialog(page), "Delete entry");
   await see(page, "#entries .empty", "no entries");
   await page.close();
+});
+
+test("a key that cannot be typed leads to its history, and an opened entry follows its value", async () => {
+  const page = await open("topic/state.odd?tab=entries");
+  for (const value of ["first", "second"]) {
+    await client.publish("state.odd", value, { key: new Uint8Array([0, 255, 1]), ack: "stored" });
+    if (value === "first") await page.locator("summary", { hasText: "0x00ff01" }).click();
+    await see(page, ".payload", value);
+  }
+  await follow(page, "History of this key");
+  await see(page, "#history summary", "first");
+  await page.close();
+});
+
+test("dead letters whose reasons differ only in an id are one group, and a double click retries once", async () => {
+  let fails = true;
+  const worker = await client.work("ids", "log.ids", (message) => fails && Promise.reject(new Error(`order ${message.text()} not found`)), { maxAttempts: 1 });
+  await Promise.all(Array.from({ length: 30 }, (_, i) => client.publish("log.ids", String(i), { ack: "stored" })));
+  const page = await open("group/ids");
+  await see(page, ".reason h3", "order … not found30 dead letters");
+  fails = false;
+  let changes = 0;
+  page.on("request", (asked) => (changes += asked.url().endsWith("/ChangeGroup")));
+  await page.getByRole("button", { name: "Retry these 30" }).dblclick();
+  await see(page, "#toast", "Retrying 30 dead letters");
+  await see(page, "#dead", "No dead letters are waiting");
+  assert.equal(changes, 1);
+  await worker.stop();
+  await page.close();
+});
+
+test("the tails of several windows leave the browser connections for the rest", async () => {
+  const context = await browser.newContext();
+  for (const state of ["live", "live", "live", "live", "stopped", "stopped"]) {
+    const page = await openTab(context, `${node.url}#/topic/quiet?tab=live`, problems);
+    await see(page, "#tail h2", state);
+    await see(page, "#state", "ready");
+  }
+  await context.close();
 });
 
 test("names, keys, headers and payloads stay text", async () => {

@@ -13,7 +13,7 @@ export class Failure extends Error {
   constructor(code, text) {
     super(text);
     this.code = code;
-    this.isFinal = ["INVALID_ARGUMENT", "UNAUTHENTICATED", "PERMISSION_DENIED"].includes(code);
+    this.isFinal = ["INVALID_ARGUMENT", "OUT_OF_RANGE", "UNAUTHENTICATED", "PERMISSION_DENIED"].includes(code);
   }
 }
 

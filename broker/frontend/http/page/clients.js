@@ -4,7 +4,7 @@ import { get, pollCall, pollList, pollStatus } from "./api.js";
 import { h } from "./dom.js";
 import { age, bytes, count, plural, sentence, visible } from "./format.js";
 import {
-  badge, code, empty, facts, field, figure, filterForm, growingLimit, heading, loaded, missingNodes, note, section, table, tabs, textInput,
+  badge, code, empty, facts, field, figure, filterForm, growingLimit, hasUsers, heading, loaded, missingNodes, note, section, table, tabs, textInput,
 } from "./parts.js";
 import { addressOf, filterLink, link } from "./routes.js";
 import { poll } from "./watch.js";
@@ -49,7 +49,7 @@ function sessionList(request, nothing) {
   ]);
 }
 
-export const noClients = ["No clients are connected. To subscribe: ", code("belfry sub 'town.>'")];
+export const noClients = () => (hasUsers() ? "No clients that you may see are connected." : ["No clients are connected. To subscribe: ", code("belfry sub 'town.>'")]);
 
 export function clientsPage({ parameters: { slow } }) {
   const slowTotal = pollStatus().data?.slow_sessions_total;
@@ -59,7 +59,7 @@ export function clientsPage({ parameters: { slow } }) {
       ["All clients", addressOf("clients"), !slow],
       [["Slow or losing messages ", slowTotal > 0 && badge(count(slowTotal), "warn")], addressOf("clients", "", { slow: 1 }), Boolean(slow)],
     ]),
-    h("div", { id: "list" }, sessionList({ slow_only: Boolean(slow) }, slow ? "No client is slow, and none has lost messages in the last minute." : noClients)),
+    h("div", { id: "list" }, sessionList({ slow_only: Boolean(slow) }, slow ? "No client is slow, and none has lost messages in the last minute." : noClients())),
   ];
 }
 

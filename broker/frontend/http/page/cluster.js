@@ -105,7 +105,7 @@ export const clusterPage = () => [
     return [
       h("div.picture",
         h("figure", clusterMap(status.nodes),
-          h("figcaption", known.length > 1 ? "Rings: shards whose replica is in sync. Lines: round trips from this node." : "This node runs alone.")),
+          h("figcaption", known.length > 1 ? `Rings: shards whose replica is in sync. Lines: round trips from node ${visible(status.node.node_id)}.` : "This node runs alone.")),
         h("div.figures",
           figure({ label: "Nodes up", value: `${known.length - down.length} of ${known.length}`, remark: down.length > 0 ? `unavailable: ${visible(down.map((n) => n.node_id).join(", "))}` : `cluster ${visible(status.node.cluster_id)}`, tone: down.length > 0 && "bad" }),
           replicaFigure(status),

@@ -24,13 +24,13 @@ const text = (kind, { x, y }, words) => h("text", { class: kind, x, y }, words);
 function nodeMark(node) {
   const { copies, place: { x, y } } = node;
   const inSync = copies?.groups > 0 ? copies.whole / copies.groups : Number(isUp(node));
-  const detail = !isUp(node) || node.state === "drained" ? node.state : copies ? `leads ${copies.leads}` : "up";
+  const detail = !isUp(node) || node.state === "drained" ? node.state : copies ? `leads ${copies.leads}` : node.state === "self" ? "this node" : "up";
   return h("a.member", { key: node.node_id, href: addressOf("node", node.node_id), class: toneOf(node), "aria-label": `Node ${visible(node.node_id)}, ${detail}` },
     h("circle.disc", { cx: x, cy: y, r: NODE_RADIUS }),
     inSync > 0 && h("circle.ring", { cx: x, cy: y, r: NODE_RADIUS, pathLength: 1, "stroke-dasharray": `${inSync} 1`, transform: `rotate(-90 ${x} ${y})` }),
     text("shards", { x, y: y - 1 }, copies ? `${copies.whole}/${copies.groups}` : "–"),
     text("detail", { x, y: y + 13 }, detail),
-    text("label", { x, y: y < -1 ? y - NODE_RADIUS - 9 : y + NODE_RADIUS + 17 }, shortened(node.node_id) + (node.state === "self" ? " (this node)" : "")));
+    text("label", { x, y: y < -1 ? y - NODE_RADIUS - 9 : y + NODE_RADIUS + 17 }, shortened(node.node_id)));
 }
 
 function linkMark(from, node) {

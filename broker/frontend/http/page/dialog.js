@@ -8,7 +8,11 @@ import { refresh } from "./watch.js";
 const TOAST_MS = 8000;
 const toasts = document.body.appendChild(Object.assign(document.createElement("div"), { id: "toast", role: "status" }));
 let toastTimer;
-addEventListener("hashchange", () => render(toasts));
+let acting = false;
+addEventListener("hashchange", () => {
+  render(toasts);
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+});
 
 function toast(text, tone) {
   render(toasts, h("p", { class: tone }, text));
@@ -20,11 +24,14 @@ function toast(text, tone) {
 export const problemOf = (error) =>
   (error.code === "NO_RESPONSE" ? "The node did not answer, so the change may or may not have happened." : sentence(error.message));
 
-/** Runs a change that needs no confirmation. `run` returns the text of its result. */
-export async function act(run) {
+/** The click handler of a change that needs no confirmation. `run` returns the text of its result. A double click counts once. */
+export const act = (run) => async (event) => {
+  if (acting || event.detail > 1) return;
+  acting = true;
   await run().then((result) => toast(result, "good"), (error) => toast(problemOf(error), "bad"));
   refresh();
-}
+  acting = false;
+};
 
 /** Asks, and then calls `run(values of the body's fields)`, which returns the text of its result, if there is one. */
 export function ask({ title, body, action, destroys, run }) {

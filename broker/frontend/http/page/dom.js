@@ -47,8 +47,10 @@ function update(node, tree) {
   for (const name of Object.keys({ ...before, ...tree.attributes })) {
     const value = tree.attributes[name];
     if (value === before[name]) continue;
-    if (name.startsWith("on") || INPUT.has(name)) node[name] = value ?? "";
-    else if (value === null || value === undefined || value === false) node.removeAttribute(name);
+    if (name.startsWith("on") || INPUT.has(name)) {
+      // Setting the same text would move the caret.
+      if (node[name] !== value) node[name] = value ?? "";
+    } else if (value === null || value === undefined || value === false) node.removeAttribute(name);
     else node.setAttribute(name, value === true ? "" : value);
   }
 }

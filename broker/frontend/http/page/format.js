@@ -29,6 +29,8 @@ export function age(ms) {
 /** For settings, which may be shorter than a second, or not a whole number of minutes. */
 export const duration = (ms) => (ms % 1000 !== 0 ? `${count(ms)} ms` : ms % 60_000 !== 0 ? `${count(ms / 1000)} s` : age(ms));
 
+export const TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+
 /** 2026-01-05T09:30:00.123 in the browser's time zone. */
 export const localTime = (ms) => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, -1);
 export const clock = (ms) => localTime(ms).slice(11, 19);
@@ -47,4 +49,4 @@ export const visible = (text) => text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, es
 export const visibleLines = (text) => text.replace(/(?![\n\t\u200c]|\u200d|\r\n)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, escaped);
 
 /** One of the broker's own messages as a sentence. */
-export const sentence = (text) => visible(text).replace(/^[a-z]+(?=[ ,:])/, (word) => word[0].toUpperCase() + word.slice(1)).replace(/[^.]$/, "$&.");
+export const sentence = (text) => visible(text).replace(/^[A-Z_]+: (?=[a-z])/, "").replace(/^[a-z]+(?=[ ,:])/, (word) => word[0].toUpperCase() + word.slice(1)).replace(/[^.]$/, "$&.");

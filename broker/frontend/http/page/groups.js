@@ -7,7 +7,7 @@ import { h } from "./dom.js";
 import { age, count, duration, moment, plural, sentence, visible } from "./format.js";
 import { graph } from "./graph.js";
 import { fetchWhole, messageList } from "./message_list.js";
-import { badge, button, code, empty, facts, figure, growingLimit, heading, ifFullAccess, loaded, note, section, table } from "./parts.js";
+import { badge, button, code, empty, facts, figure, growingLimit, hasFullAccess, heading, ifFullAccess, loaded, note, section, table } from "./parts.js";
 import { label } from "./payload.js";
 import { filterLink, link } from "./routes.js";
 import { redraw, watch } from "./watch.js";
@@ -16,6 +16,7 @@ import { redraw, watch } from "./watch.js";
 const LETTERS_MAX = 1000;
 const LETTERS_PERIOD_MS = 10_000;
 const LETTERS_AT_FIRST = 5;
+const REASONS_AT_FIRST = 5;
 const WORKER_STATES = { working: "working", silent: "unresponsive", overdue: "past its deadline", pulled: "pulls over HTTP" };
 
 export const groupTable = (groups) => table([
@@ -66,8 +67,11 @@ function letterButtons({ group, settings, dead_waiting }, letters, which) {
     destroys: true,
     run: () => change(group, "DISCARD", letters),
   });
-  return [button(`Retry${which}`, () => act(() => change(group, "RETRY", letters))), button(`Discard${which}…`, discard, "danger")];
+  return [button(`Retry${which}`, act(() => change(group, "RETRY", letters))), button(`Discard${which}…`, discard, "danger")];
 }
+
+// Reasons that differ only in numbers and ids are one.
+const reasonOf = (letter) => (letter.kind ??= label(letter.reason).replace(/\b[0-9a-f-]*\d[0-9a-f-]*\b/gi, "…"));
 
 function reasonView(group, reason, letters) {
   const state = watch(["reason", reason], { shown: LETTERS_AT_FIRST });
@@ -80,12 +84,12 @@ function reasonView(group, reason, letters) {
     message: letter,
     lead: [h("span.offset", count(letter.id.offset)), h("time", moment(letter.time_unix_us)), badge(h("bdi", visible(letter.topic)), "key")],
     tags: badge(plural(letter.attempts, "attempt")),
-    lines: [["Topic", link("topic", letter.topic)]],
+    lines: [["Reason", h("bdi", label(letter.reason))], ["Topic", link("topic", letter.topic)]],
     loadWhole: () => fetchWhole({ topic: group.settings.dead_letter, from: { offset: letter.id.offset }, before: { ...letter.id, offset: letter.id.offset + 1 } }),
     actions: letterButtons(group, [letter], ""),
   }));
   return h("div.reason", { key: reason },
-    h("div.caption", h("h3", h("bdi", label(reason) || "no reason given"), h("small", lettersText(letters.length))),
+    h("div.caption", h("h3", h("bdi", (letters.every((letter) => letter.reason === letters[0].reason) ? label(letters[0].reason) : reason) || "no reason given"), h("small", lettersText(letters.length))),
       h("div.actions", letterButtons(group, letters, letters.length === 1 ? "" : ` these ${count(letters.length)}`))),
     messageList(["letters", reason], rows),
     letters.length > state.shown && h("p.pager", button("Show more", showMore, "plain")));
@@ -94,12 +98,14 @@ function reasonView(group, reason, letters) {
 function deadLettersView(group) {
   const found = pollList("ListDeadLetters", { group: group.group }, { limit: LETTERS_MAX, payload_bytes: 1024 },
     { periodMs: LETTERS_PERIOD_MS, version: Math.min(group.dead_waiting, LETTERS_MAX + 1) });
+  const reasons = growingLimit("reasons", REASONS_AT_FIRST);
   return loaded(found, ({ items, more }) => {
-    const byReason = new Map(items.map(({ reason }) => [reason, []]));
-    for (const letter of items) byReason.get(letter.reason).push(letter);
+    const byReason = new Map(items.map((letter) => [reasonOf(letter), []]));
+    for (const letter of items) byReason.get(reasonOf(letter)).push(letter);
     return [
       more && note(`These are the oldest ${count(items.length)}. The others appear as you retry or discard these.`),
-      [...byReason].sort(([, a], [, b]) => b.length - a.length).map(([reason, letters]) => reasonView(group, reason, letters)),
+      [...byReason].sort(([, a], [, b]) => b.length - a.length).slice(0, reasons.limit).map(([reason, letters]) => reasonView(group, reason, letters)),
+      byReason.size > reasons.limit && [h("p.faint", `${reasons.limit} of ${count(byReason.size)} reasons.`), reasons.more],
     ];
   });
 }
@@ -115,11 +121,10 @@ function groupView(group) {
       h("div.figures",
         figure({ label: "In flight", value: count(group.open), remark: `${count(group.retrying)} awaiting redelivery` }),
         figure({ label: "Acknowledged", value: count(group.done), remark: plural(group.failed, "failed attempt") }),
-        figure({ label: "Dead letters", value: dead_waiting === null ? "unknown" : count(dead_waiting), remark: `${count(group.dead_retrying)} being retried`, tone: hasLetters && "warn" }),
+        figure({ label: "Dead letters", value: dead_waiting === null ? "unknown" : count(dead_waiting), remark: `${count(group.dead_retrying)} being retried`, valueTone: hasLetters && "warn" }),
         figure({ label: "Lost", value: count(group.lost), remark: `in ${plural(group.gaps, "gap")}`, tone: group.gaps > 0 && "warn" }))),
-    section({ id: "dead", title: "Dead letters", remark: hasLetters && "by reason" },
-      !hasLetters ? empty("No dead letters are waiting.") : ifFullAccess("Reading and retrying dead letters need", () => [
-        deadLettersView(group), dead_waiting > 1 && h("p.pager", letterButtons(group, null, " all"))])),
+    section({ id: "dead", title: "Dead letters", remark: hasLetters && "by reason", actions: hasFullAccess() && dead_waiting > 1 && letterButtons(group, null, " all") },
+      !hasLetters ? empty("No dead letters are waiting.") : ifFullAccess("Reading and retrying dead letters need", () => deadLettersView(group))),
     h("div.columns.wide",
       section({ id: "workers", title: "Workers", remark: group.workers_total > group.workers.length ? `${group.workers.length} of ${count(group.workers_total)}` : "" },
         group.workers.length === 0 ? empty("No worker is connected, so messages wait.") : table([

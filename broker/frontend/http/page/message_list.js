@@ -2,13 +2,15 @@
 // Lists of messages, each of which opens to show its payload and headers.
 import { list } from "./api.js";
 import { h } from "./dom.js";
-import { bytes, count, localTime, moment, sentence, visible } from "./format.js";
+import { TIME_ZONE, bytes, count, localTime, moment, sentence, visible } from "./format.js";
 import { badge, button, facts, note } from "./parts.js";
-import { decode, download, label, preview, viewsOf } from "./payload.js";
+import { decode, download, label, preview, textOf, viewsOf } from "./payload.js";
 import { link } from "./routes.js";
 import { redraw, watch } from "./watch.js";
 
 const WHOLE = 2 ** 32 - 1;
+// A payload up to this size is loaded whole when its message opens.
+const LOADED_AT_ONCE_BYTES = 64 << 10;
 
 /** The messages of a MessageBatch. Those of replay topics get their `offset` and `epoch`. */
 export function messagesOf({ messages, runs }) {
@@ -53,25 +55,29 @@ function payloadView(state, shown, loadWhole) {
   const format = views[state.format] ? state.format : Object.keys(views)[0];
   const size = decode(message.payload).length;
   const isCut = size < message.payload_bytes;
+  const text = isCut ? null : textOf(decode(message.payload));
+  const copy = () => navigator.clipboard.writeText(text).then(() => change({ copied: true }), () => change({ problem: "The browser did not allow copying." }));
+  if (isCut && loadWhole && message.payload_bytes <= LOADED_AT_ONCE_BYTES && !state.problem) state.loading ??= load();
   return h("div",
     h("div.toolbar",
       h("div.switch", { role: "group", "aria-label": "Format" }, Object.keys(views).map((name) =>
         h("button", { type: "button", "aria-pressed": String(name === format), onclick: () => change({ format: name }) }, name))),
       h("span.faint", isCut ? `the first ${bytes(size)} of ${bytes(message.payload_bytes)}` : bytes(size)),
+      text !== null && navigator.clipboard && button(state.copied ? "Copied" : "Copy", copy, "plain"),
       isCut ? loadWhole && button("Load all", load, "plain") : button("Download", () => download(message, "payload.bin"), "plain")),
     state.problem && note(state.problem, "bad"),
     views[format]());
 }
 
 function detailsOf({ id, message, loadWhole, lines = [], actions }) {
-  const state = watch(["message", id]);
+  const state = watch(["message", id, message.offset]);
   state.view ??= payloadView(state, message, loadWhole);
   return h("div.opened",
     message.payload_bytes > 0 && state.view,
     facts([
       ...lines,
       ["Key", message.key && h("bdi", label(message.key))],
-      ["Time", localTime(Math.floor(message.time_unix_us / 1000)).replace("T", " ")],
+      ["Time", `${localTime(Math.floor(message.time_unix_us / 1000)).replace("T", " ")} ${TIME_ZONE}`],
       ["Publisher", message.publisher && link("user", message.publisher)],
       ["Headers", message.headers?.length > 0 && message.headers.map(({ key, value }) =>
         h("div", h("bdi.faint", visible(key), ":"), " ", h("bdi", label(value))))],
@@ -81,7 +87,7 @@ function detailsOf({ id, message, loadWhole, lines = [], actions }) {
 
 /**
  * A row is { id, text } for a remark, or { id, message }. Optional are `lead`, the cells before the payload; `tags`, those
- * after it; and for the opened message `lines` of facts, `actions` and `loadWhole()`.
+ * after it; `ifEmpty`, what an empty payload means; and for the opened message `lines` of facts, `actions` and `loadWhole()`.
  */
 export function messageList(name, rows, onOpen = () => {}) {
   const opened = watch(["opened", name], new Set());
@@ -100,7 +106,7 @@ export function messageList(name, rows, onOpen = () => {}) {
           h("time", moment(message.time_unix_us)),
           message.key && badge(h("bdi", label(message.key)), "key"),
         ],
-        preview(message), tags, h("span.size", bytes(message.payload_bytes))),
+        preview(message, row.ifEmpty), tags, h("span.size", bytes(message.payload_bytes))),
       opened.has(id) && detailsOf(row));
   }));
 }

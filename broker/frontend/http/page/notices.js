@@ -6,7 +6,8 @@ import { button } from "./parts.js";
 import { addressOf } from "./routes.js";
 import { redraw, refresh, watch } from "./watch.js";
 
-const SHOWN_AT_FIRST = 3;
+// Fewer on a phone.
+const shownAtFirst = () => (innerWidth < 640 ? 1 : 3);
 const LISTS_AGE_MAX_MS = 10_000;
 const LARGEST = ["Largest topics", addressOf("topics", "", { sort: "size" })];
 
@@ -38,7 +39,6 @@ function ofLists(status) {
   const { lists_age_ms: ageMs, groups } = status;
   const withLetters = groups.filter((group) => group.dead_waiting > 0);
   return [
-    ageMs === null && { text: "Topics and sessions are still loading." },
     ageMs > LISTS_AGE_MAX_MS && {
       text: `The overview's lists were last updated at ${clock(status.time_unix_ms - ageMs)}: the node has very many topics or sessions, or an I/O thread is stuck (see healthz).`,
     },
@@ -66,13 +66,13 @@ export function banner({ data, error }) {
   const state = watch("banner");
   const notices = error ? [ofSilence(data, error)] : data ? [...ofNodes(data), ...ofLists(data)] : [];
   notices.sort((a, b) => (b.tone === "bad") - (a.tone === "bad"));
-  const hidden = notices.length - SHOWN_AT_FIRST;
+  const hidden = notices.length - shownAtFirst();
   const toggle = () => {
     state.all = !state.all;
     redraw();
   };
   return h("div", { role: "status" }, h("ul", { id: "notices" },
-    (state.all || hidden < 2 ? notices : notices.slice(0, SHOWN_AT_FIRST)).map(({ text, tone = "warn", to }) =>
+    (state.all || hidden < 2 ? notices : notices.slice(0, shownAtFirst())).map(({ text, tone = "warn", to }) =>
       h("li", { class: tone }, h("span", text), to && to[1] !== location.hash && h("a", { href: to[1] }, to[0])))),
   hidden > 1 && h("p.fold", button(state.all ? "Show fewer" : `Show ${hidden} more`, toggle, "plain")));
 }

@@ -130,7 +130,7 @@ const listsOf = (status) => [
     total: sum(status.statuses, (node) => node.sessions),
     remark: status.slow_sessions_total > 0 && `${count(status.slow_sessions_total)} slow`,
     all: ["All clients", addressOf("clients")],
-    nothing: noClients,
+    nothing: noClients(),
   }, sessionTable),
 ];
 
@@ -139,8 +139,8 @@ export const overviewPage = () => [
   loaded(pollStatus(), (status) => {
     const isAlone = status.nodes.length < 2;
     return h("div", { id: "content" },
-      !isAlone && section({ id: "all", title: "All nodes", remark: "cluster totals; the tables below also cover all nodes" }, clusterFigures(status)),
+      !isAlone && status.statuses.length > 0 && section({ id: "all", title: "All nodes", remark: "cluster totals; the tables below also cover all nodes" }, clusterFigures(status)),
       section({ id: "own", title: `Node ${visible(status.node.node_id)}`, remark: !isAlone && "metrics for this node only" }, graphsOf(status), ownFigures(status)),
-      status.lists_age_ms !== null && listsOf(status));
+      status.lists_age_ms === null ? section({ title: "Topics and clients" }, empty("Loading…")) : listsOf(status));
   }),
 ];

@@ -31,8 +31,8 @@ export const facts = (lines) => h("dl", lines.filter((line) => line && line[1]).
   h("div", { key: label }, h("dt", label), h("dd", { class: tone }, value))));
 
 /** One number, with a remark. */
-export const figure = ({ label, value, unit, remark, tone }, ...more) => h("div.figure", { key: label },
-  h("h3", label), h("strong", value, unit && h("small", unit)), h("p", { class: tone }, remark), more);
+export const figure = ({ label, value, valueTone, unit, remark, tone }, ...more) => h("div.figure", { key: label },
+  h("h3", label), h("strong", { class: valueTone }, value, unit && h("small", unit)), h("p", { class: tone }, remark), more);
 
 // Cells that say "nothing" stand back, and phones hide them.
 const NOTHING = /^(0|0 B|0 \/s|–)$/;
@@ -77,6 +77,9 @@ export function loaded({ data, error }, view, loading = "Loading…") {
 }
 
 export const hasFullAccess = () => pollAccess().data?.full === true;
+
+/** Then lists leave out what the user may not see. */
+export const hasUsers = () => pollAccess().data?.has_users === true;
 
 export const loginLink = () => h("a", { href: `login${location.hash}` }, "Log in");
 

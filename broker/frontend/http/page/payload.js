@@ -3,9 +3,10 @@
 import { h } from "./dom.js";
 import { visible, visibleLines } from "./format.js";
 
-// Longer JSON stays as it is, because each token is an element.
-const JSON_BYTES_MAX = 256 << 10;
-const HEX_BYTES_MAX = 256 << 10;
+// A browser takes seconds to lay out more.
+const SHOWN_BYTES_MAX = 256 << 10;
+const COLOURED_TOKENS_MAX = 3000;
+const REST = "… download the payload to see the rest";
 const PREVIEW_BYTES = 300;
 const INDENT_MAX = 32;
 
@@ -33,16 +34,16 @@ export function label(base64) {
 }
 
 /** The start of a message's payload, in one line. */
-export function preview({ payload, payload_bytes }) {
+export function preview({ payload, payload_bytes }, ifEmpty = "empty") {
   const bytes = decode(payload.slice(0, (PREVIEW_BYTES / 3) * 4));
   const text = textOf(bytes, bytes.length < payload_bytes);
-  if (payload_bytes === 0) return h("span.preview.faint", "empty");
+  if (payload_bytes === 0) return h("span.preview.faint", ifEmpty);
   return h("bdi.preview", { class: text === null && "hex" }, text === null ? hex(bytes) : visibleLines(text).replace(/\s+/g, " "));
 }
 
 function isJson(text) {
   try {
-    return text.length <= JSON_BYTES_MAX && typeof JSON.parse(text) === "object";
+    return text.length <= SHOWN_BYTES_MAX && typeof JSON.parse(text) === "object";
   } catch {
     return false;
   }
@@ -53,24 +54,26 @@ function indented(text) {
   const tokens = text.match(/"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g);
   let depth = 0;
   const newLine = () => `\n${"  ".repeat(Math.min(depth, INDENT_MAX))}`;
-  return tokens.map((token, i) => {
+  const isColoured = tokens.length <= COLOURED_TOKENS_MAX;
+  const parts = tokens.map((token, i) => {
     if (token === "{" || token === "[") return ++depth, token + newLine();
     if (token === "}" || token === "]") return --depth, newLine() + token;
     if (token === ",") return token + newLine();
     if (token === ":") return ": ";
     const kind = tokens[i + 1] === ":" ? "key" : token[0] === '"' ? "string" : "literal";
-    return h("bdi", { class: `json-${kind}` }, visibleLines(token));
+    return isColoured ? h("bdi", { class: `json-${kind}` }, visibleLines(token)) : visibleLines(token);
   });
+  return isColoured ? parts : parts.join("");
 }
 
 function hexDump(bytes) {
   const lines = [];
-  for (let at = 0; at < Math.min(bytes.length, HEX_BYTES_MAX); at += 16) {
+  for (let at = 0; at < Math.min(bytes.length, SHOWN_BYTES_MAX); at += 16) {
     const row = bytes.subarray(at, at + 16);
     const ascii = String.fromCharCode(...row.map((byte) => (byte >= 32 && byte < 127 ? byte : 46)));
     lines.push(`${at.toString(16).padStart(6, "0")}  ${hex(row).padEnd(47)}  ${ascii}`);
   }
-  if (bytes.length > HEX_BYTES_MAX) lines.push("… download the payload to see the rest");
+  if (bytes.length > SHOWN_BYTES_MAX) lines.push(REST);
   return lines.join("\n");
 }
 
@@ -81,7 +84,7 @@ export function viewsOf({ payload, payload_bytes }) {
   const block = (kind, content) => h("pre.payload", { class: kind, tabindex: 0 }, content);
   return {
     ...(text !== null && isJson(text) && { JSON: () => block("", indented(text)) }),
-    ...(text !== null && { Text: () => block("", visibleLines(text)) }),
+    ...(text !== null && { Text: () => block("", visibleLines(text.slice(0, SHOWN_BYTES_MAX)) + (text.length > SHOWN_BYTES_MAX ? `\n${REST}` : "")) }),
     Hex: () => block("hex", hexDump(bytes)),
   };
 }

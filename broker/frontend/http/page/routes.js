@@ -2,6 +2,7 @@
 // The console's addresses: #/PAGE/NAME?PARAMETERS. They are fragments, so they need nothing from a proxy.
 import { h } from "./dom.js";
 import { visible } from "./format.js";
+import { refresh } from "./watch.js";
 
 /** { page, name, parameters } of the address bar. */
 export function currentRoute() {
@@ -26,7 +27,11 @@ export function addressWith(changes) {
   return addressOf(page, name, { ...parameters, ...changes });
 }
 
-export const go = (address) => (location.hash = address);
+/** Going to the current address loads its data again. */
+export function go(address) {
+  if (address === location.hash) refresh();
+  location.hash = address;
+}
 
 /** A link to the page of a topic, session, client, user, group or node. */
 export const link = (page, name, text = name, parameters = {}) =>

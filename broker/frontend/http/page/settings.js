@@ -4,7 +4,7 @@ import { call, pollList } from "./api.js";
 import { ask } from "./dialog.js";
 import { h } from "./dom.js";
 import { bytes, count, duration, plural, sentence, visible } from "./format.js";
-import { button, empty, field, growingLimit, hasFullAccess, heading, loaded, missingNodes, table, textInput } from "./parts.js";
+import { button, empty, field, growingLimit, hasFullAccess, hasUsers, heading, loaded, missingNodes, table, textInput } from "./parts.js";
 import { filterLink } from "./routes.js";
 import { topicTabs } from "./topics.js";
 
@@ -38,7 +38,7 @@ async function setTopic(target, change, name) {
     return await send(false);
   } catch (error) {
     if (error.code !== "ABORTED") throw error;
-    ask({ title: "This change deletes messages", body: h("p", sentence(error.message)), action: "Delete messages", destroys: true, run: () => send(true) });
+    ask({ title: "This change deletes messages", body: h("p", sentence(error.message.replace(/; set delete_messages.*/, ""))), action: "Delete messages", destroys: true, run: () => send(true) });
     return null;
   }
 }
@@ -49,7 +49,7 @@ const settingFields = (settings) => [
   field("Replay", h("select", { name: "replay", value: settings.replay ?? "" },
     !settings.replay && h("option", { value: "" }, "unchanged"), Object.entries(REPLAY).map(([value, text]) => h("option", { value }, text)))),
   h("div.pair", LIMITS.map((limit) =>
-    field(limit[1], h("input", { name: limit[0], type: "number", min: 0, step: limit[2] === 1 ? 1 : "any", value: inputOf(settings, limit) })))),
+    field(limit[1], h("input", { name: limit[0], type: "number", min: 0, max: 2 ** 31, step: limit[2] === 1 ? 1 : "any", value: inputOf(settings, limit) })))),
   h("p.faint", "A retention limit of 0 means no limit. A topic with keys is a key-value store."),
 ];
 
@@ -58,7 +58,8 @@ function changesOf(settings, values) {
   const changes = values.replay && values.replay !== settings.replay ? { replay: values.replay } : {};
   for (const limit of LIMITS) {
     const [name, , unit] = limit;
-    if (values[name] !== "" && values[name] !== inputOf(settings, limit)) changes[name] = Math.ceil(values[name] * unit);
+    // An emptied field is 0.
+    if (values[name] !== inputOf(settings, limit)) changes[name] = Math.ceil(values[name] * unit);
   }
   if (Object.keys(changes).length === 0) throw new Error("no setting is changed");
   return changes;
@@ -113,7 +114,7 @@ export function rulesPage() {
     { label: "Kind", kind: "text", show: ({ kind }) => ({ literal: "one topic", wildcard: "wildcard filter", glob: "Redis pattern" })[kind] },
     { label: "From", kind: "text", show: ({ source }) => (source === "configuration" ? "configuration" : "run time") },
     { label: "Settings", kind: "text long", show: ruleText },
-    hasFullAccess() && { label: "", kind: "buttons", show: (rule) => rule.source !== "configuration" && button("Remove…", () => removeRule(rule), "plain") },
+    hasFullAccess() && { label: "", kind: "buttons", show: (rule) => rule.source !== "configuration" && !rule.filter.startsWith("belfry.group.") && button("Remove…", () => removeRule(rule), "plain") },
   ];
   return [
     heading({ title: "Topics", actions: hasFullAccess() && button("Add a rule…", addRule) }),
@@ -121,7 +122,7 @@ export function rulesPage() {
     h("p.faint", "A topic takes each setting from the first rule that matches it and sets it."),
     loaded(pollList("ListTopicRules", {}, { limit }, { periodMs: 5000 }), (rules) => [
       missingNodes(rules.missing, "latest changes"),
-      rules.items.length === 0 ? empty("There are no rules, so all topics are live.") : table(columns, rules.items),
+      rules.items.length === 0 ? empty(hasUsers() ? "There are no rules that you may see." : "There are no rules, so all topics are live.") : table(columns, rules.items),
       rules.more && more,
     ]),
   ];

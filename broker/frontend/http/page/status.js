@@ -5,7 +5,7 @@ import { pollAccess, pollStatus } from "./api.js";
 import { clientPage, clientsPage, sessionPage } from "./clients.js";
 import { clusterPage, nodePage } from "./cluster.js";
 import { h, render } from "./dom.js";
-import { age, clock, visible } from "./format.js";
+import { TIME_ZONE, age, clock, visible } from "./format.js";
 import { groupPage, groupsPage } from "./groups.js";
 import { banner } from "./notices.js";
 import { overviewPage } from "./overview.js";
@@ -73,12 +73,13 @@ function frame(route) {
     h("footer",
       h("p", { id: "access" }, access && accessText(access)),
       h("p", { id: "about" }, status.data && aboutNode(status.data)),
-      h("p", status.data && !status.error && `Updated at ${clock(status.data.time_unix_ms)}`),
+      h("p", status.data && !status.error && `Updated at ${clock(status.data.time_unix_ms)} ${TIME_ZONE}`),
       h("nav", { "aria-label": "For scripts" }, ["status.json", "metrics", "readyz", "healthz"].map((path) => h("a", { href: path }, path)))),
   ];
 }
 
 let shownPage = null;
+let shownAddress = location.hash;
 
 start(() => {
   const route = currentRoute();
@@ -91,6 +92,8 @@ start(() => {
   const nodeId = pollStatus().data?.node.node_id;
   document.title = [route.page && document.querySelector("main h1").textContent, nodeId && visible(nodeId), "Belfry"].filter(Boolean).join(" · ");
   // As after a page load, the keyboard and screen readers start at the top.
-  if (isNewPage) scrollTo(0, 0);
-  if (isNewPage && route.page !== "search") focusPage();
+  const hasLostFocus = shownAddress !== location.hash && document.activeElement === document.body;
+  shownAddress = location.hash;
+  if (isNewPage || hasLostFocus) scrollTo(0, 0);
+  if (hasLostFocus) focusPage();
 });

@@ -7,12 +7,13 @@ import { clock, count, plural, sentence } from "./format.js";
 import { fetchWhole, gapText, messageList, messagesOf } from "./message_list.js";
 import { badge, button, empty, field, form, note, section, textInput } from "./parts.js";
 import { encode, encodeBytes } from "./payload.js";
-import { pause, redraw, watch } from "./watch.js";
+import { pause, redraw, restartWatch, watch } from "./watch.js";
 
 const ROWS_MAX = 200;
 const PAYLOAD_BYTES = 16 << 10;
 const HEARTBEAT_MS = 10_000;
 const RETRY_MS = 2000;
+const TAILS_PER_BROWSER = 4;
 // The tail says that it samples for so long after it has skipped a message.
 const SAMPLING_MS = 3000;
 // Fits into a request of the console's API.
@@ -35,7 +36,9 @@ function onLine(tail, { item, skipped }) {
     if (tail.stoppedAt) add(tail, { text: `Not subscribed from ${clock(tail.stoppedAt)} to ${clock(Date.now())}, because ${tail.stoppedFor}.` });
     Object.assign(tail, { live: true, error: null, refusal: null, stoppedAt: null });
   } else if (item.gap) {
-    add(tail, { text: gapText(item.gap) });
+    // Gaps of unknown size in a row are one.
+    if (!item.gap.count_known && tail.rows[0]?.gap === gapText(item.gap)) tail.rows.shift();
+    add(tail, { gap: gapText(item.gap), text: `${clock(Date.now())} ${gapText(item.gap)}` });
   }
   for (const message of item?.batch ? messagesOf(item.batch) : []) {
     const { topic, offset, epoch } = message;
@@ -47,10 +50,20 @@ function onLine(tail, { item, skipped }) {
   redraw();
 }
 
+// Over HTTP/1.1 a browser has six connections to a host, for all its windows, and a tail keeps one.
+async function withConnection(run) {
+  const isMultiplexed = /^h[23]/.test(performance.getEntriesByType("navigation")[0]?.nextHopProtocol);
+  if (isMultiplexed || !navigator.locks) return run();
+  for (let slot = 0; slot < TAILS_PER_BROWSER; ++slot) {
+    if (await navigator.locks.request(`belfry tail ${slot}`, { ifAvailable: true }, (lock) => lock && run())) return;
+  }
+  throw new Error(`this browser already shows ${TAILS_PER_BROWSER} live tails of this node; close or hide one`);
+}
+
 async function follow(topic, tail, signal) {
   const request = { filters: [{ text: topic }], heartbeat_ms: HEARTBEAT_MS };
   while (!signal.aborted && !tail.final) {
-    const error = await stream("Subscribe", request, { payload_bytes: PAYLOAD_BYTES, signal }, (line) => onLine(tail, line))
+    const error = await withConnection(() => stream("Subscribe", request, { payload_bytes: PAYLOAD_BYTES, signal }, (line) => onLine(tail, line)))
       .then(() => new Error("the subscription has ended"), (failure) => failure);
     if (tail.live) Object.assign(tail, { stoppedAt: Date.now(), stoppedFor: signal.aborted ? "this tab was hidden" : "the connection broke" });
     tail.live = false;
@@ -69,7 +82,8 @@ export function tailView(topic) {
   };
   // The rows stop moving, and the subscription continues.
   const freeze = () => change({ frozen: tail.frozen ?? { rows: [...tail.rows], received: tail.shown + tail.skipped } });
-  const rows = tail.frozen?.rows ?? tail.rows;
+  const newest = tail.skippedBefore > 0 ? [{ id: "newest", text: `${plural(tail.skippedBefore, "newer message")} skipped.` }] : [];
+  const rows = tail.frozen?.rows ?? [...newest, ...tail.rows];
   const received = tail.shown + tail.skipped;
   const state = tail.frozen ? badge(`paused, ${count(received - tail.frozen.received)} new`, "warn")
     : tail.live ? badge("live", "good") : badge(tail.error ? "stopped" : "subscribing", tail.error && "bad");
@@ -79,10 +93,10 @@ export function tailView(topic) {
     remark: plural(received, "message") + (tail.skipped > 0 ? `, ${count(tail.skipped)} of them skipped` : ""),
     actions: [
       tail.frozen ? button("Resume", () => change({ frozen: null })) : button("Pause", freeze),
-      button("Clear", () => change({ rows: [], frozen: null, shown: 0, skipped: 0 })),
+      button("Clear", () => change({ rows: [], frozen: null, shown: 0, skipped: 0, skippedBefore: 0 })),
     ],
   },
-  tail.error && note([sentence(tail.refusal ?? tail.error.message), !tail.final && " Retrying."], "bad"),
+  tail.error && note([sentence(tail.refusal ?? tail.error.message), " ", tail.final ? button("Try again", () => restartWatch(["tail", topic]), "plain") : "Retrying."], "bad"),
   Date.now() - tail.skippedAt < SAMPLING_MS && note("Sampling: this topic is too fast to show every message. Only this view skips them.", "warn"),
   rows.length > 0 ? messageList("tail", rows, freeze) : tail.live && empty("Waiting for messages. Those published from now on appear here, newest first."));
 }
@@ -114,6 +128,10 @@ export async function publish(message) {
   return `${position ? `Stored at offset ${count(position.offset)}` : "Published"}, for ${plural(subscribers, "subscriber")} (live tails count).`;
 }
 
+// What the box holds, by field, so that it is still there after a look at another page.
+const draft = { payload: "", key: "", format: "text", headers: "" };
+const drafted = (name) => ({ name, value: draft[name], oninput: ({ target }) => (draft[name] = target.value) });
+
 export function publishView(topic) {
   const box = watch(["publish", topic.topic]);
   const submit = async (values) => {
@@ -130,11 +148,11 @@ export function publishView(topic) {
   };
   const submitOnControlEnter = (event) => event.key === "Enter" && (event.ctrlKey || event.metaKey) ? event.target.form.requestSubmit() : undefined;
   return section({ id: "publish", title: "Publish" }, form("card", submit,
-    field("Payload", h("textarea", { name: "payload", rows: 5, spellcheck: "false", placeholder: '{"text": "hello"}', onkeydown: submitOnControlEnter })),
+    field("Payload", h("textarea", { ...drafted("payload"), rows: 5, spellcheck: "false", placeholder: '{"text": "hello"}', onkeydown: submitOnControlEnter })),
     h("div.pair",
-      field("Key", textInput("key", { placeholder: "optional" })),
-      field("Written as", h("select", { name: "format" }, h("option", { value: "text" }, "text"), h("option", { value: "hex" }, "hex")))),
-    field("Headers", h("textarea", { name: "headers", rows: 2, spellcheck: "false", placeholder: "name: value, one per line" })),
+      field("Key", textInput("key", { ...drafted("key"), placeholder: "optional" })),
+      field("Written as", h("select", drafted("format"), h("option", { value: "text" }, "text"), h("option", { value: "hex" }, "hex")))),
+    field("Headers", h("textarea", { ...drafted("headers"), rows: 2, spellcheck: "false", placeholder: "name: value, one per line" })),
     h("button.primary", box.busy ? "Publishing…" : "Publish"),
     h("div", { role: "status" }, box.result && note(...box.result))));
 }

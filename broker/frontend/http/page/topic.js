@@ -7,13 +7,16 @@ import { h } from "./dom.js";
 import { bytes, count, plural, rate, visible } from "./format.js";
 import { entriesView, historyView } from "./history.js";
 import {
-  badge, button, empty, facts, field, figure, form, growingLimit, hasFullAccess, heading, ifFullAccess, loaded, missingNodes, note, section, tabs, textInput,
+  badge, button, empty, facts, field, figure, form, growingLimit, hasFullAccess, hasUsers, heading, ifFullAccess, loaded, missingNodes, note, section,
+  tabs, textInput,
 } from "./parts.js";
 import { addressOf, filterLink, go, link } from "./routes.js";
 import { editSettings, replayText, retentionText } from "./settings.js";
 import { publishView, tailView } from "./tail.js";
 import { lastPublish } from "./topics.js";
 import { poll } from "./watch.js";
+
+const PROBLEMS = { OWNER_AWAY: ", because it has no leader that this node can reach", STORE_OFFLINE: ", because its store is offline" };
 
 function sourceOf({ settings_from, settings_filter }) {
   const rule = settings_filter.startsWith("glob:") ? filterLink(settings_filter.slice(5), "glob") : filterLink(settings_filter, "wildcard");
@@ -48,7 +51,7 @@ function stateOf(topic) {
     ["Entries", log && settings.keys > 0 && `${count(log.values)} of up to ${plural(settings.keys, "key")}`, log?.values >= settings.keys && "warn"],
     ["Readers", log?.readers > 0 && count(log.readers) + (log.slowest ? "" : ", all up to date")],
     ["Slowest reader", log?.slowest && [link("session", log.slowest.session_id, log.slowest.client_id), `, ${plural(log.slowest.behind, "message")} behind`], "warn"],
-    [settings.replicas > 1 ? "Leader" : "Stored on", owner && ["node ", link("node", owner), !log && ", which has no log for this topic yet or is not responding"]],
+    [settings.replicas > 1 ? "Leader" : "Stored on", owner && ["node ", link("node", owner), !log && !topic.problem && ", which has no log for this topic yet"]],
   ]);
 }
 
@@ -59,7 +62,7 @@ function subscribersOf(topic) {
   return section({ id: "subscribers", title: "Subscribers" },
     loaded(pollList("ListSubscriptions", { topic }, { limit }), (found) => [
       missingNodes(found.missing, "subscribers"),
-      found.items.length > 0 ? subscriptionTable(found.items, { topic }) : empty("No client subscribes to this topic."),
+      found.items.length > 0 ? subscriptionTable(found.items, { topic }) : empty(`No client${hasUsers() ? " that you may see" : ""} subscribes to this topic.`),
       found.more && more,
     ]),
     why);
@@ -83,7 +86,8 @@ function summaryOf(topic) {
 function deleteTopic({ topic, log, settings, settings_from, subscribers }) {
   const goes = [
     log && `its ${plural(log.head - log.floor, "stored message")} (${bytes(log.bytes)})${settings.replicas > 1 ? `, on all ${settings.replicas} replicas` : ""}`,
-    log?.values > 0 && `its ${plural(log.values, "entry", "entries")}, including members and leases`,
+    topic.startsWith("belfry.group.") ? "the consumer group that it stores, with its position"
+      : log?.values > 0 && `its ${plural(log.values, "entry", "entries")}, including members and leases`,
     settings_from === "run_time" && "its own settings",
   ];
   ask({
@@ -108,6 +112,7 @@ const noHistory = (topic) => h("div.empty", h("strong", "This topic has no histo
 
 function tabOf(topic, parameters) {
   const replays = topic.settings.replay !== "none";
+  if (parameters.tab && topic.topic.startsWith("$")) return empty("Only Redis clients can use this channel, so the console cannot show its messages.");
   switch (parameters.tab) {
     case "live":
       return ifFullAccess("Reading and publishing messages need", () => h("div.columns.wide", tailView(topic.topic), publishView(topic)));
@@ -135,7 +140,8 @@ export function topicPage({ name, parameters }) {
     }),
     tabs("Topic", [tab("Summary"), tab("Live", "live"), tab("History", "history"), tab("Entries", "entries")]),
     loaded(found, () => [
-      topic.problem && note(`The topic's log is unavailable: ${topic.problem}.`, "bad"),
+      topic.problem && note(`The topic's log is unavailable${PROBLEMS[topic.problem] ?? ""} (${topic.problem}).`, "bad"),
+      /^\$.*%[0-9A-F]{2}/.test(name) && note("The name of this Redis channel has bytes that are not text, so only the list of topics has its figures.", "warn"),
       missingNodes(topic.missing_nodes, "publishes"),
       tabOf(topic, parameters),
     ]));

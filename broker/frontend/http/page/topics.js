@@ -3,7 +3,7 @@
 import { list, pollStatus } from "./api.js";
 import { h } from "./dom.js";
 import { age, bytes, count, perSecond, plural, visible } from "./format.js";
-import { code, empty, field, filterForm, growingLimit, heading, loaded, missingNodes, note, table, tabs, textInput } from "./parts.js";
+import { code, empty, field, filterForm, growingLimit, hasUsers, heading, loaded, missingNodes, note, table, tabs, textInput } from "./parts.js";
 import { addressOf, addressWith, link } from "./routes.js";
 import { poll, redraw } from "./watch.js";
 
@@ -73,6 +73,7 @@ export function topicsPage({ page, parameters: { prefix = "", filter, glob, sort
     found.items.some((topic) => topic.incomplete) && note("A node has more topics than limits.topics, so some live topics and rates are missing.", "warn"),
     found.items.length > 0 ? table(columnsOf(byPrefix, sort), found.items, ({ topic }) => topic)
       : prefix || filter || glob || after ? empty("No topic matches. A topic is listed while it has a subscriber, a log, or a publish in the last ten minutes.")
+      : hasUsers() ? empty("There are no topics that you may see.")
       : empty("There are no topics yet. To publish a message: ", code("belfry pub town.square hello")),
     order ? [found.more && more, h("p.faint", `${byPrefix ? "Totals" : `${count(found.items.length)}`} of ${plural(found.scanned, "topic")}.`)]
       : h("p.pager",

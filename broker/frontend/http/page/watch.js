@@ -60,7 +60,10 @@ export function watch(key, initial = {}, run = null) {
 function restart(entry) {
   stop(entry);
   entry.state.final = false;
+  redraw();
 }
+
+export const restartWatch = (key) => restart(watches.get(JSON.stringify(key)));
 
 /**
  * { data, error } of `ask(signal, state)`, repeated every `periodMs`; Infinity: once. After an error, `data` is the last
@@ -80,7 +83,7 @@ export function poll(key, ask, { periodMs = PERIOD_MS, share = 10, version } = {
       if (!final) await pause(result.error ? Math.min(periodMs, PERIOD_MS) : Math.max(periodMs - took, (share - 1) * took), signal);
     }
   });
-  if (state.version !== version) restart(watches.get(JSON.stringify(key)));
+  if (state.version !== version) restartWatch(key);
   state.version = version;
   return state;
 }
@@ -90,5 +93,4 @@ export function refresh() {
   for (const entry of watches.values()) {
     if (entry.state.polls) restart(entry);
   }
-  redraw();
 }
