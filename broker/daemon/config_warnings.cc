@@ -68,7 +68,7 @@ void ConfigWarnings::Take(const config::Config& config, std::span<const std::str
         {"security.peer_tls.cert must be valid as both a server and a client certificate; issue it "
          "with extendedKeyUsage = serverAuth, clientAuth and keyUsage = digitalSignature"});
   }
-  found->certificates = ReadCertificateEnds(config);
+  found->certificates = ReadCertificateValidities(config);
   settings_logged_ = false;
   certificates_logged_.clear();
   const MutexLock lock(mutex_);
@@ -90,7 +90,7 @@ std::vector<std::string> ConfigWarnings::All() const {
 std::vector<std::string> ConfigWarnings::OfCertificates() const {
   const auto found = findings();
   std::vector<std::string> texts;
-  for (const CertificateEnd& certificate : found->certificates) {
+  for (const CertificateValidity& certificate : found->certificates) {
     std::string problem = certificate.ProblemAt(UnixSeconds());
     if (!problem.empty()) texts.push_back(std::move(problem));
   }
@@ -117,7 +117,7 @@ void ConfigWarnings::AddMetrics(observability::MetricsPage& page) const {
     return [this, value] {
       const auto found = findings();
       std::vector<observability::MetricSample> samples;
-      for (const CertificateEnd& certificate : found->certificates) {
+      for (const CertificateValidity& certificate : found->certificates) {
         samples.push_back({{{"setting", certificate.setting}}, value(certificate, UnixSeconds())});
       }
       return samples;
@@ -125,12 +125,12 @@ void ConfigWarnings::AddMetrics(observability::MetricsPage& page) const {
   };
   page.AddGauges("belfry_tls_certificate_left_seconds",
                  "Time until the loaded certificate expires; negative once it has expired.",
-                 of_each([](const CertificateEnd& certificate, int64_t now) {
+                 of_each([](const CertificateValidity& certificate, int64_t now) {
                    return static_cast<double>(certificate.ends - now);
                  }));
   page.AddGauges("belfry_tls_certificate_expiring",
                  "1 if the loaded certificate expires soon or has expired, otherwise 0.",
-                 of_each([](const CertificateEnd& certificate, int64_t now) {
+                 of_each([](const CertificateValidity& certificate, int64_t now) {
                    return certificate.IsExpiring(now) ? 1.0 : 0.0;
                  }));
 }

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "broker/config/config.h"
-#include "broker/daemon/certificate_ends.h"
+#include "broker/daemon/certificate_validity.h"
 #include "broker/observability/logging.h"
 #include "broker/observability/metrics.h"
 #include "common/clock.h"
@@ -42,7 +42,7 @@ class ConfigWarnings {
   };
   struct Findings {
     std::vector<Warning> warnings;
-    std::vector<CertificateEnd> certificates;
+    std::vector<CertificateValidity> certificates;
   };
   std::shared_ptr<const Findings> findings() const;
   int64_t UnixSeconds() const { return clock_.WallUnixMicros() / 1'000'000; }

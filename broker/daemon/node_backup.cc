@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "broker/replicas/remote/shard_map.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 #include "broker/store/backup.h"
 #include "common/fnv1a.h"
 
@@ -25,16 +25,16 @@ constexpr std::string_view kBackupName = "backup";
 
 std::string NodePart(const std::string& node_id) { return "nodes/" + node_id; }
 
-bool SharesLogs(const BackupAround& around) {
+bool SharesLogs(const BackupContext& around) {
   return around.cluster != nullptr && around.cluster->shares_settings();
 }
 
 // By which settings topics have their places.
-uint64_t LayoutOf(const replicas::WantedCopies& wanted) {
+uint64_t LayoutOf(const replicas::WantedPlacement& wanted) {
   return Fnv1a(fmt::format("{}", fmt::join(wanted.places, " ")));
 }
 
-bool Settled(const BackupAround& around) {
+bool Settled(const BackupContext& around) {
   std::promise<bool> settled;
   around.post([&] { settled.set_value(around.cluster->settled()); });
   return settled.get_future().get();
@@ -42,13 +42,13 @@ bool Settled(const BackupAround& around) {
 
 }  // namespace
 
-StatusOr<frontend::grpc::NodeBackup> MakeBackup(const BackupAround& around,
+StatusOr<frontend::grpc::NodeBackup> MakeBackup(const BackupContext& around,
                                                 const v1::BackupRequest& request) {
   const auto disk = around.stores.DiskToCopy();
   if (!disk.ok()) return disk.status();
   const std::string& node_id = around.node.id;
   const auto rules = around.stores.catalog().rules();
-  const replicas::WantedCopies wanted = replicas::WantedBy(*rules);
+  const replicas::WantedPlacement wanted = replicas::WantedBy(*rules);
 
   frontend::grpc::NodeBackup backup;
   v1::BackupShare& share = backup.share;

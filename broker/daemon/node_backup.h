@@ -9,7 +9,7 @@
 // store while topics are moving.
 //
 // Threads: runs on StoreHost::backups; blocks on the disk, on other nodes and on reactor 0.
-// Ownership: what BackupAround refers to outlives the call.
+// Ownership: what BackupContext refers to outlives the call.
 #pragma once
 
 #include <functional>
@@ -25,7 +25,7 @@
 
 namespace belfry::daemon {
 
-struct BackupAround {
+struct BackupContext {
   const config::NodeConfig& node;
   StoreHost& stores;
   // Null on a standalone node.
@@ -34,7 +34,7 @@ struct BackupAround {
   std::function<void(std::function<void()>)> post;
 };
 
-StatusOr<frontend::grpc::NodeBackup> MakeBackup(const BackupAround& around,
+StatusOr<frontend::grpc::NodeBackup> MakeBackup(const BackupContext& around,
                                                 const v1::BackupRequest& request);
 
 }  // namespace belfry::daemon

@@ -28,7 +28,7 @@ Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::
   context_.origins = config::ValidOrigins(config_.web.origins);
   context_.behind_proxy = config_.web.behind_proxy;
   context_.refuses_browser = [this](const rpc::PeerInfo& peer) {
-    return server_->RefusesToStay(peer.address);
+    return server_->RefusesLongLived(peer.address);
   };
   server_ = std::make_unique<frontend::web::WebServer>(
       stream::Server::Options{config_.listen.web, accept, tls_.Source()}, context_);

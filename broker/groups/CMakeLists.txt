@@ -5,6 +5,6 @@ belfry_library(belfry_group_dispatch
   DEPS belfry_core belfry_proto)
 belfry_library(belfry_groups
   SOURCES dead_letter.cc group.cc group_call.cc group_host.cc group_metrics.cc group_reader.cc group_store.cc
-          group_topic_rules.cc log_check.cc picked_reader.cc request_check.cc retry_reader.cc stored_filter.cc
-          waiting_letters.cc
+          group_topic_rules.cc stale_message_check.cc picked_reader.cc request_check.cc retry_reader.cc stored_filter.cc
+          dead_letter_backlog.cc
   DEPS belfry_api belfry_group_dispatch belfry_observability belfry_reactors)

@@ -78,13 +78,14 @@ void Dispatcher::Add(Ref<const core::Record> record, Instant now, Source source)
   if (source == Source::kPickedLetters) {
     picked_.insert(message.position().offset);
   } else if (message.has_position()) {
-    const std::optional<uint32_t> failed_tries = progress_.OnRead(task.topic(), message.position());
-    if (!failed_tries) return;
-    task.failed_tries = *failed_tries;
+    const std::optional<uint32_t> failed_attempts =
+        progress_.OnRead(task.topic(), message.position());
+    if (!failed_attempts) return;
+    task.failed_attempts = *failed_attempts;
   } else if (const auto timeout = TimeoutOf(message)) {
     task.expires_at = now + *timeout;
   }
-  if (task.failed_tries != 0) {
+  if (task.failed_attempts != 0) {
     const int64_t due_ms = progress_.DueOf(task.topic(), message.position());
     const int64_t now_ms = static_cast<int64_t>(ToMilliseconds(now - wall_origin_));
     if (due_ms > now_ms) {
@@ -126,7 +127,7 @@ std::optional<Dispatcher::TaskRef> Dispatcher::Find(uint64_t receipt) {
   return found == by_id_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::optional<Dispatcher::TaskRef> Dispatcher::FindOpen(uint64_t receipt) {
+std::optional<Dispatcher::TaskRef> Dispatcher::FindInFlight(uint64_t receipt) {
   const auto task = Find(receipt);
   if (!task || (*task)->queue->worker == nullptr) return std::nullopt;
   const bool is_current = receipt == (*task)->id + (*task)->attempt;
@@ -149,7 +150,7 @@ void Dispatcher::Release(TaskRef task) {
   Move(task, task->backs_off ? delayed_ : task->suspect ? suspects_ : ready_);
 }
 
-void Dispatcher::FollowOrder() {
+void Dispatcher::ApplyOrdering() {
   if (std::exchange(by_key_, settings_.order_by_key()) == settings_.order_by_key()) return;
   std::map<uint64_t, TaskRef> waiting;
   for (const auto& [id, task] : by_id_) {
@@ -254,11 +255,12 @@ void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instan
     return how == Failure::kReported ? Finish(task) : LoseLive(task, core::GapCause::kReconnect);
   }
   const bool no_result = how != Failure::kReported;
-  if (no_result && task->prefetched && IsLastTry(*task) && !Mutated(Mutant::kSuspectsPrefetched)) {
+  if (no_result && task->prefetched && IsLastAttempt(*task) &&
+      !Mutated(Mutant::kSuspectsPrefetched)) {
     task->suspect = true;
     return MakeReady(task);
   }
-  const uint32_t failed = ++task->failed_tries;
+  const uint32_t failed = ++task->failed_attempts;
   const uint32_t tries = settings_.tries();
   if (Mutated(Mutant::kKeyReleasedOnFailure)) ReleaseKey(record);
   if (tries != 0 && failed >= tries) {
@@ -286,7 +288,7 @@ std::vector<Dispatcher::DeadLetter> Dispatcher::DeadLetters() const {
   size_t bytes = 0;
   for (const Task& task : dead_letters_.tasks) {
     letters.push_back(
-        {task.id, task.record, task.failed_tries, task.reason, task.source != Source::kTopics});
+        {task.id, task.record, task.failed_attempts, task.reason, task.source != Source::kTopics});
     bytes += task.record->memory_bytes();
     if (bytes >= kReadyBytesMax) break;
   }
@@ -332,7 +334,7 @@ void Dispatcher::Describe(Instant now, int64_t now_unix_us, v1::GroupStatus& sta
   uint64_t retrying = 0;
   for (const auto& [id, task] : by_id_) {
     oldest = std::min(oldest, task->record->time_unix_us());
-    if (task->failed_tries != 0 && task->queue->worker == nullptr) ++retrying;
+    if (task->failed_attempts != 0 && task->queue->worker == nullptr) ++retrying;
     if (task->source != Source::kTopics) status.set_dead_retrying(status.dead_retrying() + 1);
   }
   status.set_retrying(retrying - dead_letters_.tasks.size());

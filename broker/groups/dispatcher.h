@@ -73,9 +73,9 @@ class Dispatcher {
   // picked letters.
   enum class Source : uint8_t { kTopics, kDeadLetters, kPickedLetters };
 
-  // Call FollowOrder after changing `settings`. The dispatcher increments the counters in `totals`.
-  // `first_id` must be far from the ids of earlier dispatchers, so that their receipts match no
-  // message here. A null `budget` means no shared limit.
+  // Call ApplyOrdering after changing `settings`. The dispatcher increments the counters in
+  // `totals`. `first_id` must be far from the ids of earlier dispatchers, so that their receipts
+  // match no message here. A null `budget` means no shared limit.
   Dispatcher(Mailboxes& mailboxes, Progress& progress, const v1::GroupSettings& settings,
              v1::GroupStatus& totals, uint64_t first_id, TaskBudget* budget = nullptr);
   ~Dispatcher();
@@ -84,7 +84,7 @@ class Dispatcher {
 
   // Applies a change of order_by_key to the waiting messages. Messages in flight stay with their
   // workers, and backoffs continue.
-  void FollowOrder();
+  void ApplyOrdering();
   // Relates `now` to the wall clock, because backoffs are stored as Unix times.
   void SetWallClock(Instant now, int64_t unix_us);
 
@@ -145,7 +145,7 @@ class Dispatcher {
     Source source = Source::kTopics;
     // Number of deliveries, modulo 256. Includes deliveries that the worker gave back.
     uint8_t attempt = 0;
-    uint32_t failed_tries = 0;
+    uint32_t failed_attempts = 0;
     bool suspect = false;
     // True while the task has an entry in due_.
     bool backs_off = false;
@@ -223,7 +223,7 @@ class Dispatcher {
   // Returns the task for a receipt of any attempt, or nullopt if there is no such task.
   std::optional<TaskRef> Find(uint64_t receipt);
   // Like Find, but only for the receipt of the attempt that is now in flight.
-  std::optional<TaskRef> FindOpen(uint64_t receipt);
+  std::optional<TaskRef> FindInFlight(uint64_t receipt);
   // Requeues a task ahead of new messages, unless an earlier message with its key must go first.
   void MakeReady(TaskRef task);
   // Removes a task for good, records that in Progress, and releases its key.
@@ -240,29 +240,29 @@ class Dispatcher {
   void LoseLive(TaskRef task, core::GapCause cause);
   void Report(const core::Gap& gap);
   bool IsWaiting(const Task& task, Instant before) const;
-  bool IsLastTry(const Task& task) const {
-    return task.failed_tries + 1 >= settings_.tries() && settings_.tries() != 0;
+  bool IsLastAttempt(const Task& task) const {
+    return task.failed_attempts + 1 >= settings_.tries() && settings_.tries() != 0;
   }
 
   uint32_t TakeResults(const v1::GroupRequest& request, Worker* sender, Instant now);
   void Register(const v1::GroupRequest& request, Instant now);
   // Moves the worker to the back of `line`. A null `line` takes it out of its current one.
-  static void Stand(Worker& worker, Line* line);
+  static void MoveToLine(Worker& worker, Line* line);
   // Returns the suspect in flight with this worker, or null.
   const Task* SuspectOf(const Worker& worker) const;
-  bool CanBegin(const Worker& worker, Instant now) const;
+  bool HasFreeSlot(const Worker& worker, Instant now) const;
   bool CanPrefetch(const Worker& worker, Instant now) const;
   // Returns the first worker in `line` that can take a message, or null. Workers that cannot are
-  // moved from beginners_ to prefetchers_, or out of line.
+  // moved from free_workers_ to prefetchers_, or out of line.
   Worker* NextIn(Line& line, Instant now);
   void PlaceSuspects(Instant now, std::vector<Worker*>& served);
   void Assign(TaskRef task, Worker& worker, Instant now, std::vector<Worker*>& served);
   void Send(Worker& worker, Instant now, bool give_back = false);
   void AnswerLastPulls(Instant now, bool more_coming);
   // Enforces the worker's deadlines and liveness. Returns false if the worker must be removed.
-  bool CheckOn(Worker& worker, Instant now);
+  bool CheckWorker(Worker& worker, Instant now);
   // Asks stalled workers to give back prefetched messages if another worker has a free slot.
-  void AskBack(Instant now);
+  void RecallPrefetched(Instant now);
   Duration deadline() const { return std::chrono::milliseconds(settings_.deadline_ms()); }
 
   Mailboxes& mailboxes_;
@@ -292,7 +292,7 @@ class Dispatcher {
   // Workers by mailbox.
   std::unordered_map<std::string, Worker> workers_;
   // Workers that may have a free slot, and workers that can at most prefetch.
-  Line beginners_;
+  Line free_workers_;
   Line prefetchers_;
   // Since when the first suspect has waited for a worker with nothing in flight, and the worker
   // that is being drained for it.

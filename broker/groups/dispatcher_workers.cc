@@ -75,7 +75,7 @@ uint32_t Dispatcher::OnRequest(const v1::GroupRequest& request, Instant now) {
   if (request.kind() == v1::GroupRequest::KIND_LEAVE) {
     if (sender == nullptr) return valid;
     while (!sender->open.tasks.empty()) MakeReady(std::prev(sender->open.tasks.end()));
-    Stand(*sender, nullptr);
+    MoveToLine(*sender, nullptr);
     workers_.erase(known);
   } else if (request.kind() != v1::GroupRequest::KIND_ACKNOWLEDGE) {
     Register(request, now);
@@ -100,7 +100,7 @@ uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender
   totals_.set_done(totals_.done() + valid);
   // Ignore the failure of an earlier attempt, which was counted when its deadline passed.
   for (const v1::GroupRequest::Failure& failure : request.failed()) {
-    const auto task = FindOpen(failure.id());
+    const auto task = FindInFlight(failure.id());
     if (!task) continue;
     Fail(*task, Failure::kReported, failure.reason(), now);
     ++valid;
@@ -111,10 +111,10 @@ uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender
   // Requeue in reverse, so that the first returned message is redelivered first.
   for (auto receipt = request.returned().rbegin(); receipt != request.returned().rend();
        ++receipt) {
-    if (const auto task = FindOpen(*receipt)) MakeReady(*task);
+    if (const auto task = FindInFlight(*receipt)) MakeReady(*task);
   }
   for (const v1::GroupRequest::Extension& extension : request.extend()) {
-    const auto task = FindOpen(extension.id());
+    const auto task = FindInFlight(extension.id());
     if (!task) continue;
     const uint64_t ms = extension.ms() == 0 ? settings_.deadline_ms() : extension.ms();
     (*task)->extended_until = now + std::chrono::milliseconds(std::min(ms, kExtensionMsMax));
@@ -151,13 +151,13 @@ void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {
   worker.held = request.held();
   if (is_last) last_pulls_.emplace_back(worker.mailbox, now + kLastPullWait);
   // A worker with no window is about to leave.
-  if (worker.window == 0) return Stand(worker, nullptr);
-  if (worker.line != &beginners_) Stand(worker, &beginners_);
+  if (worker.window == 0) return MoveToLine(worker, nullptr);
+  if (worker.line != &free_workers_) MoveToLine(worker, &free_workers_);
 }
 
 // ---- assignment
 
-void Dispatcher::Stand(Worker& worker, Line* line) {
+void Dispatcher::MoveToLine(Worker& worker, Line* line) {
   if (worker.line != nullptr && line != nullptr) {
     line->splice(line->end(), *worker.line, worker.place);
   } else if (worker.line != nullptr) {
@@ -173,13 +173,13 @@ const Dispatcher::Task* Dispatcher::SuspectOf(const Worker& worker) const {
   return held != by_id_.end() && held->second->queue == &worker.open ? &*held->second : nullptr;
 }
 
-bool Dispatcher::CanBegin(const Worker& worker, Instant now) const {
+bool Dispatcher::HasFreeSlot(const Worker& worker, Instant now) const {
   if (worker.state == Worker::State::kSilent || worker.state == Worker::State::kPulled ||
       &worker == reserved_) {
     return false;
   }
   const Task* const suspect = SuspectOf(worker);
-  if (suspect != nullptr && IsLastTry(*suspect) && now - suspect->sent_at < kIsolationMax) {
+  if (suspect != nullptr && IsLastAttempt(*suspect) && now - suspect->sent_at < kIsolationMax) {
     return false;
   }
   return worker.has() < worker.parallel && worker.open.bytes < 2 * kOpenBytesMax;
@@ -197,16 +197,16 @@ bool Dispatcher::CanPrefetch(const Worker& worker, Instant now) const {
 }
 
 Dispatcher::Worker* Dispatcher::NextIn(Line& line, Instant now) {
-  const bool begins = &line == &beginners_;
+  const bool begins = &line == &free_workers_;
   while (!line.empty()) {
     Worker& worker = *line.front();
     // The worker's next request puts it back in line.
     if (worker.reply.empty() && !mailboxes_.IsConnected(worker.mailbox)) {
-      Stand(worker, nullptr);
-    } else if (begins ? CanBegin(worker, now) : CanPrefetch(worker, now)) {
+      MoveToLine(worker, nullptr);
+    } else if (begins ? HasFreeSlot(worker, now) : CanPrefetch(worker, now)) {
       return &worker;
     } else {
-      Stand(worker, begins ? &prefetchers_ : nullptr);
+      MoveToLine(worker, begins ? &prefetchers_ : nullptr);
     }
   }
   return nullptr;
@@ -216,10 +216,10 @@ void Dispatcher::PlaceSuspects(Instant now, std::vector<Worker*>& served) {
   while (!suspects_.tasks.empty()) {
     const auto task = suspects_.tasks.begin();
     Worker* worker = nullptr;
-    if (IsLastTry(*task) && workers() != 0) {
+    if (IsLastAttempt(*task) && workers() != 0) {
       if (!isolating_since_) isolating_since_ = now;
       for (auto& [mailbox, one] : workers_) {
-        if (!CanBegin(one, now) || !mailboxes_.IsConnected(mailbox)) continue;
+        if (!HasFreeSlot(one, now) || !mailboxes_.IsConnected(mailbox)) continue;
         if (worker == nullptr || one.open.tasks.size() < worker->open.tasks.size()) worker = &one;
       }
       const bool is_patient = now - *isolating_since_ < kIsolationMax;
@@ -228,7 +228,7 @@ void Dispatcher::PlaceSuspects(Instant now, std::vector<Worker*>& served) {
         return;
       }
     } else {
-      worker = NextIn(beginners_, now);
+      worker = NextIn(free_workers_, now);
     }
     if (worker == nullptr) return;
     isolating_since_.reset();
@@ -246,7 +246,7 @@ void Dispatcher::Dispatch(Instant now, bool more_coming) {
       Finish(task);
       continue;
     }
-    Worker* worker = NextIn(beginners_, now);
+    Worker* worker = NextIn(free_workers_, now);
     if (worker == nullptr) worker = NextIn(prefetchers_, now);
     if (worker == nullptr) break;
     Assign(task, *worker, now, served);
@@ -255,7 +255,7 @@ void Dispatcher::Dispatch(Instant now, bool more_coming) {
   for (Worker* const worker : served) {
     if (!worker->reply.empty()) Send(*worker, now);
   }
-  for (const Line* line : {&beginners_, &prefetchers_}) {
+  for (const Line* line : {&free_workers_, &prefetchers_}) {
     if (progress_.gaps().empty() || line->empty()) continue;
     if (mailboxes_.IsConnected(line->front()->mailbox)) Send(*line->front(), now);
   }
@@ -275,12 +275,12 @@ void Dispatcher::Assign(TaskRef task, Worker& worker, Instant now, std::vector<W
   task->prefetched = worker.has() >= worker.parallel;
   if (task->suspect) worker.suspect = task->id;
   const bool is_request = task->expires_at != Instant::max();
-  AppendDelivery(task->id + task->attempt, task->failed_tries + 1, *task->record,
+  AppendDelivery(task->id + task->attempt, task->failed_attempts + 1, *task->record,
                  is_request ? ToMilliseconds(now - task->added_at) : 0, worker.reply);
   // `held` exceeds the in-flight count while handlers run past their deadline. Keep that surplus.
   if (worker.held > worker.open.tasks.size()) ++worker.held;
   Move(task, worker.open);
-  Stand(worker, worker.line);
+  MoveToLine(worker, worker.line);
 }
 
 void Dispatcher::Send(Worker& worker, Instant now, bool give_back) {
@@ -297,7 +297,7 @@ void Dispatcher::Send(Worker& worker, Instant now, bool give_back) {
   if (worker.state != Worker::State::kPulling) return;
   worker.state = Worker::State::kPulled;
   worker.reply.shrink_to_fit();
-  Stand(worker, nullptr);
+  MoveToLine(worker, nullptr);
 }
 
 void Dispatcher::AnswerLastPulls(Instant now, bool more_coming) {
@@ -312,7 +312,7 @@ void Dispatcher::AnswerLastPulls(Instant now, bool more_coming) {
 
 // ---- timeouts
 
-bool Dispatcher::CheckOn(Worker& worker, Instant now) {
+bool Dispatcher::CheckWorker(Worker& worker, Instant now) {
   std::list<Task>& open = worker.open.tasks;
   const bool is_silent = now - worker.heard_at > kSilentAfter;
   // A hung handler in a responsive worker harms no other message, so it creates no suspect.
@@ -340,8 +340,8 @@ bool Dispatcher::CheckOn(Worker& worker, Instant now) {
   return !open.empty() || !is_silent;
 }
 
-void Dispatcher::AskBack(Instant now) {
-  if (!ready_.tasks.empty() || NextIn(beginners_, now) == nullptr) return;
+void Dispatcher::RecallPrefetched(Instant now) {
+  if (!ready_.tasks.empty() || NextIn(free_workers_, now) == nullptr) return;
   for (auto& [mailbox, worker] : workers_) {
     if (worker.has() <= worker.parallel || worker.open.tasks.empty()) continue;
     const Task& last = worker.open.tasks.back();
@@ -355,10 +355,10 @@ void Dispatcher::AskBack(Instant now) {
 
 void Dispatcher::Tick(Instant now) {
   for (auto worker = workers_.begin(); worker != workers_.end();) {
-    if (CheckOn(worker->second, now)) {
+    if (CheckWorker(worker->second, now)) {
       ++worker;
     } else {
-      Stand(worker->second, nullptr);
+      MoveToLine(worker->second, nullptr);
       worker = workers_.erase(worker);
     }
   }
@@ -371,7 +371,7 @@ void Dispatcher::Tick(Instant now) {
     if ((*task)->queue == &delayed_) MakeReady(*task);
   }
   due_.erase(due_.begin(), end);
-  if (workers() != 0) return AskBack(now);
+  if (workers() != 0) return RecallPrefetched(now);
   // Live messages are not kept for workers that may join later.
   for (auto task = ready_.tasks.begin(); task != ready_.tasks.end();) {
     const auto next = std::next(task);

@@ -77,7 +77,7 @@ void Group::Send(const std::string& mailbox, std::string_view reply) {
 void Group::OnRequest(v1::GroupRequest request) {
   if (phase_ == Phase::kRunning || phase_ == Phase::kPaused) {
     Handle(request);
-    AskForStep();
+    ScheduleStep();
   } else if (waiting_.size() < kWaitingMax) {
     // The request's receipts come from an earlier dispatcher.
     request.clear_done();
@@ -246,7 +246,7 @@ void Group::AfterListing(const v1::GroupRequest& request, FilterView filter,
     if (listing.complete() && group.IsConnected(mailbox)) {
       group.changed_for_ = mailbox;
       then(listing);
-      return group.AskForStep();
+      return group.ScheduleStep();
     }
     const std::string why = fmt::format("nothing was changed, because {} cannot be read: {}", text,
                                         ErrorCodeText(listing.error));
@@ -281,7 +281,7 @@ void Group::ChangeSettings(const v1::GroupSettings& given) {
   *store_.Change().mutable_settings() = after;
   next_save_ = next_dead_letters_ = {};
   waiting_letters_.Refresh();
-  dispatcher_->FollowOrder();
+  dispatcher_->ApplyOrdering();
 }
 
 void Group::BeginAt(v1::GroupStart start, const std::vector<core::StorePosition>& now) {
@@ -307,7 +307,7 @@ void Group::Restart() {
   dispatcher_.emplace(static_cast<Mailboxes&>(*this), store_.progress(), store_.group().settings(),
                       totals_, (RandomId() >> 12) + 1, &context_.budget);
   dispatcher_->SetWallClock(broker().now(), broker().WallUnixMicros());
-  log_check_.emplace(broker(), *dispatcher_, [this] { AskForStep(); });
+  log_check_.emplace(broker(), *dispatcher_, [this] { ScheduleStep(); });
   reader_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
 }
 
@@ -356,7 +356,7 @@ void Group::Confirm() {
 
 // ---- steps
 
-void Group::AskForStep() {
+void Group::ScheduleStep() {
   if (std::exchange(step_due_, true)) return;
   context_.home.reactor().Post([weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
@@ -383,7 +383,7 @@ void Group::Step() {
     dispatcher_->SetWallClock(now, broker().WallUnixMicros());
     dispatcher_->Tick(now);
   }
-  FollowReader();
+  UpdateReaders();
   waiting_letters_.Step();
   if (picked_) picked_->Step();
   if (phase_ == Phase::kRunning && has_begun()) Dispatch(now);
@@ -419,7 +419,7 @@ void Group::Dispatch(Instant now) {
   if (reader_) reader_->ReadOn();
 }
 
-void Group::FollowReader() {
+void Group::UpdateReaders() {
   const v1::StoredGroup& group = store_.group();
   if (!reader_ && (dispatcher_->workers() != 0 || !context_.rules.IsLive(group.filter()))) {
     reader_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
@@ -458,7 +458,7 @@ void Group::WriteDeadLetters() {
       ids.push_back(letter.id);
     } else {
       dispatcher_->OnDeadLetterStored(letter.id);
-      AskForStep();
+      ScheduleStep();
     }
   }
   if (ids.empty()) return dead_letter_error_.clear();
@@ -473,7 +473,7 @@ void Group::WriteDeadLetters() {
                                        ErrorCodeText(outcomes[i].error));
       next_dead_letters_ = broker().now() + kRetryWriteAfter;
     }
-    AskForStep();
+    ScheduleStep();
   });
 }
 

@@ -27,15 +27,15 @@
 
 #include "belfry/v1/groups.pb.h"
 #include "broker/core/batch_publisher.h"
+#include "broker/groups/dead_letter_backlog.h"
 #include "broker/groups/dispatcher.h"
 #include "broker/groups/group_reader.h"
 #include "broker/groups/group_store.h"
 #include "broker/groups/group_topic_rules.h"
 #include "broker/groups/lag_history.h"
-#include "broker/groups/log_check.h"
 #include "broker/groups/picked_reader.h"
 #include "broker/groups/retry_reader.h"
-#include "broker/groups/waiting_letters.h"
+#include "broker/groups/stale_message_check.h"
 #include "broker/observability/logging.h"
 #include "broker/reactors/broker_reactor.h"
 #include "net/reactor/timer.h"
@@ -73,7 +73,7 @@ class Group final : public std::enable_shared_from_this<Group>,
     if (phase_ == Phase::kLoading) phase_ = Phase::kEnded;
     if (phase_ == Phase::kRunning) phase_ = Phase::kPaused;
   }
-  bool has_open_messages() const { return dispatcher_ && dispatcher_->open() != 0; }
+  bool has_messages_in_flight() const { return dispatcher_ && dispatcher_->open() != 0; }
   bool is_saved() const { return ended() || (!store_.changed() && !store_.writing()); }
 
   // Returns the group's filter, or "" unless the group is running.
@@ -99,10 +99,10 @@ class Group final : public std::enable_shared_from_this<Group>,
 
   bool IsConnected(const std::string& mailbox) override;
   void Send(const std::string& mailbox, std::string_view reply) override;
-  void OnReaderNews() override { AskForStep(); }
-  void OnStoreNews() override { AskForStep(); }
+  void OnReaderEvent() override { ScheduleStep(); }
+  void OnStoreEvent() override { ScheduleStep(); }
 
-  void AskForStep();
+  void ScheduleStep();
   // Does all pending work: finishes loading, reads, dispatches, writes and replies.
   void Step();
   void FinishLoading();
@@ -130,7 +130,7 @@ class Group final : public std::enable_shared_from_this<Group>,
   // Replaces the dispatcher and the readers, which forgets all workers and in-flight messages.
   void Restart();
   // Starts and stops the readers as needed, and records the commits at which reading began.
-  void FollowReader();
+  void UpdateReaders();
   void Dispatch(Instant now);
   // Returns false if another node may be running the group. Ends the group in a new tenure.
   bool HasTenure();
@@ -162,8 +162,8 @@ class Group final : public std::enable_shared_from_this<Group>,
   std::optional<GroupReader> reader_;
   std::optional<RetryReader> retries_;
   std::optional<PickedReader> picked_;
-  WaitingLetters waiting_letters_;
-  std::optional<LogCheck> log_check_;
+  DeadLetterBacklog waiting_letters_;
+  std::optional<StaleMessageCheck> log_check_;
   core::BatchPublisher dead_letters_;
   std::string dead_letter_error_;
 
@@ -178,7 +178,8 @@ class Group final : public std::enable_shared_from_this<Group>,
   bool listing_ = false;
   // True if the group had no workers at the last step.
   bool idle_ = true;
-  // After an idle period, dispatch waits until this time at most for the readers and LogCheck.
+  // After an idle period, dispatch waits until this time at most for the readers and
+  // StaleMessageCheck.
   Instant waking_until_{};
   uint64_t ticks_ = 0;
   // The version of the definition that contains the current start position.

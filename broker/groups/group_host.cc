@@ -45,7 +45,7 @@ void GroupHost::Stop() {
       settled = true;
       for (const auto& [name, group] : groups_) {
         group->Pause();
-        const bool waits_for_results = poll < kPollsForResults && group->has_open_messages();
+        const bool waits_for_results = poll < kPollsForResults && group->has_messages_in_flight();
         settled = settled && group->is_saved() && !waits_for_results;
       }
     });

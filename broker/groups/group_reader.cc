@@ -86,7 +86,7 @@ bool GroupReader::IsOwn(std::string_view topic) const {
 void GroupReader::OnRecord(Ref<const core::Record> record) {
   if (IsOwn(record->topic())) return;
   dispatcher_.Add(std::move(record), broker_.now());
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 void GroupReader::SendChunk(uint32_t /*lane*/, const Ref<const core::RecordBatch>& chunk) {
@@ -102,7 +102,7 @@ void GroupReader::SendChunk(uint32_t /*lane*/, const Ref<const core::RecordBatch
     return true;
   });
   if (ReadAhead() == core::ReadAhead::kNothing) session_->set_read_ahead(ReadAhead());
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 void GroupReader::SendSubscribeResults(std::span<const core::SubscribeResult> results) {
@@ -110,17 +110,18 @@ void GroupReader::SendSubscribeResults(std::span<const core::SubscribeResult> re
   state_ = result.error == ErrorCode::kNone ? State::kReading : State::kRefused;
   trouble_ = result.error;
   as_of_ = result.as_of;
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 void GroupReader::SendAttached(uint32_t lane, const core::TopicAttached& attached) {
   if (attached.checkpoint != nullptr) {
     store_.OnCheckpoint(*attached.checkpoint);
-    return owner_.OnReaderNews();
+    return owner_.OnReaderEvent();
   }
   // The lane moves from a forgotten log to its successor without a gap, because it does not know
   // that messages of the old log are unacknowledged. Report that gap here.
-  if (const auto undone = store_.progress().UndoneBefore(attached.topic, attached.next.epoch)) {
+  if (const auto undone =
+          store_.progress().FirstUnacknowledgedOfOtherEpoch(attached.topic, attached.next.epoch)) {
     SendGap(lane, core::Gap::OfReset(attached.topic, undone->epoch, undone->offset));
   }
 }
@@ -128,13 +129,13 @@ void GroupReader::SendAttached(uint32_t lane, const core::TopicAttached& attache
 void GroupReader::SendGap(uint32_t /*lane*/, const core::Gap& gap) {
   if (gap.topics.size() == 1 && IsOwn(gap.topics.front().topic)) return;
   dispatcher_.AddGap(gap);
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 void GroupReader::SendNotice(ErrorCode code, uint32_t /*lane*/) {
   if (code == ErrorCode::kLaneHalfFull || trouble_ == ErrorCode::kStoreDamaged) return;
   trouble_ = code;
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 }  // namespace belfry::groups

@@ -29,7 +29,7 @@ class GroupReader final : private InternalSink {
    public:
     // Signals new messages or a change of state. Runs within the session's flush, where nothing may
     // be published.
-    virtual void OnReaderNews() = 0;
+    virtual void OnReaderEvent() = 0;
 
    protected:
     ~Owner() = default;

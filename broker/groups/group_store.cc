@@ -47,7 +47,7 @@ void GroupStore::OnEnd(ErrorCode error) {
   }
   state_ = error == ErrorCode::kNone ? TakeValues() : State::kFailed;
   values_ = {};
-  owner_.OnStoreNews();
+  owner_.OnStoreEvent();
 }
 
 GroupStore::State GroupStore::TakeValues() {
@@ -207,7 +207,7 @@ void GroupStore::OnSaved(uint64_t version, const std::vector<Entry>& entries,
       state_ = State::kFailed;
     }
   }
-  owner_.OnStoreNews();
+  owner_.OnStoreEvent();
 }
 
 }  // namespace belfry::groups

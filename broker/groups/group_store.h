@@ -41,7 +41,7 @@ class GroupStore final : private core::History::Reader {
   class Owner {
    public:
     // Signals that state() has changed or a write has finished.
-    virtual void OnStoreNews() = 0;
+    virtual void OnStoreEvent() = 0;
 
    protected:
     ~Owner() = default;

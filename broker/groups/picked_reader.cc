@@ -65,7 +65,7 @@ void PickedReader::OnEnd(ErrorCode error) {
   }
   if (!is_final) begin_at_ = broker_.now() + std::chrono::seconds(1);
   reading_.reset();
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 }  // namespace belfry::groups

@@ -80,7 +80,7 @@ v1::StoredPosition Progress::Encode(const Topic& topic, core::Offset first, core
   };
   if (first < from) add(first, from - first, 0);
   for (auto at = topic.undone.lower_bound(from); at != topic.undone.end() && at->first < to; ++at) {
-    add(at->first, 1, at->second.failed_tries);
+    add(at->first, 1, at->second.failed_attempts);
     if (at->second.due_unix_ms == 0) continue;
     stored.add_backoffs(at->first);
     stored.add_backoffs(static_cast<uint64_t>(at->second.due_unix_ms));
@@ -122,8 +122,8 @@ std::optional<core::Position> Progress::ResumeOf(std::string_view name) const {
                         topic.undone.empty() ? topic.end : topic.undone.begin()->first};
 }
 
-std::optional<core::Position> Progress::UndoneBefore(std::string_view topic,
-                                                     core::Epoch epoch) const {
+std::optional<core::Position> Progress::FirstUnacknowledgedOfOtherEpoch(std::string_view topic,
+                                                                        core::Epoch epoch) const {
   const auto found = topics_.find(topic);
   const bool has_some =
       found != topics_.end() && found->second.epoch != epoch && !found->second.undone.empty();
@@ -151,11 +151,11 @@ std::optional<uint32_t> Progress::OnRead(std::string_view topic, const core::Pos
   if (!dropped_.empty()) dropped_.erase(topic);
   if (position.offset >= known.end) {
     known.end = position.offset + 1;
-    known.undone.emplace_hint(known.undone.end(), position.offset, Undone());
+    known.undone.emplace_hint(known.undone.end(), position.offset, UnacknowledgedMessage());
     return 0;
   }
   const auto undone = known.undone.find(position.offset);
-  if (undone != known.undone.end()) return undone->second.failed_tries;
+  if (undone != known.undone.end()) return undone->second.failed_attempts;
   return Mutated(Mutant::kDoneReadAgain) ? std::optional(0U) : std::nullopt;
 }
 

@@ -74,7 +74,8 @@ class Progress {
   void Drop(std::string_view topic, uint64_t checkpoint);
   void ForgetDropped(uint64_t checkpoint);
   // Returns the topic's first unacknowledged message if its epoch is not `epoch`.
-  std::optional<core::Position> UndoneBefore(std::string_view topic, core::Epoch epoch) const;
+  std::optional<core::Position> FirstUnacknowledgedOfOtherEpoch(std::string_view topic,
+                                                                core::Epoch epoch) const;
   // Forgets all positions except that of kRetryTopic.
   void ForgetAll();
 
@@ -97,8 +98,8 @@ class Progress {
   void MarkChanged(std::string_view topic, std::optional<uint64_t> page = std::nullopt);
 
  private:
-  struct Undone {
-    uint32_t failed_tries = 0;
+  struct UnacknowledgedMessage {
+    uint32_t failed_attempts = 0;
     int64_t due_unix_ms = 0;
   };
   struct Topic {
@@ -108,7 +109,7 @@ class Progress {
     core::Offset paged_until = 0;
     // After Continue, the previous epoch and its end. The dispatcher may still hold its messages.
     core::Position former{};
-    absl::btree_map<core::Offset, Undone> undone{};
+    absl::btree_map<core::Offset, UnacknowledgedMessage> undone{};
     // True once a position of this topic has been loaded or handed out by TakeChanges.
     bool is_stored = false;
   };

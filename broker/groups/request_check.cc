@@ -37,7 +37,7 @@ Status Validate(const v1::GroupRequest& request) {
   return ValidateSettings(request.settings());
 }
 
-Right RightToState(v1::GroupRequest::Kind kind) {
+Right PermissionForStateTopic(v1::GroupRequest::Kind kind) {
   if (kind <= v1::GroupRequest::KIND_ACKNOWLEDGE) return Right::kPublish;
   return kind == v1::GroupRequest::KIND_SHOW ? Right::kOperate : Right::kAdminister;
 }
@@ -62,7 +62,7 @@ std::optional<Refusal> CheckRequest(const v1::GroupRequest& request, std::string
   const std::string& dead_letter = request.settings().dead_letter();
   const FilterView filter{FilterKind::kWildcard, request.filter()};
   std::vector<std::pair<Right, FilterView>> needs = {
-      {RightToState(request.kind()), {FilterKind::kLiteral, state}}};
+      {PermissionForStateTopic(request.kind()), {FilterKind::kLiteral, state}}};
   if (!filter.text.empty()) needs.emplace_back(Right::kSubscribe, filter);
   if (!filter.text.empty() && guard != nullptr && !guard->Shows(Right::kRead, filter) &&
       !rules.IsLive(filter.text)) {

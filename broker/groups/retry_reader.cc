@@ -12,7 +12,7 @@
 namespace belfry::groups {
 namespace {
 
-core::Offset FirstUndone(GroupStore& store) {
+core::Offset FirstUnacknowledged(GroupStore& store) {
   return store.progress().ResumeOf(kRetryTopic).value_or(core::Position()).offset;
 }
 
@@ -54,7 +54,7 @@ uint64_t RetryReader::Behind() const {
 }
 
 bool RetryReader::IsNeeded(GroupStore& store) {
-  return FirstUndone(store) < store.group().retry_end();
+  return FirstUnacknowledged(store) < store.group().retry_end();
 }
 
 RetryReader::RetryReader(core::Broker& broker, GroupReader::Owner& owner, const std::string& name,
@@ -64,7 +64,7 @@ RetryReader::RetryReader(core::Broker& broker, GroupReader::Owner& owner, const 
       name_(name),
       store_(store),
       dispatcher_(dispatcher),
-      next_(FirstUndone(store)) {}
+      next_(FirstUnacknowledged(store)) {}
 
 void RetryReader::ReadOn() {
   if (begin_at_ == Instant::max()) return history_->ReadOn();
@@ -98,7 +98,7 @@ void RetryReader::OnChunk(const Ref<const core::RecordBatch>& chunk) {
     next_ = ++at.offset;
     return true;
   });
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 void RetryReader::OnEnd(ErrorCode error) {
@@ -110,7 +110,7 @@ void RetryReader::OnEnd(ErrorCode error) {
       history_->first_head().epoch != store_.group().retry_epoch()) {
     GiveUp();
   }
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 void RetryReader::LoseUntil(core::Offset offset) {
@@ -126,7 +126,7 @@ void RetryReader::GiveUp() {
   next_ = 0;
   store_.progress().Forget(kRetryTopic);
   store_.Change().clear_retry_end();
-  owner_.OnReaderNews();
+  owner_.OnReaderEvent();
 }
 
 }  // namespace belfry::groups

@@ -20,7 +20,7 @@ constexpr Duration kBetweenSurveys = std::chrono::milliseconds(100);
 // just have recovered the shard on a node that is now missing, so each command waits this long.
 constexpr Duration kBeforeOrders = std::chrono::seconds(1);
 
-peer::v1::GroupRemains RemainsOf(const RaftHost::Remains& group) {
+peer::v1::GroupRemains RemainsOf(const RaftHost::SurvivingReplica& group) {
   peer::v1::GroupRemains remains;
   remains.set_group(static_cast<uint32_t>(group.group));
   remains.set_term(group.term);
@@ -68,7 +68,7 @@ void GroupRecovery::Ask(const std::string& node_id, const peer::v1::LookRemains&
 }
 
 void GroupRecovery::Survey() {
-  std::vector<std::string> nodes = nodes_.WithCopies();
+  std::vector<std::string> nodes = nodes_.PeersWithReplicas();
   nodes.push_back(nodes_.self());
   run_->remains.clear();
   run_->problem = {};
@@ -183,7 +183,7 @@ void GroupRecovery::Answer(const peer::v1::LookRemains& question, const Reply& r
     nodes.Post([reply, answer] { reply(answer); });
   };
   if (question.recover().empty()) {
-    return groups->InspectCopies([groups, answer_home](const auto& all) {
+    return groups->InspectReplicas([groups, answer_home](const auto& all) {
       peer::v1::LookAnswer answer;
       answer.mutable_remains()->set_replica_id(groups->self());
       for (const auto& group : all) *answer.mutable_remains()->add_groups() = RemainsOf(group);

@@ -41,7 +41,7 @@ class GroupRecovery {
    public:
     virtual const std::string& self() const = 0;
     // Returns the connected peers that have a replica store.
-    virtual std::vector<std::string> WithCopies() const = 0;
+    virtual std::vector<std::string> PeersWithReplicas() const = 0;
     // `done` gets null if the node does not answer.
     virtual void Ask(const std::string& node_id, peer::v1::LookQuestion question,
                      cluster::Looks::Done done) = 0;
@@ -73,7 +73,7 @@ class GroupRecovery {
     // The earliest time at which a shard may be recovered (kBeforeOrders).
     Instant orders_from;
     // The answers by node, the number still outstanding, and the last error.
-    std::map<std::string, peer::v1::Remains> remains{};
+    std::map<std::string, peer::v1::SurvivingReplica> remains{};
     size_t open = 0;
     Status problem{};
     // When to survey again. Unset while answers are outstanding.

@@ -42,13 +42,13 @@ std::string LeaderOf(uint32_t group, const cluster::Membership& membership,
   return leader;
 }
 
-bool IsSettled(const peer::v1::LedGroup& led, const WantedCopies& wanted) {
+bool IsSettled(const peer::v1::LedGroup& led, const WantedPlacement& wanted) {
   return !led.partly() && led.settled() == wanted.places.at(led.group());
 }
 
-std::map<std::string, cluster::CopiesStatus> CopiesOf(
+std::map<std::string, cluster::CopiesStatus> CountReplicas(
     const KnownGroups& known, const std::vector<uint32_t>& groups, const ShardMap& keepers,
-    const WantedCopies& wanted, const std::map<std::string, uint64_t>& members) {
+    const WantedPlacement& wanted, const std::map<std::string, uint64_t>& members) {
   std::map<std::string, cluster::CopiesStatus> copies;
   for (const uint32_t id : groups) {
     const std::vector<std::string>& nodes = keepers.KeepersOf(id);

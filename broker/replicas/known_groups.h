@@ -13,7 +13,7 @@
 #include "broker/cluster/membership.h"
 #include "broker/cluster/peer_status.h"
 #include "broker/replicas/remote/shard_map.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 
 namespace belfry::replicas {
 
@@ -33,11 +33,11 @@ std::string LeaderOf(uint32_t group, const cluster::Membership& membership,
 
 // Returns true if the leader reports that all logs which `wanted` assigns to its shard have
 // arrived.
-bool IsSettled(const peer::v1::LedGroup& led, const WantedCopies& wanted);
+bool IsSettled(const peer::v1::LedGroup& led, const WantedPlacement& wanted);
 
 // Counts for each node the replicas that it should have, has complete, leads and is giving up.
-std::map<std::string, cluster::CopiesStatus> CopiesOf(
+std::map<std::string, cluster::CopiesStatus> CountReplicas(
     const KnownGroups& known, const std::vector<uint32_t>& groups, const ShardMap& keepers,
-    const WantedCopies& wanted, const std::map<std::string, uint64_t>& members);
+    const WantedPlacement& wanted, const std::map<std::string, uint64_t>& members);
 
 }  // namespace belfry::replicas

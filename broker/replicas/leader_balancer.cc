@@ -19,7 +19,7 @@ std::optional<size_t> ReachOf(const Peers& peers, const std::string& node_id) {
 
 }  // namespace
 
-std::vector<std::string> ReachedKeepers(const Peers& peers, const ShardMap& keepers) {
+std::vector<std::string> ReachedStorageNodes(const Peers& peers, const ShardMap& keepers) {
   std::vector<std::string> reached;
   for (const std::string& node_id : keepers.nodes()) {
     const auto peer = peers.find(node_id);
@@ -35,7 +35,7 @@ std::vector<LeaderBalancer::Handover> LeaderBalancer::Plan(std::span<const Led> 
                                                            Instant now) {
   // Unset if this node should not lead.
   std::optional<size_t> own_reach;
-  if (!resigned_ && !disk_full) own_reach = ReachedKeepers(peers, keepers).size();
+  if (!resigned_ && !disk_full) own_reach = ReachedStorageNodes(peers, keepers).size();
   std::vector<Handover> handovers;
   for (const Led& each : led) {
     const std::vector<std::string>& candidates = keepers.KeepersOf(each.group);

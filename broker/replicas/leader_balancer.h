@@ -25,7 +25,7 @@ namespace belfry::replicas {
 using Peers = std::map<std::string, cluster::Member, std::less<>>;
 
 // Returns the storage nodes that this node is connected to in both directions.
-std::vector<std::string> ReachedKeepers(const Peers& peers, const ShardMap& keepers);
+std::vector<std::string> ReachedStorageNodes(const Peers& peers, const ShardMap& keepers);
 
 class LeaderBalancer {
  public:

@@ -18,7 +18,7 @@ std::shared_ptr<store::TopicStore> LedTopics::LogOf(uint32_t group) const {
 
 void LedTopics::AddCommitted(std::vector<core::StorePosition>& positions) const {
   for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
-    if (LogOf(group) != nullptr) positions.push_back(cluster_.CopyOf(group)->committed());
+    if (LogOf(group) != nullptr) positions.push_back(cluster_.FindReplica(group)->committed());
   }
 }
 
@@ -80,7 +80,7 @@ core::ReplayCatalog::Entry LedTopics::OpenFor(std::string_view topic, const Rout
     return settings.replicas == 1 ? entry : OpenLed(topic, rules, settings, route);
   }
   if (settings.replicas == 1) {
-    entry = OpenAlone(topic, rules, settings);
+    entry = OpenAtHome(topic, rules, settings);
     // Waiting publishes go first, to preserve the order.
     RetryWaiting();
   } else {
@@ -102,7 +102,8 @@ core::ReplayCatalog::Entry LedTopics::OpenFor(std::string_view topic, const Rout
   return entry;
 }
 
-core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic, const CopyRules::Rules& rules,
+core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic,
+                                              const PlacementCache::Rules& rules,
                                               const TopicSettings& settings, const Route& route) {
   const Entry away{.error = ErrorCode::kOwnerAway, .replay = true, .replicas = settings.replicas};
   const uint32_t group = ShardMap::GroupOf(topic, settings.replicas);
@@ -123,24 +124,24 @@ core::ReplayCatalog::Entry LedTopics::OpenLed(std::string_view topic, const Copy
     // Create also keeps an idle log from being forgotten under the append.
     if ((!entry.topic || entry.topic->idle()) &&
         (arriving_.HasAll(group, rules) || core::Mutated(core::Mutant::kLogMadeInGroupTooEarly))) {
-      entry.topic = log->Create(topic, SettingsOfCopy(settings));
+      entry.topic = log->Create(topic, SettingsOfReplica(settings));
     }
     entry.error = entry.topic ? ErrorCode::kNone : WhyNot(group);
   }
   // Check the route last, too. A publish sent to an earlier leadership, even this node's own, may
   // follow publishes that were refused then. Refusing it makes the sender resend all in order.
-  const bool is_current = route.term == 0 || (route.term == cluster_.CopyOf(group)->term() &&
+  const bool is_current = route.term == 0 || (route.term == cluster_.FindReplica(group)->term() &&
                                               route.served == arriving_.times_served(group));
   return is_current ? entry : away;
 }
 
-core::ReplayCatalog::Entry LedTopics::OpenAlone(std::string_view topic,
-                                                const CopyRules::Rules& rules,
-                                                const TopicSettings& settings) {
+core::ReplayCatalog::Entry LedTopics::OpenAtHome(std::string_view topic,
+                                                 const PlacementCache::Rules& rules,
+                                                 const TopicSettings& settings) {
   const bool is_sure = settings.replay != ReplayKind::kDisk ||
                        arriving_.HasAll(ShardMap::PlaceOf(topic, 1), rules) ||
                        core::Mutated(core::Mutant::kLogMadeAtHomeTooEarly);
-  Entry alone = is_sure ? Entry() : FindAlone(topic, own_.Find(topic));
+  Entry alone = is_sure ? Entry() : FindAtHome(topic, own_.Find(topic));
   if (alone.error != ErrorCode::kNone) return alone;
   if (settings.replay != ReplayKind::kNone) {
     const ReplicaCount replicas = cluster_.ReplicasOf(topic);
@@ -154,7 +155,7 @@ core::ReplayCatalog::Entry LedTopics::OpenAlone(std::string_view topic,
 core::ReplayCatalog::Entry LedTopics::OpenWaited(std::string_view topic) {
   const auto rules = own_.rules();
   const TopicSettings settings = rules->For(topic).settings;
-  if (settings.replicas == 1) return OpenAlone(topic, rules, settings);
+  if (settings.replicas == 1) return OpenAtHome(topic, rules, settings);
   // The topic has become replicated in the meantime.
   return {.topic = cluster_.HandleAtLeader(topic, settings.replicas),
           .replay = true,
@@ -168,7 +169,7 @@ ErrorCode LedTopics::WhyNot(uint32_t place) const {
                                                                   : ErrorCode::kOwnerAway;
 }
 
-core::ReplayCatalog::Entry LedTopics::FindAlone(std::string_view topic, Entry entry) const {
+core::ReplayCatalog::Entry LedTopics::FindAtHome(std::string_view topic, Entry entry) const {
   if (entry.topic || !entry.replay || entry.in_memory || entry.error != ErrorCode::kNone) {
     return entry;
   }
@@ -186,7 +187,7 @@ core::ReplayCatalog::Entry LedTopics::Find(std::string_view topic) const {
   // for pending moves, or leave after a settings change. So a log counts as missing only after two
   // lookups under the same settings.
   while (has_no_log(entry)) {
-    const CopyRules::Rules rules = own_.rules();
+    const PlacementCache::Rules rules = own_.rules();
     entry = FindOnce(topic);
     if (has_no_log(entry)) entry = FindOnce(topic);
     if (rules == own_.rules()) break;
@@ -206,7 +207,7 @@ core::ReplayCatalog::Entry LedTopics::FindOnce(std::string_view topic) const {
     // A settings change since the lookup above takes effect in the next call.
     if (!replicas.decided()) entry.replicas = replicas.count;
   }
-  if (entry.replicas == 1) return FindAlone(topic, std::move(entry));
+  if (entry.replicas == 1) return FindAtHome(topic, std::move(entry));
   const uint32_t group = ShardMap::GroupOf(topic, entry.replicas);
   const auto log = LogOf(group);
   if (log != nullptr) entry.topic = entry.in_memory ? own_.memory().Find(topic) : log->Find(topic);
@@ -251,21 +252,21 @@ uint64_t LedTopics::TenureOf(std::string_view topic) const {
 
 // ---- listings
 
-uint64_t LedTopics::DigestOf(const CopyRules::Rules& rules) const {
+uint64_t LedTopics::DigestOf(const PlacementCache::Rules& rules) const {
   return Fnv1a(fmt::format("{}", fmt::join(copies_.Of(rules)->places, " "))) | 1;
 }
 
 core::ReplayCatalog::Placement LedTopics::PlacementOf(FilterView filter) const {
   // Read `decided` first, because the rules change before it does.
   const bool decided = cluster_.decided();
-  const CopyRules::Rules rules = own_.rules();
+  const PlacementCache::Rules rules = own_.rules();
   return {rules->ReplicasWithin(filter), DigestOf(rules), decided};
 }
 
-LedTopics::Serving LedTopics::ServingBy(const CopyRules::Rules& rules) const {
+LedTopics::Serving LedTopics::ServingBy(const PlacementCache::Rules& rules) const {
   Serving serving{};
   if (!cluster_.decided()) return serving;
-  serving[0] = arriving_.HasAllAlone() ? 1 : 0;
+  serving[0] = arriving_.HasAllHomeLogs() ? 1 : 0;
   for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
     const uint64_t times = arriving_.times_served(group);
     if (arriving_.HasAll(group, rules) && LogOf(group) != nullptr) serving.at(group) = times + 1;
@@ -280,7 +281,7 @@ core::ReplayCatalog::Listing LedTopics::ListNow(FilterView filter, const Query& 
     return LogOf(ShardMap::GroupOf(topic, replicas)) != nullptr;
   };
   own_.AddOwn(filter, query, leads, listing);
-  const CopyRules::Rules rules = own_.rules();
+  const PlacementCache::Rules rules = own_.rules();
   for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
     const uint64_t replicas = ShardMap::ReplicasOf(group);
     if (filter.kind == FilterKind::kLiteral && ShardMap::GroupOf(filter.text, replicas) != group) {
@@ -297,7 +298,7 @@ void LedTopics::List(FilterView filter, Query query, std::function<void(Listing)
   if (filter.kind == FilterKind::kLiteral) {
     return ListOne(std::string(filter.text), std::move(query), std::move(done));
   }
-  const CopyRules::Rules rules = own_.rules();
+  const PlacementCache::Rules rules = own_.rules();
   own_.PostListing([this, filter = Filter(filter), query = std::move(query), rules,
                     before = ServingBy(rules), done = std::move(done)] {
     Listing listing = ListNow(filter, query);
@@ -306,9 +307,9 @@ void LedTopics::List(FilterView filter, Query query, std::function<void(Listing)
       if (arriving_.served(group) != ArrivingLogs::Served::kPartly) continue;
       listing.error = ErrorCode::kOwnerAway;
     }
-    if (!arriving_.HasAllAlone()) listing.error = ErrorCode::kOwnerAway;
+    if (!arriving_.HasAllHomeLogs()) listing.error = ErrorCode::kOwnerAway;
     // A place is covered only if it was served without interruption during the whole listing.
-    const CopyRules::Rules now = own_.rules();
+    const PlacementCache::Rules now = own_.rules();
     const Serving after = ServingBy(now);
     Coverage& coverage = listing.coverage.emplace(Coverage{.placement = DigestOf(rules)});
     for (uint32_t place = 0; place < after.size() && coverage.placement == DigestOf(now); ++place) {

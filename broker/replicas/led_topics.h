@@ -86,8 +86,8 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   // logs. Index 0 stands for all of this node's single-replica logs.
   using Serving = std::array<uint64_t, ShardMap::kGroups + 1>;
 
-  Serving ServingBy(const CopyRules::Rules& rules) const;
-  uint64_t DigestOf(const CopyRules::Rules& rules) const;
+  Serving ServingBy(const PlacementCache::Rules& rules) const;
+  uint64_t DigestOf(const PlacementCache::Rules& rules) const;
   void ListOne(std::string topic, Query query, std::function<void(Listing)> done) const;
   // Lists this node's own stores and the shards that it serves. May block.
   Listing ListNow(FilterView filter, const Query& query) const;
@@ -96,16 +96,16 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   // Adds the committed position of each shard that this node serves.
   void AddCommitted(std::vector<core::StorePosition>& positions) const;
   // Opens a replicated topic.
-  Entry OpenLed(std::string_view topic, const CopyRules::Rules& rules,
+  Entry OpenLed(std::string_view topic, const PlacementCache::Rules& rules,
                 const TopicSettings& settings, const Route& route);
   // Opens a single-replica topic.
-  Entry OpenAlone(std::string_view topic, const CopyRules::Rules& rules,
-                  const TopicSettings& settings);
+  Entry OpenAtHome(std::string_view topic, const PlacementCache::Rules& rules,
+                   const TopicSettings& settings);
   // Opens a topic for the publishes that are waiting for its log.
   Entry OpenWaited(std::string_view topic) override;
   // Returns `entry`, a lookup in this node's own store, with an error if the log is missing but may
   // still arrive.
-  Entry FindAlone(std::string_view topic, Entry entry) const;
+  Entry FindAtHome(std::string_view topic, Entry entry) const;
   // Looks the topic up once, and so may miss a log that is moving.
   Entry FindOnce(std::string_view topic) const;
   void DeleteFromMemory(
@@ -121,7 +121,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   std::array<std::atomic<bool>, ShardMap::kGroups + 1> uses_memory_{};
   std::array<std::atomic<bool>, ShardMap::kGroups + 1> doubts_{};
   mutable std::array<LedLogSettings, ShardMap::kGroups + 1> settings_;
-  mutable CopyRules copies_;
+  mutable PlacementCache copies_;
   WaitingAppends waiting_;
 };
 

@@ -2,7 +2,7 @@
 //
 // Tracks the cluster's nodes as Raft members: which member each node is, which members are
 // connected, and whose Raft messages are trusted. The rules are in node_members.h and
-// member_marks.h.
+// stale_disk_detector.h.
 //
 // Threads: Confined to reactor 0, except where noted.
 #pragma once
@@ -16,8 +16,8 @@
 #include "broker/cluster/membership.h"
 #include "broker/observability/logging.h"
 #include "broker/replicas/disk/raft_host.h"
-#include "broker/replicas/member_marks.h"
 #include "broker/replicas/node_members.h"
+#include "broker/replicas/stale_disk_detector.h"
 #include "common/mutex.h"
 
 namespace belfry::replicas {
@@ -36,7 +36,7 @@ class MemberTracker {
   void Observe(const cluster::Membership& membership);
   // Returns true if the member is connected and its disk is not stale.
   bool Trusts(MemberId member) const { return trusted_.contains(member); }
-  const MemberMarks& marks() const { return marks_; }
+  const StaleDiskDetector& marks() const { return marks_; }
 
   // The remaining public methods are Thread-safe; see NodeMembers.
   void Meet(const std::string& node_id, MemberId member);
@@ -47,7 +47,7 @@ class MemberTracker {
 
  private:
   observability::Log& log_;
-  MemberMarks marks_;
+  StaleDiskDetector marks_;
   std::set<MemberId> trusted_;
   // The connected members, as last reported to RaftHost::Meet.
   MembersByNode connected_;

@@ -157,7 +157,7 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
     arrivals += arriving_.times_served(home);
   }
   service.set_arrivals(arrivals);
-  service.set_arriving(!arriving_.HasAllAlone());
+  service.set_arriving(!arriving_.HasAllHomeLogs());
   if (formation_.opened_driver() == nullptr) return;
   service.set_replica_id(driver().self());
   service.set_replicas_outdated(driver().outdated());
@@ -166,7 +166,7 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
   service.set_replica_began(driver().began());
   members_.marks().FillService(service);
   formation_.FillService(service);
-  for (std::string& node_id : ReachedKeepers(mesh_->membership().members(), *keepers_.map())) {
+  for (std::string& node_id : ReachedStorageNodes(mesh_->membership().members(), *keepers_.map())) {
     service.add_reaches(std::move(node_id));
   }
   MutexLock lock(mutex_);
@@ -197,7 +197,7 @@ void ReplicaHost::Tick() {
   const bool is_due = now - reconciled_ >= kReconcileEvery;
   if (is_due || !has_groups) formation_.Reconcile(Wanted());
   // Empty counts mean that no topic has replicas, so they must not lag behind the first leaders.
-  if (!has_groups && (is_due || copies_.empty())) CountCopiesOfOthers();
+  if (!has_groups && (is_due || copies_.empty())) CountReplicasOfPeers();
   if (!is_due) return;
   reconciled_ = now;
   if (!has_groups) return;
@@ -209,13 +209,13 @@ void ReplicaHost::Tick() {
 
 // ---- storage nodes
 
-Status ReplicaHost::MayMove(const std::vector<std::string>& next) const {
+Status ReplicaHost::CheckStorageNodeChange(const std::vector<std::string>& next) const {
   const auto now = keepers_.map();
   const std::set<uint64_t> wanted = Wanted();
   // Only the storage nodes can judge the change.
   if (wanted.empty() || !keepers_.HasThisNode()) return {};
   if (groups() == nullptr) {
-    if (now->nodes().size() < *wanted.rbegin() || formation_.WaitsForAbsentKeeper()) return {};
+    if (now->nodes().size() < *wanted.rbegin() || formation_.WaitsForAbsentStorageNode()) return {};
     return Unavailable("the shards are not ready yet; see /readyz, and try again");
   }
   // Shards replace members one at a time, and drop no replica until the new ones are complete. But
@@ -255,7 +255,8 @@ void ReplicaHost::ReconcileGroups() {
   gives_logs_ = GivesLogs(known);
   const std::vector<uint32_t> groups = Groups();
   const auto keepers = keepers_.map();
-  copies_ = CopiesOf(known, groups, *keepers, *rules_.Of(options_.topics.rules()), members_.all());
+  copies_ =
+      CountReplicas(known, groups, *keepers, *rules_.Of(options_.topics.rules()), members_.all());
   for (const uint32_t group : groups) {
     const auto found = known.find(group);
     if (found == known.end() || keepers_.HasThisNode(group)) continue;
@@ -272,7 +273,7 @@ void ReplicaHost::ReconcileGroups() {
   driver().SetKeepers(std::move(by_group), agreed);
 }
 
-void ReplicaHost::CountCopiesOfOthers() {
+void ReplicaHost::CountReplicasOfPeers() {
   const KnownGroups known = Known();
   std::set<uint64_t> sizes;
   for (const auto& [group, leader] : known) sizes.insert(ShardMap::ReplicasOf(group));
@@ -282,8 +283,8 @@ void ReplicaHost::CountCopiesOfOthers() {
     if (sizes.contains(ShardMap::ReplicasOf(group))) groups.push_back(group);
   }
   members_.Observe(mesh_->membership());
-  copies_ =
-      CopiesOf(known, groups, *keepers_.map(), *rules_.Of(options_.topics.rules()), members_.all());
+  copies_ = CountReplicas(known, groups, *keepers_.map(), *rules_.Of(options_.topics.rules()),
+                          members_.all());
 }
 
 std::string ReplicaHost::WaitingFor() {
@@ -350,7 +351,7 @@ void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
   }
 }
 
-void ReplicaHost::OnSure(GroupId group, bool sure) {
+void ReplicaHost::OnLeadershipCertain(GroupId group, bool sure) {
   led_.SetDoubt(group, !sure);
   // Persistent topics are safe regardless: each write needs a quorum.
   if (!led_.uses_memory(group)) return;
@@ -365,7 +366,7 @@ std::string ReplicaHost::NameOf(uint32_t place) const {
   return fmt::format("the shards with {} replicas", ShardMap::ReplicasOf(place));
 }
 
-ReplicaStore* ReplicaHost::CopyOf(uint32_t group) const {
+ReplicaStore* ReplicaHost::FindReplica(uint32_t group) const {
   return formation_.opened_driver() == nullptr ? nullptr : driver().Find(group);
 }
 
@@ -376,7 +377,7 @@ void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, con
     // The node that restored the backup is also the bucket's home, so it has already been asked, or
     // is the destination itself.
     if (place == ShardMap::kRestoredPlace && home == HomeOf(question.group())) return done(&none);
-    // A home is removed only after its last log has moved (MayMove).
+    // A home is removed only after its last log has moved (CheckStorageNodeChange).
     if (!keepers_.map()->Has(home)) return done(&none);
     const std::string renamed = members_.NewNameOf(home);
     return AskNode(renamed.empty() ? home : renamed, question, done);
@@ -458,7 +459,7 @@ void ReplicaHost::ForEachLed(const std::function<void(const store::TopicStore&)>
 
 uint64_t ReplicaHost::Served() const {
   const auto rules = options_.topics.rules();
-  uint64_t shards = arriving_.HasAllAlone() ? 1 : 0;
+  uint64_t shards = arriving_.HasAllHomeLogs() ? 1 : 0;
   for (const uint32_t group : Groups()) {
     if (!arriving_.IsSettled(group, rules) || LedLog(group) == nullptr) continue;
     shards |= uint64_t{1} << group;
@@ -505,7 +506,7 @@ bool ReplicaHost::settled() const {
   const bool arriving = std::any_of(members.begin(), members.end(), [](const auto& member) {
     return !member.second.left && member.second.service.arriving();
   });
-  if (arriving || !arriving_.HasAllAlone()) return false;
+  if (arriving || !arriving_.HasAllHomeLogs()) return false;
   return std::all_of(all.begin(), all.end(), [&](uint32_t id) {
     const auto group = known.find(id);
     // A shard is not settled if its leader is gone or does not have these settings yet.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Connects this node's Raft members (RaftHost, which knows nothing of the mesh or the settings) to
-// the cluster. Starts the shards (group_formation.h), reconciles them with the settings, carries
+// the cluster. Starts the shards (group_bootstrap.h), reconciles them with the settings, carries
 // their Raft messages, and announces which shards this node leads.
 //
 //     RaftDriver ─┬─▶ Raft messages ─▶ RaftOutbox ══▶ other members
@@ -32,8 +32,7 @@
 #include "broker/cluster/mesh.h"
 #include "broker/cluster/peer_status.h"
 #include "broker/replicas/disk/raft_driver.h"
-#include "broker/replicas/group_formation.h"
-#include "broker/replicas/keepers.h"
+#include "broker/replicas/group_bootstrap.h"
 #include "broker/replicas/known_groups.h"
 #include "broker/replicas/leader_balancer.h"
 #include "broker/replicas/led_topics.h"
@@ -43,8 +42,9 @@
 #include "broker/replicas/raft_outbox.h"
 #include "broker/replicas/remote/shard_map.h"
 #include "broker/replicas/remote/shared_logs.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 #include "broker/replicas/settings/settings_exchange.h"
+#include "broker/replicas/storage_nodes.h"
 #include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
 #include "common/clock.h"
@@ -55,7 +55,7 @@ namespace belfry::replicas {
 class ReplicaHost final : private Places,
                           public LocalCopies,
                           private RaftHost::Owner,
-                          private GroupFormation::Listener {
+                          private GroupBootstrap::Listener {
  public:
   struct Options {
     std::string node_id;
@@ -113,7 +113,7 @@ class ReplicaHost final : private Places,
   }
   // Checks whether `next` may become the storage nodes. Returns UNAVAILABLE if that is not safe
   // yet. Call on reactor 0.
-  Status MayMove(const std::vector<std::string>& next) const;
+  Status CheckStorageNodeChange(const std::vector<std::string>& next) const;
   // Prepares for a pending settings change: starts the shards that it needs, and fetches large logs
   // in advance. Returns UNAVAILABLE until that is done. See ArrivingLogs::Hold for `hold`. Call on
   // reactor 0.
@@ -161,9 +161,9 @@ class ReplicaHost final : private Places,
   void Send(GroupId group, MemberId to, std::string_view message) override;
   void Receive(std::string_view message);
   void OnLeading(GroupId group, Term term, bool unheard) override;
-  void OnSure(GroupId group, bool sure) override;
+  void OnLeadershipCertain(GroupId group, bool sure) override;
   std::vector<uint32_t> Groups() const override { return formation_.group_ids(); }
-  ReplicaStore* CopyOf(uint32_t group) const override;
+  ReplicaStore* FindReplica(uint32_t group) const override;
   bool sure_of_leadership() const override { return driver().sure(); }
   std::string NameOf(uint32_t place) const override;
   bool agreed() const override { return options_.settings.agreed(); }
@@ -187,13 +187,13 @@ class ReplicaHost final : private Places,
   // passes the storage nodes to the driver.
   void ReconcileGroups();
   // Updates the replica counts on a node without replicas.
-  void CountCopiesOfOthers();
+  void CountReplicasOfPeers();
 
   const Options options_;
-  Keepers keepers_;
+  StorageNodes keepers_;
   MemberTracker members_;
-  GroupFormation formation_;
-  mutable CopyRules rules_;
+  GroupBootstrap formation_;
+  mutable PlacementCache rules_;
   std::atomic<uint64_t> copy_rate_{0};
   // Replication factors of the pending settings change, valid until `prepared_until_`.
   std::set<uint64_t> prepared_ BELFRY_GUARDED_BY(mutex_);

@@ -14,7 +14,7 @@
 #include "broker/core/node/mutant.h"
 #include "broker/core/node_news.h"
 #include "broker/replicas/known_groups.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 #include "common/fnv1a.h"
 
 namespace belfry::replicas {
@@ -24,7 +24,7 @@ namespace {
 constexpr Duration kLeaderPatience = std::chrono::seconds(5);
 
 // Returns the replication factors above 1 that the rules ask for.
-std::set<uint64_t> CopiesNamedBy(const std::vector<store::FilterSettings>& rules) {
+std::set<uint64_t> ReplicationFactorsNamedBy(const std::vector<store::FilterSettings>& rules) {
   std::set<uint64_t> copies;
   for (const store::FilterSettings& rule : rules) {
     if (rule.settings.replicas > 1) copies.insert(rule.settings.replicas);
@@ -33,7 +33,7 @@ std::set<uint64_t> CopiesNamedBy(const std::vector<store::FilterSettings>& rules
 }
 
 // Returns the replication factors of the shards that have a replica in `directory`.
-std::set<uint64_t> CopiesIn(const std::string& directory) {
+std::set<uint64_t> ReplicationFactorsIn(const std::string& directory) {
   constexpr std::string_view kGroup = "group-";
   std::set<uint64_t> copies;
   std::error_code none;
@@ -66,7 +66,7 @@ Status SharedTopics::OpenSettings() {
   if (!settings.ok()) return settings.status();
   settings_ = *std::move(settings);
   changes_ = std::make_unique<SettingsChanges>(*settings_);
-  UseKeepers();
+  ApplyStorageNodes();
   return {};
 }
 
@@ -74,10 +74,10 @@ void SharedTopics::OpenReplicas(const Options& options) {
   const std::string directory = options_.data_dir + "/replicas";
   auto opened = ReplicaHost::Open({.node_id = options_.node_id,
                                    .homes = settings_->homes(),
-                                   .keepers = settings_->changed_nodes(),
+                                   .keepers = settings_->explicit_storage_nodes(),
                                    .zones = settings_->zones(),
-                                   .here = CopiesIn(directory),
-                                   .copies = CopiesNamedBy(options_.file),
+                                   .here = ReplicationFactorsIn(directory),
+                                   .copies = ReplicationFactorsNamedBy(options_.file),
                                    .directory = directory,
                                    .disk = options.disk,
                                    .topics = options_.topics,
@@ -90,7 +90,7 @@ void SharedTopics::OpenReplicas(const Options& options) {
   if (opened.ok()) {
     replicas_ = *std::move(opened);
   } else {
-    GoWithoutCopies(opened.status());
+    ContinueWithoutReplicas(opened.status());
   }
   core::ReplayCatalog* const here = replicas_ == nullptr ? &options_.topics : &replicas_->topics();
   logs_ = std::make_unique<SharedLogs>(
@@ -102,10 +102,10 @@ void SharedTopics::OpenReplicas(const Options& options) {
 }
 
 // The node stays useful: other nodes have replicas, and live topics need none.
-void SharedTopics::GoWithoutCopies(const Status& why) {
-  no_copies_ = fmt::format("this node has no replicas: {}", MessageOf(why));
+void SharedTopics::ContinueWithoutReplicas(const Status& why) {
+  no_replicas_reason_ = fmt::format("this node has no replicas: {}", MessageOf(why));
   if (why.code() == StatusCode::kDataLoss) {
-    no_copies_ +=
+    no_replicas_reason_ +=
         "; stop it, move its directory of replicas aside, and restart it: it rebuilds its replicas "
         "from the other nodes";
   }
@@ -121,7 +121,7 @@ Status SharedTopics::Join(cluster::Mesh& mesh) {
   if (replicas_ == nullptr) return {};
   Status joined = replicas_->Join(mesh);
   if (joined.code() == StatusCode::kFailedPrecondition) return joined;
-  if (!joined.ok()) GoWithoutCopies(joined);
+  if (!joined.ok()) ContinueWithoutReplicas(joined);
   return {};
 }
 
@@ -134,7 +134,7 @@ void SharedTopics::Tick() {
     // shards that never answer.
     for (const std::string& home : settings_->homes()) core::TellLogsBack(node_, home);
   }
-  if (keeps_copies()) replicas_->Tick();
+  if (stores_replicas()) replicas_->Tick();
   recovery_.Tick();
 }
 
@@ -143,7 +143,7 @@ void SharedTopics::EndTurn() {
 }
 
 void SharedTopics::FillService(peer::v1::Service& service) {
-  if (keeps_copies()) replicas_->FillService(service);
+  if (stores_replicas()) replicas_->FillService(service);
   changes_->FillService(service);
   mesh_->membership().SetLogs(logs_digest(), settings_->rules_version() + 1);
 }
@@ -183,18 +183,18 @@ uint64_t SharedTopics::logs_digest() const {
 
 std::string SharedTopics::WaitingFor(bool joined) {
   const std::string settings = changes_->waiting_for();
-  return settings.empty() && joined && keeps_copies() ? replicas_->WaitingFor() : settings;
+  return settings.empty() && joined && stores_replicas() ? replicas_->WaitingFor() : settings;
 }
 
 bool SharedTopics::HasCaughtUp() {
   const auto all = copies();
   const auto own = all.find(self());
   // No topic is replicated, or this node is not a storage node.
-  if (keeps_copies() && (replicas_->Wanted().empty() || (own == all.end() && !all.empty()))) {
+  if (stores_replicas() && (replicas_->Wanted().empty() || (own == all.end() && !all.empty()))) {
     return true;
   }
   bool some_to_come = false;
-  if (!keeps_copies()) {
+  if (!stores_replicas()) {
     // This node needs an operator. It stays behind as long as the shards run without it.
     some_to_come = !GroupsOf(mesh_->membership(), peer::v1::Service()).empty();
   } else if (own != all.end()) {
@@ -215,15 +215,15 @@ std::vector<std::string> SharedTopics::Problems() const {
   std::vector<std::string> problems =
       logs_->GroupProblems(replicas_ == nullptr ? std::set<uint64_t>() : replicas_->Wanted());
   const std::vector<std::string> absent = logs_->AbsentHomes();
-  if (!absent.empty() && options_.topics.rules()->Any(IsAlone)) {
+  if (!absent.empty() && options_.topics.rules()->Any(IsSingleReplica)) {
     for (const std::string& node_id : absent) {
       problems.push_back(fmt::format(
           "the replay topics stored on node {} are unavailable until it returns", node_id));
     }
   }
   for (const std::string& problem :
-       {keeps_copies() ? replicas_->problem() : no_copies_, settings_->problem(),
-        settings_->lacking_nodes(), changes_->file_problem(), changes_->lease_problem()}) {
+       {stores_replicas() ? replicas_->problem() : no_replicas_reason_, settings_->problem(),
+        settings_->storage_node_shortage(), changes_->file_problem(), changes_->lease_problem()}) {
     if (!problem.empty() && std::ranges::count(problems, problem) == 0) problems.push_back(problem);
   }
   return problems;
@@ -246,19 +246,20 @@ void SharedTopics::ConfirmLed(uint64_t shards, std::function<void(uint64_t)> don
 }
 
 void SharedTopics::Conform(const store::TopicScope& scope) {
-  UseKeepers();
+  ApplyStorageNodes();
   if (replicas_ != nullptr) replicas_->Conform(scope);
 }
 
-Status SharedTopics::MayMove(const std::vector<std::string>& keepers) const {
-  return replicas_ == nullptr ? Status() : replicas_->MayMove(keepers);
+Status SharedTopics::CheckStorageNodeChange(const std::vector<std::string>& keepers) const {
+  return replicas_ == nullptr ? Status() : replicas_->CheckStorageNodeChange(keepers);
 }
 
 Status SharedTopics::Prepare(const store::TopicRules& next, bool hold) {
-  return keeps_copies() ? replicas_->Prepare(next, hold) : FailedPrecondition(no_copies_);
+  return stores_replicas() ? replicas_->Prepare(next, hold)
+                           : FailedPrecondition(no_replicas_reason_);
 }
 
-void SharedTopics::UseKeepers() {
+void SharedTopics::ApplyStorageNodes() {
   // SettingsExchange::Open has not returned yet.
   if (settings_ == nullptr) return;
   const std::vector<std::string> homes = settings_->homes();
@@ -281,7 +282,7 @@ void SharedTopics::UseKeepers() {
 
 // ---- for a recovery
 
-std::vector<std::string> SharedTopics::WithCopies() const {
+std::vector<std::string> SharedTopics::PeersWithReplicas() const {
   std::vector<std::string> nodes;
   for (const auto& [node_id, member] : mesh_->membership().members()) {
     const bool has_copies = member.service.replica_id() != 0;

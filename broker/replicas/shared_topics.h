@@ -80,20 +80,20 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   explicit SharedTopics(const Options& options);
   Status OpenSettings();
   void OpenReplicas(const Options& options);
-  void GoWithoutCopies(const Status& why);
-  bool keeps_copies() const { return no_copies_.empty(); }
+  void ContinueWithoutReplicas(const Status& why);
+  bool stores_replicas() const { return no_replicas_reason_.empty(); }
   // Passes the homes and storage nodes from the settings to the other components.
-  void UseKeepers();
+  void ApplyStorageNodes();
 
   void ForEachLed(const std::function<void(const store::TopicStore&)>& visit) const override;
   uint64_t Served() const override { return replicas_ == nullptr ? 1 : replicas_->Served(); }
   void ConfirmLed(uint64_t shards, std::function<void(uint64_t)> done) override;
   void Conform(const store::TopicScope& scope) override;
-  Status MayMove(const std::vector<std::string>& keepers) const override;
+  Status CheckStorageNodeChange(const std::vector<std::string>& keepers) const override;
   Status Prepare(const store::TopicRules& next, bool hold) override;
 
   const std::string& self() const override { return options_.node_id; }
-  std::vector<std::string> WithCopies() const override;
+  std::vector<std::string> PeersWithReplicas() const override;
   void Ask(const std::string& node_id, peer::v1::LookQuestion question,
            cluster::Looks::Done done) override;
   void Post(std::function<void()> work) override { options_.post(std::move(work)); }
@@ -108,10 +108,10 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   cluster::Mesh* mesh_ = nullptr;
   // SettingsExchange::decided at the last tick.
   bool was_decided_ = false;
-  // The storage nodes as of the last UseKeepers.
+  // The storage nodes as of the last ApplyStorageNodes.
   std::vector<std::string> keepers_;
   // Why this node runs without its replicas. Empty if it can store them.
-  std::string no_copies_;
+  std::string no_replicas_reason_;
   // Since when no peer has been able to supply a missing replica. Unset while a peer can.
   std::optional<Instant> none_to_come_since_;
 };

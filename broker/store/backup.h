@@ -19,14 +19,14 @@
 #include <string>
 #include <vector>
 
-#include "broker/store/folder_pieces.h"
+#include "broker/store/directory_reader.h"
 #include "common/status.h"
 
 namespace belfry::store {
 
 class Backup {
  public:
-  using Piece = FolderPieces::Piece;
+  using Piece = DirectoryReader::Piece;
   struct Store {
     // The store's directory within the backup.
     std::string folder;
@@ -49,7 +49,7 @@ class Backup {
 
   explicit Backup(std::string folder) : pieces_(std::move(folder)) {}
 
-  FolderPieces pieces_;
+  DirectoryReader pieces_;
 };
 
 }  // namespace belfry::store

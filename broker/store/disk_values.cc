@@ -244,8 +244,8 @@ bool ScanValues(RocksStore& store, RecentValues& recent, uint64_t topic, Offset 
 
 bool HasHeldValues(RocksStore& store, RecentValues& recent, uint64_t topic) {
   bool held = false;
-  const auto rows =
-      recent.Read(topic, [&](const RecentValues::Topic& found) { held = found.table.has_held(); });
+  const auto rows = recent.Read(
+      topic, [&](const RecentValues::Topic& found) { held = found.table.has_ephemeral_keys(); });
   return held || (rows && HasHeldValueRows(store, topic));
 }
 

@@ -5,7 +5,7 @@ namespace belfry::store {
 
 bool RoomForTables::AwaitAfter(const rocksdb::Status& error) {
   MutexLock lock(mutex_);
-  if (!error.IsNoSpace() || !table_found_none_ || other_error_ || stopped_) return false;
+  if (!error.IsNoSpace() || !out_of_space_ || other_error_ || stopped_) return false;
   changed_.wait_for(lock, kLook);
   return true;
 }
@@ -25,7 +25,7 @@ void RoomForTables::OnBackgroundError(rocksdb::BackgroundErrorReason reason,
                      reason == rocksdb::BackgroundErrorReason::kCompaction;
   MutexLock lock(mutex_);
   if (table && error->IsNoSpace()) {
-    table_found_none_ = true;
+    out_of_space_ = true;
   } else {
     other_error_ = true;
   }

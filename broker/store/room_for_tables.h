@@ -39,7 +39,7 @@ class RoomForTables final : public rocksdb::EventListener {
   Condition changed_;
   // Set when a flush or compaction runs out of space. Never reset, because a write that later fails
   // for another reason has its own error.
-  bool table_found_none_ BELFRY_GUARDED_BY(mutex_) = false;
+  bool out_of_space_ BELFRY_GUARDED_BY(mutex_) = false;
   bool other_error_ BELFRY_GUARDED_BY(mutex_) = false;
   bool stopped_ BELFRY_GUARDED_BY(mutex_) = false;
 };

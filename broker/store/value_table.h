@@ -78,7 +78,7 @@ class ValueTable {
   }
   // Returns up to `most` expired entries, in offset order.
   std::vector<Entry> Expired(int64_t now_us, size_t most) const;
-  bool has_held() const {
+  bool has_ephemeral_keys() const {
     return !due_.empty() && due_.rbegin()->first.time_us == LatestValues::kHeld;
   }
 

@@ -27,9 +27,9 @@ constexpr Duration kPatienceInReserve = std::chrono::seconds(1);
 }  // namespace
 
 // The connections of one reactor.
-class Server::Hall final : public Connection::Host {
+class Server::ReactorConnections final : public Connection::Host {
  public:
-  Hall(Server& server, reactor::Reactor& reactor, size_t number)
+  ReactorConnections(Server& server, reactor::Reactor& reactor, size_t number)
       : server_(server),
         reactor_(reactor),
         number_(number),
@@ -102,7 +102,7 @@ class Server::Hall final : public Connection::Host {
 Server::Server(Options options, const std::vector<reactor::Reactor*>& reactors, Service& service)
     : options_(std::move(options)), service_(service) {
   for (reactor::Reactor* const reactor : reactors) {
-    halls_.push_back(std::make_unique<Hall>(*this, *reactor, halls_.size()));
+    halls_.push_back(std::make_unique<ReactorConnections>(*this, *reactor, halls_.size()));
   }
 }
 
@@ -144,7 +144,7 @@ std::optional<reactor::Acceptor::Full> Server::NearlyFull(std::string_view peer_
   return {{.limit = Limit::kPerAddress, .most = most, .peer_address = peer_address}};
 }
 
-bool Server::RefusesToStay(const std::string& peer_address) {
+bool Server::RefusesLongLived(const std::string& peer_address) {
   const auto full = NearlyFull(peer_address, kReserveShare);
   if (!full) return false;
   ++accept_counters_.refused;
@@ -157,7 +157,7 @@ bool Server::UsesTls(std::string_view peer_address) const {
 }
 
 void Server::OnAccept(int fd, std::string peer_address) {
-  Hall& hall = *halls_[reactor::PlaceOfNext(halls_.size(), [this](size_t place) {
+  ReactorConnections& hall = *halls_[reactor::PlaceOfNext(halls_.size(), [this](size_t place) {
     return halls_[place]->load.load(std::memory_order_relaxed);
   })];
   hall.load.fetch_add(1, std::memory_order_relaxed);
@@ -166,7 +166,7 @@ void Server::OnAccept(int fd, std::string peer_address) {
   });
 }
 
-void Server::Adopt(Hall& hall, int fd, std::string peer_address) {
+void Server::Adopt(ReactorConnections& hall, int fd, std::string peer_address) {
   std::unique_ptr<rpc::Transport> transport;
   if (service_.open() && !stopped_) {
     if (UsesTls(peer_address)) {
@@ -193,7 +193,7 @@ void Server::Adopt(Hall& hall, int fd, std::string peer_address) {
   }
 }
 
-void Server::Leave(Hall& hall, const std::string& peer_address) {
+void Server::Leave(ReactorConnections& hall, const std::string& peer_address) {
   hall.load.fetch_sub(1, std::memory_order_relaxed);
   halls_.front()->reactor().Post([this, peer_address] {
     if (acceptor_ != nullptr) acceptor_->ConnectionClosed(peer_address);

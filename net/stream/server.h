@@ -36,8 +36,9 @@ class Server {
     // Beyond this many connections on a reactor, the oldest one that waits for its client is
     // closed. Zero means no limit.
     size_t evicts_beyond = 0;
-    // Reserves the last tenth of each connection limit for short requests; see RefusesToStay. While
-    // half of the reserve is used, its connections are soon closed if they wait for their clients.
+    // Reserves the last tenth of each connection limit for short requests; see RefusesLongLived.
+    // While half of the reserve is used, its connections are soon closed if they wait for their
+    // clients.
     bool has_reserve = false;
   };
 
@@ -72,7 +73,7 @@ class Server {
 
   // Called before a connection becomes a long-lived subscriber. Returns true, and counts and
   // reports the refusal, if the connection would occupy the reserve. Thread-safe.
-  bool RefusesToStay(const std::string& peer_address);
+  bool RefusesLongLived(const std::string& peer_address);
 
   // Visits the Talk of each connection of one reactor. Must be called on that reactor.
   void ForEach(size_t reactor, const std::function<void(Talk&)>& visit);
@@ -80,21 +81,21 @@ class Server {
   const reactor::Acceptor::Counters& accept_counters() const { return accept_counters_; }
 
  private:
-  class Hall;
+  class ReactorConnections;
 
   // Returns a limit that has less than 1 / `share` of its capacity free, if there is one.
   std::optional<reactor::Acceptor::Full> NearlyFull(std::string_view peer_address,
                                                     size_t share) const;
   bool UsesTls(std::string_view peer_address) const;
   void OnAccept(int fd, std::string peer_address);
-  void Adopt(Hall& hall, int fd, std::string peer_address);
-  void Leave(Hall& hall, const std::string& peer_address);
+  void Adopt(ReactorConnections& hall, int fd, std::string peer_address);
+  void Leave(ReactorConnections& hall, const std::string& peer_address);
 
   const Options options_;
   Service& service_;
   reactor::Acceptor::Counters accept_counters_;
   reactor::HostPort local_address_;
-  std::vector<std::unique_ptr<Hall>> halls_;
+  std::vector<std::unique_ptr<ReactorConnections>> halls_;
   std::unique_ptr<reactor::Acceptor> acceptor_;  // touched on the first reactor only
   std::atomic<bool> stopped_{false};
 };

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/replicas/raft/replicas.h"
+#include "broker/replicas/raft/multi_raft.h"
 #include "common/check.h"
 
 namespace belfry::sim {
@@ -100,7 +100,7 @@ class Disk final : public RaftLog {
     std::string data;
   };
   struct Log {
-    Ballot ballot{};
+    HardState ballot{};
     Run begin{};
     std::map<LogIndex, Entry> entries;
   };
@@ -182,7 +182,7 @@ class Cluster {
       node.TakeCopies();
     } else if (dice < 970) {
       // It may be wrong.
-      node.Do([&] { node.replicas->GiveUpLeader(kGroups[0], /*run=*/Below(2) == 0); });
+      node.Do([&] { node.replicas->ExpireElectionTimer(kGroups[0], /*run=*/Below(2) == 0); });
     } else {
       node.Start();
     }
@@ -206,13 +206,14 @@ class Cluster {
     std::vector<Node*> there;
     for (const auto& node : nodes_) {
       if (node->replicas == nullptr) continue;
-      node->Do([&] { node->replicas->GiveUpLeader(kGroups[0], /*run=*/false); });
+      node->Do([&] { node->replicas->ExpireElectionTimer(kGroups[0], /*run=*/false); });
       there.push_back(node.get());
     }
     for (int turn = 0; turn < 3 && leader() == nullptr; ++turn) {
       for (Node* node : there) node->Tick();
-      there[turn % there.size()]->Do(
-          [&] { there[turn % there.size()]->replicas->GiveUpLeader(kGroups[0], /*run=*/true); });
+      there[turn % there.size()]->Do([&] {
+        there[turn % there.size()]->replicas->ExpireElectionTimer(kGroups[0], /*run=*/true);
+      });
       while (!packets_.empty()) DeliverOne(/*lossy=*/false);
     }
     return leader() != nullptr;
@@ -256,7 +257,7 @@ class Cluster {
     RaftLog::Run last{};
     Seats members;
   };
-  struct Node final : Replicas::Owner {
+  struct Node final : MultiRaft::Owner {
     Node(Cluster& in, size_t at, MemberId number) : cluster(in), place(at), id(number) { Format(); }
 
     void Format() {
@@ -266,7 +267,7 @@ class Cluster {
     void Start() {
       if (replicas != nullptr) return;
       now = kept;
-      replicas = std::make_unique<Replicas>(
+      replicas = std::make_unique<MultiRaft>(
           Library(), *disk, *this, RaftOptions{.message_bytes_max = 100, .cache_bytes = 50});
       Do([&] {
         for (const GroupId group : kGroups) {
@@ -288,7 +289,7 @@ class Cluster {
         return CutPower();
       }
       for (const GroupId group : kGroups) {
-        const Replicas::State& state = replicas->state(group);
+        const MultiRaft::State& state = replicas->state(group);
         if (state.role == Role::kLeader) cluster.NoteLeader(group, state.term, id);
         if (state.role != Role::kBroken) continue;
         cluster.Fail(fmt::format("member {} is broken: {}", id, replicas->why_broken(group)));
@@ -374,7 +375,7 @@ class Cluster {
       }
     }
     bool HasAll(GroupId group, MemberId member) {
-      const Replicas::State& state = replicas->state(group);
+      const MultiRaft::State& state = replicas->state(group);
       return std::any_of(state.stored.begin(), state.stored.end(), [&](const auto& stored) {
         return stored.member == member && stored.last >= state.commit;
       });
@@ -406,7 +407,7 @@ class Cluster {
     const size_t place;
     MemberId id;
     std::unique_ptr<Disk> disk;
-    std::unique_ptr<Replicas> replicas;
+    std::unique_ptr<MultiRaft> replicas;
     std::map<GroupId, Copy> now;
     // Of that, what survives a power cut.
     std::map<GroupId, Copy> kept;

@@ -336,7 +336,7 @@ class Cluster final : private CopyNode::Network {
     for (const auto& other : nodes_) {
       if (!other->has_started() || AreApart(node, *other)) continue;
       if (other.get() != &node) others.push_back(other->name());
-      other->host().InspectCopies([this](const auto& all) {
+      other->host().InspectReplicas([this](const auto& all) {
         for (const auto& group : all) truths_.at(group.group).NoteLeft(group.term, group.last);
       });
     }
@@ -355,8 +355,8 @@ class Cluster final : private CopyNode::Network {
     // The power was cut again.
     if (!node.runs()) return;
     if (node.host().began() <= marks_[node.id()]) {
-      // The others take no word of it (replicas/member_marks.h), and its operator gives it an empty
-      // disk.
+      // The others take no word of it (replicas/stale_disk_detector.h), and its operator gives it
+      // an empty disk.
       if (!node.has_old_disk()) {
         truths_.begin()->second.Fail(fmt::format("{} has forgotten its mark", node.name()));
       }
@@ -516,7 +516,7 @@ class Cluster final : private CopyNode::Network {
   v1::RecoverTopicsRequest request_;
   size_t recovered_ = 0;
   NodeQuestions questions_;
-  replicas::RaftMembers first_;
+  replicas::MemberList first_;
   // Nodes that are to have a copy, and those that know it.
   std::vector<std::string> keepers_;
   std::set<const CopyNode*> informed_;

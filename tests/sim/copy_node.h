@@ -59,7 +59,7 @@ class CopyNode final : private core::CommitListener,
     // Its disk.
     std::string folder;
     // That each group begins with.
-    const replicas::RaftMembers& first;
+    const replicas::MemberList& first;
     const Clock& clock;
     observability::Log& log;
     Prng& random;
@@ -129,7 +129,9 @@ class CopyNode final : private core::CommitListener,
   void OnLeading(GroupId group, replicas::Term term, bool unheard) override;
   void OnMembers(GroupId group, const replicas::RaftHost::LeaderView& known) override;
   const std::string& self() const override { return name(); }
-  std::vector<std::string> WithCopies() const override { return around_.network.OthersOf(*this); }
+  std::vector<std::string> PeersWithReplicas() const override {
+    return around_.network.OthersOf(*this);
+  }
   void Ask(const std::string& node_id, peer::v1::LookQuestion question,
            cluster::Looks::Done done) override;
   replicas::RaftHost* groups() const override { return started_ ? &host() : nullptr; }

@@ -140,7 +140,7 @@ class GroupWorld final : private groups::Mailboxes {
     if (Happens(100)) Restart();
     if (Happens(100)) {
       settings_.set_order_by_key(!settings_.order_by_key());
-      dispatcher_->FollowOrder();
+      dispatcher_->ApplyOrdering();
     }
   }
 

@@ -11,7 +11,7 @@
 
 #include "broker/frontend/pusher/service.h"
 #include "broker/frontend/web/request_handler.h"
-#include "net/http/first_bytes.h"
+#include "net/http/version_detector.h"
 #include "tests/support/api_context.h"
 #include "tests/support/hand_driven_connection.h"
 #include "tests/support/hand_driven_node.h"
@@ -39,7 +39,7 @@ class WebConnection final : public HandDrivenConnection {
 
  private:
   std::unique_ptr<stream::Talk> Open(stream::Connection& connection) override {
-    return std::make_unique<http::FirstBytes>(context_, connection);
+    return std::make_unique<http::VersionDetector>(context_, connection);
   }
 
   ApiContext api_;

@@ -167,7 +167,7 @@ enum class Mutant : uint8_t {
   kLogMadeAtHomeTooEarly,
   kMovedWithoutProducers,
   kMovedWithoutValues,
-  // broker/replicas/raft: replicas.cc
+  // broker/replicas/raft: multi_raft.cc
   kSaidBeforeStored,
   // broker/groups: progress.cc, dispatcher.cc
   kUndoneNotStored,

@@ -37,7 +37,7 @@ void RepeatedBreaks::OnBreak(std::string_view client_id, Duration age, uint64_t 
     same_age = last.same_age;
     same_bytes = last.same_bytes;
   }
-  if (same_age < kHabit && same_bytes < kHabit) return;
+  if (same_age < kBreaksToWarn && same_bytes < kBreaksToWarn) return;
   const bool by_age = same_age >= same_bytes;
   const std::string after = by_age ? FormatDuration(std::chrono::round<std::chrono::seconds>(age))
                                    : fmt::format("{} MiB", (bytes + (1 << 19)) >> 20);

@@ -21,7 +21,7 @@ namespace belfry::frontend::grpc {
 class RepeatedBreaks {
  public:
   // The number of similar breaks in a row that triggers the warning.
-  static constexpr int kHabit = 3;
+  static constexpr int kBreaksToWarn = 3;
 
   RepeatedBreaks(observability::Log& log, const Clock& clock) : warning_(log, clock) {}
 

@@ -36,7 +36,7 @@ std::optional<std::string_view> Between(std::string_view prefix, std::string_vie
 class ApiRequest final : public belfry::http::Handler {
  public:
   ApiRequest(const api::Context& context, const Apps& apps, const AskCounts& ask_counts,
-             Arrival arrival)
+             IncomingRequest arrival)
       : context_(context), apps_(apps), ask_counts_(ask_counts), arrival_(std::move(arrival)) {}
 
   void Begin() override {
@@ -260,7 +260,7 @@ class ApiRequest final : public belfry::http::Handler {
   const api::Context& context_;
   const Apps& apps_;
   const AskCounts& ask_counts_;
-  const Arrival arrival_;
+  const IncomingRequest arrival_;
   std::shared_ptr<const App> app_;
   // Once the signature is checked.
   std::optional<api::Caller> caller_;
@@ -277,7 +277,7 @@ class ApiRequest final : public belfry::http::Handler {
 std::unique_ptr<belfry::http::Handler> HandleApiRequest(const api::Context& context,
                                                         const Apps& apps,
                                                         const AskCounts& ask_counts,
-                                                        Arrival arrival) {
+                                                        IncomingRequest arrival) {
   return std::make_unique<ApiRequest>(context, apps, ask_counts, std::move(arrival));
 }
 

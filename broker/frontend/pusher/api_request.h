@@ -27,7 +27,7 @@ inline constexpr std::string_view kApiPath = "/apps/";
 using AskCounts = std::function<bool(std::function<void()> done)>;
 
 // A request, and what the web listener knows about its connection.
-struct Arrival {
+struct IncomingRequest {
   belfry::http::Request request;
   belfry::http::Responder& responder;
   const stream::Connection& connection;
@@ -45,6 +45,6 @@ struct Arrival {
 std::unique_ptr<belfry::http::Handler> HandleApiRequest(const api::Context& context,
                                                         const Apps& apps,
                                                         const AskCounts& ask_counts,
-                                                        Arrival arrival);
+                                                        IncomingRequest arrival);
 
 }  // namespace belfry::frontend::pusher

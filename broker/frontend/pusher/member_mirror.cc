@@ -112,7 +112,7 @@ std::set<std::string> MemberMirror::UsersOf(std::string_view topic) const {
 
 void MemberMirror::Moved() {
   complete_ = complete_ || (topics_due_ == 0 && missing_.empty());
-  if (complete_) observer_.OnMirrorMoved();
+  if (complete_) observer_.OnMirrorChanged();
 }
 
 }  // namespace belfry::frontend::pusher

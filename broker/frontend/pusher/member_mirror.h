@@ -36,7 +36,7 @@ class MemberMirror final : private groups::InternalSink {
                                const Member& member) = 0;
     virtual void OnMemberRemoved(std::string_view topic, std::string_view user_id) = 0;
     // Called after each change, and when the mirror becomes complete.
-    virtual void OnMirrorMoved() {}
+    virtual void OnMirrorChanged() {}
     // The subscription has failed, so no more changes will arrive.
     virtual void OnMirrorFailed(ErrorCode error) = 0;
 

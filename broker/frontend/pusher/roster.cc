@@ -66,8 +66,8 @@ void Roster::Tell(std::string_view event, std::string_view data) {
   for (Occupant* const occupant : occupants_) occupant->OnMemberFrame(frame);
 }
 
-void Roster::OnMirrorMoved() {
-  for (Occupant* const occupant : occupants_) occupant->OnRosterMoved();
+void Roster::OnMirrorChanged() {
+  for (Occupant* const occupant : occupants_) occupant->OnRosterChanged();
 }
 
 void Roster::OnMirrorFailed(ErrorCode error) {

@@ -24,7 +24,7 @@ class Roster final : private MemberMirror::Observer {
    public:
     // `frame` is a member_added or member_removed event.
     virtual void OnMemberFrame(std::string_view frame) = 0;
-    virtual void OnRosterMoved() = 0;
+    virtual void OnRosterChanged() = 0;
     virtual void OnRosterFailed(ErrorCode error) = 0;
 
    protected:
@@ -52,7 +52,7 @@ class Roster final : private MemberMirror::Observer {
   void OnMemberAdded(std::string_view topic, std::string_view user_id,
                      const MemberMirror::Member& member) override;
   void OnMemberRemoved(std::string_view topic, std::string_view user_id) override;
-  void OnMirrorMoved() override;
+  void OnMirrorChanged() override;
   void OnMirrorFailed(ErrorCode error) override;
   void Tell(std::string_view event, std::string_view data);
   // Removes this roster from `all_`, so that later sockets get a new one.

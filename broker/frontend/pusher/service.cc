@@ -57,7 +57,8 @@ std::string LibraryOf(const belfry::http::Query& query) {
 // Answers at once, and hands the connection to a socket if it is one.
 class Service::Handshake final : public belfry::http::Handler {
  public:
-  Handshake(Service& service, Arrival arrival) : service_(service), arrival_(std::move(arrival)) {}
+  Handshake(Service& service, IncomingRequest arrival)
+      : service_(service), arrival_(std::move(arrival)) {}
 
   void Begin() override {
     const std::string_view path = arrival_.request.path();
@@ -140,7 +141,7 @@ class Service::Handshake final : public belfry::http::Handler {
       CloseWith(*wire, Code::kOverCapacity,
                 "too many sockets from this address (pusher.sockets_per_address)");
     } else {
-      auto socket = std::make_unique<Socket>(service_.HallOf(connection.reactor()), *wire, app,
+      auto socket = std::make_unique<Socket>(service_.SocketsOn(connection.reactor()), *wire, app,
                                              peer, std::move(host));
       socket->Begin(LibraryOf(query));
       wire->SetHandler(std::move(socket));
@@ -149,7 +150,7 @@ class Service::Handshake final : public belfry::http::Handler {
   }
 
   Service& service_;
-  const Arrival arrival_;
+  const IncomingRequest arrival_;
   std::string_view key_;
 };
 
@@ -215,9 +216,9 @@ void Service::Stop() {
   }
 }
 
-Hall& Service::HallOf(reactor::Reactor& reactor) {
-  std::unique_ptr<Hall>& hall = halls_[static_cast<size_t>(reactor.index())];
-  if (hall == nullptr) hall = std::make_unique<Hall>(context_, reactor);
+ReactorSockets& Service::SocketsOn(reactor::Reactor& reactor) {
+  std::unique_ptr<ReactorSockets>& hall = halls_[static_cast<size_t>(reactor.index())];
+  if (hall == nullptr) hall = std::make_unique<ReactorSockets>(context_, reactor);
   return *hall;
 }
 
@@ -231,7 +232,7 @@ bool Service::Takes(const Request& request) const {
          path.ends_with(kHealthPath);
 }
 
-std::unique_ptr<belfry::http::Handler> Service::Handle(Arrival arrival) {
+std::unique_ptr<belfry::http::Handler> Service::Handle(IncomingRequest arrival) {
   if (Has(arrival.request.path(), kApiPath)) {
     return HandleApiRequest(context_, apps_, sources_.ask_counts, std::move(arrival));
   }

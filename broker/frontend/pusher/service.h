@@ -24,7 +24,7 @@
 
 namespace belfry::frontend::pusher {
 
-struct Hall;
+struct ReactorSockets;
 class Webhooks;
 
 class Service {
@@ -47,7 +47,7 @@ class Service {
   void Stop();
 
   bool Takes(const belfry::http::Request& request) const;
-  std::unique_ptr<belfry::http::Handler> Handle(Arrival arrival);
+  std::unique_ptr<belfry::http::Handler> Handle(IncomingRequest arrival);
   // Whether the listener must refuse this request to its other routes. Apps expose the listener to
   // the public, so without authentication those routes would show every channel to anyone.
   bool BarsOtherRoutes(const belfry::http::Request& request, const rpc::PeerInfo& peer) const;
@@ -59,7 +59,7 @@ class Service {
  private:
   class Handshake;
 
-  Hall& HallOf(reactor::Reactor& reactor);
+  ReactorSockets& SocketsOn(reactor::Reactor& reactor);
   // Runs on the last reactor.
   void UpdateWebhooks();
 
@@ -71,7 +71,7 @@ class Service {
   std::atomic<bool> behind_proxy_{false};
   std::atomic<bool> stopped_{false};
   // One element per reactor, Confined to that reactor. Null until the reactor has had a socket.
-  std::vector<std::unique_ptr<Hall>> halls_;
+  std::vector<std::unique_ptr<ReactorSockets>> halls_;
   // Both members are Confined to the last reactor. `webhooks_` is keyed by app id.
   std::optional<groups::GroupTopicRules> own_topics_;
   std::map<std::string, std::unique_ptr<Webhooks>> webhooks_;

@@ -51,7 +51,7 @@ void CloseWith(belfry::http::WebSocket& wire, Code code, std::string_view why) {
   wire.Close(number, why);
 }
 
-Socket::Socket(Hall& hall, belfry::http::WebSocket& wire, std::shared_ptr<const App> app,
+Socket::Socket(ReactorSockets& hall, belfry::http::WebSocket& wire, std::shared_ptr<const App> app,
                const rpc::PeerInfo& peer, std::string counted_host)
     : SocketCaller{{hall.context, hall.context.broker(wire.connection().reactor()), peer,
                     app->login}},

@@ -61,8 +61,9 @@ belfry::http::WebSocket::Limits LimitsOf(const config::PusherConfig& app, bool m
 class Socket;
 
 // What the sockets of one reactor share.
-struct Hall {
-  Hall(const api::Context& shared, reactor::Reactor& own) : context(shared), events(own) {}
+struct ReactorSockets {
+  ReactorSockets(const api::Context& shared, reactor::Reactor& own)
+      : context(shared), events(own) {}
 
   const api::Context& context;
   SharedEvents events;
@@ -81,7 +82,7 @@ class Socket final : public belfry::http::WebSocket::Handler,
  public:
   // `counted_host` is the address under which AddressLimits has counted the socket, or empty if the
   // socket is exempt.
-  Socket(Hall& hall, belfry::http::WebSocket& wire, std::shared_ptr<const App> app,
+  Socket(ReactorSockets& hall, belfry::http::WebSocket& wire, std::shared_ptr<const App> app,
          const rpc::PeerInfo& peer, std::string counted_host);
   ~Socket() override;
 
@@ -153,7 +154,7 @@ class Socket final : public belfry::http::WebSocket::Handler,
   bool NeedsOtherNode() const override;
   void Deliver(uint32_t lane, const Event& event, const core::Position& position);
 
-  Hall& hall_;
+  ReactorSockets& hall_;
   belfry::http::WebSocket& wire_;
   std::shared_ptr<const App> app_;
   const std::string counted_host_;

@@ -154,7 +154,7 @@ void Socket::Channel::Succeed() {
   socket_.subscribed_at_ = socket_.caller().broker().now();
   Confirm();
   SendHeld();
-  TellCacheMiss();
+  SendCacheMiss();
 }
 
 void Socket::Channel::Send(std::string_view frame) {
@@ -208,14 +208,14 @@ void Socket::Channel::OnJoined(const std::string& user_id, const core::PublishOu
     CloseWith(socket_.wire_, Code::kReconnect, "the channel's members are unavailable");
   });
   patience_->StartOnce(kPatience);
-  OnRosterMoved();
+  OnRosterChanged();
 }
 
 void Socket::Channel::OnMemberFrame(std::string_view frame) {
   if (subscribed()) socket_.wire_.SendFrame(frame);
 }
 
-void Socket::Channel::OnRosterMoved() {
+void Socket::Channel::OnRosterChanged() {
   const auto is_member = [this] {
     return roster_->IsHolder(member_.user_id, socket_.members().holder());
   };
@@ -246,25 +246,25 @@ void Socket::Channel::OnEvent(const Event& event, const core::Position& position
   const bool is_counted = is_sent && event.kind == Event::Kind::kCounted;
   if (is_counted) SendPosition(position);
   if (is_sent) Send(event.frame);
-  if (is_counted) told_ = next;
+  if (is_counted) client_position_ = next;
   SendPosition(next);
 }
 
 void Socket::Channel::OnAttached(const core::TopicAttached& attached) {
   if (skipping_) return;
   if (attached.next.epoch != 0) SendPosition(attached.next);
-  if (attached.checkpoint != nullptr && told_.epoch == 0) {
+  if (attached.checkpoint != nullptr && client_position_.epoch == 0) {
     SendPosition(PositionText(attached.checkpoint->as_of));
   }
   if (attached.caught_up && cache_ == Cache::kStale) return Resubscribe(FirstStart());
   if (!attached.caught_up || cache_ != Cache::kAwaited) return;
   // The topic has no log yet.
-  if (told_.epoch == 0) SendPosition(position_of_miss_);
+  if (client_position_.epoch == 0) SendPosition(position_of_miss_);
   cache_ = Cache::kMissed;
-  TellCacheMiss();
+  SendCacheMiss();
 }
 
-void Socket::Channel::TellCacheMiss() {
+void Socket::Channel::SendCacheMiss() {
   if (cache_ != Cache::kMissed || !subscribed()) return;
   cache_ = Cache::kSettled;
   socket_.wire_.SendFrame(SystemFrame("pusher:cache_miss", name_, "{}"));
@@ -296,16 +296,16 @@ void Socket::Channel::SendGap(std::string_view event, core::GapCause cause,
 }
 
 void Socket::Channel::SendPosition(std::string_view position) {
-  told_ = {};
+  client_position_ = {};
   if (!socket_.resumes_) return;
   const std::string json = position.empty() || !resumable_ ? "null" : Quote(position);
   Send(SystemFrame("pusher:position", name_, fmt::format(R"({{"position":{}}})", json)));
 }
 
 void Socket::Channel::SendPosition(const core::Position& next) {
-  if (!resumable_ || told_ == next) return;
+  if (!resumable_ || client_position_ == next) return;
   SendPosition(PositionText(next));
-  told_ = next;
+  client_position_ = next;
 }
 
 }  // namespace belfry::frontend::pusher

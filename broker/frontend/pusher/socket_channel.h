@@ -76,7 +76,7 @@ class Socket::Channel final : private Roster::Occupant {
   // Holds `frame` until after subscription_succeeded, in whose callback many pages bind handlers.
   void Send(std::string_view frame);
   void SendHeld();
-  void TellCacheMiss();
+  void SendCacheMiss();
   void Refuse(ErrorCode error);
   void SendGap(std::string_view event, core::GapCause cause, std::optional<uint64_t> count);
   // An empty `position` tells the client that it cannot resume.
@@ -84,7 +84,7 @@ class Socket::Channel final : private Roster::Occupant {
   void SendPosition(const core::Position& next);
 
   void OnMemberFrame(std::string_view frame) override;
-  void OnRosterMoved() override;
+  void OnRosterChanged() override;
   void OnRosterFailed(ErrorCode error) override { Refuse(error); }
 
   Socket& socket_;
@@ -108,7 +108,7 @@ class Socket::Channel final : private Roster::Occupant {
   std::optional<At> start_;
   std::optional<uint32_t> lane_;
   // The position that the client assumes for its next event.
-  core::Position told_;
+  core::Position client_position_;
   // The position from which a cache channel resumes if it has no event.
   std::string position_of_miss_;
   // The start of the resume window. Older events are skipped and reported as a gap.

@@ -10,9 +10,11 @@
 namespace belfry::frontend::pusher {
 namespace {
 
-using Told = WebhookLedger::Told;
+using PostedState = WebhookLedger::PostedState;
 
-Told ToldThat(bool is_present) { return is_present ? Told::kPresent : Told::kAbsent; }
+PostedState PostedStateOf(bool is_present) {
+  return is_present ? PostedState::kPresent : PostedState::kAbsent;
+}
 
 }  // namespace
 
@@ -41,7 +43,8 @@ void WebhookLedger::OnRecords(std::span<const core::Parcel> records) {
     const bool is_sure = message.payload.front() == '+' && !is_ahead_;
     std::string subject(message.payload.substr(1));
     if (changed_.contains(subject)) return;
-    entries_.try_emplace(std::move(subject), Entry{is_sure ? Told::kPresent : Told::kUnsure});
+    entries_.try_emplace(std::move(subject),
+                         Entry{is_sure ? PostedState::kPresent : PostedState::kUnsure});
   });
 }
 
@@ -57,10 +60,10 @@ void WebhookLedger::OnEnd(ErrorCode error) {
   next_write_.StartOnce(Duration(0));
 }
 
-Told WebhookLedger::Outlook(const std::string& subject) const {
+PostedState WebhookLedger::ExpectedState(const std::string& subject) const {
   const auto found = entries_.find(subject);
-  if (found == entries_.end()) return Told::kAbsent;
-  return found->second.queued != 0 ? found->second.next : found->second.told;
+  if (found == entries_.end()) return PostedState::kAbsent;
+  return found->second.queued != 0 ? found->second.next : found->second.posted;
 }
 
 std::vector<std::string> WebhookLedger::Subjects() const {
@@ -72,25 +75,25 @@ std::vector<std::string> WebhookLedger::Subjects() const {
 
 uint64_t WebhookLedger::Begin(const std::string& subject, bool is_present) {
   Entry& entry = entries_[subject];
-  entry.next = ToldThat(is_present);
+  entry.next = PostedStateOf(is_present);
   if (entry.queued++ == 0) Changed(subject);
   return changes_;
 }
 
-void WebhookLedger::End(const std::string& subject, std::optional<Told> told) {
+void WebhookLedger::End(const std::string& subject, std::optional<PostedState> posted) {
   const auto found = entries_.find(subject);
   if (found == entries_.end() || found->second.queued == 0) return;
   Entry& entry = found->second;
-  entry.told = told.value_or(entry.told);
+  entry.posted = posted.value_or(entry.posted);
   if (--entry.queued != 0) return;
-  has_doubt_ = has_doubt_ || entry.told != entry.next;
-  if (entry.told == Told::kAbsent) entries_.erase(found);
+  has_doubt_ = has_doubt_ || entry.posted != entry.next;
+  if (entry.posted == PostedState::kAbsent) entries_.erase(found);
   Changed(subject);
 }
 
 void WebhookLedger::Assume(const std::string& subject, bool is_present) {
   Begin(subject, is_present);
-  End(subject, ToldThat(is_present));
+  End(subject, PostedStateOf(is_present));
 }
 
 void WebhookLedger::Forget(const std::string& subject) {
@@ -122,7 +125,8 @@ void WebhookLedger::Write() {
     const std::string& subject = *round_.begin();
     std::string value;
     if (const auto found = entries_.find(subject); found != entries_.end()) {
-      const bool is_sure = found->second.queued == 0 && found->second.told == Told::kPresent;
+      const bool is_sure =
+          found->second.queued == 0 && found->second.posted == PostedState::kPresent;
       value.append(is_sure ? "+" : "?").append(subject);
     }
     writer_.Add({.topic = topic_, .payload = value, .key = auth::Md5Hex(subject), .headers = {}},

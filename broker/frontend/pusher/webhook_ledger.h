@@ -35,7 +35,7 @@ inline constexpr std::string_view kLedgerPrefix = "belfry.webhooks.";
 
 class WebhookLedger final : private core::History::Reader {
  public:
-  enum class Told : uint8_t { kAbsent, kPresent, kUnsure };
+  enum class PostedState : uint8_t { kAbsent, kPresent, kUnsure };
 
   // `on_news` is called when the ledger has loaded, and whenever it has stored changes.
   WebhookLedger(core::Broker& broker, reactor::Reactor& reactor, std::string_view app,
@@ -47,16 +47,16 @@ class WebhookLedger final : private core::History::Reader {
   bool IsStored(uint64_t change) const { return loaded() && stored_ >= change; }
   // Returns true if, since the last call, the ledger has loaded or a subject has ended in another
   // state than its last event reported. The caller must then compare all subjects.
-  bool TakeDoubt() { return std::exchange(has_doubt_, false); }
+  bool TakeMustCompare() { return std::exchange(has_doubt_, false); }
 
   // Returns the subject's posted state as it will be once its queued events are posted.
-  Told Outlook(const std::string& subject) const;
+  PostedState ExpectedState(const std::string& subject) const;
   std::vector<std::string> Subjects() const;
   // Records that an event was queued. Returns a change number for IsStored.
   uint64_t Begin(const std::string& subject, bool is_present);
-  // Records that an event left the queue. `told` is the receiver's resulting state, or nullopt if
+  // Records that an event left the queue. `posted` is the receiver's resulting state, or nullopt if
   // the event was never sent.
-  void End(const std::string& subject, std::optional<Told> told);
+  void End(const std::string& subject, std::optional<PostedState> posted);
   // Records a state without posting it, because the URL does not receive that type of event.
   void Assume(const std::string& subject, bool is_present);
   void Forget(const std::string& subject);
@@ -64,9 +64,9 @@ class WebhookLedger final : private core::History::Reader {
  private:
   enum class State : uint8_t { kInMemory, kLoading, kLoaded };
   struct Entry {
-    Told told = Told::kAbsent;
+    PostedState posted = PostedState::kAbsent;
     // The state that the last queued event reports, and the number of queued events.
-    Told next = Told::kAbsent;
+    PostedState next = PostedState::kAbsent;
     uint32_t queued = 0;
   };
 

@@ -68,7 +68,7 @@ bool WebhookSource::Tick() {
   return knows_members() && !std::exchange(knew_members_, true);
 }
 
-void WebhookSource::TellPresent() {
+void WebhookSource::ReportPresent() {
   for (const auto& [channel, vacant_since] : occupied_) {
     if (!vacant_since) observer_.OnState(channel, "", true);
   }
@@ -78,7 +78,7 @@ void WebhookSource::TellPresent() {
   }
 }
 
-void WebhookSource::TellIfAbsent(std::string_view channel, std::string_view user_id) {
+void WebhookSource::ReportIfAbsent(std::string_view channel, std::string_view user_id) {
   if (user_id.empty()) {
     occupied_.try_emplace(std::string(channel), broker_.now());
   } else if (knows_members() &&

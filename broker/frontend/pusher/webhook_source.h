@@ -8,7 +8,7 @@
 //                                lost hints and nodes that return
 //     a vacated channel          no socket for two seconds, and the sockets' members have left
 //
-// The source reports changes from its construction on. TellPresent and TellIfAbsent report the
+// The source reports changes from its construction on. ReportPresent and ReportIfAbsent report the
 // state that existed before.
 //
 // Threads: Confined to its broker's reactor. Ownership: the observer outlives it.
@@ -49,8 +49,8 @@ class WebhookSource final : private groups::InternalSink, private MemberMirror::
 
   // Both functions report through Observer::OnState. They skip members until the list of members is
   // complete. A later Tick reports an absent channel.
-  void TellPresent();
-  void TellIfAbsent(std::string_view channel, std::string_view user_id);
+  void ReportPresent();
+  void ReportIfAbsent(std::string_view channel, std::string_view user_id);
 
  private:
   void OnRecord(Ref<const core::Record> record) override;

@@ -125,21 +125,21 @@ void Webhooks::OnLedgerNews() {
 
 void Webhooks::CompareAll() {
   if (!source_) return;
-  if (ledger_->TakeDoubt()) must_compare_ = true;
+  if (ledger_->TakeMustCompare()) must_compare_ = true;
   const bool awaits_ledger =
       !ledger_->loaded() && !IsInMemoryOnly() && reactor_.now() - leads_since_ < kLoadPatience;
   const bool is_full = std::ranges::any_of(queues_, [](auto& one) { return one.second.full(); });
   if (!must_compare_ || awaits_ledger || (is_full && reactor_.now() < next_full_compare_)) return;
   must_compare_ = false;
   next_full_compare_ = reactor_.now() + std::chrono::minutes(1);
-  source_->TellPresent();
+  source_->ReportPresent();
   for (const std::string& subject : ledger_->Subjects()) {
     std::vector<std::string> parts = absl::StrSplit(subject, absl::MaxSplits(' ', 2));
     parts.resize(3);
     const auto queue = queues_.find(parts[0]);
     if (queue != queues_.end() && ChannelType::Of(parts[1]) &&
         Follows(queue->second.target(), parts[1], !parts[2].empty())) {
-      source_->TellIfAbsent(parts[1], parts[2]);
+      source_->ReportIfAbsent(parts[1], parts[2]);
     } else {
       ledger_->Forget(subject);
     }
@@ -147,13 +147,15 @@ void Webhooks::CompareAll() {
 }
 
 void Webhooks::OnState(std::string_view channel, std::string_view user_id, bool is_present) {
-  using Told = WebhookLedger::Told;
+  using PostedState = WebhookLedger::PostedState;
   const bool is_member = !user_id.empty();
   const std::string_view name = NameOfState(is_member, is_present);
   for (auto& [id, queue] : queues_) {
     if (!Follows(queue.target(), channel, is_member)) continue;
     std::string subject = fmt::format("{} {}{}{}", id, channel, is_member ? " " : "", user_id);
-    if (ledger_->Outlook(subject) == (is_present ? Told::kPresent : Told::kAbsent)) continue;
+    if (ledger_->ExpectedState(subject) ==
+        (is_present ? PostedState::kPresent : PostedState::kAbsent))
+      continue;
     if (!queue.target().Posts(name)) {
       ledger_->Assume(subject, is_present);
       continue;
@@ -179,11 +181,12 @@ bool Webhooks::IsReady(const WebhookEvent& event) {
 }
 
 void Webhooks::OnSettled(const WebhookEvent& event, WebhookQueue::Fate fate) {
-  using Told = WebhookLedger::Told;
+  using PostedState = WebhookLedger::PostedState;
   if (fate != WebhookQueue::Fate::kLost) {
-    return ledger_->End(event.subject, event.is_present ? Told::kPresent : Told::kAbsent);
+    return ledger_->End(event.subject,
+                        event.is_present ? PostedState::kPresent : PostedState::kAbsent);
   }
-  ledger_->End(event.subject, event.was_sent ? std::optional(Told::kUnsure) : std::nullopt);
+  ledger_->End(event.subject, event.was_sent ? std::optional(PostedState::kUnsure) : std::nullopt);
 }
 
 }  // namespace belfry::frontend::pusher

@@ -221,11 +221,11 @@ void UpstreamConnection::Lose(UpstreamLoss::Kind kind, std::string_view why) {
   // What a dialer says begins with it.
   const UpstreamLoss loss{
       kind, why.starts_with(address) ? std::string(why) : fmt::format("{}: {}", address, why)};
-  const bool is_known = kind == UpstreamLoss::Kind::kAway && !is_late_ && server_.MayBeBack();
+  const bool is_known = kind == UpstreamLoss::Kind::kAway && !is_late_ && server_.MayBeRestarting();
   // What we have ended is no loss.
   const bool is_ended = output_ended_ && kind == UpstreamLoss::Kind::kBroken;
   if (!is_known && !is_ended) server_.NoteLoss(loss);
-  if (kind == UpstreamLoss::Kind::kAway && !is_late_ && server_.MayBeBack()) {
+  if (kind == UpstreamLoss::Kind::kAway && !is_late_ && server_.MayBeRestarting()) {
     failure_ = why;
     return pause_.StartOnce(state_.dials_every);
   }

@@ -45,12 +45,12 @@ UpstreamRelay::~UpstreamRelay() {
 void UpstreamRelay::SetActive(bool active) {
   if (pinged_ != 0 && std::exchange(is_late_, true)) {
     is_stalled_ = true;
-    TellWaiting(waiting_.size());
+    CompleteWaiting(waiting_.size());
   }
   if (needs_everything_) SubscribeToEverything();
   FollowInterest();
   if (std::exchange(active_, active) == active) {
-    if (publisher_ != nullptr && publisher_->ended()) SendToo();
+    if (publisher_ != nullptr && publisher_->ended()) StartPublisher();
     // Its rules may have changed.
     if (active_ && refused_) Connect(Duration(0));
     return;
@@ -71,7 +71,7 @@ std::function<void()> UpstreamRelay::Later(std::function<void(UpstreamRelay&)> s
 void UpstreamRelay::Connect(Duration pause) {
   StopHoldingBack();
   subscribed_ = refused_ = is_stalled_ = needs_everything_ = false;
-  TellWaiting(waiting_.size());
+  CompleteWaiting(waiting_.size());
   subscriptions_.reset();
   pings_ = 0;
   publisher_ = nullptr;
@@ -104,7 +104,7 @@ void UpstreamRelay::Ping() {
   is_late_ = false;
 }
 
-void UpstreamRelay::TellWaiting(size_t count) {
+void UpstreamRelay::CompleteWaiting(size_t count) {
   pinged_ = 0;
   // Taken out first, because they may wait again.
   const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(count);
@@ -246,7 +246,7 @@ void UpstreamRelay::TakeReply(std::string_view reply) {
 void UpstreamRelay::TakePong() {
   if (pings_ == 0 || --pings_ != 0) return;
   const bool was_stalled = std::exchange(is_stalled_, false);
-  TellWaiting(pinged_);
+  CompleteWaiting(pinged_);
   if (!waiting_.empty() && pinged_ == 0) Ping();
   if (was_stalled) FollowInterest();
 }
@@ -257,11 +257,11 @@ void UpstreamRelay::TakeRefusal(std::string_view reply) {
   const bool was_following = walk_ || follows_interest_;
   StopHoldingBack();
   pings_ = 0;
-  TellWaiting(waiting_.size());
+  CompleteWaiting(waiting_.size());
   if (!was_following) return;
   needs_everything_ = true;
   may_follow_ = !reply.starts_with("-NOPERM");
-  if (!may_follow_) server_.NoteCountsRelay(reply.substr(1, reply.find('\r') - 1));
+  if (!may_follow_) server_.NoteSubscriptionRefused(reply.substr(1, reply.find('\r') - 1));
   SubscribeToEverything();
 }
 
@@ -286,11 +286,11 @@ void UpstreamRelay::TakeAnswer(std::string_view answer) {
   server_.NoteRelay(true, why);
   if (!subscribed_) return;
   subscriptions_.emplace(upstream_->output());
-  if (options_.both_ways) SendToo();
+  if (options_.both_ways) StartPublisher();
   if (options_.stored) BeginToFollow();
 }
 
-void UpstreamRelay::SendToo() {
+void UpstreamRelay::StartPublisher() {
   publisher_ = nullptr;  // there is one session of that name
   publisher_ = std::make_unique<UpstreamPublisher>(broker_, server_, open_);
 }

@@ -97,8 +97,8 @@ class UpstreamRelay final : private Upstream::User,
   void StopHoldingBack();
   // Sends a PING, whose reply follows all messages that the upstream has published so far.
   void Ping();
-  void TellWaiting(size_t count);
-  void SendToo();
+  void CompleteWaiting(size_t count);
+  void StartPublisher();
   void Publish(std::string_view channel, std::string_view payload);
   void Note(const core::PublishOutcome& outcome);
 

@@ -41,7 +41,7 @@ void UpstreamServer::NoteLoss(const UpstreamLoss& loss) {
                {{"why", loss.why}});
 }
 
-bool UpstreamServer::MayBeBack() const {
+bool UpstreamServer::MayBeRestarting() const {
   const MutexLock lock(mutex_);
   return away_since_ && clock_.Now() - *away_since_ < kRestartTime;
 }
@@ -64,7 +64,7 @@ void UpstreamServer::NoteReplica(bool is_replica) {
   }
 }
 
-void UpstreamServer::NoteCountsRelay(std::string_view why) {
+void UpstreamServer::NoteSubscriptionRefused(std::string_view why) {
   log_.Warn("redis.upstream refused a subscription, so PUBLISH in a script never returns 0",
             {{"why", why}, {"fix", "ACL SETUSER NAME +@pubsub +ping"}});
 }

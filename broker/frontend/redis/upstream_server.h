@@ -65,7 +65,7 @@ class UpstreamServer {
   // Records that a connection broke or could not be opened.
   void NoteLoss(const UpstreamLoss& loss);
   // Whether the upstream became unavailable so recently that it may only be restarting.
-  bool MayBeBack() const;
+  bool MayBeRestarting() const;
   // Records that a client was disconnected because its upstream connection broke.
   void NoteCut(std::string_view why);
   // Records whether the upstream is a replica, which rejects writes.
@@ -73,7 +73,7 @@ class UpstreamServer {
   // Records whether this node is the relay. `problem` is empty if the relay works.
   void NoteRelay(bool active, std::string_view problem);
   // Warns that the upstream refused a subscription, so the relay stays subscribed to all channels.
-  void NoteCountsRelay(std::string_view why);
+  void NoteSubscriptionRefused(std::string_view why);
   // Count a message from the upstream that was relayed or rejected.
   void NoteHeard() { heard_count_.fetch_add(1, std::memory_order_relaxed); }
   void NoteUnheard(std::string_view why);

@@ -55,13 +55,13 @@ std::string EventOf(const core::Gap& gap) {
 
 class EventStream final : public Exchange, private api::Subscriber, private api::Members::Observer {
  public:
-  EventStream(Asker& asker, StreamRequest request)
-      : Subscriber(asker.caller()),
-        asker_(asker),
+  EventStream(Requester& requester, StreamRequest request)
+      : Subscriber(requester.caller()),
+        requester_(requester),
         request_(std::move(request)),
         position_(request_.Filters(), kIdBytesMax - request_.id_end.size()),
         parts_(request_.subscriptions.size(), Part::kPending),
-        patience_(asker.reactor(), [this] { OnPatienceOver(); }) {}
+        patience_(requester.reactor(), [this] { OnPatienceOver(); }) {}
 
   // kNone: it goes on. Otherwise nothing was begun.
   ErrorCode Begin() {
@@ -120,17 +120,18 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     if (resume.after_unix_us && !with_start.empty()) {
       return SubscribeAfter(PublishFinder::Found{.time_unix_us = *resume.after_unix_us});
     }
-    if (!resume.after_message || with_start.empty() || asker_.broker().node().replay == nullptr) {
+    if (!resume.after_message || with_start.empty() ||
+        requester_.broker().node().replay == nullptr) {
       return SubscribeAll();
     }
-    finder_.emplace(caller(), asker_.reactor(), with_start, *resume.after_message,
+    finder_.emplace(caller(), requester_.reactor(), with_start, *resume.after_message,
                     [this](const auto& publish) {
                       if (!ended()) SubscribeAfter(publish);
                     });
   }
   void SubscribeAfter(const std::optional<PublishFinder::Found>& publish) {
     has_missed_ = !publish;
-    const core::ReplayCatalog* const replay = asker_.broker().node().replay;
+    const core::ReplayCatalog* const replay = requester_.broker().node().replay;
     const uint64_t skew = replay != nullptr && replay->shared() ? kClockSkewUs : 0;
     for (auto& [filter, start] : request_.subscriptions) {
       if (!start || !publish) continue;
@@ -152,7 +153,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     auto& [filter, start] = request_.subscriptions[id];
     if (start) start->wants_caught_up = request_.wants_caught_up;
     if (start) AskForCheckpoints(filter, *start);
-    position_.OnStart(id, start, asker_.broker().WallUnixMicros());
+    position_.OnStart(id, start, requester_.broker().WallUnixMicros());
     Subscribe(id, filter, request_.overflow, start, request_.keys);
   }
   void MakeLive(uint32_t id) {
@@ -174,7 +175,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     const bool had_place = position_.HasPlace(id);
     request_.format->OnResult(result);
     if (result.error != ErrorCode::kNone && has_start && request_.may_be_live) {
-      return asker_.reactor().Post(Guarded([this, id] { MakeLive(id); }));
+      return requester_.reactor().Post(Guarded([this, id] { MakeLive(id); }));
     }
     position_.OnResult(result);
     if (result.error == ErrorCode::kNone) {
@@ -182,7 +183,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
       live_too_ = live_too_ || !has_start || result.live_too;
       begins_with_gap_ = begins_with_gap_ || result.begins_with_gap;
       // "subscribed" has promised the messages since then.
-      if (stage_ == Stage::kOpen && !had_place) asker_.Stream(GapOf(core::GapCause::kPeerLink));
+      if (stage_ == Stage::kOpen && !had_place) requester_.Stream(GapOf(core::GapCause::kPeerLink));
     } else {
       parts_[id] = Part::kRefused;
       const Filter& filter = request_.subscriptions[id].filter;
@@ -194,7 +195,8 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
       AddRefusal(filter.text, result.error);
     }
     if (stage_ == Stage::kWaiting && (!patience_.active() || !Has(Part::kPending))) Accept();
-    if (stage_ == Stage::kOpen && !refusals_.empty()) asker_.Stream(std::exchange(refusals_, {}));
+    if (stage_ == Stage::kOpen && !refusals_.empty())
+      requester_.Stream(std::exchange(refusals_, {}));
   }
   void Deny(const Filter& filter) {
     const bool may_subscribe = caller().guard().Shows(Right::kSubscribe, filter);
@@ -232,7 +234,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
       return one.start && (one.start->at == At::kLastN || one.filter.kind == FilterKind::kLiteral);
     });
     if (!awaits_positions) return BeginResponse();
-    asker_.reactor().Post(Guarded([this] { BeginResponse(); }));
+    requester_.reactor().Post(Guarded([this] { BeginResponse(); }));
   }
 
   void OnJoined() override {
@@ -244,7 +246,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     // Browsers come back after the end of a stream, but not after an error status.
     if (stage_ == Stage::kWaiting) {
       stage_ = Stage::kOpen;
-      asker_.BeginStream(Head(/*is_seamless=*/true));
+      requester_.BeginStream(Head(/*is_seamless=*/true));
     }
     BeginResponse();
     End(why);
@@ -262,16 +264,16 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     stage_ = Stage::kOpen;
     // Logs are read from where the client was, so only live topics lose something by a break.
     const bool has_missed = has_missed_ || (request_.resume && live_too_);
-    asker_.BeginStream(Head(!has_missed && !begins_with_gap_ && !Has(Part::kPending)));
+    requester_.BeginStream(Head(!has_missed && !begins_with_gap_ && !Has(Part::kPending)));
     // With data: without it, a page does not learn the id.
     std::string text =
         fmt::format("retry: {}\n{}event: subscribed\ndata: {{}}\n\n", Retry(), IdLine());
     if (has_missed) text += GapOf(core::GapCause::kReconnect);
-    asker_.Stream(text + std::exchange(refusals_, {}));
+    requester_.Stream(text + std::exchange(refusals_, {}));
     TellCaughtUp();
   }
   std::string GapOf(core::GapCause cause) {
-    asker_.broker().counters().gaps_out.Add();
+    requester_.broker().counters().gaps_out.Add();
     return EventOf(core::Gap::OfUnknownCount(cause));
   }
   std::string IdLine() {
@@ -282,10 +284,10 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
   }
   // Without data it is no event for an EventSource; the name keeps other clients from taking it for
   // an empty message.
-  void SendPosition() { asker_.Stream(IdLine() + "event: position\n\n"); }
+  void SendPosition() { requester_.Stream(IdLine() + "event: position\n\n"); }
 
   bool writable() const override {
-    return !ended() && stage_ != Stage::kWaiting && asker_.writable();
+    return !ended() && stage_ != Stage::kWaiting && requester_.writable();
   }
   void OnMessage(uint32_t lane, const wire::MessageView& message,
                  const core::Position& position) override {
@@ -309,12 +311,12 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
   }
   void OnDelivered() override {
     if (std::exchange(owes_id_, false)) events_.insert(events_.size() - 1, IdLine());
-    if (!events_.empty()) asker_.Stream(std::exchange(events_, {}));
+    if (!events_.empty()) requester_.Stream(std::exchange(events_, {}));
   }
   void TellCaughtUp() {
     if (!request_.wants_caught_up || !position_.has_caught_up()) return;
     request_.wants_caught_up = false;
-    asker_.Stream("event: caught-up\ndata: {}\n\n");
+    requester_.Stream("event: caught-up\ndata: {}\n\n");
   }
   void OnAttached(uint32_t lane, const core::TopicAttached& attached) override {
     if (attached.caught_up) {
@@ -337,7 +339,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     if (members_ && lane < core::kLiveLanes && !live_too_) return;
     BeginResponse();
     position_.OnGap(lane, gap);
-    asker_.Stream(EventOf(gap));
+    requester_.Stream(EventOf(gap));
   }
   bool NeedsOtherNode() const override {
     return Subscriber::NeedsOtherNode() ||
@@ -349,19 +351,19 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     BeginResponse();
     if (members_) members_->Tick();
     // No blank line after the comment: fetch-event-source would report an empty message.
-    asker_.Stream(":\n");
+    requester_.Stream(":\n");
   }
   void OnClosed(ErrorCode reason) override {
-    if (stage_ != Stage::kOpen && is_cut_off()) return SendElsewhere(asker_, reason);
+    if (stage_ != Stage::kOpen && is_cut_off()) return AskToReconnect(requester_, reason);
     if (stage_ != Stage::kOpen) {
-      return asker_.Answer(
+      return requester_.Answer(
           ResponseOf(reason, reason == ErrorCode::kPermissionDenied ? denial_ : std::string()));
     }
-    if (reason != ErrorCode::kNone) asker_.Stream(LastLines(reason));
-    asker_.EndStream();
+    if (reason != ErrorCode::kNone) requester_.Stream(LastLines(reason));
+    requester_.EndStream();
   }
 
-  Asker& asker_;
+  Requester& requester_;
   StreamRequest request_;
   StreamPosition position_;
   std::vector<Part> parts_;
@@ -408,16 +410,16 @@ std::string_view LastEventId(const Request& request, const Query& query) {
   return id;
 }
 
-void SendElsewhere(Asker& asker, ErrorCode why) {
-  asker.BeginStream(StreamHead());
-  asker.Stream(LastLines(why));
-  asker.EndStream();
+void AskToReconnect(Requester& requester, ErrorCode why) {
+  requester.BeginStream(StreamHead());
+  requester.Stream(LastLines(why));
+  requester.EndStream();
 }
 
-std::unique_ptr<Exchange> BeginEvents(Asker& asker, StreamRequest request) {
-  auto stream = std::make_unique<EventStream>(asker, std::move(request));
+std::unique_ptr<Exchange> BeginEvents(Requester& requester, StreamRequest request) {
+  auto stream = std::make_unique<EventStream>(requester, std::move(request));
   if (const ErrorCode refused = stream->Begin(); refused != ErrorCode::kNone) {
-    return Refuse(asker, refused);
+    return Refuse(requester, refused);
   }
   return stream;
 }

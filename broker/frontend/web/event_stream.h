@@ -68,9 +68,9 @@ std::string_view LastEventId(const Request& request, const Query& query);
 
 // Answers with a stream that ends at once. Browsers reconnect after that, but not after an error
 // status.
-void SendElsewhere(Asker& asker, ErrorCode why);
+void AskToReconnect(Requester& requester, ErrorCode why);
 
 // Returns null if the request has already been answered.
-std::unique_ptr<Exchange> BeginEvents(Asker& asker, StreamRequest request);
+std::unique_ptr<Exchange> BeginEvents(Requester& requester, StreamRequest request);
 
 }  // namespace belfry::frontend::web

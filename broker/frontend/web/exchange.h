@@ -3,7 +3,7 @@
 // A request that is not answered at once: it waits for a log, or its answer is a stream.
 //
 // Threads: Confined to its client's reactor. Ownership: owned by its RequestHandler, which is
-// destroyed soon after Asker::Answer or Asker::EndStream.
+// destroyed soon after Requester::Answer or Requester::EndStream.
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,7 @@ class Exchange {
 };
 
 // The sender of a request: its identity, and the means to answer it.
-class Asker {
+class Requester {
  public:
   virtual api::Caller& caller() = 0;
   core::Broker& broker() { return caller().broker(); }
@@ -46,7 +46,7 @@ class Asker {
   virtual bool writable() const = 0;
 
  protected:
-  ~Asker() = default;
+  ~Requester() = default;
 };
 
 int StatusOf(ErrorCode error);
@@ -54,21 +54,21 @@ int StatusOf(ErrorCode error);
 Response ResponseOf(ErrorCode error, std::string_view text = {});
 
 // Refuses a request that is invalid or not permitted. Returns null, in place of an Exchange.
-inline std::nullptr_t Refuse(Asker& asker, int status, std::string_view why) {
-  asker.Answer(Response::Refusal(status, why));
+inline std::nullptr_t Refuse(Requester& requester, int status, std::string_view why) {
+  requester.Answer(Response::Refusal(status, why));
   return nullptr;
 }
-inline std::nullptr_t Refuse(Asker& asker, ErrorCode error) {
-  asker.Answer(ResponseOf(error));
+inline std::nullptr_t Refuse(Requester& requester, ErrorCode error) {
+  requester.Answer(ResponseOf(error));
   return nullptr;
 }
 // Chooses the HTTP status from the code: too large, unknown format, not permitted, or invalid.
-inline std::nullptr_t Refuse(Asker& asker, const Status& why) {
+inline std::nullptr_t Refuse(Requester& requester, const Status& why) {
   const int status = why.code() == StatusCode::kOutOfRange         ? 413
                      : why.code() == StatusCode::kUnimplemented    ? 415
                      : why.code() == StatusCode::kPermissionDenied ? 403
                                                                    : 400;
-  return Refuse(asker, status, MessageOf(why));
+  return Refuse(requester, status, MessageOf(why));
 }
 
 }  // namespace belfry::frontend::web

@@ -59,13 +59,13 @@ StatusOr<core::History::Request> Read(const Query& query, const core::Broker& br
 
 class Fetching final : public Exchange, private core::History::Reader {
  public:
-  explicit Fetching(Asker& asker) : asker_(asker) {}
+  explicit Fetching(Requester& requester) : requester_(requester) {}
 
   // False: it is over already.
   bool Begin(core::History::Request wanted) {
-    auto history = asker_.caller().Read(std::move(wanted), *this);
+    auto history = requester_.caller().Read(std::move(wanted), *this);
     if (!history.ok()) {
-      Refuse(asker_, history.status());
+      Refuse(requester_, history.status());
       return false;
     }
     history_ = *std::move(history);
@@ -75,7 +75,7 @@ class Fetching final : public Exchange, private core::History::Reader {
   void OnRoom() override { history_->ReadOn(); }
 
  private:
-  bool writable() const override { return asker_.writable(); }
+  bool writable() const override { return requester_.writable(); }
   void OnChunk(const Ref<const core::RecordBatch>& chunk) override { SendLines(*chunk); }
   void OnRecords(std::span<const core::Parcel> records) override { SendLines(records); }
   template <class Messages>
@@ -96,13 +96,13 @@ class Fetching final : public Exchange, private core::History::Reader {
   void OnNoLog() override { OnEnd(ErrorCode::kNone); }
   void OnEnd(ErrorCode error) override {
     ended_ = true;
-    if (!begun_ && error != ErrorCode::kNone) return asker_.Answer(ResponseOf(error));
+    if (!begun_ && error != ErrorCode::kNone) return requester_.Answer(ResponseOf(error));
     std::string line;
     if (error != ErrorCode::kNone) {
       AppendLine({{"error", ErrorCodeName(error)}, {"text", ErrorCodeText(error)}}, line);
     }
     Send(line);
-    asker_.EndStream();
+    requester_.EndStream();
   }
 
   static void AppendLine(const nlohmann::json& json, std::string& out) {
@@ -111,13 +111,13 @@ class Fetching final : public Exchange, private core::History::Reader {
   }
   void Send(std::string_view lines) {
     if (!std::exchange(begun_, true)) {
-      asker_.BeginStream(
+      requester_.BeginStream(
           {.type = "application/x-ndjson", .headers = {{"cache-control", "no-store"}}});
     }
-    asker_.Stream(lines);
+    requester_.Stream(lines);
   }
 
-  Asker& asker_;
+  Requester& requester_;
   std::unique_ptr<core::History> history_;
   bool begun_ = false;
   bool ended_ = false;
@@ -125,10 +125,10 @@ class Fetching final : public Exchange, private core::History::Reader {
 
 }  // namespace
 
-std::unique_ptr<Exchange> Fetch(Asker& asker, const Query& query) {
-  auto wanted = Read(query, asker.broker());
-  if (!wanted.ok()) return Refuse(asker, 400, MessageOf(wanted.status()));
-  auto fetching = std::make_unique<Fetching>(asker);
+std::unique_ptr<Exchange> Fetch(Requester& requester, const Query& query) {
+  auto wanted = Read(query, requester.broker());
+  if (!wanted.ok()) return Refuse(requester, 400, MessageOf(wanted.status()));
+  auto fetching = std::make_unique<Fetching>(requester);
   if (!fetching->Begin(*std::move(wanted))) return nullptr;
   return fetching;
 }

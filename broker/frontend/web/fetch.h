@@ -16,6 +16,6 @@
 namespace belfry::frontend::web {
 
 // Returns null if the request has already been answered.
-std::unique_ptr<Exchange> Fetch(Asker& asker, const Query& query);
+std::unique_ptr<Exchange> Fetch(Requester& requester, const Query& query);
 
 }  // namespace belfry::frontend::web

@@ -42,10 +42,10 @@ nlohmann::json JsonOfPull(const v1::GroupReply& reply) {
 
 class GroupExchange final : public Exchange {
  public:
-  GroupExchange(Asker& asker, const v1::GroupRequest& request, Duration wait)
-      : asker_(asker),
+  GroupExchange(Requester& requester, const v1::GroupRequest& request, Duration wait)
+      : requester_(requester),
         is_pull_(request.kind() == v1::GroupRequest::KIND_PULL),
-        call_(asker.caller(), request, wait,
+        call_(requester.caller(), request, wait,
               [this](const v1::GroupReply& reply) { Answer(reply); }) {}
 
   void GoAway() override { call_.Hurry(); }
@@ -55,15 +55,15 @@ class GroupExchange final : public Exchange {
  private:
   void Answer(const v1::GroupReply& reply) {
     if (reply.error_code() != 0) {
-      return asker_.Answer(
+      return requester_.Answer(
           ResponseOf(static_cast<ErrorCode>(reply.error_code()), reply.error_text()));
     }
     const nlohmann::json json =
         is_pull_ ? JsonOfPull(reply) : nlohmann::json{{"acknowledged", reply.acknowledged()}};
-    asker_.Answer({.type = "application/json", .body = ToText(json) + "\n"});
+    requester_.Answer({.type = "application/json", .body = ToText(json) + "\n"});
   }
 
-  Asker& asker_;
+  Requester& requester_;
   const bool is_pull_;
   groups::GroupCall call_;
 };
@@ -158,26 +158,27 @@ Status ReadAcknowledge(const Query& query, v1::GroupRequest& request) {
 
 }  // namespace
 
-std::unique_ptr<Exchange> Pull(Asker& asker, const Request& request, const Query& query) {
+std::unique_ptr<Exchange> Pull(Requester& requester, const Request& request, const Query& query) {
   v1::GroupRequest pull;
   pull.set_kind(v1::GroupRequest::KIND_PULL);
-  pull.set_worker("http " + asker.caller().address());
+  pull.set_worker("http " + requester.caller().address());
   Duration wait{0};
   const StatusOr<Query> parameters = ParametersOf(request, query);
   const Status valid =
-      parameters.ok() ? ReadPull(*parameters, asker.broker(), pull, wait) : parameters.status();
-  if (!valid.ok()) return Refuse(asker, valid);
-  return std::make_unique<GroupExchange>(asker, pull, wait);
+      parameters.ok() ? ReadPull(*parameters, requester.broker(), pull, wait) : parameters.status();
+  if (!valid.ok()) return Refuse(requester, valid);
+  return std::make_unique<GroupExchange>(requester, pull, wait);
 }
 
-std::unique_ptr<Exchange> Acknowledge(Asker& asker, const Request& request, const Query& query) {
+std::unique_ptr<Exchange> Acknowledge(Requester& requester, const Request& request,
+                                      const Query& query) {
   v1::GroupRequest results;
   results.set_kind(v1::GroupRequest::KIND_ACKNOWLEDGE);
   const StatusOr<Query> parameters = ParametersOf(request, query);
   const Status valid =
       parameters.ok() ? ReadAcknowledge(*parameters, results) : parameters.status();
-  if (!valid.ok()) return Refuse(asker, valid);
-  return std::make_unique<GroupExchange>(asker, results, Duration(0));
+  if (!valid.ok()) return Refuse(requester, valid);
+  return std::make_unique<GroupExchange>(requester, results, Duration(0));
 }
 
 }  // namespace belfry::frontend::web

@@ -15,7 +15,8 @@
 namespace belfry::frontend::web {
 
 // Both functions return null if they have already answered the request.
-std::unique_ptr<Exchange> Pull(Asker& asker, const Request& request, const Query& query);
-std::unique_ptr<Exchange> Acknowledge(Asker& asker, const Request& request, const Query& query);
+std::unique_ptr<Exchange> Pull(Requester& requester, const Request& request, const Query& query);
+std::unique_ptr<Exchange> Acknowledge(Requester& requester, const Request& request,
+                                      const Query& query);
 
 }  // namespace belfry::frontend::web

@@ -63,7 +63,7 @@ StatusOr<Messages> Read(const Request& request, const Query& query, size_t heade
 
 class JsonPublishing final : public Publishing {
  public:
-  JsonPublishing(Asker& asker, bool is_list) : Publishing(asker), is_list_(is_list) {}
+  JsonPublishing(Requester& requester, bool is_list) : Publishing(requester), is_list_(is_list) {}
 
  private:
   Json ToJson(const core::PublishOutcome& outcome) const {
@@ -92,11 +92,11 @@ class JsonPublishing final : public Publishing {
     // With a failed condition comes the id of the value.
     const bool is_text = error != ErrorCode::kNone && error != ErrorCode::kConditionFailed;
     if (!is_list_ && is_text) {
-      return asker().Answer(ResponseOf(error, TextOf(outcomes.front())));
+      return requester().Answer(ResponseOf(error, TextOf(outcomes.front())));
     }
-    asker().Answer({.status = StatusOf(error),
-                    .type = "application/json",
-                    .body = ToText(is_list_ ? all : all.front()) + "\n"});
+    requester().Answer({.status = StatusOf(error),
+                        .type = "application/json",
+                        .body = ToText(is_list_ ? all : all.front()) + "\n"});
   }
 
   const bool is_list_;
@@ -104,15 +104,16 @@ class JsonPublishing final : public Publishing {
 
 }  // namespace
 
-std::unique_ptr<Exchange> Publish(Asker& asker, const Request& request, const Query& query) {
-  const size_t attributes_bytes_max = asker.broker().limits().attributes_bytes_max;
+std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request,
+                                  const Query& query) {
+  const size_t attributes_bytes_max = requester.broker().limits().attributes_bytes_max;
   // The core would say so too, but only after the key was copied into each message of a list.
   if (query.Find("key").value_or("").size() > attributes_bytes_max) {
-    return Refuse(asker, ErrorCode::kBadHeader);
+    return Refuse(requester, ErrorCode::kBadHeader);
   }
   auto messages = Read(request, query, attributes_bytes_max);
-  if (!messages.ok()) return Refuse(asker, messages.status());
-  auto publishing = std::make_unique<JsonPublishing>(asker, messages->is_list);
+  if (!messages.ok()) return Refuse(requester, messages.status());
+  auto publishing = std::make_unique<JsonPublishing>(requester, messages->is_list);
   const auto complete = [&query](v1::Publish& message) {
     SetFields(query, message).IgnoreError();  // Read has checked them
     if (!query.Has("ack") && message.ack() == v1::ACK_LEVEL_NONE) {

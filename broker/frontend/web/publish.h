@@ -20,6 +20,6 @@
 namespace belfry::frontend::web {
 
 // Returns null if the request has already been answered.
-std::unique_ptr<Exchange> Publish(Asker& asker, const Request& request, const Query& query);
+std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request, const Query& query);
 
 }  // namespace belfry::frontend::web

@@ -25,15 +25,15 @@ class Publishing : public Exchange {
             const std::function<void(v1::Publish&)>& complete = nullptr);
 
  protected:
-  explicit Publishing(Asker& asker) : asker_(asker), batch_(asker.caller()) {}
+  explicit Publishing(Requester& requester) : requester_(requester), batch_(requester.caller()) {}
 
   // `outcomes` is in the order of the messages.
   virtual void Answer(std::span<const core::PublishOutcome> outcomes) = 0;
   std::string TextOf(const core::PublishOutcome& outcome) const { return batch_.TextOf(outcome); }
-  Asker& asker() { return asker_; }
+  Requester& requester() { return requester_; }
 
  private:
-  Asker& asker_;
+  Requester& requester_;
   api::Batch batch_;
 };
 

@@ -53,7 +53,7 @@ class Client final : public belfry::http::HandlerFactory, private core::Intake {
 
   std::unique_ptr<belfry::http::Handler> Make(Request request, Responder& responder) override;
   void CompleteRefusal(const Request& head, Response& refusal) const override {
-    ShowToPage(head, SenderOf(head, connection.peer().loopback, context), refusal);
+    AddCorsHeaders(head, SenderOf(head, connection.peer().loopback, context), refusal);
   }
   // It publishes: from now on its requests begin only while the broker has room.
   void JoinIntake() {
@@ -71,7 +71,7 @@ class Client final : public belfry::http::HandlerFactory, private core::Intake {
   bool in_intake_ = false;
 };
 
-class RequestHandler final : public belfry::http::Handler, private Asker {
+class RequestHandler final : public belfry::http::Handler, private Requester {
  public:
   RequestHandler(Client& client, Request request, Responder& responder)
       : client_(client),
@@ -256,12 +256,12 @@ void RequestHandler::Route() {
 
 bool RequestHandler::RefusesStream() {
   if (const ErrorCode closed = client_.context.shared.closed; closed != ErrorCode::kNone) {
-    SendElsewhere(*this, closed);
+    AskToReconnect(*this, closed);
     return true;
   }
   if (!client_.context.refuses_browser(client_.connection.peer())) return false;
   if (request_.Header("accept").find("text/event-stream") != std::string_view::npos) {
-    SendElsewhere(*this, ErrorCode::kRateLimited);
+    AskToReconnect(*this, ErrorCode::kRateLimited);
     return true;
   }
   Response full = Response::Refusal(503, "this node is full; try later, or another node");
@@ -290,12 +290,12 @@ void RequestHandler::Answer(Response response) {
   if (is_login && mercure::IsHubPath(request_.path()) && page_.trust != SenderPage::Trust::kNone) {
     mercure::AddChallenge(SentToken(), Origin(), response);
   }
-  ShowToPage(request_, page_, response);
+  AddCorsHeaders(request_, page_, response);
   responder_.Answer(response);
 }
 
 void RequestHandler::BeginStream(Response response) {
-  ShowToPage(request_, page_, response);
+  AddCorsHeaders(request_, page_, response);
   responder_.BeginStream(response);
 }
 

@@ -53,7 +53,7 @@ SenderPage SenderOf(const Request& request, bool loopback, const WebContext& con
   return {is_known ? Trust::kFull : of_others, origin};
 }
 
-void ShowToPage(const Request& request, const SenderPage& page, Response& response) {
+void AddCorsHeaders(const Request& request, const SenderPage& page, Response& response) {
   const std::string_view origin = request.Header("origin");
   if (origin.empty() || page.trust == SenderPage::Trust::kNone) return;
   response.headers.emplace_back("access-control-allow-origin", origin);

@@ -28,6 +28,6 @@ struct SenderPage {
 SenderPage SenderOf(const Request& request, bool loopback, const WebContext& context);
 
 // Adds the CORS headers that let the page read the response.
-void ShowToPage(const Request& request, const SenderPage& page, Response& response);
+void AddCorsHeaders(const Request& request, const SenderPage& page, Response& response);
 
 }  // namespace belfry::frontend::web

@@ -4,7 +4,7 @@
 //
 //     id       := filters flags time stores (store sequence)* [sweep] position*
 //     sweep    := below count (0 store sequence | place difference)*        only in version 3
-//     flags    := Rest::Kind | kCoversAll | kHasHole
+//     flags    := DefaultStart::Kind | kCoversAll | kHasHole
 //     position := filter shared length rest-of-topic epoch offset
 //
 // A topic is the first `shared` bytes of its filter, and the rest. A sweep names a store that the
@@ -59,7 +59,7 @@ std::string HeadBytes(const StreamIdWriter::Head& head) {
   return bytes;
 }
 
-std::string SweepBytes(const Rest& rest) {
+std::string SweepBytes(const DefaultStart& rest) {
   std::string bytes;
   PutVarint(rest.swept.below, bytes);
   PutVarint(rest.swept.as_of.size(), bytes);
@@ -73,7 +73,7 @@ std::string SweepBytes(const Rest& rest) {
   return bytes;
 }
 
-bool ReadSweep(wire::WireReader& reader, Rest& rest) {
+bool ReadSweep(wire::WireReader& reader, DefaultStart& rest) {
   uint64_t count = 0;
   if (!reader.ReadVarint(&rest.swept.below) || !reader.ReadVarint(&count)) return false;
   for (; count > 0; --count) {
@@ -97,12 +97,12 @@ std::optional<Resume> ReadId(std::string_view bytes, const std::vector<Filter>& 
   uint64_t count = 0;
   uint64_t flags = 0;
   uint64_t stores = 0;
-  Rest rest;
+  DefaultStart rest;
   if (!reader.ReadVarint(&count) || count != filters.size() || !reader.ReadVarint(&flags) ||
       !reader.ReadVarint(&rest.time_unix_us) || !reader.ReadVarint(&stores)) {
     return std::nullopt;
   }
-  rest.kind = static_cast<Rest::Kind>(flags & kKindBits);
+  rest.kind = static_cast<DefaultStart::Kind>(flags & kKindBits);
   for (; stores > 0; --stores) {
     core::StorePosition& store = rest.as_of.emplace_back();
     if (!reader.ReadFixed64(&store.store) || !reader.ReadVarint(&store.sequence)) return {};
@@ -110,7 +110,7 @@ std::optional<Resume> ReadId(std::string_view bytes, const std::vector<Filter>& 
   if (has_sweep && !ReadSweep(reader, rest)) return std::nullopt;
   Resume resume{.has_hole = (flags & kHasHole) != 0};
   resume.starts.resize(count);
-  if (rest.kind != Rest::Kind::kNone) resume.starts.assign(count, rest.Start());
+  if (rest.kind != DefaultStart::Kind::kNone) resume.starts.assign(count, rest.Start());
   while (!reader.done()) {
     uint64_t index = 0;
     uint64_t shared = 0;
@@ -158,7 +158,7 @@ std::optional<Resume> ReadReleasedId(const std::string& bytes, const std::vector
 
 }  // namespace
 
-core::ReplayStart Rest::Start() const {
+core::ReplayStart DefaultStart::Start() const {
   // The core ignores the value of a resume; the next id takes its time from there.
   return {.at = kind == Kind::kTime ? At::kTime : At::kResume,
           .value = time_unix_us,
@@ -169,7 +169,7 @@ core::ReplayStart Rest::Start() const {
           .swept = swept};
 }
 
-void Rest::FallBackToTime() {
+void DefaultStart::FallBackToTime() {
   kind = Kind::kTime;
   std::erase_if(as_of, [](const auto& one) { return !core::IsMemoryStore(one.store); });
 }

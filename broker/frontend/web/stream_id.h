@@ -10,8 +10,8 @@
 //     begin, BASE64          written by 0.3: begin as the URL says; a belfry.v1.SubscribeBatch
 //
 // A StreamId has the positions of the most recently active topics, as many as fit, and one shared
-// start for all other topics (the Rest). That start is never after a message that the client lacks,
-// so a client may get duplicates, but misses nothing.
+// start for all other topics (DefaultStart). That start is never after a message that the client
+// lacks, so a client may get duplicates, but misses nothing.
 //
 // Threads: values and pure functions.
 #pragma once
@@ -31,7 +31,7 @@ inline constexpr size_t kIdBytesMax = 1024;
 inline constexpr std::string_view kLiveId = "live";
 
 // Where the topics without a position of their own resume.
-struct Rest {
+struct DefaultStart {
   // When two rests are merged, the greater kind covers both.
   enum class Kind : uint8_t { kNone, kCommits, kEarliest, kTime };
   Kind kind = Kind::kNone;
@@ -51,7 +51,7 @@ class StreamIdWriter {
  public:
   struct Head {
     size_t filters = 0;
-    Rest rest{};
+    DefaultStart rest{};
     // Whether the rest also applies to literal filters that have a position.
     bool covers_all = false;
     // Whether some filter cannot be resumed, so that the next stream begins with a gap.

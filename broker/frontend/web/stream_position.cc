@@ -10,7 +10,7 @@ namespace belfry::frontend::web {
 namespace {
 
 using At = core::ReplayStart::At;
-using Kind = Rest::Kind;
+using Kind = DefaultStart::Kind;
 
 // Above every core::SweepOrder.
 constexpr uint64_t kAllTopics = uint64_t{1} << 32;
@@ -32,12 +32,12 @@ void Merge(const std::vector<core::StorePosition>& one, std::vector<core::StoreP
 }
 
 // The commits after which the rest's swept topics continue. With kCommits that can be all topics.
-const std::vector<core::StorePosition>& SweptCommits(const Rest& rest) {
+const std::vector<core::StorePosition>& SweptCommits(const DefaultStart& rest) {
   return rest.swept.below == 0 ? rest.as_of : rest.swept.as_of;
 }
 
 // Makes `all` cover `one`, too.
-void Merge(const Rest& one, Rest& all) {
+void Merge(const DefaultStart& one, DefaultStart& all) {
   const bool is_first = all.kind == Kind::kNone;
   const uint64_t below =
       one.swept.below == 0 && one.kind == Kind::kCommits ? kAllTopics : one.swept.below;
@@ -207,7 +207,7 @@ const StreamIdWriter::Head& StreamPosition::HeadOf(bool covers_all) {
   // A topic that begins with its entries again would not report the keys that were deleted.
   StreamIdWriter::Head& head = cached.emplace(StreamIdWriter::Head{
       .filters = parts_.size(), .covers_all = covers_all, .has_hole = covers_all && has_values_});
-  std::vector<const Rest*> of_patterns;
+  std::vector<const DefaultStart*> of_patterns;
   for (const Part& part : parts_) {
     // The client has been told of a refusal.
     if (part.state == Part::State::kRefused) continue;
@@ -221,12 +221,13 @@ const StreamIdWriter::Head& StreamPosition::HeadOf(bool covers_all) {
   }
   // A pattern reads all of a store that it does not know.
   std::erase_if(head.rest.as_of, [&](const core::StorePosition& store) {
-    return std::ranges::any_of(
-        of_patterns, [&](const Rest* rest) { return !core::SequenceOf(rest->as_of, store.store); });
+    return std::ranges::any_of(of_patterns, [&](const DefaultStart* rest) {
+      return !core::SequenceOf(rest->as_of, store.store);
+    });
   });
   if (head.rest.kind == Kind::kTime) head.rest.FallBackToTime();
   std::erase_if(head.rest.swept.as_of, [&](const core::StorePosition& store) {
-    return std::ranges::any_of(of_patterns, [&](const Rest* rest) {
+    return std::ranges::any_of(of_patterns, [&](const DefaultStart* rest) {
       return !core::SequenceOf(SweptCommits(*rest), store.store);
     });
   });

@@ -2,9 +2,10 @@
 //
 // Tracks the progress of an event stream in all its topics, and encodes it as an id (stream_id.h).
 //
-// A topic without a position resumes at its filter's Rest, which begins at the stream's start and
-// advances with the checkpoints of the filter's lane. Positions that do not fit into the id are
-// dropped. So duplicates are bounded by the time between checkpoints, and no clock is trusted.
+// A topic without a position resumes at its filter's DefaultStart, which begins at the stream's
+// start and advances with the checkpoints of the filter's lane. Positions that do not fit into the
+// id are dropped. So duplicates are bounded by the time between checkpoints, and no clock is
+// trusted.
 //
 // Threads: Confined to the stream's reactor.
 #pragma once
@@ -43,7 +44,7 @@ class StreamPosition {
   void OnMessage(uint32_t lane, std::string_view topic, const core::Position& position);
 
   // Whether the filter's start means the same whenever it is resolved.
-  bool HasPlace(uint32_t id) const { return parts_[id].rest.kind != Rest::Kind::kNone; }
+  bool HasPlace(uint32_t id) const { return parts_[id].rest.kind != DefaultStart::Kind::kNone; }
   // Whether all filters are live.
   bool is_live() const { return with_start_ == 0; }
   // Whether every filter that reads logs has caught up.
@@ -74,7 +75,7 @@ class StreamPosition {
     // Whether a resume would report a gap again, because no checkpoint has passed the gap yet.
     bool has_gap = false;
     bool awaits_checkpoint = false;
-    Rest rest{};
+    DefaultStart rest{};
     // The keys point into the entries.
     absl::flat_hash_map<std::string_view, std::list<Entry>::iterator> topics{};
   };

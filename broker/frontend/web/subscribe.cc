@@ -148,10 +148,11 @@ StatusOr<StreamRequest> ReadSubscribe(const Request& request, const Query& query
 
 }  // namespace
 
-std::unique_ptr<Exchange> Subscribe(Asker& asker, const Request& request, const Query& query) {
-  auto wanted = ReadSubscribe(request, query, asker.caller());
-  if (!wanted.ok()) return Refuse(asker, 400, MessageOf(wanted.status()));
-  return BeginEvents(asker, *std::move(wanted));
+std::unique_ptr<Exchange> Subscribe(Requester& requester, const Request& request,
+                                    const Query& query) {
+  auto wanted = ReadSubscribe(request, query, requester.caller());
+  if (!wanted.ok()) return Refuse(requester, 400, MessageOf(wanted.status()));
+  return BeginEvents(requester, *std::move(wanted));
 }
 
 }  // namespace belfry::frontend::web

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "broker/frontend/web/request_handler.h"
-#include "net/http/first_bytes.h"
 #include "net/http/http2_client.h"
 #include "net/http/request_builder.h"
+#include "net/http/version_detector.h"
 
 namespace belfry::frontend::web {
 namespace {
@@ -44,7 +44,7 @@ std::unique_ptr<stream::Talk> WebServer::Open(stream::Connection& connection, si
   const auto& context = connection_contexts_[reactor];
   if (connection.protocol() == "h2")
     return std::make_unique<belfry::http::Http2Client>(context, connection);
-  return std::make_unique<belfry::http::FirstBytes>(context, connection);
+  return std::make_unique<belfry::http::VersionDetector>(context, connection);
 }
 
 void WebServer::OnTlsFailure(const stream::Connection& connection, size_t /*reactor*/,

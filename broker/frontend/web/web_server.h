@@ -28,7 +28,7 @@ class WebServer final : private stream::Server::Service {
   void Drain(Duration window) { server_.Drain(window); }
   void GoAway(Duration window) { server_.GoAway(window); }
   void Stop() { server_.Stop(); }
-  bool RefusesToStay(const std::string& address) { return server_.RefusesToStay(address); }
+  bool RefusesLongLived(const std::string& address) { return server_.RefusesLongLived(address); }
   const reactor::Acceptor::Counters& accept_counters() const { return server_.accept_counters(); }
   const rpc::ConnectionCounters& http2_counters() const { return http2_counters_; }
 

@@ -30,17 +30,17 @@ constexpr uint64_t kLogBytesMin = 64 << 10;
 // Ticks between the periodic compactions of two shards, so that they do not all flush at once.
 constexpr uint64_t kLogTurnTicks = 29;
 // Ticks for which members campaign in rotation after losing a leader. Random timeouts follow.
-constexpr uint64_t kTurnsMax = 8;
+constexpr uint64_t kCampaignTicksMax = 8;
 // Ticks for which compaction waits after the last message of a snapshot transfer.
-constexpr uint64_t kLeavingTicks = 300;
+constexpr uint64_t kSnapshotHoldTicks = 300;
 // Ticks after which a membership change or a barrier counts as lost, and is proposed again.
 constexpr uint64_t kChangeTicks = 20;
 // Ticks to wait after a failed snapshot transfer.
-constexpr uint64_t kCopyAgainTicks = 80;
+constexpr uint64_t kSnapshotRetryTicks = 80;
 // Ticks between a leader's checks of which nodes lack entries.
 constexpr uint64_t kReportTicks = 5;
 // Entries by which a member may lag and still count as caught up.
-constexpr LogIndex kNearly = 100;
+constexpr LogIndex kCaughtUpEntries = 100;
 constexpr std::string_view kOutdatedNote = "outdated";
 // Ticks between checks of the disk, each of which may also raise the mark.
 constexpr uint64_t kMarkTicks = 40;
@@ -102,7 +102,7 @@ void RaftHost::Start(const std::vector<Group>& groups, std::function<void(const 
   if (!library.ok()) return done(library.status());
   auto stores = std::make_shared<std::vector<std::unique_ptr<ReplicaStore>>>();
   for (const Group& group : groups) {
-    CopyExchange::Tidy(FolderOf(group.id));
+    SnapshotTransfer::Tidy(FolderOf(group.id));
     auto store = ReplicaStore::Open({.directory = FolderOf(group.id),
                                      .store_id = StoreIdOf(group),
                                      .options = options_.disk,
@@ -114,9 +114,9 @@ void RaftHost::Start(const std::vector<Group>& groups, std::function<void(const 
     stores->push_back(*std::move(store));
   }
   Post([this, raft = *library, groups, stores, done = std::move(done)] {
-    Replicas::Owner& owner = *this;
-    if (replicas_ == nullptr) {
-      replicas_ = std::make_unique<Replicas>(*raft, *raft_log_, owner, options_.raft);
+    MultiRaft::Owner& owner = *this;
+    if (raft_ == nullptr) {
+      raft_ = std::make_unique<MultiRaft>(*raft, *raft_log_, owner, options_.raft);
     }
     for (size_t i = 0; i < groups.size(); ++i) {
       if (Status whole = Check(groups[i].id, *(*stores)[i]); !whole.ok()) return done(whole);
@@ -141,19 +141,19 @@ Status RaftHost::Check(GroupId group, const ReplicaStore& store) {
 }
 
 void RaftHost::Add(const Group& group, std::unique_ptr<ReplicaStore> store) {
-  Copy& copy = copies_[group.id];
-  copy.store = std::move(store);
-  copy.first = group.members;
-  copy.keepers = group.keepers;
-  copy.dropped = !Note(DroppedNote(group.id)).empty();
-  const RaftLog::Run applied{copy.store->applied(), copy.store->applied_term()};
-  copy.superseded = RecoveryOf(raft_log_->Load(group.id).ballot.term) > RecoveryOf(applied.term);
+  Replica& replica = replicas_[group.id];
+  replica.store = std::move(store);
+  replica.first = group.members;
+  replica.keepers = group.keepers;
+  replica.dropped = !Note(DroppedNote(group.id)).empty();
+  const RaftLog::Run applied{replica.store->applied(), replica.store->applied_term()};
+  replica.superseded = RecoveryOf(raft_log_->Load(group.id).ballot.term) > RecoveryOf(applied.term);
   {
     MutexLock lock(stores_mutex_);
-    stores_[group.id] = copy.store.get();
+    stores_[group.id] = replica.store.get();
   }
-  replicas_->Open(group.id, self(), IdsOf(MembersOf(copy)),
-                  copy.superseded ? RaftLog::Run{} : applied);
+  raft_->Open(group.id, self(), IdsOf(MembersOf(replica)),
+              replica.superseded ? RaftLog::Run{} : applied);
 }
 
 void RaftHost::End() {
@@ -164,14 +164,14 @@ void RaftHost::End() {
     reads.swap(reads_);
   }
   for (const auto& [group, done] : reads) done(false);
-  for (auto& [group, copy] : copies_) {
-    copy.reads.Fail();
-    copy.store->StepDown(copy.led_term);
+  for (auto& [group, replica] : replicas_) {
+    replica.reads.Fail();
+    replica.store->StepDown(replica.led_term);
   }
   store::Drain(threads_.copies);
   store::Drain(threads_.read);
-  for (const auto& [group, copy] : copies_) {
-    threads_.leads([store = copy.store.get()] { store->Yield(); });
+  for (const auto& [group, replica] : replicas_) {
+    threads_.leads([store = replica.store.get()] { store->Yield(); });
   }
   // The first round releases the logs, which queues their destruction for the second.
   for (int round = 0; round < 2; ++round) store::Drain(threads_.leads);
@@ -218,7 +218,7 @@ void RaftHost::Receive(GroupId group, MemberId from, std::string message) {
   {
     MutexLock lock(mutex_);
     if (ended_) return;
-    if (CopyExchange::IsPart(message)) {
+    if (SnapshotTransfer::IsPart(message)) {
       leaving_.insert(group);
       exchange_.Receive(group, from, std::move(message));
       return;
@@ -239,9 +239,9 @@ void RaftHost::ConfirmLeadership(GroupId group, const ReadRounds::Done& done) {
 }
 
 void RaftHost::OnConfirmed(GroupId group, uint64_t round) {
-  ReadRounds& reads = copies_.at(group).reads;
+  ReadRounds& reads = replicas_.at(group).reads;
   reads.OnConfirmed(round);
-  if (const auto next = reads.Begin()) replicas_->Confirm(group, *next);
+  if (const auto next = reads.Begin()) raft_->Confirm(group, *next);
 }
 
 void RaftHost::Post(std::function<void()> task) {
@@ -277,9 +277,9 @@ void RaftHost::Meet(std::map<std::string, MemberId> nodes) {
 }
 
 void RaftHost::OnMemberGone(MemberId gone) {
-  for (const auto& [group, copy] : copies_) {
-    if (replicas_->state(group).leader != gone) continue;
-    replicas_->GiveUpLeader(group, /*run=*/false);
+  for (const auto& [group, replica] : replicas_) {
+    if (raft_->state(group).leader != gone) continue;
+    raft_->ExpireElectionTimer(group, /*run=*/false);
     orphans_[group] = {gone, ticks_};
   }
 }
@@ -287,18 +287,18 @@ void RaftHost::OnMemberGone(MemberId gone) {
 void RaftHost::CampaignForOrphans() {
   std::erase_if(orphans_, [this](const auto& entry) {
     const auto& [group, orphan] = entry;
-    const MemberId leader = replicas_->state(group).leader;
+    const MemberId leader = raft_->state(group).leader;
     const uint64_t turn = ticks_ - orphan.since;
-    if ((leader != 0 && leader != orphan.gone) || turn > kTurnsMax) return true;
-    if (copies_.at(group).state != CopyState::kActive) return false;
+    if ((leader != 0 && leader != orphan.gone) || turn > kCampaignTicksMax) return true;
+    if (replicas_.at(group).state != ReplicaState::kActive) return false;
     std::vector<MemberId> there;
-    for (const RaftMember& member : MembersOf(copies_.at(group))) {
+    for (const RaftMember& member : MembersOf(replicas_.at(group))) {
       const auto node = nodes_.find(member.node);
       if (member.learner || node == nodes_.end() || node->second != member.id) continue;
       there.push_back(member.id);
     }
     if (!there.empty() && there[turn % there.size()] == self()) {
-      replicas_->GiveUpLeader(group, /*run=*/true);
+      raft_->ExpireElectionTimer(group, /*run=*/true);
     }
     return false;
   });
@@ -306,34 +306,35 @@ void RaftHost::CampaignForOrphans() {
 
 void RaftHost::SetKeepers(std::map<GroupId, std::vector<std::string>> keepers, bool agreed) {
   Post([this, keepers = std::move(keepers), agreed] {
-    keepers_agreed_ = agreed;
-    for (const auto& [group, nodes] : keepers) copies_.at(group).keepers = nodes;
+    storage_nodes_agreed_ = agreed;
+    for (const auto& [group, nodes] : keepers) replicas_.at(group).keepers = nodes;
   });
 }
 
 void RaftHost::DropIfRemoved(GroupId group, LeaderView view) {
   if (view.members.empty() || std::ranges::count(view.members, self()) != 0) return;
   Post([this, group, view = std::move(view)] {
-    Copy& copy = copies_.at(group);
-    if (copy.state != CopyState::kActive || copy.led_term != 0 || gets_copy_) return;
-    if (copy.store->applied() == 0 && MembersOf(copy).empty()) return;
+    Replica& replica = replicas_.at(group);
+    if (replica.state != ReplicaState::kActive || replica.led_term != 0 || fetching_snapshot_)
+      return;
+    if (replica.store->applied() == 0 && MembersOf(replica).empty()) return;
     const RaftLog::Stored stored = raft_log_->Load(group);
     const std::pair last(stored.runs.back().term, stored.last);
     if (view.as_of != 0 && last >= std::pair(view.term, view.as_of)) return;
-    copy.state = CopyState::kPaused;
-    if (!std::exchange(copy.dropped, true) && !Mutated(Mutant::kDropForgotten)) {
+    replica.state = ReplicaState::kPaused;
+    if (!std::exchange(replica.dropped, true) && !Mutated(Mutant::kDropForgotten)) {
       SetNote(DroppedNote(group), "yes");
     }
-    replicas_->Pause(group);
-    threads_.leads([this, group, store = copy.store.get()] {
+    raft_->Pause(group);
+    threads_.leads([this, group, store = replica.store.get()] {
       const bool cleared = store->Clear();
       Post([this, group, cleared] {
-        Copy& own = copies_.at(group);
-        own.state = CopyState::kActive;
-        if (!cleared) return replicas_->Resume(group);
+        Replica& own = replicas_.at(group);
+        own.state = ReplicaState::kActive;
+        if (!cleared) return raft_->Resume(group);
         own.forgotten = own.bytes = 0;
         ForgetLog(group);
-        replicas_->Reopen(group, self(), {});
+        raft_->Reopen(group, self(), {});
         options_.log.Info("a shard has moved to other nodes, and its local replica was deleted",
                           {{"group", group}});
       });
@@ -349,39 +350,40 @@ void RaftHost::ForgetLog(GroupId group, Term term) {
   raft_log_->Store({&change, 1}, /*sync=*/true);
 }
 
-void RaftHost::Supersede(GroupId group, Copy& copy, Term term) {
-  if (copy.store->applied() != 0) {
+void RaftHost::Supersede(GroupId group, Replica& replica, Term term) {
+  if (replica.store->applied() != 0) {
     options_.log.Warn(
         "other nodes recovered a shard without this node, which will rebuild its replica",
         {{"group", group}});
   }
-  copy.superseded = true;
-  copy.forgotten = copy.bytes = 0;
+  replica.superseded = true;
+  replica.forgotten = replica.bytes = 0;
   ForgetLog(group, term);
-  replicas_->Reopen(group, self(), {});
+  raft_->Reopen(group, self(), {});
 }
 
-void RaftHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
+void RaftHost::InspectReplicas(std::function<void(std::vector<SurvivingReplica>)> done) {
   Post([this, done = std::move(done)] {
-    std::vector<Remains> all;
-    for (const auto& [group, copy] : copies_) {
+    std::vector<SurvivingReplica> all;
+    for (const auto& [group, replica] : replicas_) {
       // The replica is being replaced or deleted. Reporting a leader prevents a recovery.
-      if (copy.state != CopyState::kActive) {
+      if (replica.state != ReplicaState::kActive) {
         all.push_back({.group = group, .leader = self()});
         continue;
       }
       const auto stored = raft_log_->Load(group);
-      Remains& remains = all.emplace_back(Remains{.group = group,
-                                                  .term = stored.runs.back().term,
-                                                  .last = stored.last,
-                                                  .leader = replicas_->state(group).leader,
-                                                  .members = copy.store->members(),
-                                                  .replaced = copy.superseded});
-      if (remains.members.empty()) remains.members = copy.first;
+      SurvivingReplica& remains =
+          all.emplace_back(SurvivingReplica{.group = group,
+                                            .term = stored.runs.back().term,
+                                            .last = stored.last,
+                                            .leader = raft_->state(group).leader,
+                                            .members = replica.store->members(),
+                                            .replaced = replica.superseded});
+      if (remains.members.empty()) remains.members = replica.first;
       // A superseded member has emptied its Raft log, so report the replica's position.
-      if (!copy.superseded) continue;
-      remains.term = copy.store->applied_term();
-      remains.last = copy.store->applied();
+      if (!replica.superseded) continue;
+      remains.term = replica.store->applied_term();
+      remains.last = replica.store->applied();
     }
     done(std::move(all));
   });
@@ -390,29 +392,29 @@ void RaftHost::InspectCopies(std::function<void(std::vector<Remains>)> done) {
 void RaftHost::Recover(GroupId group, const std::string& node,
                        std::function<void(const Status&)> done) {
   Post([this, group, node, done = std::move(done)] {
-    const auto found = copies_.find(group);
-    const bool idle = found != copies_.end() && found->second.state == CopyState::kActive &&
-                      replicas_->state(group).leader == 0;
+    const auto found = replicas_.find(group);
+    const bool idle = found != replicas_.end() && found->second.state == ReplicaState::kActive &&
+                      raft_->state(group).leader == 0;
     if (!idle) return done(Unavailable("a shard has a leader, or had one a moment ago"));
     if (full_)
       return done(ResourceExhausted("the disk that holds the replicas is full; free some space"));
-    RecoverCopy(group, {.node = node, .id = self()}, done);
+    RecoverReplica(group, {.node = node, .id = self()}, done);
   });
 }
 
-void RaftHost::RecoverCopy(GroupId group, const RaftMember& alone,
-                           const std::function<void(const Status&)>& done) {
-  Copy& copy = copies_.at(group);
-  replicas_->Pause(group);
+void RaftHost::RecoverReplica(GroupId group, const RaftMember& alone,
+                              const std::function<void(const Status&)>& done) {
+  Replica& replica = replicas_.at(group);
+  raft_->Pause(group);
   orphans_.erase(group);
-  copy.state = CopyState::kPaused;
+  replica.state = ReplicaState::kPaused;
   // Keep the unapplied entries: they may have been committed and acknowledged to publishers.
   struct Rest {
     std::vector<LogEntry> entries;
     std::deque<std::string> data;
   };
   const auto rest = std::make_shared<Rest>();
-  raft_log_->Read(group, copy.store->applied() + 1, [&rest](LogEntry entry) {
+  raft_log_->Read(group, replica.store->applied() + 1, [&rest](LogEntry entry) {
     if (Mutated(Mutant::kRecoveredWithoutLog)) return false;
     entry.data = rest->data.emplace_back(entry.data);
     rest->entries.push_back(entry);
@@ -420,51 +422,51 @@ void RaftHost::RecoverCopy(GroupId group, const RaftMember& alone,
   });
   const auto now = std::chrono::duration_cast<std::chrono::seconds>(
       std::chrono::microseconds(options_.clock.WallUnixMicros()));
-  const uint64_t last = RecoveryOf(replicas_->state(group).term);
+  const uint64_t last = RecoveryOf(raft_->state(group).term);
   const Term term = std::max(static_cast<uint64_t>(now.count()), last + 1) << kRecoveryShift;
-  threads_.leads([this, group, alone, rest, term, done, store = copy.store.get()] {
+  threads_.leads([this, group, alone, rest, term, done, store = replica.store.get()] {
     const bool recovered = store->Recover(rest->entries, alone, term);
     Post([this, group, recovered, done] {
-      Copy& own = copies_.at(group);
-      own.state = CopyState::kActive;
+      Replica& own = replicas_.at(group);
+      own.state = ReplicaState::kActive;
       if (!recovered) {
-        replicas_->Resume(group);
+        raft_->Resume(group);
         return done(Unavailable("a shard had a leader a moment ago"));
       }
       own.superseded = false;
       own.unheard = true;
       own.forgotten = own.store->applied();
       own.bytes = 0;
-      replicas_->Reopen(group, self(), IdsOf(MembersOf(own)),
-                        {own.store->applied(), own.store->applied_term()});
-      replicas_->GiveUpLeader(group, /*run=*/true);
+      raft_->Reopen(group, self(), IdsOf(MembersOf(own)),
+                    {own.store->applied(), own.store->applied_term()});
+      raft_->ExpireElectionTimer(group, /*run=*/true);
       done({});
     });
   });
 }
 
 void RaftHost::HandOver(GroupId group, MemberId to) {
-  Post([this, group, to] { replicas_->Lead(group, to); });
+  Post([this, group, to] { raft_->Lead(group, to); });
 }
 
 // ---- turns
 
 void RaftHost::Turn() {
   TakeInput();
-  if (replicas_ == nullptr) return;
+  if (raft_ == nullptr) return;
   Propose();
-  for (auto& [group, copy] : copies_) {
-    if (const auto round = copy.reads.Begin()) replicas_->Confirm(group, *round);
+  for (auto& [group, replica] : replicas_) {
+    if (const auto round = replica.reads.Begin()) raft_->Confirm(group, *round);
   }
-  replicas_->Turn();
+  raft_->Turn();
   SendDueCommitNotices();
   ReconcileLeadership();
 }
 
 void RaftHost::SendDueCommitNotices() {
   const Instant now = threads_.clock.Now();
-  if (now >= commit_notices_due_) replicas_->SendCommitNotices();
-  commit_notices_due_ = replicas_->has_commit_notices()
+  if (now >= commit_notices_due_) raft_->SendCommitNotices();
+  commit_notices_due_ = raft_->has_commit_notices()
                             ? std::min(commit_notices_due_, now + kCommitNoticeDelay)
                             : Instant::max();
 }
@@ -479,19 +481,19 @@ void RaftHost::TakeInput() {
     messages.swap(messages_);
     tasks.swap(tasks_);
     for (const GroupId group : std::exchange(leaving_, {})) {
-      copies_.at(group).leaving_until = ticks_ + kLeavingTicks;
+      replicas_.at(group).snapshot_hold_until = ticks_ + kSnapshotHoldTicks;
     }
   }
   for (const auto& task : tasks) task();
   for (auto& [group, done] : reads) {
-    Copy& copy = copies_.at(group);
-    copy.led_term == 0 ? done(false) : copy.reads.Add(std::move(done));
+    Replica& replica = replicas_.at(group);
+    replica.led_term == 0 ? done(false) : replica.reads.Add(std::move(done));
   }
   const Instant now = threads_.clock.Now();
-  if (IsFull()) {
-    for (auto& [group, copy] : copies_) {
-      if (copy.led_term != 0) replicas_->Resign(group);
-      StepDown(group, copy);
+  if (IsOutOfSpace()) {
+    for (auto& [group, replica] : replicas_) {
+      if (replica.led_term != 0) raft_->Resign(group);
+      StepDown(group, replica);
     }
     raft_log_->Reclaim(space_.free_bytes());
     next_tick_ = now + options_.tick;
@@ -502,18 +504,18 @@ void RaftHost::TakeInput() {
     if (now >= sure_until_.load()) DoubtLeadership();
     sure_until_ = now + kElectionTicks * options_.tick;
     next_tick_ = now + options_.tick;
-    if (replicas_ != nullptr) Tick();
+    if (raft_ != nullptr) Tick();
   }
-  for (const auto& [group, message] : messages) replicas_->Step(group, message);
+  for (const auto& [group, message] : messages) raft_->Step(group, message);
 }
 
 void RaftHost::DoubtLeadership() {
-  for (auto& [group, copy] : copies_) {
-    if (copy.led_term == 0) continue;
-    if (copy.doubt == 0) options_.owner.OnSure(group, false);
-    copy.doubt = options_.disk.random();
-    copy.barrier = 0;
-    ProposeBarrier(group, copy);
+  for (auto& [group, replica] : replicas_) {
+    if (replica.led_term == 0) continue;
+    if (replica.doubt == 0) options_.owner.OnLeadershipCertain(group, false);
+    replica.doubt = options_.disk.random();
+    replica.barrier = 0;
+    ProposeBarrier(group, replica);
   }
 }
 
@@ -525,39 +527,39 @@ void RaftHost::Tick() {
     raft_log_->RaiseMark();
   }
   raft_log_->Reclaim(space_.free_bytes());
-  replicas_->Tick();
+  raft_->Tick();
   CampaignForOrphans();
   exchange_.Tick();
-  for (auto& [group, copy] : copies_) {
-    CompactLog(group, copy);
-    ReconcileMembers(group, copy);
-    const bool asks = copy.barrier == 0 || copy.doubt != 0;
-    if (asks && ticks_ >= copy.barrier_after) ProposeBarrier(group, copy);
-    if (ticks_ % kReportTicks == 0 || !copy.reported) ReportView(group, copy);
+  for (auto& [group, replica] : replicas_) {
+    CompactLog(group, replica);
+    ReconcileMembers(group, replica);
+    const bool asks = replica.barrier == 0 || replica.doubt != 0;
+    if (asks && ticks_ >= replica.barrier_after) ProposeBarrier(group, replica);
+    if (ticks_ % kReportTicks == 0 || !replica.reported) ReportView(group, replica);
   }
-  WantCopy();
+  RequestSnapshot();
 }
 
-void RaftHost::WantCopy() {
-  if (gets_copy_ || ticks_ < copy_after_) return;
-  for (const auto& [group, copy] : copies_) {
-    const MemberId from = replicas_->state(group).lacks;
-    if (from == 0 || copy.state != CopyState::kActive) continue;
-    gets_copy_ = true;
+void RaftHost::RequestSnapshot() {
+  if (fetching_snapshot_ || ticks_ < snapshot_after_) return;
+  for (const auto& [group, replica] : replicas_) {
+    const MemberId from = raft_->state(group).lacks;
+    if (from == 0 || replica.state != ReplicaState::kActive) continue;
+    fetching_snapshot_ = true;
     return exchange_.Want(group, from);
   }
 }
 
-void RaftHost::OnCopy(GroupId group, MemberId from, bool whole) {
+void RaftHost::OnSnapshot(GroupId group, MemberId from, bool whole) {
   Post([this, group, from, whole] {
-    gets_copy_ = false;
-    if (!whole) return void(copy_after_ = ticks_ + kCopyAgainTicks);
+    fetching_snapshot_ = false;
+    if (!whole) return void(snapshot_after_ = ticks_ + kSnapshotRetryTicks);
     TakeCopy(group, from);
-    WantCopy();
+    RequestSnapshot();
   });
 }
 
-bool RaftHost::IsFull() {
+bool RaftHost::IsOutOfSpace() {
   space_.Look();
   full_ = space_.full();
   return space_.free_bytes() < space_.watermark() / 4;
@@ -565,113 +567,116 @@ bool RaftHost::IsFull() {
 
 void RaftHost::Propose() {
   bool has_planned = false;
-  for (auto& [group, copy] : copies_) {
-    const Replicas::State& state = replicas_->state(group);
-    if (copy.led_term == 0 || state.role != Role::kLeader || state.term != copy.led_term) continue;
-    if (copy.refuses) continue;
-    if (!copy.proposal) {
+  for (auto& [group, replica] : replicas_) {
+    const MultiRaft::State& state = raft_->state(group);
+    if (replica.led_term == 0 || state.role != Role::kLeader || state.term != replica.led_term)
+      continue;
+    if (replica.refuses) continue;
+    if (!replica.proposal) {
       // Send due heartbeats before planning another shard's batch.
       if (has_planned && threads_.clock.Now() >= next_tick_) return threads_.wake();
-      const rocksdb::WriteBatch* const changes = copy.store->Plan(copy.led_term);
+      const rocksdb::WriteBatch* const changes = replica.store->Plan(replica.led_term);
       if (changes == nullptr) continue;
       has_planned = true;
       if (changes->Count() == 0) {
-        AwaitConfirmedRefusals(copy);
+        AwaitConfirmedRefusals(replica);
         continue;
       }
       const uint64_t token = options_.disk.random();
-      copy.proposal = {.token = token,
-                       .entry = ReplicaStore::Encode(copy.led_term, token, *changes)};
+      replica.proposal = {.token = token,
+                          .entry = ReplicaStore::Encode(replica.led_term, token, *changes)};
     }
-    if (std::exchange(copy.proposal->under_way, true)) continue;
-    replicas_->Propose(group, copy.proposal->entry, copy.proposal->token);
+    if (std::exchange(replica.proposal->under_way, true)) continue;
+    raft_->Propose(group, replica.proposal->entry, replica.proposal->token);
     if (Mutated(Mutant::kAckBeforeMajority)) {
-      copy.proposal.reset();
-      copy.store->Finish(copy.led_term);
+      replica.proposal.reset();
+      replica.store->Finish(replica.led_term);
     }
   }
 }
 
-void RaftHost::AwaitConfirmedRefusals(Copy& copy) {
-  copy.refuses = true;
-  copy.reads.Add([this, &copy](bool leads) {
-    copy.refuses = false;
+void RaftHost::AwaitConfirmedRefusals(Replica& replica) {
+  replica.refuses = true;
+  replica.reads.Add([this, &replica](bool leads) {
+    replica.refuses = false;
     // If leadership is lost, the log steps down and the publishes go to the next leader.
     if (!leads) return;
-    copy.store->Finish(copy.led_term);
+    replica.store->Finish(replica.led_term);
     threads_.wake();
   });
 }
 
 void RaftHost::OnDropped(GroupId group, uint64_t token) {
-  std::optional<Proposal>& proposal = copies_.at(group).proposal;
+  std::optional<Proposal>& proposal = replicas_.at(group).proposal;
   // Propose again later: a leadership transfer drops proposals, but the transfer may fail.
   if (proposal && proposal->token == token) proposal->under_way = false;
 }
 
 void RaftHost::Apply(GroupId group, std::span<const LogEntry> entries) {
-  Copy& copy = copies_.at(group);
+  Replica& replica = replicas_.at(group);
   // The log that this node has led must not see what a later leader has written.
-  if (copy.led_term != 0 && !entries.empty() && entries.back().term > copy.led_term) {
+  if (replica.led_term != 0 && !entries.empty() && entries.back().term > replica.led_term) {
     const auto own = static_cast<size_t>(std::ranges::count_if(
-        entries, [&](const LogEntry& entry) { return entry.term <= copy.led_term; }));
+        entries, [&](const LogEntry& entry) { return entry.term <= replica.led_term; }));
     Apply(group, entries.first(own));
-    StepDown(group, copy);
+    StepDown(group, replica);
     entries = entries.subspan(own);
   }
-  copy.store->Apply(entries);
-  const Replicas::State& state = replicas_->state(group);
+  replica.store->Apply(entries);
+  const MultiRaft::State& state = raft_->state(group);
   for (const LogEntry& entry : entries) {
-    copy.bytes += entry.data.size();
+    replica.bytes += entry.data.size();
     const ReplicaStore::Entry said = ReplicaStore::Decode(entry.data);
     // The previous leader may have had no time to deliver the entry to subscribers.
     const bool leads = state.role == Role::kLeader;
     if (leads && entry.term < state.term && said.kind == ReplicaStore::Entry::Kind::kChanges) {
-      copy.unheard = true;
+      replica.unheard = true;
     }
-    if (copy.proposal && said.token == copy.proposal->token) {
-      copy.proposal.reset();
-      copy.store->Finish(copy.led_term);
+    if (replica.proposal && said.token == replica.proposal->token) {
+      replica.proposal.reset();
+      replica.store->Finish(replica.led_term);
       // More appends may be waiting.
       threads_.wake();
-    } else if (said.kind == ReplicaStore::Entry::Kind::kForget && said.through > copy.forgotten) {
-      copy.forgotten = said.through;
-      copy.bytes = 0;
+    } else if (said.kind == ReplicaStore::Entry::Kind::kForget &&
+               said.through > replica.forgotten) {
+      replica.forgotten = said.through;
+      replica.bytes = 0;
       // Flush first: entries that the replica would lose in a crash must stay in the Raft log.
-      threads_.copies([this, group, through = said.through, store = copy.store.get()] {
+      threads_.copies([this, group, through = said.through, store = replica.store.get()] {
         if (!Mutated(Mutant::kForgetsUnflushed) && !store->Flush()) return;
         Post([this, group, through] {
           // Skip the compaction if the replica was deleted meanwhile.
-          if (copies_.at(group).forgotten >= through) replicas_->Forget(group, through);
+          if (replicas_.at(group).forgotten >= through) raft_->Forget(group, through);
         });
       });
     } else if (said.kind == ReplicaStore::Entry::Kind::kMembers) {
-      copy.change_after = 0;
-      copy.barrier = 0;
-      ProposeBarrier(group, copy);
+      replica.change_after = 0;
+      replica.barrier = 0;
+      ProposeBarrier(group, replica);
       // The previous leader proposed this member's removal. Unless it resigns, it stays leader but
       // rejects all proposals.
-      if (leads && !Contains(copy.store->members(), self())) replicas_->Resign(group);
+      if (leads && !Contains(replica.store->members(), self())) raft_->Resign(group);
     } else if (said.kind == ReplicaStore::Entry::Kind::kForget && said.through == 0) {
-      copy.barrier = entry.index;
-      if (copy.doubt != 0 && said.token == copy.doubt) {
-        copy.doubt = 0;
-        if (leads && copy.led_term == state.term) options_.owner.OnSure(group, true);
+      replica.barrier = entry.index;
+      if (replica.doubt != 0 && said.token == replica.doubt) {
+        replica.doubt = 0;
+        if (leads && replica.led_term == state.term)
+          options_.owner.OnLeadershipCertain(group, true);
       }
     } else if (entry.data.empty() && leads && state.term == entry.term) {
-      copy.caught_up = entry.term;
+      replica.caught_up = entry.term;
     }
   }
 }
 
-void RaftHost::BecomeLeader(GroupId group, Copy& copy) {
-  copy.led_term = copy.caught_up;
-  copy.reported.reset();
-  copy.barrier = 0;
-  copy.doubt = 0;
-  ProposeBarrier(group, copy);
-  const bool unheard = std::exchange(copy.unheard, false);
-  threads_.leads([this, group, term = copy.led_term, unheard, store = copy.store.get()] {
+void RaftHost::BecomeLeader(GroupId group, Replica& replica) {
+  replica.led_term = replica.caught_up;
+  replica.reported.reset();
+  replica.barrier = 0;
+  replica.doubt = 0;
+  ProposeBarrier(group, replica);
+  const bool unheard = std::exchange(replica.unheard, false);
+  threads_.leads([this, group, term = replica.led_term, unheard, store = replica.store.get()] {
     store->Lead(term);
     threads_.wake();
     options_.owner.OnLeading(group, term, unheard);
@@ -679,63 +684,66 @@ void RaftHost::BecomeLeader(GroupId group, Copy& copy) {
 }
 
 void RaftHost::ReconcileLeadership() {
-  for (auto& [group, copy] : copies_) {
-    const Replicas::State& state = replicas_->state(group);
-    if (state.role == Role::kBroken) SetOutdated(group, replicas_->why_broken(group));
+  for (auto& [group, replica] : replicas_) {
+    const MultiRaft::State& state = raft_->state(group);
+    if (state.role == Role::kBroken) SetOutdated(group, raft_->why_broken(group));
     const bool leads = state.role == Role::kLeader;
-    if (copy.led_term != 0 && (!leads || state.term != copy.led_term)) StepDown(group, copy);
+    if (replica.led_term != 0 && (!leads || state.term != replica.led_term))
+      StepDown(group, replica);
     if (state.role == Role::kReplaced) {
-      if (copy.state == CopyState::kActive) Supersede(group, copy, state.term);
+      if (replica.state == ReplicaState::kActive) Supersede(group, replica, state.term);
       continue;
     }
-    if (leads && Mutated(Mutant::kLeadsTooEarly)) copy.caught_up = state.term;
-    if (copy.led_term == 0 && leads && state.term == copy.caught_up) BecomeLeader(group, copy);
+    if (leads && Mutated(Mutant::kLeadsTooEarly)) replica.caught_up = state.term;
+    if (replica.led_term == 0 && leads && state.term == replica.caught_up)
+      BecomeLeader(group, replica);
   }
 }
 
-void RaftHost::StepDown(GroupId group, Copy& copy) {
-  const Term led = std::exchange(copy.led_term, 0);
+void RaftHost::StepDown(GroupId group, Replica& replica) {
+  const Term led = std::exchange(replica.led_term, 0);
   if (led == 0) return;
-  copy.proposal.reset();
-  copy.reads.Fail();
-  copy.store->StepDown(led);
-  threads_.leads([this, group, store = copy.store.get()] {
+  replica.proposal.reset();
+  replica.reads.Fail();
+  replica.store->StepDown(led);
+  threads_.leads([this, group, store = replica.store.get()] {
     store->Yield();
     options_.owner.OnLeading(group, 0, false);
   });
 }
 
-void RaftHost::CompactLog(GroupId group, Copy& copy) {
-  if (copy.led_term == 0) return;
+void RaftHost::CompactLog(GroupId group, Replica& replica) {
+  if (replica.led_term == 0) return;
   // A node that is fetching a snapshot needs the entries after it. If they fill the disk, compact
   // anyway; that node then needs another snapshot.
-  if (ticks_ < copy.leaving_until && !space_.full()) return;
-  LogIndex through = copy.store->applied();
-  const bool is_large = copy.bytes >= options_.log_bytes || through - copy.forgotten >= kLogEntries;
+  if (ticks_ < replica.snapshot_hold_until && !space_.full()) return;
+  LogIndex through = replica.store->applied();
+  const bool is_large =
+      replica.bytes >= options_.log_bytes || through - replica.forgotten >= kLogEntries;
   const bool has_turn = (ticks_ + group * kLogTurnTicks) % options_.log_ticks == 0;
-  if (!is_large && !(has_turn && copy.bytes >= kLogBytesMin)) return;
-  if (copy.bytes < options_.log_bytes_max) {
-    for (const auto& stored : replicas_->state(group).stored) {
+  if (!is_large && !(has_turn && replica.bytes >= kLogBytesMin)) return;
+  if (replica.bytes < options_.log_bytes_max) {
+    for (const auto& stored : raft_->state(group).stored) {
       through = std::min(through, stored.last);
     }
   }
-  if (through <= copy.forgotten) return;
-  replicas_->Propose(group, ReplicaStore::EncodeForget(through), 0);
+  if (through <= replica.forgotten) return;
+  raft_->Propose(group, ReplicaStore::EncodeCompact(through), 0);
 }
 
 // ---- members
 
-bool RaftHost::IsFirst(const Copy& copy) const {
-  if (copy.superseded) return false;
+bool RaftHost::IsInitialMember(const Replica& replica) const {
+  if (replica.superseded) return false;
   // A node that crashed before it had deleted its replica is still an initial member.
-  const bool has_gone = copy.dropped && copy.store->applied() == 0;
-  return Contains(copy.first, self()) && !has_gone;
+  const bool has_gone = replica.dropped && replica.store->applied() == 0;
+  return Contains(replica.first, self()) && !has_gone;
 }
 
-RaftMembers RaftHost::MembersOf(const Copy& copy) const {
-  if (copy.superseded) return {};
-  RaftMembers members = copy.store->members();
-  if (members.empty() && IsFirst(copy)) members = copy.first;
+MemberList RaftHost::MembersOf(const Replica& replica) const {
+  if (replica.superseded) return {};
+  MemberList members = replica.store->members();
+  if (members.empty() && IsInitialMember(replica)) members = replica.first;
   // The operator may have renamed a node since the membership was stored.
   for (const auto& [node_id, id] : nodes_) {
     for (RaftMember& member : members) {
@@ -745,30 +753,30 @@ RaftMembers RaftHost::MembersOf(const Copy& copy) const {
   return members;
 }
 
-void RaftHost::ReconcileMembers(GroupId group, Copy& copy) {
-  if (copy.led_term == 0 || ticks_ < copy.change_after) return;
-  RaftMembers members = MembersOf(copy);
+void RaftHost::ReconcileMembers(GroupId group, Replica& replica) {
+  if (replica.led_term == 0 || ticks_ < replica.change_after) return;
+  MemberList members = MembersOf(replica);
   for (auto member = members.begin(); member != members.end(); ++member) {
     const auto node = nodes_.find(member->node);
     if (node == nodes_.end() || node->second == member->id) continue;
     const MemberId gone = member->id;
     members.erase(member);
-    return ProposeChange(group, copy, MemberChange::kRemove, gone, members);
+    return ProposeChange(group, replica, MemberChange::kRemove, gone, members);
   }
-  for (const std::string& keeper : copy.keepers) {
+  for (const std::string& keeper : replica.keepers) {
     const auto node = nodes_.find(keeper);
     if (node == nodes_.end() || Contains(members, node->second)) continue;
     members.push_back({.node = keeper, .id = node->second, .learner = true});
-    return ProposeChange(group, copy, MemberChange::kAddLearner, node->second, members);
+    return ProposeChange(group, replica, MemberChange::kAddLearner, node->second, members);
   }
   for (RaftMember& member : members) {
     if (!member.learner || !HasNearlyAll(group, member.id)) continue;
     member.learner = false;
-    return ProposeChange(group, copy, MemberChange::kAddVoter, member.id, members);
+    return ProposeChange(group, replica, MemberChange::kAddVoter, member.id, members);
   }
-  if (!keepers_agreed_ || copy.barrier == 0 || !Lacking(group, copy).empty()) return;
+  if (!storage_nodes_agreed_ || replica.barrier == 0 || !Lacking(group, replica).empty()) return;
   for (auto member = members.begin(); member != members.end(); ++member) {
-    const auto& keepers = copy.keepers;
+    const auto& keepers = replica.keepers;
     // A leader does not remove itself. It hands over soon, and its successor removes it.
     if (member->id == self() ||
         std::find(keepers.begin(), keepers.end(), member->node) != keepers.end()) {
@@ -776,81 +784,82 @@ void RaftHost::ReconcileMembers(GroupId group, Copy& copy) {
     }
     const MemberId gone = member->id;
     members.erase(member);
-    return ProposeChange(group, copy, MemberChange::kRemove, gone, members);
+    return ProposeChange(group, replica, MemberChange::kRemove, gone, members);
   }
 }
 
-void RaftHost::ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
-                             const RaftMembers& members) {
-  copy.change_after = ticks_ + kChangeTicks;
-  replicas_->Propose(group, change, member, TextOf(members));
+void RaftHost::ProposeChange(GroupId group, Replica& replica, MemberChange change, MemberId member,
+                             const MemberList& members) {
+  replica.change_after = ticks_ + kChangeTicks;
+  raft_->Propose(group, change, member, TextOf(members));
 }
 
 LogIndex RaftHost::StoredBy(GroupId group, MemberId member) const {
-  for (const auto& stored : replicas_->state(group).stored) {
+  for (const auto& stored : raft_->state(group).stored) {
     if (stored.member == member) return stored.last;
   }
   return 0;
 }
 
 bool RaftHost::HasNearlyAll(GroupId group, MemberId member) const {
-  const Replicas::State& state = replicas_->state(group);
+  const MultiRaft::State& state = raft_->state(group);
   const LogIndex stored = StoredBy(group, member);
   // Zero means that the member is new and has no snapshot yet.
-  return stored != 0 && stored + kNearly >= state.commit;
+  return stored != 0 && stored + kCaughtUpEntries >= state.commit;
 }
 
-void RaftHost::ProposeBarrier(GroupId group, Copy& copy) {
-  if (copy.led_term == 0) return;
-  copy.barrier_after = ticks_ + kChangeTicks;
-  replicas_->Propose(group, ReplicaStore::EncodeForget(0, copy.doubt), 0);
+void RaftHost::ProposeBarrier(GroupId group, Replica& replica) {
+  if (replica.led_term == 0) return;
+  replica.barrier_after = ticks_ + kChangeTicks;
+  raft_->Propose(group, ReplicaStore::EncodeCompact(0, replica.doubt), 0);
 }
 
-std::vector<std::string> RaftHost::Lacking(GroupId group, const Copy& copy) const {
-  const RaftMembers members = MembersOf(copy);
+std::vector<std::string> RaftHost::Lacking(GroupId group, const Replica& replica) const {
+  const MemberList members = MembersOf(replica);
   std::vector<std::string> lacking;
-  for (const std::string& keeper : copy.keepers) {
+  for (const std::string& keeper : replica.keepers) {
     const auto node = nodes_.find(keeper);
     const bool whole = node != nodes_.end() &&
                        std::any_of(members.begin(), members.end(), [&](const RaftMember& member) {
                          return member.id == node->second && !member.learner &&
                                 HasNearlyAll(group, member.id) &&
-                                StoredBy(group, member.id) >= copy.barrier;
+                                StoredBy(group, member.id) >= replica.barrier;
                        });
     if (!whole) lacking.push_back(keeper);
   }
   return lacking;
 }
 
-void RaftHost::ReportView(GroupId group, Copy& copy) {
-  if (copy.led_term == 0 || copy.barrier == 0) return;
-  LeaderView view{.term = copy.led_term, .lacking = Lacking(group, copy), .as_of = copy.barrier};
-  for (const RaftMember& member : MembersOf(copy)) view.members.push_back(member.id);
-  if (view == copy.reported) return;
-  copy.reported = std::move(view);
-  options_.owner.OnMembers(group, *copy.reported);
+void RaftHost::ReportView(GroupId group, Replica& replica) {
+  if (replica.led_term == 0 || replica.barrier == 0) return;
+  LeaderView view{
+      .term = replica.led_term, .lacking = Lacking(group, replica), .as_of = replica.barrier};
+  for (const RaftMember& member : MembersOf(replica)) view.members.push_back(member.id);
+  if (view == replica.reported) return;
+  replica.reported = std::move(view);
+  options_.owner.OnMembers(group, *replica.reported);
 }
 
 void RaftHost::TakeCopy(GroupId group, MemberId from) {
-  replicas_->Pause(group);
-  copies_.at(group).state = CopyState::kPaused;
-  const bool began = IsFirst(copies_.at(group));
-  const Term term = replicas_->state(group).term;
+  raft_->Pause(group);
+  replicas_.at(group).state = ReplicaState::kPaused;
+  const bool began = IsInitialMember(replicas_.at(group));
+  const Term term = raft_->state(group).term;
   threads_.leads([this, group, from, began, term, store = Find(group)] {
     const bool taken =
-        store->Replace(CopyExchange::ArrivingIn(FolderOf(group)), self(), began, term);
+        store->Replace(SnapshotTransfer::IncomingIn(FolderOf(group)), self(), began, term);
     // Delete a rejected snapshot.
     std::error_code ignored;
-    if (!taken) std::filesystem::remove_all(CopyExchange::ArrivingIn(FolderOf(group)), ignored);
+    if (!taken) std::filesystem::remove_all(SnapshotTransfer::IncomingIn(FolderOf(group)), ignored);
     Post([this, group, from, taken] {
-      Copy& own = copies_.at(group);
-      own.state = CopyState::kActive;
-      if (!taken) return replicas_->Resume(group);
+      Replica& own = replicas_.at(group);
+      own.state = ReplicaState::kActive;
+      if (!taken) return raft_->Resume(group);
       own.superseded = false;
       own.forgotten = own.store->applied();
       own.bytes = 0;
-      replicas_->Install(group, from, {own.store->applied(), own.store->applied_term()},
-                         IdsOf(MembersOf(own)));
+      raft_->Install(group, from, {own.store->applied(), own.store->applied_term()},
+                     IdsOf(MembersOf(own)));
     });
   });
 }

@@ -5,7 +5,7 @@
 // pending input, whenever input arrives and at next_turn().
 //
 //     appends to a leader's log ─┐                   ┌─▶ StoredRaftLog: one write for all
-//     messages of other nodes ───┼─▶ Turn (Replicas) ┼─▶ messages to other nodes
+//     messages of other nodes ───┼─▶ Turn (MultiRaft)┼─▶ messages to other nodes
 //     time ──────────────────────┘                   └─▶ ReplicaStore::Apply ─▶ commits
 //
 // A new leader first applies all earlier entries, and then opens its ReplicaStore for appends on
@@ -13,7 +13,7 @@
 //
 // A node that has lost its directory returns with a new member id. Each leader removes the old
 // member and adds the new one as a learner, which becomes a voter once it has a snapshot
-// (copy_exchange.h) and nearly all later entries.
+// (snapshot_transfer.h) and nearly all later entries.
 //
 // Lifecycle: Open, Start, turns, End. End fails uncommitted appends, and the logs then refuse
 // requests. Threads: Thread-safe, but turns must not overlap, and End follows the last one.
@@ -32,12 +32,12 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/replicas/disk/copy_exchange.h"
-#include "broker/replicas/disk/raft_members.h"
+#include "broker/replicas/disk/member_list.h"
 #include "broker/replicas/disk/read_rounds.h"
 #include "broker/replicas/disk/replica_store.h"
+#include "broker/replicas/disk/snapshot_transfer.h"
 #include "broker/replicas/disk/stored_raft_log.h"
-#include "broker/replicas/raft/replicas.h"
+#include "broker/replicas/raft/multi_raft.h"
 #include "broker/store/disk_counters.h"
 #include "broker/store/group_threads.h"
 #include "broker/store/space_watch.h"
@@ -47,7 +47,7 @@
 
 namespace belfry::replicas {
 
-class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
+class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
  public:
   // Ticks without hearing from the leader, after which a member may elect another one.
   static constexpr int kElectionTicks = 4;
@@ -55,7 +55,7 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   static constexpr int kMessagesInFlight = 8;
   // Size of each shard's cache of its newest entries.
   static constexpr uint64_t kCacheBytes = 2 << 20;
-  // How long followers may wait to hear of a commit when no other entry follows (replicas.h).
+  // How long followers may wait to hear of a commit when no other entry follows (multi_raft.h).
   static constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
 
   // A shard's state as its leader in `term` sees it.
@@ -83,8 +83,9 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
     virtual void OnMembers(GroupId, const LeaderView&) {}
     // Called with false if this leader has stalled for so long that another node may lead by now,
     // and with true once a quorum has confirmed its leadership again.
-    virtual void OnSure(GroupId, bool /*sure*/) {}
-    // Returns the rate limit for snapshots (CopyExchange::Owner). Called on GroupThreads::copies.
+    virtual void OnLeadershipCertain(GroupId, bool /*sure*/) {}
+    // Returns the rate limit for snapshots (SnapshotTransfer::Owner). Called on
+    // GroupThreads::copies.
     virtual uint64_t copy_rate() const { return 0; }
 
    protected:
@@ -129,7 +130,7 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   struct Group {
     GroupId id = 0;
     // The initial members, identical on all nodes. A node that is not among them needs a snapshot.
-    RaftMembers members;
+    MemberList members;
     // The storage nodes that should hold the shard's replicas.
     std::vector<std::string> keepers{};
   };
@@ -161,13 +162,14 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   // stored.
   void DropIfRemoved(GroupId group, LeaderView view);
   // Returns false if the turns have stalled for an election timeout, so that other nodes may lead
-  // this node's shards by now. The next tick reports that for each shard (Owner::OnSure).
+  // this node's shards by now. The next tick reports that for each shard
+  // (Owner::OnLeadershipCertain).
   bool sure() const { return threads_.clock.Now() < sure_until_.load(); }
   // Asks a quorum whether this node still leads the shard. `done` runs in a turn, or at once with
   // false if the shard is unknown or after End.
   void ConfirmLeadership(GroupId group, const ReadRounds::Done& done);
   // Describes the local replica, so that recovery from quorum loss can choose the best one.
-  struct Remains {
+  struct SurvivingReplica {
     GroupId group = 0;
     // Term and index of the last entry. The replica with the highest term, and among those the
     // highest index, is the most complete.
@@ -176,12 +178,12 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
     // Zero if no leader is known. This node's own id while its replica is being replaced or
     // deleted, which prevents a recovery.
     MemberId leader = 0;
-    RaftMembers members{};
+    MemberList members{};
     // True if other nodes have recovered the shard without this replica, which has no vote.
     bool replaced = false;
   };
   // Describes all local replicas. `done` runs in the next turn.
-  void InspectCopies(std::function<void(std::vector<Remains>)> done);
+  void InspectReplicas(std::function<void(std::vector<SurvivingReplica>)> done);
   // Recovers the shard from the local replica, with this node, named `node`, as its only member.
   // All other nodes rejoin from a snapshot, even former members. `done` runs in a turn. It gets
   // UNAVAILABLE if the shard has a leader or the replica is being replaced, and RESOURCE_EXHAUSTED
@@ -192,7 +194,7 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   void HandOver(GroupId group, MemberId to);
 
   // Returns true if the disk had no space for publishes at the last turn. The node still takes part
-  // in Raft until the disk is almost completely full (IsFull).
+  // in Raft until the disk is almost completely full (IsOutOfSpace).
   bool full() const { return full_; }
   // Counts this node's work as a leader since it started, and the topics that it leads now. Each
   // message and topic therefore counts once in the cluster.
@@ -225,18 +227,18 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
     std::string entry;
     bool under_way = false;
   };
-  enum class CopyState : uint8_t {
+  enum class ReplicaState : uint8_t {
     kActive,
     // The Raft member is suspended while threads.leads deletes, replaces or recovers the replica.
     kPaused,
   };
-  struct Copy {
+  struct Replica {
     std::unique_ptr<ReplicaStore> store{};
     // The shard's initial members.
-    RaftMembers first{};
+    MemberList first{};
     // The storage nodes that should hold the shard's replicas.
     std::vector<std::string> keepers{};
-    CopyState state = CopyState::kActive;
+    ReplicaState state = ReplicaState::kActive;
     // True if this node has ever begun to delete the replica. Once it is deleted, even an initial
     // member needs a snapshot to rejoin.
     bool dropped = false;
@@ -259,9 +261,9 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
     // Bytes applied since the last compaction, and the index through which it compacted.
     uint64_t bytes = 0;
     LogIndex forgotten = 0;
-    // Deadlines in ticks: compaction waits for a snapshot transfer until `leaving_until`, and the
-    // next membership change waits until `change_after`.
-    uint64_t leaving_until = 0;
+    // Deadlines in ticks: compaction waits for a snapshot transfer until `snapshot_hold_until`, and
+    // the next membership change waits until `change_after`.
+    uint64_t snapshot_hold_until = 0;
     uint64_t change_after = 0;
     // The last view passed to Owner::OnMembers in this term.
     std::optional<LeaderView> reported{};
@@ -283,12 +285,12 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   void TakeInput();
   // Returns true if the disk has no space even for Raft entries. The node then steps down and drops
   // all Raft messages until it has space again.
-  bool IsFull();
+  bool IsOutOfSpace();
   // Proposes the next write batch of each shard that this node leads, one per shard at a time.
   void Propose();
   // Holds back the results of failed conditions until a quorum confirms this node's leadership,
   // because a later leader may have changed the values.
-  void AwaitConfirmedRefusals(Copy& copy);
+  void AwaitConfirmedRefusals(Replica& replica);
   void SendDueCommitNotices();
   void Tick();
   // After a stall, proposes a barrier in each shard that this node leads, to confirm that it does.
@@ -296,38 +298,38 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   void SetOutdated(GroupId group, std::string_view why);
   // Opens or closes each shard's log to match the member's Raft role. Runs after each turn.
   void ReconcileLeadership();
-  void BecomeLeader(GroupId group, Copy& copy);
-  void StepDown(GroupId group, Copy& copy);
-  void CompactLog(GroupId group, Copy& copy);
+  void BecomeLeader(GroupId group, Replica& replica);
+  void StepDown(GroupId group, Replica& replica);
+  void CompactLog(GroupId group, Replica& replica);
   // Returns true if this node is an initial member whose replica is neither deleted nor superseded.
-  bool IsFirst(const Copy& copy) const;
+  bool IsInitialMember(const Replica& replica) const;
   // Returns the membership as of the last applied entry, with the nodes' current names. Empty if
   // this member needs a snapshot first.
-  RaftMembers MembersOf(const Copy& copy) const;
+  MemberList MembersOf(const Replica& replica) const;
   void OnMemberGone(MemberId gone);
   void CampaignForOrphans();
   // Proposes at most one membership change towards the shard's storage nodes and their current ids.
-  void ReconcileMembers(GroupId group, Copy& copy);
-  void ProposeChange(GroupId group, Copy& copy, MemberChange change, MemberId member,
-                     const RaftMembers& members);
+  void ReconcileMembers(GroupId group, Replica& replica);
+  void ProposeChange(GroupId group, Replica& replica, MemberChange change, MemberId member,
+                     const MemberList& members);
   LogIndex StoredBy(GroupId group, MemberId member) const;
   bool HasNearlyAll(GroupId group, MemberId member) const;
   // Proposes a barrier, an entry that changes nothing. A member stores a membership change before
   // it knows that the change is committed. If the leader failed then, the others might lack a vote
   // to elect the next one. A member that has the following barrier knows of the commit.
-  void ProposeBarrier(GroupId group, Copy& copy);
+  void ProposeBarrier(GroupId group, Replica& replica);
   // Returns the nodes for LeaderView::lacking.
-  std::vector<std::string> Lacking(GroupId group, const Copy& copy) const;
-  void ReportView(GroupId group, Copy& copy);
+  std::vector<std::string> Lacking(GroupId group, const Replica& replica) const;
+  void ReportView(GroupId group, Replica& replica);
   // Requests the next snapshot that a shard needs, unless one is already being fetched.
-  void WantCopy();
+  void RequestSnapshot();
   // Empties the shard's Raft log, and raises its stored term to at least `term`.
   void ForgetLog(GroupId group, Term term = 0);
   // Abandons the Raft log, because other nodes have recovered the shard and are at `term`.
-  void Supersede(GroupId group, Copy& copy, Term term);
+  void Supersede(GroupId group, Replica& replica, Term term);
   // Applies the rest of the Raft log and makes `alone` the only member, on threads.leads.
-  void RecoverCopy(GroupId group, const RaftMember& alone,
-                   const std::function<void(const Status&)>& done);
+  void RecoverReplica(GroupId group, const RaftMember& alone,
+                      const std::function<void(const Status&)>& done);
   // Replaces the replica with the snapshot that has arrived, if the snapshot is usable.
   void TakeCopy(GroupId group, MemberId from);
   // Implements both Owner interfaces.
@@ -341,7 +343,7 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   Status CopyTo(GroupId group, const std::string& path) override {
     return Find(group)->CopyTo(path);
   }
-  void OnCopy(GroupId group, MemberId from, bool whole) override;
+  void OnSnapshot(GroupId group, MemberId from, bool whole) override;
   uint64_t copy_rate() const override { return options_.owner.copy_rate(); }
 
   store::DiskCounters counters_;
@@ -349,11 +351,11 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   const store::GroupThreads& threads_;
   std::unique_ptr<StoredRaftLog> raft_log_;
   // Used only in turns.
-  std::map<GroupId, Copy> copies_;
+  std::map<GroupId, Replica> replicas_;
   mutable Mutex stores_mutex_;
-  // The stores of `copies_`, for lookups from other threads.
+  // The stores of `replicas_`, for lookups from other threads.
   std::map<GroupId, ReplicaStore*> stores_ BELFRY_GUARDED_BY(stores_mutex_);
-  std::unique_ptr<Replicas> replicas_;
+  std::unique_ptr<MultiRaft> raft_;
 
   Mutex mutex_;
   std::vector<std::pair<GroupId, std::string>> messages_ BELFRY_GUARDED_BY(mutex_);
@@ -371,7 +373,7 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   Instant next_tick_{};
   Instant commit_notices_due_ = Instant::max();
   uint64_t ticks_ = 0;
-  bool keepers_agreed_ = false;
+  bool storage_nodes_agreed_ = false;
   // A shard whose leader has disconnected. From the next tick on, when all members have noticed,
   // they campaign one per tick until one leads. A member with all entries thus wins without a
   // rival.
@@ -381,10 +383,10 @@ class RaftHost : private Replicas::Owner, private CopyExchange::Owner {
   };
   std::map<GroupId, Orphan> orphans_;
   // True while a snapshot of any shard is being fetched.
-  bool gets_copy_ = false;
-  uint64_t copy_after_ = 0;
+  bool fetching_snapshot_ = false;
+  uint64_t snapshot_after_ = 0;
   std::map<std::string, MemberId> nodes_;
-  CopyExchange exchange_;
+  SnapshotTransfer exchange_;
 };
 
 }  // namespace belfry::replicas

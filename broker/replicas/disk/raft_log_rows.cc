@@ -67,9 +67,9 @@ Status ReadGroupRows(store::RocksStore& store, RaftLog::Change change,
 Status ReadRaftLogRows(store::RocksStore& store,
                        const std::function<Status(const RaftLog::Change&)>& take) {
   const auto take_group = [&](store::BytesReader key, store::BytesReader value) {
-    const Ballot ballot{.term = value.Take<uint64_t>(),
-                        .vote = value.Take<uint64_t>(),
-                        .commit = value.Take<uint64_t>()};
+    const HardState ballot{.term = value.Take<uint64_t>(),
+                           .vote = value.Take<uint64_t>(),
+                           .commit = value.Take<uint64_t>()};
     return ReadGroupRows(store, {.group = key.Take<uint64_t>(), .ballot = ballot}, take);
   };
   return ForEachRow(store, store.state(), kBallotPrefix, take_group);

@@ -20,7 +20,7 @@ std::string RecordOf(RecordKind kind, std::initializer_list<uint64_t> numbers) {
 
 }  // namespace
 
-std::string RaftRecords::BallotRecord(GroupId group, const Ballot& ballot) {
+std::string RaftRecords::BallotRecord(GroupId group, const HardState& ballot) {
   const MemberId vote = core::Mutated(core::Mutant::kVoteForgotten) ? 0 : ballot.vote;
   return RecordOf(RecordKind::kBallot, {group, ballot.term, vote, ballot.commit});
 }

@@ -32,7 +32,7 @@ namespace belfry::replicas {
 
 class RaftRecords {
  public:
-  static std::string BallotRecord(GroupId group, const Ballot& ballot);
+  static std::string BallotRecord(GroupId group, const HardState& ballot);
   static std::string BeginRecord(GroupId group, RaftLog::Run begin);
   // These two return only the head of a record. The entry's data follows it.
   static std::string EntryHead(GroupId group, const LogEntry& entry);

@@ -49,7 +49,7 @@ std::string ReplicaStore::Encode(Term term, uint64_t token, const rocksdb::Write
   return data;
 }
 
-std::string ReplicaStore::EncodeForget(LogIndex through, uint64_t token) {
+std::string ReplicaStore::EncodeCompact(LogIndex through, uint64_t token) {
   std::string data;
   store::PutNumber(data, static_cast<uint8_t>(Entry::Kind::kForget));
   store::PutNumber(data, through);
@@ -80,8 +80,8 @@ ReplicaStore::Entry ReplicaStore::Decode(std::string_view data) {
 
 // ---- the replica
 
-StatusOr<ReplicaStore::Opened> ReplicaStore::OpenCopy(const std::string& path,
-                                                      observability::Log& log) {
+StatusOr<ReplicaStore::Opened> ReplicaStore::OpenReplicaDb(const std::string& path,
+                                                           observability::Log& log) {
   auto opened = store::RocksStore::Open(path, log, store::RocksStore::Size::kOneOfMany);
   if (!opened.ok()) return opened.status();
   Opened copy{.store = std::move(opened->store)};
@@ -104,7 +104,7 @@ StatusOr<ReplicaStore::Opened> ReplicaStore::OpenCopy(const std::string& path,
   if (read.ok()) {
     read = get(kMembersKey, [&](const std::string& value) {
       const std::optional<std::string_view> members = store::Unseal(kMembersKey, value);
-      if (members) copy.members = ReadGroupMembers(*members);
+      if (members) copy.members = ParseMembers(*members);
       return members.has_value();
     });
   }
@@ -126,7 +126,7 @@ StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(Around around) {
                                    store::RocksStore::Size::kOneOfMany);
     if (!made.ok()) return made;
   }
-  auto opened = OpenCopy(path, around.log);
+  auto opened = OpenReplicaDb(path, around.log);
   if (!opened.ok()) return opened.status();
   return std::unique_ptr<ReplicaStore>(new ReplicaStore(std::move(around), *std::move(opened)));
 }
@@ -135,20 +135,20 @@ void ReplicaStore::Take(Opened opened) {
   {
     MutexLock lock(reading_);
     store_ = std::move(opened.store);
-    reader_ = std::make_unique<CopyReader>(*store_, *this, around_.options.budget, around_.clock,
-                                           around_.log);
+    reader_ = std::make_unique<ReplicaReader>(*store_, *this, around_.options.budget, around_.clock,
+                                              around_.log);
   }
   applied_ = opened.applied;
   applied_term_ = opened.applied_term;
   SetMembers(std::move(opened.members));
 }
 
-RaftMembers ReplicaStore::members() const {
+MemberList ReplicaStore::members() const {
   MutexLock lock(mutex_);
   return members_;
 }
 
-void ReplicaStore::SetMembers(RaftMembers members) {
+void ReplicaStore::SetMembers(MemberList members) {
   MutexLock lock(mutex_);
   members_ = std::move(members);
 }
@@ -156,7 +156,7 @@ void ReplicaStore::SetMembers(RaftMembers members) {
 bool ReplicaStore::Replace(const std::string& path, MemberId self, bool began, Term term) {
   if (logs_ != 0) return false;
   {
-    const auto arrived = OpenCopy(path, around_.log);
+    const auto arrived = OpenReplicaDb(path, around_.log);
     // Indexes from before and after a recovery do not compare.
     const bool is_superseded = RecoveryOf(applied_term_) < RecoveryOf(term);
     if (!arrived.ok() || (arrived->applied < applied_ && !is_superseded) ||
@@ -232,7 +232,7 @@ void ReplicaStore::PutInPlace(const std::string& path) {
   if (!error) std::filesystem::rename(path, place, error);
   if (error) store::FailStop(around_.log, "a rename", around_.directory, error.message());
   Status moved = store::SyncFolder(around_.directory);
-  auto opened = OpenCopy(place, around_.log);
+  auto opened = OpenReplicaDb(place, around_.log);
   if (moved.ok()) moved = opened.status();
   if (!moved.ok()) store::FailStop(around_.log, "a read", around_.directory, MessageOf(moved));
   std::filesystem::remove_all(replaced, error);
@@ -255,7 +255,7 @@ void ReplicaStore::Apply(std::span<const LogEntry> entries) {
       rows = said.changes;
       batch = rocksdb::WriteBatch(std::move(rows));
     } else if (said.kind == Entry::Kind::kMembers) {
-      SetMembers(ReadGroupMembers(said.members));
+      SetMembers(ParseMembers(said.members));
       batch.Put(store_->state(), store::SliceOf(kMembersKey),
                 store::Seal(kMembersKey, std::string(said.members)));
     } else {

@@ -15,7 +15,7 @@
 //
 // The column family `state` holds the replica's position and the membership:
 //
-//     "applied"  index    "applied-term"  term of that entry    "members"  raft_members.h
+//     "applied"  index    "applied-term"  term of that entry    "members"  member_list.h
 //     "settled"  the settings under which all of the shard's logs have arrived (arriving_logs.h)
 //
 // All members skip a batch that was committed in another term than it was planned in, because its
@@ -39,8 +39,8 @@
 #include <string_view>
 
 #include "broker/observability/logging.h"
-#include "broker/replicas/disk/copy_reader.h"
-#include "broker/replicas/disk/raft_members.h"
+#include "broker/replicas/disk/member_list.h"
+#include "broker/replicas/disk/replica_reader.h"
 #include "broker/replicas/raft/raft_log.h"
 #include "broker/store/disk_log.h"
 #include "broker/store/rocks_store.h"
@@ -80,7 +80,7 @@ class ReplicaStore final : public core::MessageLog {
     std::string_view members{};
   };
   static std::string Encode(Term term, uint64_t token, const rocksdb::WriteBatch& changes);
-  static std::string EncodeForget(LogIndex through, uint64_t token = 0);
+  static std::string EncodeCompact(LogIndex through, uint64_t token = 0);
   static Entry Decode(std::string_view data);
 
   // Returns the index of the last applied entry.
@@ -88,7 +88,7 @@ class ReplicaStore final : public core::MessageLog {
   // Returns the term of the last applied entry, or 0 if it is unknown.
   Term applied_term() const { return applied_term_; }
   // Returns the membership as of the last applied entry. Empty if it has never changed.
-  RaftMembers members() const;
+  MemberList members() const;
   void Apply(std::span<const LogEntry> entries);
   // Makes all applied entries durable; returns false if it cannot yet. The replica has no
   // write-ahead log, so that each message is logged only once: after a crash, unflushed entries are
@@ -149,9 +149,9 @@ class ReplicaStore final : public core::MessageLog {
     std::unique_ptr<store::RocksStore> store{};
     LogIndex applied = 0;
     Term applied_term = 0;
-    RaftMembers members{};
+    MemberList members{};
   };
-  static StatusOr<Opened> OpenCopy(const std::string& path, observability::Log& log);
+  static StatusOr<Opened> OpenReplicaDb(const std::string& path, observability::Log& log);
 
   ReplicaStore(Around around, Opened opened) : around_(std::move(around)) {
     Take(std::move(opened));
@@ -163,7 +163,7 @@ class ReplicaStore final : public core::MessageLog {
   std::shared_ptr<store::DiskLog> inner() const;
   // Returns the leader's DiskLog, or null unless this node leads in `term`.
   std::shared_ptr<store::DiskLog> InnerOf(Term term) const;
-  void SetMembers(RaftMembers members);
+  void SetMembers(MemberList members);
   void Write(rocksdb::WriteBatch& batch, const LogEntry& last);
 
   const Around around_;
@@ -173,7 +173,7 @@ class ReplicaStore final : public core::MessageLog {
   std::unique_ptr<store::RocksStore> store_;
   // Held while `reader_` is used, or replaced together with the database.
   Mutex reading_;
-  std::unique_ptr<CopyReader> reader_ BELFRY_GUARDED_BY(reading_);
+  std::unique_ptr<ReplicaReader> reader_ BELFRY_GUARDED_BY(reading_);
   std::atomic<LogIndex> applied_{0};
   Term applied_term_ = 0;
   // Number of open DiskLogs over the database. Used only on `threads.leads`.
@@ -182,7 +182,7 @@ class ReplicaStore final : public core::MessageLog {
   mutable Mutex mutex_;
   // The last term for which StepDown was called, maybe before Lead had opened its log.
   Term ended_term_ BELFRY_GUARDED_BY(mutex_) = 0;
-  RaftMembers members_ BELFRY_GUARDED_BY(mutex_);
+  MemberList members_ BELFRY_GUARDED_BY(mutex_);
   // Destroyed on `threads.leads`, whichever thread used it last.
   std::shared_ptr<store::DiskLog> inner_ BELFRY_GUARDED_BY(mutex_);
 };

@@ -98,20 +98,20 @@ uint64_t ArrivingLogs::Wanted(uint32_t place) const {
   return copies_.Of(topics_.rules())->places.at(place);
 }
 
-bool ArrivingLogs::HasAll(uint32_t place, const CopyRules::Rules& rules) const {
+bool ArrivingLogs::HasAll(uint32_t place, const PlacementCache::Rules& rules) const {
   const Place& one = places_.at(place);
   // A home is not led until other places exist, so its logs cannot be elsewhere.
   if (ShardMap::IsHome(place) && !one.led) return true;
   return one.served == Served::kAll && one.settled == copies_.Of(rules)->places.at(place);
 }
 
-bool ArrivingLogs::IsSettled(uint32_t group, const CopyRules::Rules& rules) const {
+bool ArrivingLogs::IsSettled(uint32_t group, const PlacementCache::Rules& rules) const {
   const Place& one = places_.at(group);
   return one.led && one.settled == copies_.Of(rules)->places.at(group);
 }
 
-bool ArrivingLogs::HasAllAlone() const {
-  const CopyRules::Rules rules = topics_.rules();
+bool ArrivingLogs::HasAllHomeLogs() const {
+  const PlacementCache::Rules rules = topics_.rules();
   for (uint32_t home = ShardMap::kGroups + 1; home < places_.size(); ++home) {
     if (!HasAll(home, rules)) return false;
   }
@@ -150,8 +150,8 @@ void ArrivingLogs::OnNewSettings() {
   Wake();
 }
 
-Status ArrivingLogs::Prepare(const CopyRules::Rules& next) {
-  const auto wanted = std::make_shared<const WantedCopies>(WantedBy(*next));
+Status ArrivingLogs::Prepare(const PlacementCache::Rules& next) {
+  const auto wanted = std::make_shared<const WantedPlacement>(WantedBy(*next));
   const Instant now = clock_.Now();
   // Release the holds of an earlier change that was abandoned.
   for (Place& one : places_) one.held_until = Instant();
@@ -172,8 +172,8 @@ Status ArrivingLogs::Prepare(const CopyRules::Rules& next) {
   return prepared ? Status() : Unavailable("it is still working on the change");
 }
 
-bool ArrivingLogs::Hold(const CopyRules::Rules& next) {
-  const WantedCopies wanted = WantedBy(*next);
+bool ArrivingLogs::Hold(const PlacementCache::Rules& next) {
+  const WantedPlacement wanted = WantedBy(*next);
   bool stored = true;
   for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
     Place& one = places_.at(group);
@@ -221,7 +221,7 @@ void ArrivingLogs::Run() {
 }
 
 ArrivingLogs::Next ArrivingLogs::Turn() {
-  std::shared_ptr<const WantedCopies> next;
+  std::shared_ptr<const WantedPlacement> next;
   bool given_up = false;
   {
     MutexLock lock(mutex_);
@@ -274,7 +274,7 @@ void ArrivingLogs::DropPrepared() {
 }
 
 void ArrivingLogs::KeepOwn(uint32_t place, store::TopicStore& log) const {
-  const CopyRules::Rules rules = topics_.rules();
+  const PlacementCache::Rules rules = topics_.rules();
   log.ForEach([&](const Ref<const core::ReplayTopic>& topic, const TopicSettings&) {
     const TopicSettings settings = rules->For(topic->name()).settings;
     const bool stays = settings.replay == ReplayKind::kDisk &&
@@ -318,7 +318,7 @@ bool ArrivingLogs::Settle(uint32_t place) {
 
 store::SettingsFor ArrivingLogs::SettingsNow() const {
   return [rules = topics_.rules()](std::string_view topic) {
-    return SettingsOfCopy(rules->For(topic).settings);
+    return SettingsOfReplica(rules->For(topic).settings);
   };
 }
 
@@ -357,12 +357,12 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
     const auto answer = Ask(from, question);
     if (!answer && !places_.at(place).led) return false;
     if (!answer || !answer->refusal().empty()) {
-      GoOnWithout(place, from, answer ? answer->refusal() : SilentText(from));
+      OnFetchFailed(place, from, answer ? answer->refusal() : SilentText(from));
       return false;
     }
     if (answer->wait()) return false;
     if (!whole.empty() && answer->left() >= left) {
-      GoOnWithout(
+      OnFetchFailed(
           place, from,
           fmt::format(
               "new messages were stored in topic {} there in the meantime; delete the topic there",
@@ -382,7 +382,7 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
     auto arrived = log.Import(answer->rows(), SettingsNow());
     if (!arrived.ok()) {
       if (arrived.status().code() != StatusCode::kUnavailable) {
-        GoOnWithout(place, from, MessageOf(arrived.status()));
+        OnFetchFailed(place, from, MessageOf(arrived.status()));
       }
       return false;
     }
@@ -420,7 +420,7 @@ std::optional<peer::v1::LeavingLogs> ArrivingLogs::Ask(uint32_t from,
   }
 }
 
-void ArrivingLogs::GoOnWithout(uint32_t place, uint32_t from, const std::string& why) {
+void ArrivingLogs::OnFetchFailed(uint32_t place, uint32_t from, const std::string& why) {
   Place& one = places_.at(place);
   const Instant now = clock_.Now();
   if (!one.silent_since) one.silent_since = now;

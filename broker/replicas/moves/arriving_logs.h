@@ -27,7 +27,7 @@
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/observability/logging.h"
 #include "broker/replicas/moves/places.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 #include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
 #include "broker/store/topic_store.h"
@@ -64,22 +64,23 @@ class ArrivingLogs {
   void OnNewSettings();
   // Fetches large logs in advance for the pending settings `next`, into the places that this node
   // leads. Returns UNAVAILABLE until that is done.
-  Status Prepare(const CopyRules::Rules& next);
+  Status Prepare(const PlacementCache::Rules& next);
   // Pauses the shards whose topics may change under `next`, until `next` takes effect or a few
   // seconds pass. Returns true once those shards have no writes in flight.
-  bool Hold(const CopyRules::Rules& next);
+  bool Hold(const PlacementCache::Rules& next);
 
   Served served(uint32_t place) const { return places_.at(place).served; }
-  // Returns the fingerprint (WantedCopies::places) of the settings for which the place is complete.
+  // Returns the fingerprint (WantedPlacement::places) of the settings for which the place is
+  // complete.
   uint64_t settled(uint32_t place) const { return places_.at(place).settled; }
   // Counts how often the place has started to be served.
   uint64_t times_served(uint32_t place) const { return places_.at(place).times; }
   // Returns true if no log that `rules` assign to the place can still be elsewhere.
-  bool HasAll(uint32_t place, const CopyRules::Rules& rules) const;
+  bool HasAll(uint32_t place, const PlacementCache::Rules& rules) const;
   // Like HasAll for a shard that this node leads, but also true while Hold pauses the shard.
-  bool IsSettled(uint32_t group, const CopyRules::Rules& rules) const;
+  bool IsSettled(uint32_t group, const PlacementCache::Rules& rules) const;
   // Like HasAll for all of this node's single-replica logs, under the current settings.
-  bool HasAllAlone() const;
+  bool HasAllHomeLogs() const;
   // Describes why topics are paused. Empty if none is.
   std::string problem() const;
 
@@ -87,7 +88,7 @@ class ArrivingLogs {
   struct Place {
     std::atomic<Served> served{Served::kNot};
     std::atomic<uint64_t> times{0};
-    // See WantedCopies::places.
+    // See WantedPlacement::places.
     std::atomic<uint64_t> settled{0};
     std::atomic<bool> led{false};
     // The settings fingerprint for which large logs were fetched in advance, and when.
@@ -125,7 +126,7 @@ class ArrivingLogs {
   // destination.
   std::optional<peer::v1::LeavingLogs> Ask(uint32_t from, const peer::v1::LookLeaving& question);
   // Records a failed fetch. After kOwnerPatience, reports it and serves the place kPartly.
-  void GoOnWithout(uint32_t place, uint32_t from, const std::string& why);
+  void OnFetchFailed(uint32_t place, uint32_t from, const std::string& why);
   void Serve(uint32_t place, Served how);
   uint64_t Wanted(uint32_t place) const;
   bool held(uint32_t place) const { return clock_.Now() < places_.at(place).held_until.load(); }
@@ -134,7 +135,7 @@ class ArrivingLogs {
   const store::TopicCatalog& topics_;
   const Clock& clock_;
   observability::Log& lines_;
-  mutable CopyRules copies_;
+  mutable PlacementCache copies_;
   std::array<Place, ShardMap::kPlaces + 1> places_;
 
   mutable Mutex mutex_;
@@ -144,7 +145,7 @@ class ArrivingLogs {
   bool news_ BELFRY_GUARDED_BY(mutex_) = false;
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
   // The pending settings (Prepare), valid until `next_until_`.
-  std::shared_ptr<const WantedCopies> next_ BELFRY_GUARDED_BY(mutex_);
+  std::shared_ptr<const WantedPlacement> next_ BELFRY_GUARDED_BY(mutex_);
   Instant next_until_ BELFRY_GUARDED_BY(mutex_);
   // The error from fetching in advance, for the next Prepare to return.
   Status refusal_ BELFRY_GUARDED_BY(mutex_);

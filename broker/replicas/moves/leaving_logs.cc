@@ -18,7 +18,7 @@ constexpr std::string_view kGivenName = "given";
 
 }  // namespace
 
-void LeavingLogs::Prepare(CopyRules::Rules next) {
+void LeavingLogs::Prepare(PlacementCache::Rules next) {
   MutexLock lock(mutex_);
   next_ = std::move(next);
 }
@@ -39,7 +39,7 @@ std::vector<std::string> LeavingLogs::Of(uint32_t place, const store::TopicRules
 peer::v1::LeavingLogs LeavingLogs::Answer(const peer::v1::LookLeaving& question) {
   peer::v1::LeavingLogs answer;
   const bool ahead = question.ahead();
-  CopyRules::Rules rules = topics_.rules();
+  PlacementCache::Rules rules = topics_.rules();
   if (ahead) {
     MutexLock lock(mutex_);
     if (next_) rules = next_;

@@ -16,7 +16,7 @@
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/replicas/moves/places.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 #include "broker/store/topic_catalog.h"
 
 namespace belfry::replicas {
@@ -34,7 +34,7 @@ class LeavingLogs {
       : cluster_(cluster), topics_(topics), sizes_(sizes) {}
 
   // Sets the pending settings, which apply to requests that fetch in advance.
-  void Prepare(CopyRules::Rules next);
+  void Prepare(PlacementCache::Rules next);
   // Deletes the logs that the destination has in full, and returns the next rows of the others.
   peer::v1::LeavingLogs Answer(const peer::v1::LookLeaving& question);
 
@@ -46,9 +46,9 @@ class LeavingLogs {
   const Places& cluster_;
   store::TopicCatalog& topics_;
   const MoveSizes sizes_;
-  CopyRules copies_;
+  PlacementCache copies_;
   Mutex mutex_;
-  CopyRules::Rules next_ BELFRY_GUARDED_BY(mutex_);
+  PlacementCache::Rules next_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::replicas

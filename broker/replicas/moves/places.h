@@ -27,10 +27,10 @@ class Places {
   // Returns the shards that this node has started.
   virtual std::vector<uint32_t> Groups() const = 0;
   // Returns this node's replica of the shard, or null if the shard has not started here.
-  virtual ReplicaStore* CopyOf(uint32_t group) const = 0;
+  virtual ReplicaStore* FindReplica(uint32_t group) const = 0;
   // See ReplicaStore::led.
   std::shared_ptr<store::TopicStore> LedLog(uint32_t group) const {
-    const ReplicaStore* const copy = CopyOf(group);
+    const ReplicaStore* const copy = FindReplica(group);
     return copy == nullptr ? nullptr : copy->led();
   }
   // Returns false after this node has stalled for so long that other nodes may lead its shards.

@@ -21,7 +21,7 @@ namespace belfry::replicas {
 
 // kBroken: the core has panicked, typically because stored state is missing, and the member takes
 // no further part. kReplaced: other nodes have recovered the shard without this member, which must
-// start over (Replicas::Reopen).
+// start over (MultiRaft::Reopen).
 enum class Role : uint8_t { kFollower, kCandidate, kLeader, kPreCandidate, kBroken, kReplaced };
 
 enum class MemberChange : uint8_t {
@@ -68,7 +68,7 @@ struct RaftOutput {
   // True if the owner has work to do. Otherwise, only the term and commit index below are valid.
   bool more = false;
   // The state to store, as in RaftLog::Change. If `sync` is set, the write must be synced.
-  Ballot ballot{};
+  HardState ballot{};
   bool sync = false;
   std::optional<RaftLog::Run> begin{};
   std::vector<LogEntry> entries{};

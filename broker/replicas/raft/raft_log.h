@@ -44,14 +44,14 @@ struct Members {
 };
 
 // Raft's hard state.
-struct Ballot {
+struct HardState {
   Term term = 0;
   // The vote cast in `term`, or 0 if there was none.
   MemberId vote = 0;
   // The highest index known to be committed. Unlike term and vote, it may be lost in a crash.
   LogIndex commit = 0;
 
-  bool operator==(const Ballot&) const = default;
+  bool operator==(const HardState&) const = default;
 };
 
 class RaftLog {
@@ -65,7 +65,7 @@ class RaftLog {
     Term term = 0;
   };
   struct Stored {
-    Ballot ballot{};
+    HardState ballot{};
     std::vector<Run> runs{{}};
     LogIndex last = 0;
 
@@ -80,7 +80,7 @@ class RaftLog {
 
   struct Change {
     GroupId group = 0;
-    Ballot ballot{};
+    HardState ballot{};
     // If set, all entries are discarded, and the log continues after this index and term.
     std::optional<Run> begin{};
     // New entries. They replace any stored entries from the first one's index on.

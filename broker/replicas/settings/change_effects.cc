@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/api/topic_settings.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 
 namespace belfry::replicas {
 
@@ -33,12 +33,12 @@ bool MovesLogs(const SettingsExchange& settings, const store::TopicRules& before
                const peer::v1::LookSettings& what) {
   const auto next = Changed(before, what);
   if (!next.ok()) return false;
-  const WantedCopies now = settings.Wanted(before);
-  const WantedCopies then = settings.Wanted(*next);
+  const WantedPlacement now = settings.Wanted(before);
+  const WantedPlacement then = settings.Wanted(*next);
   return now.places != then.places || !std::ranges::includes(now.replicas, then.replicas);
 }
 
-bool SaysCopies(const v1::SetTopicRequest& request) {
+bool AffectsReplication(const v1::SetTopicRequest& request) {
   return request.reset() || request.settings().has_replicas() || request.settings().has_replay();
 }
 
@@ -67,7 +67,7 @@ bool ChangesReplay(const store::TopicRules& before, const peer::v1::LookSettings
 
 bool IsOnlyRetention(const v1::SetTopicRequest& request) {
   const v1::TopicSettings& settings = request.settings();
-  return request.has_settings() && !request.protect_messages() && !SaysCopies(request) &&
+  return request.has_settings() && !request.protect_messages() && !AffectsReplication(request) &&
          !settings.has_durability() && !settings.has_keys();
 }
 

@@ -32,7 +32,7 @@ bool MovesLogs(const SettingsExchange& settings, const store::TopicRules& before
                const peer::v1::LookSettings& what);
 // Whether the request can affect replication or placement: it sets `replicas` or `replay`, or is a
 // reset.
-bool SaysCopies(const v1::SetTopicRequest& request);
+bool AffectsReplication(const v1::SetTopicRequest& request);
 // Whether the change creates or removes logs, so that a node that misses it would lose messages.
 bool ChangesReplay(const store::TopicRules& before, const peer::v1::LookSettings& what);
 bool ChangesReplay(const std::vector<store::FilterSettings>& before,

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
-#include "broker/replicas/settings/keeper_rules.h"
 #include "broker/replicas/settings/settings_changes.h"
+#include "broker/replicas/settings/storage_node_rules.h"
 
 namespace belfry::replicas {
 namespace {
@@ -209,13 +209,13 @@ std::string SettingsChanges::Lacking(const SettingChange& change) const {
 void SettingsChanges::Retry(const Pointer& change, const std::string& why) {
   const Instant now = node_.clock.Now();
   if (!change->gives_up_at) change->gives_up_at = now + kAnswersPatience;
-  // FileRules tries again, if all nodes still have the same files.
+  // ConfigFileTopics tries again, if all nodes still have the same files.
   if (now >= *change->gives_up_at || change->kind == Kind::kFile) {
     return Finish(change, change->NotNow("nothing was changed, because " + why));
   }
   change->state = change->holds() ? State::kHolding : State::kWaiting;
   change->not_before = now + kRetryAfter;
-  change->patient_until = std::max(change->patient_until, *change->gives_up_at);
+  change->wait_deadline = std::max(change->wait_deadline, *change->gives_up_at);
   node_.post([this] { Run(); });
 }
 
@@ -266,7 +266,7 @@ void SettingsChanges::OnVerdict(const Pointer& change) {
 }
 
 bool SettingsChanges::Overtake(const SettingChange& change) {
-  if (!SaysCopies(change.topic)) return false;
+  if (!AffectsReplication(change.topic)) return false;
   std::vector<Pointer> overtaken;
   for (const Pointer& earlier : changes_) {
     if (earlier.get() == &change) break;
@@ -277,7 +277,7 @@ bool SettingsChanges::Overtake(const SettingChange& change) {
         then.topic() == change.topic.topic() && then.wildcard() == change.topic.wildcard();
     if (earlier->kind != Kind::kTopic || !is_open || !same_topics) continue;
     // An earlier change of retention alone is not superseded, except by a reset.
-    if (change.topic.reset() || SaysCopies(then)) overtaken.push_back(earlier);
+    if (change.topic.reset() || AffectsReplication(then)) overtaken.push_back(earlier);
   }
   for (const Pointer& earlier : overtaken) {
     Finish(earlier, earlier->NotNow("nothing was changed, because a later command changed the "
@@ -459,7 +459,7 @@ std::vector<std::string> SettingsChanges::Unreached(const SettingChange& change)
   if (change.changes_replay && settings_.local().replay_spread() < change.replay_version) {
     const std::vector<std::string> awaited = leases_.Awaited();
     nodes.insert(awaited.begin(), awaited.end());
-    // Leases records the completed spread on the next tick.
+    // NodeLeases records the completed spread on the next tick.
     if (awaited.empty()) nodes.insert(node_.node_id);
   }
   return {nodes.begin(), nodes.end()};
@@ -503,7 +503,7 @@ void SettingsChanges::Succeed(const Pointer& change) {
     *change = {.kind = Kind::kNodes,
                .nodes = request,
                .done = std::move(change->done),
-               .patient_until = node_.clock.Now() + kMovedPatience,
+               .wait_deadline = node_.clock.Now() + kMovedPatience,
                .command = std::move(change->command)};
     return;
   }

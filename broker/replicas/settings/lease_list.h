@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Lists the processes that may hold a lease (leases.h), and the processes that recently gave theirs
-// up. Merging lists in any order gives the same result.
+// Lists the processes that may hold a lease (node_leases.h), and the processes that recently gave
+// theirs up. Merging lists in any order gives the same result.
 //
 // Threads: a value. No I/O.
 #pragma once

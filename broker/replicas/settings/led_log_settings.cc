@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 
 namespace belfry::replicas {
 namespace {
@@ -30,7 +30,8 @@ std::vector<std::string> LedLogSettings::Conform(store::TopicStore& logs,
     some.ForEachLog(logs, [&](const Ref<const core::ReplayTopic>& log, const TopicSettings& has) {
       const TopicSettings wanted = rules->For(log->name()).settings;
       if (wanted.replay == ReplayKind::kDisk) {
-        if (SettingsOfCopy(wanted) != has) logs.Configure(log->name(), SettingsOfCopy(wanted), {});
+        if (SettingsOfReplica(wanted) != has)
+          logs.Configure(log->name(), SettingsOfReplica(wanted), {});
       } else if (ends) {
         logs.Delete(log->name(), {});
       } else {

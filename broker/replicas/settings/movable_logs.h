@@ -30,7 +30,7 @@ class MovableLogs {
   // Applies the current settings to the logs in `scope`. Thread-safe.
   virtual void Conform(const store::TopicScope& scope) = 0;
   // Checks that `keepers` may become the storage nodes. Returns UNAVAILABLE if they may not yet.
-  virtual Status MayMove(const std::vector<std::string>& keepers) const = 0;
+  virtual Status CheckStorageNodeChange(const std::vector<std::string>& keepers) const = 0;
   // Whether every log has arrived where the settings place it.
   virtual bool settled() const = 0;
   // Creates the shards and copies the logs that `next` needs, before it takes effect. `hold` also

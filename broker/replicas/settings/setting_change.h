@@ -72,7 +72,7 @@ struct SettingChange {
   }
 
   // Returns the error for a change that cannot be made now: UNAVAILABLE if the caller retries by
-  // itself (an application that declares topics, or FileRules), FAILED_PRECONDITION for an
+  // itself (an application that declares topics, or ConfigFileTopics), FAILED_PRECONDITION for an
   // operator.
   Status NotNow(const std::string& why) const {
     const bool is_repeated = topic.protect_messages() || kind == Kind::kFile;
@@ -85,7 +85,7 @@ struct SettingChange {
   v1::ChangeNodesRequest nodes{};
   Done done;
   // The deadline for waiting out temporary obstacles.
-  Instant patient_until{};
+  Instant wait_deadline{};
   // See OpenCommands. The origin is empty for the broker's own changes, and for changes forwarded
   // by an older release.
   OpenCommands::Id command{};

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "broker/api/topic_settings.h"
-#include "broker/replicas/remote/wanted_copies.h"
-#include "broker/replicas/settings/keeper_rules.h"
+#include "broker/replicas/remote/wanted_placement.h"
+#include "broker/replicas/settings/storage_node_rules.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::replicas {
@@ -25,7 +25,7 @@ constexpr Duration kTopicPatience = std::chrono::seconds(3);
 // A membership change also waits until a newly added node has its shards on disk.
 constexpr Duration kNodesPatience = std::chrono::seconds(20);
 
-constexpr char kFounding[] = "the seed nodes to bootstrap the cluster";
+constexpr char kSeedsToBootstrap[] = "the seed nodes to bootstrap the cluster";
 constexpr char kStopping[] = "this node is stopping";
 
 }  // namespace
@@ -35,7 +35,7 @@ SettingsChanges::SettingsChanges(SettingsExchange& settings)
       node_(settings.options()),
       logs_(settings.logs()),
       nodes_(settings),
-      founding_(settings),
+      bootstrap_(settings),
       file_(settings, nodes_),
       voter_(settings),
       leases_(settings, nodes_) {}
@@ -43,7 +43,7 @@ SettingsChanges::SettingsChanges(SettingsExchange& settings)
 void SettingsChanges::Join(cluster::Mesh& mesh) {
   settings_.Join(mesh);
   nodes_.Join(mesh);
-  founding_.Join(mesh);
+  bootstrap_.Join(mesh);
   leases_.Join(mesh);
   mesh_ = &mesh;
 }
@@ -72,7 +72,7 @@ void SettingsChanges::Tick() {
   commands_.Tick(node_.clock.SinceBoot(), settings_.digest());
   settings_.Tick();
   leases_.Tick();
-  founding_.Tick();
+  bootstrap_.Tick();
   file_.Tick();
   const bool changes_rules =
       AnyOther(nullptr, [](const SettingChange& change) { return change.kind != Kind::kTopic; });
@@ -88,7 +88,7 @@ void SettingsChanges::AdoptZones() {
   const Instant now = node_.clock.Now();
   if (now < zones_due_ || !changes_.empty()) return;
   zones_due_ = now + std::chrono::seconds(1);
-  if (!founding_.done() || settings_.forming() || !IsUpToDate().ok() || !nodes_.coordinates() ||
+  if (!bootstrap_.done() || settings_.forming() || !IsUpToDate().ok() || !nodes_.coordinates() ||
       ZonesOf(settings_.nodes(), settings_, mesh_->membership()) == settings_.zones()) {
     return;
   }
@@ -113,7 +113,7 @@ void SettingsChanges::AddTopicChange(const v1::SetTopicRequest& request, Done do
   AddCommand({.kind = Kind::kTopic,
               .topic = request,
               .done = std::move(done),
-              .patient_until = node_.clock.Now() + kTopicPatience},
+              .wait_deadline = node_.clock.Now() + kTopicPatience},
              command);
 }
 
@@ -127,7 +127,7 @@ void SettingsChanges::AddNodesChange(const v1::ChangeNodesRequest& request, cons
   AddCommand({.kind = Kind::kNodes,
               .nodes = request,
               .done = then,
-              .patient_until = node_.clock.Now() + kNodesPatience},
+              .wait_deadline = node_.clock.Now() + kNodesPatience},
              command);
 }
 
@@ -258,7 +258,7 @@ void SettingsChanges::Finish(const Pointer& change, StatusOr<SettingChange::Answ
 
 void SettingsChanges::Wait(const Pointer& change, const Status& why) {
   const bool may_come = why.code() == StatusCode::kUnavailable && !stopped_;
-  if (may_come && node_.clock.Now() < change->patient_until) return;
+  if (may_come && node_.clock.Now() < change->wait_deadline) return;
   Finish(change,
          may_come && change->kind != Kind::kFile ? FailedPrecondition(MessageOf(why)) : why);
 }
@@ -275,14 +275,14 @@ void SettingsChanges::Begin(const Pointer& change) {
   if (stopped_) return Finish(change, Unavailable(kStopping));
   if (AnyOther(change, [](const auto& other) { return other.is_deciding(); })) {
     const Instant until = node_.clock.Now() + kTopicPatience;
-    if (change->kind != Kind::kFile) change->patient_until = std::max(change->patient_until, until);
+    if (change->kind != Kind::kFile) change->wait_deadline = std::max(change->wait_deadline, until);
     return;
   }
   // The files have changed meanwhile, or another node coordinates.
   if (change->kind == Kind::kFile && !file_.due()) return Finish(change, Unavailable(""));
   if (change->kind != Kind::kFile) {
-    if (mesh_->ready() && !founding_.done()) {
-      const bool may_found = change->kind == Kind::kNodes || founding_.possible();
+    if (mesh_->ready() && !bootstrap_.done()) {
+      const bool may_found = change->kind == Kind::kNodes || bootstrap_.possible();
       return may_found && !nodes_.coordinates() ? Forward(change) : Wait(change, Found(*change));
     }
     if (const Status current = IsUpToDate(); !current.ok()) return Wait(change, current);
@@ -318,7 +318,7 @@ StatusOr<bool> SettingsChanges::Plan(SettingChange& change) const {
     if (*next) *change.what.mutable_rules() = **next;
     return next->has_value();
   }
-  if (ComesBeforeCopies(change.topic)) {
+  if (WouldPinSingleReplica(change.topic)) {
     return Unavailable("nothing was changed: " + file_.problem());
   }
   const auto rules = node_.topics.rules();
@@ -345,12 +345,12 @@ Status SettingsChanges::Found(const SettingChange& change) {
   const Status undecided = Unavailable("the cluster has not been bootstrapped yet");
   if (change.kind == Kind::kTopic) {
     // These may be the first settings of a cluster whose topics were all live.
-    if (founding_.possible()) {
-      founding_.Found();
+    if (bootstrap_.possible()) {
+      bootstrap_.Found();
       return undecided;
     }
-    return FailedPrecondition(
-        fmt::format("no node stores replay topics yet; missing: {}", founding_.founders().missing));
+    return FailedPrecondition(fmt::format("no node stores replay topics yet; missing: {}",
+                                          bootstrap_.founders().missing));
   }
   if (!change.nodes.has_add()) {
     return FailedPrecondition(
@@ -360,7 +360,7 @@ Status SettingsChanges::Found(const SettingChange& change) {
   for (const std::string& node_id : homes) {
     if (Status present = nodes_.MustBePresent(node_id); !present.ok()) return present;
   }
-  Status founded = founding_.FoundWith(homes);
+  Status founded = bootstrap_.BootstrapWith(homes);
   return founded.ok() ? undecided : founded;
 }
 
@@ -475,7 +475,7 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
   if (Status found = FindMajority(change); !found.ok()) return found;
   // The change may have to wait for logs that an earlier change is moving.
   if (moves && !change.moves && change.kind != Kind::kFile) {
-    change.patient_until = node_.clock.Now() + kMovingPatience;
+    change.wait_deadline = node_.clock.Now() + kMovingPatience;
   }
   change.moves = moves;
   change.awaits_moves = moves || change.what.change().settings().has_replicas();
@@ -502,7 +502,7 @@ Status SettingsChanges::FindMajority(SettingChange& change) const {
   }
   // Nodes that have just started will count towards the majority shortly.
   const bool may_come = change.kind != Kind::kTopic || nodes_.HasMajority(storage, false);
-  const bool waits = may_come && node_.clock.Now() < change.patient_until;
+  const bool waits = may_come && node_.clock.Now() < change.wait_deadline;
   if (!waits && IsOnlyRetention(change.topic)) {
     change.way = Way::kUnconfirmed;
     return {};
@@ -538,7 +538,7 @@ v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
     if (!own) own = rules.OfConfiguration(request.topic());
     if (own && own->replay == kind) return request;
     // The filter's topics may already have a replication factor from another filter.
-    const uint64_t copies = CopiesOf(rules, filter).value_or(0);
+    const uint64_t copies = ReplicationFactorOf(rules, filter).value_or(0);
     if (kind == ReplayKind::kDisk && copies != 0) return with(copies);
   } else if (rules.ReplayOf(request.topic()) == kind) {
     return request;
@@ -546,7 +546,7 @@ v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
   return settings_.copies() > settings_.nodes().size() ? request : with(settings_.copies());
 }
 
-bool SettingsChanges::ComesBeforeCopies(const v1::SetTopicRequest& request) const {
+bool SettingsChanges::WouldPinSingleReplica(const v1::SetTopicRequest& request) const {
   if (!settings_.forming() || request.reset()) return false;
   // Returns 0 if the change is invalid.
   const auto copies_under = [&](const store::TopicRules& rules) -> uint64_t {
@@ -584,21 +584,21 @@ std::string SettingsChanges::waiting_for() const {
     const std::string why = settings_.problem();
     return !why.empty() ? why : fmt::format("the topic settings from node {}", ahead.front());
   }
-  const Founders& founders = founding_.founders();
-  if (!founding_.done() && founders.soon) {
-    return founders.missing.empty() ? kFounding : founders.missing;
+  const BootstrapNodes& founders = bootstrap_.founders();
+  if (!bootstrap_.done() && founders.soon) {
+    return founders.missing.empty() ? kSeedsToBootstrap : founders.missing;
   }
   if (leases_.soon()) return "a lease from the storage nodes";
   return file_.soon() ? "the [[topics]] in its file, which all nodes have, to take effect" : "";
 }
 
 std::string SettingsChanges::file_problem() const {
-  if (founding_.done()) return file_.problem();
+  if (bootstrap_.done()) return file_.problem();
   if (!node_.topics.any_replay()) return "";
   return fmt::format(
       "replay topics reject publishes until all nodes in cluster.seeds have been up together once; "
       "missing: {}",
-      founding_.founders().missing);
+      bootstrap_.founders().missing);
 }
 
 }  // namespace belfry::replicas

@@ -22,9 +22,9 @@
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/mesh.h"
-#include "broker/replicas/settings/file_rules.h"
-#include "broker/replicas/settings/founding.h"
-#include "broker/replicas/settings/leases.h"
+#include "broker/replicas/settings/bootstrap.h"
+#include "broker/replicas/settings/config_file_topics.h"
+#include "broker/replicas/settings/node_leases.h"
 #include "broker/replicas/settings/participants.h"
 #include "broker/replicas/settings/setting_change.h"
 #include "broker/replicas/settings/settings_exchange.h"
@@ -45,7 +45,9 @@ class SettingsChanges {
   void OnReady();
   // Gives up this node's lease. Call it when the node has no clients left and is about to leave.
   void Leave() { leases_.Leave(); }
-  void SetSeeds(std::vector<cluster::SeedAddresses> seeds) { founding_.SetSeeds(std::move(seeds)); }
+  void SetSeeds(std::vector<cluster::SeedAddresses> seeds) {
+    bootstrap_.SetSeeds(std::move(seeds));
+  }
   // Handles a peer's request: a forwarded change, a step of a change, a lease or a settings fetch.
   void Answer(const peer::v1::LookSettings& question,
               const std::function<void(peer::v1::LookAnswer)>& reply);
@@ -92,7 +94,7 @@ class SettingsChanges {
   void Run();
   void Step(const Pointer& change);
   void Finish(const Pointer& change, StatusOr<SettingChange::Answer> result);
-  // Leaves the change for the next tick if `why` is UNAVAILABLE and patient_until has not passed.
+  // Leaves the change for the next tick if `why` is UNAVAILABLE and wait_deadline has not passed.
   // Otherwise fails the change.
   void Wait(const Pointer& change, const Status& why);
   bool AnyOther(const Pointer& change, const std::function<bool(const SettingChange&)>& is) const;
@@ -120,7 +122,7 @@ class SettingsChanges {
   v1::SetTopicRequest WithCopies(v1::SetTopicRequest request, const store::TopicRules& rules) const;
   // Whether the change would pin its topics to the single replica that they have only until the
   // cluster has formed.
-  bool ComesBeforeCopies(const v1::SetTopicRequest& request) const;
+  bool WouldPinSingleReplica(const v1::SetTopicRequest& request) const;
   // Fails if a storage node is unavailable, because moving topics may have their only replica
   // there. `so_far` opens the message, and says whether the setting was changed.
   Status AwaitsNodes(std::string_view so_far) const;
@@ -144,7 +146,7 @@ class SettingsChanges {
   // Retries the change shortly, or fails it with `why` once its time is up.
   void Retry(const Pointer& change, const std::string& why);
   // Fails the pending earlier changes of the same topics that this change supersedes (see
-  // SaysCopies). Returns whether there were any.
+  // AffectsReplication). Returns whether there were any.
   bool Overtake(const SettingChange& change);
   // Checks, between requests, that this node can still make the change. If not, forwards or fails
   // the change and returns false.
@@ -170,10 +172,10 @@ class SettingsChanges {
   const SettingsExchange::Options& node_;
   MovableLogs& logs_;
   Participants nodes_;
-  Founding founding_;
-  FileRules file_;
+  Bootstrap bootstrap_;
+  ConfigFileTopics file_;
   Voter voter_;
-  Leases leases_;
+  NodeLeases leases_;
   OpenCommands commands_;
   cluster::Mesh* mesh_ = nullptr;
   bool stopped_ = false;

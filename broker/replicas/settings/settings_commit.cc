@@ -16,7 +16,7 @@
 
 namespace belfry::replicas {
 
-bool SettingsExchange::IsRecord(const SharedSettings& settings) const {
+bool SettingsExchange::BelongsToCluster(const SharedSettings& settings) const {
   const bool knows_homes = !options_.nodes.empty() || !settings.homes().empty();
   return knows_homes && !(lost_file_ && settings.rules_version() == 0);
 }
@@ -139,14 +139,14 @@ Status SettingsExchange::Commit(const SharedSettings& next, const Consent& conse
   const bool is_first = !core::Mutated(core::Mutant::kRecordNotFirst);
   Status unsaved;
   saving_ = true;
-  Status status =
-      options_.topics.Follow(std::move(rules), consent,
-                             {.write = [&] { return is_first ? WriteRecord(next) : Status(); },
-                              .is_optional = write == Write::kMayFail,
-                              .unsaved = &unsaved});
+  Status status = options_.topics.Follow(
+      std::move(rules), consent,
+      {.write = [&] { return is_first ? WriteSharedSettings(next) : Status(); },
+       .is_optional = write == Write::kMayFail,
+       .unsaved = &unsaved});
   if (status.ok()) {
     refuses_ = false;
-    Apply(next, is_first ? unsaved : WriteRecord(next));
+    Apply(next, is_first ? unsaved : WriteSharedSettings(next));
   }
   saving_ = false;
   return status;
@@ -157,7 +157,7 @@ void SettingsExchange::Edit(const std::function<void(SharedSettings&)>& edit, Wr
   options_.topics.Post([this, edit, write, done = std::move(done)] {
     SharedSettings next = Current();
     edit(next);
-    const Status written = WriteRecord(next);
+    const Status written = WriteSharedSettings(next);
     if (written.ok() || write == Write::kMayFail) {
       saving_ = true;
       Apply(next, written);
@@ -172,8 +172,8 @@ void SettingsExchange::Edit(const std::function<void(SharedSettings&)>& edit, Wr
   });
 }
 
-Status SettingsExchange::WriteRecord(const SharedSettings& settings) {
-  if (!IsRecord(settings)) return {};
+Status SettingsExchange::WriteSharedSettings(const SharedSettings& settings) {
+  if (!BelongsToCluster(settings)) return {};
   Status written;
   local_.Save([&](const peer::v1::LocalSettings& local) {
     written = stored_.Write(settings, &local);
@@ -188,17 +188,19 @@ Status SettingsExchange::WriteRecord(const SharedSettings& settings) {
 
 Status SettingsExchange::Save() {
   const SharedSettings settings = Current();
-  if (!IsRecord(settings)) return Unavailable("this node has not joined its cluster yet");
+  if (!BelongsToCluster(settings)) return Unavailable("this node has not joined its cluster yet");
   if (!unsaved_ && local_.is_saved()) return {};
   Status written;
   if (unsaved_ && conformed_ != nullptr) {
     // The topic-settings file may be out of date, too.
-    const Status followed = options_.topics.Follow(
-        *options_.topics.rules(), {},
-        {.write = [&] { return WriteRecord(settings); }, .is_optional = true, .unsaved = &written});
+    const Status followed =
+        options_.topics.Follow(*options_.topics.rules(), {},
+                               {.write = [&] { return WriteSharedSettings(settings); },
+                                .is_optional = true,
+                                .unsaved = &written});
     if (written.ok()) written = followed;
   } else {
-    written = WriteRecord(settings);
+    written = WriteSharedSettings(settings);
   }
   unsaved_ = !written.ok() || !KeepsId();
   if (!refuses_) {
@@ -213,11 +215,11 @@ void SettingsExchange::Apply(const SharedSettings& settings, const Status& writt
     settings_ = settings;
   }
   // The counts must be current before logs are created on newly chosen nodes.
-  TakeReplicaCounts();
+  UpdateReplicaCounts();
   // The logs must have the settings before peers see the new digest.
   ConformLogs();
-  TakeDigests();
-  unsaved_ = !written.ok() || (IsRecord(settings) && !KeepsId());
+  UpdateDigests();
+  unsaved_ = !written.ok() || (BelongsToCluster(settings) && !KeepsId());
   SetProblem(written.ok() ? "" : fmt::format("topic settings: {}", MessageOf(written)));
 }
 

@@ -12,8 +12,8 @@
 
 #include "broker/config/kept_node_id.h"
 #include "broker/core/node/mutant.h"
-#include "broker/replicas/remote/wanted_copies.h"
-#include "broker/replicas/settings/founding.h"
+#include "broker/replicas/remote/wanted_placement.h"
+#include "broker/replicas/settings/bootstrap.h"
 #include "broker/store/restore_marker.h"
 
 namespace belfry::replicas {
@@ -44,12 +44,12 @@ bool Exists(const std::string& path) {
   return std::filesystem::exists(path, none);
 }
 
-constexpr uint32_t kUsualCopies = 3;
+constexpr uint32_t kDefaultReplicationFactor = 3;
 
 // The number of earlier states kept for deltas. Nodes that are further behind get all settings.
 constexpr size_t kEarlierMax = 64;
 
-Status EnoughKeepers(const WantedCopies& wanted, const std::vector<std::string>& keepers) {
+Status EnoughStorageNodes(const WantedPlacement& wanted, const std::vector<std::string>& keepers) {
   for (const uint64_t replicas : wanted.replicas) {
     if (Status enough = EnoughNodes(replicas, keepers.size()); !enough.ok()) return enough;
   }
@@ -61,7 +61,7 @@ Status CheckHomes(const store::TopicRules& rules, const std::vector<std::string>
                   const std::vector<std::string>& keepers) {
   for (const std::string& first : homes) {
     if (std::find(keepers.begin(), keepers.end(), first) != keepers.end()) continue;
-    if (!rules.Any(IsAlone)) break;
+    if (!rules.Any(IsSingleReplica)) break;
     return FailedPrecondition(
         fmt::format("node {} was removed, but would store some of the topics that have a single "
                     "replica; add it again first (belfry cluster add {})",
@@ -127,10 +127,10 @@ SettingsExchange::SettingsExchange(Options options, MovableLogs& logs)
 void SettingsExchange::Begin(const SharedSettings& stored) {
   const auto rules = options_.topics.rules();
   SharedSettings settings = stored;
-  settings.Begin(rules->configuration(), FirstCopiesOf(options_.nodes.size()));
+  settings.Begin(rules->configuration(), InitialReplicationOf(options_.nodes.size()));
   const bool is_home = std::ranges::count(options_.nodes, options_.node_id) != 0;
   if (!stored.rules() && !lost_file_ && had_logs_ && is_home)
-    settings.KeepOneCopy(options_.node_id);
+    settings.KeepSingleReplica(options_.node_id);
   if (stored.rules_version() == 0 || core::Mutated(core::Mutant::kRecordNotFirst)) {
     settings.Learn(*rules, options_.node_id);
   }
@@ -138,18 +138,19 @@ void SettingsExchange::Begin(const SharedSettings& stored) {
     MutexLock lock(mutex_);
     settings_ = settings;
   }
-  TakeDigests();
+  UpdateDigests();
 }
 
 Status SettingsExchange::BeginRestored(store::TopicRules::RunTime restored) {
-  const uint32_t usual = options_.nodes.size() < kUsualCopies ? 1 : kUsualCopies;
+  const uint32_t usual =
+      options_.nodes.size() < kDefaultReplicationFactor ? 1 : kDefaultReplicationFactor;
   store::TopicRules next;
   next.SetRunTime(std::move(restored));
   SharedSettings settings;
   settings.BeginRestored(options_.node_id, options_.nodes, usual, FileWith(usual));
   settings.Learn(next, options_.node_id);
   settings.PutInto(next);
-  if (Status enough = EnoughKeepers(Wanted(next), options_.nodes); !enough.ok()) {
+  if (Status enough = EnoughStorageNodes(Wanted(next), options_.nodes); !enough.ok()) {
     return FailedPrecondition(
         fmt::format("the backup in {} needs more nodes than cluster.nodes lists: {}",
                     options_.data_dir, MessageOf(enough)));
@@ -179,11 +180,13 @@ bool SettingsExchange::AllHaveLost() const {
   return lost() && !options_.nodes.empty() && std::ranges::all_of(options_.nodes, has_none);
 }
 
-SharedSettings::FirstCopies SettingsExchange::FirstCopiesOf(size_t nodes) const {
+SharedSettings::InitialReplication SettingsExchange::InitialReplicationOf(size_t nodes) const {
   // Topics that have messages keep their replication factor until an operator changes it.
-  if ((had_logs_ && !had_replicas_) || nodes < kUsualCopies) return {.usual = 1, .awaited = false};
+  if ((had_logs_ && !had_replicas_) || nodes < kDefaultReplicationFactor)
+    return {.usual = 1, .awaited = false};
   const uint64_t in_force = DigestOf(options_.topics.rules()->configuration());
-  return {.usual = kUsualCopies, .awaited = DigestOf(FileWith(kUsualCopies)) != in_force};
+  return {.usual = kDefaultReplicationFactor,
+          .awaited = DigestOf(FileWith(kDefaultReplicationFactor)) != in_force};
 }
 
 std::string SettingsExchange::path() const { return SharedSettingsFile::PathIn(options_.data_dir); }
@@ -200,10 +203,10 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_replay_spread(local_.replay_spread());
   const std::vector<std::string> own = homes();
   service.mutable_homes()->Assign(own.begin(), own.end());
-  service.set_has_logs(own.empty() && founds_alone());
+  service.set_has_logs(own.empty() && bootstraps_alone());
 }
 
-std::vector<std::string> SettingsExchange::changed_nodes() const {
+std::vector<std::string> SettingsExchange::explicit_storage_nodes() const {
   MutexLock lock(mutex_);
   return settings_.nodes();
 }
@@ -255,7 +258,7 @@ Status SettingsExchange::CheckOwners(const std::vector<std::string>& homes) cons
 }
 
 std::vector<std::string> SettingsExchange::nodes() const {
-  const std::vector<std::string> changed = changed_nodes();
+  const std::vector<std::string> changed = explicit_storage_nodes();
   return changed.empty() ? homes() : changed;
 }
 
@@ -271,21 +274,21 @@ bool SettingsExchange::awaits_copies() const {
 
 std::vector<store::FilterSettings> SettingsExchange::File() const {
   MutexLock lock(mutex_);
-  return FileWithCopies(UsualCopies());
+  return FileWithReplicas(DefaultReplicas());
 }
 
 std::vector<store::FilterSettings> SettingsExchange::FileWith(uint64_t usual) const {
   MutexLock lock(mutex_);
-  return FileWithCopies(usual);
+  return FileWithReplicas(usual);
 }
 
-uint64_t SettingsExchange::UsualCopies() const {
+uint64_t SettingsExchange::DefaultReplicas() const {
   const std::vector<std::string> changed = settings_.nodes();
   const size_t keepers = changed.empty() ? Homes().size() : changed.size();
   return settings_.copies() <= keepers ? settings_.copies() : 1;
 }
 
-std::vector<store::FilterSettings> SettingsExchange::FileWithCopies(uint64_t usual) const {
+std::vector<store::FilterSettings> SettingsExchange::FileWithReplicas(uint64_t usual) const {
   std::vector<store::FilterSettings> file = file_;
   bool any_copies = false;
   for (store::FilterSettings& rule : file) {
@@ -305,7 +308,7 @@ void SettingsExchange::SetFile(std::vector<store::FilterSettings> file) {
     MutexLock lock(mutex_);
     file_ = std::move(file);
   }
-  TakeDigests();
+  UpdateDigests();
   if (mesh_ != nullptr) options_.announcer.AnnounceService();
 }
 
@@ -392,7 +395,7 @@ void SettingsExchange::Tick() {
     taking_ = true;
     Edit(
         [this](SharedSettings& settings) {
-          if (settings.assumes_new_cluster()) settings.KeepOneCopy(options_.node_id);
+          if (settings.assumes_new_cluster()) settings.KeepSingleReplica(options_.node_id);
         },
         Write::kMayFail, [this](const Status&) { taking_ = false; });
   }
@@ -464,12 +467,12 @@ void SettingsExchange::LearnFromOthers() {
     state.replay_spread = std::max(state.replay_spread, spread);
     return met && !std::exchange(state.met, true);
   });
-  if (has_just_met) TakeReplicaCounts();
+  if (has_just_met) UpdateReplicaCounts();
 }
 
 void SettingsExchange::SaveSoon() {
   if (options_.clock.Now() < save_after_ || (!unsaved_ && local_.is_saved())) return;
-  if (stopped_ || !IsRecord(Current())) return;
+  if (stopped_ || !BelongsToCluster(Current())) return;
   save_after_ = Instant::max();
   options_.topics.Post([this] {
     options_.post([this, saved = Save().ok()] {
@@ -478,21 +481,21 @@ void SettingsExchange::SaveSoon() {
   });
 }
 
-Status SettingsExchange::CheckKeepers(store::TopicRules rules,
-                                      const std::vector<std::string>& keepers) const {
-  if (Status enough = EnoughKeepers(Wanted(rules), keepers); !enough.ok()) return enough;
+Status SettingsExchange::CheckStorageNodes(store::TopicRules rules,
+                                           const std::vector<std::string>& keepers) const {
+  if (Status enough = EnoughStorageNodes(Wanted(rules), keepers); !enough.ok()) return enough;
   if (forming()) rules.SetConfiguration(File());
   return CheckHomes(rules, homes(), keepers);
 }
 
-void SettingsExchange::TakeDigests() {
-  TakeReplicaCounts();
+void SettingsExchange::UpdateDigests() {
+  UpdateReplicaCounts();
   const std::vector<std::string> storage = nodes();
   const Status enough =
-      storage.empty() ? Status() : CheckKeepers(*options_.topics.rules(), storage);
+      storage.empty() ? Status() : CheckStorageNodes(*options_.topics.rules(), storage);
   MutexLock lock(mutex_);
-  lacking_nodes_ = MessageOf(enough);
-  file_digest_ = DigestOf(FileWithCopies(UsualCopies()));
+  storage_node_shortage_ = MessageOf(enough);
+  file_digest_ = DigestOf(FileWithReplicas(DefaultReplicas()));
   rules_digest_ = DigestOf(*settings_.rules());
   const uint64_t digest = settings_.digest();
   versions_ = {digest, settings_.version(), settings_.replay_version()};
@@ -501,17 +504,17 @@ void SettingsExchange::TakeDigests() {
   if (earlier_.size() > kEarlierMax) earlier_.pop_front();
 }
 
-void SettingsExchange::TakeReplicaCounts() {
+void SettingsExchange::UpdateReplicaCounts() {
   MutexLock lock(mutex_);
   met_ = options_.nodes.empty() || local_.met();
-  std::vector<store::FilterSettings> file = FileWithCopies(UsualCopies());
+  std::vector<store::FilterSettings> file = FileWithReplicas(DefaultReplicas());
   when_formed_.reset();
   if (settings_.awaits_copies() && DigestOf(file) != DigestOf(*settings_.rules())) {
     store::TopicRules rules = *options_.topics.rules();
     rules.SetConfiguration(std::move(file));
     when_formed_ = std::make_shared<const store::TopicRules>(std::move(rules));
   }
-  recorded_ = IsRecord(settings_);
+  recorded_ = BelongsToCluster(settings_);
   forming_ = when_formed_ != nullptr;
   // Publishes that wait for replicas may belong elsewhere now.
   if (!decided_.exchange(recorded_ && met_ && !forming_)) options_.topics.RaiseVersion();
@@ -581,16 +584,16 @@ void SettingsExchange::Found(const std::vector<std::string>& homes,
   const SharedSettings::By by = {options_.node_id,
                                  static_cast<uint64_t>(options_.clock.WallUnixMicros())};
   Edit(
-      [homes, by, copies = FirstCopiesOf(homes.size())](SharedSettings& settings) {
+      [homes, by, copies = InitialReplicationOf(homes.size())](SharedSettings& settings) {
         // Another node may have bootstrapped the cluster meanwhile.
         if (settings.homes().empty()) settings.Found(homes, copies, by);
       },
       Write::kRequired, std::move(done));
 }
 
-std::string SettingsExchange::lacking_nodes() const {
+std::string SettingsExchange::storage_node_shortage() const {
   MutexLock lock(mutex_);
-  return lacking_nodes_;
+  return storage_node_shortage_;
 }
 
 std::string SettingsExchange::problem() const {

@@ -33,7 +33,7 @@
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/mesh.h"
 #include "broker/observability/logging.h"
-#include "broker/replicas/remote/wanted_copies.h"
+#include "broker/replicas/remote/wanted_placement.h"
 #include "broker/replicas/settings/local_settings.h"
 #include "broker/replicas/settings/movable_logs.h"
 #include "broker/replicas/settings/replica_count.h"
@@ -53,7 +53,7 @@ class SettingsExchange {
     std::string node_id;
     // Whether to record node_id in data_dir for the next start (kept_node_id.h).
     bool keep_id = true;
-    // cluster.nodes. If empty, the bootstrap chooses the storage nodes (founding.h).
+    // cluster.nodes. If empty, the bootstrap chooses the storage nodes (bootstrap.h).
     std::vector<std::string> nodes{};
     // DigestOfSeeds of cluster.seeds.
     uint64_t seeds = 0;
@@ -73,7 +73,7 @@ class SettingsExchange {
   MovableLogs& logs() const { return logs_; }
   // Whether this node started with logs that are not its share of a former cluster's. Such a node
   // must bootstrap as the only storage node.
-  bool founds_alone() const { return had_logs_ && !(had_replicas_ && lost()); }
+  bool bootstraps_alone() const { return had_logs_ && !(had_replicas_ && lost()); }
   // Whether this node was in a cluster, has lost its settings file, and has not fetched the
   // settings again yet. Thread-safe.
   bool lost() const;
@@ -95,7 +95,7 @@ class SettingsExchange {
   // See SharedSettings::zones. Thread-safe.
   std::map<std::string, std::string> zones() const;
   // Like nodes(), but empty while the storage nodes are still the homes. Thread-safe.
-  std::vector<std::string> changed_nodes() const;
+  std::vector<std::string> explicit_storage_nodes() const;
 
   // The default replication factor. Thread-safe.
   uint64_t copies() const;
@@ -120,7 +120,7 @@ class SettingsExchange {
   bool ReplayIsSpreading(FilterView topics) const;
   LocalSettings& local() const { return local_; }
   // Returns WantedBy(rules), from a cache. Thread-safe.
-  WantedCopies Wanted(const store::TopicRules& rules) const { return *wanted_.Of(rules); }
+  WantedPlacement Wanted(const store::TopicRules& rules) const { return *wanted_.Of(rules); }
 
   // Replaces the [[topics]] of the configuration file after a reload.
   void SetFile(std::vector<store::FilterSettings> file);
@@ -130,7 +130,7 @@ class SettingsExchange {
   std::vector<store::FilterSettings> FileWith(uint64_t usual) const;
   uint64_t file_digest() const { return file_digest_; }
   // Whether the file's [[topics]] are the ones in effect.
-  bool file_holds() const { return file_digest_ == rules_digest_; }
+  bool file_in_effect() const { return file_digest_ == rules_digest_; }
   // The [[topics]] in effect. Thread-safe.
   std::vector<store::FilterSettings> rules() const;
   uint64_t rules_version() const;
@@ -164,7 +164,7 @@ class SettingsExchange {
   bool refuses() const { return refuses_; }
   // Explains why the storage nodes do not suffice for the current settings. Empty if they do.
   // Thread-safe.
-  std::string lacking_nodes() const;
+  std::string storage_node_shortage() const;
   // Whether `node` is a storage node, or a former one that may still have logs.
   bool MayHaveLogs(const cluster::Member& node) const;
   // Whether the [[topics]] in a peer's file differ from the ones in effect.
@@ -174,7 +174,7 @@ class SettingsExchange {
   std::vector<std::string> Others(bool ahead) const;
 
   // Checks that `keepers`, as the storage nodes, could store all logs that `rules` require.
-  Status CheckKeepers(store::TopicRules rules, const std::vector<std::string>& keepers) const;
+  Status CheckStorageNodes(store::TopicRules rules, const std::vector<std::string>& keepers) const;
 
   // The remaining public methods run on the topic-changes thread (settings_commit.cc).
   using Consent = store::TopicCatalog::Consent;
@@ -201,12 +201,12 @@ class SettingsExchange {
   // from its own.
   bool AllHaveLost() const;
   // Returns the initial replication factor of a cluster that this node starts with `nodes` nodes.
-  SharedSettings::FirstCopies FirstCopiesOf(size_t nodes) const;
+  SharedSettings::InitialReplication InitialReplicationOf(size_t nodes) const;
 
   std::vector<std::string> Homes() const BELFRY_REQUIRES(mutex_);
   SharedSettings Current() const;
   // Whether `settings` belong to a cluster. Only such settings are written to the file.
-  bool IsRecord(const SharedSettings& settings) const;
+  bool BelongsToCluster(const SharedSettings& settings) const;
   // Whether `settings` make this node a storage node.
   bool StoresBy(const SharedSettings& settings) const;
   // Whether settings must reach the disk before they take effect.
@@ -215,8 +215,8 @@ class SettingsExchange {
   void Edit(const std::function<void(SharedSettings&)>& edit, Write write,
             std::function<void(Status)> done);
   // The default replication factor, or 1 if there are too few storage nodes for it.
-  uint64_t UsualCopies() const BELFRY_REQUIRES(mutex_);
-  std::vector<store::FilterSettings> FileWithCopies(uint64_t usual) const BELFRY_REQUIRES(mutex_);
+  uint64_t DefaultReplicas() const BELFRY_REQUIRES(mutex_);
+  std::vector<store::FilterSettings> FileWithReplicas(uint64_t usual) const BELFRY_REQUIRES(mutex_);
   void AskFor(const std::string& node_id);
   // Merges a peer's answer. `digest` is what the peer had announced when it was asked.
   void Take(const std::string& node_id, uint64_t digest, const peer::v1::SharedSettings& others);
@@ -226,12 +226,12 @@ class SettingsExchange {
 
   // Checks the logs, writes `next` to the file, and then applies it. Runs on topic-changes.
   Status Commit(const SharedSettings& next, const Consent& consent, Write write);
-  Status WriteRecord(const SharedSettings& settings);
+  Status WriteSharedSettings(const SharedSettings& settings);
   // Makes `settings` current. `written` is the result of writing them to the file.
   void Apply(const SharedSettings& settings, const Status& written);
   void ConformLogs();
-  void TakeDigests();
-  void TakeReplicaCounts();
+  void UpdateDigests();
+  void UpdateReplicaCounts();
   // Whether the node ID is recorded in data_dir, or need not be.
   bool KeepsId() const;
   // Whether this node assumed a new cluster, but is connected to a node that predates replication.
@@ -240,7 +240,7 @@ class SettingsExchange {
 
   const Options options_;
   MovableLogs& logs_;
-  mutable CopyRules wanted_;
+  mutable PlacementCache wanted_;
   mutable LocalSettings local_;
   // The file, and the settings last applied to the logs. Used by Open, then only on topic-changes.
   SharedSettingsFile stored_;
@@ -282,14 +282,14 @@ class SettingsExchange {
   // The most recent states of settings_, each with its digest.
   std::deque<std::pair<uint64_t, SharedSettings>> earlier_ BELFRY_GUARDED_BY(mutex_);
   std::vector<store::FilterSettings> file_ BELFRY_GUARDED_BY(mutex_);
-  // Whether settings_ belong to a cluster (IsRecord), and so have its replication factors.
+  // Whether settings_ belong to a cluster (BelongsToCluster), and so have its replication factors.
   bool recorded_ BELFRY_GUARDED_BY(mutex_) = false;
   // Whether this node can rule out an unknown backup on another storage node.
   bool met_ BELFRY_GUARDED_BY(mutex_) = false;
   // The result of RulesWhenFormed. Null once the cluster has formed.
   std::shared_ptr<const store::TopicRules> when_formed_ BELFRY_GUARDED_BY(mutex_);
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
-  std::string lacking_nodes_ BELFRY_GUARDED_BY(mutex_);
+  std::string storage_node_shortage_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::replicas

@@ -205,7 +205,7 @@ void SharedSettings::SetHomes(const std::vector<std::string>& nodes) {
   rules_->mutable_homes()->Assign(nodes.begin(), nodes.end());
 }
 
-void SharedSettings::Found(const std::vector<std::string>& homes, FirstCopies copies,
+void SharedSettings::Found(const std::vector<std::string>& homes, InitialReplication copies,
                            const By& by) {
   peer::v1::SharedRules rules = *rules_;
   rules.mutable_homes()->Assign(homes.begin(), homes.end());
@@ -214,7 +214,8 @@ void SharedSettings::Found(const std::vector<std::string>& homes, FirstCopies co
   ChangeRules(rules, by);
 }
 
-void SharedSettings::Begin(const std::vector<store::FilterSettings>& rules, FirstCopies copies) {
+void SharedSettings::Begin(const std::vector<store::FilterSettings>& rules,
+                           InitialReplication copies) {
   if (rules_) return;
   rules_ = SharedRulesOf(rules);
   if (copies.usual == 1) return;
@@ -250,7 +251,7 @@ bool SharedSettings::assumes_new_cluster() const {
   return rules_version() == 0 ? copies() != 1 : rules_version() == 1 && awaits_copies();
 }
 
-void SharedSettings::KeepOneCopy(const std::string& node_id) {
+void SharedSettings::KeepSingleReplica(const std::string& node_id) {
   // The node ID changes the digest, so that other nodes fetch the rules. The version stays, so that
   // every real change wins.
   rules_->set_node_id(node_id);
@@ -323,10 +324,10 @@ bool SharedSettings::Take(const peer::v1::SharedSettings& others) {
   bool any = others.has_rules() && IsLater(others.rules(), rules_);
   if (any) {
     const std::vector<std::string> known = homes();
-    // Before a node joins, only KeepOneCopy sets the node ID.
+    // Before a node joins, only KeepSingleReplica sets the node ID.
     const std::string keeps_one_copy = joins ? rules_->node_id() : "";
     rules_ = others.rules();
-    if (!keeps_one_copy.empty() && assumes_new_cluster()) KeepOneCopy(keeps_one_copy);
+    if (!keeps_one_copy.empty() && assumes_new_cluster()) KeepSingleReplica(keeps_one_copy);
     // An older release does not send the homes.
     if (rules_->homes().empty()) SetHomes(known);
   }

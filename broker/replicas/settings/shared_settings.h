@@ -49,12 +49,13 @@ class SharedSettings {
   // settings get the lowest versions, so that they undo no change made in a cluster.
   void Learn(const store::TopicRules& rules, const std::string& node_id);
   // The initial values of copies() and awaits_copies() in a new cluster.
-  struct FirstCopies {
+  struct InitialReplication {
     uint32_t usual;
     bool awaited;
   };
   // Starts with the [[topics]] of this node's file, unless there are rules already.
-  void Begin(const std::vector<store::FilterSettings>& rules, FirstCopies copies = {1, false});
+  void Begin(const std::vector<store::FilterSettings>& rules,
+             InitialReplication copies = {1, false});
   // Starts a cluster from the backup that was restored on this node. These rules outrank only the
   // rules of new nodes.
   void BeginRestored(const std::string& node_id, const std::vector<std::string>& homes,
@@ -69,7 +70,7 @@ class SharedSettings {
   bool assumes_new_cluster() const;
   // Records that `node_id` found the cluster to predate replication. Its topics keep a single
   // replica, also on nodes that assumed a new cluster.
-  void KeepOneCopy(const std::string& node_id);
+  void KeepSingleReplica(const std::string& node_id);
   // Replaces the rules under a new version. `copies`, `nodes`, `homes` and `zones` keep their
   // values if `rules` leaves them unset.
   void ChangeRules(const peer::v1::SharedRules& rules, const By& by);
@@ -93,7 +94,7 @@ class SharedSettings {
   // Records the sorted cluster.nodes as the homes, so that the configuration can omit them.
   void SetHomes(const std::vector<std::string>& nodes);
   // Records the bootstrap: `homes` store the single-replica topics.
-  void Found(const std::vector<std::string>& homes, FirstCopies copies, const By& by);
+  void Found(const std::vector<std::string>& homes, InitialReplication copies, const By& by);
   // The default replication factor of persistent topics.
   uint64_t copies() const { return rules_ && rules_->copies() != 0 ? rules_->copies() : 1; }
   // Whether the cluster began before the files' [[topics]] were in effect, and their topics have

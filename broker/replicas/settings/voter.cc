@@ -21,24 +21,25 @@ std::vector<std::string> NextNodesOf(const peer::v1::LookSettings& what) {
 void Voter::Check(const peer::v1::LookSettings& what, const Reply& reply) {
   const std::vector<std::string> next = NextNodesOf(what);
   const bool moves = !next.empty() && next != settings_.nodes();
-  node_.topics.Post([this, what, reply, may = moves ? settings_.logs().MayMove(next) : Status()] {
-    peer::v1::LookAnswer answer;
-    peer::v1::SettingsVote& vote = *answer.mutable_vote();
-    vote.set_digest(settings_.digest());
-    const uint64_t served = settings_.logs().Served();
-    const Status status = may.ok() ? CheckSettings(what) : may;
-    cluster::SetStatus(status, answer);
-    if (status.ok() && what.ballot() != 0) Promise(what, vote);
-    vote.set_promise(settings_.local().vote().promise);
-    // An offline store cannot be checked, and may hold any messages.
-    vote.set_shards(node_.topics.offline() ? 0 : served & 1);
-    node_.post([this, answer, reply, led = served & what.shards()] {
-      settings_.logs().ConfirmLed(led, [answer = answer, reply](uint64_t shards) mutable {
-        answer.mutable_vote()->set_shards(answer.vote().shards() | shards);
-        reply(std::move(answer));
+  node_.topics.Post(
+      [this, what, reply, may = moves ? settings_.logs().CheckStorageNodeChange(next) : Status()] {
+        peer::v1::LookAnswer answer;
+        peer::v1::SettingsVote& vote = *answer.mutable_vote();
+        vote.set_digest(settings_.digest());
+        const uint64_t served = settings_.logs().Served();
+        const Status status = may.ok() ? CheckSettings(what) : may;
+        cluster::SetStatus(status, answer);
+        if (status.ok() && what.ballot() != 0) Promise(what, vote);
+        vote.set_promise(settings_.local().vote().promise);
+        // An offline store cannot be checked, and may hold any messages.
+        vote.set_shards(node_.topics.offline() ? 0 : served & 1);
+        node_.post([this, answer, reply, led = served & what.shards()] {
+          settings_.logs().ConfirmLed(led, [answer = answer, reply](uint64_t shards) mutable {
+            answer.mutable_vote()->set_shards(answer.vote().shards() | shards);
+            reply(std::move(answer));
+          });
+        });
       });
-    });
-  });
 }
 
 Status Voter::CheckSettings(const peer::v1::LookSettings& what) const {
@@ -52,10 +53,10 @@ Status Voter::CheckSettings(const peer::v1::LookSettings& what) const {
   const std::vector<std::string> next = what.rules().nodes().empty() ? now : NextNodesOf(what);
   // Until this node knows the storage nodes, it has no replicas to check.
   if (next.empty()) return node_.topics.Check(*rules, consent);
-  const Status enough = settings_.CheckKeepers(*rules, next);
+  const Status enough = settings_.CheckStorageNodes(*rules, next);
   // An interrupted change may have left too few storage nodes. Nodes are added one at a time, so a
   // change that makes the shortage no worse must pass.
-  const bool is_no_worse = !enough.ok() && !settings_.lacking_nodes().empty() &&
+  const bool is_no_worse = !enough.ok() && !settings_.storage_node_shortage().empty() &&
                            next.size() >= now.size() && !MovesLogs(settings_, *before, what);
   return enough.ok() || is_no_worse ? settings_.CheckLogs(*rules, consent) : enough;
 }

@@ -147,7 +147,7 @@ void MoveNode::HandOver() {
   AwaitOwnStore();
 }
 
-replicas::ReplicaStore* MoveNode::CopyOf(uint32_t group) const {
+replicas::ReplicaStore* MoveNode::FindReplica(uint32_t group) const {
   const auto found = copies_.find(group);
   return found == copies_.end() ? nullptr : &found->second->log();
 }

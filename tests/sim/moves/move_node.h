@@ -97,7 +97,7 @@ class MoveNode final : private replicas::Places {
   };
 
   std::vector<uint32_t> Groups() const override { return {kThreeCopies, kFiveCopies}; }
-  replicas::ReplicaStore* CopyOf(uint32_t group) const override;
+  replicas::ReplicaStore* FindReplica(uint32_t group) const override;
   bool sure_of_leadership() const override { return true; }
   std::string NameOf(uint32_t place) const override { return std::to_string(place); }
   bool agreed() const override;

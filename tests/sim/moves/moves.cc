@@ -328,7 +328,7 @@ class MovingCluster final : private MoveNode::Network, private core::CommitListe
   std::vector<core::Commit> commits_ BELFRY_GUARDED_BY(mutex_);
   MoveNode::Settings latest_;
   Phase phase_ = Phase::kNone;
-  replicas::CopyRules::Rules next_;
+  replicas::PlacementCache::Rules next_;
   const MoveNode* cut_off_ = nullptr;
   bool healing_ = false;
   std::map<uint32_t, AgreedLog> groups_{{kThreeCopies, {}}, {kFiveCopies, {}}};

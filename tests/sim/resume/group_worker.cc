@@ -103,8 +103,8 @@ class GroupWorker final : public ResumingReader,
     }
     deliveries_.insert(deliveries_.end(), reply.deliveries().begin(), reply.deliveries().end());
   }
-  void OnReaderNews() override {}
-  void OnStoreNews() override {}
+  void OnReaderEvent() override {}
+  void OnStoreEvent() override {}
 
   v1::GroupStatus totals_;
   // The group's start is stored, and its reader is in force.

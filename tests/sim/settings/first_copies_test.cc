@@ -19,11 +19,11 @@
 namespace belfry::sim {
 namespace {
 
-class FirstCopies : public testing::Test {
+class InitialReplication : public testing::Test {
  protected:
   using Cluster = test::HandDrivenCluster;
 
-  FirstCopies() { cluster_.seeds.push_back(Cluster::AddressOf("c")); }
+  InitialReplication() { cluster_.seeds.push_back(Cluster::AddressOf("c")); }
 
   // One letter for each node. Returns when the nodes have stopped waiting for others.
   void Start(const std::string& letters) {
@@ -78,14 +78,14 @@ class FirstCopies : public testing::Test {
   Cluster cluster_;
 };
 
-TEST_F(FirstCopies, AreThreeInANewCluster) {
+TEST_F(InitialReplication, AreThreeInANewCluster) {
   Start("a");
   EXPECT_TRUE(nodes_.at("a")->exchange().forming());
   Start("bc");
   ExpectCopies(3);
 }
 
-TEST_F(FirstCopies, AreUnknownWhileANodeThatMayHaveABackupHasNotStarted) {
+TEST_F(InitialReplication, AreUnknownWhileANodeThatMayHaveABackupHasNotStarted) {
   file_.front().settings.replicas = 1;
   Start("ab");
   EXPECT_FALSE(nodes_.at("a")->exchange().ReplicasOf("log.1").known());
@@ -98,13 +98,13 @@ TEST_F(FirstCopies, AreUnknownWhileANodeThatMayHaveABackupHasNotStarted) {
   EXPECT_TRUE(cluster_.nodes.at("a")->Publish("orders.eu", "").ok());
 }
 
-TEST_F(FirstCopies, AreOneIfANodeHasLogsAndAllStartTogether) {
+TEST_F(InitialReplication, AreOneIfANodeHasLogsAndAllStartTogether) {
   with_log_ = "b";
   Start("abc");
   ExpectCopies(1);
 }
 
-TEST_F(FirstCopies, AreOneIfANodeHasLogsInAnyOrderOfStarts) {
+TEST_F(InitialReplication, AreOneIfANodeHasLogsInAnyOrderOfStarts) {
   with_log_ = "b";
   std::string order = "abc";
   do {
@@ -115,7 +115,7 @@ TEST_F(FirstCopies, AreOneIfANodeHasLogsInAnyOrderOfStarts) {
   } while (std::ranges::next_permutation(order).found);
 }
 
-TEST_F(FirstCopies, AreOneIfANodeOfAnOlderReleaseStartsLater) {
+TEST_F(InitialReplication, AreOneIfANodeOfAnOlderReleaseStartsLater) {
   Start("ab");
   StartOlderRelease("c");
   Settle();
@@ -125,7 +125,7 @@ TEST_F(FirstCopies, AreOneIfANodeOfAnOlderReleaseStartsLater) {
   ExpectCopies(1);
 }
 
-TEST_F(FirstCopies, AreThreeIfLogsWereCreatedWhileTheClusterFormed) {
+TEST_F(InitialReplication, AreThreeIfLogsWereCreatedWhileTheClusterFormed) {
   file_.insert(file_.begin(), {TopicOf("b"), {.replay = ReplayKind::kDisk, .replicas = 1}});
   Start("ab");
   cluster_.Kill("b");
@@ -134,7 +134,7 @@ TEST_F(FirstCopies, AreThreeIfLogsWereCreatedWhileTheClusterFormed) {
   ExpectCopies(3);
 }
 
-TEST_F(FirstCopies, StayThreeIfANodeWithLogsLosesItsSettings) {
+TEST_F(InitialReplication, StayThreeIfANodeWithLogsLosesItsSettings) {
   file_.insert(file_.begin(), {TopicOf("b"), {.replay = ReplayKind::kDisk, .replicas = 1}});
   Start("abc");
   Wipe("b");
@@ -143,7 +143,7 @@ TEST_F(FirstCopies, StayThreeIfANodeWithLogsLosesItsSettings) {
   ExpectCopies(3);
 }
 
-TEST_F(FirstCopies, AreNotAwaitedWhenTheFilesOfARunningClusterChange) {
+TEST_F(InitialReplication, AreNotAwaitedWhenTheFilesOfARunningClusterChange) {
   const auto next = file_;
   file_.front().settings.replicas = 1;
   for (const bool founded_by_seeds : {false, true}) {

@@ -135,11 +135,11 @@ class SettingsCluster {
       if (std::exchange(machine.rules, machine.node->rules()) == machine.rules) continue;
       changed_.push_back(id);
       truth_.OnRules(*machine.rules);
-      if (!homes.empty()) CheckKeepers(id, *machine.node);
+      if (!homes.empty()) CheckStorageNodes(id, *machine.node);
     }
   }
   // An interrupted change of replicas may take effect after a node was removed.
-  void CheckKeepers(const std::string& id, const SettingsNode& node) {
+  void CheckStorageNodes(const std::string& id, const SettingsNode& node) {
     const std::vector<std::string> keepers = node.exchange().nodes();
     const bool has_homes = std::ranges::all_of(
         homes_, [&](const std::string& home) { return std::ranges::count(keepers, home) != 0; });
@@ -149,7 +149,7 @@ class SettingsCluster {
       if (!settings && !node.exchange().forming()) settings = node.rules()->OfConfiguration(filter);
       if (!settings || settings->replay == ReplayKind::kNone) continue;
       if (settings->replicas == 1 ? has_homes : settings->replicas <= keepers.size()) continue;
-      if (result_.faults != 0 && !node.exchange().lacking_nodes().empty()) continue;
+      if (result_.faults != 0 && !node.exchange().storage_node_shortage().empty()) continue;
       Fail(fmt::format("at node {}, {} has {} copies on the nodes {}", id, filter,
                        settings->replicas, fmt::join(keepers, ",")));
     }
@@ -335,7 +335,7 @@ class SettingsCluster {
     const TopicSettings settings = NodeOf(id).rules()->For(topic).settings;
     if (settings.replay == ReplayKind::kNone) return;
     SimLogs& logs = is_replicated ? shards_.logs : *machines_.at(id).disk;
-    logs.Add(logs.Create(topic, replicas::SettingsOfCopy(settings)), 15);
+    logs.Add(logs.Create(topic, replicas::SettingsOfReplica(settings)), 15);
   }
   bool IsExcused(const Machine& machine) const {
     return machine.ran_while_removed ||

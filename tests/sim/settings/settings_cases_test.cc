@@ -177,10 +177,11 @@ TEST_P(AnInterruptedChange, ThatNeedsARemovedNodeIsReportedUntilTheNodeIsAdded) 
   for (const std::string& id : all) {
     EXPECT_EQ(CopiesAt(id), copies) << id;
     EXPECT_THAT(nodes_.at(id)->exchange().nodes(), testing::Not(testing::Contains(needed))) << id;
-    EXPECT_THAT(nodes_.at(id)->exchange().lacking_nodes(), HasSubstr("belfry cluster add")) << id;
+    EXPECT_THAT(nodes_.at(id)->exchange().storage_node_shortage(), HasSubstr("belfry cluster add"))
+        << id;
   }
   EXPECT_EQ(Add(needed, "b"), "");
-  EXPECT_EQ(nodes_.at("a")->exchange().lacking_nodes(), "");
+  EXPECT_EQ(nodes_.at("a")->exchange().storage_node_shortage(), "");
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, AnInterruptedChange,

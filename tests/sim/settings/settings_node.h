@@ -88,7 +88,7 @@ class SettingsNode final : public test::HandDrivenCluster::Extension,
   void Conform(const store::TopicScope& scope) override {
     if (leads()) led_settings_.Conform(shards_.logs, topics_, scope, /*may_end=*/true);
   }
-  Status MayMove(const std::vector<std::string>&) const override { return Soon(); }
+  Status CheckStorageNodeChange(const std::vector<std::string>&) const override { return Soon(); }
   bool settled() const override { return Soon().ok(); }
   Status Prepare(const store::TopicRules&, bool) override { return Soon(); }
   Status Soon() const { return random_.OneIn(3) ? Unavailable("not yet") : Status(); }

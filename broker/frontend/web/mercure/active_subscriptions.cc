@@ -60,17 +60,18 @@ nlohmann::json DocumentOf(const wire::MessageView& message) {
 
 class SubscriptionList final : public Exchange, private core::History::Reader {
  public:
-  SubscriptionList(Asker& asker, std::string path) : asker_(asker), path_(std::move(path)) {}
+  SubscriptionList(Requester& requester, std::string path)
+      : requester_(requester), path_(std::move(path)) {}
 
   // False: it is over already.
   bool Begin(core::History::Request wanted) {
     wants_one_ = !wanted.keys.empty();
-    const bool is_recorded = AreRecorded({FilterKind::kLiteral, wanted.topic}, asker_);
-    auto history = asker_.caller().Read(std::move(wanted), *this);
+    const bool is_recorded = AreRecorded({FilterKind::kLiteral, wanted.topic}, requester_);
+    auto history = requester_.caller().Read(std::move(wanted), *this);
     if (!history.ok()) {
-      Refuse(asker_, history.status());
+      Refuse(requester_, history.status());
     } else if (!is_recorded) {
-      Refuse(asker_, 501,
+      Refuse(requester_, 501,
              fmt::format("presence needs the settings replay and keys on the topics {}>",
                          kSubscriptionsTopics));
     } else {
@@ -94,9 +95,9 @@ class SubscriptionList final : public Exchange, private core::History::Reader {
   void OnNoLog() override { OnEnd(ErrorCode::kNone); }
   void OnEnd(ErrorCode error) override {
     ended_ = true;
-    if (error != ErrorCode::kNone) return asker_.Answer(ResponseOf(error));
+    if (error != ErrorCode::kNone) return requester_.Answer(ResponseOf(error));
     if (wants_one_ && documents_.empty()) {
-      return asker_.Answer(Response::Refusal(404, "this subscription has ended"));
+      return requester_.Answer(Response::Refusal(404, "this subscription has ended"));
     }
     nlohmann::json all = nlohmann::json::array();
     for (auto& [subscriber, document] : documents_) all.push_back(std::move(document));
@@ -108,12 +109,12 @@ class SubscriptionList final : public Exchange, private core::History::Reader {
     const std::string link = fmt::format(
         R"(<{}>; rel="mercure"; last-event-id="{}"; type="mercure"; content-type="application/json")",
         kPath, head.offset == 0 ? "earliest" : core::IdOf({head.epoch, head.offset - 1}));
-    asker_.Answer({.type = "application/json",
-                   .body = ToText(body) + "\n",
-                   .headers = {{"link", link}, {"cache-control", "no-store"}}});
+    requester_.Answer({.type = "application/json",
+                       .body = ToText(body) + "\n",
+                       .headers = {{"link", link}, {"cache-control", "no-store"}}});
   }
 
-  Asker& asker_;
+  Requester& requester_;
   const std::string path_;
   bool wants_one_ = false;
   std::unique_ptr<core::History> history_;
@@ -124,15 +125,16 @@ class SubscriptionList final : public Exchange, private core::History::Reader {
 
 }  // namespace
 
-bool AreRecorded(const Filter& subscriptions, Asker& asker) {
-  const core::ReplayCatalog* const replay = asker.broker().node().replay;
+bool AreRecorded(const Filter& subscriptions, Requester& requester) {
+  const core::ReplayCatalog* const replay = requester.broker().node().replay;
   return replay != nullptr && (subscriptions.kind != FilterKind::kLiteral ||
                                replay->Find(subscriptions.text).keeps_values);
 }
 
-std::vector<api::Members::Member> MembersOf(const std::vector<Filter>& filters, Asker& asker) {
-  const auto& payloads = asker.caller().login()->identity().payloads;
-  rights::Guard& guard = asker.caller().guard();
+std::vector<api::Members::Member> MembersOf(const std::vector<Filter>& filters,
+                                            Requester& requester) {
+  const auto& payloads = requester.caller().login()->identity().payloads;
+  rights::Guard& guard = requester.caller().guard();
   std::vector<api::Members::Member> members;
   for (const Filter& filter : filters) {
     if (filter.kind != FilterKind::kLiteral || filter.text.starts_with(kSubscriptionsTopics))
@@ -142,7 +144,7 @@ std::vector<api::Members::Member> MembersOf(const std::vector<Filter>& filters, 
     });
     if (payload == payloads.end() || !guard.Shows(Right::kSubscribe, filter)) continue;
     std::string topic = std::string(kSubscriptionsTopics) + filter.text;
-    if (!AreRecorded({FilterKind::kLiteral, topic}, asker)) continue;
+    if (!AreRecorded({FilterKind::kLiteral, topic}, requester)) continue;
     members.push_back({.topic = std::move(topic),
                        .key = members.empty() ? NewSubscriber() : members.front().key,
                        .data = payload->second});
@@ -155,7 +157,7 @@ void AppendSubscriptionEvent(const wire::MessageView& message, std::string& out)
   AppendData(ToText(DocumentOf(message)), out);
 }
 
-std::unique_ptr<Exchange> ListSubscriptions(Asker& asker, const Request& request) {
+std::unique_ptr<Exchange> ListSubscriptions(Requester& requester, const Request& request) {
   const std::string_view path = request.path();
   core::History::Request wanted{.start = {.at = core::ReplayStart::At::kState},
                                 .bytes_max = kListBytesMax};
@@ -166,15 +168,15 @@ std::unique_ptr<Exchange> ListSubscriptions(Asker& asker, const Request& request
     wanted.keys.emplace_back(*subscriber);
   }
   if (!topic) {
-    return Refuse(asker, 404,
+    return Refuse(requester, 404,
                   fmt::format("subscriptions are listed for one topic: {}/exact/TOPIC, with the "
                               "topic percent-encoded",
                               kSubscriptionsPath));
   }
-  const Status valid = ValidateFilter(*topic, asker.broker().limits().topic_bytes_max);
-  if (!valid.ok()) return Refuse(asker, 400, MessageOf(valid));
+  const Status valid = ValidateFilter(*topic, requester.broker().limits().topic_bytes_max);
+  if (!valid.ok()) return Refuse(requester, 400, MessageOf(valid));
   wanted.topic = topic->text;
-  auto list = std::make_unique<SubscriptionList>(asker, std::string(path));
+  auto list = std::make_unique<SubscriptionList>(requester, std::string(path));
   if (!list->Begin(std::move(wanted))) return nullptr;
   return list;
 }

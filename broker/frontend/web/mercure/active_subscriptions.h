@@ -19,14 +19,15 @@
 namespace belfry::frontend::web::mercure {
 
 // Returns false if the topics are not key-value stores, and so cannot record subscriptions.
-bool AreRecorded(const Filter& subscriptions, Asker& asker);
+bool AreRecorded(const Filter& subscriptions, Requester& requester);
 // Returns the members as which a stream with these filters joins.
-std::vector<api::Members::Member> MembersOf(const std::vector<Filter>& filters, Asker& asker);
+std::vector<api::Members::Member> MembersOf(const std::vector<Filter>& filters,
+                                            Requester& requester);
 // Appends the event for a join or a leave, without its id.
 void AppendSubscriptionEvent(const wire::MessageView& message, std::string& out);
 
 // GET /.well-known/mercure/subscriptions/exact/TOPIC[/SUBSCRIBER]. Returns null if the request has
 // already been answered.
-std::unique_ptr<Exchange> ListSubscriptions(Asker& asker, const Request& request);
+std::unique_ptr<Exchange> ListSubscriptions(Requester& requester, const Request& request);
 
 }  // namespace belfry::frontend::web::mercure

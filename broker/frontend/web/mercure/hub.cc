@@ -41,16 +41,16 @@ bool IsHubTopic(std::string_view topic) {
   return parts.size() >= 2 && parts[0] == ".well-known" && parts[1] == "mercure";
 }
 
-std::unique_ptr<Exchange> Answer(Asker& asker, const Request& request, const Query& query) {
+std::unique_ptr<Exchange> Answer(Requester& requester, const Request& request, const Query& query) {
   if (request.path() != kPath) {
-    return request.reads() ? ListSubscriptions(asker, request)
-                           : Refuse(asker, 404, fmt::format("publish to {}", kPath));
+    return request.reads() ? ListSubscriptions(requester, request)
+                           : Refuse(requester, 404, fmt::format("publish to {}", kPath));
   }
-  if (request.method == "POST") return PublishUpdate(asker, request);
-  if (request.reads()) return ListenToUpdates(asker, request, query);
+  if (request.method == "POST") return PublishUpdate(requester, request);
+  if (request.reads()) return ListenToUpdates(requester, request, query);
   Response response = Response::Refusal(405, "use POST to publish, and GET to subscribe");
   response.headers.emplace_back("allow", "GET, HEAD, POST");
-  asker.Answer(std::move(response));
+  requester.Answer(std::move(response));
   return nullptr;
 }
 

@@ -27,7 +27,7 @@ bool IsHubPath(std::string_view path);
 bool IsHubTopic(std::string_view topic);
 
 // Returns null if the request has already been answered.
-std::unique_ptr<Exchange> Answer(Asker& asker, const Request& request, const Query& query);
+std::unique_ptr<Exchange> Answer(Requester& requester, const Request& request, const Query& query);
 // Returns the document at kMetadataPath. `url` is this node's origin, such as
 // "https://hub.example".
 Response Metadata(std::string_view url);

@@ -49,7 +49,7 @@ size_t RankIn(std::string_view hashes, const Filter& topic) {
   return at / kHashBytes;
 }
 
-std::optional<Resume> ParsePlace(std::string_view id, const std::vector<Filter>& topics) {
+std::optional<Resume> ParseEventId(std::string_view id, const std::vector<Filter>& topics) {
   const size_t mark = id.rfind(kMark);
   // Of a publish, or of /subscribe.
   if (mark == std::string_view::npos) return ParseStreamId(id, topics);

@@ -31,6 +31,6 @@ std::string TopicsOf(std::string_view id);
 size_t RankIn(std::string_view hashes, const Filter& topic);
 
 // Returns where each topic resumes; a new topic starts now. Returns nullopt for an unknown id.
-std::optional<Resume> ParsePlace(std::string_view id, const std::vector<Filter>& topics);
+std::optional<Resume> ParseEventId(std::string_view id, const std::vector<Filter>& topics);
 
 }  // namespace belfry::frontend::web::mercure

@@ -16,9 +16,9 @@
 namespace belfry::frontend::web::mercure {
 namespace {
 
-Status CheckPrivate(Asker& asker, const Update& update) {
+Status CheckPrivate(Requester& requester, const Update& update) {
   // The permissions of clients that do not log in.
-  const auto anonymous = asker.caller().login()->users().Get()->Of({});
+  const auto anonymous = requester.caller().login()->users().Get()->Of({});
   if (!update.is_private || anonymous == nullptr) return {};
   if (anonymous->everything()) {
     return InvalidArgument(
@@ -39,15 +39,16 @@ Status CheckPrivate(Asker& asker, const Update& update) {
 
 class UpdatePublishing final : public Publishing {
  public:
-  UpdatePublishing(Asker& asker, std::string id) : Publishing(asker), id_(std::move(id)) {}
+  UpdatePublishing(Requester& requester, std::string id)
+      : Publishing(requester), id_(std::move(id)) {}
 
  private:
   void Answer(std::span<const core::PublishOutcome> outcomes) override {
     for (const core::PublishOutcome& outcome : outcomes) {
-      if (!outcome.ok()) return asker().Answer(ResponseOf(outcome.error, TextOf(outcome)));
+      if (!outcome.ok()) return requester().Answer(ResponseOf(outcome.error, TextOf(outcome)));
     }
     const core::Position& position = outcomes.front().position;
-    asker().Answer({.body = position.epoch != 0 ? IdOf(position) : id_});
+    requester().Answer({.body = position.epoch != 0 ? IdOf(position) : id_});
   }
 
   // Of an update that is not stored.
@@ -56,31 +57,31 @@ class UpdatePublishing final : public Publishing {
 
 }  // namespace
 
-std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request) {
+std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& request) {
   if (!request.HasType(belfry::http::kFormType)) {
-    return Refuse(asker, 415, "send the update as application/x-www-form-urlencoded");
+    return Refuse(requester, 415, "send the update as application/x-www-form-urlencoded");
   }
   const auto form = Query::Parse(request.body);
-  if (!form.ok()) return Refuse(asker, form.status());
-  core::Broker& broker = asker.broker();
+  if (!form.ok()) return Refuse(requester, form.status());
+  core::Broker& broker = requester.broker();
   auto update = Update::Read(*form, broker.limits().topic_bytes_max);
-  if (!update.ok()) return Refuse(asker, update.status());
+  if (!update.ok()) return Refuse(requester, update.status());
   // All or nothing.
   for (const std::string& topic : update->topics) {
     const Status permitted =
-        rights::Ask(asker.caller().guard(), Right::kPublish, {FilterKind::kLiteral, topic});
-    if (!permitted.ok()) return Refuse(asker, permitted);
+        rights::Ask(requester.caller().guard(), Right::kPublish, {FilterKind::kLiteral, topic});
+    if (!permitted.ok()) return Refuse(requester, permitted);
   }
-  if (const Status status = CheckPrivate(asker, *update); !status.ok()) {
-    return Refuse(asker, 409, MessageOf(status));
+  if (const Status status = CheckPrivate(requester, *update); !status.ok()) {
+    return Refuse(requester, 409, MessageOf(status));
   }
   // The core would say so too, but only after the update was copied for each topic.
   if (update->data.size() > broker.limits().payload_bytes_max) {
-    return Refuse(asker, ErrorCode::kPayloadTooLarge);
+    return Refuse(requester, ErrorCode::kPayloadTooLarge);
   }
   if (update->type.size() + update->retry.size() + update->id.size() >
       broker.limits().attributes_bytes_max) {
-    return Refuse(asker, ErrorCode::kBadHeader);
+    return Refuse(requester, ErrorCode::kBadHeader);
   }
   // A page that reconnects gets the update by a topic that has stored it.
   const core::ReplayCatalog* const replay = broker.node().replay;
@@ -88,7 +89,7 @@ std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request) {
     return replay != nullptr && replay->OnlyReplay({FilterKind::kLiteral, topic});
   });
   auto publishing = std::make_unique<UpdatePublishing>(
-      asker, update->id.empty() ? IdOfTime(broker.WallUnixMicros()) : update->id);
+      requester, update->id.empty() ? IdOfTime(broker.WallUnixMicros()) : update->id);
   if (publishing->Take(update->Messages())) return nullptr;
   return publishing;
 }

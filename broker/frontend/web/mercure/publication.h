@@ -17,6 +17,6 @@
 namespace belfry::frontend::web::mercure {
 
 // Returns null if the request has already been answered.
-std::unique_ptr<Exchange> PublishUpdate(Asker& asker, const Request& request);
+std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& request);
 
 }  // namespace belfry::frontend::web::mercure

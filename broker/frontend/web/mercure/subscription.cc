@@ -51,7 +51,8 @@ StatusOr<Matcher> MatcherOf(std::string_view text, const StatusOr<UrlPattern>& p
 }
 
 // None: the parameter selects nothing.
-StatusOr<std::optional<Matcher>> Read(std::string_view name, std::string_view value, Asker& asker) {
+StatusOr<std::optional<Matcher>> Read(std::string_view name, std::string_view value,
+                                      Requester& requester) {
   const bool is_exact = name == "match" || name == "match_exact" || name == "matchExact";
   const bool is_pattern = name == "match_urlpattern" || name == "matchURLPattern";
   const bool is_template = name == "topic" && value.find('{') != std::string_view::npos;
@@ -61,7 +62,7 @@ StatusOr<std::optional<Matcher>> Read(std::string_view name, std::string_view va
   }
   if (IsHubTopic(value)) {
     const std::optional<Filter> subscriptions = SubscriptionsAt(value, is_pattern);
-    if (!subscriptions || !AreRecorded(*subscriptions, asker)) return std::nullopt;
+    if (!subscriptions || !AreRecorded(*subscriptions, requester)) return std::nullopt;
     return Matcher{*subscriptions};
   }
   if (value != "*" && !is_pattern && !is_template) {
@@ -160,14 +161,15 @@ class UpdateFormat final : public EventFormat {
 };
 
 // Puts the matchers into the order of the subscriptions.
-StreamRequest RequestOf(std::vector<Matcher>& matchers, std::string_view last_id, Asker& asker) {
+StreamRequest RequestOf(std::vector<Matcher>& matchers, std::string_view last_id,
+                        Requester& requester) {
   const std::string known = TopicsOf(last_id);
   std::stable_sort(matchers.begin(), matchers.end(), [&known](const auto& one, const auto& other) {
     return RankIn(known, one.filter) < RankIn(known, other.filter);
   });
   const auto live = std::stable_partition(
       matchers.begin(), matchers.end(),
-      [&](const Matcher& matcher) { return api::CanResume(asker.caller(), matcher.filter); });
+      [&](const Matcher& matcher) { return api::CanResume(requester.caller(), matcher.filter); });
   StreamRequest stream{.may_be_live = true};
   for (auto each = matchers.begin(); each != matchers.end(); ++each) {
     auto& start = stream.subscriptions.emplace_back(each->filter).start;
@@ -180,13 +182,13 @@ StreamRequest RequestOf(std::vector<Matcher>& matchers, std::string_view last_id
 
 // A relative pattern selects relative topics, and those that it names on the hub's own origin. A
 // client that may subscribe to only one of the two gets that one.
-void AddResolved(std::vector<Matcher>& matchers, Asker& asker) {
+void AddResolved(std::vector<Matcher>& matchers, Requester& requester) {
   const std::optional<UrlPattern> relative = matchers.back().pattern;
   if (!relative || !relative->is_relative()) return;
-  const UrlPattern pattern = relative->After(asker.Origin());
+  const UrlPattern pattern = relative->After(requester.Origin());
   Matcher absolute{{FilterKind::kGlob, pattern.Glob()}, pattern};
-  rights::Guard guard(asker.caller().broad_login());
-  if (!ValidateFilter(absolute.filter, asker.broker().limits().topic_bytes_max).ok() ||
+  rights::Guard guard(requester.caller().broad_login());
+  if (!ValidateFilter(absolute.filter, requester.broker().limits().topic_bytes_max).ok() ||
       !guard.Shows(Right::kSubscribe, absolute.filter)) {
     return;
   }
@@ -196,39 +198,40 @@ void AddResolved(std::vector<Matcher>& matchers, Asker& asker) {
 
 }  // namespace
 
-std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request,
+std::unique_ptr<Exchange> ListenToUpdates(Requester& requester, const Request& request,
                                           const Query& query) {
   std::vector<Matcher> matchers;
   for (const auto& [name, value] : query.parameters()) {
-    auto matcher = Read(name, value, asker);
-    if (!matcher.ok()) return Refuse(asker, 400, MessageOf(matcher.status()));
+    auto matcher = Read(name, value, requester);
+    if (!matcher.ok()) return Refuse(requester, 400, MessageOf(matcher.status()));
     if (!*matcher) continue;
     const Status valid =
-        ValidateFilter((*matcher)->filter, asker.broker().limits().topic_bytes_max);
-    if (!valid.ok()) return Refuse(asker, 400, MessageOf(valid));
+        ValidateFilter((*matcher)->filter, requester.broker().limits().topic_bytes_max);
+    if (!valid.ok()) return Refuse(requester, 400, MessageOf(valid));
     const bool known = std::any_of(matchers.begin(), matchers.end(), [&](const Matcher& each) {
       return each.filter == (*matcher)->filter && !each.pattern && !(*matcher)->pattern;
     });
     if (known) continue;
     matchers.push_back(**std::move(matcher));
-    if (name != "topic") AddResolved(matchers, asker);
+    if (name != "topic") AddResolved(matchers, requester);
     if (matchers.size() > kMatchersMax) {
-      return Refuse(asker, 400, fmt::format("a stream has at most {} matchers", kMatchersMax));
+      return Refuse(requester, 400, fmt::format("a stream has at most {} matchers", kMatchersMax));
     }
   }
   if (matchers.empty())
-    return Refuse(asker, 400, "specify a topic: ?match=..., or several with &match=...");
+    return Refuse(requester, 400, "specify a topic: ?match=..., or several with &match=...");
 
   std::string last_id(LastEventId(request, query));
   // The response repeats it in a header.
-  if (!IsPlainText(last_id)) return Refuse(asker, 400, "the last event id has control characters");
-  StreamRequest stream = RequestOf(matchers, last_id, asker);
+  if (!IsPlainText(last_id))
+    return Refuse(requester, 400, "the last event id has control characters");
+  StreamRequest stream = RequestOf(matchers, last_id, requester);
   if (!last_id.empty() && last_id != kEarliest) {
-    stream.resume = ParsePlace(last_id, stream.Filters()).value_or(Resume{.has_hole = true});
+    stream.resume = ParseEventId(last_id, stream.Filters()).value_or(Resume{.has_hole = true});
   }
-  if (request.method != "HEAD") stream.members = MembersOf(stream.Filters(), asker);
+  if (request.method != "HEAD") stream.members = MembersOf(stream.Filters(), requester);
   stream.format = std::make_unique<UpdateFormat>(std::move(matchers), std::move(last_id));
-  return BeginEvents(asker, std::move(stream));
+  return BeginEvents(requester, std::move(stream));
 }
 
 }  // namespace belfry::frontend::web::mercure

@@ -17,6 +17,7 @@
 namespace belfry::frontend::web::mercure {
 
 // Returns null if the request has already been answered.
-std::unique_ptr<Exchange> ListenToUpdates(Asker& asker, const Request& request, const Query& query);
+std::unique_ptr<Exchange> ListenToUpdates(Requester& requester, const Request& request,
+                                          const Query& query);
 
 }  // namespace belfry::frontend::web::mercure

@@ -93,7 +93,7 @@ TEST(Place, StaysThatOfEachTopicWhenOthersComeAndGo) {
   position.OnMessage(1, "a", {7, 1});
   position.OnMessage(2, "b", {8, 2});
   const std::string id = position.Id() + IdEnd({Topic("a"), Topic("b")});
-  const auto resume = ParsePlace(id, {Topic("c"), Topic("b")});
+  const auto resume = ParseEventId(id, {Topic("c"), Topic("b")});
   ASSERT_TRUE(resume && resume->starts.size() == 2);
   EXPECT_FALSE(resume->starts[0]);
   ASSERT_EQ(resume->starts[1]->topics.size(), 1u);
@@ -103,7 +103,7 @@ TEST(Place, StaysThatOfEachTopicWhenOthersComeAndGo) {
 
 TEST(Place, OfOneTopicIsThatOfItsMessage) {
   for (const std::string& id : {std::string("7-1"), "7-1" + IdEnd({Topic("a")})}) {
-    const auto resume = ParsePlace(id, {Topic("a")});
+    const auto resume = ParseEventId(id, {Topic("a")});
     ASSERT_TRUE(resume) << id;
     EXPECT_EQ(resume->starts[0]->topics[0].next, (core::Position{7, 2}));
   }
@@ -119,7 +119,7 @@ TEST(Place, KeepsTheOrderOfTheTopics) {
 
 TEST(Place, IsUnknownOfOtherIds) {
   for (const char* const id : {"urn:uuid:5e94", "x~", "7-1~!", "7-1~AAAA", "~"}) {
-    EXPECT_FALSE(ParsePlace(id, {Topic("a"), Topic("b")})) << id;
+    EXPECT_FALSE(ParseEventId(id, {Topic("a"), Topic("b")})) << id;
   }
 }
 

@@ -140,10 +140,10 @@ class RaftDriverTest : public testing::Test {
     if (!dies_when_whole_) return false;
     const bool from_it = from == *dies_when_whole_;
     if (dead_) return from_it || to == members_.at(*dies_when_whole_);
-    if (!from_it || CopyExchange::IsPart(message)) return false;
+    if (!from_it || SnapshotTransfer::IsPart(message)) return false;
     const bool has_entry = message.size() >= 64;
     // On the thread of this driver.
-    const RaftMembers& members = drivers_.at(from)->Find(kGroup)->members();
+    const MemberList& members = drivers_.at(from)->Find(kGroup)->members();
     if (has_entry && to != members_.at(late_)) votes_ |= Contains(members, members_.at(late_));
     return votes_ && !has_entry && lost_++ < 16;
   }
@@ -229,7 +229,7 @@ class RaftDriverTest : public testing::Test {
   store::LogSurroundings around_;
   std::deque<Owner> owners_;
   std::vector<MemberId> members_;
-  RaftMembers first_;
+  MemberList first_;
   uint64_t log_bytes_ = 64 << 20;
   uint64_t log_ticks_ = 1'000'000;
   uint64_t last_waiter_ = 0;
@@ -422,7 +422,7 @@ TEST_F(RaftDriverTest, ANodeThatWasAddedAgainIgnoresTheNewsOfItsRemoval) {
 
   drivers_.at(returns)->DropIfRemoved(kGroup, removed);
   std::promise<LogIndex> last;
-  drivers_.at(returns)->InspectCopies([&](const auto& all) { last.set_value(all.at(0).last); });
+  drivers_.at(returns)->InspectReplicas([&](const auto& all) { last.set_value(all.at(0).last); });
   EXPECT_GT(last.get_future().get(), removed.as_of);
 }
 

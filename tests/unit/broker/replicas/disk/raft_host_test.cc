@@ -152,7 +152,7 @@ class RaftHostTest : public testing::Test {
   std::deque<Message> messages_;
   std::function<bool(size_t from, size_t to)> is_lost_;
   std::function<void(size_t from)> on_send_;
-  RaftMembers first_;
+  MemberList first_;
   std::map<std::string, MemberId> nodes_;
   RaftHost::LeaderView known_;
   std::deque<Owner> owners_;

@@ -166,7 +166,7 @@ TEST_F(StoredRaftLogTest, AnIdleGroupKeepsNoOldSegmentsAlive) {
   }
   ASSERT_EQ(Open(), Status());
   EXPECT_THAT(EntriesOf(1), ElementsAre("1/1 idle"));
-  EXPECT_EQ(log_->Load(1).ballot, (Ballot{.term = 1, .vote = 7}));
+  EXPECT_EQ(log_->Load(1).ballot, (HardState{.term = 1, .vote = 7}));
   EXPECT_TRUE(log_->Load(2).Has(200, 1));
 }
 
@@ -292,10 +292,10 @@ TEST_F(StoredRaftLogTest, MigratesRowsAlsoAfterAnInterruptedAttempt) {
   for (int start = 0; start < 2; ++start) {
     ASSERT_EQ(Open(), Status());
     EXPECT_EQ(log_->mark(), 41u);
-    EXPECT_EQ(log_->Load(5).ballot, (Ballot{.term = 4, .vote = 9, .commit = 11}));
+    EXPECT_EQ(log_->Load(5).ballot, (HardState{.term = 4, .vote = 9, .commit = 11}));
     EXPECT_TRUE(log_->Load(5).Has(10, 2));
     EXPECT_THAT(EntriesOf(5), ElementsAre("11/2 " + large, "12/4 ", "13/4 last"));
-    EXPECT_EQ(log_->Load(6).ballot, (Ballot{.term = 1, .vote = 7}));
+    EXPECT_EQ(log_->Load(6).ballot, (HardState{.term = 1, .vote = 7}));
   }
   EXPECT_FALSE(std::filesystem::exists(directory_ + "/segments/00000009.seg"));
   log_.reset();

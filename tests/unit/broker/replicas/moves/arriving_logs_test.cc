@@ -137,7 +137,7 @@ TEST_F(ArrivingLogsTest, WithOneCopyAgainTheyComeBack) {
   agreed_ = false;
   Set(1);
   EXPECT_FALSE(has_all()) << "no new log may begin";
-  EXPECT_FALSE(arriving_.HasAllAlone());
+  EXPECT_FALSE(arriving_.HasAllHomeLogs());
   EXPECT_TRUE(LedLog(kGroup)->Find(topic_)) << "other nodes still publish to it";
   agreed_ = true;
   ASSERT_TRUE(WaitFor(has_all));

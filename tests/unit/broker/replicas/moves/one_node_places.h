@@ -70,7 +70,7 @@ class OneNodePlaces : public testing::Test, protected Places, private RaftHost::
   }
 
   std::vector<uint32_t> Groups() const override { return {kGroup}; }
-  ReplicaStore* CopyOf(uint32_t group) const override { return driver_->Find(group); }
+  ReplicaStore* FindReplica(uint32_t group) const override { return driver_->Find(group); }
   bool sure_of_leadership() const override { return driver_->sure(); }
   std::string NameOf(uint32_t) const override { return "node b"; }
   bool agreed() const override { return agreed_; }

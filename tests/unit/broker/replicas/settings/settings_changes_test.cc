@@ -136,7 +136,7 @@ class Settings final : public HandDrivenCluster::Extension,
   uint64_t Served() const override { return (uint64_t{2} << ShardMap::kGroups) - 1; }
   void ConfirmLed(uint64_t shards, std::function<void(uint64_t)> done) override { done(shards); }
   void Conform(const store::TopicScope&) override {}
-  Status MayMove(const std::vector<std::string>&) const override {
+  Status CheckStorageNodeChange(const std::vector<std::string>&) const override {
     return may_move ? Status() : Unavailable("no leader");
   }
   bool settled() const override { return true; }

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "broker/replicas/settings/config_file_topics.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+#include <vector>
+
+#include "broker/replicas/settings/change_effects.h"
+
+namespace belfry::replicas {
+namespace {
+
+// The delay before refused [[topics]] tables are retried.
+constexpr Duration kTryAgain = std::chrono::seconds(5);
+// The shorter delay if nodes were not ready to vote.
+constexpr Duration kTryAgainSoon = std::chrono::milliseconds(100);
+// How long a starting node waits for the tables to take effect.
+constexpr Duration kPatience = std::chrono::seconds(2);
+
+}  // namespace
+
+void ConfigFileTopics::Tick() {
+  if (!AllAgree()) {
+    agreed_since_.reset();
+    refusal_.clear();
+  } else if (!agreed_since_) {
+    agreed_since_ = node_.clock.Now();
+  }
+}
+
+void ConfigFileTopics::OnReload() {
+  refusal_.clear();
+  again_at_ = Instant();
+}
+
+bool ConfigFileTopics::AllAgree() const {
+  if (settings_.homes().empty() || settings_.lost() || settings_.file_in_effect()) return false;
+  if (!Missing().empty()) return false;
+  return std::all_of(nodes_.members().begin(), nodes_.members().end(), [this](const auto& member) {
+    return member.second.left || member.second.service.file_rules() == settings_.file_digest();
+  });
+}
+
+std::vector<std::string> ConfigFileTopics::Missing() const {
+  const bool needs_all =
+      !nodes_.lacks_ballots() && ChangesReplay(settings_.rules(), settings_.File());
+  return nodes_.missing({.stopped_storage = needs_all, .lease_holders = needs_all});
+}
+
+bool ConfigFileTopics::due() const {
+  // A node with stale settings would undo changes that other nodes already have.
+  return agreed_since_ && node_.clock.Now() >= again_at_ &&
+         nodes_.file_coordinator() == node_.node_id && settings_.Others(/*ahead=*/true).empty();
+}
+
+void ConfigFileTopics::OnMade(const Status& status) {
+  // While the cluster is forming, publishes wait for this change, and it needs every storage node.
+  const bool is_urgent =
+      status.code() == StatusCode::kUnavailable && (soon() || settings_.forming());
+  again_at_ = node_.clock.Now() + (is_urgent ? kTryAgainSoon : kTryAgain);
+  refusal_ = MessageOf(status);
+  if (status.ok()) node_.log.Info("the [[topics]] in the files of all nodes are now in effect");
+}
+
+bool ConfigFileTopics::soon() const {
+  return agreed_since_ && node_.clock.Now() - *agreed_since_ <= kPatience;
+}
+
+std::string ConfigFileTopics::problem() const {
+  if (settings_.file_in_effect()) return "";
+  constexpr std::string_view kWaits = "the [[topics]] in this node's file are not in effect yet";
+  if (!refusal_.empty()) return fmt::format("{}: {}", kWaits, refusal_);
+  std::vector<std::string> others = Missing();
+  for (const auto& [node_id, member] : nodes_.members()) {
+    if (nodes_.IsPresent(member) && member.service.file_rules() != settings_.file_digest())
+      others.push_back(node_id);
+  }
+  if (settings_.forming() && !others.empty()) {
+    return fmt::format(
+        "publishes to persistent topics wait until all nodes that will store replicas have joined "
+        "for the first time; missing: {}. If a node will never join, start another node, run "
+        "belfry cluster add with its id, then run belfry cluster remove {}",
+        fmt::join(others, ", "), others.front());
+  }
+  const std::string coordinator = nodes_.file_coordinator();
+  if (others.empty() && coordinator == node_.node_id) {
+    return fmt::format("{}: this node is about to apply them", kWaits);
+  }
+  if (others.empty()) return fmt::format("{}; /readyz of node {} says why", kWaits, coordinator);
+  return fmt::format("{}: they take effect once all nodes have the same tables; missing: {}",
+                     kWaits, fmt::join(others, ", "));
+}
+
+}  // namespace belfry::replicas
