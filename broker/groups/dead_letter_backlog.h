@@ -7,8 +7,8 @@
 //                          ^ retry_end                                   ^ head
 //
 // The count therefore follows from the log and the group's definition, whichever node runs the
-// group. Any topic but the default one may be shared, so it is read to count only this group's
-// letters.
+// group. A dead-letter topic other than belfry.dead.NAME may also have messages of other groups and
+// publishers, so the backlog reads such a topic to count only this group's letters.
 //
 // Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive this
 // object.

@@ -106,7 +106,8 @@ class Dispatcher {
   // valid receipts among its acknowledgements, failures and extensions.
   uint32_t OnRequest(const v1::GroupRequest& request, Instant now);
   // Sends ready messages and pending gaps to workers. `more_coming` says that the readers are still
-  // catching up, which delays the empty reply to a LAST_PULL by up to a second.
+  // catching up, which delays the empty reply to a LAST_PULL by up to a second. A LAST_PULL
+  // (KIND_LAST_PULL in groups.proto) is a pull that gets a reply even if there are no messages.
   void Dispatch(Instant now, bool more_coming);
   // Enforces deadlines, ends backoffs, and handles workers that are gone or stalled.
   void Tick(Instant now);

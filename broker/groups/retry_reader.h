@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Retries a consumer group's dead letters in bulk: passes those before StoredGroup.retry_end,
-// except settled_letters, to the dispatcher as the original messages. Progress tracks them under
-// kRetryTopic, so each is retried once.
+// Retries a consumer group's dead letters in bulk: passes the letters before StoredGroup.retry_end
+// to the dispatcher as the original messages. Skips the letters that were discarded or retried by
+// id (settled_letters). Progress tracks the others under kRetryTopic, so each is retried once.
 //
 // Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive the
 // reader.

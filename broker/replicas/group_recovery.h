@@ -73,7 +73,7 @@ class GroupRecovery {
     // The earliest time at which a shard may be recovered (kBeforeOrders).
     Instant orders_from;
     // The answers by node, the number still outstanding, and the last error.
-    std::map<std::string, peer::v1::SurvivingReplica> remains{};
+    std::map<std::string, peer::v1::Remains> remains{};
     size_t open = 0;
     Status problem{};
     // When to survey again. Unset while answers are outstanding.

@@ -66,6 +66,8 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   Entry Open(std::string_view topic) override {
     return OpenFor(topic, {.copies = own_.rules()->For(topic).settings.replicas != 1});
   }
+  // Returns the log for an append. If the append was sent to a shard (`route.copies`), fails with
+  // kOwnerAway unless this node serves the shard under the leadership that `route` names.
   Entry OpenFor(std::string_view topic, const Route& route) override;
   Entry Find(std::string_view topic) const override;
   bool OnlyReplay(FilterView filter) const override { return own_.OnlyReplay(filter); }

@@ -34,7 +34,7 @@ size_t LostGroups::CountOf(const ByNode& groups) {
   return count;
 }
 
-LostGroups FindLostGroups(const std::map<std::string, peer::v1::SurvivingReplica>& remains) {
+LostGroups FindLostGroups(const std::map<std::string, peer::v1::Remains>& remains) {
   std::set<uint64_t> there;
   std::map<uint32_t, Group> groups;
   for (const auto& [node_id, node] : remains) {

@@ -34,6 +34,6 @@ struct LostGroups {
 };
 
 // `remains` has the report of each surviving node, by node id.
-LostGroups FindLostGroups(const std::map<std::string, peer::v1::SurvivingReplica>& remains);
+LostGroups FindLostGroups(const std::map<std::string, peer::v1::Remains>& remains);
 
 }  // namespace belfry::replicas

@@ -225,6 +225,7 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
   struct Proposal {
     uint64_t token = 0;
     std::string entry;
+    // True while Raft has the proposal. If Raft drops it, it is proposed again.
     bool under_way = false;
   };
   enum class ReplicaState : uint8_t {

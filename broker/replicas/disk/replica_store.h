@@ -13,6 +13,8 @@
 //             kind:1(=2) index:8 [token:8]                    compact through index; 0 is a barrier
 //             kind:1(=3) …                                    membership change (raft_core_abi.h)
 //
+// The token is a random number by which the leader recognizes its proposal when it is applied.
+//
 // The column family `state` holds the replica's position and the membership:
 //
 //     "applied"  index    "applied-term"  term of that entry    "members"  member_list.h
@@ -125,7 +127,9 @@ class ReplicaStore final : public core::MessageLog {
   // it. Both run on `threads.leads`.
   void Lead(Term term);
   void Yield();
-  // These three forward to the DiskLog of `term` (see DiskWriter), if it is open.
+  // These three forward to the DiskLog of `term`, if it is open. Plan returns the next batch to
+  // replicate: null if no append waits, and empty if every condition in it failed. Finish reports
+  // the batch's publish results once it is applied. After StepDown, the log stores nothing.
   const rocksdb::WriteBatch* Plan(Term term);
   void Finish(Term term);
   void StepDown(Term term);

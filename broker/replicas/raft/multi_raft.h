@@ -2,7 +2,8 @@
 //
 // Drives this node's Raft members of all shards. A turn processes all queued inputs, in the order
 // below. Raft's safety depends on this order: votes and acknowledgements are sent only after they
-// are stored. All shards share one write.
+// are stored. Only the *early* messages, a leader's entries and heartbeats, need not wait for the
+// write. All shards share one write.
 //
 //     early messages ─▶ one write of all shards ─▶ other messages ─▶ committed entries ─▶ again
 //

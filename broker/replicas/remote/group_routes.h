@@ -3,7 +3,7 @@
 // Routes requests for replicated topics to their shard's leader, which may be this node. When the
 // leader changes, pending requests are resent to the new leader in order (LogRequests).
 //
-// Lifecycle: constructed before the node's brokers run. Threads: Confined to the mesh, except for
+// Lifecycle: constructed before the node's brokers run. Threads: Confined to reactor 0, except for
 // Of, LeaderOf and the calls that RemoteLog allows. Ownership: the same as for RemoteLog.
 #pragma once
 

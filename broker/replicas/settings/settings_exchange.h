@@ -7,7 +7,7 @@
 //     Make ──┐                                 ┌▶ TopicCatalog, logs
 //     Merge ─┴▶ SharedSettings, written first ─┴▶ Service.settings ─▶ other nodes
 //       ▲                                                                │
-//       └──────────────────── Tick: what are yours? ◀────────────────────┘
+//       └──────────────────── Tick: fetch and merge ◀────────────────────┘
 //
 // Only Make creates versions, apart from the bootstrap or restore of a cluster.
 //

@@ -16,7 +16,7 @@ class GroupRecoveryTest : public testing::Test, private GroupRecovery::Nodes {
   // Nodes "1" and "2" have new disks: nobody has what was in the group.
   GroupRecoveryTest() {
     for (const uint64_t id : {1, 2}) {
-      peer::v1::SurvivingReplica& remains = there_[std::to_string(id)];
+      peer::v1::Remains& remains = there_[std::to_string(id)];
       remains.set_replica_id(id);
       peer::v1::GroupRemains& group = *remains.add_groups();
       group.set_group(7);
@@ -75,7 +75,7 @@ class GroupRecoveryTest : public testing::Test, private GroupRecovery::Nodes {
   void Post(std::function<void()> work) override { work(); }
 
   const std::string self_ = "0";
-  std::map<std::string, peer::v1::SurvivingReplica> there_;
+  std::map<std::string, peer::v1::Remains> there_;
   // The second of each order.
   std::vector<int64_t> ordered_;
   bool loses_ordered_ = false;

@@ -16,7 +16,7 @@ class LostGroupsTest : public testing::Test {
  protected:
   void Add(uint64_t node, uint32_t group, uint64_t term, uint64_t index,
            const std::vector<uint64_t>& members, bool has_leader = false) {
-    peer::v1::SurvivingReplica& remains = remains_[std::to_string(node)];
+    peer::v1::Remains& remains = remains_[std::to_string(node)];
     remains.set_replica_id(node);
     peer::v1::GroupRemains& own = *remains.add_groups();
     own.set_group(group);
@@ -31,7 +31,7 @@ class LostGroupsTest : public testing::Test {
   }
   LostGroups Find() const { return FindLostGroups(remains_); }
 
-  std::map<std::string, peer::v1::SurvivingReplica> remains_;
+  std::map<std::string, peer::v1::Remains> remains_;
 };
 
 TEST_F(LostGroupsTest, AGroupWithAMajorityIsNotLost) {
