@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Finds the Go sources of etcd's Raft core, and checks their version. A series is accepted once it passes
-# `./dev test --tier raft`.
+# Finds the Go sources of etcd's Raft core, and checks their version. ADR 0012 says what to check before
+# another series is accepted.
 #
 #   cmake -DBELFRY_GOPATH=FOLDER -P cmake/BelfryEtcd.cmake     only checks
 cmake_policy(VERSION 3.25)

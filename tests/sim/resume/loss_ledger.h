@@ -5,7 +5,7 @@
 //
 //   L1  An acknowledged message is delivered, or covered by a gap that came after it could be lost.
 //   L2  A gap needs a message that the reader lacks and that can be lost by now, or one of the
-//       exceptions in docs/use/delivery-guarantees.md.
+//       exceptions in docs/reference/gaps.md.
 //   L3  No two messages have the same position, and a persistent topic keeps its epoch until its
 //       store loses commits.
 //

@@ -110,7 +110,7 @@ class ResumeRun {
     const Duration time = std::chrono::milliseconds(random_.Below(1500));
     if (random_.OneIn(2)) return scheduler_.StallOne(3 * time);
     // A reader must not leave while hints lag for longer than it takes to forget a log: see "Losses
-    // without a gap" in docs/use/delivery-guarantees.md.
+    // without a gap" in docs/reference/gaps.md.
     const int times = may_lag_long_ ? 6 : 1;
     if (may_lag_long_) history().Excuse(PublishHistory::InMemory);
     if (clock_.Now() > hints_lag_until_ + kStep) hints_lag_until_ = clock_.Now() + times * time;

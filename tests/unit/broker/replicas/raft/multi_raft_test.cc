@@ -9,11 +9,13 @@
 
 #include <cstdlib>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "broker/replicas/disk/stored_raft_log.h"
 #include "tests/sim/agreement.h"
@@ -68,17 +70,24 @@ class ReplicasThatForget : public testing::Test {
       replicas.Open(kGroup, id, {.voters = {1, 2, 3}, .learners = {kLearner}}, {});
     }
     void Send(GroupId, MemberId to, std::string_view message) override {
+      if (on_send) on_send(to, message);
       if (!test.away_.contains(to)) test.messages_.emplace_back(to, message);
     }
     void Apply(GroupId, std::span<const LogEntry> entries) override {
+      if (on_apply) on_apply();
       if (forgets_what_it_applies) replicas.Forget(kGroup, entries.back().index);
     }
-    void OnDropped(GroupId, uint64_t) override { ADD_FAILURE() << "a proposal was dropped"; }
+    void OnDropped(GroupId, uint64_t token) override { on_dropped(token); }
 
     ReplicasThatForget& test;
     std::unique_ptr<StoredRaftLog> log;
     MultiRaft replicas;
     bool forgets_what_it_applies = false;
+    std::function<void(MemberId to, std::string_view message)> on_send;
+    std::function<void()> on_apply;
+    std::function<void(uint64_t token)> on_dropped = [](uint64_t token) {
+      ADD_FAILURE() << "proposal " << token << " was dropped";
+    };
   };
 
   ReplicasThatForget() {
@@ -167,6 +176,87 @@ TEST_F(ReplicasThatForget, AMemberThatMissesEntriesSaysWhy) {
   Turn(1);
   ASSERT_EQ(At(1).state(kGroup).role, Role::kBroken);
   EXPECT_THAT(std::string(At(1).why_broken(kGroup)), testing::HasSubstr("unavailable"));
+}
+
+// The decisions of ADR 0012 that no other test covers.
+class RaftWrapper : public ReplicasThatForget {};
+
+TEST_F(RaftWrapper, AFollowerAppliesWhatIsCommittedBeforeItTakesOver) {
+  At(1).Propose(kGroup, "entry", 5);
+  Turn(1);
+  At(1).SendCommitNotices();
+  At(1).Lead(kGroup, 3);
+  At(1).Turn();
+  while (!messages_.empty()) ASSERT_EQ(StepNext(), 3u);
+  std::vector<Role> roles;
+  nodes_.at(3).on_apply = [&] { roles.push_back(At(3).state(kGroup).role); };
+  Turn(3);
+  ASSERT_FALSE(roles.empty());
+  EXPECT_EQ(roles.front(), Role::kFollower);
+  EXPECT_EQ(At(3).state(kGroup).role, Role::kLeader);
+}
+
+TEST_F(RaftWrapper, AFollowerForwardsNothing) {
+  std::vector<uint64_t> dropped;
+  nodes_.at(3).on_dropped = [&](uint64_t token) { dropped.push_back(token); };
+  At(3).Propose(kGroup, "entry", 9);
+  At(3).Lead(kGroup, 2);
+  At(3).Confirm(kGroup, 1);
+  At(3).Turn();
+  EXPECT_THAT(dropped, testing::ElementsAre(9));
+  EXPECT_THAT(messages_, testing::IsEmpty());
+}
+
+TEST_F(RaftWrapper, AnOfferOfAnEarlierTermIsIgnored) {
+  At(1).Tick();
+  Turn(1);
+  for (const MemberId member : {1, 3}) {
+    At(member).Forget(kGroup, 5);
+    Turn(member);
+  }
+  std::string offer;
+  nodes_.at(1).on_send = [&](MemberId to, std::string_view message) {
+    if (to == kLearner) offer = message;
+  };
+  away_ = {2};
+  At(1).Tick();
+  Turn(1);
+  ASSERT_EQ(At(kLearner).state(kGroup).lacks, 1u);
+  nodes_.at(1).on_send = nullptr;
+
+  At(1).Lead(kGroup, 3);
+  Turn(1);
+  At(3).Tick();
+  Turn(3);
+  ASSERT_EQ(At(kLearner).state(kGroup).lacks, 3u);
+  At(kLearner).Step(kGroup, offer);
+  Turn(kLearner);
+  EXPECT_EQ(At(kLearner).state(kGroup).lacks, 3u);
+}
+
+TEST_F(RaftWrapper, MalformedMessagesAndThoseForAnotherMemberAreDropped) {
+  At(1).Propose(kGroup, "entry", 5);
+  At(1).Turn();
+  ASSERT_THAT(messages_, testing::ElementsAre(testing::Pair(3, testing::_)));
+  At(2).Step(kGroup, std::exchange(messages_, {}).front().second);
+  At(2).Step(kGroup, "\xff\xff\xff");
+  At(2).Turn();
+  EXPECT_THAT(messages_, testing::IsEmpty());
+  EXPECT_EQ(At(2).state(kGroup).role, Role::kFollower);
+  EXPECT_EQ(At(2).state(kGroup).term, 0u);
+}
+
+TEST_F(RaftWrapper, ALeaderCountsOnlyWhatItHasStored) {
+  std::vector<LogIndex> counted;
+  nodes_.at(1).on_send = [&](MemberId /*to*/, std::string_view /*message*/) {
+    for (const auto& [member, last] : At(1).state(kGroup).stored) {
+      if (member == 1) counted.push_back(last);
+    }
+  };
+  At(1).Propose(kGroup, "entry", 5);
+  At(1).Turn();
+  // The append is sent before the leader's own write.
+  EXPECT_THAT(counted, testing::ElementsAre(5));
 }
 
 class ReplicasWithAFlaw : public testing::TestWithParam<AgreementFlaw> {};
