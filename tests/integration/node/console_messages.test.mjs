@@ -123,7 +123,7 @@ test("an entry is deleted only as the user has seen it", async () => {
   await press(dialog(page), "Delete entry");
   await see(page, "dialog .note.bad", "Not published");
   await press(dialog(page), "Cancel");
-  await page.locator("summary", { hasText: "light" }).click();
+  await see(page, ".payload", "light");
   await press(page, "Delete entry…");
   await press(dialog(page), "Delete entry");
   await see(page, "#entries .empty", "no entries");
