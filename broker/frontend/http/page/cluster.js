@@ -19,11 +19,10 @@ const shardsText = ({ whole, groups }) => (whole < groups ? `${whole} of ${group
 
 export function nodeTable(status) {
   const nodes = nodesOf(status);
-  const hasLabels = nodes.some((node) => node.region || node.zone);
   return table([
     { label: "Node", kind: "name", show: (n) => link("node", n.node_id) },
-    hasLabels && { label: "Region", kind: "text", show: (n) => visible(n.region) },
-    hasLabels && { label: "Zone", kind: "text", show: (n) => visible(n.zone) },
+    nodes.some((n) => n.region) && { label: "Region", kind: "text", show: (n) => visible(n.region) },
+    nodes.some((n) => n.zone) && { label: "Zone", kind: "text", show: (n) => visible(n.zone) },
     { label: "State", kind: "text", show: stateText, tone: (n) => !isUp(n) && toneOf(n) },
     { label: "Messages in", show: (n) => n.status && perSecond(n.status.messages_in_per_s) },
     { label: "Deliveries", show: (n) => n.status && perSecond(n.status.deliveries_out_per_s) },
