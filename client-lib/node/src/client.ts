@@ -58,6 +58,8 @@ export class Client implements AsyncDisposable {
   };
   readonly #saver: PositionSaver | undefined;
   readonly #ending = new AbortController();
+  // Aborts when a client that closes has no running handler left. Until then, it publishes and reads values.
+  readonly #ended = new AbortController();
   readonly #gets: Gets;
   readonly #calls: FetchContext;
   readonly #serving: Serving;
@@ -74,7 +76,7 @@ export class Client implements AsyncDisposable {
     this.#release = release;
     this.#stopObserving = connection.observers.add(withIsolated(options));
     this.#calls = { connection, connect: options, closed: this.#ending.signal, shared: connection.calls };
-    this.#gets = new Gets(this.#calls);
+    this.#gets = new Gets({ ...this.#calls, closed: this.#ended.signal });
     const link: Link = { connection, subscribe: (filter, handler, events, start) => this.#route(filter, handler, events, start) };
     this.#link = link;
     this.#serving = new Serving(connection);
@@ -112,7 +114,7 @@ export class Client implements AsyncDisposable {
   publish(named: Topic, payload: Payload, options?: PublishOptions): Promise<Published> {
     const topic = nameOf(named);
     const { publishes } = this.#connection;
-    if (this.#closed !== undefined) return publishes.refuse('CLIENT_CLOSED', 'the client was closed');
+    if (this.#closed !== undefined && this.#ended.signal.aborted) return publishes.refuse('CLIENT_CLOSED', 'the client was closed');
     if (topic !== this.#lastTopic || topic === '') {
       const wrong = whyNoTopic(topic);
       if (wrong !== undefined) return publishes.refuse('BAD_TOPIC', `the topic ${wrong}`);
@@ -239,7 +241,7 @@ export class Client implements AsyncDisposable {
     return value;
   }
   async #get(topic: Topic, key: string | number): Promise<Message | undefined> {
-    if (this.#closed !== undefined) throw new BelfryError('CLIENT_CLOSED', 'the client was closed');
+    this.#ended.signal.throwIfAborted();
     return this.#gets.get(checkOneTopic('get', topic), checkKey(key));
   }
 
@@ -388,10 +390,15 @@ export class Client implements AsyncDisposable {
     const subscriptions = [...this.#subscriptions];
     for (const subscription of subscriptions) subscription.end(undefined);
     const finish = async (): Promise<void> => {
-      await Promise.all([this.flush(), ...subscriptions.map(subscription => subscription.rest()), this.#serving.rest().then(() => this.flush())]);
+      if (this.#serving.busy || subscriptions.some(({ busy }) => busy)) {
+        await Promise.all([...subscriptions.map(subscription => subscription.rest()), this.#serving.rest()]);
+      }
+      this.#ended.abort(why);
+      await this.flush();
       await this.#saver?.finish();
     };
     await within(timeout, this.#held.drain(why, handOver, finish()));
+    this.#ended.abort(why);
     this.#held.close();
     await this.#serving.close();
     const released = this.#release();

@@ -96,6 +96,9 @@ export class Serving {
     };
   }
 
+  get busy(): boolean {
+    return this.#atWork.size > 0;
+  }
   /** Resolves when the requests that handlers are working on have their replies. */
   async rest(): Promise<void> {
     await Promise.all(this.#atWork.keys());

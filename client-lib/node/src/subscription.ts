@@ -434,12 +434,15 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   }
   // Waits for the handler's promise, then goes on with what has gathered.
   async #finish(message: Message, result: PromiseLike<unknown>): Promise<void> {
+    let interrupted = false;
     try {
       await result;
     } catch (error) {
+      // The program has ended the subscription, which may be why the handler failed. The position stays before the message.
+      interrupted = this.#state === 'ended' && this.#error === undefined;
       this.#report(error);
     }
-    this.#handled(message);
+    if (!interrupted) this.#handled(message);
     this.#busy = false;
     // Until the handler returns a promise again.
     while (!this.#busy) {

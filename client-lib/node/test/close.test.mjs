@@ -66,6 +66,50 @@ test('close waits for the handler that is at work, and saves how far it came', a
   assert.equal((await store.load('worker')).topics['log.jobs'].offset, 2);
 });
 
+test('handlers that close waits for can publish, and read and write values', async () => {
+  const [client, other] = [await stage.connect(broker), await stage.connect(broker)];
+  const waiting = [];
+  const invoice = async message => {
+    await new Promise(resolve => waiting.push(resolve));
+    await client.put('state.invoices', message.topic, 'due');
+    const value = await client.get('state.invoices', message.topic);
+    client.publish('log.invoices', value.key, { ack: 'stored' });
+    return value.text();
+  };
+  await client.subscribe('orders.placed', invoice);
+  await client.serve('orders.asked', invoice);
+  await other.publish('orders.placed', '');
+  const reply = other.request('orders.asked', '', { timeout: Infinity });
+  await eventually('both handlers run', () => waiting.length === 2);
+  const closed = client.close({ timeout: Infinity });
+  for (const finish of waiting) finish();
+  await closed;
+  assert.equal((await reply).text(), 'due');
+  assert.deepEqual((await other.history('log.invoices', { count: 3 })).map(message => message.text()).sort(), ['orders.asked', 'orders.placed']);
+  await assert.rejects(client.publish('log.invoices', 'late'), { code: 'CLIENT_CLOSED' });
+  await assert.rejects(client.get('state.invoices', 'orders.placed'), { code: 'CLIENT_CLOSED' });
+});
+
+for (const how of ['close', 'abort']) {
+  test(`a message whose handler fails after ${how}() does not count as handled`, async () => {
+    const store = filePositions(stage.folder);
+    const client = await login({ positions: store });
+    const topic = `log.${how}`;
+    for (const text of ['0', '1']) await client.publish(topic, text, { ack: 'stored' });
+    const controller = new AbortController();
+    let fail;
+    await client.subscribe(topic, async message => {
+      if (message.text() === '1') await new Promise((_, reject) => (fail = reject));
+    }, { name: how, start: 'earliest', signal: controller.signal });
+    await eventually('the second job has begun', () => fail !== undefined);
+    if (how === 'abort') controller.abort();
+    const closed = client.close({ timeout: Infinity });
+    fail(new Error('interrupted'));
+    await closed;
+    assert.equal((await store.load(how)).topics[topic].offset, 1);
+  });
+}
+
 test('close gives up a store that does not answer', async () => {
   const client = await login({ positions: { load: () => undefined, save: () => new Promise(() => {}) } });
   await client.subscribe('log.stuck', () => {}, { name: 'worker', start: 'earliest' });
