@@ -206,6 +206,17 @@ export function errorOfStatus(status: number, message: string): BelfryError {
   return told(code, known ? text : message, retryable);
 }
 
+/** An error whose message is a string, whatever was thrown. */
 export function toError(thrown: unknown): Error {
-  return thrown instanceof Error ? thrown : new Error(String(thrown));
+  return thrown instanceof Error && typeof thrown.message === 'string' ? thrown : new Error(reasonOf(thrown), { cause: thrown });
+}
+
+/** Never throws. Shows no other field of an object than its message, because a requester may get the text. */
+export function reasonOf(thrown: unknown): string {
+  try {
+    const message = (thrown as { message?: unknown } | null | undefined)?.message;
+    return typeof message === 'string' && message !== '' ? message : String(thrown);
+  } catch {
+    return 'a value that cannot be converted to a string';
+  }
 }

@@ -5,7 +5,7 @@
 import { checkFunctions, checkNames, checkSignal, checkWhole, describe } from './arguments.js';
 import { isMailbox } from './client-topics.js';
 import type { Connection } from './connection.js';
-import { InvalidOption, toError, type BelfryError } from './errors.js';
+import { InvalidOption, reasonOf, type BelfryError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
 import type { Message, Untyped } from './message.js';
 import { encodePayload } from './payload.js';
@@ -125,7 +125,7 @@ export class Serving {
       if (Buffer.byteLength(reply) > publishes.payloadMax) throw new Error(`the reply is over the broker's limit of ${publishes.payloadMax} bytes`);
       payload = reply;
     } catch (error) {
-      failure = toError(error).message.slice(0, ERROR_LENGTH_MAX);
+      failure = reasonOf(error).slice(0, ERROR_LENGTH_MAX);
     }
     this.#reply(envelope, subscriber, payload, failure);
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { isGiven } from './arguments.js';
 import type { Backlog } from './backlog.js';
-import { BelfryError, SubscribeError } from './errors.js';
+import { BelfryError, reasonOf, SubscribeError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
 import type { Attached, Complete, Gap, Verdict } from './gap.js';
 import { ItemQueue, type Item, type Mark, type Overflow } from './item-queue.js';
@@ -499,6 +499,6 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
     }
   }
   #report(error: unknown): void {
-    this.#owner.notice(new BelfryError('HANDLER_THREW', `a handler of ${this.filter.text} threw: ${error instanceof Error ? error.message : String(error)}`, { cause: error }));
+    this.#owner.notice(new BelfryError('HANDLER_THREW', `a handler of ${this.filter.text} threw: ${reasonOf(error)}`, { cause: error }));
   }
 }

@@ -9,7 +9,7 @@
 // is how a node that takes the group over learns of the worker.
 import { Task, type Attempt, type TaskOwner } from './attempt.js';
 import { OwnTopic, type Link } from './client-topics.js';
-import { BelfryError, codeName, isShortage, PublishError, SubscribeError, toError } from './errors.js';
+import { BelfryError, codeName, isShortage, PublishError, reasonOf, SubscribeError, toError } from './errors.js';
 import { gapFrom } from './gap.js';
 import { Message, type Untyped } from './message.js';
 import { encode, Fields, type Field } from './protobuf.js';
@@ -238,7 +238,7 @@ export class Worker implements AsyncDisposable {
         this.#results.push([wire.GroupRequest.done, task.id]);
       } catch (thrown) {
         const cause = toError(thrown);
-        const reason = cause.message.slice(0, FAILURE_LENGTH_MAX);
+        const reason = reasonOf(thrown).slice(0, FAILURE_LENGTH_MAX);
         this.#results.push([wire.GroupRequest.failed, [[wire.GroupFailure.id, task.id], [wire.GroupFailure.reason, reason]]]);
         this.#link.connection.notices.report(
           new BelfryError('HANDLER_THREW', `the handler of group ${this.#membership.group} threw: ${reason}`, { cause, told: true }));

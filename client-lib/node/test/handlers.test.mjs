@@ -48,6 +48,25 @@ for (const [what, fail] of [
   });
 }
 
+for (const [what, thrown, reason] of [
+  ['a plain object', { code: 7, message: 'no bell' }, /no bell/],
+  ['an object without a prototype', Object.create(null), /cannot be converted/],
+  ['an error whose message is an object', Object.assign(new RangeError(), { message: { code: 7 } }), /RangeError/],
+  ['an error without a message', new AggregateError([]), /AggregateError/],
+]) {
+  test(`handlers that throw ${what} are reported, and get the next message`, { timeout: 60_000 }, async () => {
+    const name = what.replaceAll(' ', '-');
+    const fail = () => Promise.reject(thrown);
+    await client.serve('town.hall', fail);
+    await client.subscribe(`log.${name}`, fail);
+    await client.work(name, `log.${name}`, fail, { maxAttempts: 1 });
+    await assert.rejects(client.request('town.hall', '', { timeout: Infinity }), { code: 'REQUEST_FAILED', message: reason });
+    await publish(`log.${name}`, 0, 2);
+    await eventually('all failures are reported', () => notices.length === 4);
+    for (const { message } of notices) assert.match(message, reason);
+  });
+}
+
 test('callbacks that throw are reported as well', async () => {
   const fail = () => { throw new Error('no bell'); };
   const other = await stage.connect(broker, { onState: fail, onNotice: notice => notices.push(notice) });
