@@ -5,7 +5,7 @@
 //     waiting -> held -> ended          waiting -> ended
 import { checkFunctions, checkNames, checkSignal } from './arguments.js';
 import { addressOf, checkTopic } from './client-topics.js';
-import { BelfryError, InvalidOption, isShortage, toError } from './errors.js';
+import { BelfryError, guard, InvalidOption, isShortage, toError } from './errors.js';
 import { Lease, Member, type AcquireOptions, type JoinOptions } from './holds.js';
 import { encodePayload } from './payload.js';
 import type { RequestHandler } from './serving.js';
@@ -147,11 +147,9 @@ export class Claim {
     this.#end(why);
     const { onEnd } = this.#options;
     if (onEnd === undefined) return this.#owner.notice(new BelfryError(why.code, `${this.name} has ended: ${why.message}`, { told: true, cause: why }));
-    try {
-      onEnd(why);
-    } catch (error) {
+    guard(() => onEnd(why), error => {
       this.#owner.notice(new BelfryError('HANDLER_THREW', `onEnd of ${this.name} threw: ${toError(error).message}`, { cause: error }));
-    }
+    });
   }
   lose(why: string, cause?: Error): void {
     this.#end(new BelfryError('LEASE_LOST', `${this.name} was lost: ${why}`, { retryable: true, cause }));

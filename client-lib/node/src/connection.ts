@@ -10,7 +10,7 @@ import { Backoff } from './backoff.js';
 import { Call, SharedConnections, type Frame } from './call.js';
 import { Contact } from './contact.js';
 import { Endpoints } from './endpoints.js';
-import { BelfryError, errorFrom, toError } from './errors.js';
+import { BelfryError, errorFrom, guard, toError } from './errors.js';
 import { LoginRenewal } from './login-renewal.js';
 import type { Message } from './message.js';
 import { targetOf, type CheckedOptions, type State } from './options.js';
@@ -511,11 +511,9 @@ export class Connection {
   }
   #emitState(why: BelfryError | undefined): void {
     for (const { onState } of [...this.observers]) {
-      try {
-        onState?.(this.state, why);
-      } catch (error) {
+      guard(() => onState?.(this.state, why), error => {
         this.notices.report(new BelfryError('HANDLER_THREW', `onState threw: ${toError(error).message}`, { cause: error }));
-      }
+      });
     }
   }
 }

@@ -220,3 +220,18 @@ export function reasonOf(thrown: unknown): string {
     return 'a value that cannot be converted to a string';
   }
 }
+
+/** Calls a callback of the application. `onFailed` gets what it throws, or what an async one rejects with. */
+export function guard(call: () => unknown, onFailed: (thrown: unknown) => void): void {
+  try {
+    watchResult(call(), onFailed);
+  } catch (thrown) {
+    onFailed(thrown);
+  }
+}
+
+/** For the result of a callback that nobody awaits: an unhandled rejection would end the process. */
+export function watchResult(result: unknown, onRejected: (thrown: unknown) => void): void {
+  const promise = result as PromiseLike<unknown> | null | undefined;
+  if (typeof promise?.then === 'function') promise.then(undefined, onRejected);
+}

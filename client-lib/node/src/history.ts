@@ -5,7 +5,7 @@ import { checkNames, checkSignal, checkWhole, isGiven } from './arguments.js';
 import { Call, type CallTarget, type SharedConnections } from './call.js';
 import type { Connection } from './connection.js';
 import { readMessages, TopicCache } from './deliveries.js';
-import { BelfryError, InvalidOption, toError, tooOldFor, withKeysAdvice } from './errors.js';
+import { BelfryError, InvalidOption, toError, tooOldFor, watchResult, withKeysAdvice } from './errors.js';
 import { checkOneTopic, type Topic } from './filter.js';
 import { gapFrom, type Gap } from './gap.js';
 import type { Message } from './message.js';
@@ -87,8 +87,11 @@ async function* fetchBatches(context: FetchContext, named: Topic, options: Fetch
       ...(before === undefined ? [] : [[FetchRequest.before, [[wire.Position.epoch, idOf(before.epoch)], [wire.Position.offset, before.offset]]] as Field]),
     ]);
   };
+  const onGap = (gap: Gap): void => watchResult(options.onGap?.(gap), error => {
+    connection.notices.report(new BelfryError('HANDLER_THREW', `onGap of a fetch threw: ${toError(error).message}`, { cause: error }));
+  });
   const replaced = (): AsyncGenerator<Message[], void> => {
-    options.onGap?.({ kind: 'gap', cause: 'topic-reset', count: undefined,
+    onGap({ kind: 'gap', cause: 'topic-reset', count: undefined,
       topics: [{ topic, count: 0, epoch: next!.epoch, from: next!.offset, to: 0 }] });
     return fetchBatches(context, { topic }, { ...options, limit: left, start: 'earliest' }, {});
   };
@@ -116,7 +119,7 @@ async function* fetchBatches(context: FetchContext, named: Topic, options: Fetch
           return;
         }
         any = true;
-        if (batch.gap !== undefined) options.onGap?.(batch.gap);
+        if (batch.gap !== undefined) onGap(batch.gap);
         if (batch.values !== undefined) onCount?.(batch.values);
         const last = batch.messages.at(-1)?.position;
         if (last !== undefined) next = { epoch: last.epoch, offset: last.offset + 1 };

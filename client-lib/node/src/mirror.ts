@@ -7,7 +7,7 @@
 //     complete   all values have come                                      what has not come again is gone
 //
 // Until the first snapshot of all topics is complete, a new session begins it again.
-import { BelfryError, toError } from './errors.js';
+import { BelfryError, guard, toError } from './errors.js';
 import type { Message, Untyped } from './message.js';
 import type { SubscribeOptions, Subscription } from './subscription.js';
 
@@ -177,11 +177,6 @@ export class Mirror<T = Untyped> implements Iterable<Message<T>>, AsyncDisposabl
       const error = toError(thrown);
       this.#notice(new BelfryError('HANDLER_THREW', `onChange of a mirror threw: ${error.message}`, { cause: error }));
     };
-    try {
-      const result = this.#onChange(change) as PromiseLike<unknown> | undefined | null;
-      if (typeof result?.then === 'function') result.then(undefined, report);
-    } catch (error) {
-      report(error);
-    }
+    guard(() => this.#onChange!(change), report);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Problems that belong to no single call, on their way to the application.
-import { BelfryError, toError } from './errors.js';
+import { BelfryError, guard, toError } from './errors.js';
 import type { Observer } from './observers.js';
 
 // In ms: how often there is a process warning of one kind, or a notice of failed publishes.
@@ -30,11 +30,7 @@ export class Notices {
     for (const { onNotice } of [...this.#listeners]) {
       if (onNotice === undefined) continue;
       heard = true;
-      try {
-        onNotice(notice);
-      } catch (error) {
-        this.#warn(toError(error));
-      }
+      guard(() => onNotice(notice), error => this.#warn(toError(error)));
     }
     return heard;
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { isGiven } from './arguments.js';
 import type { Backlog } from './backlog.js';
-import { BelfryError, reasonOf, SubscribeError } from './errors.js';
+import { BelfryError, guard, reasonOf, SubscribeError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
 import type { Attached, Complete, Gap, Verdict } from './gap.js';
 import { ItemQueue, type Item, type Mark, type Overflow } from './item-queue.js';
@@ -491,12 +491,8 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
       this.#owner.takeUpLane(this);
     }
   }
-  #guard(call: () => void): void {
-    try {
-      call();
-    } catch (error) {
-      this.#report(error);
-    }
+  #guard(call: () => unknown): void {
+    guard(call, error => this.#report(error));
   }
   #report(error: unknown): void {
     this.#owner.notice(new BelfryError('HANDLER_THREW', `a handler of ${this.filter.text} threw: ${reasonOf(error)}`, { cause: error }));

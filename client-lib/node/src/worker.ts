@@ -9,7 +9,7 @@
 // is how a node that takes the group over learns of the worker.
 import { Task, type Attempt, type TaskOwner } from './attempt.js';
 import { OwnTopic, type Link } from './client-topics.js';
-import { BelfryError, codeName, isShortage, PublishError, reasonOf, SubscribeError, toError } from './errors.js';
+import { BelfryError, codeName, guard, isShortage, PublishError, reasonOf, SubscribeError, toError } from './errors.js';
 import { gapFrom } from './gap.js';
 import { Message, type Untyped } from './message.js';
 import { encode, Fields, type Field } from './protobuf.js';
@@ -144,12 +144,9 @@ export class Worker implements AsyncDisposable {
 
   // Without a callback the application gets `notice`.
   #call<T>(callback: ((value: T) => void) | undefined, value: T, notice: Error): void {
-    try {
-      if (callback === undefined) this.#link.connection.notices.report(notice);
-      else callback(value);
-    } catch (error) {
-      this.#link.connection.notices.report(toError(error));
-    }
+    const { notices } = this.#link.connection;
+    if (callback === undefined) notices.report(notice);
+    else guard(() => callback(value), error => notices.report(toError(error)));
   }
 
   #onReply(reply: Fields): void {

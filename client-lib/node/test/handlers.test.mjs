@@ -78,6 +78,21 @@ test('callbacks that throw are reported as well', async () => {
   for (const notice of notices) assert.equal(notice.code, 'HANDLER_THREW');
 });
 
+test('async callbacks that reject are reported, and are no unhandled rejections', async () => {
+  const failing = name => () => Promise.reject(new Error(`no bell for ${name}`));
+  const onNotice = notice => {
+    notices.push(notice);
+    return Promise.reject(new Error('the log is away, too'));
+  };
+  const other = await stage.connect(broker, { onState: failing('onState'), onNotice });
+  await other.publish('log.rejections', 'x', { ack: 'stored' });
+  await other.subscribe('log.rejections', () => {}, { start: 'earliest', onStarted: failing('onStarted'), onCaughtUp: failing('onCaughtUp') });
+  for (const name of ['onState', 'onStarted', 'onCaughtUp']) {
+    await eventually(`${name} is reported`, () => notices.some(({ message }) => message.includes(`no bell for ${name}`)));
+  }
+  await other.close();
+});
+
 test('a handler that never returns holds up nobody else, and does not hold up close()', async () => {
   const stuck = [];
   await client.subscribe('town.square', message => {
