@@ -26,7 +26,8 @@ export interface SessionRecord {
 
 // The number of topics. Each has few of the sessions of a killed server, so several short logs are read at a time.
 const PARTS = 16;
-const partOf = (pid: PrivateSessionId): number => (pid.charCodeAt(0) + pid.charCodeAt(1)) % PARTS;
+// Browsers send the id, so it may be too short.
+const partOf = (pid: PrivateSessionId): number => (pid.charCodeAt(0) + pid.charCodeAt(1)) % PARTS || 0;
 
 type Header = Pick<SessionRecord, 'pid' | 'generation'>;
 type Latest = Map<PrivateSessionId, Frame<Header>>;

@@ -398,3 +398,18 @@ test('a server notices that the broker has got a log', async () => {
   await moved(ola, server);
   ola.disconnect();
 });
+
+async function breakConnection(server, browser) {
+  const gone = soon(socketOf(server, browser), 'disconnect');
+  browser.io.engine.close();
+  await gone;
+}
+
+test('a session id that is too short does not fail the sessions that are recovered with it', async () => {
+  const ann = await stage.browser(first, 'ann', [room], { reconnection: false });
+  const { id, pid } = socketOf(first, ann);
+  await breakConnection(first, ann);
+  // The first request starts a round of its own. The others share the next one.
+  const sessions = await Promise.all(['unknown', '', '7', pid].map(each => first.of('/').adapter.restoreSession(each, '')));
+  assert.deepEqual(sessions.map(session => session?.sid), [undefined, undefined, undefined, id]);
+});
