@@ -55,6 +55,7 @@ export class RecoveringAdapter extends BelfryAdapter {
       name: namespace.name, client, cluster, codec: this.codec, place: this.#place, headStarts: this.#headStarts,
       packetsTopic: topics.packets(namespace.name), recorder,
       rooms: this.rooms, roomTopics: this.roomTopics, sessions: this.#sessions, sessionLog, repair: this.#repair, window,
+      maxDisconnectionDuration: window - REFRESH - HEARTBEATS,
     });
     this.#watchConnects();
   }

@@ -40,6 +40,8 @@ type Settled = Record<'numbers' | 'recorded', Map<string, number>>;
 interface Request {
   pid: PrivateSessionId;
   place: Place;
+  /** In ms: when the browser came back. */
+  at: number;
   connection: EngineClient | undefined;
   resolve(session: Session | null): void;
   /** The browser has got a new session, because there was no broker. */
@@ -64,6 +66,8 @@ interface Parts {
   repair: Repair;
   /** In ms: no browser needs packets that are older. */
   window: number;
+  /** In ms: how long a browser may have been away. */
+  maxDisconnectionDuration: number;
 }
 
 export class Recovery {
@@ -130,7 +134,7 @@ export class Recovery {
     if (place === undefined) return Promise.resolve(null);
     let timer: NodeJS.Timeout;
     return new Promise<Session | null>(resolve => {
-      const request: Request = { pid, place, connection, resolve };
+      const request: Request = { pid, place, at: Date.now(), connection, resolve };
       timer = setInterval(() => {
         if (this.#parts.client.state === 'connected') return;
         request.givenUp = true;
@@ -201,6 +205,9 @@ export class Recovery {
     for (const pid of pids) sessions.release(pid);
     await Promise.all([this.#ask('release', pids, () => {}), recorder.settled]);
     const found = await sessionLog.find(pids);
+    for (const { pid, at } of requests) {
+      if (at - (found.get(pid)?.lostAt ?? at) > this.#parts.maxDisconnectionDuration) found.delete(pid);
+    }
     if (found.size === 0) return;
 
     this.#passed = new PacketLog(codec);

@@ -20,6 +20,8 @@ export interface SessionRecord {
   /** What the browser has certainly received. */
   place: string;
   server: string;
+  /** In ms: when the connection was lost. Unknown if the server was killed, or is of an earlier version. */
+  lostAt?: number | undefined;
   /** The browser or the application has ended the session. */
   ended?: true;
 }

@@ -51,7 +51,7 @@ export class Sessions {
     return this.#begun;
   }
   recover(record: SessionRecord): void {
-    this.#recovered.set(record.sid, { ...record, generation: record.generation + 1, server: this.#server });
+    this.#recovered.set(record.sid, { ...record, generation: record.generation + 1, server: this.#server, lostAt: undefined });
   }
   join(id: SocketId, rooms: Iterable<Room>): void {
     const session = this.#sessions.get(id) ?? this.#open(id);
@@ -70,6 +70,7 @@ export class Sessions {
   keep(id: SocketId): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
+    session.record.lostAt = Date.now();
     this.#write(session);
     this.#forget(session);
   }

@@ -413,3 +413,12 @@ test('a session id that is too short does not fail the sessions that are recover
   const sessions = await Promise.all(['unknown', '', '7', pid].map(each => first.of('/').adapter.restoreSession(each, '')));
   assert.deepEqual(sessions.map(session => session?.sid), [undefined, undefined, undefined, id]);
 });
+
+test('a browser that was away for longer than maxDisconnectionDuration gets a new session', async t => {
+  const ann = await stage.browser(first, 'ann', [room], { reconnection: false });
+  const date = fakeDate(t, Date.now() - RECOVERY.connectionStateRecovery.maxDisconnectionDuration - 1);
+  await breakConnection(first, ann);
+  date.reset();
+  route(ann, second);
+  await reconnected(ann.connect(), false);
+});
