@@ -50,7 +50,7 @@ export class SessionLog {
 
   write(record: SessionRecord): void {
     const { pid, generation, server } = record;
-    this.#recorder.write(this.#topics[partOf(pid)], writeFrame(server, { pid, generation }, encodeValue(record)));
+    this.#recorder.write(this.#topics[partOf(pid)], writeFrame(server, { pid, generation }, encodeValue(record, true)));
   }
 
   /** Returns the sessions that have not ended. */

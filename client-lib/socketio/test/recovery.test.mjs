@@ -422,3 +422,13 @@ test('a browser that was away for longer than maxDisconnectionDuration gets a ne
   route(ann, second);
   await reconnected(ann.connect(), false);
 });
+
+test('dates and infinite numbers in socket.data are recovered as such', async () => {
+  const ann = await stage.browser(first, 'ann', [room], { reconnection: false });
+  const data = { name: 'ann', login: { expires: new Date(1e12) }, quota: Infinity, key: Buffer.from('key') };
+  socketOf(first, ann).data = data;
+  await breakConnection(first, ann);
+  route(ann, second);
+  await reconnected(ann.connect());
+  assert.deepEqual(socketOf(second, ann).data, data);
+});
