@@ -8,6 +8,7 @@ import type { BroadcastFlags, BroadcastOptions, Room } from 'socket.io-adapter';
 import { writeFrame, type Part } from './frames.js';
 import { expectJoins, isJoining } from './joining.js';
 import { isTooLarge, type Sender } from './sender.js';
+import { nameOfRoom } from './topics.js';
 import type { Special } from './values.js';
 
 /** What a message asks of the servers, if it is not a packet. */
@@ -50,7 +51,7 @@ export const NOTE_AFTER = 1000;
  * there are too many. Packets to a socket of another server go to all servers.
  */
 export function isSocketId(room: Room): boolean {
-  return /^[\w-]{20}$/.test(room);
+  return /^[\w-]{20}$/.test(nameOfRoom(room));
 }
 
 export class Outbox {

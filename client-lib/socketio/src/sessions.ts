@@ -139,8 +139,13 @@ export class Sessions {
     if (!this.#begun) return;
     session.data = textOf(session.socket.data);
     session.writtenAt = performance.now();
-    // Without its data, the session must not be recovered.
-    this.#log.write(session.data === undefined ? { ...session.record, data: null, ended: true } : { ...session.record, data: session.socket.data });
+    try {
+      if (session.data !== undefined) return this.#log.write({ ...session.record, data: session.socket.data });
+    } catch (error) {
+      report('a session cannot be recovered, because its rooms or its socket.data are not serializable', error);
+    }
+    // Without its rooms or its data, the session must not be recovered.
+    this.#log.write({ ...session.record, rooms: [], data: null, ended: true });
   }
   #look(): void {
     const now = performance.now();

@@ -53,9 +53,19 @@ export class Topics {
   }
 }
 
-function segment(text: string): string {
+/** Socket.IO takes any value for a room, and applications pass on what browsers send. Receivers select sockets by the value itself. */
+export function nameOfRoom(room: unknown): string {
+  try {
+    return String(room);
+  } catch {
+    return '[object]';
+  }
+}
+
+function segment(value: string): string {
+  const text = typeof value === 'string' ? value : nameOfRoom(value);
   if (PLAIN.test(text)) return text;
-  const name = String(text).replace(SPECIAL, character => `%${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const name = text.replace(SPECIAL, character => `%${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
   if (Buffer.byteLength(name) <= SEGMENT_BYTES_MAX) return name;
   return `%long-${createHash('sha256').update(name).digest('hex')}`;
 }

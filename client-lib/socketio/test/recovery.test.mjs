@@ -432,3 +432,14 @@ test('dates and infinite numbers in socket.data are recovered as such', async ()
   await reconnected(ann.connect());
   assert.deepEqual(socketOf(second, ann).data, data);
 });
+
+test('rooms that are not strings end no server, and one that JSON cannot hold costs only the session', async () => {
+  const ann = await stage.browser(first, 'ann', [room], { reconnection: false });
+  const odd = JSON.parse('{"toString":1}');
+  await socketOf(first, ann).join([odd, 7]);
+  first.to(odd).emit('news', 0);
+  await eventually('ann has heard of it', () => ann.heard.length === 1);
+  await socketOf(first, ann).join(7n);
+  await breakConnection(first, ann);
+  await reconnected(ann.connect(), false);
+});
