@@ -151,3 +151,41 @@ async def test_a_worker_that_ends_finishes_its_message_and_returns_the_others(st
     await eventually("the others are handled", lambda: len(handled) == 3 + (how == "close within"))
     assert sorted({number for number, _ in handled}) == [0, 1, 2]
     assert how == "close within" or handled == [(0, 1), (1, 1), (2, 1)]
+
+
+@pytest.mark.parametrize("kind", ["def", "async def"])
+async def test_a_job_that_a_signal_interrupts_is_redelivered(stage, broker, kind):
+    client, jobs = await stage.connect(broker), asyncio.Queue()
+    await client.publish("log.jobs", "x", ack="stored")
+    stage.output_of("-c", f"""
+import asyncio, signal, sys, belfry
+signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+{kind} handler(job):
+    signal.raise_signal(signal.SIGTERM)
+async def main():
+    async with belfry.connect({broker.address!r}) as client:
+        await client.work("g", "log.jobs", handler, backoff=0.01, deadline=2)
+        await asyncio.Event().wait()
+asyncio.run(main())
+""")
+    await client.work("g", "log.jobs", jobs.put)
+    assert (await jobs.get()).text() == "x"
+
+
+async def test_a_worker_stops_after_a_job_was_cancelled_before_its_first_step(stage, broker):
+    client, seen = await stage.connect(broker), []
+
+    def cancel_the_next():
+        for task in worker._running.values():
+            task.cancel()
+
+    async def handler(job):
+        seen.append(job.json())
+        if seen == [0]:
+            await eventually("the next is waiting", lambda: worker._queue)
+            asyncio.get_running_loop().call_soon(cancel_the_next)
+    for number in range(2):
+        await client.publish("log.jobs", number, ack="stored")
+    worker = await client.work("g", "log.jobs", handler, prefetch=1)
+    await eventually("both are handled", lambda: seen == [0, 1])
+    await worker.stop()

@@ -11,6 +11,8 @@ T = TypeVar("T")
 
 # In seconds. Handlers that never wait give the event loop a turn after this time, so that heartbeats go on.
 TIME_SLICE = 0.05
+# They stop the event loop. A signal can raise them in the middle of any handler.
+EXITS = SystemExit, KeyboardInterrupt
 
 
 def settle(future: "asyncio.Future[T]", result: T) -> None:

@@ -7,6 +7,7 @@
 One request is under way at a time, so results gather while the network is busy. A request goes out at least once a
 second, which is how a node that takes over the group learns of the worker."""
 import asyncio
+import functools
 import math
 import time
 from collections import deque
@@ -25,7 +26,7 @@ from ._opening import Resource
 from ._protobuf import Fields, encode
 from ._publishes import TIMEOUT, Published
 from ._serving import NOT_FINISHED, NOT_STARTED, Envelope
-from ._tasks import Timers, call_from_thread, fail, is_done_within, settle
+from ._tasks import EXITS, Timers, call_from_thread, fail, is_done_within, settle
 from ._wait_limit import WaitLimit
 
 # belfry.v1.GroupRequest.Kind
@@ -205,7 +206,12 @@ class Worker(Resource):
         while (self._queue and len(self._running) < self._concurrency and not self._paused
                and (self._state == "working" or self._state == "stopping" and self._serves)):
             job = self._queue.popleft()
-            self._running[job] = self._connection.handlers.spawn(self._run(job))
+            task = self._running[job] = self._connection.handlers.spawn(self._run(job))
+            task.add_done_callback(functools.partial(self._on_task_done, job))
+
+    def _on_task_done(self, job: Job, _: object) -> None:
+        if job in self._running:  # It was cancelled before its first step, as when asyncio.run ends.
+            self._on_result(job, {wire.GroupRequest.returned: job._receipt}, self._handler_time)
 
     async def _run(self, job: Job) -> None:
         began = time.monotonic()
@@ -224,12 +230,14 @@ class Worker(Resource):
         except Pause:
             result = {wire.GroupRequest.returned: job._receipt}
             self._paused = True
-        except (Exception, asyncio.CancelledError) as error:
+        except BaseException as error:
             reason = "the handler missed its deadline" if job in self._late else describe(error)
             result = {wire.GroupRequest.failed: {
                 wire.Failure.id: job._receipt,
                 wire.Failure.reason: reason[:_FAILURE_LENGTH_MAX].encode(errors="replace")}}
-            if isinstance(error, Exception) or job not in self._late and self._state != "ended":
+            if isinstance(error, EXITS):
+                raise
+            if not isinstance(error, asyncio.CancelledError) or job not in self._late and self._state != "ended":
                 self._connection.notices.threw(f"the handler of group {self._membership.group}", error)
         finally:
             self._on_result(job, result, time.monotonic() - began)
