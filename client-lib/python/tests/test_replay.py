@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Replay topics: history, start positions, keys, and positions that outlast a process."""
 import asyncio
+import sys
 from datetime import datetime, timedelta
 
 import pytest
@@ -114,3 +115,30 @@ async def test_a_store_that_fails(stage, broker, advance_clock):
     with fails_with("POSITION_STORE") as caught:
         await client.subscribe("log.a", name="other", start="now")
     assert "other.json is corrupt" in str(caught.value)
+
+
+@pytest.mark.parametrize("kind, interruption", [
+    ("def", "sys.exit()"), ("async def", "sys.exit()"),
+    pytest.param("async def", "asyncio.get_running_loop().call_soon(sys.exit); await asyncio.Event().wait()",
+                 marks=pytest.mark.skipif(sys.version_info < (3, 11), reason="needs Task.cancelling"))])
+async def test_the_position_stays_at_a_message_that_the_exit_interrupts(stage, broker, kind, interruption):
+    client = await stage.connect(broker, positions=belfry.FilePositions(stage.directory / "positions"))
+    for number in range(4):
+        await client.publish("log.a", number, ack="stored")
+    stage.output_of("-c", f"""
+import asyncio, sys, belfry
+{kind} handler(message):
+    if message.json() == 2:
+        {interruption}
+async def main():
+    async with belfry.connect({broker.address!r}, positions=belfry.FilePositions("positions")) as client:
+        try:
+            await client.subscribe("log.a", handler, name="reader", start="earliest")
+            await asyncio.Event().wait()
+        finally:
+            await client.publish("log.a", 4, ack="stored")
+            await client.publish("log.b", "bye", ack="stored")
+asyncio.run(main())
+""")
+    await client.publish("log.a", 5, ack="stored")
+    assert (await anext(await client.subscribe("log.a", name="reader", start="earliest"))).json() == 2

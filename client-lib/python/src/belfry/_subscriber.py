@@ -2,6 +2,7 @@
 """One subscription in this process: takes what the broker sends, and hands it to a handler or queues it for a loop."""
 import asyncio
 import contextvars
+import sys
 import time
 from collections.abc import Awaitable, Callable
 from inspect import isawaitable
@@ -17,7 +18,7 @@ from ._progress import ReplayProgress
 from ._queue import ItemQueue, Overflow
 from ._selected_keys import SelectedKeys
 from ._start import CheckedStart, Start
-from ._tasks import TIME_SLICE, fail, settle
+from ._tasks import EXITS, TIME_SLICE, fail, settle
 from ._wait_limit import WaitLimit
 
 if TYPE_CHECKING:
@@ -31,6 +32,19 @@ QUEUE_MESSAGES, QUEUE_BYTES = 65_536, 16 << 20
 
 def ignore(*_: object) -> None:
     pass
+
+
+async def _raise(error: BaseException) -> None:
+    raise error
+
+
+def _was_interrupted(runner: "asyncio.Task[None]") -> bool:
+    """By an exit, or by a cancellation of the task itself, as when asyncio.run ends."""
+    if not runner.cancelled():
+        return isinstance(runner.exception(), EXITS)
+    if sys.version_info >= (3, 11):
+        return runner.cancelling() > 0
+    return False
 
 
 class Subscriber:
@@ -226,6 +240,8 @@ class Subscriber:
         except (Exception, asyncio.CancelledError) as error:
             self._threw(error)
             return None
+        except BaseException as error:  # Raised here, it would drop the rest of the frame for all subscriptions.
+            return _raise(error)
         return started if result is not None and isawaitable(started := continued_in(context, result)) else None
 
     async def finish(self, started: Awaitable[Any]) -> None:
@@ -295,10 +311,19 @@ class Subscriber:
         if runner is not self.runner:
             return
         self.runner = None
+        error = asyncio.CancelledError() if runner.cancelled() else runner.exception()
+        if error is None or not self.confirmed:
+            return
+        if self.progress is not None and _was_interrupted(runner):
+            # The next message would move the position past the unfinished one.
+            self.queue.clear()
+            return self.end(BelfryError(
+                "HANDLER_THREW", f"the subscription to {self.filter.text} has ended, because {type(error).__name__} "
+                "interrupted its handler; its position stays at that message"))
         # A handler that awaits a cancelled task raises CancelledError, which must not stall its subscription.
-        if runner.cancelled() and self.confirmed:
-            self._threw(asyncio.CancelledError())
-            self._run(self.connection.handlers.spawn(self._drain()))
+        if not isinstance(error, EXITS):
+            self._threw(error)
+        self._run(self.connection.handlers.spawn(self._drain()))
 
     def _wake(self) -> None:
         if self.waiter is not None:
