@@ -146,3 +146,18 @@ async def test_tls(stage):
         assert words in str(await problems.get())
         connecting.cancel()
         await asyncio.gather(connecting, return_exceptions=True)
+
+
+async def test_an_intermediate_ca_is_trusted_on_its_own(stage):
+    def certificate(name, more=""):
+        openssl(stage, f"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -subj /CN={name} "
+                f"-keyout {name}.key -out {name}.pem {more}")
+        return stage.directory / f"{name}.pem"
+    certificate("root")
+    issuer, sibling = (certificate(name, "-CA root.pem -CAkey root.key") for name in ("issuer", "sibling"))
+    own = certificate("node", f"-CA issuer.pem -CAkey issuer.key -addext subjectAltName=IP:{HOST}")
+    own.write_text(own.read_text() + issuer.read_text())
+    broker = stage.broker(security__tls__cert=own, security__tls__key=own.with_suffix(".key"))
+    await stage.connect(broker, tls=belfry.Tls(issuer))
+    with pytest.raises(belfry.ConnectError, match="Tls.ca"):
+        await stage.connect(broker, tls=belfry.Tls(sibling))

@@ -61,6 +61,8 @@ def _load(tls: object) -> ssl.SSLContext:
     if any(isinstance(path, str) and "-----BEGIN" in path for path in (tls.cert, tls.key)):
         raise InvalidOption("tls: `cert` and `key` must be paths of files, not PEM texts")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    if tls.ca is not None:  # It may be an intermediate certificate without its root.
+        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     try:
         if tls.ca is None:
             context.load_default_certs()
