@@ -10,6 +10,7 @@ import aiohttp
 import pytest
 import socketio
 
+from belfry._socketio_packets import unpack
 from belfry.socketio import AsyncBelfryManager, BelfryManager
 from stage import HOST, ROOT, command, eventually
 
@@ -154,3 +155,19 @@ async def test_an_answer_survives_a_reload_and_a_dead_server(stage, broker):
         for wrong, status in [("/", 200), ("/answers/>", 422), (f"/answers/{'0' * 32}", 404)]:
             async with http.get(f"http://{HOST}:{port}{wrong}") as response:
                 assert response.status == status
+
+
+async def test_forked_socketio_servers_do_not_take_each_others_packets_for_their_own(stage, broker):
+    packets = await (await stage.connect(broker)).subscribe("socketio")
+    stage.output_of("-c", f"""
+import os, belfry.socketio
+manager = belfry.socketio.BelfryManager({broker.address!r})
+for _ in range(2):
+    if os.fork() == 0:
+        break
+    os.wait()
+for _ in range(2):
+    manager.emit("news", "", namespace="/")
+""")
+    hosts = [unpack((await anext(packets)).payload)["host_id"] for _ in range(6)]
+    assert hosts[::2] == hosts[1::2] and len(set(hosts)) == 3

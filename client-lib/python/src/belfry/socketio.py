@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 import inspect
 import json as standard_json
+import os
 import time
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from typing import Any
@@ -83,6 +84,15 @@ class _Manager:
     """What both managers share."""
     name = "belfry"
     server: Any
+
+    @property
+    def host_id(self) -> str:
+        """A server skips the packets that have its own id, so forked workers must not share their parent's."""
+        return self._host_id if os.getpid() == self._host_pid else f"{self._host_id}-{os.getpid()}"
+
+    @host_id.setter
+    def host_id(self, value: str) -> None:
+        self._host_id, self._host_pid = value, os.getpid()
 
     def _connect_lazily(self, options: Options, channel: str, json: Any) -> None:
         self._background, self._packets, self._json = Background(options, keeps_trying=True), _Packets(channel), json
