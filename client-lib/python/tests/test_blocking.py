@@ -237,3 +237,12 @@ def test_a_call_that_is_interrupted_at_its_end_loses_nothing_and_holds_nothing(c
     assert messages.next().text() == "tea"
     interrupted(client.acquire, "state.jobs", "j")
     assert client.acquire("state.jobs", "j").held
+
+
+def test_a_handler_that_returns_a_coroutine_fails_its_job(stage, client):
+    async def ship(job, carrier):
+        pass
+    attempts = []
+    client.publish("log.jobs", "x", ack="stored")
+    client.work("g", "log.jobs", lambda job: attempts.append(job.attempt) or ship(job, "post"), backoff=0.01)
+    block_until("it is redelivered and reported", lambda: 2 in attempts and "HANDLER_THREW" in stage.codes())

@@ -144,7 +144,11 @@ class LoopThread:
 
         def in_thread(*arguments: Any) -> Any:
             self._in_handler.yes = True
-            return function(*arguments)
+            result = function(*arguments)
+            if inspect.iscoroutine(result):  # Its work has not been done, so a job must not be acknowledged.
+                result.close()
+                raise InvalidOption(f"{function!r} returned a coroutine; a blocking client takes plain functions")
+            return result
 
         async def call(*arguments: Any) -> Any:
             job = arguments[0] if arguments and isinstance(arguments[0], Job) else None
