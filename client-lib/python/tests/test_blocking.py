@@ -246,3 +246,22 @@ def test_a_handler_that_returns_a_coroutine_fails_its_job(stage, client):
     client.publish("log.jobs", "x", ack="stored")
     client.work("g", "log.jobs", lambda job: attempts.append(job.attempt) or ship(job, "post"), backoff=0.01)
     block_until("it is redelivered and reported", lambda: 2 in attempts and "HANDLER_THREW" in stage.codes())
+
+
+@pytest.mark.parametrize("method", ["fork", "forkserver", "spawn"])
+@pytest.mark.parametrize("target", ["work", "work_in_a_thread"])
+def test_a_child_of_multiprocessing_sends_and_releases_what_it_has(stage, broker, client, method, target):
+    (stage.directory / "program.py").write_text(f"""
+import multiprocessing, threading, belfry.blocking
+client = belfry.blocking.connect({broker.address!r})
+def work():
+    client.acquire("state.jobs", "j", leave_after=3600)
+    for number in range(100):
+        client.publish_nowait("log.a", bytes(50_000), ack="stored")
+def work_in_a_thread():
+    threading.Thread(target=lambda: threading.main_thread().join() or work()).start()
+if __name__ == "__main__":
+    multiprocessing.get_context({method!r}).Process(target={target}).start()
+""")
+    assert stage.output_of("program.py") == ""
+    assert client.try_acquire("state.jobs", "j") and len(list(client.fetch("log.a"))) == 100

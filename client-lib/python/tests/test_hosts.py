@@ -88,3 +88,23 @@ signal.signal(signal.SIGALRM, lambda *_: client.close())
 signal.setitimer(signal.ITIMER_REAL, 0.05)
 print(list(messages), client.state)
 """) == "[] closed\n"
+
+
+async def test_a_celery_child_that_ends_releases_what_it_has_after_the_shutdown_handlers(stage, broker):
+    (stage.directory / "leaving_site.py").write_text("""
+import celery.signals
+from tasks_site import app, client
+@app.task(name="hold")
+def hold():
+    client.acquire("state.jobs", "j", leave_after=3600)
+@celery.signals.worker_process_shutdown.connect
+def say_goodbye(**_):
+    client.publish("log.a", "goodbye", ack="stored")
+""")
+    site = {"paths": [SITES, stage.directory], "env": {"BELFRY_SERVERS": broker.address}}
+    client = await stage.connect(broker)
+    stage.output_of("-c", "import leaving_site; leaving_site.hold.delay()", **site)
+    stage.run(*CELERY.replace("shop_site", "leaving_site").split(), "--concurrency", "1", "--max-tasks-per-child", "1",
+              stdout=None, **site)
+    assert (await anext(await client.subscribe("log.a", start="earliest"))).text() == "goodbye"
+    await client.acquire("state.jobs", "j")

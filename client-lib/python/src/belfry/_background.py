@@ -15,7 +15,7 @@ import weakref
 from collections.abc import Awaitable, Callable
 from typing import Any, Generic, TypeVar
 
-from . import _gevent
+from . import _child_exit, _gevent
 from ._client import Client
 from ._errors import InvalidOption, closed_error
 from ._http2 import leave_inherited_sockets
@@ -90,6 +90,7 @@ class LoopThread:
         self._thread = threading.Thread(target=self._run, name="belfry", daemon=True)
         self._thread.start()
         _loop_threads.add(self)
+        _child_exit.register(_close_all)
 
     @property
     def is_inherited(self) -> bool:
