@@ -265,3 +265,19 @@ if __name__ == "__main__":
 """)
     assert stage.output_of("program.py") == ""
     assert client.try_acquire("state.jobs", "j") and len(list(client.fetch("log.a"))) == 100
+
+
+def test_a_handler_that_close_waits_for_can_publish(broker, client):
+    running = threading.Event()
+    closing = belfry.blocking.connect(broker.address)
+
+    def handler(message):
+        running.set()
+        block_until("the subscription has ended", lambda: subscription.closed)
+        closing.publish("log.b", message.payload, ack="stored")
+
+    subscription = closing.subscribe("a", handler)
+    client.publish("a", "last")
+    assert running.wait(PATIENCE)
+    closing.close(timeout=PATIENCE)
+    assert [message.text() for message in client.fetch("log.b")] == ["last"]

@@ -142,3 +142,28 @@ asyncio.run(main())
 """)
     await client.publish("log.a", 5, ack="stored")
     assert (await anext(await client.subscribe("log.a", name="reader", start="earliest"))).json() == 2
+
+
+@pytest.mark.parametrize("fails", [False, True])
+async def test_a_handler_that_close_waits_for_finishes_its_work_or_gets_its_message_again(stage, broker, fails):
+    positions = belfry.FilePositions(stage.directory / "positions")
+    other, client = await stage.connect(broker, positions=positions), await stage.connect(broker, positions=positions)
+    await fill(other, "log.a", 3)
+    running = asyncio.Event()
+
+    async def handler(message):
+        if message.json() == 1:
+            running.set()
+            await eventually("close() has begun", lambda: client.state == "closed")
+            await client.put("state.a", "done", 1)
+            await client.publish("log.b", (await client.get("state.a", "done")).payload, ack="stored")
+            if fails:
+                await client.request("nobody")
+
+    await client.subscribe("log.a", handler, name="reader", start="earliest")
+    await running.wait()
+    await client.close(timeout=60)
+    assert await fetched(other, "log.b") == [1]
+    assert (await anext(await other.subscribe("log.a", name="reader", start="earliest"))).json() == (1 if fails else 2)
+    with fails_with("CLIENT_CLOSED"):
+        await client.publish("log.b", 2)

@@ -75,9 +75,11 @@ class Client(Resource):
             TopicPositions(store, connection, self._values) if isinstance(store, str) else store, connection)
         self._subscribers: dict[Subscriber, None] = {}
         self._workers: set[Worker] = set()
-        # From the call of close(); and from when its workers have stopped.
+        # From the call of close(); from when its workers have stopped; and from when the other handlers have returned,
+        # which until then can publish, and read and write entries.
         self._closing: asyncio.Future[None] | None = None
         self._closed = False
+        self._finished = False
 
     @property
     def state(self) -> State:
@@ -126,7 +128,7 @@ class Client(Resource):
 
     def _publish(self, topic: str | Topic, payload: Payload, ack: Ack, key: object, headers: Headers | None,
                  timeout: Duration, counts: bool, reported: bool) -> "asyncio.Future[Published]":
-        if self._closed or asyncio._get_running_loop() is not self._loop:
+        if self._finished or asyncio._get_running_loop() is not self._loop:
             self._check_open(PublishError)
         level = ACCEPTED if ack == "accepted" else check_choice("ack", ack, ACKS)
         plain = key is None and headers is None and not counts
@@ -259,7 +261,8 @@ class Client(Resource):
 
     async def get(self, topic: str | Topic, key: Key = "", *, timeout: Duration | None = None) -> Message | None:
         """The message that is the key's value, if it has one."""
-        self._check_open()
+        if self._finished or asyncio._get_running_loop() is not self._loop:
+            self._check_open()
         return await self._limit("get", timeout).read(lambda: self._values.get(check_one_topic(topic), check_key(key)))
 
     @opening
@@ -428,7 +431,6 @@ class Client(Resource):
         for worker in list(self._workers):
             worker._abandon()
         self._closed = True
-        self._pool.close(closed_error())
         self._requests.close(closed_error())
         for subscriber in list(self._subscribers):
             subscriber.end()
@@ -436,12 +438,18 @@ class Client(Resource):
 
     async def _finish_work(self) -> None:
         await self._connection.handlers.rest()
+        self._end_calls()
         await self.flush()
         if self._saver is not None:
             await self._saver.save_all()
         await self._held.release()
 
+    def _end_calls(self) -> None:
+        self._finished = True
+        self._pool.close(closed_error())
+
     def _cancel_all(self) -> None:
+        self._end_calls()
         self._held.close()
         if self._saver is not None:
             self._saver.close()

@@ -244,11 +244,15 @@ class Subscriber:
             return _raise(error)
         return started if result is not None and isawaitable(started := continued_in(context, result)) else None
 
-    async def finish(self, started: Awaitable[Any]) -> None:
+    async def finish(self, started: Awaitable[Any]) -> bool:
+        """Returns whether the item counts as handled."""
         try:
             await started
         except Exception as error:
             self._threw(error)
+            # The application has ended the subscription, which may be why the handler failed.
+            return not self.closed or self.error is not None
+        return True
 
     def on_handled(self, item: Queued) -> None:
         if self.progress is not None:
@@ -296,9 +300,8 @@ class Subscriber:
         until = time.monotonic() + TIME_SLICE
         item = first or self.queue.pop()
         while item is not None:
-            if started := started or self.begin(item):
-                await self.finish(started)
-            self.on_handled(item)
+            if not (started := started or self.begin(item)) or await self.finish(started):
+                self.on_handled(item)
             if time.monotonic() > until:
                 await asyncio.sleep(0)
                 until = time.monotonic() + TIME_SLICE
