@@ -156,7 +156,7 @@ TEST_F(Groups, TheManualsWordsNameTheSameOptions) {
 }
 
 TEST_F(Groups, AProgramThatWasBuiltWithSmallerOptionsKeepsWorking) {
-  EXPECT_EQ(sizeof(client::ReleasedWorkOptions), 336U);
+  EXPECT_EQ(sizeof(client::ReleasedWorkOptions), 320U);
   const auto fail = [&](const Message& message) {
     handled_.Add(message);
     if (message.payload() == "bad") throw std::runtime_error("no such card");

@@ -67,15 +67,12 @@ std::string ConsoleCall::TakeLines() {
 }
 
 void ConsoleCall::OnTurnEnd() {
+  const bool is_behind = !ended_ && !responder_.writable();
+  plan_.rows->SetBehind(is_behind);
   const std::string lines = TakeLines();
   if (ended_) return;
   if (plan_.rows->more()) return End(lines, Status());
-  if (responder_.writable()) {
-    active_at_ = reactor_.now();
-  } else if (plan_.is_tail) {
-    // Only a page that has stopped reading gets here, and it must not miss lines unawares.
-    return End(lines, Unavailable("the browser did not keep up with the tail"));
-  }
+  if (!is_behind) active_at_ = reactor_.now();
   Send(lines);
   if (writable()) relay_->OnWritable();
 }

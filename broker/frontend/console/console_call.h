@@ -46,7 +46,7 @@ class ConsoleCall final : public belfry::http::Handler,
     std::shared_ptr<RowWriter> rows{};
     // The call changes something, so it is not cancelled when the browser stops sending.
     bool is_action = false;
-    // A tail ends if the browser stops reading, instead of waiting for it.
+    // A tail skips messages while the browser is behind, instead of waiting for it.
     bool is_tail = false;
     // Released with the call.
     std::shared_ptr<void> place{};

@@ -32,6 +32,8 @@ class RowWriter {
   virtual void Tick(std::string& /*lines*/) {}
   // The call has succeeded.
   virtual void End(std::string& /*lines*/) {}
+  // Says whether the browser has fallen behind. Only a tail gets further messages then.
+  virtual void SetBehind(bool /*is_behind*/) {}
   // There are more rows than the limit. A call that has not ended is cancelled then.
   virtual bool more() const { return false; }
 };

@@ -43,7 +43,7 @@ void TailSampler::Add(std::string_view message, Instant now, std::string& lines)
   const std::chrono::duration<double> passed = now - std::exchange(filled_at_, now);
   tokens_ = std::min(kBurst, tokens_ + passed.count() * kPerSecond);
   const uint64_t count = CountMessages(message);
-  const uint64_t shown = std::min(count, static_cast<uint64_t>(tokens_));
+  const uint64_t shown = is_behind_ ? 0 : std::min(count, static_cast<uint64_t>(tokens_));
   v1::SubscribeResponse response;
   if ((count == 0 || shown != 0) && rpc::ParseMessage(message, response).ok()) {
     ReportSkipped(lines);

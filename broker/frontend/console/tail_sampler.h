@@ -27,6 +27,7 @@ class TailSampler final : public RowWriter {
   void Add(std::string_view message, Instant now, std::string& lines) override;
   void Tick(std::string& lines) override { ReportSkipped(lines); }
   void End(std::string& lines) override { ReportSkipped(lines); }
+  void SetBehind(bool is_behind) override { is_behind_ = is_behind; }
 
  private:
   void ReportSkipped(std::string& lines);
@@ -36,6 +37,7 @@ class TailSampler final : public RowWriter {
   double tokens_ = kBurst;
   Instant filled_at_{};
   uint64_t skipped_ = 0;
+  bool is_behind_ = false;
 };
 
 }  // namespace belfry::frontend::console

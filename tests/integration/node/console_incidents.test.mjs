@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { connect } from "../../../client-lib/node/dist/index.js";
 import { launchBrowser } from "./browser.mjs";
-import { dialog, follow, openTab, picture, press, see, startNode } from "./console.mjs";
+import { dialog, follow, openTab, picture, post, press, see, startNode } from "./console.mjs";
 import { HOST, Stage, eventually } from "./support.mjs";
 
 const stage = new Stage();
@@ -192,6 +192,22 @@ test("the disk fills up", async () => {
   await see(page, "dialog", /This change deletes messages.*90/);
   await press(dialog(page), "Delete messages");
   await see(page, "#settings", "up to 10 messages");
+});
+
+test("pages of topics from all shards and nodes are the whole list", async () => {
+  a.belfry("topic", "set", "paged.single.>", "--replay", "memory", "--replicas", "1");
+  a.belfry("topic", "set", "paged.replicated.>", "--replay", "disk");
+  const names = ["live", "replicated", "single"].flatMap((kind) => Array.from({ length: 150 }, (_, i) => `paged.${kind}.${i}`)).sort();
+  const publisher = await client(c, "pager");
+  await Promise.all(names.map((name) => publisher.publish(name, "x", { ack: name.includes("live") ? "accepted" : "stored" })));
+  const listed = [];
+  for (let count = -1; listed.length > count;) {
+    count = listed.length;
+    const { text } = await post(b, "ListTopics", { filter: "paged.>", cluster: true, limit: 4, after: listed.at(-1)?.topic });
+    listed.push(...text.trim().split("\n").map((line) => JSON.parse(line).item).filter(Boolean));
+    assert.ok(listed.length <= count + 4);
+  }
+  assert.deepEqual(listed.map(({ topic, log }) => [topic, log?.head]), names.map((name) => [name, name.includes("live") ? undefined : 1]));
 });
 
 test("a node is lost, and then quorum", async () => {
