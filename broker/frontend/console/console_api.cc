@@ -187,8 +187,9 @@ StatusOr<http::HttpListener::Reply> ConsoleApi::Prepare(const belfry::http::Requ
   plan.metadata.Keep("user-agent", kConsoleAgent);
 
   http::HttpListener::Reply reply{{.type = kJsonLines}};
+  std::string summary = plan.is_action ? SummaryOf(*message) : "";
   reply.make_handler = [this, name = method->name, user = UserOf(caller),
-                        summary = plan.is_action ? SummaryOf(*message) : "",
+                        summary = std::move(summary),
                         forwarded_for = std::string(request.Header("x-forwarded-for")),
                         plan = std::move(plan)](stream::Connection& connection,
                                                 belfry::http::Responder& responder,
