@@ -27,6 +27,7 @@
 #include "broker/daemon/start_check.h"
 #include "broker/observability/line_writer.h"
 #include "broker/observability/logging.h"
+#include "broker/replicas/settings/shared_settings_file.h"
 #include "broker/store/restoring.h"
 #include "common/clock.h"
 #include "common/freed_memory.h"
@@ -71,6 +72,8 @@ int CompleteRestore(const std::string& folder) {
                                  belfry::observability::LogFormat::kText);
   const auto restored = belfry::store::CompleteRestore(folder, clock, log);
   if (!restored.ok()) return Fail(restored.status());
+  const belfry::Status reset = belfry::replicas::SharedSettingsFile::ForgetVotes(folder);
+  if (!reset.ok()) return Fail(reset);
   std::printf("%s %s\n", std::to_string(restored->topics).c_str(), restored->damage.c_str());
   return 0;
 }

@@ -233,7 +233,7 @@ class RestoredCluster(ClusterCase):
         return self.belfry("topic", "set", "alone.>", "--replicas", replicas, "--timeout", f"{PATIENCE - 5}s",
                            "--server", self.nodes["b"].server)
 
-    def replicate_and_restore_a_copy(self, loses_disk):
+    def replicate_and_restore_a_copy(self, loses_disk, stopped="a"):
         """Node a gets back its directory from before its topics were replicated."""
         data = self.stage.folder / "a"
         self.publish_to_all("old")
@@ -242,10 +242,24 @@ class RestoredCluster(ClusterCase):
         self.start_nodes("a")
         self.assertEqual(self.move("3").returncode, 0)
         self.publish_to_all("new")
-        self.stage.end(self.nodes["a"].process)
+        for name in stopped:
+            self.stage.end(self.nodes[name].process)
         shutil.rmtree(data)
         self.ok("restore", self.backup, data)
         self.start_nodes("a")
+
+    def test_a_restored_copy_that_starts_first_stores_nothing_by_its_old_settings(self):
+        self.replicate_and_restore_a_copy(loses_disk=False, stopped="abc")
+        alone = self.nodes["a"].server
+        for topic in COPIED:
+            refused = self.belfry("pub", topic, "hidden", "--ack", "stored", "--timeout", "1s", "--server", alone)
+            self.assertNotEqual(refused.returncode, 0, topic)
+        self.start_nodes("bc")
+        self.publish_to_all("last")
+        for topic in COPIED:
+            # A publish that timed out can still be stored, but only where readers find it.
+            payloads = [each["payload"] for each in self.read("b", topic) if each["payload"] != "hidden"]
+            self.assertEqual(payloads, ["old", "new", "last"], topic)
 
     def test_a_restored_copy_of_a_node_does_not_hide_newer_replicas(self):
         self.replicate_and_restore_a_copy(loses_disk=False)

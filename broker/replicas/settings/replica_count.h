@@ -16,8 +16,8 @@ struct ReplicaCount {
     kDecided,
     // The cluster is forming, and records the count once all of its nodes have joined.
     kExpected,
-    // The cluster is not bootstrapped, this node has lost its settings file, or a storage node that
-    // has not started yet may hold a backup of the topic.
+    // The cluster is not bootstrapped, this node has lost its settings file or has restored an old
+    // one, or a storage node that has not started yet may hold a backup of the topic.
     kUnknown,
   };
 

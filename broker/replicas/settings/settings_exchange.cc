@@ -107,6 +107,7 @@ StatusOr<std::unique_ptr<SettingsExchange>> SettingsExchange::Open(Options optio
     // Only a cluster with cluster.nodes can be restored into one of several storage nodes.
     state.met = state.met || is_upgraded || (node.nodes.empty() && settings->rules_version() != 0);
   });
+  exchange->may_be_stale_ = local && !local->counts() && exchange->StoresBy(*settings);
   exchange->Begin(*settings);
   if (Status owned = exchange->CheckOwners(exchange->homes()); !owned.ok()) return owned;
   exchange->unsaved_ = exchange->Current() != *settings || !exchange->KeepsId();
@@ -474,6 +475,7 @@ void SettingsExchange::LearnFromOthers() {
   if (storage.empty()) return;
   // A cluster whose rules have changed no longer accepts a backup.
   bool met = options_.nodes.empty() || rules_version() > 1;
+  bool is_current = local_.vote().counts || !stores();
   uint64_t spread = 0;
   auto together = std::ranges::count(storage, options_.node_id);
   for (const auto& [node_id, member] : mesh_->membership().members()) {
@@ -483,6 +485,7 @@ void SettingsExchange::LearnFromOthers() {
     if (service.settings() != own) continue;
     met = met || service.met() || !service.ballots();
     together += std::ranges::count(storage, node_id);
+    is_current = is_current || (service.counts() && std::ranges::count(storage, node_id) != 0);
     spread = std::max(spread, service.replay_spread());
   }
   has_majority_ = 2 * static_cast<size_t>(together) > storage.size();
@@ -491,7 +494,8 @@ void SettingsExchange::LearnFromOthers() {
     state.replay_spread = std::max(state.replay_spread, spread);
     return met && !std::exchange(state.met, true);
   });
-  if (has_just_met) UpdateReplicaCounts();
+  const bool has_caught_up = is_current && may_be_stale_.exchange(false);
+  if (has_just_met || has_caught_up) UpdateReplicaCounts();
 }
 
 void SettingsExchange::SaveSoon() {
@@ -530,7 +534,7 @@ void SettingsExchange::UpdateDigests() {
 
 void SettingsExchange::UpdateReplicaCounts() {
   MutexLock lock(mutex_);
-  met_ = options_.nodes.empty() || local_.met();
+  met_ = (options_.nodes.empty() || local_.met()) && !may_be_stale_;
   std::vector<store::FilterSettings> file = FileWithReplicas(DefaultReplicas());
   when_formed_.reset();
   if (settings_.awaits_copies() && DigestOf(file) != DigestOf(*settings_.rules())) {
@@ -558,7 +562,7 @@ ReplicaCount SettingsExchange::ReplicasOf(std::string_view topic) const {
   MutexLock lock(mutex_);
   if (!recorded_) return {};
   const uint64_t expected = when_formed_ ? when_formed_->For(topic).settings.replicas : in_force();
-  // The log may come from a backup on a node that has not started yet.
+  // The log may be on a node that has not started yet: in a backup, or in newer replicas.
   if (!met_ && expected == 1) return {};
   if (expected == in_force()) return ReplicaCount::Decided(expected);
   return {ReplicaCount::State::kExpected, expected};
@@ -623,7 +627,12 @@ std::string SettingsExchange::storage_node_shortage() const {
 std::string SettingsExchange::problem() const {
   const bool is_lost = lost();
   MutexLock lock(mutex_);
-  if (!is_lost || !problem_.empty()) return problem_;
+  if ((!is_lost && !may_be_stale_) || !problem_.empty()) return problem_;
+  if (!is_lost) {
+    return "this node's data directory was restored or replaced, so topics with a single replica "
+           "are unavailable until another storage node confirms the settings; start the other "
+           "nodes";
+  }
   return fmt::format(
       "{} is missing, so replay topics are unavailable until another node sends the settings; "
       "start the other nodes",

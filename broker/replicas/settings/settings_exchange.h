@@ -266,6 +266,9 @@ class SettingsExchange {
   // Whether the settings in effect, or the node ID, have yet to reach the disk.
   std::atomic<bool> unsaved_{false};
   std::atomic<bool> refuses_{false};
+  // Whether this storage node started without its votes, and so may lack a change that it has
+  // confirmed. Ends when it counts again, or has the settings of a storage node that counts.
+  std::atomic<bool> may_be_stale_{false};
   // Whether most storage nodes are linked and have this node's settings.
   std::atomic<bool> has_majority_{false};
   // Cached digests: every tick reads them, and there may be many settings.
@@ -287,7 +290,8 @@ class SettingsExchange {
   std::vector<store::FilterSettings> file_ BELFRY_GUARDED_BY(mutex_);
   // Whether settings_ belong to a cluster (BelongsToCluster), and so have its replication factors.
   bool recorded_ BELFRY_GUARDED_BY(mutex_) = false;
-  // Whether this node can rule out an unknown backup on another storage node.
+  // Whether this node can rule out that another storage node has a backup or newer replicas of its
+  // single-replica topics.
   bool met_ BELFRY_GUARDED_BY(mutex_) = false;
   // The result of RulesWhenFormed. Null once the cluster has formed.
   std::shared_ptr<const store::TopicRules> when_formed_ BELFRY_GUARDED_BY(mutex_);

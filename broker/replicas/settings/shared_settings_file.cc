@@ -99,6 +99,18 @@ StatusOr<std::string> SharedSettingsFile::DeriveTopicSettings(const std::string&
   return warning;
 }
 
+Status SharedSettingsFile::ForgetVotes(const std::string& data_dir) {
+  std::optional<peer::v1::LocalSettings> local;
+  const StatusOr<SharedSettings> settings = Read(PathIn(data_dir), &local);
+  // The start reports a damaged file, with the remedy.
+  if (!settings.ok() || settings->rules_version() == 0) return {};
+  // Releases without ballots stored no local settings.
+  if (!local) local.emplace().set_met(true);
+  local->clear_promise();
+  local->clear_counts();
+  return SharedSettingsFile(PathIn(data_dir)).Write(*settings, &*local);
+}
+
 Status SharedSettingsFile::Write(const SharedSettings& settings,
                                  const peer::v1::LocalSettings* local) {
   const auto before = std::exchange(written_, std::nullopt);

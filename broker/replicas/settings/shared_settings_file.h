@@ -41,6 +41,10 @@ class SharedSettingsFile {
   static StatusOr<std::string> DeriveTopicSettings(const std::string& data_dir,
                                                    store::TopicCatalog& topics);
 
+  // Records in a restored copy of a data directory that the node may have confirmed later changes,
+  // so that it recovers like a node that has lost its votes (ballots.h).
+  static Status ForgetVotes(const std::string& data_dir);
+
   explicit SharedSettingsFile(const std::string& path) : file_(path) {}
   Status Write(const SharedSettings& settings, const peer::v1::LocalSettings* local = nullptr);
 
