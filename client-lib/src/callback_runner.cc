@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client-lib/src/callback_runner.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client-lib/src/thread_pool.h"
@@ -8,11 +9,33 @@
 namespace belfry::client {
 
 thread_local const CallbackRunner::Scope* CallbackRunner::innermost_ = nullptr;
+thread_local CallbackRunner::Handling* CallbackRunner::innermost_handling_ = nullptr;
 
-CallbackRunner::Scope::Scope(const CallbackRunner* runner, bool running)
-    : runner_(runner), running_(running), outer_(std::exchange(innermost_, this)) {}
+CallbackRunner::Scope::Scope(CallbackRunner* runner, bool running)
+    : runner_(runner), running_(running), outer_(std::exchange(innermost_, this)) {
+  if (running_) runner_->running_.fetch_add(1, std::memory_order_relaxed);
+}
 
-CallbackRunner::Scope::~Scope() { innermost_ = outer_; }
+CallbackRunner::Scope::~Scope() {
+  if (running_) runner_->running_.fetch_sub(1, std::memory_order_relaxed);
+  innermost_ = outer_;
+}
+
+CallbackRunner::Handling::Handling(CallbackRunner& runner)
+    : runner_(runner), outer_(std::exchange(innermost_handling_, this)) {
+  runner_.handling_.fetch_add(1);
+}
+
+CallbackRunner::Handling::~Handling() {
+  innermost_handling_ = outer_;
+  runner_.Lower(runner_.handling_, 1);
+}
+
+bool CallbackRunner::Handling::is_cut_off() const {
+  if (!has_published_) return false;
+  const std::thread::id closer = runner_.closed_by_;
+  return closer != std::thread::id() && closer != std::this_thread::get_id();
+}
 
 // A task, which is counted as long as this lives.
 class CallbackRunner::Posted {
@@ -54,8 +77,8 @@ void CallbackRunner::Submit(Task task) {
   executor_->Post([running = posted]() mutable { std::exchange(running, nullptr)->Run(); });
 }
 
-void CallbackRunner::Release() {
-  if (outstanding_.fetch_sub(1) != 1 || waiters_.load() == 0) return;
+void CallbackRunner::Lower(std::atomic<size_t>& count, size_t by) {
+  if (count.fetch_sub(by) != by || waiters_.load() == 0) return;
   const MutexLock lock(mutex_);
   idle_.notify_all();
 }
@@ -74,15 +97,52 @@ bool CallbackRunner::InsideExecutor() const {
   return false;
 }
 
-bool CallbackRunner::WaitUntilIdle(std::chrono::steady_clock::time_point deadline) {
+bool CallbackRunner::AwaitZero(const std::atomic<size_t>& count,
+                               std::chrono::steady_clock::time_point deadline) {
   MutexLock lock(mutex_);
   ++waiters_;
-  bool idle = outstanding_ == 0;
-  for (bool over = false; !idle && !over; idle = outstanding_ == 0) {
+  bool idle = count == 0;
+  for (bool over = false; !idle && !over; idle = count == 0) {
     over = idle_.wait_until(lock, deadline) == std::cv_status::timeout;
   }
   --waiters_;
   return idle;
+}
+
+bool CallbackRunner::WaitUntilIdle(std::chrono::steady_clock::time_point deadline) {
+  return AwaitZero(outstanding_, deadline);
+}
+
+bool CallbackRunner::WaitUntilIdleOrStalled(std::chrono::steady_clock::time_point deadline) {
+  constexpr std::chrono::milliseconds kStall{100};
+  while (!WaitUntilIdle(std::min(deadline, std::chrono::steady_clock::now() + kStall))) {
+    if (std::chrono::steady_clock::now() >= deadline) return false;
+    if (running_ == 0) break;
+  }
+  return true;
+}
+
+bool CallbackRunner::AwaitHandlers(std::chrono::steady_clock::time_point deadline) {
+  size_t own = 0;
+  for (const Handling* one = innermost_handling_; one != nullptr; one = one->outer_) {
+    if (&one->runner_ == this) ++own;
+  }
+  // A waiting handler does not count, or two of them would wait for each other.
+  Lower(handling_, own);
+  const bool in_time = AwaitZero(handling_, deadline);
+  handling_.fetch_add(own);
+  return in_time;
+}
+
+void CallbackRunner::OnPublish() const {
+  for (Handling* one = innermost_handling_; one != nullptr; one = one->outer_) {
+    if (&one->runner_ == this) one->has_published_ = true;
+  }
+}
+
+void CallbackRunner::OnClosing() {
+  std::thread::id nobody;
+  closed_by_.compare_exchange_strong(nobody, std::this_thread::get_id());
 }
 
 void CallbackRunner::WaitUntilIdle() {

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <thread>
 #include <utility>
 
 #include "belfry/executor.h"
@@ -45,6 +46,34 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   void WaitUntilIdle();
   // False: the time was over first.
   bool WaitUntilIdle(std::chrono::steady_clock::time_point deadline);
+  // Also returns true if tasks are posted but none begins, because the caller may be on the only
+  // thread of the application's executor.
+  bool WaitUntilIdleOrStalled(std::chrono::steady_clock::time_point deadline);
+
+  // While it lives, this thread runs handlers of a subscription or of a worker.
+  class Handling {
+   public:
+    explicit Handling(CallbackRunner& runner);
+    ~Handling();
+    Handling(const Handling&) = delete;
+    Handling& operator=(const Handling&) = delete;
+
+    // Whether the handlers have published and another thread has closed the client, so that their
+    // output may be lost.
+    bool is_cut_off() const;
+
+   private:
+    friend class CallbackRunner;
+
+    CallbackRunner& runner_;
+    Handling* const outer_;
+    bool has_published_ = false;
+  };
+  // Waits for the handlers that run on other threads. False: the time was over first.
+  bool AwaitHandlers(std::chrono::steady_clock::time_point deadline);
+  // Call when this thread publishes, and before it makes the client refuse publishes.
+  void OnPublish() const;
+  void OnClosing();
 
  protected:
   struct Task {
@@ -60,7 +89,7 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   // While it lives, this thread runs or posts a task.
   class Scope {
    public:
-    Scope(const CallbackRunner* runner, bool running);
+    Scope(CallbackRunner* runner, bool running);
     ~Scope();
     Scope(const Scope&) = delete;
     Scope& operator=(const Scope&) = delete;
@@ -68,7 +97,7 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
    private:
     friend class CallbackRunner;
 
-    const CallbackRunner* const runner_;
+    CallbackRunner* const runner_;
     const bool running_;
     // With an executor that runs tasks in place, one client's task may run inside another's.
     const Scope* const outer_;
@@ -77,16 +106,24 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   virtual void Submit(Task task);
   // Between the two, it is not idle.
   void Retain() { outstanding_.fetch_add(1); }
-  void Release();
+  void Release() { Lower(outstanding_, 1); }
 
  private:
   class Posted;
 
+  // Lowers one of the counts below, and wakes the waiters if it reaches 0.
+  void Lower(std::atomic<size_t>& count, size_t by);
+  bool AwaitZero(const std::atomic<size_t>& count, std::chrono::steady_clock::time_point deadline);
+
   static thread_local const Scope* innermost_;
+  static thread_local Handling* innermost_handling_;
 
   const std::shared_ptr<Executor> executor_;
   const bool is_inline_;
   std::atomic<size_t> outstanding_{0};
+  std::atomic<size_t> running_{0};
+  std::atomic<size_t> handling_{0};
+  std::atomic<std::thread::id> closed_by_{};
   std::atomic<int> waiters_{0};
   Mutex mutex_;
   Condition idle_;

@@ -4,6 +4,7 @@
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/deadline.h"
 #include "client-lib/src/held_values.h"
+#include "client-lib/src/make_error.h"
 
 namespace belfry {
 namespace client {
@@ -25,7 +26,7 @@ std::optional<uint64_t> Claim::lease_number() const {
 }
 
 Error Claim::error() const {
-  if (origin_.forked()) return Error();
+  if (origin_.forked()) return ForkedError();
   MutexLock lock(mutex_);
   return error_;
 }

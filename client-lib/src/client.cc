@@ -31,12 +31,8 @@
 namespace belfry {
 namespace {
 
-// A client does not work in a child that was forked after it was made.
-Error ForkedError() {
-  return client::MakeError(
-      ErrorCode::kClientClosed,
-      "this client belongs to the parent process; create a new client after the fork");
-}
+using client::ForkedError;
+
 PublishOutcome RefusedInChild() {
   PublishOutcome outcome;
   outcome.kind = PublishOutcome::Kind::kFailed;
@@ -50,11 +46,14 @@ FetchResult FetchInChild() {
   return result;
 }
 
-Subscription SubscriptionInChild() {
+Subscription SubscriptionInChild(const SubscribeOptions& options = {}) {
+  SubscribeOptions refused;
+  refused.on_refused = options.on_refused;
   auto local = std::make_shared<client::LocalSubscription>(
-      TopicFilter(), nullptr, SubscribeOptions(), std::nullopt,
+      TopicFilter(), nullptr, std::move(refused), std::nullopt,
       std::make_shared<client::CallbackRunner>(MakeInlineExecutor()),
-      std::make_shared<client::DeliveryCounts>(), client::LocalSubscription::Calls());
+      std::make_shared<client::DeliveryCounts>(),
+      client::LocalSubscription::Calls{.on_threw = [](std::string_view) {}});
   local->Refuse(ForkedError());
   return Subscription(std::move(local));
 }
@@ -144,7 +143,7 @@ Client::~Client() {
 
 Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler,
                                SubscribeOptions options) {
-  if (core_->forked()) return SubscriptionInChild();
+  if (core_->forked()) return SubscriptionInChild(options);
   return core_->Subscribe(std::move(filter), std::move(handler), std::move(options));
 }
 
@@ -155,7 +154,7 @@ Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::st
 
 Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
                                std::function<void()> on_caught_up) {
-  if (core_->forked()) return SubscriptionInChild();
+  if (core_->forked()) return SubscriptionInChild(options);
   if (!options.start) options.start = Start::Now();
   return core_->Subscribe(std::move(filter), std::move(handler), std::move(options), {},
                           {.on_caught_up = std::move(on_caught_up)});
@@ -164,7 +163,7 @@ Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler, Subsc
 Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
                                      MessageHandler handler, SubscribeOptions options,
                                      std::function<void()> on_caught_up) {
-  if (core_->forked()) return SubscriptionInChild();
+  if (core_->forked()) return SubscriptionInChild(options);
   if (!options.start) options.start = Start::Now();
   return core_->Subscribe(Literal(std::string(topic)), std::move(handler), std::move(options),
                           std::move(keys), {.on_caught_up = std::move(on_caught_up)});
@@ -344,7 +343,7 @@ Worker Client::ServeInGroup(std::string_view group, std::string_view filter, Req
 }
 
 Subscription Client::Serve(TopicFilter filter, RequestHandler handler, SubscribeOptions options) {
-  if (core_->forked()) return SubscriptionInChild();
+  if (core_->forked()) return SubscriptionInChild(options);
   const std::string name = std::to_string(static_cast<int>(filter.kind)) + filter.text;
   return core_->Serve(std::move(filter), core_->serving().MakeServer(name, std::move(handler)),
                       std::move(options));

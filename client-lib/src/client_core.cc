@@ -210,6 +210,7 @@ Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view 
   const AwaitedOutcome* const awaited =
       std::holds_alternative<AwaitedOutcome*>(done) ? std::get<AwaitedOutcome*>(done) : nullptr;
   std::optional<SettledPublish> refused;
+  runner_->OnPublish();
   Work work;
   {
     MutexLock lock(mutex_);
@@ -326,6 +327,7 @@ bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   const bool servers_stopped = serving_.Stop(until);
   const bool stopped = StopSubscriptions(until) && servers_stopped && workers_stopped;
   const bool in_time = ReleaseHeldValues(until, hand_over) && stopped;
+  runner_->OnClosing();
   Work work;
   {
     MutexLock lock(mutex_);
@@ -341,6 +343,7 @@ bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
 }
 
 void ClientCore::Close() {
+  runner_->OnClosing();
   // First: what they post to the executor is waited for by AwaitEnd.
   requests().Close();
   held_values().Close();

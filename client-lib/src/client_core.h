@@ -13,6 +13,7 @@
 // Threads: Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -116,7 +117,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void OnThrew(std::string_view what) BELFRY_EXCLUDES(mutex_);
   const std::string& client_id() const { return options_.client_id; }
   bool InsideCallback() const { return runner_->Inside(); }
-  bool InsideExecutor() const { return runner_->InsideExecutor(); }
+  CallbackRunner& runner() { return *runner_; }
 
   // In a forked child nothing else may be called.
   bool forked() const { return origin_.forked(); }
@@ -232,6 +233,9 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // A thread that waits for an outcome may read the connection: no handler would run on it.
   const bool publishers_read_;
   FanoutTable fanout_;
+  // Set by the steps of Drain, which would miss a worker or subscription that begins later.
+  std::atomic<bool> refuses_workers_{false};
+  std::atomic<bool> refuses_subscriptions_{false};
   // Of the connection's reader; kept for its memory.
   v1::PublishResults published_;
   Serving serving_{*this};

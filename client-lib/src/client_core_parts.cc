@@ -30,7 +30,7 @@ bool ClientCore::AddWorker(const std::shared_ptr<GroupWorker>& worker) {
   MutexLock lock(mutex_);
   std::erase_if(workers_, [](const auto& known) { return known.expired(); });
   workers_.push_back(worker);
-  return machine_.taking();
+  return machine_.taking() && !refuses_workers_;
 }
 
 std::vector<std::shared_ptr<GroupWorker>> ClientCore::Workers() {
@@ -43,6 +43,7 @@ std::vector<std::shared_ptr<GroupWorker>> ClientCore::Workers() {
 }
 
 bool ClientCore::StopWorkers(Instant until) {
+  refuses_workers_ = true;
   const auto workers = Workers();
   for (const auto& worker : workers) worker->BeginStop();
   bool in_time = true;
@@ -51,20 +52,22 @@ bool ClientCore::StopWorkers(Instant until) {
 }
 
 bool ClientCore::StopSubscriptions(Instant until) {
+  refuses_subscriptions_ = true;
   auto stopped = fanout_.All();
   // The library's own subscriptions stay, so that a running handler still gets its replies.
   std::erase_if(stopped, [this](const auto& local) { return !local->RunsOn(*runner_); });
   for (const auto& local : stopped) local->Silence();
-  if (!stopped.empty()) LoopRunner::BeforeWait();
-  bool in_time = true;
-  for (const auto& local : stopped) in_time = local->AwaitEnd(until) && in_time;
-  if (saver_ != nullptr) saver_->SaveAll();
-  return in_time;
+  LoopRunner::BeforeWait();
+  // Also for the handlers of subscriptions and workers that have ended before.
+  const bool in_time = runner_->AwaitHandlers(until);
+  return (saver_ == nullptr || saver_->SaveBy(until)) && in_time;
 }
 
 bool ClientCore::ReleaseHeldValues(Instant until, HandOver hand_over) {
   // The next owner of a lease begins when all callbacks have finished.
-  if (held_values().has_leases() && !runner_->InsideExecutor() && !runner_->WaitUntilIdle(until)) {
+  if (held_values().has_leases() &&
+      !(runner_->InsideExecutor() ? runner_->AwaitHandlers(until)
+                                  : runner_->WaitUntilIdleOrStalled(until))) {
     return false;
   }
   const auto released = std::make_shared<std::promise<void>>();

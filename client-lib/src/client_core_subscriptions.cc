@@ -111,7 +111,8 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
   }
   bool closed = false;
   const std::optional<uint32_t> made = fanout_.Add(local, &closed);
-  if (closed) local->Refuse(MakeError(ErrorCode::kClientClosed));
+  if (closed || (refuses_subscriptions_ && runner == runner_))
+    local->Refuse(MakeError(ErrorCode::kClientClosed));
   if (made && local->replay()) {
     TakeUpLane(local);
   } else if (made) {

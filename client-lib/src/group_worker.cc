@@ -8,7 +8,9 @@
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/deadline.h"
+#include "client-lib/src/loop_runner.h"
 #include "client-lib/src/make_error.h"
+#include "client-lib/src/thread_pool.h"
 #include "client-lib/src/time_slice.h"
 #include "common/topic/client_topics.h"
 #include "common/topic/filter.h"
@@ -59,6 +61,12 @@ Error CheckMembership(const Membership& membership) {
     return MakeError(ErrorCode::kBadTopic, "dead_letter is not a valid topic");
   }
   return Error();
+}
+
+Error UndeliveredGap(const std::string& group, const Gap& gap) {
+  const std::string count = gap.count ? std::to_string(*gap.count) : "an unknown number of";
+  return MakeError(ErrorCode::kClientClosed, "group " + group + " has missed " + count +
+                                                 " messages, and its worker stopped before on_gap");
 }
 
 Error BrokerWithoutGroups() {
@@ -148,7 +156,11 @@ void GroupWorker::OnReply(ClientCore& core, const Message& carrier) {
   }
   if (joined) Call(core, [this, &core] { Confirm(core); });
   for (const Gap& gap : reply->gaps) {
-    if (membership_.options.on_gap) Call(core, [this, gap] { membership_.options.on_gap(gap); });
+    if (!membership_.options.on_gap) break;
+    // The broker sends a group's gap only once, so no other worker will report it.
+    Call(
+        core, [this, gap] { membership_.options.on_gap(gap); },
+        [this, &core, gap] { core.TellNotice(UndeliveredGap(membership_.group, gap)); });
   }
   if (!gives_back) return StartHandlers(core);
   GiveBack();
@@ -182,14 +194,21 @@ Error GroupWorker::error() const {
 
 // ---- handlers
 
-void GroupWorker::Call(ClientCore& core, std::function<void()> callback) {
+void GroupWorker::Call(ClientCore& core, std::function<void()> callback,
+                       std::function<void()> instead) {
   {
     MutexLock lock(mutex_);
-    if (stage_ >= Stage::kStopping) return;
+    if (stage_ >= Stage::kStopping) {
+      lock.unlock();
+      if (instead) instead();
+      return;
+    }
   }
   // The task keeps the core alive.
-  core.Call([self = shared_from_this(), &core, callback = std::move(callback)] {
-    if (!self->BeginCallback()) return;
+  core.Call([self = shared_from_this(), &core, callback = std::move(callback),
+             instead = std::move(instead)] {
+    const CallbackRunner::Handling handling(core.runner());
+    if (!self->BeginCallback()) return instead ? instead() : void();
     CallGuarded(callback, [&](std::string_view what) { core.OnThrew(what); });
     self->OnCallbackOver(core);
   });
@@ -404,7 +423,8 @@ void GroupWorker::BeginStop() {
 
 bool GroupWorker::AwaitStop(Instant until) const {
   const auto core = core_.lock();
-  if (core == nullptr || core->InsideExecutor()) return true;
+  if (core == nullptr || core->InsideCallback() || InsideInlineTask()) return true;
+  LoopRunner::BeforeWait();
   MutexLock lock(mutex_);
   while (callbacks_ != 0) {
     if (changed_.wait_until(lock, until) == std::cv_status::timeout) return false;
@@ -444,9 +464,12 @@ Worker& Worker::operator=(Worker&& other) noexcept {
 Worker::~Worker() { Stop(); }
 
 bool Worker::WaitUntilConfirmed(std::chrono::milliseconds timeout) const {
-  return worker_ != nullptr && worker_->WaitUntilConfirmed(timeout);
+  return worker_ != nullptr && !worker_->forked() && worker_->WaitUntilConfirmed(timeout);
 }
-Error Worker::error() const { return worker_ != nullptr ? worker_->error() : Error(); }
+Error Worker::error() const {
+  if (worker_ == nullptr) return Error();
+  return worker_->forked() ? client::ForkedError() : worker_->error();
+}
 void Worker::Stop() {
   if (worker_ == nullptr || worker_->forked()) return;
   worker_->BeginStop();

@@ -41,7 +41,7 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   Error error() const;
   // No further handler begins. The worker leaves when the others have returned.
   void BeginStop();
-  // False: the time was over first. Returns at once on a thread of the executor.
+  // False: the time was over first. Returns at once inside a callback of its client.
   bool AwaitStop(Instant until) const;
   // At once, without telling the broker.
   void End(const Error& why);
@@ -64,8 +64,9 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   void OnMailboxOpen(ClientCore& core);
   void OnReply(ClientCore& core, const Message& carrier);
   void Refuse(ClientCore& core, const Error& why);
-  // Runs code of the application on the executor, unless the worker stops before.
-  void Call(ClientCore& core, std::function<void()> callback);
+  // Runs code of the application on the executor, or `instead` if the worker stops before.
+  void Call(ClientCore& core, std::function<void()> callback,
+            std::function<void()> instead = nullptr);
   void Confirm(ClientCore& core);
   void StartHandlers(ClientCore& core);
   void RunHandlers(ClientCore& core);

@@ -15,8 +15,6 @@
 namespace belfry::client {
 namespace {
 
-// Enough to make the hand-over cheap, few enough that neighbours on the same thread wait little.
-constexpr size_t kDrainBatch = 128;
 // Room for more is not kept: a client may have thousands of subscriptions.
 constexpr size_t kSpareEventsMax = 4;
 
@@ -487,14 +485,17 @@ void LocalSubscription::PostDrains(const StrandSet::Posts& posts) {
 }
 
 void LocalSubscription::Drain(size_t strand) {
+  const CallbackRunner::Handling handling(*runner_);
   std::vector<QueuedEvent> events;
   {
     MutexLock lock(mutex_);
     events.swap(spare_events_);
-    strands_.Begin(strand, kDrainBatch, &events);
+    strands_.Begin(strand, &events);
     CountQueued();
   }
-  std::vector<QueuedEvent> unfinished = HandleForOneSlice(events);
+  const Turn turn{.handling = handling};
+  std::vector<QueuedEvent> unfinished = HandleForOneSlice(events, turn);
+  const bool was_slow = turn.slice.over();
   if (!replay_) events.clear();
   StrandSet::Posts posts;
   bool room = false;
@@ -508,7 +509,8 @@ void LocalSubscription::Drain(size_t strand) {
       lock.lock();
     }
     for (const QueuedEvent& event : events) NoteHandled(event);
-    strands_.End(strand, &posts, std::move(unfinished));
+    strands_.End(strand, &posts, was_slow, std::move(unfinished));
+    CountQueued();
     room = flow_ == Flow::kPaused && stage_ == Stage::kConfirmed && strands_.HalfFree();
     if (room) flow_ = Flow::kFlowing;
     if (ended || replay_) changed_.notify_all();
@@ -540,35 +542,40 @@ void LocalSubscription::NoteHandled(const QueuedEvent& event) {
   }
 }
 
-std::vector<QueuedEvent> LocalSubscription::HandleForOneSlice(std::vector<QueuedEvent>& events) {
-  const TimeSlice slice;
+std::vector<QueuedEvent> LocalSubscription::HandleForOneSlice(std::vector<QueuedEvent>& events,
+                                                              const Turn& turn) {
   std::vector<QueuedEvent> unfinished;
   auto next = events.begin();
   while (next != events.end() && !silent_.load(std::memory_order_relaxed)) {
     QueuedEvent& event = *next++;
     if (event.kind == QueuedEvent::Kind::kMessage) {
-      HandleMessages(event, slice, &unfinished);
+      HandleMessages(event, turn, &unfinished);
     } else {
       CallGuarded([&] { Handle(event); }, on_threw_);
     }
-    if (!unfinished.empty() || (next != events.end() && slice.over())) break;
+    if (!unfinished.empty() || (next != events.end() && turn.slice.over())) break;
   }
   std::move(next, events.end(), std::back_inserter(unfinished));
   events.erase(next, events.end());
   return unfinished;
 }
 
-void LocalSubscription::HandleMessages(QueuedEvent& event, const TimeSlice& slice,
+void LocalSubscription::HandleMessages(QueuedEvent& event, const Turn& turn,
                                        std::vector<QueuedEvent>* unfinished) {
   if (!handler_) return;
   // Replay messages are looked at once more when they are done.
   Message message(replay_ ? event.record : std::move(event.record));
   for (uint32_t handled = 1;; ++handled) {
     CallGuarded([&] { handler_(message); }, on_threw_);
+    if (replay_ && turn.handling.is_cut_off()) {
+      // The position stays before this message, so it is redelivered after a restart.
+      event.count = handled - 1;
+      return BecomeEnded();
+    }
     if (handled == event.count) return;
     const Record* const next = message.record_.get() + 1;
     message.record_ = std::shared_ptr<const Record>(std::move(message.record_), next);
-    if (silent_.load(std::memory_order_relaxed) || slice.over()) {
+    if (silent_.load(std::memory_order_relaxed) || turn.slice.over()) {
       QueuedEvent& rest = unfinished->emplace_back();
       rest.count = std::exchange(event.count, handled) - handled;
       rest.record = std::move(message.record_);

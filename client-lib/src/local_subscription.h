@@ -162,15 +162,19 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   enum class Stage { kWaiting, kConfirmed, kRefused, kEnded };
   enum class Flow { kFlowing, kGivingUp, kPaused };
   using KeySet = std::set<std::string, std::less<>>;
+  // What ends a drain before the end of its batch.
+  struct Turn {
+    const CallbackRunner::Handling& handling;
+    TimeSlice slice{};
+  };
 
   void PostDrains(const StrandSet::Posts& posts);
   void Drain(size_t strand);
   void Handle(QueuedEvent& event);
   // Leaves in `events` those that were handled, and returns the others.
-  std::vector<QueuedEvent> HandleForOneSlice(std::vector<QueuedEvent>& events);
+  std::vector<QueuedEvent> HandleForOneSlice(std::vector<QueuedEvent>& events, const Turn& turn);
   // Leaves in the event as many as the handler has had, and adds the others to *unfinished.
-  void HandleMessages(QueuedEvent& event, const TimeSlice& slice,
-                      std::vector<QueuedEvent>* unfinished);
+  void HandleMessages(QueuedEvent& event, const Turn& turn, std::vector<QueuedEvent>* unfinished);
   bool TakeReplay(const std::shared_ptr<const DeliverBatch>& batch, uint32_t index,
                   StrandSet::Posts* posts, size_t* taken) BELFRY_REQUIRES(mutex_);
   // After messages were queued or taken.

@@ -19,6 +19,12 @@ inline Error MakeError(ErrorCode code, std::string_view text) {
 }
 inline Error MakeError(ErrorCode code) { return MakeError(code, ErrorCodeText(code)); }
 
+// A client does not work in a child that was forked after it was made.
+inline Error ForkedError() {
+  return MakeError(ErrorCode::kClientClosed,
+                   "this client belongs to the parent process; create a new client after the fork");
+}
+
 inline Error FromWire(const v1::Error& error) {
   return Error{error.code(), error.text(), error.retryable(), error.retry_after_ms()};
 }

@@ -76,8 +76,20 @@ void PositionSaver::Remove(const std::shared_ptr<LocalSubscription>& local) {
     for (auto& [name, named] : named_) {
       if (named->local == local) named->removed = true;
     }
+    ++asked_;
   }
   timer_.Wake();
+}
+
+bool PositionSaver::SaveBy(Instant until) {
+  MutexLock lock(mutex_);
+  if (!started_) return true;
+  const uint64_t request = ++asked_;
+  timer_.Wake();
+  while (served_ < request && !has_ended_) {
+    if (served_more_.wait_until(lock, until) == std::cv_status::timeout) return false;
+  }
+  return saved_all_;
 }
 
 void PositionSaver::Stop() {
@@ -85,6 +97,7 @@ void PositionSaver::Stop() {
     MutexLock lock(mutex_);
     if (std::exchange(stopping_, true)) return;
     if (started_) until_last_save_ = shared_from_this();
+    ++asked_;
   }
   timer_.Wake();
 }
@@ -96,39 +109,52 @@ void PositionSaver::Finish() {
 
 std::optional<Instant> PositionSaver::Step() {
   bool stopping = false;
+  uint64_t asked = 0;
+  bool is_due = std::chrono::steady_clock::now() >= due_;
   std::vector<std::shared_ptr<LocalSubscription>> ending;
   {
     MutexLock lock(mutex_);
     stopping = stopping_;
+    asked = asked_;
+    is_due = is_due || served_ < asked;
     for (const auto& [name, named] : named_) {
       if (stopping) ending.push_back(named->local);
     }
   }
   const bool is_last = stopping && std::ranges::all_of(ending, &LocalSubscription::idle);
-  SaveAll();
-  if (!is_last) {
-    return DeadlineAfter(std::chrono::steady_clock::now(), stopping ? kLastHandlersPoll : interval_);
+  if (is_due || is_last) {
+    const bool saved_all = SaveAll();
+    due_ = DeadlineAfter(std::chrono::steady_clock::now(), interval_);
+    MutexLock lock(mutex_);
+    served_ = asked;
+    saved_all_ = saved_all;
+    has_ended_ = is_last;
+    served_more_.notify_all();
+    // The caller has a reference too.
+    if (is_last) until_last_save_.reset();
   }
-  MutexLock lock(mutex_);
-  // The caller has a reference too.
-  until_last_save_.reset();
-  return std::nullopt;
+  if (is_last) return std::nullopt;
+  return stopping ? std::chrono::steady_clock::now() + kLastHandlersPoll : due_;
 }
 
-void PositionSaver::SaveAll() {
+bool PositionSaver::SaveAll() {
   MutexLock saving(saving_);
   std::vector<std::pair<std::string, std::shared_ptr<Named>>> all;
   {
     MutexLock lock(mutex_);
     all.assign(named_.begin(), named_.end());
   }
+  bool saved_all = true;
   for (const auto& [name, named] : all) {
     // Asked before the save: during it, the subscription may handle more messages and end.
     const bool last = IsFinished(*named);
-    if (!SaveOne(name, *named) || !last) continue;
+    const bool saved = SaveOne(name, *named);
+    saved_all = saved_all && saved;
+    if (!saved || !last) continue;
     MutexLock lock(mutex_);
     named_.erase(name);
   }
+  return saved_all;
 }
 
 bool PositionSaver::IsFinished(const Named& named) {

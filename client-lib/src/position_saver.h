@@ -9,6 +9,7 @@
 // nobody but them. Ownership: shares the subscriptions it saves.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -37,8 +38,8 @@ class PositionSaver : public std::enable_shared_from_this<PositionSaver> {
   bool Add(const std::string& name, const std::shared_ptr<LocalSubscription>& local);
   void Remove(const std::shared_ptr<LocalSubscription>& local);
 
-  // Now, on the calling thread.
-  void SaveAll();
+  // Asks the thread to save all now, and waits for it. False: a save failed, or `until` came first.
+  bool SaveBy(Instant until);
   // Asks the thread to save all once the running handlers have returned, and to end.
   void Stop();
   // After Stop, when no handler runs any more: all that was handled is saved when it returns.
@@ -53,6 +54,8 @@ class PositionSaver : public std::enable_shared_from_this<PositionSaver> {
   };
 
   std::optional<Instant> Step();
+  // True if nothing is left to be saved.
+  bool SaveAll();
   // True if the subscription's positions cannot change any more.
   bool IsFinished(const Named& named);
   // True if nothing is left to be saved.
@@ -68,6 +71,14 @@ class PositionSaver : public std::enable_shared_from_this<PositionSaver> {
   std::map<std::string, std::shared_ptr<Named>> named_ BELFRY_GUARDED_BY(mutex_);
   bool started_ BELFRY_GUARDED_BY(mutex_) = false;
   bool stopping_ BELFRY_GUARDED_BY(mutex_) = false;
+  // Requests for a save before the interval ends: those made, and those that were served.
+  uint64_t asked_ BELFRY_GUARDED_BY(mutex_) = 0;
+  uint64_t served_ BELFRY_GUARDED_BY(mutex_) = 0;
+  bool saved_all_ BELFRY_GUARDED_BY(mutex_) = true;
+  bool has_ended_ BELFRY_GUARDED_BY(mutex_) = false;
+  Condition served_more_;
+  // The time of the next regular save. Only Step uses it.
+  Instant due_{};
   // Itself, because a handler that is still running may have destroyed the client.
   std::shared_ptr<PositionSaver> until_last_save_ BELFRY_GUARDED_BY(mutex_);
   TimerThread timer_;

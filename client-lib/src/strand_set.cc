@@ -17,6 +17,8 @@ namespace {
 // its cause: it is told a little before its place, which whoever then looks at the current state
 // cannot notice.
 constexpr size_t kBarriersMax = 64;
+// Enough to make the hand-over cheap, few enough that neighbours on the same thread wait little.
+constexpr size_t kBatchMax = 128;
 
 }  // namespace
 
@@ -118,14 +120,15 @@ void StrandSet::PushToAll(QueuedEvent event, Posts* posts) {
   }
 }
 
-void StrandSet::Begin(size_t strand, size_t max, std::vector<QueuedEvent>* out) {
+void StrandSet::Begin(size_t strand, std::vector<QueuedEvent>* out) {
   ++running_;
   Strand& begun = strands_[strand];
   if (!begun.unfinished.empty()) {
     *out = std::exchange(begun.unfinished, {});
     return;
   }
-  begun.queue.Take(max, out);
+  begun.queue.Take(begun.batch, out);
+  if (!begun.queue.empty()) begun.batch = std::min(2 * begun.batch, kBatchMax);
   if (!out->empty() || !begun.queue.TakeBarrier()) return;
   begun.waiting = true;
   if (++waiting_ < strands_.size()) return;
@@ -134,8 +137,10 @@ void StrandSet::Begin(size_t strand, size_t max, std::vector<QueuedEvent>* out) 
   barriers_.pop_front();
 }
 
-void StrandSet::End(size_t strand, Posts* posts, std::vector<QueuedEvent> unfinished) {
+void StrandSet::End(size_t strand, Posts* posts, bool was_slow,
+                    std::vector<QueuedEvent> unfinished) {
   --running_;
+  if (was_slow) strands_[strand].batch = 1;
   if (!unfinished.empty()) strands_[strand].unfinished = std::move(unfinished);
   strands_[strand].posted = false;
   if (releasing_ == strand) {
@@ -167,7 +172,12 @@ bool StrandSet::HalfFree() const {
 
 size_t StrandSet::messages() const {
   size_t messages = 0;
-  for (const Strand& strand : strands_) messages += strand.queue.messages();
+  for (const Strand& strand : strands_) {
+    messages += strand.queue.messages();
+    for (const QueuedEvent& event : strand.unfinished) {
+      if (event.kind == QueuedEvent::Kind::kMessage) messages += event.count;
+    }
+  }
   return messages;
 }
 

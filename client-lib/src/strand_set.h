@@ -43,9 +43,10 @@ class StrandSet {
   void PushControl(QueuedEvent::Kind kind, Posts* posts);
 
   // A posted drain begins; *out is what it has to handle.
-  void Begin(size_t strand, size_t max, std::vector<QueuedEvent>* out);
+  void Begin(size_t strand, std::vector<QueuedEvent>* out);
   // It has handled that, except `unfinished`, with which the next drain begins.
-  void End(size_t strand, Posts* posts, std::vector<QueuedEvent> unfinished = {});
+  void End(size_t strand, Posts* posts, bool was_slow = false,
+           std::vector<QueuedEvent> unfinished = {});
   // `left`, if given, gets what was waiting.
   void Clear(std::vector<QueuedEvent>* left = nullptr);
 
@@ -64,6 +65,9 @@ class StrandSet {
     EventQueue queue;
     // Taken from the queue, so the overflow policy no longer applies to them.
     std::vector<QueuedEvent> unfinished;
+    // How many events the next drain takes. It grows only while the handler is fast, because a
+    // batch can no longer be conflated or declined.
+    size_t batch = 1;
     // A drain is posted or running.
     bool posted = false;
     // Stands at the first barrier.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client-lib/src/local_subscription.h"
+#include "client-lib/src/make_error.h"
 
 namespace belfry {
 
@@ -25,17 +26,22 @@ const TopicFilter& Subscription::filter() const {
   return local_ != nullptr ? local_->filter() : kNone;
 }
 
-bool Subscription::confirmed() const { return local_ != nullptr && local_->confirmed(); }
+bool Subscription::confirmed() const {
+  return local_ != nullptr && !local_->forked() && local_->confirmed();
+}
 
 bool Subscription::WaitUntilConfirmed(std::chrono::milliseconds timeout) {
-  return local_ != nullptr && local_->WaitUntilConfirmed(timeout);
+  return local_ != nullptr && !local_->forked() && local_->WaitUntilConfirmed(timeout);
 }
 
 bool Subscription::WaitUntilComplete(std::chrono::milliseconds timeout) {
-  return local_ != nullptr && local_->WaitUntilComplete(timeout);
+  return local_ != nullptr && !local_->forked() && local_->WaitUntilComplete(timeout);
 }
 
-Error Subscription::error() const { return local_ != nullptr ? local_->error() : Error(); }
+Error Subscription::error() const {
+  if (local_ == nullptr) return Error();
+  return local_->forked() ? client::ForkedError() : local_->error();
+}
 uint64_t Subscription::dropped() const { return local_ != nullptr ? local_->dropped() : 0; }
 size_t Subscription::queued() const { return local_ != nullptr ? local_->queued() : 0; }
 Positions Subscription::positions() const {

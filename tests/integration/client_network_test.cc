@@ -85,7 +85,9 @@ TEST(ClientNetwork, AForkedChildFindsItClosedAndTheParentGoesOn) {
                         outcome.error.code == Error::kClientClosed &&
                         client->state() == State::kClosed &&
                         !client->WaitUntilConnected(seconds(30));
-    const bool refused = client->Subscribe(Literal("t"), {}).error().code == Error::kClientClosed &&
+    const bool refused = !subscription.confirmed() &&
+                         subscription.error().code == Error::kClientClosed &&
+                         client->Subscribe(Literal("t"), {}).error().code == Error::kClientClosed &&
                          client->Mirror(Literal("t")).error().code == Error::kClientClosed &&
                          client->Work("g", "t", {}).error().code == Error::kClientClosed &&
                          client->Join("t", "ann", "").error().code == Error::kClientClosed;

@@ -110,9 +110,9 @@ class BusyExecutor final : public Executor {
       lock.lock();
     }
   }
-  bool has_tasks() {
+  size_t tasks() {
     const std::lock_guard lock(mutex_);
-    return !tasks_.empty();
+    return tasks_.size();
   }
 
  private:
@@ -128,7 +128,7 @@ TEST_F(Groups, AStopDoesNotWaitForCallbacksThatHaveNotBegun) {
   const auto client = Client::Create(std::move(options));
   bool was_called = false;
   Worker worker = Join(*client, nullptr, {.on_confirmed = [&] { was_called = true; }});
-  ASSERT_TRUE(WaitFor([&] { return executor->has_tasks(); }));
+  ASSERT_TRUE(WaitFor([&] { return executor->tasks() > 0; }));
   worker.Stop();
   client->Close();
   executor->RunAll();
@@ -279,6 +279,28 @@ TEST_F(Groups, WhatRetentionRemovesIsAGap) {
       *client_, [&](const Message&) { ++done; }, options, "short");
   EXPECT_TRUE(WaitFor([&] { return lost + done == kMessages; })) << lost << " " << done;
   EXPECT_GT(lost, 0U);
+}
+
+TEST_F(Groups, AGapThatAStoppedWorkerHasNotHandledIsANotice) {
+  Join(*client_, handled_.handler(), {}, "short").Stop();
+  for (int i = 0; i < 200; ++i) Publish(std::string(100'000, 'x'), "short");
+  const auto executor = std::make_shared<BusyExecutor>();
+  std::string notices;
+  ClientOptions options;
+  options.endpoints = {broker_->address()};
+  options.executor = executor;
+  options.on_notice = [&](const Error& error) { notices += error.text; };
+  const auto client = Client::Create(std::move(options));
+  WorkOptions work;
+  work.prefetch = 1000;
+  work.on_gap = [](const Gap&) {};
+  Worker worker = Join(*client, nullptr, work, "short");
+  // For on_confirmed and for on_gap.
+  ASSERT_TRUE(WaitFor([&] { return executor->tasks() >= 2; }));
+  worker.Stop();
+  client->Close();
+  executor->RunAll();
+  EXPECT_THAT(notices, testing::HasSubstr("group g has missed"));
 }
 
 TEST_F(Groups, RequestsAreBalancedAndFindNobodyWithoutWorkers) {

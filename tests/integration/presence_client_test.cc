@@ -306,6 +306,66 @@ TEST_F(Presence, AHandlerThatDrainWaitsForCanStillAskAndPublish) {
   EXPECT_TRUE(has_worked.get_future().get());
 }
 
+TEST_F(Presence, DrainWaitsForAHandlerThatHasUnsubscribedAndTakesNoNewSubscription) {
+  const auto client = NewClient();
+  const Subscription other = client->Subscribe(Literal("other"), {});
+  std::promise<void> has_left;
+  std::promise<bool> has_worked;
+  Subscription subscription;
+  subscription = client->Subscribe(Literal("go"), [&](const Message&) {
+    subscription.Unsubscribe();
+    has_left.set_value();
+    EXPECT_TRUE(WaitFor([&] { return !other.confirmed(); }));
+    EXPECT_EQ(client->Subscribe(Literal("late"), {}).error().code, Error::kClientClosed);
+    has_worked.set_value(client->PublishAndWait("log", "output").ok());
+  });
+  ASSERT_TRUE(subscription.WaitUntilConfirmed(kPresencePatience));
+  client->Publish("go", "", {}, nullptr);
+  has_left.get_future().wait();
+  EXPECT_TRUE(client->Drain(kPresencePatience));
+  EXPECT_TRUE(has_worked.get_future().get());
+}
+
+TEST_F(Presence, AMessageWhoseHandlerCouldNotPublishBeforeCloseIsNotHandled) {
+  const auto client = NewClient();
+  for (const char* const input : {"first", "second"}) {
+    ASSERT_TRUE(client->PublishAndWait("log", input).ok());
+  }
+  std::promise<void> has_begun;
+  SubscribeOptions options;
+  options.start = belfry::Start::Earliest();
+  Subscription relay = client->Subscribe(
+      Literal("log"),
+      [&](const Message& message) {
+        if (message.payload() == "second") {
+          has_begun.set_value();
+          EXPECT_TRUE(WaitFor([&] { return client->state() == State::kClosed; }));
+        }
+        client->PublishAndWait("output", message.payload());
+      },
+      options);
+  has_begun.get_future().wait();
+  client->Close();
+  relay.Unsubscribe();
+  EXPECT_EQ(relay.positions().topics.at("log").offset, 1u);
+}
+
+TEST_F(Presence, DrainOnTheOnlyThreadOfTheExecutorReleasesALease) {
+  ClientOptions options;
+  options.endpoints = {broker_->address()};
+  options.executor = MakeThreadPool(1);
+  const auto client = Client::Create(options);
+  const Hold lease = client->Acquire("rooms.1", "k", nullptr, nullptr, kLong);
+  ASSERT_TRUE(lease.WaitUntilHeld(kPresencePatience));
+  std::promise<bool> drained;
+  options.executor->Post([&] {
+    client->Publish("log", "bye", {}, [](const PublishOutcome&) {});
+    drained.set_value(client->Flush(kPresencePatience) && client->Drain(kPresencePatience));
+  });
+  EXPECT_TRUE(drained.get_future().get());
+  EXPECT_EQ(NewClient()->Count("rooms.1"), 0u);
+}
+
 TEST_F(Presence, ARequestWithoutAReplyEndsByItsTimeoutOrWithItsClient) {
   const auto client = NewClient();
   Subscription silent = client->Subscribe(Literal("q"), {});

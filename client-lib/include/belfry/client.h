@@ -222,7 +222,8 @@ class BELFRY_API Client {
   // Takes no more publishes (they fail), waits for the outcomes of the others, says goodbye and
   // closes. False: the time was over first; what was open then ended as in Close.
   // Before that, it ends workers and subscriptions, waits for their running handlers and saves the
-  // positions. Then members leave and leases are released; after Close they end by leave_after.
+  // positions; it also returns false if that fails. Then members leave and leases are released;
+  // after Close they end by leave_after.
   bool Drain(std::chrono::milliseconds timeout);
   bool Drain(std::chrono::milliseconds timeout, HandOver hand_over);
   // Ends everything now: publishes that were written and not answered end UNKNOWN, those never

@@ -28,7 +28,7 @@ class BELFRY_API PositionStore {
   virtual Error Save(const std::string& name, const Positions& positions) = 0;
 };
 
-// A text file for each name, NAME.positions, in a directory that exists: versioned, with a
+// A text file for each name, NAME.positions, in a directory that Load creates: versioned, with a
 // checksum, replaced by rename after it is on the disk. A file that is damaged, or of a newer
 // version, is an error, never a new start. For one process at a time.
 class BELFRY_API FilePositionStore final : public PositionStore {

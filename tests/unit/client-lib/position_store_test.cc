@@ -211,6 +211,20 @@ TEST(NamedSubscription, IsSavedWhenDrainReturns) {
   EXPECT_TRUE(store->IsSavedWithin(std::chrono::seconds(0)));
 }
 
+TEST(NamedSubscription, ASaveThatFailsFailsDrain) {
+  ReplayLog log;
+  ReplayHarness harness(With(std::make_shared<ThrowingStore>()));
+  harness.Connect();
+  const Subscription made = harness.core->Subscribe(Literal("a"), log.handler(), Named(log, "n"));
+  harness.Result(harness.LastSubscribe().id());
+  harness.Attach("a", 0);
+  harness.Replay("a", 0, 3);
+  EXPECT_FALSE(harness.core->Drain(std::chrono::minutes(1)));
+  harness.transport().FinishWrites();
+  harness.transport().End();
+  harness.core->AwaitEnd();
+}
+
 TEST(NamedSubscription, IsSavedAfterItsHandlerHasClosedTheClient) {
   const auto store = std::make_shared<AwaitedStore>(2);
   ReplayLog log;

@@ -28,7 +28,7 @@ class Drains {
       const size_t strand = posts[at];
       posts.erase(posts.begin() + static_cast<std::ptrdiff_t>(at));
       EXPECT_FALSE(begun_.contains(strand)) << "two drains of a strand";
-      strands_.Begin(strand, 1 + random_() % 3, &begun_[strand]);
+      strands_.Begin(strand, &begun_[strand]);
     } else {
       auto ended = begun_.begin();
       std::advance(ended, random_() % begun_.size());
@@ -42,7 +42,7 @@ class Drains {
       }
       const size_t strand = ended->first;
       begun_.erase(ended);
-      strands_.End(strand, &posts);
+      strands_.End(strand, &posts, /*was_slow=*/random_() % 3 == 0);
     }
     return true;
   }
@@ -166,12 +166,12 @@ TEST(StrandSet, ClearedWhileAStrandWaitsNothingIsLeft) {
   strands.PushControl(QueuedEvent::Kind::kConfirmed, &posts);
   ASSERT_EQ(posts.size(), 3u);
   std::vector<QueuedEvent> events;
-  strands.Begin(posts[0], 10, &events);
+  strands.Begin(posts[0], &events);
   StrandSet::Posts again;
   strands.End(posts[0], &again);
   strands.Clear();
   for (const size_t strand : {posts[1], posts[2]}) {
-    strands.Begin(strand, 10, &events);
+    strands.Begin(strand, &events);
     strands.End(strand, &again);
   }
   EXPECT_TRUE(events.empty());

@@ -70,6 +70,14 @@ TEST_F(SlowCallbacks, ThePositionFollowsEachMessage) {
   }
 }
 
+TEST_F(SlowCallbacks, WhatTheHandlerHasNotHadStaysInTheQueue) {
+  const Subscription made = ReadSlowly();
+  for (size_t left = 3; left > 0; --left) {
+    EXPECT_EQ(made.queued(), left);
+    held_->RunOne();
+  }
+}
+
 TEST_F(SlowCallbacks, TheRestOfABatchIsDeclinedWhenTheSubscriptionEnds) {
   std::vector<uint64_t> declined;
   Subscription made = ReadSlowly(
