@@ -292,9 +292,10 @@ void Service::AddMetrics(observability::MetricsPage& page) const {
   page.AddCounters("belfry_pusher_webhook_failures_total",
                    "Webhook requests that failed. They are retried.",
                    of_apps(&AppState::webhook_failures));
-  page.AddCounters("belfry_pusher_webhook_events_lost_total",
-                   "Webhook events that were dropped, because they were too old or too many.",
-                   of_apps(&AppState::webhook_events_lost));
+  page.AddCounters(
+      "belfry_pusher_webhook_events_lost_total",
+      "Webhook events that were dropped: too old, too many, or queued at a change of leader.",
+      of_apps(&AppState::webhook_events_lost));
 }
 
 }  // namespace belfry::frontend::pusher

@@ -207,6 +207,11 @@ StatusOr<Socket::Membership> Socket::Authorize(const std::string& name, ChannelT
   return Membership{std::move(user_id), std::move(data)};
 }
 
+void Socket::OnRoom() {
+  for (const auto& [name, channel] : channels_) channel->OnRoom();
+  GoOn();
+}
+
 void Socket::Leave(const std::string& channel) {
   const auto found = channels_.find(channel);
   if (found == channels_.end()) return;

@@ -113,7 +113,7 @@ class Socket final : public belfry::http::WebSocket::Handler,
 
   // ---- requests
   void OnText(std::string_view text) override;
-  void OnRoom() override { GoOn(); }
+  void OnRoom() override;
   void OnLeave() override;
   void Submit(Delayed request);
   void TakeDelayed();

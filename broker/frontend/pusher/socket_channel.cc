@@ -228,7 +228,8 @@ void Socket::Channel::OnRosterChanged() {
   // A roster that reads values skips a join that another socket of the user has superseded.
   if (state_ != State::kJoining || !joined_ || !roster_->Has(*joined_) || !is_member()) return;
   patience_.reset();
-  Succeed();
+  // The member lists of all channels together can exceed what a socket may leave unread.
+  if (socket_.wire_.writable()) Succeed();
 }
 
 // ---- events
@@ -247,6 +248,8 @@ void Socket::Channel::OnEvent(const Event& event, const core::Position& position
   const bool is_cached = std::exchange(cache_, Cache::kSettled) == Cache::kAwaited;
   const core::Position next = {position.epoch, position.offset + 1};
   const bool is_sent = is_cached || !socket_.IsOwnId(event.except);
+  // If a resume ends with this event, the channel fetches it after all.
+  if (!is_sent && type_.caches) cache_ = Cache::kStale;
   const bool is_counted = is_sent && event.kind == Event::Kind::kCounted;
   if (is_counted) SendPosition(position);
   if (is_sent) Send(event.frame);

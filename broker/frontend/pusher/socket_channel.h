@@ -35,6 +35,10 @@ class Socket::Channel final : private Roster::Occupant {
   void FollowClientEvents();
   // Sends subscription_succeeded if the channel is subscribed. Also answers a repeated subscribe.
   void Confirm();
+  // Sends the member list, if it was held back until the socket has room.
+  void OnRoom() {
+    if (state_ == State::kJoining) OnRosterChanged();
+  }
   // Must be called before the channel is destroyed, unless the socket is being destroyed too.
   void Unsubscribe();
 
@@ -56,7 +60,7 @@ class Socket::Channel final : private Roster::Occupant {
  private:
   enum class State : uint8_t { kSubscribing, kJoining, kSubscribed, kRefused };
   // The state of a cache channel. kAwaited means that the last event is being fetched, and kMissed
-  // that there is none. kStale means that no event has arrived since a gap.
+  // that there is none. kStale means that no event was sent since a gap or a skipped event.
   enum class Cache : uint8_t { kSettled, kAwaited, kMissed, kStale };
   using At = core::ReplayStart::At;
 

@@ -25,6 +25,14 @@ std::string_view ChannelOfMembers(std::string_view topic) {
   return parts && ChannelType::Of(parts->rest) ? parts->rest : std::string_view();
 }
 
+bool PostsOccupancy(const App& app) {
+  return app.Posts("channel_occupied") || app.Posts("channel_vacated");
+}
+
+bool PostsMembers(const App& app) {
+  return app.Posts("member_added") || app.Posts("member_removed");
+}
+
 }  // namespace
 
 WebhookSource::WebhookSource(core::Broker& broker, std::shared_ptr<const App> app,
@@ -32,7 +40,7 @@ WebhookSource::WebhookSource(core::Broker& broker, std::shared_ptr<const App> ap
     : broker_(broker),
       app_(std::move(app)),
       observer_(observer),
-      follows_occupancy_(app_->Posts("channel_occupied") || app_->Posts("channel_vacated")),
+      follows_occupancy_(PostsOccupancy(*app_)),
       session_(broker.OpenInternal(*this, {})) {
   uint32_t id = 0;
   const auto subscribe = [&](FilterKind kind, Area area, std::string_view rest) {
@@ -51,8 +59,14 @@ WebhookSource::WebhookSource(core::Broker& broker, std::shared_ptr<const App> ap
   }
 }
 
+bool WebhookSource::Covers(const App& app) const {
+  return PostsOccupancy(app) == follows_occupancy_ && PostsMembers(app) == PostsMembers(*app_) &&
+         app.Posts("client_event") == app_->Posts("client_event");
+}
+
 void WebhookSource::FollowMembers() {
-  if (!app_->Posts("member_added") && !app_->Posts("member_removed")) return;
+  if (!PostsMembers(*app_)) return;
+  for (auto& [channel, occupancy] : occupied_) occupancy.has_hint = false;
   const std::string filter = TopicOf(app_->id, Area::kMembers, ">");
   knew_members_ = false;
   members_.emplace(broker_, FilterView{FilterKind::kWildcard, filter},
@@ -160,7 +174,8 @@ void WebhookSource::OnRecord(Ref<const core::Record> record) {
   } else if (parts->rest != kOccupiedTopic) {
     observer_.OnEvent("cache_miss", message.payload, "");
   } else if (!message.payload.starts_with(kUserChannelPrefix)) {
-    Occupy(message.payload).has_hint = true;
+    // A mirror that is still loading never shows a member who has left meanwhile.
+    Occupy(message.payload).has_hint |= knew_members_;
   }
 }
 

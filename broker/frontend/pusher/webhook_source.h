@@ -43,6 +43,9 @@ class WebhookSource final : private groups::InternalSink, private MemberMirror::
   };
 
   WebhookSource(core::Broker& broker, std::shared_ptr<const App> app, Observer& observer);
+  // Whether the source watches the kinds of changes that `app` posts. A new source misses the
+  // changes of its first moments, so a reload keeps the old one if it can.
+  bool Covers(const App& app) const;
   // Called each second. Returns true if the list of members has become complete since the last
   // call.
   bool Tick();

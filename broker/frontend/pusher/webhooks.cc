@@ -60,7 +60,8 @@ uint64_t Webhooks::Tenure() const {
 
 void Webhooks::Tick(const std::shared_ptr<const App>& app) {
   if (app != app_) {
-    if (app_ != nullptr && !PostsTheSame(*app, *app_)) source_.reset();
+    if (app_ != nullptr && !PostsTheSame(*app, *app_)) must_compare_ = true;
+    if (source_ && !source_->Covers(*app)) source_.reset();
     app_ = app;
     FollowTargets();
   }

@@ -380,6 +380,21 @@ test("a slow reader gets gaps that count what it lost, on the channels that lost
   }
 });
 
+test("member lists wait until a socket has room for them", async (t) => {
+  const node = await Node.start(stageOf(t));
+  const rooms = range(0, 40).map((number) => `presence-${number}`);
+  await Promise.all(range(0, 30).map(async (number) => {
+    const socket = await Socket.connect(node);
+    for (const room of rooms) await socket.subscribe(room, { user_id: `user-${number}`, user_info: "x".repeat(15_000) });
+  }));
+  const slow = await Socket.connect(node);
+  slow.ws.pause();
+  for (const room of rooms) slow.send("pusher:subscribe", slow.signed(room, memberOf("ann")));
+  await eventually("the socket has joined", async () => (await node.users(rooms[20])).includes("ann"));
+  slow.ws.resume();
+  await becomes(() => slow.code ?? slow.all(SUCCEEDED).length, rooms.length);
+});
+
 test("many sockets of few users join a new channel at once", async (t) => {
   const node = await Node.start(stageOf(t));
   const sockets = await Promise.all(range(0, 30).map(() => Socket.connect(node)));

@@ -109,6 +109,18 @@ describe("one node", { concurrency: true }, () => {
     await becomes(() => storyOf(channel), [10, "retention", 20]);
   });
 
+  test("a cache channel ends at its last event, also if that excludes the page", async () => {
+    const browser = await visit(node);
+    const channel = await browser.subscribe("cache-own");
+    await becomes(() => channel.all("pusher:cache_miss").length, 1);
+    const socketId = browser.pusher.connection.socket_id;
+    await browser.away(async () => {
+      await node.server().trigger("cache-own", "number", 1);
+      await node.server().trigger("cache-own", "number", 2, { socket_id: socketId });
+    });
+    await becomes(() => storyOf(channel), [1, 2]);
+  });
+
   test("a cache channel that was empty resumes", async () => {
     const [browser, numbers] = [await visit(node), new Numbers("cache-empty")];
     const channel = await browser.subscribe("cache-empty");

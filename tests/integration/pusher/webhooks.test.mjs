@@ -80,6 +80,9 @@ describe("webhooks", { concurrency: true }, () => {
 
   test("a presence channel is not vacated before its member has been seen", async (t) => {
     const { node, receiver } = await start(t);
+    // The node loads the list of members before it vacates this channel.
+    await node.publish({ topic: "shop.control.occupied", payload: "private-first" });
+    await receiver.gets("private-first", "channel_vacated");
     // The hints of sockets that have left again, while the members' log is still being read.
     await node.publish(["presence-late", "private-plain"].map((payload) => ({ topic: "shop.control.occupied", payload })));
     await receiver.gets("private-plain", "channel_vacated");
@@ -167,6 +170,24 @@ describe("webhooks", { concurrency: true }, () => {
     await becomes(() => chat.names("private-chat.1"), ["channel_occupied", "channel_occupied"]);
     await becomes(() => receiver.names("private-chat.1"), ["channel_occupied", "channel_vacated", "channel_occupied"]);
     assert.deepEqual(chat.events("private-probe"), []);
+  });
+
+  test("a reload that adds a URL loses no event of another", async (t) => {
+    const { node, receiver, app, socket, flush } = await start(t, { client_events_per_second: 100_000 });
+    const other = await Receiver.start(node.stage);
+    let sent = 0;
+    for (const channel of range(0, 8).map((number) => `private-other.${number}`)) {
+      await socket.subscribe(channel);
+      let reloaded;
+      node.reload({ apps: [app], webhooks: [{ app: app.id, url: other.url, channel_prefix: channel }] }).then((ok) => (reloaded = ok));
+      for (const end = sent + 3000; reloaded === undefined && sent < end; await new Promise(setImmediate)) {
+        for (const last = sent + 20; sent < last;) socket.send("client-number", `number ${sent++}`, "private-probe");
+      }
+      await other.gets(channel, "channel_occupied");
+      await eventually("the reload has ended", () => reloaded);
+    }
+    await flush();
+    assert.equal(receiver.events("private-probe").filter(({ event }) => event === "client-number").length, sent);
   });
 
   test("only sockets occupy a channel, and its members leave before it is vacated", async (t) => {
