@@ -367,6 +367,15 @@ StatusOr<std::function<void()>> Authenticator::Prepare(const config::Config& con
   };
 }
 
+bool Authenticator::WouldAdmitAnonymous(const config::Config& config) const {
+  if (!rights::Login(users_, IdentityBy("")).Current()->nobody()) return false;
+  if (!config.has_users()) return true;
+  const StatusOr<PasswordHashes> hashes = ReadHashes(config);
+  return hashes.ok() && !hashes->Has(std::string(rights::kDefaultUser)) &&
+         std::ranges::any_of(config.users,
+                             [](const auto& user) { return user.name == rights::kDefaultUser; });
+}
+
 Status Authenticator::Check(const config::Config& config) {
   Status status = ReadHashes(config).status();
   for (const config::IssuerConfig& issuer : config.issuers) {

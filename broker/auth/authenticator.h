@@ -64,6 +64,8 @@ class Authenticator {
   StatusOr<std::function<void()>> Prepare(const config::Config& config);
   // Whether Prepare would take them.
   static Status Check(const config::Config& config);
+  // Whether `config` admits clients without a login, while the users in force do not.
+  bool WouldAdmitAnonymous(const config::Config& config) const;
   // Logins that were refused.
   uint64_t refused() const { return refused_.load(std::memory_order_relaxed); }
   // What is allowed there and hardly meant.

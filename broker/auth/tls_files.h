@@ -6,6 +6,9 @@
 // Threads: Immutable functions.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+
 #include "broker/config/config.h"
 #include "net/rpc/tls_context.h"
 
@@ -20,5 +23,8 @@ rpc::TlsFiles UpstreamTlsFiles(const config::RedisConfig& redis);
 
 // Whether the CA file does not vouch for the certificate, whatever their dates. Reads the files.
 bool IsOfAnotherAuthority(const rpc::TlsFiles& files);
+// When the last authority of the CA file that has signed the certificate's chain expires, in Unix
+// seconds. None: no authority has signed it. Reads the files.
+std::optional<int64_t> EndOfSigner(const rpc::TlsFiles& files);
 
 }  // namespace belfry::auth

@@ -32,15 +32,6 @@ Status CheckStaysClosed(const Config& running, const Config& loaded) {
         "removing the last of [[users]] and [[issuers]] needs a restart with "
         "security.tls.client_ca, security.redis_password_file or [[pusher]]");
   }
-  const auto has_default = [](const Config& config) {
-    return std::ranges::any_of(config.users, [](const auto& one) { return one.name == "default"; });
-  };
-  if (!has_default(running) && has_default(loaded) &&
-      running.security.redis_password_file.empty() &&
-      !loaded.security.redis_password_file.empty()) {
-    return FailedPrecondition(
-        "adding the user \"default\" together with security.redis_password_file needs a restart");
-  }
   return {};
 }
 
@@ -77,6 +68,18 @@ StatusOr<ReloadPlan> PlanReload(const Config& running, const Config& loaded) {
   // Each config is sound by itself; their mixture need not be.
   if (Status status = Validate(plan.config); !status.ok()) return status;
   return plan;
+}
+
+Status CheckGuardsInForce(const Config& running, const ReloadPlan& plan, bool admits_anonymous) {
+  const Config& next = plan.config;
+  const bool opens_web = !running.pusher.empty() && next.pusher.empty() && !next.has_users();
+  const auto guard = std::ranges::find_if(plan.kept, [](const std::string& key) {
+    return key.starts_with("listen.") || key.starts_with("security.") || key == "web.behind_proxy";
+  });
+  if ((!admits_anonymous && !opens_web) || guard == plan.kept.end()) return {};
+  return FailedPrecondition(
+      "the new configuration admits clients without a login, and also changes " + *guard +
+      ", which needs a restart; restart the node");
 }
 
 }  // namespace belfry::config

@@ -28,4 +28,8 @@ struct ReloadPlan {
 
 StatusOr<ReloadPlan> PlanReload(const Config& running, const Config& loaded);
 
+// Refuses a plan that admits more clients without a login, while a key that may be meant to keep
+// them out waits for a restart. `admits_anonymous`: see Authenticator::WouldAdmitAnonymous.
+Status CheckGuardsInForce(const Config& running, const ReloadPlan& plan, bool admits_anonymous);
+
 }  // namespace belfry::config

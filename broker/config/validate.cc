@@ -401,6 +401,12 @@ std::vector<std::string> DoubtsAbout(const Config& config) {
     doubts.push_back(fmt::format("[[topics]] match = {} has no wildcard: {}", Quoted(rule.match),
                                  kMqttWildcardAdvice));
   }
+  if (config.web.behind_proxy && !config.listen.web.empty() && !config.has_users() &&
+      config.pusher.empty()) {
+    doubts.emplace_back(
+        "web.behind_proxy = true without [[users]]: any client that the proxy lets through can "
+        "publish and subscribe");
+  }
   std::vector<std::string> open;
   for (const Listener& listener : kListeners) {
     if (ValidateListener(config, listener).ok()) continue;

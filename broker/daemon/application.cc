@@ -719,6 +719,10 @@ void Application::Reload() {
   const StatusOr<config::ReloadPlan> plan =
       loaded.ok() ? config::PlanReload(running, *loaded) : loaded.status();
   Status status = plan.status();
+  if (status.ok()) {
+    status = config::CheckGuardsInForce(running, *plan,
+                                        logins_.authenticator().WouldAdmitAnonymous(plan->config));
+  }
   // Nothing changes before all is read and judged. The topics come last: they are judged and taken
   // over in one.
   std::vector<std::function<void()>> take_over;

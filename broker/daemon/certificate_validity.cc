@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <optional>
 #include <string_view>
 
 #include "broker/auth/tls_files.h"
@@ -45,19 +46,26 @@ std::string CertificateValidity::ProblemAt(int64_t now) const {
 
 std::vector<CertificateValidity> ReadCertificateValidities(const config::Config& config) {
   std::vector<CertificateValidity> found;
-  const auto add = [&found](const std::string& setting, const std::string& path, bool is_chain) {
+  const auto add = [&found](const std::string& setting, const std::string& path, bool is_chain,
+                            std::optional<int64_t> end_of_signer = {}) {
     if (path.empty()) return;
     const auto facts = rpc::ReadCertificateFacts(setting, path);
     if (!facts.ok()) return;
     const auto [first, last] = std::ranges::minmax(*facts, {}, &rpc::CertificateFacts::ends);
-    const rpc::CertificateFacts& decisive = is_chain ? first : last;
+    const auto signer =
+        std::ranges::find(*facts, end_of_signer.value_or(0), &rpc::CertificateFacts::ends);
+    const rpc::CertificateFacts& decisive = is_chain                 ? first
+                                            : signer != facts->end() ? *signer
+                                                                     : last;
     found.push_back({setting, decisive.begins, decisive.ends, path.starts_with(kVariableScheme)});
   };
+  const rpc::TlsFiles peer = auth::PeerTlsFiles(config.security.peer_tls);
   for (const rpc::TlsFiles& files :
-       {auth::ClientTlsFiles(config), auth::PeerTlsFiles(config.security.peer_tls),
-        auth::UpstreamTlsFiles(config.redis)}) {
+       {auth::ClientTlsFiles(config), peer, auth::UpstreamTlsFiles(config.redis)}) {
     add(files.NameOf(files.cert_key), files.cert, /*is_chain=*/true);
-    add(files.NameOf(files.ca_key), files.client_ca, /*is_chain=*/false);
+    // Only other nodes check this node's certificate against the same CA file.
+    add(files.NameOf(files.ca_key), files.client_ca, /*is_chain=*/false,
+        files.table == peer.table ? auth::EndOfSigner(files) : std::nullopt);
   }
   return found;
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <exception>
 #include <iterator>
@@ -42,16 +43,20 @@ int Fail(const belfry::Status& status) {
   return status.code() == belfry::StatusCode::kDataLoss ? 3 : 1;
 }
 
-// Any thread may fail to start another, also in RocksDB and gRPC, where nothing catches it.
-void EndIfOutOfThreads() {
+// Any thread may run out of threads or descriptors, also in RocksDB and gRPC, where nothing catches
+// it.
+void EndIfAtALimit() {
   try {
     if (std::current_exception()) throw;
   } catch (const std::system_error& error) {
-    if (error.code() != std::errc::resource_unavailable_try_again) return;
+    const bool lacks_files = error.code().value() == EMFILE;
+    if (!lacks_files && error.code() != std::errc::resource_unavailable_try_again) return;
     // Not by Fail, which needs a thread.
     std::fputs(
-        "belfryd: cannot start a thread; raise TasksMax, ulimit -u or the container's limit on "
-        "processes\n",
+        lacks_files
+            ? "belfryd: cannot start: Too many open files; raise LimitNOFILE or lower io.threads\n"
+            : "belfryd: cannot start a thread; raise TasksMax, ulimit -u or the container's limit "
+              "on processes\n",
         stderr);
     _exit(1);
   } catch (...) {
@@ -125,7 +130,7 @@ int main(int argc, char** argv) {
   }
   KeepFreedMemory();
   static const std::terminate_handler abort_with_reason = std::set_terminate([] {
-    EndIfOutOfThreads();
+    EndIfAtALimit();
     abort_with_reason();
   });
   std::optional<daemon::Application> application;
@@ -133,7 +138,7 @@ int main(int argc, char** argv) {
     daemon::Signals::Block();
     application.emplace(command_line, *config);
   } catch (const std::system_error& error) {
-    EndIfOutOfThreads();
+    EndIfAtALimit();
     return Fail(ResourceExhausted("cannot start the event loops: " + error.code().message() +
                                   "; raise LimitNOFILE or lower io.threads"));
   }

@@ -105,6 +105,18 @@ class Certificates(CommandCase):
         self.assertNotIn("not signed", self.warnings_of_check(*sets, "security.peer_tls.ca=ca.pem"))
         self.assertIn("not signed", self.warnings_of_check(*sets, "security.peer_tls.ca=other.pem"))
 
+    def test_a_newer_authority_does_not_hide_that_the_signer_expires(self):
+        folder = self.stage.folder
+        newer = (folder / "ca.pem").read_text()
+        self.openssl(f"req -x509 {KEY} -days 5 -subj /CN=older -keyout ca.key -out ca.pem")
+        self.issue("a")
+        (folder / "both.pem").write_text(newer + (folder / "ca.pem").read_text())
+        self.assertIn("security.peer_tls.ca expires at", self.warnings_of_check(
+            "security.peer_tls.cert=a.pem", "security.peer_tls.key=a.key", "security.peer_tls.ca=both.pem"))
+
+    def test_a_proxied_listener_without_users_is_named(self):
+        self.assertIn("without [[users]]", self.warnings_of_check("listen.web=127.0.0.1:0", "web.behind_proxy=true"))
+
     def test_a_secret_in_place_of_its_file_is_not_printed(self):
         cert, _ = self.issue("a")
         pem = (self.stage.folder / "a.key").read_text()

@@ -104,6 +104,15 @@ class CheckConfig(unittest.TestCase):
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertIn("cannot start a thread", done.stderr)
 
+    def test_a_limit_on_open_files_never_aborts_the_start(self):
+        for limit in range(8, 28):
+            done = subprocess.run(
+                [BIN / "belfryd", "--set", "listen.grpc=127.0.0.1:0", "--set", "listen.http=127.0.0.1:0",
+                 "--set", "listen.peer=127.0.0.1:0", "--set", "io.threads=4", "--ports-file", "missing/ports"],
+                cwd=self.folder, capture_output=True, text=True, timeout=PATIENCE, check=False,
+                preexec_fn=lambda limit=limit: resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit)))
+            self.assertEqual(done.returncode, 1, (limit, done.stderr))
+
     def test_what_is_good_passes_and_nothing_is_made(self):
         before = {path.name for path in self.folder.iterdir()} | {"belfry.toml"}
         text = "".join([KEPT, TLS.format("one.pem", "one.key"), 'client_ca = "one.pem"\n',

@@ -123,6 +123,14 @@ class Users(RedisCase):
             while True:
                 listener.get_message(timeout=PATIENCE)
 
+    def test_a_reload_does_not_admit_anonymous_clients_ahead_of_their_password(self):
+        text = self.config.read_text().replace("[security]", f'[security]\nredis_password_file = "{self.password}"')
+        self.config.write_text(text + '[[users]]\nname = "default"\npublish = [">"]\n')
+        self.broker.send_signal(signal.SIGHUP)
+        log = self.stage.folder / "a.log"
+        eventually("the reload is refused", lambda: "admits clients without a login" in log.read_text())
+        self.assertNotEqual(self.belfry("pub", "orders", "x").returncode, 0)
+
     def test_a_filter_deletes_nothing_if_its_topics_cannot_all_be_listed(self):
         self.assertIn("nothing was deleted",
                       self.fails(1, "topic", "delete", "orders.>", "--yes", *self.as_user("chat")))

@@ -63,9 +63,20 @@ TEST(PlanReload, DoesNotChangeUsersAheadOfThePasswordThatGuardsTheNode) {
   Config loaded;
   loaded.security.redis_password_file = "password";
   EXPECT_THAT(MessageOf(PlanReload(running, loaded).status()), testing::HasSubstr("the last of"));
-  loaded.users.emplace_back().name = "default";
-  EXPECT_THAT(MessageOf(PlanReload(running, loaded).status()),
-              testing::HasSubstr("adding the user"));
+}
+
+TEST(CheckGuardsInForce, AdmitsNoStrangerWhileAGuardWaitsForARestart) {
+  Config running;
+  for (const std::string key : {"listen.web", "security.insecure", "web.behind_proxy"}) {
+    const ReloadPlan plan = {.config = running, .changed = {}, .kept = {"io.threads", key}};
+    EXPECT_TRUE(CheckGuardsInForce(running, plan, /*admits_anonymous=*/false).ok());
+    EXPECT_THAT(MessageOf(CheckGuardsInForce(running, plan, true)), testing::HasSubstr(key));
+  }
+  ReloadPlan plan = {.config = running, .changed = {}, .kept = {"io.threads"}};
+  EXPECT_TRUE(CheckGuardsInForce(running, plan, true).ok());
+  running.pusher.emplace_back();
+  plan.kept = {"listen.web"};
+  EXPECT_FALSE(CheckGuardsInForce(running, plan, false).ok());
 }
 
 // A file that lost its [security.tls] must not turn a closed broker into an open one.
