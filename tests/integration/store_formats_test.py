@@ -11,6 +11,7 @@ import subprocess
 import sys
 import unittest
 
+from cluster_test import ClusterCase
 from command_case import CommandCase
 from group_events_test import EventCase, attempts
 from processes import PATIENCE, eventually
@@ -18,6 +19,7 @@ from processes import PATIENCE, eventually
 STORES = pathlib.Path(__file__).resolve().parent / "stores"
 sys.path.insert(0, str(STORES))
 import make  # noqa: E402
+import make_cluster  # noqa: E402
 
 
 def known(found, expected):
@@ -153,6 +155,42 @@ class Settings(EventCase):
         self.start(config)
         wanted = {"replay": "disk", "keys": 0, "retain_age_ms": 7 * 86_400_000, "retain_messages": 1000}
         self.assertEqual(known(self.json_of("topic", "show", "notes.long"), wanted), wanted)
+
+
+class Clusters(ClusterCase):
+    def start_cluster(self):
+        nodes = []
+        for name in make_cluster.ZONES:
+            folder = self.stage.folder / name
+            nodes.append(self.start(name, *(node.peer for node in nodes), config=folder / "belfry.toml", sets=(
+                f"node.data_dir={folder}/data", f"node.runtime_dir={folder}/run")))
+        self.of(nodes[0], "wait", "--replicas", "--timeout", f"{PATIENCE - 5}s")
+        return nodes
+
+    def assert_goes_on(self, node, expected):
+        for topic, payloads in expected["messages"].items():
+            self.assertEqual(self.of(node, "topic", "show", topic)[0]["replicas"], expected["replicas"][topic], topic)
+            self.of(node, "pub", topic, "more", "--ack", "stored")
+            found = [each["payload"] for each in self.of(node, "fetch", topic) if "payload" in each]
+            self.assertEqual(found, [*payloads, "more"], topic)
+
+    def test_a_cluster_with_zones_goes_on(self):
+        for store in ("zones-1", "zones-2"):
+            with self.subTest(store=store):
+                self.setUp()
+                shutil.unpack_archive(STORES / store / "nodes.tar.xz", self.stage.folder)
+                nodes = self.start_cluster()
+                zones = {each["node"]: each["zone"] for each in self.of(nodes[0], "cluster")}
+                self.assertEqual(zones, make_cluster.ZONES)
+                self.assert_goes_on(nodes[1], json.loads((self.stage.folder / "expected.json").read_text()))
+
+    def test_a_restored_backup_gets_its_replicas_back(self):
+        shutil.copytree(STORES / "restored-1", self.stage.folder / "a")
+        self.assertTrue((self.stage.folder / "a/data/restored-settings").exists())
+        for name in make_cluster.ZONES:
+            make_cluster.configure(self.stage.folder / name, name)
+        nodes = self.start_cluster()
+        self.assert_goes_on(nodes[1], json.loads((STORES / "restored-1/expected.json").read_text()))
 
 
 if __name__ == "__main__":

@@ -137,6 +137,10 @@ def wait_for(what: str, look: Callable[[], object]) -> None:
         time.sleep(0.01)
 
 
+# RocksDB writes the name of the machine into its files; after these words it is "belfry".
+AS_BELFRY = ["unshare", "--uts", "--map-root-user", "sh", "-c", 'hostname belfry && exec "$@"', "sh"]
+
+
 class Broker:
     """One run of the release's belfryd over the data in the working folder."""
 
@@ -145,19 +149,18 @@ class Broker:
         self.folder = folder
         ports = folder / "ports"
         ports.unlink(missing_ok=True)
-        # RocksDB writes the name of the machine into its files; in there it is "belfry".
         self.process = subprocess.Popen(
-            ["unshare", "--uts", "--map-root-user", "sh", "-c", 'hostname belfry && exec "$@"', "sh",
-             programs / "belfryd", "--config", "belfry.toml", "--ports-file", ports,
+            [*AS_BELFRY, programs / "belfryd", "--config", "belfry.toml", "--ports-file", ports,
              *(word for name in ("grpc", "peer", "http") for word in ("--set", f"listen.{name}=127.0.0.1:0"))],
             cwd=folder)
         wait_for("the ports file", lambda: ports.exists() or self.process.poll() is not None)
         self.port: int = json.loads(ports.read_text())["grpc"]
+        self.peer = f"127.0.0.1:{json.loads(ports.read_text())['peer']}"
         self.publisher = Publisher(self.port)
 
     def belfry(self, *words: str) -> str:
-        return subprocess.run([self.programs / "belfry", "--server", f"127.0.0.1:{self.port}", *words], check=True,
-                              capture_output=True, text=True, timeout=PATIENCE).stdout
+        return subprocess.run([*AS_BELFRY, self.programs / "belfry", "--server", f"127.0.0.1:{self.port}", *words],
+                              check=True, capture_output=True, text=True, timeout=PATIENCE).stdout
 
     def read_orders(self) -> None:
         """A client reads them all, and keeps its position in a file."""
