@@ -32,7 +32,7 @@ CallbackRunner::Handling::~Handling() {
 }
 
 bool CallbackRunner::Handling::is_cut_off() const {
-  if (!has_published_) return false;
+  if (!has_used_client_) return false;
   const std::thread::id closer = runner_.closed_by_;
   return closer != std::thread::id() && closer != std::this_thread::get_id();
 }
@@ -122,21 +122,21 @@ bool CallbackRunner::WaitUntilIdleOrStalled(std::chrono::steady_clock::time_poin
   return true;
 }
 
-bool CallbackRunner::AwaitHandlers(std::chrono::steady_clock::time_point deadline) {
-  size_t own = 0;
+CallbackRunner::Waiting::Waiting(CallbackRunner& runner) : runner_(runner) {
   for (const Handling* one = innermost_handling_; one != nullptr; one = one->outer_) {
-    if (&one->runner_ == this) ++own;
+    if (&one->runner_ == &runner_) ++own_;
   }
-  // A waiting handler does not count, or two of them would wait for each other.
-  Lower(handling_, own);
-  const bool in_time = AwaitZero(handling_, deadline);
-  handling_.fetch_add(own);
-  return in_time;
+  runner_.Lower(runner_.handling_, own_);
 }
 
-void CallbackRunner::OnPublish() const {
+bool CallbackRunner::AwaitHandlers(std::chrono::steady_clock::time_point deadline) {
+  const Waiting waiting(*this);
+  return AwaitZero(handling_, deadline);
+}
+
+void CallbackRunner::OnUse() const {
   for (Handling* one = innermost_handling_; one != nullptr; one = one->outer_) {
-    if (&one->runner_ == this) one->has_published_ = true;
+    if (&one->runner_ == this) one->has_used_client_ = true;
   }
 }
 

@@ -58,8 +58,8 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
     Handling(const Handling&) = delete;
     Handling& operator=(const Handling&) = delete;
 
-    // Whether the handlers have published and another thread has closed the client, so that their
-    // output may be lost.
+    // Whether the handlers have used the client and another thread has closed it, so that their
+    // work may have failed.
     bool is_cut_off() const;
 
    private:
@@ -67,12 +67,25 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
 
     CallbackRunner& runner_;
     Handling* const outer_;
-    bool has_published_ = false;
+    bool has_used_client_ = false;
+  };
+  // While it lives, this thread's handlers do not count as running. Use it to wait for another
+  // callback, which may be in AwaitHandlers.
+  class Waiting {
+   public:
+    explicit Waiting(CallbackRunner& runner);
+    ~Waiting() { runner_.handling_.fetch_add(own_); }
+    Waiting(const Waiting&) = delete;
+    Waiting& operator=(const Waiting&) = delete;
+
+   private:
+    CallbackRunner& runner_;
+    size_t own_ = 0;
   };
   // Waits for the handlers that run on other threads. False: the time was over first.
   bool AwaitHandlers(std::chrono::steady_clock::time_point deadline);
-  // Call when this thread publishes, and before it makes the client refuse publishes.
-  void OnPublish() const;
+  // Call when this thread begins an operation, and before it makes the client refuse operations.
+  void OnUse() const;
   void OnClosing();
 
  protected:

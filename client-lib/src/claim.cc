@@ -54,7 +54,12 @@ void Claim::OnHeld(uint64_t number) {
     number_ = number;
     changed_.notify_all();
   }
-  if (wanted_.on_held) Call([this, number] { wanted_.on_held(number); });
+  if (!wanted_.on_held) return;
+  Call([this, number] {
+    // Another client may have the lease by now.
+    has_skipped_held_ = has_ended();
+    if (!has_skipped_held_) wanted_.on_held(number);
+  });
 }
 
 void Claim::OnLost(const Error& why) {
@@ -63,7 +68,15 @@ void Claim::OnLost(const Error& why) {
     if (stage_ != Stage::kHeld) return;
     stage_ = Stage::kWaiting;
   }
-  if (wanted_.on_lost) Call([this, why] { wanted_.on_lost(why); });
+  if (!wanted_.on_lost) return;
+  Call([this, why] {
+    if (!has_skipped_held_) wanted_.on_lost(why);
+  });
+}
+
+bool Claim::has_ended() const {
+  MutexLock lock(mutex_);
+  return stage_ == Stage::kEnded;
 }
 
 void Claim::OnEnded(const Error& why) {
@@ -90,8 +103,13 @@ void Claim::Call(std::function<void()> callback) {
 
 Server Claim::MakeServer(ClientCore& core) {
   Server server = core.serving().MakeServer(/*subscriber=*/"", wanted_.options.on_request);
-  server.answer = [self = shared_from_this(), server](const Message& request) {
-    const std::lock_guard lock(self->calling_);
+  server.answer = [self = shared_from_this(), runner = core.runner().shared_from_this(),
+                   server](const Message& request) {
+    std::unique_lock lock(self->calling_, std::try_to_lock);
+    if (!lock) {
+      const CallbackRunner::Waiting waiting(*runner);
+      lock.lock();
+    }
     const bool has_lost = self->wanted_.kind == Kind::kLease && !self->lease_number();
     (self->released_ || has_lost ? server.decline : server.answer)(request);
   };

@@ -61,6 +61,7 @@ class Claim : public std::enable_shared_from_this<Claim> {
 
   // On the executor, in order, unless the claim has been released by then.
   void Call(std::function<void()> callback);
+  bool has_ended() const;
 
   const ProcessOrigin origin_;
   const std::weak_ptr<ClientCore> core_;
@@ -68,6 +69,8 @@ class Claim : public std::enable_shared_from_this<Claim> {
   std::atomic<bool> released_{false};
   // Held while a callback runs.
   std::recursive_mutex calling_;
+  // Guarded by calling_.
+  bool has_skipped_held_ = false;
   mutable Mutex mutex_;
   mutable Condition changed_;
   Stage stage_ BELFRY_GUARDED_BY(mutex_) = Stage::kWaiting;

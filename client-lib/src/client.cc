@@ -66,6 +66,7 @@ Hold Claim(const std::shared_ptr<client::ClientCore>& core, client::Claim::Wante
     refused->OnEnded(ForkedError());
     return Hold(refused);
   }
+  core->runner().OnUse();
   const auto claim = std::make_shared<client::Claim>(core, std::move(wanted));
   core->held_values().Add(claim, std::string(data));
   return Hold(claim);
@@ -121,7 +122,8 @@ std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error
   core->UsePositionStore();
   if (login) core->UseLogin(std::move(login), MakeThreadPool(1));
   auto history = std::make_shared<client::HistoryReader>(
-      endpoints, client::MakeFetcher(loop, connections, core->login()));
+      endpoints, client::MakeFetcher(loop, connections, core->login()),
+      [core] { return core->OtherNodes(); });
   core->Start(steps, loop);
   return std::unique_ptr<Client>(new Client(std::move(core), std::move(history)));
 }
@@ -272,9 +274,8 @@ belfry::Mirror Client::Mirror(TopicFilter filter, ChangeHandler on_change) {
 
 std::optional<uint64_t> Client::Count(std::string_view topic, Error* error,
                                       std::chrono::milliseconds patience) {
-  const FetchResult result = core_->forked()
-                                 ? FetchInChild()
-                                 : history_->Count(topic, patience, core_->connected_endpoint());
+  const FetchResult result =
+      core_->forked() ? FetchInChild() : history_->Count(topic, patience, core_->BeginRead());
   if (error != nullptr) *error = result.error;
   return result.ok() ? std::optional(result.messages) : std::nullopt;
 }
@@ -307,6 +308,7 @@ std::future<Replies> Client::Request(std::string_view topic, std::string_view pa
   if (core_->forked()) {
     promise->set_value({ForkedError(), {}});
   } else {
+    core_->runner().OnUse();
     core_->requests().Ask(topic, payload, options,
                           [promise](Replies replies) { promise->set_value(std::move(replies)); });
     client::LoopRunner::BeforeWait();
@@ -320,6 +322,7 @@ void Client::Request(std::string_view topic, std::string_view payload,
     if (done) done({ForkedError(), {}});
     return;
   }
+  core_->runner().OnUse();
   core_->requests().Ask(topic, payload, options,
                         [&core = *core_, done = std::move(done)](Replies replies) {
                           if (done)
@@ -360,7 +363,7 @@ FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,
 FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,
                           const FetchVisitor& visit, const FetchGapVisitor& on_gap) {
   if (core_->forked()) return FetchInChild();
-  return history_->Fetch(topic, {}, options, {visit, on_gap}, core_->connected_endpoint());
+  return history_->Fetch(topic, {}, options, {visit, on_gap}, core_->BeginRead());
 }
 FetchResult Client::FetchKeys(std::string_view topic, const std::vector<std::string>& keys,
                               const FetchOptions& options, const FetchVisitor& visit,
@@ -371,7 +374,7 @@ FetchResult Client::FetchKeys(std::string_view topic, const std::vector<std::str
   const FetchVisitor selected = [&](const Message& message) {
     return !wanted.contains(message.key()) || visit(message);
   };
-  return history_->Fetch(topic, keys, options, {selected, on_gap}, core_->connected_endpoint());
+  return history_->Fetch(topic, keys, options, {selected, on_gap}, core_->BeginRead());
 }
 
 FetchResult Client::FetchBefore(std::string_view topic, const Position& before, uint32_t count,
@@ -379,7 +382,7 @@ FetchResult Client::FetchBefore(std::string_view topic, const Position& before, 
                                 std::chrono::milliseconds patience) {
   if (core_->forked()) return FetchInChild();
   return history_->Fetch(topic, keys, {.start = Start::LastMatching(count), .patience = patience},
-                         {visit, nullptr}, core_->connected_endpoint(), before);
+                         {visit, nullptr}, core_->BeginRead(), before);
 }
 
 State Client::state() const { return core_->forked() ? State::kClosed : core_->state(); }

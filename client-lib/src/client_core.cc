@@ -210,7 +210,7 @@ Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view 
   const AwaitedOutcome* const awaited =
       std::holds_alternative<AwaitedOutcome*>(done) ? std::get<AwaitedOutcome*>(done) : nullptr;
   std::optional<SettledPublish> refused;
-  runner_->OnPublish();
+  runner_->OnUse();
   Work work;
   {
     MutexLock lock(mutex_);
@@ -286,7 +286,13 @@ State ClientCore::state() const {
   return machine_.state();
 }
 
-std::string ClientCore::connected_endpoint() const {
+std::vector<std::string> ClientCore::OtherNodes() const {
+  MutexLock lock(mutex_);
+  return machine_.OtherNodes();
+}
+
+std::string ClientCore::BeginRead() const {
+  runner_->OnUse();
   MutexLock lock(mutex_);
   return machine_.in_session() ? machine_.endpoint() : "";
 }
@@ -325,7 +331,8 @@ bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
   const bool workers_stopped = StopWorkers(until);
   const bool servers_stopped = serving_.Stop(until);
-  const bool stopped = StopSubscriptions(until) && servers_stopped && workers_stopped;
+  const bool handlers_ended = StopSubscriptions(until);
+  const bool stopped = AwaitResults(until) && handlers_ended && servers_stopped && workers_stopped;
   const bool in_time = ReleaseHeldValues(until, hand_over) && stopped;
   runner_->OnClosing();
   Work work;

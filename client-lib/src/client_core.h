@@ -122,8 +122,10 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // In a forked child nothing else may be called.
   bool forked() const { return origin_.forked(); }
   State state() const;
-  // Empty while there is no session.
-  std::string connected_endpoint() const;
+  // Returns the node that a read asks first; empty while there is no session.
+  std::string BeginRead() const;
+  // The nodes besides the session's, also those that the broker has named.
+  std::vector<std::string> OtherNodes() const;
   bool WaitUntilConnected(std::chrono::milliseconds timeout);
   bool Flush(std::chrono::milliseconds timeout);
   bool Drain(std::chrono::milliseconds timeout, HandOver hand_over = HandOver::kNo);
@@ -138,6 +140,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // The first steps of Drain. False: the time was over first.
   bool StopWorkers(Instant until);
   bool StopSubscriptions(Instant until);
+  bool AwaitResults(Instant until);
   bool ReleaseHeldValues(Instant until, HandOver hand_over);
 
   class Attempt;

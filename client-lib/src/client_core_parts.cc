@@ -57,10 +57,18 @@ bool ClientCore::StopSubscriptions(Instant until) {
   // The library's own subscriptions stay, so that a running handler still gets its replies.
   std::erase_if(stopped, [this](const auto& local) { return !local->RunsOn(*runner_); });
   for (const auto& local : stopped) local->Silence();
+  // A handler that is stuck must not cost the other subscriptions their positions.
+  if (saver_ != nullptr) saver_->SaveSoon();
   LoopRunner::BeforeWait();
   // Also for the handlers of subscriptions and workers that have ended before.
   const bool in_time = runner_->AwaitHandlers(until);
   return (saver_ == nullptr || saver_->SaveBy(until)) && in_time;
+}
+
+bool ClientCore::AwaitResults(Instant until) {
+  bool in_time = true;
+  for (const auto& worker : Workers()) in_time = worker->AwaitResults(until) && in_time;
+  return in_time;
 }
 
 bool ClientCore::ReleaseHeldValues(Instant until, HandOver hand_over) {

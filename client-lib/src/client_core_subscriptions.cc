@@ -87,6 +87,7 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
                                    SubscribeOptions options,
                                    std::optional<std::vector<std::string>> keys,
                                    LocalSubscription::Calls calls) {
+  runner_->OnUse();
   if (options.queue_messages_max == 0) {
     options.queue_messages_max = options_.subscription_queue_messages_max;
   }

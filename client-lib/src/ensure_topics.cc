@@ -46,8 +46,7 @@ Error EnsureTopics(HistoryReader& calls, const ClientCore& core, const TopicFilt
   PutNumber(request, 3, filter.kind == TopicFilter::Kind::kWildcard ? 1 : 0);
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), patience);
   while (true) {
-    Error error =
-        calls.Call("/belfry.v1.Admin/EnsureTopics", request, patience, core.connected_endpoint());
+    Error error = calls.Call("/belfry.v1.Admin/EnsureTopics", request, patience, core.BeginRead());
     patience = std::chrono::floor<std::chrono::milliseconds>(
         until - std::chrono::steady_clock::now() - kEnsureAgain);
     const bool may_pass = error.retryable || error.code == Error::kConnectionLost;

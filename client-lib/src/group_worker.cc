@@ -374,6 +374,7 @@ void GroupWorker::OnPublished(ClientCore& core, const PublishOutcome& outcome) {
     // They go with the next heartbeat.
     if (!outcome.ok() && sent_) results_.Append(*sent_);
     sent_.reset();
+    if (stage_ == Stage::kStopping) changed_.notify_all();
     left = stage_ == Stage::kLeaving;
     again = request_due_ && (outcome.ok() || stage_ == Stage::kStopping);
   }
@@ -431,6 +432,15 @@ bool GroupWorker::AwaitStop(Instant until) const {
   }
   until = std::min(until, std::chrono::steady_clock::now() + kLeavePatience);
   while (stage_ != Stage::kEnded) {
+    if (changed_.wait_until(lock, until) == std::cv_status::timeout) return false;
+  }
+  return true;
+}
+
+bool GroupWorker::AwaitResults(Instant until) const {
+  until = std::min(until, std::chrono::steady_clock::now() + kLeavePatience);
+  MutexLock lock(mutex_);
+  while (stage_ != Stage::kEnded && (results_.size() != 0 || (sent_ && sent_->size() != 0))) {
     if (changed_.wait_until(lock, until) == std::cv_status::timeout) return false;
   }
   return true;

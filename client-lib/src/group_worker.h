@@ -43,6 +43,9 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   void BeginStop();
   // False: the time was over first. Returns at once inside a callback of its client.
   bool AwaitStop(Instant until) const;
+  // Waits until the broker has the results of the handlers that have returned. It needs no
+  // executor.
+  bool AwaitResults(Instant until) const;
   // At once, without telling the broker.
   void End(const Error& why);
   bool forked() const { return origin_.forked(); }

@@ -45,7 +45,11 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
 
   void Start(LoginCaller* login) {
     if (login == nullptr) return Dial(LoginAnswer());
-    login->Ask([self = shared_from_this()](LoginAnswer answer) { self->Dial(std::move(answer)); });
+    login->Ask([self = shared_from_this()](LoginAnswer answer) { self->Dial(std::move(answer)); },
+               [this] {
+                 MutexLock lock(mutex_);
+                 return ended_.has_value();
+               });
   }
   void Cancel() {
     reactor().Post([self = shared_from_this()] { self->End(Cancelled("cancelled")); });

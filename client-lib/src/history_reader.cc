@@ -3,6 +3,7 @@
 
 #include <absl/cleanup/cleanup.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "client-lib/src/gap_convert.h"
@@ -34,8 +35,11 @@ void NoteRemoved(const DeliverBatch& batch, const FetchGapVisitor& on_gap, Fetch
 
 }  // namespace
 
-HistoryReader::HistoryReader(std::vector<std::string> endpoints, std::unique_ptr<Fetcher> fetcher)
-    : endpoints_(std::move(endpoints)), fetcher_(std::move(fetcher)) {}
+HistoryReader::HistoryReader(std::vector<std::string> endpoints, std::unique_ptr<Fetcher> fetcher,
+                             Endpoints discovered)
+    : endpoints_(std::move(endpoints)),
+      fetcher_(std::move(fetcher)),
+      discovered_(std::move(discovered)) {}
 
 FetchResult HistoryReader::Fetch(std::string_view topic, const std::vector<std::string>& keys,
                                  const FetchOptions& options, const Visitors& visitors,
@@ -110,6 +114,10 @@ std::vector<std::string> HistoryReader::EndpointsFrom(const std::string& first) 
   if (!first.empty()) order.push_back(first);
   for (const std::string& endpoint : endpoints_) {
     if (endpoint != first) order.push_back(endpoint);
+  }
+  if (!discovered_) return order;
+  for (std::string& endpoint : discovered_()) {
+    if (std::ranges::count(order, endpoint) == 0) order.push_back(std::move(endpoint));
   }
   return order;
 }

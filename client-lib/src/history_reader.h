@@ -7,6 +7,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -27,7 +28,10 @@ class HistoryReader {
     const FetchGapVisitor& on_gap;
   };
 
-  HistoryReader(std::vector<std::string> endpoints, std::unique_ptr<Fetcher> fetcher);
+  // `discovered` returns further endpoints, which are tried last.
+  using Endpoints = std::function<std::vector<std::string>()>;
+  HistoryReader(std::vector<std::string> endpoints, std::unique_ptr<Fetcher> fetcher,
+                Endpoints discovered = nullptr);
 
   // No `keys`: all messages. `first` is tried before the others; may be empty.
   FetchResult Fetch(std::string_view topic, const std::vector<std::string>& keys,
@@ -53,6 +57,7 @@ class HistoryReader {
 
   const std::vector<std::string> endpoints_;
   const std::unique_ptr<Fetcher> fetcher_;
+  const Endpoints discovered_;
   Mutex mutex_;
   std::unordered_set<std::shared_ptr<FetchCall>> running_ BELFRY_GUARDED_BY(mutex_);
   bool closed_ BELFRY_GUARDED_BY(mutex_) = false;

@@ -41,8 +41,10 @@ LoginCaller::LoginCaller(Login login, const std::shared_ptr<Executor>& executor,
     : asked_(std::make_shared<Asked>(Asked{std::move(login), std::move(on_threw)})),
       runner_(std::make_shared<CallbackRunner>(executor)) {}
 
-void LoginCaller::Ask(std::function<void(LoginAnswer)> then) {
-  runner_->Post([asked = asked_, then = std::move(then)] { then(asked->Answer()); });
+void LoginCaller::Ask(std::function<void(LoginAnswer)> then, std::function<bool()> has_left) {
+  runner_->Post([asked = asked_, then = std::move(then), has_left = std::move(has_left)] {
+    if (!has_left || !has_left()) then(asked->Answer());
+  });
 }
 
 }  // namespace belfry::client

@@ -34,8 +34,8 @@ class LoginCaller {
 
   LoginCaller(Login login, const std::shared_ptr<Executor>& executor, ThrewCall on_threw);
 
-  // `then` runs on the executor, too.
-  void Ask(std::function<void(LoginAnswer)> then);
+  // `then` runs on the executor, too, unless `has_left` says by its turn that nobody waits.
+  void Ask(std::function<void(LoginAnswer)> then, std::function<bool()> has_left = nullptr);
 
   // Whether this thread is answering, so that waiting for answers would wait for itself.
   bool Inside() const { return runner_->Inside(); }

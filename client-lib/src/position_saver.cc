@@ -81,11 +81,16 @@ void PositionSaver::Remove(const std::shared_ptr<LocalSubscription>& local) {
   timer_.Wake();
 }
 
+uint64_t PositionSaver::SaveSoon() {
+  MutexLock lock(mutex_);
+  timer_.Wake();
+  return ++asked_;
+}
+
 bool PositionSaver::SaveBy(Instant until) {
+  const uint64_t request = SaveSoon();
   MutexLock lock(mutex_);
   if (!started_) return true;
-  const uint64_t request = ++asked_;
-  timer_.Wake();
   while (served_ < request && !has_ended_) {
     if (served_more_.wait_until(lock, until) == std::cv_status::timeout) return false;
   }

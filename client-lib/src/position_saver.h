@@ -38,7 +38,9 @@ class PositionSaver : public std::enable_shared_from_this<PositionSaver> {
   bool Add(const std::string& name, const std::shared_ptr<LocalSubscription>& local);
   void Remove(const std::shared_ptr<LocalSubscription>& local);
 
-  // Asks the thread to save all now, and waits for it. False: a save failed, or `until` came first.
+  // Asks the thread to save all now. Returns the number of the request.
+  uint64_t SaveSoon();
+  // The same, and waits for it. False: a save failed, or `until` came first.
   bool SaveBy(Instant until);
   // Asks the thread to save all once the running handlers have returned, and to end.
   void Stop();

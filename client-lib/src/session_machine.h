@@ -132,6 +132,8 @@ class SessionMachine {
   void Drain(SessionEffects* effects);
   // Settles everything. The transport, if there is one, is given a moment to say Goodbye.
   void Close(Instant now, SessionEffects* effects);
+  // The known endpoints besides that of the session.
+  std::vector<std::string> OtherNodes() const;
 
  private:
   enum class Phase { kWaiting, kOpening, kLive, kEnding, kClosed };
@@ -145,7 +147,6 @@ class SessionMachine {
   // Ends the session without waiting for outcomes, which may never come. Other nodes are tried
   // first.
   void AbandonNode(Error reason, SessionEffects* effects);
-  std::vector<std::string> OtherNodes() const;
   // After an attempt that ended now.
   Instant NextTry(Instant now, bool moved);
   Instant NextPing(Instant now) const;

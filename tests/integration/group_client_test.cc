@@ -303,6 +303,27 @@ TEST_F(Groups, AGapThatAStoppedWorkerHasNotHandledIsANotice) {
   EXPECT_THAT(notices, testing::HasSubstr("group g has missed"));
 }
 
+TEST_F(Groups, DrainInACallbackAcknowledgesTheFinishedMessages) {
+  const auto client = NewClient();
+  std::atomic<int> begun{0};
+  Subscription draining = client->Subscribe(Literal("other"), {});
+  ASSERT_TRUE(draining.WaitUntilConfirmed(kGroupPatience));
+  const auto handler = [&](const Message&) {
+    ++begun;
+    EXPECT_TRUE(WaitFor([&] { return !draining.confirmed(); }));
+  };
+  const Worker worker = Join(*client, handler, {.concurrency = 3});
+  for (const char* const key : {"a", "b", "c"}) Publish(key, "orders.eu", key);
+  ASSERT_TRUE(WaitFor([&] { return begun == 3; }));
+  std::promise<bool> drained;
+  client->Publish("other", "", {},
+                  [&](const PublishOutcome&) { drained.set_value(client->Drain(kGroupPatience)); });
+  EXPECT_TRUE(drained.get_future().get());
+  Publish("last");
+  const Worker next = Join(*client_, handled_.handler());
+  EXPECT_THAT(handled_.Await(1), ElementsAre("last/1"));
+}
+
 TEST_F(Groups, RequestsAreBalancedAndFindNobodyWithoutWorkers) {
   std::vector<Worker> workers;
   for (const char* name : {"one", "two"}) {

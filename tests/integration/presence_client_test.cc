@@ -326,28 +326,52 @@ TEST_F(Presence, DrainWaitsForAHandlerThatHasUnsubscribedAndTakesNoNewSubscripti
   EXPECT_TRUE(has_worked.get_future().get());
 }
 
-TEST_F(Presence, AMessageWhoseHandlerCouldNotPublishBeforeCloseIsNotHandled) {
-  const auto client = NewClient();
-  for (const char* const input : {"first", "second"}) {
-    ASSERT_TRUE(client->PublishAndWait("log", input).ok());
-  }
+// Returns the position of a subscription whose second handler calls `use` after Close.
+uint64_t PositionAfterClose(const std::unique_ptr<Client>& client,
+                            const std::function<void(Client&)>& use) {
   std::promise<void> has_begun;
   SubscribeOptions options;
   options.start = belfry::Start::Earliest();
   Subscription relay = client->Subscribe(
       Literal("log"),
       [&](const Message& message) {
-        if (message.payload() == "second") {
-          has_begun.set_value();
-          EXPECT_TRUE(WaitFor([&] { return client->state() == State::kClosed; }));
-        }
-        client->PublishAndWait("output", message.payload());
+        if (message.payload() != "second") return;
+        has_begun.set_value();
+        EXPECT_TRUE(WaitFor([&] { return client->state() == State::kClosed; }));
+        use(*client);
       },
       options);
   has_begun.get_future().wait();
   client->Close();
   relay.Unsubscribe();
-  EXPECT_EQ(relay.positions().topics.at("log").offset, 1u);
+  return relay.positions().topics.at("log").offset;
+}
+
+TEST_F(Presence, AMessageWhoseHandlerFoundTheClientClosedIsNotHandled) {
+  for (const char* const input : {"first", "second"}) {
+    ASSERT_TRUE(NewClient()->PublishAndWait("log", input).ok());
+  }
+  EXPECT_EQ(PositionAfterClose(NewClient(), [](Client&) {}), 2U);
+  EXPECT_EQ(PositionAfterClose(NewClient(), [](Client& it) { it.PublishAndWait("out", ""); }), 1U);
+  EXPECT_EQ(PositionAfterClose(NewClient(), [](Client& it) { it.Request("q", "").get(); }), 1U);
+  EXPECT_EQ(PositionAfterClose(NewClient(), [](Client& it) { it.Get("rooms.1", "k"); }), 1U);
+}
+
+TEST_F(Presence, OnHeldDoesNotBeginAfterDrainHasReleasedTheLease) {
+  ClientOptions options;
+  options.endpoints = {broker_->address()};
+  options.executor = MakeThreadPool(1);
+  std::promise<void> has_drained;
+  options.executor->Post([&] { has_drained.get_future().wait(); });
+  std::atomic<int> calls{0};
+  auto client = Client::Create(options);
+  const Hold lease = client->Acquire(
+      "rooms.1", "k", [&](uint64_t) { ++calls; }, [&](const Error&) { ++calls; }, kLong);
+  EXPECT_TRUE(lease.WaitUntilHeld(kPresencePatience));
+  EXPECT_TRUE(client->Drain(kPresencePatience));
+  has_drained.set_value();
+  client.reset();
+  EXPECT_EQ(calls, 0);
 }
 
 TEST_F(Presence, DrainOnTheOnlyThreadOfTheExecutorReleasesALease) {
@@ -363,7 +387,7 @@ TEST_F(Presence, DrainOnTheOnlyThreadOfTheExecutorReleasesALease) {
     drained.set_value(client->Flush(kPresencePatience) && client->Drain(kPresencePatience));
   });
   EXPECT_TRUE(drained.get_future().get());
-  EXPECT_EQ(NewClient()->Count("rooms.1"), 0u);
+  EXPECT_EQ(NewClient()->Count("rooms.1"), 0U);
 }
 
 TEST_F(Presence, ARequestWithoutAReplyEndsByItsTimeoutOrWithItsClient) {

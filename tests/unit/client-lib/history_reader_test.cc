@@ -157,6 +157,17 @@ TEST_F(HistoryReaderTest, AsksElsewhereIfNobodyIsThere) {
   EXPECT_EQ(fetcher_->asked, (std::vector<std::string>{"y:1", "x:1"}));
 }
 
+TEST_F(HistoryReaderTest, AsksDiscoveredNodesLast) {
+  auto owner = std::make_unique<ScriptedFetcher>();
+  fetcher_ = owner.get();
+  reader_ = std::make_unique<HistoryReader>(std::vector<std::string>{"y:1"}, std::move(owner), [] {
+    return std::vector<std::string>{"y:1", "z:1"};
+  });
+  fetcher_->calls = {{End(Error{Error::kConnectionLost, "refused", true, 0})}, {Batch(0, 1)}};
+  EXPECT_TRUE(Fetch().ok());
+  EXPECT_EQ(fetcher_->asked, (std::vector<std::string>{"y:1", "z:1"}));
+}
+
 TEST_F(HistoryReaderTest, AsksTheSameNodeAgainIfAnIdleConnectionWasDead) {
   const FetchCall::Answer lost = End(Error{Error::kConnectionLost, "reset", true, 0});
   fetcher_->has_idle = true;
