@@ -38,6 +38,7 @@ class Result(NamedTuple):
     name: str
     outcome: str  # passed, skipped, failed
     seconds: float
+    output: str
 
 
 class Suite(NamedTuple):
@@ -61,8 +62,8 @@ class Suite(NamedTuple):
         cases = xml.etree.ElementTree.parse(report).getroot().iter("testcase") if report.exists() else []
         if left:
             build.say(f"tests of {self.name} left files in $TMPDIR, now removed: {' '.join(left)}")
-        return ([Result(case.attrib["name"], outcome(case), float(case.attrib["time"])) for case in cases],
-                without_passed(log.read_text(errors="replace")))
+        return ([Result(case.attrib["name"], outcome(case), float(case.attrib["time"]), case.findtext("system-out", ""))
+                 for case in cases], without_passed(log.read_text(errors="replace")))
 
 
 class Run:
@@ -72,9 +73,10 @@ class Run:
         self.passed = 0
         self.failed = 0
         self.steps: list[tuple[float, str]] = []
-        self.unsteady: list[str] = []
+        # The first, failed result of each test that passed its second try.
+        self.unsteady: dict[str, Result] = {}
         # Failed tests that get a second try, with their suite.
-        self.doubtful: list[tuple[Suite, list[str]]] = []
+        self.doubtful: list[tuple[Suite, list[Result]]] = []
 
     def build(self, preset: str, *targets: str, nice: int = 0) -> None:
         what = " ".join((preset, *targets))
@@ -95,7 +97,7 @@ class Run:
         if bad or not results:
             print(output, file=sys.stderr)
         if second_try and 0 < len(bad) <= AGAIN_MAX and not FINDING.search(output):
-            self.doubtful.append((suite, bad))
+            self.doubtful.append((suite, [result for result in results if result.outcome == "failed"]))
         else:
             self.failed += len(bad) if results else 1
 
@@ -103,12 +105,12 @@ class Run:
         """Runs the few tests that failed once more, one at a time."""
         while self.doubtful:
             suite, bad = self.doubtful.pop(0)
-            print(f"dev: once more, alone: {' '.join(bad)}", file=sys.stderr)
+            print(f"dev: once more, alone: {' '.join(first.name for first in bad)}", file=sys.stderr)
             results, output = suite.run("--rerun-failed", again=True)
-            lucky = [name for name in bad if name in names_of(results, "passed")]
+            lucky = [first for first in bad if first.name in names_of(results, "passed")]
             if len(lucky) < len(bad):
                 print(output, file=sys.stderr)
-            self.unsteady += [f"{suite.name}: {name}" for name in lucky]
+            self.unsteady |= {f"{suite.name}: {first.name}": first for first in lucky}
             self.passed += len(lucky)
             self.failed += len(bad) - len(lucky)
 
@@ -118,9 +120,10 @@ class Run:
         for seconds, name in sorted(self.steps, reverse=True)[:SLOWEST]:
             print(f"{seconds:7.1f} s  {name}")
         if self.unsteady:
-            counts = count_unsteady(self.unsteady)
-            for name in self.unsteady:
-                print(f"dev: {name} passed only when it ran again alone; {counts[name]} times so far, see {UNSTEADY}")
+            counts = count_unsteady(list(self.unsteady))
+            for name, first in self.unsteady.items():
+                print(f"dev: {name} passed only when it ran again alone; {counts[name]} times so far, "
+                      f"see {keep_failure(name, first)}")
         print(f"{self.passed} passed, {self.failed} failed")
         return 0 if self.failed == 0 else 1
 
@@ -159,3 +162,11 @@ def count_unsteady(names: list[str]) -> Counter[str]:
     UNSTEADY.parent.mkdir(parents=True, exist_ok=True)
     UNSTEADY.write_text("".join(f"{count:4} {name}\n" for name, count in counts.most_common()))
     return counts
+
+
+def keep_failure(name: str, result: Result) -> pathlib.Path:
+    """Writes the output of an unsteady test's latest failure beside the counts."""
+    file = UNSTEADY.with_name("unsteady-logs") / (re.sub(r"[^\w.-]+", "-", name) + ".log")
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(f"{result.output}\n{name} failed after {result.seconds:.1f} s\n")
+    return file
