@@ -185,7 +185,8 @@ def run(options: Any, servers: Servers, folder: pathlib.Path) -> None:
     configuration = CONFIGURATION.format(empty_topics=options.empty_topics) + app_configuration(folder)
     nodes = servers.belfry_cluster(options.bin, topics=configuration)
     for node in nodes:
-        output_of("wait", [options.bin / "belfry", "wait", "--timeout", "60s", "--server", node.grpc], folder, 90)
+        output_of("wait", [options.bin / "belfry", "wait", "--replicas", "--timeout", "60s", "--server", node.grpc],
+                  folder, 90)
     addresses = [{name: getattr(node, name) for name in ("grpc", "redis", "web", "http")} for node in nodes]
     plan = json.dumps({"nodes": addresses, "seconds": 60 * options.minutes, "rate": options.rate})
     load = Program("load", [find("node"), LOAD / "soak.js", plan], folder, read=True)
