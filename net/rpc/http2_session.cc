@@ -14,7 +14,6 @@ namespace {
 
 constexpr std::string_view kKeepalivePing = "belfryka";
 constexpr std::string_view kDrainPing = "belfrydr";
-constexpr std::string_view kRetirePing = "belfryrt";
 
 const uint8_t* Bytes(std::string_view text) {
   return reinterpret_cast<const uint8_t*>(text.data());
@@ -289,7 +288,6 @@ void Http2Session::OnEmptyData() { Guard(guard_.OnEmptyData(environment_->reacto
 
 void Http2Session::OnPingAcknowledged(std::string_view payload) {
   if (payload == kDrainPing) drain_notice_answered_ = true;
-  if (payload == kRetirePing && serves()) SendDrainGoaway();
   if (payload == kKeepalivePing) ping_answered_ = true;
 }
 
@@ -318,8 +316,9 @@ void Http2Session::CountReset() {
   Guard(verdict != FloodGuard::Resets::kCut &&
         (serves() || verdict != FloodGuard::Resets::kRetire));
   if (verdict != FloodGuard::Resets::kRetire || !serves()) return;
+  // No second GOAWAY names the last stream: Go's proxies can answer a PING before they write a
+  // request that they have already begun, and cannot retry it. The client closes the connection.
   nghttp2_submit_shutdown_notice(native());
-  nghttp2_submit_ping(native_, NGHTTP2_FLAG_NONE, Bytes(kRetirePing));
   owner_.OnWork();
 }
 

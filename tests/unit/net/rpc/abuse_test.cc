@@ -49,6 +49,15 @@ class Abuse : public ::testing::Test {
     ASSERT_TRUE(client.WaitClosed(call));
     EXPECT_EQ(client.reply(call).Status(), "0");
   }
+  // Opens a call by hand, with the usual headers in HPACK: indexed in the static table, or literal
+  // and never indexed.
+  static std::string HeadersFrame(uint32_t stream) {
+    const std::string block = "\x83\x86" + Literal("\x04", kTalk) + Literal("\x01", "test") +
+                              Literal("\x0f\x10", "application/grpc") +
+                              Literal(std::string("\0\2te", 4), "trailers");
+    return Http2Client::FrameHead(block.size(), NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS, stream) +
+           block;
+  }
   // Sends `frame` until the server has cut the connection; returns how often it was sent, at most
   // `most`.
   static int Flood(Http2Client& client, std::string_view frame, int most) {
@@ -69,26 +78,28 @@ class Abuse : public ::testing::Test {
 
 TEST_F(Abuse, RapidResetEndsNewCallsAndLeavesTheOpenOnes) {
   server_.Start();
-  Http2Client client(server_.port());
-  const int32_t bystander = client.Open(kTalk);
-  int opened = 0;
-  for (; opened < 50'000 && !client.goaway_code().has_value() && !client.connection_lost();
-       ++opened) {
-    const int32_t call = client.Open(kTalk);
-    client.Send(call, "x");
-    if (!client.Flush()) break;
-    client.Reset(call);
-    if (!client.Flush()) break;
-    client.Wait([] { return false; }, milliseconds(0));
+  {
+    Http2Client client(server_.port());
+    const int32_t bystander = client.Open(kTalk);
+    int32_t call = 0;
+    while (call < 100'000 && !client.goaway_code().has_value() && !client.connection_lost()) {
+      call = client.Open(kTalk);
+      client.Send(call, "x");
+      if (!client.Flush()) break;
+      client.Reset(call);
+      if (!client.Flush()) break;
+      client.Wait([] { return false; }, milliseconds(0));
+    }
+    EXPECT_EQ(client.goaway_code(), uint32_t{NGHTTP2_NO_ERROR});
+    EXPECT_LE(echo_.started, 1'600);
+    client.Send(bystander, "still there");
+    ASSERT_TRUE(client.WaitMessages(bystander, 1));
+
+    // A proxy may write a call that it began before the GOAWAY a round trip later.
+    const int started = echo_.started;
+    ASSERT_TRUE(client.SendRaw(HeadersFrame(static_cast<uint32_t>(call) + 2)));
+    EXPECT_TRUE(server_.WaitUntil([&] { return echo_.started == started + 1; }));
   }
-  EXPECT_TRUE(client.Wait([&] { return client.goaways() == 2; }));
-  EXPECT_EQ(client.goaway_code(), uint32_t{NGHTTP2_NO_ERROR});
-  EXPECT_LE(echo_.started, 1'600);
-  client.Send(bystander, "still there");
-  client.HalfClose(bystander);
-  ASSERT_TRUE(client.WaitClosed(bystander));
-  EXPECT_EQ(client.reply(bystander).Status(), "0");
-  EXPECT_TRUE(client.WaitLost());
   EXPECT_TRUE(server_.WaitUntil([&] { return server_.server().connections() == 0; }));
   EXPECT_EQ(echo_.started, echo_.closed);
   ExpectHealthy();
@@ -101,16 +112,10 @@ TEST_F(Abuse, RapidResetInOneBurstIsCut) {
   const int32_t first = client.Open(kTalk);
   client.Send(first, "x");
   ASSERT_TRUE(client.WaitMessages(first, 1));
-  // The usual headers in HPACK: indexed in the static table, or literal and never indexed.
-  const std::string block = "\x83\x86" + Literal("\x04", kTalk) + Literal("\x01", "test") +
-                            Literal("\x0f\x10", "application/grpc") +
-                            Literal(std::string("\0\2te", 4), "trailers");
   std::string burst;
   for (uint32_t i = 1; i <= 50'000; ++i) {
     const uint32_t stream = static_cast<uint32_t>(first) + 2 * i;
-    burst +=
-        Http2Client::FrameHead(block.size(), NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS, stream) +
-        block;
+    burst += HeadersFrame(stream);
     burst +=
         Http2Client::FrameHead(4, NGHTTP2_RST_STREAM, 0, stream) + std::string("\0\0\0\x08", 4);
   }
