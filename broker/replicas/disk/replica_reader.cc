@@ -12,17 +12,26 @@ namespace belfry::replicas {
 using core::ReplayTopic;
 
 void ReplicaReader::LearnNames() {
-  ids_.clear();
+  constexpr int64_t kRowsPerLookup = 64;
+  rows_until_reload_ -= kRowsPerLookup;
+  const bool reloads = rows_until_reload_ <= 0;
+  if (reloads) {
+    ids_.clear();
+    next_id_ = 0;
+  }
   const std::unique_ptr<rocksdb::Iterator> row(
       store_.db().NewIterator(rocksdb::ReadOptions(), store_.topics()));
-  for (row->Seek(store::SliceOf(store::TopicKey(0))); row->Valid(); row->Next()) {
+  for (row->Seek(store::SliceOf(store::TopicKey(next_id_))); row->Valid(); row->Next()) {
     const std::string_view key = store::ViewOf(row->key());
     const auto id = store::DecodeTopicKey(key);
     if (!id) break;
     if (auto topic = store::DecodeTopic(key, store::ViewOf(row->value()))) {
       ids_.insert_or_assign(std::move(topic->name), *id);
     }
+    next_id_ = *id + 1;
+    --rows_until_reload_;
   }
+  if (reloads) rows_until_reload_ = std::ssize(ids_);
 }
 
 Ref<store::DiskTopic> ReplicaReader::Find(const ReplayTopic& topic) {
@@ -44,28 +53,16 @@ Ref<store::DiskTopic> ReplicaReader::Find(const ReplayTopic& topic) {
   const bool same = log && end && log->name == topic.name() && log->epoch == topic.epoch() &&
                     log->settings.replay != core::ReplayKind::kNone;
   if (!same) return {};
-  Ref<store::DiskTopic> known = topics_.FindId(id->second);
-  if (!known || known->handle->epoch() != log->epoch) {
-    // An earlier topic may have had the same name.
-    topics_.Remove(topic.name());
-    known = topics_
-                .FindOrAdd(topic.name(), log->settings,
-                           [&] {
-                             const core::Offset begin =
-                                 log->past.empty() ? 0 : log->past.back().end;
-                             auto handle = Ref<const ReplayTopic>::Adopt(
-                                 new ReplayTopic(face_, log->name, log->epoch, id->second, begin));
-                             // The reader does not report gaps in a dead topic as damage. Messages
-                             // missing here may still be on the leader.
-                             handle->Die();
-                             return Ref<store::DiskTopic>::Adopt(
-                                 new store::DiskTopic(std::move(handle), {}, log->past));
-                           })
-                .first;
-  }
-  known->handle->RaiseFloor(std::max(log->floor, topic.floor()));
-  known->handle->Commit(end->head, end->commit);
-  return known;
+  const core::Offset begin = log->past.empty() ? 0 : log->past.back().end;
+  auto handle = Ref<const ReplayTopic>::Adopt(
+      new ReplayTopic(face_, log->name, log->epoch, id->second, begin));
+  // The reader does not report gaps in a dead topic as damage. Messages missing here may still be
+  // on the leader.
+  handle->Die();
+  auto found = Ref<store::DiskTopic>::Adopt(new store::DiskTopic(handle, {}, log->past));
+  handle->RaiseFloor(std::max(log->floor, topic.floor()));
+  handle->Commit(end->head, end->commit);
+  return found;
 }
 
 std::optional<core::ReadAnswer> ReplicaReader::Read(const core::ReadRequest& request) {
@@ -79,7 +76,9 @@ std::optional<core::ReadAnswer> ReplicaReader::Read(const core::ReadRequest& req
   if (topic->handle->floor() > request.from) return std::nullopt;
   core::ReadRequest here = request;
   here.topic = topic->handle;
+  topics_.FindOrAdd(topic->handle->name(), {}, [&] { return topic; });
   core::ReadAnswer answer = reader_.Read(here);
+  topics_.Remove(topic->handle->name());
   if (answer.error != ErrorCode::kNone || !answer.chunk) return std::nullopt;
   answer.head = std::max(answer.head, request.topic->head());
   return answer;

@@ -32,15 +32,20 @@ class ReplicaReader {
  private:
   // Returns the topic's current state in the replica, or null if the replica lacks that epoch.
   Ref<store::DiskTopic> Find(const core::ReplayTopic& topic);
+  // Reads the rows of new topics, and now and then all rows: that drops the names of deleted
+  // topics, and finds a topic that was stored after ones with higher ids.
   void LearnNames();
 
   store::RocksStore& store_;
   core::MessageLog& face_;
+  // Has only the topic that is being read.
   store::DiskTopics topics_;
   store::DiskCounters counters_;
   store::DiskReader reader_;
-  // Topic ids by name, reloaded whenever a lookup fails.
   std::map<std::string, uint64_t, std::less<>> ids_;
+  uint64_t next_id_ = 0;
+  // Failed lookups and new topics use this up, so that reading all rows costs each of them little.
+  int64_t rows_until_reload_ = 0;
 };
 
 }  // namespace belfry::replicas
