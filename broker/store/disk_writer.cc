@@ -28,7 +28,8 @@ DiskWriter::DiskWriter(const Around& around, uint64_t sequence, size_t queue_byt
       probe_(directory_ + "/lock"),
       committed_(sequence),
       producers_(ProducerCache::BytesWithin(
-          around.budget, around.group == nullptr ? 1 : RocksStore::kStoresPerNode)),
+                     around.budget, around.group == nullptr ? 1 : RocksStore::kStoresPerNode),
+                 [this](uint64_t id) { return static_cast<bool>(around_.topics.FindId(id)); }),
       damaged_(around.log, around.clock),
       sequence_(sequence),
       synced_(sequence) {

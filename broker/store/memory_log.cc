@@ -96,7 +96,8 @@ MemoryLog::MemoryLog(core::CommitListener& listener, const Clock& clock, Options
       options_(WithDefaults(std::move(options))),
       store_id_(core::MemoryStoreId(NewEpoch())),
       empty_(options_.empty_logs),
-      producers_(ProducerCache::BytesWithin(options_.budget)) {
+      producers_(ProducerCache::BytesWithin(options_.budget),
+                 [this](uint64_t id) { return static_cast<bool>(topics_.FindId(id)); }) {
   BELFRY_CHECK(options_.dispatcher && options_.readers);
 }
 

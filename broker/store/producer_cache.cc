@@ -29,12 +29,18 @@ void ProducerCache::Add(const ProducerWindow::Batch& batch) {
 }
 
 void ProducerCache::Erase(Place place) {
+  if (next_check_ == place) ++next_check_;
   bytes_ -= BytesOf(*place);
   index_.erase(place);
   entries_.erase(place);
 }
 
 void ProducerCache::Shrink() {
+  for (; checks_due_ > 0 && !entries_.empty(); --checks_due_) {
+    if (next_check_ == entries_.end()) next_check_ = entries_.begin();
+    const auto place = next_check_++;
+    if (!exists_(place->topic)) Erase(place);
+  }
   while (bytes_ > bytes_max_ && entries_.size() > 1) Erase(std::prev(entries_.end()));
 }
 

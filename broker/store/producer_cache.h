@@ -14,6 +14,7 @@
 #include <list>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "broker/core/message/memory_budget.h"
 #include "broker/store/producer_window.h"
@@ -33,7 +34,11 @@ class ProducerCache {
     return (limit == 0 ? kBytesMax : std::min(kBytesMax, limit / kPartsOfBudget)) / stores;
   }
 
-  explicit ProducerCache(size_t bytes_max) : bytes_max_(bytes_max) {}
+  // `exists`: whether the store still has the topic with this id.
+  ProducerCache(size_t bytes_max, std::function<bool(uint64_t)> exists)
+      : bytes_max_(bytes_max), exists_(std::move(exists)) {}
+  ProducerCache(const ProducerCache&) = delete;
+  ProducerCache& operator=(const ProducerCache&) = delete;
 
   // Of a producer that is not here, what `load` gives: a ProducerWindow.
   template <class Load>
@@ -43,7 +48,9 @@ class ProducerCache {
       entries_.push_front({topic, std::string(producer), load()});
       index_.insert(entries_.begin());
       bytes_ += BytesOf(entries_.front());
+      checks_due_ += kChecksPerEntry;
     } else {
+      if (next_check_ == *found) ++next_check_;
       entries_.splice(entries_.begin(), entries_, *found);
     }
     return entries_.front().window;
@@ -53,7 +60,7 @@ class ProducerCache {
   // The one that was used last: it is loaded again when it is used.
   void Forget() { Erase(entries_.begin()); }
   // Forgets those that were not used for longest until the rest is within bounds; not the one that
-  // was used last.
+  // was used last. Also forgets some of those whose topic is gone.
   void Shrink();
 
   size_t memory_bytes() const { return bytes_; }
@@ -86,14 +93,21 @@ class ProducerCache {
     bool operator()(const Key& a, const Key& b) const { return a == b; }
   };
 
+  // More than one, so that the windows of topics that are gone leave faster than new ones come.
+  static constexpr size_t kChecksPerEntry = 3;
+
   static size_t BytesOf(const Entry& entry);
   void Erase(Place place);
 
   const size_t bytes_max_;
+  const std::function<bool(uint64_t)> exists_;
   size_t bytes_ = 0;
   // The one that was used last first.
   std::list<Entry> entries_;
   absl::flat_hash_set<Place, Hash, Equal> index_;
+  // The entries are checked in turn for whether their topics exist.
+  Place next_check_ = entries_.end();
+  size_t checks_due_ = 0;
 };
 
 }  // namespace belfry::store

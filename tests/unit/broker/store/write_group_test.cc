@@ -73,7 +73,7 @@ class WriteGroupTest : public testing::Test, private core::CommitListener {
   ChangedTopics changed_;
   StorageTimes times_{clock_, {}, 0};
   DiskCounters counters_;
-  ProducerCache producers_{1 << 20};
+  ProducerCache producers_{1 << 20, [](uint64_t) { return true; }};
   observability::RepeatedWarning damaged_{log_, clock_};
 };
 
