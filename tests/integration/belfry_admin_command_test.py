@@ -73,9 +73,10 @@ class AdminCommand(CommandCase):
         self.assertEqual((changed["replay"], changed["retain_age_ms"], changed["retain_messages"]),
                          ("disk", 7 * 86400 * 1000, 2), "what is not given stays")
         self.assertEqual(self.json_of("status")["store"]["messages"], 3)
+        eventually("one message is removed", lambda: self.json_of("topic", "show", "orders.eu")["floor"] == 1)
         self.assertIn("add --yes", self.fails(2, "topic", "delete", "orders.eu"))
         self.assertEqual(self.json_of("topic", "delete", "orders.eu", "--yes"),
-                         {"topic": "orders.eu", "deleted": True, "messages": 3, "bytes": mock.ANY, "values": 0})
+                         {"topic": "orders.eu", "deleted": True, "messages": 2, "bytes": mock.ANY, "values": 0})
         self.assertEqual(self.json_of("topic", "show", "orders.eu")["replay"], "none")
         self.assertIn("nothing to delete", self.fails(1, "topic", "delete", "orders.eu", "--yes"))
         self.ok("topic", "set", "orders.*", "--wildcard", "--replay", "disk")

@@ -8,6 +8,9 @@ import unittest
 
 from processes import BIN, PATIENCE, Stage
 
+# These wait for leaders, which a new cluster on a busy machine elects later than the default timeout.
+WAITING_COMMANDS = ("fetch", "get", "group", "pub", "put", "topic", "wait")
+
 
 class CommandCase(unittest.TestCase):
     def setUp(self):
@@ -36,13 +39,14 @@ class CommandCase(unittest.TestCase):
                               env=self.environment, timeout=PATIENCE, check=False)
 
     def ok(self, *words, stdin=b""):
+        if words and words[0] in WAITING_COMMANDS and not any(str(word).startswith("--timeout") for word in words):
+            words = ("--timeout", f"{PATIENCE - 5}s", *words)
         done = self.belfry(*words, stdin=stdin)
         self.assertEqual(done.returncode, 0, done)
         return done.stdout.decode()
 
     def await_ready(self, server):
-        """On a busy machine, a new cluster needs more than the default timeout."""
-        self.ok("wait", "--timeout", f"{PATIENCE - 5}s", "--server", server)
+        self.ok("wait", "--server", server)
 
     def fails(self, code, *words, **streams):
         """Exit code and form of the error; its text."""
