@@ -108,7 +108,7 @@ class Groups(GroupCase):
 
     def test_a_gap_waits_for_a_worker_also_through_a_restart(self):
         self.ok("group", "set", "billing", "--filter", "orders.>")
-        self.publish("a")
+        self.publish("a", "lost")
         self.assertEqual(self.take(1), ["a"])
         self.ok("topic", "delete", "orders.eu", "--yes")
         self.publish("b")
