@@ -12,7 +12,8 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BIN = pathlib.Path(os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin").resolve()
-PATIENCE = 60  # seconds; nothing takes this long unless it is broken
+# Seconds; nothing takes this long unless it is broken.
+PATIENCE = 240 if os.environ.get("BELFRY_SANITIZER") else 60
 
 
 def eventually(what, look, patience=PATIENCE):

@@ -11,7 +11,7 @@ export const root = resolve(dirname(fileURLToPath(import.meta.url)), "../../..")
 export const bin = process.env.BELFRY_BIN || join(root, "build/release/bin");
 
 // Generous: two cores may be shared with other tests. Nothing waits this long unless it is broken.
-export const PATIENCE_MS = 60_000;
+export const PATIENCE_MS = process.env.BELFRY_SANITIZER ? 240_000 : 60_000;
 
 // Where brokers of these tests listen. Other tests use 127.0.0.1, so none of their sockets can have the port of a
 // broker that is away for a moment.
