@@ -147,6 +147,9 @@ async def test_a_process_that_has_stopped_receiving_keeps_no_job(belfry_broker):
 async def test_named_channels_survive_the_loss_of_a_node(stage):
     nodes = stage.cluster()
     async with two_layers(nodes[0]) as (layer, _):
+        # On a busy machine the layer's first declaration can time out.
+        while '"disk"' not in command(nodes[0], "topic", "show", "asgi.channel.warm-up", "--json"):
+            await layer.send("warm-up", {})
         channels = [f"jobs-{number}" for number in range(6)]
         for channel in channels:
             await layer.send(channel, {"type": "before"})

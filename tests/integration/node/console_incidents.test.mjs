@@ -108,13 +108,15 @@ test("jobs have failed", async () => {
   a.belfry("topic", "set", "orders.>", "--replay", "disk");
   const done = [];
   let isFixed = false;
-  await (await client(b, "biller")).work("billing", "orders.>", (order) => {
+  const biller = await client(b, "biller");
+  await biller.work("billing", "orders.>", (order) => {
     const { id } = order.json();
     if (id % 3 === 0) throw new Error("no such customer");
     if (!isFixed) throw new Error("card declined");
     done.push(id);
   }, { maxAttempts: 1 });
-  for (let id = 1; id <= 6; ++id) a.belfry("pub", "orders.eu", JSON.stringify({ id, total: 17.5 }), "--ack", "stored");
+  // Not with the command, which would block the worker's event loop.
+  for (let id = 1; id <= 6; ++id) await biller.publish("orders.eu", JSON.stringify({ id, total: 17.5 }), { ack: "stored" });
   await follow(page, "Overview");
   await see(page, "#notices li", "6 dead letters are waiting");
   await follow(page.locator("#notices"), /^billing/);

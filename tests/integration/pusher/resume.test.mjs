@@ -22,6 +22,9 @@ async function visit(node, app = SHOP) {
     balancer.nodes = [];
     leave();
     await work();
+    await eventually("the browser has noticed", () => browser.pusher.connection.state !== "connected");
+    // This ends the library's retry timer, which would break the new connection a second after the cut.
+    browser.pusher.disconnect();
     balancer.nodes = [node];
     browser.pusher.connect();
     await eventually("the browser is back", () => browser.connects > connects && browser.pusher.allChannels().every(({ subscribed }) => subscribed));
