@@ -14,6 +14,14 @@ Gap OfOffsets(GapCause cause, std::string_view topic, Epoch epoch, Offset from, 
   return gap;
 }
 
+// The offsets reach from the first loss to the last. No range spans two epochs.
+void Widen(TopicGap& gap, const TopicGap& other) {
+  const bool is_same_log = gap.epoch == other.epoch;
+  gap.epoch = is_same_log ? gap.epoch : 0;
+  gap.from = is_same_log ? std::min(gap.from, other.from) : 0;
+  gap.to = is_same_log ? std::max(gap.to, other.to) : 0;
+}
+
 }  // namespace
 
 Gap Gap::OfRetention(std::string_view topic, Epoch epoch, Offset from, Offset to) {
@@ -63,7 +71,18 @@ void Gap::ForgetCounts() {
 void Gap::Merge(const Gap& other) {
   if (other.empty()) return;
   if (other.count_known && !other.topics.empty()) {
-    for (const TopicGap& topic : other.topics) Add(topic.topic, topic.count);
+    for (const TopicGap& topic : other.topics) {
+      const size_t named = topics.size();
+      Add(topic.topic, topic.count);
+      if (topics.size() > named) {
+        topics.back() = topic;
+      } else if (const auto same = std::ranges::find(topics, topic.topic, &TopicGap::topic);
+                 same != topics.end()) {
+        Widen(*same, topic);
+        // Without a count, earlier messages may be lost too, so no offset begins the loss.
+        if (!count_known) same->from = same->to;
+      }
+    }
     return;
   }
   topics.clear();

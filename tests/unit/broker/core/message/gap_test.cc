@@ -31,6 +31,30 @@ TEST(Gap, MergesTopicByTopic) {
   EXPECT_EQ(gap.count, 8u);
 }
 
+TEST(Gap, MergedOffsetsReachFromTheFirstLossToTheLast) {
+  Gap gap = Gap::OfRetention("a", 7, 0, 1);
+  gap.Merge(Gap::OfRetention("a", 7, 1, 190));
+  gap.Merge(Gap::OfRetention("b", 8, 3, 5));
+  ASSERT_EQ(gap.topics.size(), 2u);
+  const auto fields = [&](size_t index) {
+    const TopicGap& topic = gap.topics[index];
+    return std::vector<uint64_t>{topic.count, topic.epoch, topic.from, topic.to};
+  };
+  EXPECT_EQ(fields(0), (std::vector<uint64_t>{190, 7, 0, 190}));
+  EXPECT_EQ(fields(1), (std::vector<uint64_t>{2, 8, 3, 5}));
+  gap.Merge(Gap::OfRetention("b", 9, 0, 1));
+  EXPECT_EQ(fields(1), (std::vector<uint64_t>{3, 0, 0, 0}));
+}
+
+TEST(Gap, AnUnknownLossKeepsOnlyTheFirstRemainingOffset) {
+  Gap gap = Gap::OfUnknownRetention("a", 7, 2);
+  gap.Merge(Gap::OfRetention("a", 7, 2, 5));
+  EXPECT_FALSE(gap.count_known);
+  ASSERT_EQ(gap.topics.size(), 1u);
+  EXPECT_EQ(gap.topics[0].from, 5u);
+  EXPECT_EQ(gap.topics[0].to, 5u);
+}
+
 TEST(Gap, WhatIsUnknownOrTooManyMakesTheWholeSo) {
   Gap gap{GapCause::kPeerLink, {{"a", 1}}, 1, true};
   gap.Merge(Gap{GapCause::kPeerLink, {}, 100, true});
