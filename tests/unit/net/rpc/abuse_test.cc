@@ -93,7 +93,9 @@ TEST_F(Abuse, RapidResetEndsNewCallsAndLeavesTheOpenOnes) {
     EXPECT_EQ(client.goaway_code(), uint32_t{NGHTTP2_NO_ERROR});
     EXPECT_LE(echo_.started, 1'600);
     client.Send(bystander, "still there");
-    ASSERT_TRUE(client.WaitMessages(bystander, 1));
+    client.HalfClose(bystander);
+    ASSERT_TRUE(client.WaitClosed(bystander));
+    EXPECT_EQ(client.reply(bystander).Status(), "0");
 
     // A proxy may write a call that it began before the GOAWAY a round trip later.
     const int started = echo_.started;
