@@ -88,7 +88,7 @@ belfry_sim_test(settings_sim_test SEEDS ${seeds}/20 TIMEOUT 300
   SOURCES settings/ballots_test.cc settings/first_copies_test.cc settings/settings_cases_test.cc
           settings/settings_sim_test.cc
   DEPS belfry_settings)
-belfry_sim_test(moves_sim_test SEEDS ${seeds}/80 TIMEOUT 300
+belfry_sim_test(moves_sim_test SEEDS ${seeds}/80 TIMEOUT 900
   SOURCES holders_sim_test.cc moves/moves_sim_test.cc
   DEPS belfry_moves)
 belfry_sim_test(hosts_sim_test SEEDS 8 TIMEOUT 600

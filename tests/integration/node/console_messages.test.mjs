@@ -224,6 +224,8 @@ test("topics are paged, sorted and totalled by prefix", async () => {
 test("a fast tail samples, says so, and counts every message", async () => {
   const page = await open("topic/flood?tab=live");
   await see(page, "#tail h2", "live");
+  // The note goes away three seconds after the last skipped message.
+  await page.clock.setFixedTime(Date.now());
   node.belfry("pub", "flood", "x".repeat(100), "--count", "50000");
   await see(page, "#tail .note", "Sampling");
   await see(page, "#tail h2", /50,000 messages, 49,\d\d\d of them skipped/);
