@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <utility>
 
 #include "common/check.h"
 
@@ -13,6 +14,9 @@ namespace {
 static_assert(kRecoveryShift == kBelfryRaftRecoveryShift);
 static_assert(static_cast<int>(Role::kReplaced) == kBelfryRaftReplaced);
 static_assert(std::endian::native == std::endian::little, "as raft_core_abi.h has numbers");
+
+// Buffers up to this size are never freed.
+constexpr size_t kKeptBytes = 64 << 10;
 
 class OutputReader {
  public:
@@ -93,6 +97,17 @@ RaftCore::RaftCore(const RaftLibrary& library, RaftLog& log, GroupId group,
 
 RaftCore::~RaftCore() { library_.close(core_); }
 
+void RaftCore::Tick() {
+  Put<uint8_t>(kBelfryRaftTick);
+  // A backlog, as after a stall, makes the buffers large. A steady load keeps them.
+  const bool is_oversized = std::exchange(recent_bytes_, 0) < peak_bytes_ / 8;
+  if (is_oversized && peak_bytes_ > kKeptBytes) {
+    Put<uint8_t>(kBelfryRaftShrink);
+    peak_bytes_ = 0;
+    shrinks_ = true;
+  }
+}
+
 void RaftCore::Propose(std::string_view data, uint64_t token) {
   Put<uint8_t>(kBelfryRaftPropose);
   PutBytes(data);
@@ -140,7 +155,14 @@ const RaftOutput& RaftCore::Drive() {
   size_t size = 0;
   library_.drive(core_, reinterpret_cast<const uint8_t*>(input_.data()), input_.size(), &bytes,
                  &size);
+  recent_bytes_ = std::max(recent_bytes_, input_.size() + size);
+  peak_bytes_ = std::max(peak_bytes_, recent_bytes_);
   input_.clear();
+  if (std::exchange(shrinks_, false)) {
+    input_.shrink_to_fit();
+    std::string().swap(read_);
+    output_ = {};
+  }
   OutputReader in({reinterpret_cast<const char*>(bytes), size});
   output_.role = in.Take<Role>();
   output_.ballot.term = in.Take<uint64_t>();

@@ -106,7 +106,7 @@ class RaftCore {
   RaftCore& operator=(const RaftCore&) = delete;
 
   // The following inputs are queued until the next Drive.
-  void Tick() { Put<uint8_t>(kBelfryRaftTick); }
+  void Tick();
   // Takes a message from another member. Malformed messages are dropped.
   void Step(std::string_view message) {
     Put<uint8_t>(kBelfryRaftStep);
@@ -170,6 +170,12 @@ class RaftCore {
   RaftOutput output_;
   // Buffer for the entries that the core reads back from the log.
   std::string read_;
+  // The most bytes that one Drive has passed in and out: since the buffers were last freed, and
+  // since the last tick.
+  size_t peak_bytes_ = 0;
+  size_t recent_bytes_ = 0;
+  // True if the next Drive frees the buffers.
+  bool shrinks_ = false;
 };
 
 }  // namespace belfry::replicas

@@ -496,6 +496,9 @@ func (self *core) take(in input) (dropped []int) {
 			_ = self.node.ProposeConfChange(change)
 		case C.kBelfryRaftInstall:
 			self.install(&in)
+		case C.kBelfryRaftShrink:
+			C.free(self.out.host)
+			self.out = output{}
 		default:
 			panic("belfry_raft_drive: unknown input")
 		}

@@ -90,6 +90,7 @@ typedef void (*belfry_raft_seed_fn)(int64_t seed);
  *                                     a membership change; dropped while another one is pending
  *         kInstall from:u64 index:u64 term:u64 count:u32 (voter:u64)* count:u32 (learner:u64)*
  *                                     the host has installed a snapshot of `from`, up to `index`
+ *         kShrink                     free the buffer of the earlier outputs
  *
  *   out:  role:u8 term:u64 leader:u64 commit:u64
  *         lacks:u64                   the leader from which to fetch a snapshot, or 0
@@ -117,6 +118,7 @@ enum {
   kBelfryRaftInstall = 8,
   kBelfryRaftResign = 9,
   kBelfryRaftConfirm = 10,
+  kBelfryRaftShrink = 11,
 };
 
 /* Kinds of messages. A commit notice is an append without entries. */
