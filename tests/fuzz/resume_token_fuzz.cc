@@ -118,7 +118,6 @@ class Returns {
         source_.Flag() ? had - std::min(had, source_.Below(4)) : source_.Number();
 
     auto stream = std::make_unique<WireSession>(node_.broker(), claim.principal);
-    apis_.push_back(stream->api());
     v1::ClientFrame hello = WireSession::HelloFrame(claim.client_id);
     hello.mutable_hello()->set_incarnation(claim.incarnation);
     hello.mutable_hello()->set_resume_token(claim.token);
@@ -222,7 +221,6 @@ class Returns {
 
   ByteSource& source_;
   HandDrivenNode node_;
-  std::vector<std::shared_ptr<const ApiContext>> apis_;
   Sessions sessions_;
   // Of all sessions that ever were.
   std::vector<Claim> given_;

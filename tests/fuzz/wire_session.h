@@ -22,7 +22,10 @@ namespace belfry::test {
 class WireSession {
  public:
   explicit WireSession(core::Broker& broker, std::string principal = "")
-      : call_(Timers()), api_(std::make_shared<ApiContext>(broker.clock(), std::vector{&broker})) {
+      : call_(Timers()),
+        log_(broker.clock(), observability::LogLevel::kInfo, observability::LogFormat::kText,
+             lines_.Writer()),
+        api_{Logins(), log_, broker.clock(), {&broker}} {
     // Nobody here sends signs of life.
     context_.heartbeat = Duration(0);
     call_.set_principal(std::move(principal));
@@ -44,9 +47,6 @@ class WireSession {
   // The broker has ended the stream.
   bool ended() const { return call_.status().has_value(); }
 
-  // Keep it for as long as the session may wait for its client.
-  std::shared_ptr<const ApiContext> api() const { return api_; }
-
   void HalfClose() { stream_->OnHalfClose(); }
   // The connection is gone; the session may wait for its client.
   void Break() {
@@ -62,9 +62,18 @@ class WireSession {
     return reactor;
   }
 
+  // Never destroyed: a session that waits for its client keeps its login beyond the stream.
+  static auth::Authenticator& Logins() {
+    static ManualClock clock;
+    static auto* const api = new ApiContext(clock, {});
+    return api->authenticator;
+  }
+
   FakeCall call_;
-  const std::shared_ptr<ApiContext> api_;
-  frontend::grpc::ServiceContext context_{api_->context};
+  observability::LogLines lines_;
+  observability::Log log_;
+  api::Context api_;
+  frontend::grpc::ServiceContext context_{api_};
   std::unique_ptr<frontend::grpc::SessionStream> stream_;
 };
 
