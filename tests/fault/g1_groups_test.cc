@@ -45,8 +45,8 @@ class GroupAtWork {
     workers_.emplace_back(words, "/dev/null", where);
   }
   void PublishThrough(int node) { publisher_ = Client::Create(QuickOptions(town_.address(node))); }
-  std::string Belfry(std::vector<std::string> words) {
-    words.insert(words.begin(), {"belfry", "--server", addresses_.front(), "--timeout", "60s"});
+  std::string Belfry(std::vector<std::string> words, int node = 0) {
+    words.insert(words.begin(), {"belfry", "--server", town_.address(node), "--timeout", "60s"});
     ProgramResult result;
     EXPECT_TRUE(WaitFor([&] { return (result = RunProgram(words)).exit_status == 0; }))
         << result.err;
@@ -57,6 +57,15 @@ class GroupAtWork {
     std::smatch node;
     return std::regex_search(json, node, std::regex(R"re("node":"(.)")re")) ? node.str(1)[0] - 'a'
                                                                             : 0;
+  }
+  // Until then, a message that was handled may still be redelivered.
+  void WaitUntilAcknowledgementsAreStored(int node) {
+    const auto is_idle = [&] {
+      return Belfry({"group", "show", "g", "--json"}, node)
+                 .find(R"("problem":null,"lag":0,"open":0,"retrying":0)") != std::string::npos;
+    };
+    // The group answers once it has stored what was acknowledged before the request.
+    EXPECT_TRUE(WaitFor([&] { return is_idle() && is_idle(); }, std::chrono::minutes(2)));
   }
 
   // `fault` happens among the messages. Returns when all of them are done.
@@ -189,6 +198,7 @@ TEST(G2Nodes, ANodeThatReturnsRepeatsNothing) {
       if (round % 3 == 2) return town.RestartAll();
       for (const int other : {node + 1, node + 2}) town.CutOneWay(node, other % 3);
     });
+    group.WaitUntilAcknowledgementsAreStored((node + 1) % 3);
     const uint64_t end = group.published();
     const uint64_t repeats = group.Repeats(end);
     town.Heal();
