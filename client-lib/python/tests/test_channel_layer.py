@@ -12,7 +12,7 @@ import pytest
 
 import belfry
 from belfry.channels import BelfryChannelLayer
-from stage import block_until, command, eventually, fails_with
+from stage import block_until, command, eventually, fails_with, looks
 
 
 @contextlib.asynccontextmanager
@@ -148,8 +148,10 @@ async def test_named_channels_survive_the_loss_of_a_node(stage):
     nodes = stage.cluster()
     async with two_layers(nodes[0]) as (layer, _):
         # On a busy machine the layer's first declaration can time out.
-        while '"disk"' not in command(nodes[0], "topic", "show", "asgi.channel.warm-up", "--json"):
-            await layer.send("warm-up", {})
+        show = ("topic", "show", "asgi.channel.warm-up", "--json")
+        for declared in looks("the declaration", lambda: '"disk"' in command(nodes[0], *show)):
+            if not declared:
+                await layer.send("warm-up", {})
         channels = [f"jobs-{number}" for number in range(6)]
         for channel in channels:
             await layer.send(channel, {"type": "before"})

@@ -20,7 +20,6 @@ int64_t MallocBytes() {
 }
 
 TEST(RaftCore, FreesTheBuffersOfABacklog) {
-  if (MallocBytes() == 0) GTEST_SKIP() << "a sanitizer's allocator has no statistics";
   constexpr GroupId kGroup = 7;
   constexpr int64_t kBacklogBytes = 4 << 20;
   const test::TempFolder folder;
@@ -46,13 +45,17 @@ TEST(RaftCore, FreesTheBuffersOfABacklog) {
   const std::string entry(1024, 'x');
   for (int64_t bytes = 0; bytes < kBacklogBytes; bytes += std::ssize(entry)) core.Propose(entry, 0);
   tick();
-  EXPECT_GT(MallocBytes() - before, 2 * kBacklogBytes);
+  const int64_t with_backlog = MallocBytes();
 
   tick();
   core.Propose(entry, 0);
   tick();
-  EXPECT_LT(MallocBytes() - before, kBacklogBytes / 32);
+  const int64_t after = MallocBytes();
+
   EXPECT_EQ(committed_bytes, kBacklogBytes + std::ssize(entry));
+  if (before == 0) return;  // A sanitizer's allocator has no statistics.
+  EXPECT_GT(with_backlog - before, 2 * kBacklogBytes);
+  EXPECT_LT(after - before, kBacklogBytes / 32);
 }
 
 }  // namespace
