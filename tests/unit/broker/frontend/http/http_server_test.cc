@@ -432,6 +432,9 @@ TEST_F(HttpPages, ServesOnHighDescriptors) {
 }
 
 TEST_F(HttpPages, RecoversWhenDescriptorsRunOut) {
+#if defined(__SANITIZE_ADDRESS__)
+  GTEST_SKIP() << "UBSan needs a free descriptor to check an object's type";
+#endif
   Start();
   rlimit limit = {};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
