@@ -192,12 +192,18 @@ class GroupWorld final : private groups::Mailboxes {
       message.may_be_reported = true;
       if (!settings_.order_by_key() || message.receipt == id) message.reported = true;
     }
+    uint64_t failed_max = totals_.failed();
     for (const Request::Failure& failure : request.failed()) {
       Message& message = MessageOf(failure.id());
-      if (failure.id() >= first_id_ && message.receipt == failure.id()) message.holder.clear();
+      if (failure.id() < first_id_ || message.receipt != failure.id()) continue;
+      message.holder.clear();
+      ++failed_max;
     }
     if (request.kind() == Request::KIND_LEAVE) absent_at_[request.mailbox()] = now_;
     dispatcher_->OnRequest(request, now_);
+    if (totals_.failed() > failed_max) {
+      Violate("G2: the failure of an earlier attempt ends the current one");
+    }
   }
 
   void StoreDeadLetters() {
