@@ -39,14 +39,18 @@ jsOptions OptionsFor(Duration patience) {
 
 class NatsReplaySystem::Wire final : public DurableWire {
  public:
-  Wire(const ReplayPlan& plan, Settlements& settlements) : settlements_(settlements) {
+  Wire(const ReplayPlan& plan, Settlements& settlements)
+      : settlements_(settlements), one_at_a_time_(plan.Window() == 1) {
     for (uint32_t topic = 0; topic < plan.load().topics; ++topic) {
       topics_.push_back(plan.TopicName(topic));
     }
   }
 
   Status Start(const std::string& server, Duration patience) {
-    auto connection = OpenNats(server, NatsOptionsFor(server, patience));
+    NatsOptions connecting = NatsOptionsFor(server, patience);
+    // Otherwise cnats holds each message for a millisecond.
+    if (connecting != nullptr) natsOptions_SetSendAsap(connecting.get(), one_at_a_time_);
+    auto connection = OpenNats(server, std::move(connecting));
     if (!connection.ok()) return connection.status();
     connection_ = *std::move(connection);
     jsOptions options = OptionsFor(patience);
@@ -78,6 +82,7 @@ class NatsReplaySystem::Wire final : public DurableWire {
   }
 
   Settlements& settlements_;
+  const bool one_at_a_time_;
   std::vector<std::string> topics_;
   NatsConnection connection_;
   JetStream stream_;
