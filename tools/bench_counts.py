@@ -21,7 +21,10 @@ PROGRAMS = ("belfryd", "belfry_counts_bench")
 ENDS = ("broker", "client")
 COUNTS = ("instructions", "system_calls", "wakeups", "allocations")
 HEADINGS = ("instructions", "system calls", "wake-ups", "allocations")
-ALLOCATORS = re.compile(r"(malloc|calloc|realloc|aligned_alloc|memalign|posix_memalign)('\d+)?$")
+# With the names of the jemalloc that Redis bundles.
+ALLOCATORS = re.compile(r"(je_)?(malloc|calloc|realloc|aligned_alloc|memalign|posix_memalign)(x|_with_usize)?('\d+)?$")
+# One tick of Redis 8's timer costs as much as 50 messages, and two runs differ by a few ticks.
+WITHOUT_REDIS_TIMER = ("--toggle-collect=serverCron", "--collect-atstart=yes")
 RUN_PATIENCE_SECONDS = 600
 # What each scenario is about, and its subscribers.
 SCENARIOS = {
@@ -71,7 +74,7 @@ def read_strace(text: str) -> Counts | None:
 
 # Valgrind turns each reading of the clock into a system call, so strace counts those.
 CALLGRIND = Tool(lambda file: [find("valgrind"), "--quiet", "--tool=callgrind", "--vgdb=no", "--compress-strings=no",
-                               f"--callgrind-out-file={file}"], read_callgrind, 20_000)
+                               *WITHOUT_REDIS_TIMER, f"--callgrind-out-file={file}"], read_callgrind, 20_000)
 STRACE = Tool(lambda file: [find("strace"), "--daemonize", "--follow-forks", "--summary-only",
                             "--summary-columns=calls,name", f"--output={file}"], read_strace, 5_000)
 

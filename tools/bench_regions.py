@@ -25,7 +25,7 @@ import regions_net
 from bench_common import add_seconds, bench_parser, number, read_options, server_version
 from bench_comparison import ComparisonAndMore, compare
 from bench_scenarios import Result, Scenario
-from bench_servers import Server, Servers, find
+from bench_servers import Server, Servers, find, nats_neighbours
 from programs import START_SECONDS, Trouble, answer_of, end_with_parent
 
 PROGRAMS = ("belfryd", "belfry", "belfry_peer_bench")
@@ -196,7 +196,7 @@ class RegionsBench(ComparisonAndMore):
         def ask(node: Server, path: str) -> Any:
             return json.loads(page(node, path) or "{}")
         return all(len(ask(node, "/gatewayz").get("outbound_gateways", ())) == len(NODES) - 1
-                   and ask(node, "/routez").get("num_routes") == len(nodes) - 1
+                   and nats_neighbours(ask(node, "/routez")) == len(nodes) - 1
                    and (region != HOME or ask(node, "/jsz").get("meta_cluster", {}).get("leader"))
                    for region, nodes in world.nodes.items() for node in nodes)
 

@@ -92,6 +92,11 @@ def find(program):
     return found
 
 
+def nats_neighbours(routez):
+    """From NATS 2.10 on, a server has several routes to each neighbour."""
+    return len({route["remote_id"] for route in routez.get("routes") or ()})
+
+
 def redis_version(program):
     printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=False).stdout
     return printed.partition("v=")[2].split(" ")[0]
@@ -321,7 +326,7 @@ class Servers:
 
         def linked(server):
             with urllib.request.urlopen(f"http://{server.http}/routez") as page:
-                return json.load(page)["num_routes"] >= nodes - 1
+                return nats_neighbours(json.load(page)) == nodes - 1
         self.await_all("the NATS cluster", lambda: all(map(linked, servers)))
 
         def led(server):
