@@ -21,8 +21,7 @@ PROGRAMS = ("belfryd", "belfry_counts_bench")
 ENDS = ("broker", "client")
 COUNTS = ("instructions", "system_calls", "wakeups", "allocations")
 HEADINGS = ("instructions", "system calls", "wake-ups", "allocations")
-# With the names of the jemalloc that Redis bundles.
-ALLOCATORS = re.compile(r"(je_)?(malloc|calloc|realloc|aligned_alloc|memalign|posix_memalign)(x|_with_usize)?('\d+)?$")
+ALLOCATORS = re.compile(r"(malloc|calloc|realloc|aligned_alloc|memalign|posix_memalign)('\d+)?$")
 # One tick of Redis 8's timer costs as much as 50 messages, and two runs differ by a few ticks.
 WITHOUT_REDIS_TIMER = ("--toggle-collect=serverCron", "--collect-atstart=yes")
 RUN_PATIENCE_SECONDS = 600
