@@ -172,9 +172,9 @@ bool DiskKeeper::RemoveExpiredBatch() {
   if (!earliest_us) return false;
   expired_until_us_ = std::min(expired_until_us_, *earliest_us);
   const DueValues due = FindDue(store_, recent_, expired_until_us_, now_us, kRemovalsPerBatch);
-  if (due.values.empty()) expired_until_us_ = std::min(now_us, due.next_us);
+  expired_until_us_ = std::min(now_us, due.next_us);
   // What the log refuses now is tried again.
-  changed_topics_.Expire(due.values.empty() ? due.next_us : now_us);
+  changed_topics_.Expire(due.next_us);
   std::map<uint64_t, core::Append> removals;
   std::vector<std::string> stale;
   for (const DueValue& value : due.values) {

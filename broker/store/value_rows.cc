@@ -162,10 +162,8 @@ void FindDueRows(RocksStore& store, int64_t from_us, int64_t now_us, size_t most
     const std::string_view row = ViewOf(at->key());
     const std::optional<DueKey> key = DecodeDueKey(row);
     if (!key) break;
-    if (key->expires_us > now_us || most == 0) {
-      due.next_us = std::min(due.next_us, key->expires_us);
-      break;
-    }
+    due.next_us = std::min(due.next_us, key->expires_us);
+    if (key->expires_us > now_us || most == 0) break;
     // A row that is damaged names no key, and is dropped with its value.
     const auto value = Unseal(row, ViewOf(at->value()));
     due.values.push_back({.topic = key->topic,

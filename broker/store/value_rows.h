@@ -64,7 +64,7 @@ struct DueValue {
 };
 struct DueValues {
   std::vector<DueValue> values{};
-  // When to search again.
+  // No entry expires before this time, including those in `values`.
   int64_t next_us = std::numeric_limits<int64_t>::max();
 };
 // Adds the first `most` entries that expire between `from_us` and `now_us`. The bounds keep the

@@ -9,7 +9,7 @@ belfry_test(store_test
   SOURCES recovery_test.cc retention_clock_test.cc space_watch_test.cc storage_times_test.cc store_format_test.cc
           tip_file_test.cc
           visible_file_test.cc write_probe_test.cc
-  THREADS producer_sweep_test.cc rocks_store_test.cc write_group_test.cc
+  THREADS producer_sweep_test.cc rocks_store_test.cc value_rows_test.cc write_group_test.cc
   DEPS belfry_places belfry_store belfry_observability fmt::fmt
   LABELS unit)
 belfry_test(disk_log_test
