@@ -45,6 +45,8 @@ class ResumingReader {
   virtual void Step(size_t items) = 0;
   // The reader has caught up since it was opened, and has nothing left to take or save.
   virtual bool is_settled() const = 0;
+  // The last step ended with the checkpoint of a sweep, between two topics of a backlog.
+  virtual bool is_between_topics() const { return false; }
 
  protected:
   virtual void Begin() = 0;

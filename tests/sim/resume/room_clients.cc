@@ -96,6 +96,8 @@ void RoomClients::Step() {
     if (happens(steps_per_break_)) reader->Leave();
     if (reader->broker() != nullptr) {
       reader->Step(stalled_steps == 0 ? random_.Between(1, kItemsPerStep) : 0);
+      // A random break seldom falls on the one moment that depends on a sweep's checkpoint.
+      if (may_leave() && reader->is_between_topics() && random_.OneIn(2)) reader->Leave();
     } else if (core::Broker* const broker = happens(steps_per_return_) ? pick_broker_() : nullptr) {
       reader->Open(*broker);
     }

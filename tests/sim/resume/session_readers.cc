@@ -27,12 +27,16 @@ class SessionReader : public ResumingReader, private groups::InternalSink {
       : ResumingReader(history, std::move(reader)), random_(random) {}
 
   void Step(size_t items) override {
-    for (; items > 0 && !frames_.empty(); --items, frames_.pop_front()) frames_.front()();
+    is_between_topics_ = false;
+    for (; items > 0 && !frames_.empty() && !is_between_topics_; --items, frames_.pop_front()) {
+      frames_.front()();
+    }
     if (is_refused_) return Leave();
     if (random_.OneIn(50)) session_->ShedHalf();
     session_->Touch();
   }
   bool is_settled() const override { return caught_up_ && frames_.empty(); }
+  bool is_between_topics() const override { return is_between_topics_; }
 
  protected:
   core::ReplayStart FirstStart() const {
@@ -99,6 +103,7 @@ class SessionReader : public ResumingReader, private groups::InternalSink {
       if (attached.checkpoint != nullptr) {
         history_.Note(fmt::format("{} gets a checkpoint that drops {} topics",
                                   ledger_.reader().name, attached.checkpoint->forgotten.size()));
+        is_between_topics_ = attached.checkpoint->below != 0;
       }
       if (attached.checkpoint != nullptr && attached.checkpoint->below == 0 &&
           !attached.checkpoint->advances) {
@@ -121,6 +126,7 @@ class SessionReader : public ResumingReader, private groups::InternalSink {
   std::deque<std::function<void()>> frames_;
   bool caught_up_ = false;
   bool is_refused_ = false;
+  bool is_between_topics_ = false;
   std::unique_ptr<core::Session> session_;
 };
 
