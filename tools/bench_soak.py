@@ -4,6 +4,7 @@ node's memory, disk space and file descriptors, and fails if a gap or a loss has
 explains the method."""
 import contextlib
 import json
+import math
 import os
 import pathlib
 import re
@@ -27,6 +28,8 @@ from programs import Program, Trouble, output_of
 PROGRAMS = ("belfryd", "belfry")
 SAMPLES = 120
 END_PATIENCE_SECONDS = 300
+# The load has closed a room's account by then, even after a fault.
+NAME_REUSE_SECONDS_MIN = 180
 MIB = 1 << 20
 MEASURES = {"memory_mib": "memory, MiB", "disk_mib": "disk, MiB", "descriptors": "file descriptors"}
 
@@ -68,6 +71,8 @@ def parse_options(arguments: Sequence[str]) -> Any:
     add_common_options(parser, PROGRAMS)
     parser.add_argument("--rate", type=number(float, 0.1, 10_000), default=20, metavar="N",
                         help="new rooms per second, each with seven topics (%(default)s)")
+    parser.add_argument("--names", type=number(int, 1, 100_000_000), metavar="N",
+                        help="repeat the names of rooms after N rooms (never)")
     parser.add_argument("--empty-topics", type=number(int, 0, 100_000_000), default=1000, metavar="N",
                         help="store.empty_topics of the nodes (%(default)s)")
     parser.add_argument("--fault-every", type=number(float, 0, 100_000), default=180, metavar="SECONDS",
@@ -75,6 +80,8 @@ def parse_options(arguments: Sequence[str]) -> Any:
     parser.add_argument("--plot", type=pathlib.Path, default=ROOT / "build/soak.svg", metavar="FILE",
                         help="where to write the plot (build/soak.svg)")
     options = parser.parse_args(arguments)
+    if options.names and options.names < (least := math.ceil(NAME_REUSE_SECONDS_MIN * options.rate)):
+        parser.error(f"--names must be at least {least} at this rate, so that no name repeats while its room is in use")
     options.bin = pathlib.Path(options.bin).resolve()
     return options
 
@@ -178,7 +185,8 @@ def run(options: Any, servers: Servers, folder: pathlib.Path) -> None:
     # Before the run, so that a wrong path does not cost its result.
     options.plot.parent.mkdir(parents=True, exist_ok=True)
     options.plot.touch()
-    title = headline(["soak", f"{options.minutes:g}", "--rate", f"{options.rate:g}", "--empty-topics",
+    names = ["--names", str(options.names)] if options.names else []
+    title = headline(["soak", f"{options.minutes:g}", "--rate", f"{options.rate:g}", *names, "--empty-topics",
                       str(options.empty_topics), "--fault-every", f"{options.fault_every:g}"])
     if options.json:
         print(json.dumps({"type": "machine", "command": title}), flush=True)
@@ -188,7 +196,8 @@ def run(options: Any, servers: Servers, folder: pathlib.Path) -> None:
         output_of("wait", [options.bin / "belfry", "wait", "--replicas", "--timeout", "60s", "--server", node.grpc],
                   folder, 90)
     addresses = [{name: getattr(node, name) for name in ("grpc", "redis", "web", "http")} for node in nodes]
-    plan = json.dumps({"nodes": addresses, "seconds": 60 * options.minutes, "rate": options.rate})
+    plan = json.dumps({"nodes": addresses, "seconds": 60 * options.minutes, "rate": options.rate,
+                       "names": options.names})
     load = Program("load", [find("node"), LOAD / "soak.js", plan], folder, read=True)
     try:
         samples, outages = watch(options, servers, nodes, load)

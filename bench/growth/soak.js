@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The load of ./dev bench soak: rooms that open at a fixed rate, are used for a few seconds and are never used again.
+// The load of ./dev bench soak: rooms that open at a fixed rate, are used for a few seconds and are then abandoned.
 // Prints JSON at the end: how many rooms there were, and the incidents.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -20,8 +20,8 @@ const ARRIVAL_SECONDS = 60;
 // A machine that cannot keep up skips rooms, so that the load's own backlog is not taken for growth.
 const OPEN_SECONDS_MAX = 15;
 
-// `nodes`: for each node, the addresses of its listeners.
-const { nodes, seconds, rate } = JSON.parse(parseArgs({ allowPositionals: true }).positionals[0]);
+// `nodes`: for each node, the addresses of its listeners. `names`: after how many rooms the names repeat, or null.
+const { nodes, seconds, rate, names } = JSON.parse(parseArgs({ allowPositionals: true }).positionals[0]);
 const totals = { rooms: 0, skipped: 0, published: 0 };
 const incidents = new Incidents();
 const ledgers = Object.fromEntries(['reader', 'group', 'live reader'].map(name => [name, new Ledger(name, incidents)]));
@@ -111,7 +111,7 @@ for (let first = 0; first < rooms; first += ROOMS_PER_CLIENT) {
       ++totals.skipped;
     } else {
       ++open;
-      used.push(useRoom(client, room).finally(() => --open));
+      used.push(useRoom(client, room % (names ?? rooms)).finally(() => --open));
     }
   }
   track(Promise.all(used).then(() => client.close()));

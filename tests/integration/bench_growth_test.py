@@ -74,6 +74,11 @@ class Soak(unittest.TestCase):
             self.assertEqual((done.returncode, done.stdout), (2, ""))
             self.assertIn("MINUTES", done.stderr)
 
+    def test_names_may_not_repeat_while_their_rooms_are_in_use(self) -> None:
+        done = bench("soak", 1, "--rate", 10, "--names", 1799)
+        self.assertEqual((done.returncode, done.stdout), (2, ""))
+        self.assertIn("--names must be at least 1800", done.stderr)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
