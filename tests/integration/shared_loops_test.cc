@@ -16,6 +16,7 @@
 
 #include "belfry/belfry.h"
 #include "tests/support/belfryd_process.h"
+#include "tests/support/sanitizers.h"
 
 namespace belfry::test {
 namespace {
@@ -134,9 +135,7 @@ TEST_F(SharedLoops, AForkedChildCannotUseThePoolThreadsOfItsParent) {
 
 // With each number of free descriptors up to more than a loop needs.
 TEST_F(SharedLoops, AClientWithoutDescriptorsIsRefusedOrRecovers) {
-#if defined(__SANITIZE_ADDRESS__)
-  GTEST_SKIP() << "UBSan needs a pipe to check a type";
-#endif
+  BELFRY_SKIP_IF_SANITIZER_NEEDS_DESCRIPTORS();
   for (int left = 0; left <= 7; ++left) {
     const pid_t child = fork();
     ASSERT_GE(child, 0);

@@ -21,8 +21,8 @@
 #include "broker/replicas/disk/replica_store.h"
 #include "common/check.h"
 #include "tests/sim/prng.h"
-#include "tests/sim/run_at_once.h"
 #include "tests/sim/task.h"
+#include "tests/support/run_at_once.h"
 
 namespace belfry::sim {
 
@@ -39,10 +39,10 @@ class GroupCopy {
             Prng& random, store::HolderWatch* holders = nullptr)
       : agreed_(agreed),
         threads_{.wake = [this] { AwaitCommit(); },
-                 .leads = RunAtOnce,
-                 .copies = RunAtOnce,
-                 .dispatch = RunAtOnce,
-                 .read = RunAtOnce,
+                 .leads = test::RunAtOnce,
+                 .copies = test::RunAtOnce,
+                 .dispatch = test::RunAtOnce,
+                 .read = test::RunAtOnce,
                  .keepers = keepers_,
                  .clock = clock} {
     auto opened =

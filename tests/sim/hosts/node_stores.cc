@@ -7,7 +7,7 @@
 #include "broker/store/disk_log.h"
 #include "broker/store/rocks_store.h"
 #include "common/check.h"
-#include "tests/sim/run_at_once.h"
+#include "tests/support/run_at_once.h"
 
 namespace belfry::sim {
 
@@ -17,7 +17,9 @@ NodeStores::NodeStores(const std::string& folder, const core::Node& node,
       disk_options_{
           .free_min = 1 << 20, .ballast = 0, .readers = 1, .empty_logs = {0, &node.interest}},
       memory_(listener, clock,
-              {.dispatcher = RunAtOnce, .readers = RunAtOnce, .empty_logs = {0, &node.interest}}) {
+              {.dispatcher = test::RunAtOnce,
+               .readers = test::RunAtOnce,
+               .empty_logs = {0, &node.interest}}) {
   std::filesystem::create_directories(folder);
   const auto open_disk = [this, &listener, &clock, &log](store::MayGoOn may_go_on) {
     store::DiskLogOptions options = disk_options_;

@@ -14,7 +14,8 @@ namespace belfry::sim {
 struct MoveNode::Process {
   explicit Process(MoveNode& node)
       : around(node.around_),
-        memory(around.listener, around.clock, {.dispatcher = RunAtOnce, .readers = RunAtOnce}),
+        memory(around.listener, around.clock,
+               {.dispatcher = test::RunAtOnce, .readers = test::RunAtOnce}),
         catalog({.memory = &memory, .open_disk = [this](const auto&) { return OpenDisk(); }}),
         // Small, so that each log moves in several parts.
         leaving(node, catalog, {.part_bytes = 1500, .ahead_bytes = 400}),

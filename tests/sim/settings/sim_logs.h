@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "broker/store/memory_log.h"
-#include "tests/sim/run_at_once.h"
+#include "tests/support/run_at_once.h"
 
 namespace belfry::sim {
 
@@ -21,7 +21,9 @@ class SimLogs final : private core::CommitListener, public store::MemoryLog {
  public:
   explicit SimLogs(const Clock& clock)
       : MemoryLog(*this, clock,
-                  {.dispatcher = RunAtOnce, .readers = RunAtOnce, .random = [] { return 1; }}) {}
+                  {.dispatcher = test::RunAtOnce, .readers = test::RunAtOnce, .random = [] {
+                     return 1;
+                   }}) {}
 
   // Called before a log gets other settings.
   std::function<void(const core::ReplayTopic& log, const TopicSettings& before,

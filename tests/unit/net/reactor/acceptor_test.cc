@@ -16,6 +16,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/sanitizers.h"
+
 namespace belfry::reactor {
 namespace {
 
@@ -253,9 +255,7 @@ int ExhaustAndRelieve() {
 }
 
 TEST(AcceptorExhaustion, PausesWithoutDescriptorsAndServesAgainAfterRelief) {
-#if defined(__SANITIZE_ADDRESS__)
-  GTEST_SKIP() << "UBSan needs a descriptor to look at an object, and reports it if there is none";
-#endif
+  BELFRY_SKIP_IF_SANITIZER_NEEDS_DESCRIPTORS();
   const pid_t child = fork();
   if (child == 0) _exit(ExhaustAndRelieve() % 256);
   int status = 0;

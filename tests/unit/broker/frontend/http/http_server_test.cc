@@ -14,6 +14,7 @@
 
 #include "broker/observability/escape.h"
 #include "common/mutex.h"
+#include "tests/support/sanitizers.h"
 #include "tests/unit/broker/frontend/http/plain_http_client.h"
 
 namespace belfry::frontend::http {
@@ -432,9 +433,7 @@ TEST_F(HttpPages, ServesOnHighDescriptors) {
 }
 
 TEST_F(HttpPages, RecoversWhenDescriptorsRunOut) {
-#if defined(__SANITIZE_ADDRESS__)
-  GTEST_SKIP() << "UBSan needs a free descriptor to check an object's type";
-#endif
+  BELFRY_SKIP_IF_SANITIZER_NEEDS_DESCRIPTORS();
   Start();
   rlimit limit = {};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);

@@ -14,6 +14,7 @@
 #include <memory>
 
 #include "tests/contract/log_harness.h"
+#include "tests/support/run_at_once.h"
 #include "tests/support/temp_folder.h"
 
 namespace belfry::replicas {
@@ -127,8 +128,6 @@ class RaftHostTest : public testing::Test {
     std::string bytes;
   };
 
-  static void AtOnce(const std::function<void()>& work) { work(); }
-
   test::TempFolder folder_;
   store::LogSurroundings around_;
   ManualClock clock_;
@@ -139,14 +138,14 @@ class RaftHostTest : public testing::Test {
   bool ends_ = false;
   bool unheard_ = false;
   const store::GroupThreads threads_{.wake = [this] { woken_ = true; },
-                                     .leads = AtOnce,
+                                     .leads = test::RunAtOnce,
                                      .copies =
                                          [this](std::function<void()> work) {
                                            if (ends_) return work();
                                            copies_.push_back(std::move(work));
                                          },
-                                     .dispatch = AtOnce,
-                                     .read = AtOnce,
+                                     .dispatch = test::RunAtOnce,
+                                     .read = test::RunAtOnce,
                                      .keepers = keepers_,
                                      .clock = clock_};
   std::deque<Message> messages_;

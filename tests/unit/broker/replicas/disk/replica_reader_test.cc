@@ -12,12 +12,11 @@
 #include "broker/store/memory_log.h"
 #include "broker/store/store_format.h"
 #include "tests/contract/log_harness.h"
+#include "tests/support/run_at_once.h"
 #include "tests/support/temp_folder.h"
 
 namespace belfry::replicas {
 namespace {
-
-void AtOnce(const std::function<void()>& work) { work(); }
 
 class ReplicaReaderTest : public testing::Test {
  protected:
@@ -59,7 +58,7 @@ class ReplicaReaderTest : public testing::Test {
   const test::TempFolder folder_;
   store::LogSurroundings around_;
   store::MemoryLog face_{
-      around_.listener, around_.clock, {.dispatcher = AtOnce, .readers = AtOnce}};
+      around_.listener, around_.clock, {.dispatcher = test::RunAtOnce, .readers = test::RunAtOnce}};
   std::unique_ptr<store::RocksStore> rocks_;
   std::unique_ptr<ReplicaReader> reader_;
 };

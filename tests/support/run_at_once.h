@@ -3,9 +3,9 @@
 
 #include <functional>
 
-namespace belfry::sim {
+namespace belfry::test {
 
 // A store::Executor without a thread.
 inline void RunAtOnce(const std::function<void()>& work) { work(); }
 
-}  // namespace belfry::sim
+}  // namespace belfry::test
