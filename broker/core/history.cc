@@ -180,8 +180,7 @@ void History::OnRead(const ReadAnswer& answer) {
     if (answer.chunk) TakeValues(*answer.chunk, answer.offsets);
     return ReadOn();
   }
-  // The offsets of selected messages do not show what is missing between them.
-  if (answer.floor > next_ && !request_.keys.empty()) {
+  if (answer.floor > next_ && !StartsAtAnyFloor()) {
     TellDamage();
     const Offset through = std::min(answer.floor, end_);
     TellLost(through, Gap::OfRetention(topic_->name(), topic_->epoch(), next_, through));
@@ -204,6 +203,12 @@ void History::OnRead(const ReadAnswer& answer) {
   }
   Take(answer.chunk);
   ReadOn();
+}
+
+bool History::StartsAtAnyFloor() const {
+  const ReplayStart::At at = request_.start.at;
+  return (at == ReplayStart::At::kEarliest || at == ReplayStart::At::kLastMatching) &&
+         request_.keys.empty() && messages_left_ == request_.messages_max;
 }
 
 void History::Take(const Ref<const RecordBatch>& chunk) {
@@ -243,8 +248,6 @@ void History::Count(uint64_t messages, uint64_t bytes) {
   bytes_left_ -= std::min(bytes_left_, bytes);
 }
 
-// The offset of the next message shows how much is missing before it. At the end there is no next
-// message.
 void History::Finish() {
   TellDamage();
   Offset through = std::min(next_, end_);

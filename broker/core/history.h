@@ -42,7 +42,7 @@ class History {
     virtual bool OnValues(const RecordBatch& /*chunk*/, std::span<const Offset> /*offsets*/) {
       return false;
     }
-    // Nothing is left before `through`; `gap` says what is lost there, unless its offsets show it.
+    // Nothing is left before `through`; `gap` says which requested messages are lost there.
     virtual void OnRemoved(const ReplayTopic& topic, Offset through,
                            const std::optional<Gap>& gap) = 0;
     // All that a request with `count_values` gets.
@@ -96,6 +96,9 @@ class History {
   // Retention may have removed that message.
   void BeginAt(Offset from);
   void OnRead(const ReadAnswer& answer);
+  // True until the first message of a request for whatever the log has. This node's floor can be
+  // older than the log's, and the difference is no loss.
+  bool StartsAtAnyFloor() const;
   void Take(const Ref<const RecordBatch>& chunk);
   void TakeValues(const RecordBatch& chunk, std::span<const Offset> offsets);
   // Passes on the requested messages of it.

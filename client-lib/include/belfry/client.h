@@ -201,8 +201,7 @@ class BELFRY_API Client {
   FetchResult Fetch(std::string_view topic, const FetchOptions& options, const FetchVisitor& visit);
   FetchResult Fetch(std::string_view topic, const FetchOptions& options, const FetchVisitor& visit,
                     const FetchGapVisitor& on_gap);
-  // Only messages with one of these keys. Their offsets do not show what is missing, so each loss
-  // is a gap.
+  // Only messages with one of these keys. Their offsets do not show what is missing; gaps do.
   FetchResult FetchKeys(std::string_view topic, const std::vector<std::string>& keys,
                         const FetchOptions& options, const FetchVisitor& visit,
                         const FetchGapVisitor& on_gap = {});

@@ -32,8 +32,8 @@ struct FetchOptions {
 // Called for each message in order; false ends the fetch.
 using FetchVisitor = std::function<bool(const Message&)>;
 
-// Called before the first message if retention has removed some of what a Start at a time asks for;
-// how many may be unknown. What is missing behind an offset is seen by the offsets.
+// Called in place of requested messages that the log no longer has. After a Start at a time, their
+// number may be unknown.
 using FetchGapVisitor = std::function<void(const Gap&)>;
 
 struct FetchResult {

@@ -115,7 +115,7 @@ async function* fetchBatches(context: FetchContext, named: Topic, options: Fetch
       for (;;) {
         const batch = await reader.next();
         if (batch === undefined) return;
-        const epoch = batch.messages[0]?.position?.epoch;
+        const epoch = batch.messages[0]?.position?.epoch ?? batch.gap?.topics[0]?.epoch;
         if (!any && next !== undefined && epoch !== undefined && epoch !== next.epoch) {
           reader.end();
           yield* replaced();

@@ -47,6 +47,27 @@ async def test_a_fetch_after_a_message_of_a_replaced_log(stage, broker):
         assert [gap.cause for gap in gaps] == ["topic-reset"]
 
 
+async def test_a_fetch_after_a_removed_message_has_a_gap(stage, broker):
+    client = await stage.connect(broker)
+
+    async def keep_three():
+        command(broker, "topic", "set", "log.a", "--retain-messages", "3")
+        stored = await fill(client, "log.a", 10)
+        await eventually("retention has run", lambda: len(command(broker, "fetch", "log.a").splitlines()) == 3)
+        return stored
+
+    async def gaps_after(message):
+        gaps = []
+        assert await fetched(client, "log.a", start=belfry.After(message.id), on_gap=gaps.append) == [7, 8, 9]
+        return [(gap.cause, gap.count) for gap in gaps]
+
+    first, *_ = await keep_three()
+    assert await gaps_after(first) == [("retention", 6)]
+    command(broker, "topic", "delete", "log.a", "--yes")
+    await keep_three()
+    assert await gaps_after(first) == [("topic-reset", None)]
+
+
 async def test_a_long_fetch_continues_after_its_connection_is_cut(stage, broker):
     await fill(await stage.connect(broker), "log.a", 200, 100_000)
     proxy = await stage.proxy(broker)

@@ -116,7 +116,8 @@ class Fetch:
     def _take(self, batch: Batch) -> Batch:
         messages = batch.messages
         last = messages[-1].position if messages else None
-        if last is not None and self._next is not None and not self._answered and last.epoch != self._next.epoch:
+        epoch = last.epoch if last else batch.gap.topics[0].epoch if batch.gap and batch.gap.topics else None
+        if epoch is not None and self._next is not None and not self._answered and epoch != self._next.epoch:
             raise BelfryError("BAD_POSITION", "the log was replaced")
         self._answered = True
         if last is not None:

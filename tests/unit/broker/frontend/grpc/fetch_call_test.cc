@@ -130,6 +130,31 @@ TEST_F(FetchCallTest, OfTheLastOnesItSaysWhatRetentionTook) {
   EXPECT_EQ(batches[1].messages_size(), 2);
 }
 
+TEST_F(FetchCallTest, AnOffsetBelowTheFloorGetsAGap) {
+  node_.catalog().settings().retain_messages = 2;
+  Publish(0, 5);
+  request_.mutable_from()->set_offset(1);
+  Begin();
+  node_.Settle();
+  const auto batches = call_.Take<v1::MessageBatch>();
+  ASSERT_EQ(batches.size(), 2u);
+  EXPECT_EQ(batches[0].gap().count(), 2u);
+  EXPECT_EQ(batches[0].gap().topics(0).from_offset(), 1u);
+  EXPECT_EQ(batches[1].messages_size(), 2);
+}
+
+TEST_F(FetchCallTest, TheEarliestMessageIsWhateverTheFirstReadFinds) {
+  node_.catalog().settings().retain_messages = 5;
+  Publish(0, 5);
+  Begin();
+  Publish(5, 3);
+  node_.Settle();
+  const auto batches = call_.Take<v1::MessageBatch>();
+  ASSERT_FALSE(batches.empty());
+  EXPECT_FALSE(batches[0].has_gap());
+  EXPECT_EQ(batches[0].runs(0).base_offset(), 3u);
+}
+
 TEST_F(FetchCallTest, OfSomeKeysItSaysWhatTheirOffsetsDoNotShow) {
   node_.catalog().settings().retain_messages = 2;
   Publish(0, 5);
