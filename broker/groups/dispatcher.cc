@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The message side of Dispatcher. The worker side is in dispatcher_workers.cc.
+// The message side of Dispatcher. The worker side is in dispatcher_workers.cc, and gaps are in
+// dispatcher_gaps.cc.
 #include "broker/groups/dispatcher.h"
 
 #include <algorithm>
@@ -73,7 +74,7 @@ bool Dispatcher::wants_messages() const {
 }
 
 void Dispatcher::Add(Ref<const core::Record> record, Instant now, Source source) {
-  Task task{.id = next_id_, .record = std::move(record), .source = source, .added_at = now};
+  Task task{.id = NextId(), .record = std::move(record), .source = source, .added_at = now};
   const core::Record& message = *task.record;
   if (source == Source::kPickedLetters) {
     picked_.insert(message.position().offset);
@@ -103,17 +104,11 @@ void Dispatcher::Add(Ref<const core::Record> record, Instant now, Source source)
   bytes_ += message.memory_bytes();
   queue.bytes += message.memory_bytes();
   budget_.used += message.memory_bytes() + kTaskBytes;
-  by_id_.emplace(next_id_, queue.tasks.insert(queue.tasks.end(), std::move(task)));
-  next_id_ += kReceiptsPerTask;
+  const auto added = queue.tasks.insert(queue.tasks.end(), std::move(task));
+  by_id_.emplace(added->id, added);
 }
 
-void Dispatcher::AddGap(const core::Gap& gap) { Report(progress_.OnGap(gap)); }
-
-void Dispatcher::Report(const core::Gap& gap) {
-  if (gap.empty()) return;
-  totals_.set_lost(totals_.lost() + gap.count);
-  if (progress_.KeepGap(gap)) totals_.set_gaps(totals_.gaps() + 1);
-}
+uint64_t Dispatcher::NextId() { return std::exchange(next_id_, next_id_ + kReceiptsPerTask); }
 
 void Dispatcher::Move(TaskRef task, Queue& to, bool to_front) {
   Queue& from = *std::exchange(task->queue, &to);

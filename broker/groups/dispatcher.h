@@ -16,6 +16,8 @@
 // workers. A suspect is never prefetched. For its last attempt it waits a limited time for a worker
 // with nothing else in flight, so that only the poison message becomes a dead letter.
 //
+// Gaps are delivered at least once too, one batch at a time (dispatcher_gaps.cc).
+//
 // Threads: Confined to the group's reactor. The dispatcher reads no clock and does no I/O.
 // Ownership: the constructor's arguments outlive the dispatcher.
 #pragma once
@@ -192,6 +194,7 @@ class Dispatcher {
     std::string mailbox;
     std::string name;
     State state = State::kWorking;
+    bool acknowledges_gaps = false;
     // The worker's concurrency, and its limit on messages including prefetched ones.
     uint32_t parallel = 1;
     uint32_t window = 0;
@@ -219,6 +222,14 @@ class Dispatcher {
     size_t has() const { return std::max<size_t>(open.tasks.size(), held); }
   };
   enum class Failure : uint8_t { kReported, kDeadline, kWorkerLost };
+  // The delivery of Progress::GapsToSend.
+  struct GapDelivery {
+    uint64_t receipt = 0;
+    // The worker that has the gaps, since when, and when they were last sent to it.
+    std::string mailbox{};
+    Instant assigned_at{};
+    Instant sent_at{};
+  };
 
   static void Move(TaskRef task, Queue& to, bool to_front = false);
   // Returns the task for a receipt of any attempt, or nullopt if there is no such task.
@@ -239,11 +250,20 @@ class Dispatcher {
   void Fail(TaskRef task, Failure how, std::string_view reason, Instant now);
   // Drops a live message, and reports a gap unless the message is a request.
   void LoseLive(TaskRef task, core::GapCause cause);
-  void Report(const core::Gap& gap);
   bool IsWaiting(const Task& task, Instant before) const;
   bool IsLastAttempt(const Task& task) const {
     return task.failed_attempts + 1 >= settings_.tries() && settings_.tries() != 0;
   }
+
+  void Report(const core::Gap& gap);
+  bool HasGapsFor(const Worker& worker, Instant now) const;
+  // Adds the gaps that are due for this worker to `reply`.
+  void AttachGaps(const Worker& worker, Instant now, v1::GroupReply& reply);
+  // Sends gaps that no reply with messages has carried.
+  void SendGaps(Instant now);
+  void OnGapsDone();
+  // Returns the first of 256 unused receipts.
+  uint64_t NextId();
 
   uint32_t TakeResults(const v1::GroupRequest& request, Worker* sender, Instant now);
   void Register(const v1::GroupRequest& request, Instant now);
@@ -289,6 +309,8 @@ class Dispatcher {
   std::multimap<Instant, uint64_t> due_;
   // Ordering state by topic and key, for keys with an unacknowledged message.
   std::unordered_map<std::string, Key> keys_;
+
+  std::optional<GapDelivery> gap_delivery_;
 
   // Workers by mailbox.
   std::unordered_map<std::string, Worker> workers_;

@@ -8,7 +8,6 @@
 
 #include "broker/core/node/mutant.h"
 #include "broker/groups/dispatcher.h"
-#include "broker/groups/gap_encoding.h"
 #include "common/duration.h"
 #include "common/wire/wire_writer.h"
 
@@ -87,6 +86,7 @@ uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender
   uint32_t valid = 0;
   // A late acknowledgement counts too: the work is done and need not be repeated.
   for (const uint64_t receipt : request.done()) {
+    if (gap_delivery_ && receipt == gap_delivery_->receipt) OnGapsDone();
     const auto task = Find(receipt);
     // A message that was never sent has no result.
     if (!task || (*task)->sent_at == Instant()) continue;
@@ -130,6 +130,7 @@ void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {
   if (is_new) {
     worker.mailbox = request.mailbox();
     worker.name = request.worker();
+    worker.acknowledges_gaps = request.acknowledges_gaps();
     worker.open.worker = &worker;
   }
   if (request.clock_ms() != 0) {
@@ -255,10 +256,7 @@ void Dispatcher::Dispatch(Instant now, bool more_coming) {
   for (Worker* const worker : served) {
     if (!worker->reply.empty()) Send(*worker, now);
   }
-  for (const Line* line : {&free_workers_, &prefetchers_}) {
-    if (progress_.gaps().empty() || line->empty()) continue;
-    if (mailboxes_.IsConnected(line->front()->mailbox)) Send(*line->front(), now);
-  }
+  SendGaps(now);
   AnswerLastPulls(now, more_coming);
 }
 
@@ -290,7 +288,7 @@ void Dispatcher::Send(Worker& worker, Instant now, bool give_back) {
   if (worker.clock_ahead_ms) {
     rest.set_clock_ms(static_cast<uint64_t>(MillisecondsAt(now) + *worker.clock_ahead_ms));
   }
-  for (const core::Gap& gap : progress_.TakeGaps()) rest.add_gaps(EncodeGap(gap));
+  AttachGaps(worker, now, rest);
   rest.AppendToString(&worker.reply);
   mailboxes_.Send(worker.mailbox, worker.reply);
   worker.reply.clear();
@@ -329,6 +327,7 @@ bool Dispatcher::CheckWorker(Worker& worker, Instant now) {
   }
   if (worker.state == Worker::State::kWorking && (is_silent || is_late)) {
     worker.state = Worker::State::kSilent;
+    MoveToLine(worker, nullptr);
   }
   if (worker.state != Worker::State::kPulled && !mailboxes_.IsConnected(worker.mailbox)) {
     if (!worker.absent_since) worker.absent_since = now;

@@ -32,6 +32,7 @@ GroupCall::GroupCall(api::Caller& caller, v1::GroupRequest request, Duration wai
   const uint64_t id[] = {RandomId(), RandomId()};
   request_.set_mailbox(ClientTopic{ClientTopic::Kind::kMailbox, caller_.user()}.Name(
       {reinterpret_cast<const char*>(id), sizeof(id)}));
+  request_.set_acknowledges_gaps(true);
   session_->set_listening(false);
   session_->Subscribe(0, {FilterKind::kLiteral, request_.mailbox()},
                       core::OverflowPolicy::kDropOldest);
@@ -79,20 +80,32 @@ void GroupCall::OnRecord(Ref<const core::Record> record) {
     Fail(ErrorCode::kLoginEnded);
   } else if (reply.error_code() == static_cast<uint32_t>(ErrorCode::kGroupUnavailable)) {
     refusal_ = reply.error_text();
-  } else {
+  } else if (done_) {
+    AcknowledgeGaps(reply);
     Finish(std::move(reply));
   }
 }
 
 void GroupCall::Return(const v1::GroupReply& reply) {
   if (reply.deliveries().empty()) return;
-  v1::GroupRequest back;
-  back.set_kind(v1::GroupRequest::KIND_ACKNOWLEDGE);
-  back.set_group(request_.group());
-  back.set_mailbox(request_.mailbox());
-  for (const v1::GroupDelivery& delivery : reply.deliveries()) back.add_returned(delivery.id());
-  // If this request is lost, the messages are redelivered after their deadline.
-  (void)broker_.node().groups->Submit(back.SerializeAsString(), caller_.user(), nullptr);
+  v1::GroupRequest results;
+  for (const v1::GroupDelivery& delivery : reply.deliveries()) results.add_returned(delivery.id());
+  SubmitResults(std::move(results));
+}
+
+void GroupCall::AcknowledgeGaps(const v1::GroupReply& reply) {
+  if (reply.gaps_receipt() == 0) return;
+  v1::GroupRequest results;
+  results.add_done(reply.gaps_receipt());
+  SubmitResults(std::move(results));
+}
+
+void GroupCall::SubmitResults(v1::GroupRequest results) {
+  results.set_kind(v1::GroupRequest::KIND_ACKNOWLEDGE);
+  results.set_group(request_.group());
+  results.set_mailbox(request_.mailbox());
+  // If this request is lost, the group redelivers the messages or gaps.
+  (void)broker_.node().groups->Submit(results.SerializeAsString(), caller_.user(), nullptr);
 }
 
 void GroupCall::Fail(ErrorCode code) {

@@ -253,19 +253,29 @@ void Progress::ForgetAll() {
 
 bool Progress::KeepGap(const core::Gap& gap) {
   gaps_changed_ = true;
-  const auto same = std::find_if(gaps_.begin(), gaps_.end(),
-                                 [&](const core::Gap& other) { return other.cause == gap.cause; });
-  if (same != gaps_.end()) {
+  const auto same = std::ranges::find(unsent_gaps_, gap.cause, &core::Gap::cause);
+  if (same != unsent_gaps_.end()) {
     same->Merge(gap);
     return false;
   }
-  gaps_.push_back(gap);
+  unsent_gaps_.push_back(gap);
   return true;
 }
 
-std::vector<core::Gap> Progress::TakeGaps() {
-  gaps_changed_ = gaps_changed_ || !gaps_.empty();
-  return std::exchange(gaps_, {});
+std::vector<core::Gap> Progress::gaps() const {
+  std::vector<core::Gap> all = sent_gaps_;
+  all.insert(all.end(), unsent_gaps_.begin(), unsent_gaps_.end());
+  return all;
+}
+
+const std::vector<core::Gap>& Progress::GapsToSend() {
+  if (sent_gaps_.empty()) sent_gaps_.swap(unsent_gaps_);
+  return sent_gaps_;
+}
+
+void Progress::OnGapsDone() {
+  sent_gaps_.clear();
+  gaps_changed_ = true;
 }
 
 // ---- pending changes

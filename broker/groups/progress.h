@@ -79,11 +79,15 @@ class Progress {
   // Forgets all positions except that of kRetryTopic.
   void ForgetAll();
 
-  // Keeps a gap until a worker receives it. Returns false if it was merged into a pending gap with
-  // the same cause.
+  // Keeps a gap until a worker acknowledges it. Returns false if it was merged into an unsent gap
+  // with the same cause.
   bool KeepGap(const core::Gap& gap);
-  const std::vector<core::Gap>& gaps() const { return gaps_; }
-  std::vector<core::Gap> TakeGaps();
+  bool has_gaps() const { return !sent_gaps_.empty() || !unsent_gaps_.empty(); }
+  // Returns all unacknowledged gaps.
+  std::vector<core::Gap> gaps() const;
+  // Returns the same gaps until OnGapsDone. Later gaps wait for that.
+  const std::vector<core::Gap>& GapsToSend();
+  void OnGapsDone();
   // Returns whether gaps() has changed since the last call.
   bool TakeChangeOfGaps() { return std::exchange(gaps_changed_, false); }
 
@@ -135,7 +139,8 @@ class Progress {
   // change.
   TopicMap<std::set<uint64_t>> changed_;
   std::vector<std::string> change_order_;
-  std::vector<core::Gap> gaps_;
+  std::vector<core::Gap> sent_gaps_;
+  std::vector<core::Gap> unsent_gaps_;
   bool gaps_changed_ = false;
 };
 

@@ -139,6 +139,7 @@ std::string Encode(const Membership& membership, const WorkerRequest& request,
     PutNumber(extension, 2, WholeMillis(due - request.now) + 1);
     PutBytes(out, 15, extension);
   }
+  PutNumber(out, 18, 1);
   return out;
 }
 
@@ -157,6 +158,7 @@ std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier, Inst
     if (field == 4) return ParseDelivery(bytes, now, reply->deliveries.emplace_back());
     if (field == 8 && number != 0) sent = std::min(now, kClockOrigin + FromMillis(number));
     if (field == 9) reply->give_back = number != 0;
+    if (field == 12) reply->gaps_receipt = number;
     if (field != 5) return true;
     v1::Gap gap;
     if (!gap.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;

@@ -69,6 +69,8 @@ struct WorkerReply {
   DeliveryDeadline::Group group{};
   std::deque<Delivery> deliveries{};
   std::vector<Gap> gaps{};
+  // 0: the broker expects no acknowledgement of the gaps.
+  uint64_t gaps_receipt = 0;
   // Another worker is idle.
   bool give_back = false;
 };

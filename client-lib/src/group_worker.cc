@@ -2,6 +2,7 @@
 #include "client-lib/src/group_worker.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "client-lib/src/call_guarded.h"
@@ -155,15 +156,39 @@ void GroupWorker::OnReply(ClientCore& core, const Message& carrier) {
     if (joined) changed_.notify_all();
   }
   if (joined) Call(core, [this, &core] { Confirm(core); });
-  for (const Gap& gap : reply->gaps) {
-    if (!membership_.options.on_gap) break;
-    // The broker sends a group's gap only once, so no other worker will report it.
-    Call(
-        core, [this, gap] { membership_.options.on_gap(gap); },
-        [this, &core, gap] { core.TellNotice(UndeliveredGap(membership_.group, gap)); });
-  }
+  if (!reply->gaps.empty()) ReportGaps(core, reply->gaps, reply->gaps_receipt);
   if (!gives_back) return StartHandlers(core);
   GiveBack();
+  SendRequest(core);
+}
+
+void GroupWorker::ReportGaps(ClientCore& core, const std::vector<Gap>& gaps, uint64_t receipt) {
+  if (!membership_.options.on_gap) return AcknowledgeGaps(core, receipt);
+  const auto report = [this, &core, gaps, receipt] {
+    bool is_repeat = false;
+    {
+      MutexLock lock(mutex_);
+      is_repeat = receipt != 0 && std::exchange(gaps_receipt_, receipt) == receipt;
+    }
+    for (const Gap& gap : is_repeat ? std::span<const Gap>() : gaps) {
+      CallGuarded([&] { membership_.options.on_gap(gap); },
+                  [&](std::string_view what) { core.OnThrew(what); });
+    }
+    AcknowledgeGaps(core, receipt);
+  };
+  Call(core, report, [this, &core, gaps, receipt] {
+    // With a receipt, the group sends the gaps to another worker.
+    if (receipt != 0) return;
+    for (const Gap& gap : gaps) core.TellNotice(UndeliveredGap(membership_.group, gap));
+  });
+}
+
+void GroupWorker::AcknowledgeGaps(ClientCore& core, uint64_t receipt) {
+  if (receipt == 0) return;
+  {
+    MutexLock lock(mutex_);
+    results_.done.push_back(receipt);
+  }
   SendRequest(core);
 }
 

@@ -70,6 +70,9 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   // Runs code of the application on the executor, or `instead` if the worker stops before.
   void Call(ClientCore& core, std::function<void()> callback,
             std::function<void()> instead = nullptr);
+  // Acknowledges the gaps once on_gap has returned.
+  void ReportGaps(ClientCore& core, const std::vector<Gap>& gaps, uint64_t receipt);
+  void AcknowledgeGaps(ClientCore& core, uint64_t receipt);
   void Confirm(ClientCore& core);
   void StartHandlers(ClientCore& core);
   void RunHandlers(ClientCore& core);
@@ -111,6 +114,8 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   std::vector<Task> running_ BELFRY_GUARDED_BY(mutex_);
   // Handlers wait for on_confirmed.
   bool confirming_ BELFRY_GUARDED_BY(mutex_) = false;
+  // Of the last gaps that on_gap got.
+  uint64_t gaps_receipt_ BELFRY_GUARDED_BY(mutex_) = 0;
   WorkResults results_ BELFRY_GUARDED_BY(mutex_);
   // Those of the request that is under way. None: there is no such request.
   std::optional<WorkResults> sent_ BELFRY_GUARDED_BY(mutex_);

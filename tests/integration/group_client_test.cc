@@ -281,26 +281,29 @@ TEST_F(Groups, WhatRetentionRemovesIsAGap) {
   EXPECT_GT(lost, 0U);
 }
 
-TEST_F(Groups, AGapThatAStoppedWorkerHasNotHandledIsANotice) {
+TEST_F(Groups, AGapThatAStoppedWorkerHasNotHandledGoesToAnother) {
   Join(*client_, handled_.handler(), {}, "short").Stop();
   for (int i = 0; i < 200; ++i) Publish(std::string(100'000, 'x'), "short");
   const auto executor = std::make_shared<BusyExecutor>();
-  std::string notices;
   ClientOptions options;
   options.endpoints = {broker_->address()};
   options.executor = executor;
-  options.on_notice = [&](const Error& error) { notices += error.text; };
   const auto client = Client::Create(std::move(options));
+  std::atomic<uint64_t> lost{0};
+  std::atomic<uint64_t> done{0};
   WorkOptions work;
   work.prefetch = 1000;
-  work.on_gap = [](const Gap&) {};
+  work.on_gap = [&](const Gap& gap) { lost += gap.count.value_or(0); };
   Worker worker = Join(*client, nullptr, work, "short");
   // For on_confirmed and for on_gap.
   ASSERT_TRUE(WaitFor([&] { return executor->tasks() >= 2; }));
   worker.Stop();
   client->Close();
   executor->RunAll();
-  EXPECT_THAT(notices, testing::HasSubstr("group g has missed"));
+  EXPECT_EQ(lost, 0U);
+  const Worker other = Join(
+      *client_, [&](const Message&) { ++done; }, work, "short");
+  EXPECT_TRUE(WaitFor([&] { return lost + done == 200; })) << lost << " " << done;
 }
 
 TEST_F(Groups, DrainInACallbackAcknowledgesTheFinishedMessages) {

@@ -116,6 +116,9 @@ class Groups(GroupCase):
         self.assertEqual(self.stage.end(self.broker), 0)
         self.start()
         self.assertEqual(self.post("/pull?group=billing&topic=orders.%3E")["gaps"][0]["cause"], "topic-reset")
+        self.assertEqual(self.stage.end(self.broker), 0)
+        self.start()
+        self.assertNotIn("gaps", self.post("/pull?group=billing&topic=orders.%3E"), "the pull has acknowledged it")
 
     def test_a_group_expires(self):
         self.publish("a")

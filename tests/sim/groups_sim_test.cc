@@ -9,6 +9,7 @@
 //       worker has left or was absent, or the group has restarted before it stored the result.
 //   G3  By key, a message is sent only when those before it are done.
 //   G4  A message that kills its workers takes no other one to the dead letters.
+//   G5  In the end each gap has reached a worker.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -18,11 +19,14 @@
 #include <map>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/core/node/mutant.h"
 #include "broker/groups/dispatcher.h"
+#include "broker/groups/gap_encoding.h"
 #include "broker/groups/settings.h"
 
 namespace belfry::sim {
@@ -38,7 +42,8 @@ constexpr milliseconds kGroupDeadline{2000};
 
 class GroupWorld final : private groups::Mailboxes {
  public:
-  explicit GroupWorld(uint64_t seed) : random_(seed), only_poison_(seed % 4 == 0) {
+  explicit GroupWorld(uint64_t seed, bool acknowledges_gaps = true)
+      : random_(seed), only_poison_(seed % 4 == 0), acknowledges_gaps_(acknowledges_gaps) {
     settings_.set_deadline_ms(kGroupDeadline.count());
     settings_.set_backoff_ms(Below(300));
     settings_.set_tries(static_cast<uint32_t>(only_poison_ ? 4 : Below(5)));
@@ -55,8 +60,13 @@ class GroupWorld final : private groups::Mailboxes {
       Step();
     }
     healed_ = true;
-    for (int step = 0; step < 20'000 && violation_.empty() && !IsFinished(); ++step) Step();
+    for (int step = 0; step < 20'000 && violation_.empty(); ++step) {
+      if (IsFinished() && !progress_->has_gaps() && replies_.empty()) break;
+      Step();
+    }
     if (!IsFinished()) Violate("G1: a message is neither done nor a dead letter");
+    if (!unreported_gaps_.empty()) Violate("G5: a gap has reached no worker");
+    if (progress_->has_gaps()) Violate("G5: a gap is repeated without end");
     return violation_;
   }
 
@@ -88,6 +98,7 @@ class GroupWorld final : private groups::Mailboxes {
     std::string mailbox;
     uint32_t window = 1;
     std::deque<uint64_t> queue{};
+    uint64_t gaps_receipt = 0;
     Instant frozen_until{};
     Instant cut_until{};
     Instant sent_at{};
@@ -149,6 +160,7 @@ class GroupWorld final : private groups::Mailboxes {
   void Restart() {
     dispatcher_.reset();
     progress_.emplace();
+    for (const core::Gap& gap : stored_gaps_) progress_->KeepGap(gap);
     for (size_t number = 0; number < kGroupTopics; ++number) {
       Topic& topic = topics_[number];
       const Stored& stored = stored_[number];
@@ -185,9 +197,17 @@ class GroupWorld final : private groups::Mailboxes {
     }
   }
 
+  // Each gap has a topic of its own, which identifies it after a merge.
+  void LoseMessage() {
+    core::Gap gap{.cause = Below(2) == 0 ? core::GapCause::kRetention : core::GapCause::kMemory};
+    gap.Add(fmt::format("lost {}", gaps_made_++), 1);
+    unreported_gaps_.insert(gap.topics.front().topic);
+    dispatcher_->AddGap(gap);
+  }
+
   void Receive(const Request& request) {
     for (const uint64_t id : request.done()) {
-      if (id < first_id_) continue;
+      if (id < first_id_ || !sent_.contains(id)) continue;
       Message& message = MessageOf(id);
       message.may_be_reported = true;
       if (!settings_.order_by_key() || message.receipt == id) message.reported = true;
@@ -219,6 +239,7 @@ class GroupWorld final : private groups::Mailboxes {
 
   // A write may arrive after the group has restarted.
   void Save() {
+    if (progress_->TakeChangeOfGaps()) stored_gaps_ = progress_->gaps();
     for (groups::Progress::Change& change : progress_->TakeChanges(1 + Below(kGroupTopics))) {
       const size_t number = std::stoul(change.topic);
       Post(writes_, std::pair(number, Stored{change.position.value_or(v1::StoredPosition()),
@@ -270,12 +291,23 @@ class GroupWorld final : private groups::Mailboxes {
     request.set_window(worker.window);
     request.set_parallel(1 + worker.window % 3);
     request.set_held(static_cast<uint32_t>(worker.queue.size()));
+    request.set_acknowledges_gaps(acknowledges_gaps_);
     return request;
+  }
+
+  void TakeReply(Worker& worker, const v1::GroupReply& reply) {
+    for (const auto& delivery : reply.deliveries()) worker.queue.push_back(delivery.id());
+    if (reply.gaps_receipt() != 0) worker.gaps_receipt = reply.gaps_receipt();
+    for (const std::string& encoded : reply.gaps()) {
+      const core::Gap gap = groups::DecodeGap(encoded).value_or(core::Gap());
+      for (const core::TopicGap& lost : gap.topics) unreported_gaps_.erase(lost.topic);
+    }
   }
 
   void Work(Worker& worker) {
     if (now_ < worker.frozen_until) return;
     Request results;
+    if (worker.gaps_receipt != 0) results.add_done(std::exchange(worker.gaps_receipt, 0));
     for (uint64_t left = only_poison_ ? 20 : Below(4); left > 0 && !worker.queue.empty(); --left) {
       const uint64_t id = worker.queue.front();
       worker.queue.pop_front();
@@ -312,11 +344,11 @@ class GroupWorld final : private groups::Mailboxes {
     Arrive(requests_, [&](const Request& request) { Receive(request); });
     Arrive(replies_, [&](const auto& reply) {
       Worker* const worker = WorkerAt(reply.first);
-      if (worker == nullptr || now_ < worker->cut_until) return;
-      for (const auto& delivery : reply.second.deliveries()) worker->queue.push_back(delivery.id());
+      if (worker != nullptr && now_ >= worker->cut_until) TakeReply(*worker, reply.second);
     });
     for (Worker& worker : workers_) Work(worker);
     Read();
+    if (Happens(40)) LoseMessage();
     dispatcher_->Tick(now_);
     dispatcher_->Dispatch(now_, /*more_coming=*/false);
     StoreDeadLetters();
@@ -326,12 +358,17 @@ class GroupWorld final : private groups::Mailboxes {
   std::mt19937_64 random_;
   // No fault but messages that kill their workers.
   const bool only_poison_;
+  const bool acknowledges_gaps_;
   bool healed_ = false;
   std::string violation_;
   Instant now_ = Instant() + std::chrono::hours(1);
 
   std::vector<Topic> topics_{kGroupTopics};
   std::vector<Stored> stored_{kGroupTopics};
+  std::vector<core::Gap> stored_gaps_;
+  int gaps_made_ = 0;
+  // By the names of their topics.
+  std::set<std::string> unreported_gaps_;
   v1::GroupSettings settings_ = groups::DefaultSettings("g");
   v1::GroupStatus totals_;
   std::optional<groups::Progress> progress_;
@@ -353,6 +390,14 @@ TEST(GroupSimulation, KeepsItsPromises) {
   for (uint64_t seed = 1; seed <= BELFRY_SIM_SEEDS; ++seed) {
     ASSERT_EQ(GroupWorld(seed).Run(), "") << "seed " << seed;
   }
+}
+
+TEST(GroupSimulation, FindsTheGapsThatOlderWorkersLose) {
+  std::string violation;
+  for (uint64_t seed = 1; seed <= 1000 && violation.empty(); ++seed) {
+    violation = GroupWorld(seed, /*acknowledges_gaps=*/false).Run();
+  }
+  EXPECT_EQ(violation, "G5: a gap has reached no worker");
 }
 
 #ifdef BELFRY_MUTANTS

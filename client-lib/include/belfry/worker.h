@@ -62,7 +62,8 @@ struct [[gnu::abi_tag("v5")]] WorkOptions {
   // How many more messages may wait in this process. By default as many as the handlers finish in
   // 50 ms, at most 1,000. Their deadlines run while they wait.
   std::optional<uint32_t> prefetch{};
-  // The group has lost messages, for instance to retention. Only one of its workers gets this.
+  // The group has lost messages, for instance to retention. One of its workers gets this, at least
+  // once.
   std::function<void(const Gap&)> on_gap{};
   // The worker has joined. Called once, before the first message.
   std::function<void()> on_confirmed{};

@@ -59,6 +59,8 @@ export class Worker implements AsyncDisposable {
   #handled = 0;
   #handlerTime = 0;
   #lastNotice = '';
+  // Of the last gaps that the application got.
+  #gapsReceipt = 0;
   #stopped: Promise<void> | undefined;
 
   /** @internal */
@@ -173,15 +175,27 @@ export class Worker implements AsyncDisposable {
     }
     // First, because onGap may stop the worker.
     this.#enqueue(reply);
-    for (const gap of reply.messages(wire.GroupReply.gaps).map(gapFrom)) {
-      const what = `group ${this.#membership.group} has lost ${gap.count ?? 'some'} messages (${gap.cause}); pass onGap to work()`;
-      this.#call(this.#membership.onGap, gap, new Error(what));
-    }
+    this.#reportGaps(reply);
     this.#startHandlers();
     const givesBack = this.#state === 'stopping' || reply.number(wire.GroupReply.giveBack) !== 0;
     if (!givesBack || this.#queue.length === 0) return;
     this.#giveBack();
     this.#send();
+  }
+
+  #reportGaps(reply: Fields): void {
+    const receipt = reply.number(wire.GroupReply.gapsReceipt);
+    const isRepeat = receipt !== 0 && receipt === this.#gapsReceipt;
+    if (receipt !== 0) {
+      this.#gapsReceipt = receipt;
+      // First, because onGap may stop the worker, whose last request must have the receipt.
+      this.#results.push([wire.GroupRequest.done, receipt]);
+    }
+    for (const gap of isRepeat ? [] : reply.messages(wire.GroupReply.gaps).map(gapFrom)) {
+      const what = `group ${this.#membership.group} has lost ${gap.count ?? 'some'} messages (${gap.cause}); pass onGap to work()`;
+      this.#call(this.#membership.onGap, gap, new Error(what));
+    }
+    if (receipt !== 0) this.#send();
   }
 
   #enqueue(reply: Fields): void {
@@ -314,6 +328,7 @@ export class Worker implements AsyncDisposable {
       [GroupRequest.window, this.#state === 'stopping' || this.#state === 'leaving' ? 0 : this.#window()],
       [GroupRequest.held, this.#queue.length + this.#running.size],
       [GroupRequest.clockMs, Math.floor(now) + CLOCK_ORIGIN],
+      [GroupRequest.acknowledgesGaps, 1],
       ...this.#membership.fields(),
       ...results,
       ...this.#extensions(now),

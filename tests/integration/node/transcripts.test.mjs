@@ -121,10 +121,10 @@ class Play {
   // A worker repeats its requests, and decides itself which results share one.
   hearWorker(node, { first_sequence, request }) {
     node.say("published", { producer_id: this.producer, ok_through: first_sequence });
-    const { kind, done = [], failed = [], returned = [], group, mailbox, filter, settings, start, worker, parallel } = request;
+    const { kind, done = [], failed = [], returned = [], group, mailbox, filter, settings, start, worker, parallel, acknowledges_gaps } = request;
     if (kind === "KIND_JOIN" && this.joined !== mailbox) {
       this.joined = mailbox;
-      this.frames.push({ what: "join", body: { group, mailbox, filter, settings, start, worker, parallel } });
+      this.frames.push({ what: "join", body: { group, mailbox, filter, settings, start, worker, parallel, acknowledges_gaps } });
     }
     for (const id of done) this.frames.push({ what: "done", body: { id } });
     for (const body of failed) this.frames.push({ what: "failed", body });

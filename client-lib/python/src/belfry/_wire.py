@@ -179,6 +179,7 @@ class GroupRequest:
     kind, group, mailbox, filter, settings = 1, 2, 3, 4, 5
     start, worker, parallel, window, held = 6, 7, 8, 9, 10
     done, failed, clock_ms, returned, extend = 11, 12, 13, 14, 15
+    acknowledges_gaps = 18
 
 
 class Failure:
@@ -200,7 +201,7 @@ class GroupStart:
 
 class GroupReply:
     error_code, error_text, deadline_ms, deliveries, gaps = 1, 2, 3, 4, 5
-    clock_ms, give_back = 8, 9
+    clock_ms, give_back, gaps_receipt = 8, 9, 12
 
 
 class GroupDelivery:

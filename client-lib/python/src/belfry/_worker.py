@@ -69,6 +69,8 @@ class Worker(Resource):
         self._sending = self._send_due = self._paused = False
         self._handled, self._handler_time = 0, 0.0
         self._last_notice = ""
+        # Of the last gaps that the application got.
+        self._gaps_receipt = 0
         self._mailbox = OwnTopic(connection, MAILBOX, self._on_open, self._on_reply, self._refuse)
         self._mailbox.open()
 
@@ -159,17 +161,27 @@ class Worker(Resource):
         if self._state == "joining":
             self._state = "working"
             settle(self._joined, None)  # The application has its worker before the first handler runs.
-        for gap in map(gap_from, reply.messages(wire.GroupReply.gaps)):
+        self._enqueue(reply)
+        self._report_gaps(reply)
+        self._start()
+        if self._queue and (self._state == "stopping" or self._paused or reply.flag(wire.GroupReply.give_back)):
+            self._give_back()
+            self._send()
+
+    def _report_gaps(self, reply: Fields) -> None:
+        receipt = reply.number(wire.GroupReply.gaps_receipt)
+        is_repeat = receipt != 0 and receipt == self._gaps_receipt
+        for gap in map(gap_from, () if is_repeat else reply.messages(wire.GroupReply.gaps)):
             self._connection.notices.call("on_gap", self._membership.on_gap, gap)
             if self._membership.on_gap is None and not self._serves:  # A lost request ends with a timeout.
                 self._connection.notices.report(BelfryError(
                     "GAP", f"group {self._membership.group} has lost {gap.count or 'some'} messages ({gap.cause}); "
                     "pass on_gap to work()"))
-        self._enqueue(reply)
-        self._start()
-        if self._queue and (self._state == "stopping" or self._paused or reply.flag(wire.GroupReply.give_back)):
-            self._give_back()
-            self._send()
+        if receipt != 0:
+            self._gaps_receipt = receipt
+            self._results.append(encode({wire.GroupRequest.done: receipt}))
+            if self._state == "working":
+                self._send()
 
     def _enqueue(self, reply: Fields) -> None:
         now, clock = time.monotonic(), reply.number(wire.GroupReply.clock_ms)
@@ -312,7 +324,7 @@ class Worker(Resource):
             field.kind: kind, field.mailbox: self._mailbox.name, field.worker: self._connection.name,
             field.parallel: self._concurrency, field.window: self._window(),
             field.held: len(self._queue) + len(self._running), field.clock_ms: int(now * 1000) + _CLOCK_ORIGIN_MS,
-            **self._membership.record(),
+            field.acknowledges_gaps: True, **self._membership.record(),
             # Each request has the extensions, because any request can be lost.
             field.extend: [{wire.Extension.id: job._receipt, wire.Extension.ms: math.ceil((job._deadline - now) * 1000)}
                            for job in self._running if job._extended and now < job._deadline]}) + b"".join(results)
