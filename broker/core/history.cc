@@ -180,7 +180,8 @@ void History::OnRead(const ReadAnswer& answer) {
     if (answer.chunk) TakeValues(*answer.chunk, answer.offsets);
     return ReadOn();
   }
-  if (answer.floor > next_ && !StartsAtAnyFloor()) {
+  const bool is_overtaken = answer.floor > next_;
+  if (is_overtaken && !StartsAtAnyFloor()) {
     TellDamage();
     const Offset through = std::min(answer.floor, end_);
     TellLost(through, Gap::OfRetention(topic_->name(), topic_->epoch(), next_, through));
@@ -197,7 +198,7 @@ void History::OnRead(const ReadAnswer& answer) {
   if (!answer.chunk) {
     // Retention has overtaken what was asked for, and the next is further on; or the topic was
     // deleted.
-    if (answer.floor <= next_) return Finish();
+    if (!is_overtaken) return Finish();
     next_ = answer.floor;
     return ReadOn();
   }

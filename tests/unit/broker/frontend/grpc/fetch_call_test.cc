@@ -143,6 +143,15 @@ TEST_F(FetchCallTest, AnOffsetBelowTheFloorGetsAGap) {
   EXPECT_EQ(batches[1].messages_size(), 2);
 }
 
+TEST_F(FetchCallTest, RemovedMessagesDoNotCountTowardTheLimit) {
+  node_.catalog().settings().retain_messages = 3;
+  Publish(0, 10);
+  request_.mutable_from()->set_offset(1);
+  request_.set_max_messages(2);
+  Begin();
+  EXPECT_THAT(Fetched(), ElementsAre("7@7", "8@8"));
+}
+
 TEST_F(FetchCallTest, TheEarliestMessageIsWhateverTheFirstReadFinds) {
   node_.catalog().settings().retain_messages = 5;
   Publish(0, 5);
