@@ -220,14 +220,16 @@ class Dispatcher {
     uint64_t failed = 0;
 
     size_t has() const { return std::max<size_t>(open.tasks.size(), held); }
+    // Returns true if the worker has missed a request.
+    bool IsQuiet(Instant now) const;
   };
   enum class Failure : uint8_t { kReported, kDeadline, kWorkerLost };
   // The delivery of Progress::GapsToSend.
   struct GapDelivery {
     uint64_t receipt = 0;
-    // The worker that has the gaps, since when, and when they were last sent to it.
+    // The worker that has the gaps, when its attempt ends, and when they were last sent to it.
     std::string mailbox{};
-    Instant assigned_at{};
+    Instant due{};
     Instant sent_at{};
   };
 

@@ -310,12 +310,13 @@ void Dispatcher::AnswerLastPulls(Instant now, bool more_coming) {
 
 // ---- timeouts
 
+bool Dispatcher::Worker::IsQuiet(Instant now) const { return now - heard_at > kQuietAfter; }
+
 bool Dispatcher::CheckWorker(Worker& worker, Instant now) {
   std::list<Task>& open = worker.open.tasks;
   const bool is_silent = now - worker.heard_at > kSilentAfter;
   // A hung handler in a responsive worker harms no other message, so it creates no suspect.
-  const Failure late =
-      now - worker.heard_at > kQuietAfter ? Failure::kWorkerLost : Failure::kDeadline;
+  const Failure late = worker.IsQuiet(now) ? Failure::kWorkerLost : Failure::kDeadline;
   bool is_late = false;
   for (auto next = open.begin(); next != open.end() && now - next->sent_at >= deadline();) {
     const auto task = next++;

@@ -275,6 +275,7 @@ const std::vector<core::Gap>& Progress::GapsToSend() {
 
 void Progress::OnGapsDone() {
   sent_gaps_.clear();
+  gap_attempts_ = 0;
   gaps_changed_ = true;
 }
 

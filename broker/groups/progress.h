@@ -87,6 +87,8 @@ class Progress {
   std::vector<core::Gap> gaps() const;
   // Returns the same gaps until OnGapsDone. Later gaps wait for that.
   const std::vector<core::Gap>& GapsToSend();
+  // Counts a delivery attempt of GapsToSend, and returns its number. The count is not stored.
+  uint32_t CountGapAttempt() { return ++gap_attempts_; }
   void OnGapsDone();
   // Returns whether gaps() has changed since the last call.
   bool TakeChangeOfGaps() { return std::exchange(gaps_changed_, false); }
@@ -141,6 +143,7 @@ class Progress {
   std::vector<std::string> change_order_;
   std::vector<core::Gap> sent_gaps_;
   std::vector<core::Gap> unsent_gaps_;
+  uint32_t gap_attempts_ = 0;
   bool gaps_changed_ = false;
 };
 

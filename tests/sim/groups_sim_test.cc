@@ -9,7 +9,7 @@
 //       worker has left or was absent, or the group has restarted before it stored the result.
 //   G3  By key, a message is sent only when those before it are done.
 //   G4  A message that kills its workers takes no other one to the dead letters.
-//   G5  In the end each gap has reached a worker.
+//   G5  In the end each gap has reached a worker, or was sent five times.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -19,7 +19,6 @@
 #include <map>
 #include <optional>
 #include <random>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,10 +39,13 @@ constexpr size_t kGroupTopics = 3;
 constexpr size_t kGroupKeys = 4;
 constexpr milliseconds kGroupDeadline{2000};
 
+// What workers do with a gap.
+enum class OnGap : uint8_t { kAcknowledges, kKnowsNoReceipts, kHangs, kExits };
+
 class GroupWorld final : private groups::Mailboxes {
  public:
-  explicit GroupWorld(uint64_t seed, bool acknowledges_gaps = true)
-      : random_(seed), only_poison_(seed % 4 == 0), acknowledges_gaps_(acknowledges_gaps) {
+  explicit GroupWorld(uint64_t seed, OnGap on_gap = OnGap::kAcknowledges)
+      : random_(seed), only_poison_(seed % 4 == 0), on_gap_(on_gap) {
     settings_.set_deadline_ms(kGroupDeadline.count());
     settings_.set_backoff_ms(Below(300));
     settings_.set_tries(static_cast<uint32_t>(only_poison_ ? 4 : Below(5)));
@@ -201,7 +203,7 @@ class GroupWorld final : private groups::Mailboxes {
   void LoseMessage() {
     core::Gap gap{.cause = Below(2) == 0 ? core::GapCause::kRetention : core::GapCause::kMemory};
     gap.Add(fmt::format("lost {}", gaps_made_++), 1);
-    unreported_gaps_.insert(gap.topics.front().topic);
+    unreported_gaps_[gap.topics.front().topic] = 0;
     dispatcher_->AddGap(gap);
   }
 
@@ -264,7 +266,20 @@ class GroupWorld final : private groups::Mailboxes {
       MessageOf(delivery.id()).receipt = delivery.id();
       MessageOf(delivery.id()).sent_at = now_;
     }
+    for (const std::string& name : GapNames(reply)) {
+      const auto gap = unreported_gaps_.find(name);
+      if (gap != unreported_gaps_.end() && ++gap->second == 5) unreported_gaps_.erase(gap);
+    }
     Post(replies_, std::pair(mailbox, std::move(reply)));
+  }
+
+  static std::vector<std::string> GapNames(const v1::GroupReply& reply) {
+    std::vector<std::string> names;
+    for (const std::string& encoded : reply.gaps()) {
+      const core::Gap gap = groups::DecodeGap(encoded).value_or(core::Gap());
+      for (const core::TopicGap& lost : gap.topics) names.push_back(lost.topic);
+    }
+    return names;
   }
 
   void Check(const std::vector<Message>& log, size_t offset) {
@@ -291,17 +306,16 @@ class GroupWorld final : private groups::Mailboxes {
     request.set_window(worker.window);
     request.set_parallel(1 + worker.window % 3);
     request.set_held(static_cast<uint32_t>(worker.queue.size()));
-    request.set_acknowledges_gaps(acknowledges_gaps_);
+    request.set_acknowledges_gaps(on_gap_ != OnGap::kKnowsNoReceipts);
     return request;
   }
 
   void TakeReply(Worker& worker, const v1::GroupReply& reply) {
     for (const auto& delivery : reply.deliveries()) worker.queue.push_back(delivery.id());
-    if (reply.gaps_receipt() != 0) worker.gaps_receipt = reply.gaps_receipt();
-    for (const std::string& encoded : reply.gaps()) {
-      const core::Gap gap = groups::DecodeGap(encoded).value_or(core::Gap());
-      for (const core::TopicGap& lost : gap.topics) unreported_gaps_.erase(lost.topic);
-    }
+    for (const std::string& name : GapNames(reply)) unreported_gaps_.erase(name);
+    if (reply.gaps().empty()) return;
+    if (on_gap_ == OnGap::kAcknowledges) worker.gaps_receipt = reply.gaps_receipt();
+    if (on_gap_ == OnGap::kExits) worker = NewWorker();
   }
 
   void Work(Worker& worker) {
@@ -358,7 +372,7 @@ class GroupWorld final : private groups::Mailboxes {
   std::mt19937_64 random_;
   // No fault but messages that kill their workers.
   const bool only_poison_;
-  const bool acknowledges_gaps_;
+  const OnGap on_gap_;
   bool healed_ = false;
   std::string violation_;
   Instant now_ = Instant() + std::chrono::hours(1);
@@ -367,8 +381,8 @@ class GroupWorld final : private groups::Mailboxes {
   std::vector<Stored> stored_{kGroupTopics};
   std::vector<core::Gap> stored_gaps_;
   int gaps_made_ = 0;
-  // By the names of their topics.
-  std::set<std::string> unreported_gaps_;
+  // By the names of their topics: how often they were sent.
+  std::map<std::string, int> unreported_gaps_;
   v1::GroupSettings settings_ = groups::DefaultSettings("g");
   v1::GroupStatus totals_;
   std::optional<groups::Progress> progress_;
@@ -392,10 +406,17 @@ TEST(GroupSimulation, KeepsItsPromises) {
   }
 }
 
+TEST(GroupSimulation, GivesUpOnGapsThatNoWorkerAcknowledges) {
+  for (uint64_t seed = 1; seed <= 50; ++seed) {
+    ASSERT_EQ(GroupWorld(seed, OnGap::kHangs).Run(), "") << "seed " << seed;
+    ASSERT_EQ(GroupWorld(seed, OnGap::kExits).Run(), "") << "seed " << seed;
+  }
+}
+
 TEST(GroupSimulation, FindsTheGapsThatOlderWorkersLose) {
   std::string violation;
   for (uint64_t seed = 1; seed <= 1000 && violation.empty(); ++seed) {
-    violation = GroupWorld(seed, /*acknowledges_gaps=*/false).Run();
+    violation = GroupWorld(seed, OnGap::kKnowsNoReceipts).Run();
   }
   EXPECT_EQ(violation, "G5: a gap has reached no worker");
 }

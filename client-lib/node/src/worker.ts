@@ -10,7 +10,7 @@
 import { Task, type Attempt, type TaskOwner } from './attempt.js';
 import { OwnTopic, type Link } from './client-topics.js';
 import { BelfryError, codeName, guard, isShortage, PublishError, reasonOf, SubscribeError, toError } from './errors.js';
-import { gapFrom } from './gap.js';
+import { gapFrom, type Gap } from './gap.js';
 import { Message, type Untyped } from './message.js';
 import { encode, Fields, type Field } from './protobuf.js';
 import { nextTurn, Turn } from './turn.js';
@@ -59,8 +59,8 @@ export class Worker implements AsyncDisposable {
   #handled = 0;
   #handlerTime = 0;
   #lastNotice = '';
-  // Of the last gaps that the application got.
-  #gapsReceipt = 0;
+  // The last gaps that the application got. They are handled once onGap has finished.
+  #gaps = { receipt: 0, handled: true };
   #stopped: Promise<void> | undefined;
 
   /** @internal */
@@ -99,6 +99,8 @@ export class Worker implements AsyncDisposable {
     if (hasAsked) this.#state = 'stopping';
     else this.#end();
     this.#giveBack();
+    // onGap may be waiting for this stop.
+    if (!this.#gaps.handled) this.#acknowledgeGaps();
     // The group is to send no more while the handlers finish.
     if (this.#running.size > 0) this.#send();
     // This also visits the tasks that are started meanwhile.
@@ -175,7 +177,7 @@ export class Worker implements AsyncDisposable {
     }
     // First, because onGap may stop the worker.
     this.#enqueue(reply);
-    this.#reportGaps(reply);
+    if (reply.has(wire.GroupReply.gaps)) this.#reportGaps(reply);
     this.#startHandlers();
     const givesBack = this.#state === 'stopping' || reply.number(wire.GroupReply.giveBack) !== 0;
     if (!givesBack || this.#queue.length === 0) return;
@@ -185,17 +187,25 @@ export class Worker implements AsyncDisposable {
 
   #reportGaps(reply: Fields): void {
     const receipt = reply.number(wire.GroupReply.gapsReceipt);
-    const isRepeat = receipt !== 0 && receipt === this.#gapsReceipt;
-    if (receipt !== 0) {
-      this.#gapsReceipt = receipt;
-      // First, because onGap may stop the worker, whose last request must have the receipt.
-      this.#results.push([wire.GroupRequest.done, receipt]);
+    if (receipt !== 0 && receipt === this.#gaps.receipt) {
+      if (this.#gaps.handled) this.#acknowledgeGaps();
+      return;
     }
-    for (const gap of isRepeat ? [] : reply.messages(wire.GroupReply.gaps).map(gapFrom)) {
-      const what = `group ${this.#membership.group} has lost ${gap.count ?? 'some'} messages (${gap.cause}); pass onGap to work()`;
-      this.#call(this.#membership.onGap, gap, new Error(what));
+    const gaps = (this.#gaps = { receipt, handled: receipt === 0 });
+    const { group, onGap } = this.#membership;
+    const results: unknown[] = [];
+    const call = onGap && ((gap: Gap): unknown => (results[results.length] = Promise.resolve(onGap(gap))));
+    for (const gap of reply.messages(wire.GroupReply.gaps).map(gapFrom)) {
+      this.#call(call, gap, new Error(`group ${group} has lost ${gap.count ?? 'some'} messages (${gap.cause}); pass onGap to work()`));
     }
-    if (receipt !== 0) this.#send();
+    void Promise.allSettled(results).then(() => {
+      if (gaps === this.#gaps && !gaps.handled) this.#acknowledgeGaps();
+    });
+  }
+  #acknowledgeGaps(): void {
+    this.#gaps.handled = true;
+    this.#results.push([wire.GroupRequest.done, this.#gaps.receipt]);
+    this.#send();
   }
 
   #enqueue(reply: Fields): void {

@@ -129,6 +129,25 @@ test('messages that no handler has started are given back when the group asks', 
   assert.equal(requests().at(-1).number(GroupRequest.held), 1);
 });
 
+const sendGap = receipt => reply([[GroupReply.gapsReceipt, receipt], [GroupReply.gaps, [[wire.Gap.count, 1]]]]);
+
+test('a gap is acknowledged when the promise of onGap has settled', async () => {
+  const calls = [];
+  await join(never, { onGap: () => new Promise(resolve => calls.push(resolve)) });
+  sendGap(256);
+  sendGap(256);
+  await requestsPass(2);
+  assert.deepEqual([calls.length, reported(GroupRequest.done)], [1, []]);
+  calls[0]();
+  await reports(GroupRequest.done, [256]);
+});
+
+test('a gap is acknowledged if onGap stops the worker', async () => {
+  const worker = await join(never, { onGap: () => worker.stop() });
+  sendGap(256);
+  await reports(GroupRequest.done, [256]);
+});
+
 for (const [call, end] of Object.entries({ 'stop()': worker => worker.stop(), 'close()': () => client.close({ timeout: HOUR }) })) {
   test(`${call} waits for a handler only until its deadline`, { timeout: 30_000 }, async () => {
     let attempt;

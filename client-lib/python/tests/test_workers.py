@@ -6,7 +6,7 @@ from datetime import timedelta
 import pytest
 
 import belfry
-from stage import eventually, fails_with
+from stage import command, eventually, fails_with
 
 
 async def forever(_=None):
@@ -270,3 +270,21 @@ async def test_a_base_exception_fails_its_request(stage, broker):
     await client.serve("ask", handler)
     with fails_with("REQUEST_FAILED"):
         await client.request("ask")
+
+
+async def test_a_gap_goes_to_another_worker_if_on_gap_does_not_finish(stage, broker):
+    client = await stage.connect(broker)
+    first, second = [], []
+
+    async def hang(gap):
+        first.append(gap.cause)
+        await forever()
+    await client.work("g", "log.a", lambda _: None, deadline=1, on_gap=hang)
+    await client.publish("log.a", "old", ack="stored")
+    await eventually("it is done", lambda: '"done":1' in command(broker, "group", "show", "g", "--json"))
+    command(broker, "topic", "delete", "log.a", "--yes")
+    await client.publish("log.a", "new", ack="stored")
+    await eventually("the first worker has the gap", lambda: first)
+    await client.work("g", "log.a", lambda _: None, on_gap=lambda gap: second.append(gap.cause))
+    await eventually("the second worker has the gap", lambda: second)
+    assert first == second == ["topic-reset"]

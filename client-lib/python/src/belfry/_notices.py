@@ -33,10 +33,9 @@ class Notices:
     def threw(self, who: str, error: BaseException) -> None:
         self.report(_threw(who, error))
 
-    def call(self, who: str, callback: Callable[..., object] | None, *arguments: Any) -> None:
-        """If the callback returns an awaitable, that runs as a task."""
-        if callback is not None:
-            self._call(who, callback, arguments, self.report)
+    def call(self, who: str, callback: Callable[..., object] | None, *arguments: Any) -> "asyncio.Task[None] | None":
+        """If the callback returns an awaitable, that runs as the task that this method returns."""
+        return None if callback is None else self._call(who, callback, arguments, self.report)
 
     def publish_failed(self, error: BelfryError) -> None:
         """For publishes that the application may not be looking at."""
@@ -57,7 +56,7 @@ class Notices:
         self._timers.clear_all()
 
     def _call(self, who: str, callback: Callable[..., object], arguments: tuple[Any, ...],
-              report: Callable[[BelfryError], None]) -> None:
+              report: Callable[[BelfryError], None]) -> "asyncio.Task[None] | None":
         async def finish(started: Awaitable[object]) -> None:
             try:
                 await started
@@ -66,9 +65,9 @@ class Notices:
         try:
             result = callback(*arguments)
         except (Exception, asyncio.CancelledError) as error:
-            return report(_threw(who, error))
-        if inspect.isawaitable(result):
-            self._tasks.spawn_after(result, finish(result))
+            report(_threw(who, error))
+            return None
+        return self._tasks.spawn_after(result, finish(result)) if inspect.isawaitable(result) else None
 
     def _log(self, notice: BelfryError) -> None:
         def write(count: int) -> None:

@@ -69,8 +69,9 @@ class Worker(Resource):
         self._sending = self._send_due = self._paused = False
         self._handled, self._handler_time = 0, 0.0
         self._last_notice = ""
-        # Of the last gaps that the application got.
+        # Of the last gaps that the application got, and the calls of on_gap that have not finished.
         self._gaps_receipt = 0
+        self._gap_tasks: set[asyncio.Task[None]] = set()
         self._mailbox = OwnTopic(connection, MAILBOX, self._on_open, self._on_reply, self._refuse)
         self._mailbox.open()
 
@@ -105,6 +106,8 @@ class Worker(Resource):
             self._finish()
         elif self._state in ("joining", "working"):
             self._state = "stopping"
+            if self._gap_tasks:  # on_gap may be waiting for this stop.
+                self._acknowledge_gaps()
             self._give_back()
             self._send()
 
@@ -162,24 +165,37 @@ class Worker(Resource):
             self._state = "working"
             settle(self._joined, None)  # The application has its worker before the first handler runs.
         self._enqueue(reply)
-        self._report_gaps(reply)
+        if reply.has(wire.GroupReply.gaps):
+            self._report_gaps(reply)
         self._start()
         if self._queue and (self._state == "stopping" or self._paused or reply.flag(wire.GroupReply.give_back)):
             self._give_back()
             self._send()
 
     def _report_gaps(self, reply: Fields) -> None:
-        receipt = reply.number(wire.GroupReply.gaps_receipt)
-        is_repeat = receipt != 0 and receipt == self._gaps_receipt
-        for gap in map(gap_from, () if is_repeat else reply.messages(wire.GroupReply.gaps)):
-            self._connection.notices.call("on_gap", self._membership.on_gap, gap)
-            if self._membership.on_gap is None and not self._serves:  # A lost request ends with a timeout.
-                self._connection.notices.report(BelfryError(
-                    "GAP", f"group {self._membership.group} has lost {gap.count or 'some'} messages ({gap.cause}); "
-                    "pass on_gap to work()"))
-        if receipt != 0:
-            self._gaps_receipt = receipt
-            self._results.append(encode({wire.GroupRequest.done: receipt}))
+        receipt, notices = reply.number(wire.GroupReply.gaps_receipt), self._connection.notices
+        if receipt == 0 or receipt != self._gaps_receipt:
+            self._gaps_receipt, self._gap_tasks = receipt, set()
+            for gap in map(gap_from, reply.messages(wire.GroupReply.gaps)):
+                if task := notices.call("on_gap", self._membership.on_gap, gap):
+                    self._gap_tasks.add(task)
+                    task.add_done_callback(self._on_gap_handled)
+                if self._membership.on_gap is None and not self._serves:  # A lost request ends with a timeout.
+                    notices.report(BelfryError(
+                        "GAP", f"group {self._membership.group} has lost {gap.count or 'some'} messages "
+                        f"({gap.cause}); pass on_gap to work()"))
+        if not self._gap_tasks:
+            self._acknowledge_gaps()
+
+    def _on_gap_handled(self, task: "asyncio.Task[None]") -> None:
+        if self._gap_tasks == {task}:
+            self._acknowledge_gaps()
+        self._gap_tasks.discard(task)
+
+    def _acknowledge_gaps(self) -> None:
+        self._gap_tasks.clear()
+        if self._gaps_receipt != 0:
+            self._results.append(encode({wire.GroupRequest.done: self._gaps_receipt}))
             if self._state == "working":
                 self._send()
 
