@@ -92,9 +92,9 @@ class Cluster(FlyCase):
         self.network.remove_host(self.hosts.pop(machine))
 
     def console(self, machine, *words):
-        """What the command prints; None if it fails."""
+        """What the command prints; None if it fails. Its errors go to the test's output."""
         done = subprocess.run(self.hosts[machine].command(*words), env={**os.environ, **FLY["env"]},
-                              capture_output=True, text=True, check=False)
+                              stdout=subprocess.PIPE, text=True, check=False)
         return done.stdout if done.returncode == 0 else None
 
     def belfry(self, machine, *words):
@@ -120,6 +120,7 @@ class Cluster(FlyCase):
         for machine in "ae":
             self.await_nodes(machine, {**stores, "edge-e": "syd"})
         processes.eventually("the bootstrap", lambda: self.belfry("a", "cluster", "add", *stores) is not None)
+        self.assertIsNotNone(self.belfry("a", "wait", "--replicas", "--timeout", "1m"))
         self.await_checks()
         self.assertIsNotNone(self.belfry("e", "pub", "log.a", "hello", "--ack", "stored"))
         self.assertIn("3 replicas", self.belfry("e", "topic", "show", "log.a"))

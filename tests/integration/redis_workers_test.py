@@ -17,6 +17,7 @@ from redis_case import RedisCase, start_redis
 
 APPLICATIONS = ROOT / "tests/integration/applications"
 JOBS_AT_ONCE = 3
+FIRST_AFTER_RESTART = 10
 
 
 class RedisWorkers(RedisCase):
@@ -38,7 +39,7 @@ class RedisWorkers(RedisCase):
                 self.stage.end(server)
                 start_redis(self.stage, *keeps, port=redis_port)
                 for number in range(JOBS_AT_ONCE):
-                    do_job(port, 10 + number)
+                    do_job(port, FIRST_AFTER_RESTART + number)
                 self.assertIsNone(worker.poll(), "the worker has ended")
 
     def start_worker(self, port, *words):
@@ -57,6 +58,9 @@ class RedisWorkers(RedisCase):
             url = f"redis://127.0.0.1:{port}/0"
             application = applications.setdefault(port, Celery("celery_tasks", broker=url, backend=url))
             sent = application.send_task("celery_tasks.add", (number, 1))
+            if number == FIRST_AFTER_RESTART:
+                # When Celery reconnects, it reads the results before it subscribes, and misses one in between.
+                eventually("the job is done", sent.ready)
             self.assertEqual(sent.get(timeout=PATIENCE), number + 1)
             sent.forget()
         self.everywhere([sys.executable, "-m", "celery", "-A", "celery_tasks", "worker", "--pool", "solo"], do_job)

@@ -5,7 +5,7 @@ import pathlib
 import aiohttp
 import pytest
 
-from stage import HOST
+from stage import HOST, looks
 
 SITES = pathlib.Path(__file__).parent / "applications"
 GUNICORN = "-m gunicorn --log-level warning --workers 2 --max-requests 3 --bind fd://FD shop_site:wsgi"
@@ -16,15 +16,19 @@ CELERY = "-m celery -A shop_site:app worker --without-mingle --without-gossip"
 ORDERS = 8
 
 
-async def orders_of(stage, broker, place):
+async def orders_of(stage, broker, place, processes=1):
+    """Places ORDERS orders, or more until so many processes have taken one."""
     client = await stage.connect(broker)
     orders, staff = await client.subscribe("log.orders", start="earliest"), await client.subscribe("asgi.group.staff")
     seen = []
-    for _ in range(ORDERS):
+    for enough in looks(f"{processes} processes take orders",
+                        lambda: len(seen) >= ORDERS and len({pid for pid, _, _ in seen}) >= processes):
+        if enough:
+            break
         await place()
         seen.append((await anext(orders)).json())
         await anext(staff)
-    assert [total for _, _, total in seen] == [14] * ORDERS
+    assert [total for _, _, total in seen] == [14] * len(seen)
     assert await client.history("log.problems") == []
     return [(pid, name) for pid, name, _ in seen]
 
@@ -44,8 +48,9 @@ async def test_web_servers(stage, broker, words, patched):
     async def place():
         async with aiohttp.request("GET", f"http://{HOST}:{port}/") as response:
             assert response.status == 200
-    workers = await orders_of(stage, broker, place)
-    assert len(set(workers)) > 1 and all(name == f"shop-{pid}" for pid, name in workers)
+    # A gevent worker accepts requests for up to a second after --max-requests.
+    workers = await orders_of(stage, broker, place, processes=2)
+    assert all(name == f"shop-{pid}" for pid, name in workers)
 
 
 @pytest.mark.parametrize("pool", ["prefork", "gevent"])
