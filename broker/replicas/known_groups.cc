@@ -2,6 +2,7 @@
 #include "broker/replicas/known_groups.h"
 
 #include <algorithm>
+#include <set>
 
 namespace belfry::replicas {
 
@@ -40,6 +41,16 @@ std::string LeaderOf(uint32_t group, const cluster::Membership& membership,
     if (member.dialled && !member.left) learn_both(node_id, member.service);
   }
   return leader;
+}
+
+std::vector<uint32_t> ShardsImpliedBy(const KnownGroups& known) {
+  std::set<uint64_t> sizes;
+  for (const auto& [group, leader] : known) sizes.insert(ShardMap::ReplicasOf(group));
+  std::vector<uint32_t> groups;
+  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
+    if (sizes.contains(ShardMap::ReplicasOf(group))) groups.push_back(group);
+  }
+  return groups;
 }
 
 bool IsSettled(const peer::v1::LedGroup& led, const WantedPlacement& wanted) {

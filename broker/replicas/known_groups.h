@@ -31,6 +31,10 @@ KnownGroups GroupsOf(const cluster::Membership& membership, const peer::v1::Serv
 std::string LeaderOf(uint32_t group, const cluster::Membership& membership,
                      const peer::v1::Service& own);
 
+// Returns the shards that exist, for a node without replicas. Includes shards without a known
+// leader, because all shards of a replication factor start together.
+std::vector<uint32_t> ShardsImpliedBy(const KnownGroups& known);
+
 // Returns true if the leader reports that all logs which `wanted` assigns to its shard have
 // arrived.
 bool IsSettled(const peer::v1::LedGroup& led, const WantedPlacement& wanted);

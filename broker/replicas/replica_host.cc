@@ -192,12 +192,14 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
 void ReplicaHost::Tick() {
   led_.RetryWaiting();
   const bool has_groups = groups() != nullptr;
-  if (has_groups) members_.Reconcile(mesh_->membership(), driver());
+  if (has_groups) {
+    members_.Reconcile(mesh_->membership(), driver());
+  } else {
+    members_.Observe(mesh_->membership());
+  }
   const Instant now = options_.clock.Now();
   const bool is_due = now - reconciled_ >= kReconcileEvery;
   if (is_due || !has_groups) formation_.Reconcile(Wanted());
-  // Empty counts mean that no topic has replicas, so they must not lag behind the first leaders.
-  if (!has_groups && (is_due || copies_.empty())) CountReplicasOfPeers();
   if (!is_due) return;
   reconciled_ = now;
   if (!has_groups) return;
@@ -255,8 +257,6 @@ void ReplicaHost::ReconcileGroups() {
   gives_logs_ = GivesLogs(known);
   const std::vector<uint32_t> groups = Groups();
   const auto keepers = keepers_.map();
-  copies_ =
-      CountReplicas(known, groups, *keepers, *rules_.Of(options_.topics.rules()), members_.all());
   for (const uint32_t group : groups) {
     const auto found = known.find(group);
     if (found == known.end() || keepers_.HasThisNode(group)) continue;
@@ -273,18 +273,10 @@ void ReplicaHost::ReconcileGroups() {
   driver().SetKeepers(std::move(by_group), agreed);
 }
 
-void ReplicaHost::CountReplicasOfPeers() {
+std::map<std::string, cluster::CopiesStatus> ReplicaHost::copies() const {
   const KnownGroups known = Known();
-  std::set<uint64_t> sizes;
-  for (const auto& [group, leader] : known) sizes.insert(ShardMap::ReplicasOf(group));
-  // Include shards without a known leader: all shards of a replication factor start together.
-  std::vector<uint32_t> groups;
-  for (uint32_t group = 1; group <= ShardMap::kGroups; ++group) {
-    if (sizes.contains(ShardMap::ReplicasOf(group))) groups.push_back(group);
-  }
-  members_.Observe(mesh_->membership());
-  copies_ = CountReplicas(known, groups, *keepers_.map(), *rules_.Of(options_.topics.rules()),
-                          members_.all());
+  return CountReplicas(known, groups() == nullptr ? ShardsImpliedBy(known) : Groups(),
+                       *keepers_.map(), *rules_.Of(options_.topics.rules()), members_.all());
 }
 
 std::string ReplicaHost::WaitingFor() {

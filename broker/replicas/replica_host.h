@@ -142,8 +142,9 @@ class ReplicaHost final : private Places,
   // Returns advice for operators if the disk of `node_id` is now in use under another node.id, and
   // otherwise an empty string. Thread-safe.
   std::string RenamedText(const std::string& node_id) const;
-  // Returns each node's replica counts as of the last tick. Call on reactor 0.
-  const std::map<std::string, cluster::CopiesStatus>& copies() const { return copies_; }
+  // Counts each node's replicas under the current settings. Operators stop nodes on the strength of
+  // these counts, so they are not cached. Call on reactor 0.
+  std::map<std::string, cluster::CopiesStatus> copies() const;
 
  private:
   explicit ReplicaHost(Options options);
@@ -183,11 +184,9 @@ class ReplicaHost final : private Places,
   RaftDriver::LeaderView ViewOf(uint32_t group) const BELFRY_REQUIRES(mutex_);
   bool GivesLogs(const KnownGroups& known) const;
   KnownGroups Known() const;
-  // Updates the replica counts, deletes the replicas of shards that have removed this node, and
-  // passes the storage nodes to the driver.
+  // Deletes the replicas of shards that have removed this node, and passes the storage nodes to the
+  // driver.
   void ReconcileGroups();
-  // Updates the replica counts on a node without replicas.
-  void CountReplicasOfPeers();
 
   const Options options_;
   StorageNodes keepers_;
@@ -217,7 +216,6 @@ class ReplicaHost final : private Places,
   std::tuple<bool, ptrdiff_t, size_t> announced_{};
   // The storage nodes, agreed() and shards as of the last RaftHost::SetKeepers.
   std::tuple<std::shared_ptr<const ShardMap>, bool, std::vector<uint32_t>> keepers_given_{};
-  std::map<std::string, cluster::CopiesStatus> copies_;
 
   mutable Mutex mutex_;
   struct Led {

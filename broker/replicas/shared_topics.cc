@@ -230,7 +230,7 @@ std::vector<std::string> SharedTopics::Problems() const {
 }
 
 std::map<std::string, cluster::CopiesStatus> SharedTopics::copies() const {
-  if (replicas_ == nullptr) return {};
+  if (!stores_replicas()) return {};
   return replicas_->copies();
 }
 
