@@ -4,6 +4,7 @@
 import json
 import os
 import shutil
+import signal
 import unittest
 
 from forgetting_case import KINDS, ForgettingCase, Reader
@@ -204,6 +205,33 @@ class Cluster(ForgettingCase):
         """As the ID of an event stream with several filters has it."""
         reader = Reader("memory.a").connect(self.client)
         reader.as_of = Reader(">").connect(self.client).as_of
+        self.assertEqual(reader.connect(self.client).gaps, [])
+
+    def move_leader(self, topic):
+        """The former leader keeps its memory. A message keeps the topic at the new one."""
+        def leader():
+            shown = self.belfry("topic", "show", topic, "--json")
+            return self.json_lines(shown.stdout)[0]["owner"] if shown.returncode == 0 else None
+        former = eventually("it has a leader", leader)
+        self.use(self.nodes[min(self.nodes.keys() - {former})])
+        self.nodes[former].process.send_signal(signal.SIGSTOP)
+        try:
+            eventually("it has another leader", lambda: leader() not in (None, former))
+            eventually("it takes a message", lambda: self.belfry("pub", topic, "x", "--ack", "stored").returncode == 0)
+        finally:
+            self.nodes[former].process.send_signal(signal.SIGCONT)
+        self.use(self.nodes[former])
+        self.ok("wait", "--replicas", "--timeout", "60s")
+
+    def test_after_a_reset_a_former_leader_causes_no_second_gap(self):
+        reader = Reader("memory.a").connect(self.client)
+        self.client.publish("memory.a")
+        reader.read_until(lambda: reader.messages)
+        reader.disconnect()
+        self.move_leader("memory.a")
+        self.await_forgotten("memory.>")
+        reader.connect(self.client)
+        self.assertEqual((len(reader.gaps), reader.topics), (1, {}))
         self.assertEqual(reader.connect(self.client).gaps, [])
 
     def test_a_new_leader_keeps_the_promises(self):

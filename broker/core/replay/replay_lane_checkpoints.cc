@@ -156,6 +156,8 @@ void ReplayLane::BeginReview(const Listing& listing) {
 void ReplayLane::FinishReviewIfDone() {
   if (review_ == nullptr || locating_ + looking_up_ + listings_under_way_ != 0) return;
   std::unique_ptr<Review> review = std::move(review_);
+  // The listing that TellUnlisted has asked for replaces this one.
+  if (incomplete_ && ask_again_ && filter_.kind == FilterKind::kLiteral) return;
   incomplete_ = false;
   BeginCatchingUp();
   const bool is_owed = std::exchange(owes_checkpoint_, false);

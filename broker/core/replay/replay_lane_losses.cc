@@ -97,11 +97,17 @@ void ReplayLane::TellUnlisted(const Listing& listing) {
   for (const auto& [topic, wanted] : resume_at_) {
     if (all && !wanted.reset_told && !listed.contains(topic)) unlisted.insert(topic);
   }
+  const bool had_position = HasExactPosition();
   for (const std::string& topic : unlisted) {
     // Only a store on disk has rows, and a wildcard lists only the recent ones.
     const bool may_have_row =
         filter_.kind != FilterKind::kLiteral && !is_in_memory(topic) && Matches(filter_, topic);
     may_have_row ? LookUp(topic, {}) : TellGone(topic);
+  }
+  // This listing came from the topic's leader alone. A checkpoint that replaces the position must
+  // name each store that may lead the topic next.
+  if (had_position && !HasExactPosition() && !start_.values && lanes_.catalog().shared()) {
+    incomplete_ = ask_again_ = true;
   }
   unlisted.clear();
   for (const auto& [topic, cursor] : cursors_) {

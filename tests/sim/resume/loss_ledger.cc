@@ -141,7 +141,8 @@ bool LossLedger::IsExplained(const core::Gap& gap) const {
     if (is_recent && (is_lost || dropped_offsets_)) return true;
     // A forgotten in-memory topic leaves only a summary, which an offset cannot be compared with.
     const bool may_be_forgotten = history_.SettingsOf(message.topic).replay == ReplayKind::kMemory;
-    if (may_be_forgotten && returned_at_ && (is_recent || !gap.topics.empty())) return true;
+    const bool may_be_told = is_recent || awaits_checkpoint_ || !gap.topics.empty();
+    if (may_be_forgotten && returned_at_ && may_be_told) return true;
   }
   return false;
 }

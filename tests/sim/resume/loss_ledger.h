@@ -117,6 +117,10 @@ class LossLedger {
   void OnGap(const core::Gap& gap);
   // The reader's position lacks offsets that no checkpoint covers yet.
   void OnOffsetsDropped() { dropped_offsets_ = true; }
+  // Between a reset that takes its position and the next checkpoint, a reader that resumes is told
+  // of the same forgotten topic again.
+  void OnPositionReset() { awaits_checkpoint_ = true; }
+  void OnCheckpoint() { awaits_checkpoint_ = false; }
   // The reader resumes from a time, so it may be told again of anything in the last minute.
   void OnResumesByTime() { resumes_by_time_ = true; }
 
@@ -136,6 +140,7 @@ class LossLedger {
   // message, so it has been told all that it missed while it was away.
   std::optional<size_t> returned_at_;
   bool dropped_offsets_ = false;
+  bool awaits_checkpoint_ = false;
   bool resumes_by_time_ = false;
   std::set<size_t> delivered_;
   std::set<size_t> expired_unacknowledged_;

@@ -104,6 +104,9 @@ class SessionReader : public ResumingReader, private groups::InternalSink {
         history_.Note(fmt::format("{} gets a checkpoint that drops {} topics",
                                   ledger_.reader().name, attached.checkpoint->forgotten.size()));
         is_between_topics_ = attached.checkpoint->below != 0;
+        if (attached.checkpoint->advances) ledger_.OnCheckpoint();
+      } else if (attached.verdict == core::Verdict::kReset && attached.next.epoch == 0) {
+        ledger_.OnPositionReset();
       }
       if (attached.checkpoint != nullptr && attached.checkpoint->below == 0 &&
           !attached.checkpoint->advances) {
