@@ -93,7 +93,8 @@ belfry_sim_test(moves_sim_test SEEDS ${seeds}/80 TIMEOUT 900
   DEPS belfry_moves)
 belfry_sim_test(hosts_sim_test SEEDS 8 TIMEOUT 600
   SOURCES hosts/hosts_sim_test.cc
-  DEPS belfry_hosts)
+  DEPS belfry_hosts belfry_test_support)
+add_dependencies(hosts_sim_test belfry_sim)
 belfry_sim_test(resume_sim_test SEEDS ${seeds}/10 TIMEOUT 300
   SOURCES resume/resume_sim_test.cc
   DEPS belfry_hosts)

@@ -153,11 +153,13 @@ int RunHosts(uint64_t first, uint64_t seeds) {
     all.changes += result.changes;
     all.kills += result.kills;
     all.lost_disks += result.lost_disks;
+    all.schedule ^= result.schedule;
     return result.problem;
   };
   return RunSeeds("hosts", first, seeds, run_seed, [&] {
-    return fmt::format("{} messages acknowledged, {} commands succeeded, {} kills, {} disks lost",
-                       all.acknowledged, all.changes, all.kills, all.lost_disks);
+    return fmt::format(
+        "{} messages acknowledged, {} commands succeeded, {} kills, {} disks lost, schedule {:x}",
+        all.acknowledged, all.changes, all.kills, all.lost_disks, all.schedule);
   });
 }
 

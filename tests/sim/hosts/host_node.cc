@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/hosts/host_node.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "broker/replicas/known_groups.h"
 #include "common/check.h"
 #include "tests/sim/settings/rules_at_start.h"
 
@@ -112,11 +114,33 @@ void HostNode::Tick() {
     client_->Publish("log.usual." + options_.client, 1);
   }
   AnnounceService();
+  CheckReplicaCounts();
   if (ticked_ - broker_ticked_ < std::chrono::seconds(1)) return;
   broker_ticked_ = ticked_;
   if (client_ != nullptr) client_->KeepAlive(ticked_);
   stores_->Trim();
   node_.core.broker().Tick();
+}
+
+uint64_t HostNode::PausedShards() const {
+  peer::v1::Service own;
+  topics_->FillService(own);
+  uint64_t shards = 0;
+  for (const peer::v1::LedGroup& led : own.leads_silently()) {
+    if (replicas::LeaderOf(led.group(), node_.mesh->membership(), own) != options_.id) continue;
+    shards |= uint64_t{1} << led.group();
+  }
+  return shards;
+}
+
+void HostNode::CheckReplicaCounts() {
+  const uint64_t paused = PausedShards();
+  if (paused == 0) return;
+  const bool are_in_sync = std::ranges::all_of(
+      topics_->copies(), [](const auto& node) { return node.second.whole == node.second.groups; });
+  // Another thread may have resumed the shards meanwhile.
+  if (!are_in_sync || (paused & PausedShards()) == 0) return;
+  options_.truth.Fail("node " + options_.id + " counts all replicas as in sync while topics move");
 }
 
 void HostNode::AnnounceService() {

@@ -58,10 +58,17 @@ class HostNode final : public test::HandDrivenCluster::Extension,
   void OpenStores();
   void Join();
   void Tick();
+  // A bit for each shard that this node leads, but does not serve because its topics move.
+  uint64_t PausedShards() const;
+  // belfry wait --replicas relies on these counts.
+  void CheckReplicaCounts();
   void AnnounceService() override;
 
   test::HandDrivenCluster::Node& node_;
   const Options options_;
+  // The broker locks its interest table only after a miss in its MatchCache.
+  const Scheduler::Exemption interest_locks_ =
+      options_.scheduler.Exempt(std::as_bytes(std::span(&node_.core.node.interest, 1)));
   observability::Log log_;
   // What other threads have posted to reactor 0.
   std::deque<std::function<void()>> posted_;

@@ -76,6 +76,7 @@ class HostCluster {
     result_.problem = truth_.problem().empty() ? rooms_.history().problem() : truth_.problem();
     result_.gaps = rooms_.gaps();
     result_.acknowledged = truth_.acknowledged();
+    result_.schedule = random_.Next();
     return result_;
   }
 

@@ -30,8 +30,8 @@ struct HostsResult {
   size_t lost_disks = 0;
   // That the readers of rooms got.
   size_t gaps = 0;
-
-  bool operator==(const HostsResult&) const = default;
+  // The next random number. It differs between runs whose threads took other turns.
+  uint64_t schedule = 0;
 };
 
 // With BELFRY_SIM_LOG set, prints the faults, the commands and the logs of the nodes.

@@ -2,24 +2,34 @@
 //
 // Whole nodes keep their promises to clients, and planted bugs are found.
 // `./dev sim --hosts --seeds 1 --seed S` repeats one seed.
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <string>
 
 #include "broker/core/node/mutant.h"
 #include "tests/sim/hosts/hosts.h"
+#include "tests/support/belfryd_process.h"
 
 namespace belfry::sim {
 namespace {
+
+// In another process, which has other addresses and hashes.
+void ExpectSameSchedule(uint64_t seed, const HostsResult& first) {
+  const test::ProgramResult second =
+      test::RunProgram({"belfry_sim", "--hosts", "--seeds", "1", "--seed", std::to_string(seed)},
+                       std::chrono::minutes(10));
+  EXPECT_NE(second.out.find(fmt::format("schedule {:x},", first.schedule)), std::string::npos)
+      << "two runs differ: " << second.out << second.err;
+}
 
 TEST(Hosts, KeepWhatWasAcknowledged) {
   HostsResult all;
   for (uint64_t seed = 1; seed <= BELFRY_SIM_SEEDS; ++seed) {
     const HostsResult result = RunHosts(seed);
     ASSERT_EQ(result.problem, "") << "seed " << seed;
-    if (seed == 2) {
-      ASSERT_EQ(RunHosts(seed), result) << "two runs of seed " << seed << " differ";
-    }
+    if (seed == 2) ExpectSameSchedule(seed, result);
     all.acknowledged += result.acknowledged;
     all.changes += result.changes;
     all.kills += result.kills;

@@ -79,7 +79,8 @@ struct WrappedCalls {
   template <class Lock>
   static int Take(Lock* lock, int (*try_lock)(Lock*), int (*unlock)(Lock*)) {
     Scheduler& scheduler = self->scheduler;
-    if (self->preemptible && scheduler.random_.OneIn(scheduler.locks_per_switch_))
+    const bool may_yield = self->preemptible && !scheduler.IsExempt(*self, lock);
+    if (may_yield && scheduler.random_.OneIn(scheduler.locks_per_switch_))
       Block([] { return true; });
     while (try_lock(lock) != 0) Block([=] { return try_lock(lock) == 0 && unlock(lock) == 0; });
     return 0;
@@ -136,6 +137,22 @@ void Scheduler::RunPreemptibly(const std::function<void()>& work) {
   threads_.front()->preemptible = true;
   work();
   threads_.front()->preemptible = false;
+}
+
+Scheduler::Exemption Scheduler::Exempt(std::span<const std::byte> object) {
+  std::erase_if(exemptions_, [](const auto& exemption) { return exemption.expired(); });
+  auto exemption = std::make_shared<const std::span<const std::byte>>(object);
+  exemptions_.emplace_back(exemption);
+  return exemption;
+}
+
+bool Scheduler::IsExempt(const Thread& thread, const void* lock) const {
+  if (&thread != threads_.front().get()) return false;
+  return std::ranges::any_of(exemptions_, [lock](const auto& exemption) {
+    const Exemption object = exemption.lock();
+    const std::less<const void*> less;
+    return object && !less(lock, object->data()) && less(lock, object->data() + object->size());
+  });
 }
 
 void Scheduler::StallOne(Duration time) {

@@ -19,6 +19,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <span>
 #include <thread>
 #include <vector>
 
@@ -40,6 +41,10 @@ class Scheduler {
   // Runs `work`, and lets other threads run before some of its locks. Elsewhere this thread keeps
   // its turn, because the broker's core takes locks in the order of hash tables.
   void RunPreemptibly(const std::function<void()>& work);
+  // RunPreemptibly ignores the locks inside `object` for as long as the result lives. For locks
+  // that the thread takes after a miss in a cache: hashes, and so misses, differ between processes.
+  using Exemption = std::shared_ptr<const std::span<const std::byte>>;
+  [[nodiscard]] Exemption Exempt(std::span<const std::byte> object);
   void Advance(Duration time) { now_ += time; }
   // One of the other threads gets no turn for so long, unless the calling thread waits for it.
   void StallOne(Duration time);
@@ -50,6 +55,7 @@ class Scheduler {
 
   // Returns when `ready` is true, or at the deadline.
   void Block(const std::function<bool()>& ready, Instant deadline = Instant::max());
+  bool IsExempt(const Thread& thread, const void* lock) const;
   // Null: no thread can run.
   Thread* PickNext();
   // Lets time pass until a thread can run.
@@ -60,6 +66,7 @@ class Scheduler {
   Instant now_ = Instant() + std::chrono::hours(1);
   // The first one has made the scheduler.
   std::vector<std::unique_ptr<Thread>> threads_;
+  std::vector<Exemption::weak_type> exemptions_;
   // Of RunOthers; 0 outside of it.
   size_t turns_left_ = 0;
   // Time that has passed while the first thread was blocked.
