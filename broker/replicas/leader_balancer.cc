@@ -36,6 +36,7 @@ std::vector<LeaderBalancer::Handover> LeaderBalancer::Plan(std::span<const Led> 
   // Unset if this node should not lead.
   std::optional<size_t> own_reach;
   if (!resigned_ && !disk_full) own_reach = ReachedStorageNodes(peers, keepers).size();
+  std::map<uint32_t, Instant> outreached_before = std::exchange(outreached_since_, {});
   std::vector<Handover> handovers;
   for (const Led& each : led) {
     const std::vector<std::string>& candidates = keepers.KeepersOf(each.group);
@@ -48,7 +49,12 @@ std::vector<LeaderBalancer::Handover> LeaderBalancer::Plan(std::span<const Led> 
       best_reach = reach;
     }
     if (best == nullptr || *best == node_id_) continue;
-    const bool is_needed = best_reach > own_reach || std::ranges::count(candidates, node_id_) == 0;
+    bool is_needed = !own_reach || std::ranges::count(candidates, node_id_) == 0;
+    if (!is_needed && best_reach > own_reach) {
+      const Instant since = outreached_before.try_emplace(each.group, now).first->second;
+      outreached_since_[each.group] = since;
+      is_needed = !each.uses_memory || now - since >= kReachPatience;
+    }
     if (!is_needed && (now < next_balance_ || each.uses_memory)) continue;
     next_balance_ = now + kBalanceEvery;
     handovers.push_back({each.group, *best});

@@ -31,6 +31,9 @@ class LeaderBalancer {
  public:
   // Transfers that only improve the balance are this far apart, so that few publishers wait.
   static constexpr Duration kBalanceEvery = std::chrono::seconds(2);
+  // A shard with in-memory topics stays this long although another node reaches more. Nodes notice
+  // a peer's failure and its return at different times, up to a reconnect backoff apart.
+  static constexpr Duration kReachPatience = std::chrono::seconds(10);
 
   // A shard that this node leads.
   struct Led {
@@ -59,6 +62,8 @@ class LeaderBalancer {
   const std::string node_id_;
   bool resigned_ = false;
   Instant next_balance_{};
+  // By shard: since when another node has reached more storage nodes than this one.
+  std::map<uint32_t, Instant> outreached_since_;
 };
 
 }  // namespace belfry::replicas

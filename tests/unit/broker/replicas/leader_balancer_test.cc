@@ -62,8 +62,19 @@ TEST_F(LeaderBalancerTest, MessagesInMemoryAreNotLostForBalance) {
 }
 
 TEST_F(LeaderBalancerTest, AllGroupsGoToANodeThatReachesMore) {
-  UseMemory();
   peers_["c"].dialled = false;
+  EXPECT_THAT(Plan(), testing::AllOf(SizeIs(led_.size()), Each(Field(&Handover::node_id, "b"))));
+}
+
+TEST_F(LeaderBalancerTest, MessagesInMemoryAreLostOnlyForALastingLackOfReach) {
+  UseMemory();
+  for (const bool is_reached : {false, true, false}) {
+    peers_["c"].dialled = is_reached;
+    EXPECT_THAT(Plan(), IsEmpty());
+    clock_.Advance(LeaderBalancer::kReachPatience / 2);
+    EXPECT_THAT(Plan(), IsEmpty());
+  }
+  clock_.Advance(LeaderBalancer::kReachPatience / 2);
   EXPECT_THAT(Plan(), testing::AllOf(SizeIs(led_.size()), Each(Field(&Handover::node_id, "b"))));
 }
 
