@@ -13,6 +13,8 @@ import threading
 import unittest
 
 from cluster_test import ClusterCase, Node
+from forgetting_case import Client, Reader
+from logins import table
 from processes import PATIENCE, eventually
 
 RELEASED = os.environ.get("BELFRY_RELEASED_BIN", "").split()
@@ -84,6 +86,31 @@ class RollingUpgrade(ClusterCase):
             for topic in "abcd":
                 shown = self.json_of("topic", "show", f"{topic}.1", "--server", node.server)
                 self.assertEqual((shown["retain_messages"], shown["head"]), (7, 4), f"{topic}.1 at {name}")
+
+    def a_lost_topic_in_memory_gives_a_gap(self, released, old):
+        """The readers use node a, and have no offset. `old`: the node that is not upgraded yet."""
+        self.config.write_text(table("topics", match="room.>", replay="memory", replicas=3))
+        nodes = {name: self.start_node(name, f"{released}/belfryd" if name == old else "belfryd") for name in NAMES}
+        self.environment["BELFRY_SERVER"] = nodes["a"].server
+        self.await_cluster(nodes)
+        self.ok("wait", "--replicas", "--timeout", "60s")
+
+        def leaders():
+            return {each["node"]: (each["copies"] or {}).get("leads", 0) for each in self.of(nodes["a"], "cluster")}
+        eventually("the leaders are balanced", lambda: sorted(leaders().values()) == [5, 5, 6])
+        client = Client(nodes["a"].server)
+        self.addCleanup(client.channel.close)
+        topics = [topic for topic in (f"room.{number}" for number in range(40))
+                  if self.json_of("topic", "show", topic)["owner"] == "c"]
+        self.assertTrue(topics)
+        readers = [Reader(topic).connect(client) for topic in topics]
+        for reader in readers:
+            self.assertEqual(reader.connect(client).gaps, [])
+            reader.disconnect()
+        client.publish(*topics)
+        self.end_node(nodes["c"], "stopped")
+        eventually("the others lead all shards", lambda: sum(map(leaders().get, "ab")) == 16)
+        self.assertEqual([len(reader.connect(client).gaps) for reader in readers], [1] * len(readers))
 
     def has_copies(self):
         return (self.stage.folder / "a" / "replicas").exists()
@@ -185,6 +212,10 @@ for number, folder in enumerate(RELEASED, 1):
     for early in "a", NAMES:
         setattr(RollingUpgrade, f"test_all_stopped_{early}_first_{number}",
                 functools.partialmethod(RollingUpgrade.all_are_stopped_first, folder, early))
+    # In-memory topics fail over since the third release.
+    for older in "bc" if number > 2 else "":
+        setattr(RollingUpgrade, f"test_memory_with_older_{older}_{number}",
+                functools.partialmethod(RollingUpgrade.a_lost_topic_in_memory_gives_a_gap, folder, older))
     for how in "stopped", "killed":
         setattr(RollingUpgrade, f"test_{how}_{number}",
                 functools.partialmethod(RollingUpgrade.nothing_is_lost_or_doubled, folder, how))

@@ -68,6 +68,13 @@ core::SettledAppend SettledOf(const peer::v1::LogSettled& from) {
   return settled;
 }
 
+// A node lists its in-memory store first. Before 0.5 that store has no tag, so it gets a second,
+// tagged id. A checkpoint with this id shows when the node's process has ended.
+void TagOlderMemoryStore(std::vector<core::StorePosition>& stores) {
+  if (stores.empty() || core::IsMemoryStore(stores.front().store)) return;
+  stores.push_back({.store = core::MemoryStoreId(stores.front().store)});
+}
+
 }  // namespace
 
 uint64_t RemoteLog::NextId() { return last_id_.fetch_add(1, std::memory_order_relaxed) + 1; }
@@ -302,7 +309,9 @@ void RemoteLog::List(FilterView filter, const core::ReplayCatalog::Query& query,
         for (const peer::v1::LogListing::Log& log : part.logs()) {
           all->topics.push_back(HandleOf(log));
         }
-        if (!part.more()) done(std::move(*all));
+        if (part.more()) return;
+        TagOlderMemoryStore(all->committed);
+        done(std::move(*all));
       });
 }
 
