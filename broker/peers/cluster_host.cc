@@ -354,7 +354,7 @@ void ClusterHost::DescribeTopics(View& now) const {
   AddNeverSeen(config_.node.id, settings.nodes(), now.peers);
   now.log_problems = topics_->Problems();
   now.file_problem = topics_->changes().file_problem();
-  now.forming = settings.forming();
+  now.forming = topics_->AwaitsFileTopics();
   const auto& members = mesh_->membership().members();
   for (PeerStatus& peer : now.peers) {
     const auto member = members.find(peer.node_id);
@@ -473,7 +473,11 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
                               copy_rate = config.cluster.copy_rate] {
     if (topics_ == nullptr) return;
     if (copies() != nullptr) copies()->SetCopyRate(copy_rate);
-    reactors_.front()->reactor().Post([this, rules] { topics_->changes().SetFile(rules); });
+    reactors_.front()->reactor().Post([this, rules] {
+      topics_->changes().SetFile(rules);
+      // A script may ask for the node's status right after the reload.
+      if (phase_ != Phase::kStopped) UpdateView();
+    });
   };
   if (!server_tls_.on()) return take_settings;
   const rpc::TlsFiles files = auth::PeerTlsFiles(config.security.peer_tls);

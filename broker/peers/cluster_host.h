@@ -64,7 +64,7 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
     std::vector<cluster::PeerStatus> peers;
     // Why [[topics]] of this node's file do not hold; empty: they do.
     std::string file_problem;
-    // They are the first of a new cluster, whose topics have no replicas until then.
+    // See SharedTopics::AwaitsFileTopics.
     bool forming = false;
     // Nodes whose clock is wrong, and this node's own problem if it is one of them.
     std::vector<std::string> clock_problems;

@@ -111,6 +111,11 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
   return prepared.ok() && !settled() ? unfinished : prepared;
 }
 
+bool ReplicaHost::is_preparing() const {
+  MutexLock lock(mutex_);
+  return options_.clock.Now() < prepared_until_;
+}
+
 ReplicaCount ReplicaHost::ReplicasOf(std::string_view topic) const {
   if (core::Mutated(core::Mutant::kOneCopyWhileForming)) {
     return ReplicaCount::Decided(options_.topics.Find(topic).replicas);

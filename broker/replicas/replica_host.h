@@ -118,6 +118,8 @@ class ReplicaHost final : private Places,
   // in advance. Returns UNAVAILABLE until that is done. See ArrivingLogs::Hold for `hold`. Call on
   // reactor 0.
   Status Prepare(const store::TopicRules& next, bool hold);
+  // Returns true while a pending change keeps calling Prepare. Thread-safe.
+  bool is_preparing() const;
   // Returns true if this node knows of no log that has yet to move. Call on reactor 0.
   bool settled() const;
   // The next four methods are Thread-safe. Release the result of LedLog before Stop.

@@ -229,6 +229,11 @@ std::vector<std::string> SharedTopics::Problems() const {
   return problems;
 }
 
+bool SharedTopics::AwaitsFileTopics() const {
+  return settings_->forming() || changes_->expects_file_change() ||
+         (stores_replicas() && replicas_->is_preparing());
+}
+
 std::map<std::string, cluster::CopiesStatus> SharedTopics::copies() const {
   if (!stores_replicas()) return {};
   return replicas_->copies();

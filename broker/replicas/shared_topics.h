@@ -62,6 +62,9 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   bool HasCaughtUp();
   // Tells operators why replay topics are unavailable or impaired on this node.
   std::vector<std::string> Problems() const;
+  // Whether [[topics]] that are not in effect yet are worth waiting for. Tables that other nodes
+  // lack are not, because a rolling restart brings them to one node at a time.
+  bool AwaitsFileTopics() const;
   // Returns each node's replica counts. Empty if no topic is replicated.
   std::map<std::string, cluster::CopiesStatus> copies() const;
   bool settled() const override { return replicas_ == nullptr || replicas_->settled(); }

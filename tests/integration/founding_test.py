@@ -83,6 +83,35 @@ class Founding(ClusterCase):
         nodes["c"].process.kill()
         eventually("it takes a message", lambda: self.stored(nodes["a"], "log.1", "first"))
 
+    def reload(self, *nodes: Node) -> None:
+        for node in nodes:
+            node.process.send_signal(signal.SIGHUP)
+        eventually("they have reloaded", lambda: all("reloaded" in node.log.read_text() for node in nodes))
+
+    def test_the_wait_for_replicas_includes_tables_that_all_nodes_have_reloaded(self) -> None:
+        a, b, c = (self.begin(name, *"abc") for name in "abc")
+        wait = ("wait", "--replicas", "--timeout", "60s", "--server")
+        self.ok(*wait, c.server)
+        self.config.write_text(TOPICS + TOPICS.replace("log", "new"))
+        # A change that goes from node to node does not wait for the next ones.
+        self.reload(a, b)
+        self.ok(*wait, a.server)
+        self.reload(c)
+        self.ok(*wait, c.server)
+        c.process.kill()
+        eventually("it takes a message", lambda: self.stored(a, "new.1", "first", "replicated"))
+
+    def test_the_wait_for_replicas_includes_the_first_table_of_a_live_cluster(self) -> None:
+        self.config.write_text('[log]\nlevel = "info"\n')
+        a, b, c = (self.begin(name, *"abc") for name in "abc")
+        for node in a, b, c:
+            self.await_ready(node.server)
+        self.config.write_text(TOPICS)
+        self.reload(a, b, c)
+        self.ok("wait", "--replicas", "--timeout", "60s", "--server", c.server)
+        c.process.kill()
+        eventually("it takes a message", lambda: self.stored(a, "log.1", "first", "replicated"))
+
     def test_nodes_with_other_seeds_wait(self) -> None:
         nodes = {"a": self.begin("a", *"ab", timeout="1s"), "b": self.begin("b", *"abc", timeout="1s")}
         self.await_ready(nodes["a"].server)

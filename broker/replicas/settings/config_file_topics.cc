@@ -18,7 +18,7 @@ namespace {
 constexpr Duration kTryAgain = std::chrono::seconds(5);
 // The shorter delay if nodes were not ready to vote.
 constexpr Duration kTryAgainSoon = std::chrono::milliseconds(100);
-// How long a starting node waits for the tables to take effect.
+// How long a node expects the tables to take effect, after a reload or once all nodes agree.
 constexpr Duration kPatience = std::chrono::seconds(2);
 
 }  // namespace
@@ -35,6 +35,7 @@ void ConfigFileTopics::Tick() {
 void ConfigFileTopics::OnReload() {
   refusal_.clear();
   again_at_ = Instant();
+  reloaded_at_ = node_.clock.Now();
 }
 
 bool ConfigFileTopics::AllAgree() const {
@@ -68,6 +69,10 @@ void ConfigFileTopics::OnMade(const Status& status) {
 
 bool ConfigFileTopics::soon() const {
   return agreed_since_ && node_.clock.Now() - *agreed_since_ <= kPatience;
+}
+
+bool ConfigFileTopics::just_reloaded() const {
+  return reloaded_at_ && node_.clock.Now() - *reloaded_at_ <= kPatience;
 }
 
 std::string ConfigFileTopics::problem() const {

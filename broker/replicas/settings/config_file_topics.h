@@ -31,6 +31,9 @@ class ConfigFileTopics {
 
   // Whether the tables are about to take effect. A starting node waits for them meanwhile.
   bool soon() const;
+  // Whether the file was reloaded so recently that news of the other nodes' reloads may be on its
+  // way.
+  bool just_reloaded() const;
   // Explains why this node's tables are not in effect. Empty if they are.
   std::string problem() const;
 
@@ -45,6 +48,7 @@ class ConfigFileTopics {
   const SettingsExchange::Options& node_;
   // When AllAgree became true.
   std::optional<Instant> agreed_since_{};
+  std::optional<Instant> reloaded_at_{};
   // Why the last attempt failed, and when to retry.
   std::string refusal_;
   Instant again_at_{};
