@@ -137,7 +137,9 @@ def headers(folder):
             kind, name = member.get("kind"), text_of(member.find("name"))
             arguments = text_of(member.find("argsstring"))
             internal = "client::" in arguments or arguments.endswith("=delete")
-            if member.get("prot") != "public" or kind == "friend" or internal:
+            # Each version of Doxygen makes up another name for an anonymous union.
+            is_anonymous = not name or name.startswith("@")
+            if member.get("prot") != "public" or kind == "friend" or internal or is_anonymous:
                 continue
             if kind == "define":
                 names[name] = "macro"
