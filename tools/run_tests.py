@@ -25,6 +25,7 @@ DEV = build.directory_of("dev")
 # For ./dev test PATH: what it may take after compiling the file itself; and to build a program.
 TOUCHED_SECONDS = 40.0
 PROGRAM_SECONDS = 4.0
+# tests/scripts/CMakeLists.txt registers a rolling upgrade from each.
 RELEASES = ("66f4e1b", "63b2c2d", "99f1b71", "99d2c57")
 
 

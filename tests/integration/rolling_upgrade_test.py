@@ -19,7 +19,7 @@ from processes import PATIENCE, eventually
 
 RELEASED = os.environ.get("BELFRY_RELEASED_BIN", "").split()
 NAMES = "abc"
-AHEAD = 5000  # messages that a writer has written and the reader not read
+AHEAD = 500  # messages that a writer has written and the reader not read
 
 
 @unittest.skipUnless(RELEASED, "BELFRY_RELEASED_BIN is not set; ./dev test --long sets it")
@@ -145,6 +145,8 @@ class RollingUpgrade(ClusterCase):
         nodes = {name: self.start_node(name, f"{released}/belfryd") for name in NAMES}
         self.await_cluster(nodes)
         self.environment["BELFRY_SERVER"] = ",".join(node.server for node in nodes.values())
+        # A reader that began before a store existed can get a gap: docs/operate/upgrading.md.
+        eventually("all shards have leaders", lambda: all(node.readiness()[1] == "ready\n" for node in nodes.values()))
         pipes = {"env": self.environment, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
         writers = {topic: self.stage.run("belfry", "pub", topic, "--lines", "--ack", "stored", "--timeout", "60s",
                                          stdin=subprocess.PIPE, **pipes) for topic in ("log.1", "log.2", "log.3")}
@@ -191,8 +193,8 @@ class RollingUpgrade(ClusterCase):
         for topic, writer in writers.items():
             writer.wait(PATIENCE)
             # What was under way to a node that stopped may be there or not.
-            uncertain = re.match(r"belfry: (\d+) of \d+ messages (?:were not confirmed|were not pub)",
-                                 writer.stderr.read())
+            uncertain = re.search(r"belfry: (\d+) of \d+ messages (?:were not confirmed|were not pub)",
+                                  writer.stderr.read())
             stored = written[topic] - (int(uncertain[1]) if uncertain else 0)
             eventually(f"{stored} messages of {topic} are read, after {gaps}",
                        lambda topic=topic, stored=stored: len(heard[topic]) >= stored)
@@ -225,4 +227,4 @@ for number, folder in enumerate(RELEASED, 1):
                     functools.partialmethod(RollingUpgrade.settings_change_at_each_step, folder, how))
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -169,7 +169,12 @@ belfry_python_client_tests(TIER applications frameworks hosts redis_parity)
 belfry_python_tests(TIER regions demo_regions regions_faults)
 set_tests_properties(regions_faults PROPERTIES TIMEOUT 1800)
 belfry_script_test(deploy_fly_cluster TIER regions /usr/bin/python3 tests/deploy/fly_test.py Cluster)
-belfry_python_tests(TIER upgrades regions_upgrade rolling_upgrade)
+belfry_python_tests(TIER upgrades regions_upgrade)
+# One test for each of RELEASES in tools/run_tests.py.
+foreach(release RANGE 1 4)
+  belfry_script_test(rolling_upgrade_from_0.${release} TIER upgrades
+    /usr/bin/python3 tests/integration/rolling_upgrade_test.py -k "*_${release}")
+endforeach()
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)
 
