@@ -99,6 +99,8 @@ if(BELFRY_INSTALL)
   foreach(test installed_package grpc_stubs exported_symbols public_headers debian_packages)
     belfry_script_test(${test} /usr/bin/python3 tests/package/${test}_test.py "${CMAKE_BINARY_DIR}")
   endforeach()
+  # It compiles the generated code on one core, beside the build of the other tests.
+  belfry_script_timeout(1800 grpc_stubs)
   # Made once, for those that install them.
   set(packages "${CMAKE_BINARY_DIR}/packages")
   belfry_script_test(make_debian_packages sh -c [[rm -rf "$2" && cpack --config "$1" -B "$2"]] sh
