@@ -114,7 +114,7 @@ async def test_tls(stage):
     def certificate(name, names=None):
         signed = f"-CA ca.pem -CAkey ca.key -addext basicConstraints=critical,CA:FALSE -addext subjectAltName={names}"
         openssl(stage, f"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -subj /CN={name} "
-                f"-keyout {name}.key -out {name}.pem {signed if names else ''}")
+                f"-keyout {name}.key -out {name}.pem {signed if names else '-addext keyUsage=keyCertSign'}")
         return {"cert": stage.directory / f"{name}.pem", "key": stage.directory / f"{name}.key"}
 
     def node(name, names, **more):
