@@ -31,8 +31,8 @@ class LeaderBalancer {
  public:
   // Transfers that only improve the balance are this far apart, so that few publishers wait.
   static constexpr Duration kBalanceEvery = std::chrono::seconds(2);
-  // A shard with in-memory topics stays this long although another node reaches more. Nodes notice
-  // a peer's failure and its return at different times, up to a reconnect backoff apart.
+  // The grace period before a shard with in-memory topics moves to a better-connected node. Nodes
+  // detect a peer's failure or recovery at different times, up to one reconnect backoff apart.
   static constexpr Duration kReachPatience = std::chrono::seconds(10);
 
   // A shard that this node leads.

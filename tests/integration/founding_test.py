@@ -93,7 +93,7 @@ class Founding(ClusterCase):
         wait = ("wait", "--replicas", "--timeout", "60s", "--server")
         self.ok(*wait, c.server)
         self.config.write_text(TOPICS + TOPICS.replace("log", "new"))
-        # A change that goes from node to node does not wait for the next ones.
+        # During a rolling change, the command does not wait for nodes that have yet to reload.
         self.reload(a, b)
         self.ok(*wait, a.server)
         self.reload(c)

@@ -105,7 +105,7 @@ void ReplayLane::TellUnlisted(const Listing& listing) {
     may_have_row ? LookUp(topic, {}) : TellGone(topic);
   }
   // This listing came from the topic's leader alone. A checkpoint that replaces the position must
-  // name each store that may lead the topic next.
+  // cover the stores of all nodes that may become the topic's leader.
   if (had_position && !HasExactPosition() && !start_.values && lanes_.catalog().shared()) {
     incomplete_ = ask_again_ = true;
   }

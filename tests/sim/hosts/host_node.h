@@ -66,7 +66,7 @@ class HostNode final : public test::HandDrivenCluster::Extension,
 
   test::HandDrivenCluster::Node& node_;
   const Options options_;
-  // The broker locks its interest table only after a miss in its MatchCache.
+  // A lookup locks the interest table only after a MatchCache miss.
   const Scheduler::Exemption interest_locks_ =
       options_.scheduler.Exempt(std::as_bytes(std::span(&node_.core.node.interest, 1)));
   observability::Log log_;

@@ -117,8 +117,8 @@ class LossLedger {
   void OnGap(const core::Gap& gap);
   // The reader's position lacks offsets that no checkpoint covers yet.
   void OnOffsetsDropped() { dropped_offsets_ = true; }
-  // Between a reset that takes its position and the next checkpoint, a reader that resumes is told
-  // of the same forgotten topic again.
+  // A reset clears the reader's position. If the reader resumes before its next checkpoint, it can
+  // receive a duplicate gap for the same forgotten topic.
   void OnPositionReset() { awaits_checkpoint_ = true; }
   void OnCheckpoint() { awaits_checkpoint_ = false; }
   // The reader resumes from a time, so it may be told again of anything in the last minute.
