@@ -40,11 +40,12 @@ set(BELFRY_BATCH ${batch} CACHE STRING "How many sources one compile takes (cmak
 set(BELFRY_ALONE "" CACHE STRING "Sources that leave their batch because they are being edited, from the project root")
 
 # What was compiled once, in any clone, is taken from ccache. For that, no path of this clone may reach the compiler, nor
-# of the project that this one is a part of.
+# of the project that this one is a part of. The locale changes only the language of warnings.
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER
-    env "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros "${CCACHE}")
+    env "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros,locale
+    "${CCACHE}")
 endif()
 # Debuggers started in the source tree find the sources by these relative paths.
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
