@@ -77,8 +77,7 @@ bool ConfigFileTopics::just_reloaded() const {
 
 std::string ConfigFileTopics::problem() const {
   if (settings_.file_in_effect()) return "";
-  constexpr std::string_view kWaits = "the [[topics]] in this node's file are not in effect yet";
-  if (!refusal_.empty()) return fmt::format("{}: {}", kWaits, refusal_);
+  if (!refusal_.empty()) return fmt::format("{}: {}", kNotInEffect, refusal_);
   std::vector<std::string> others = Missing();
   for (const auto& [node_id, member] : nodes_.members()) {
     if (nodes_.IsPresent(member) && member.service.file_rules() != settings_.file_digest())
@@ -93,11 +92,12 @@ std::string ConfigFileTopics::problem() const {
   }
   const std::string coordinator = nodes_.file_coordinator();
   if (others.empty() && coordinator == node_.node_id) {
-    return fmt::format("{}: this node is about to apply them", kWaits);
+    return fmt::format("{}: this node is about to apply them", kNotInEffect);
   }
-  if (others.empty()) return fmt::format("{}; /readyz of node {} says why", kWaits, coordinator);
+  if (others.empty())
+    return fmt::format("{}; /readyz of node {} says why", kNotInEffect, coordinator);
   return fmt::format("{}: they take effect once all nodes have the same tables; missing: {}",
-                     kWaits, fmt::join(others, ", "));
+                     kNotInEffect, fmt::join(others, ", "));
 }
 
 }  // namespace belfry::replicas

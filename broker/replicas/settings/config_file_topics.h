@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/replicas/settings/participants.h"
@@ -18,6 +19,10 @@ namespace belfry::replicas {
 
 class ConfigFileTopics {
  public:
+  // How each explanation for operators begins.
+  static constexpr std::string_view kNotInEffect =
+      "the [[topics]] in this node's file are not in effect yet";
+
   ConfigFileTopics(const SettingsExchange& settings, const Participants& nodes)
       : settings_(settings), nodes_(nodes), node_(settings.options()) {}
 

@@ -597,8 +597,8 @@ std::string SettingsChanges::file_problem() const {
   if (!node_.topics.any_replay()) {
     if (settings_.file_in_effect()) return "";
     const std::string& missing = bootstrap_.founders().missing;
-    return "the [[topics]] in this node's file are not in effect yet: they wait for " +
-           (missing.empty() ? "the other nodes to have them too" : missing);
+    return fmt::format("{}: they wait for {}", ConfigFileTopics::kNotInEffect,
+                       missing.empty() ? "the other nodes to have them too" : missing);
   }
   return fmt::format(
       "replay topics reject publishes until all nodes in cluster.seeds have been up together once; "
