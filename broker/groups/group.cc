@@ -62,7 +62,9 @@ Group::Group(const Context& context, std::string name, uint64_t tenure)
       waiting_letters_(broker(), *this, name_, store_),
       dead_letters_(broker()),
       timer_(context.home.reactor(), [this] { Step(); }),
-      counted_at_(broker().now()) {}
+      counted_at_(broker().now()) {
+  totals_.set_group(name_);
+}
 
 bool Group::IsConnected(const std::string& mailbox) {
   return broker().node().interest.SubscribersOf(mailbox).active != 0;
@@ -487,17 +489,20 @@ void Group::Tick() {
   if (std::exchange(logged_problem_, problem) != problem && !problem.empty()) {
     context_.log.Warn("a consumer group has a problem", {{"group", name_}, {"why", problem}});
   }
-  if (std::exchange(logged_gaps_, totals_.gaps()) != totals_.gaps()) {
-    context_.log.Warn(
-        "a consumer group has lost messages",
-        {{"group", name_}, {"gaps", totals_.gaps()}, {"lost_at_least", totals_.lost()}});
-  }
+  WarnOfGaps();
   const bool holds_too_much = dispatcher_->bytes() > kIdleBytesMax && dispatcher_->messages() > 1 &&
                               dispatcher_->is_replaceable();
   if (holds_too_much || (reader_ && reader_->state() == GroupReader::State::kRefused)) Restart();
   if (!idle_ || ++ticks_ % kIdleCheckTicks == 0) log_check_->Begin(std::chrono::seconds(1));
   Step();
   if (phase_ == Phase::kRunning && HasTenure()) CountUnused(broker().now());
+}
+
+void Group::WarnOfGaps() {
+  if (std::exchange(logged_gaps_, totals_.gaps()) == totals_.gaps()) return;
+  context_.log.Warn(
+      "a consumer group has lost messages",
+      {{"group", name_}, {"gaps", totals_.gaps()}, {"lost_at_least", totals_.lost()}});
 }
 
 void Group::CountUnused(Instant now) {
@@ -564,7 +569,6 @@ std::string Group::Problem() const {
 std::optional<v1::GroupStatus> Group::Describe() const {
   if (phase_ != Phase::kRunning && phase_ != Phase::kPaused) return std::nullopt;
   v1::GroupStatus status = totals_;
-  status.set_group(name_);
   status.set_filter(store_.group().filter());
   status.set_node_id(context_.node_id);
   *status.mutable_settings() = store_.group().settings();

@@ -83,6 +83,10 @@ class Group final : public std::enable_shared_from_this<Group>,
   bool ended() const { return phase_ == Phase::kEnded; }
   // Returns nullopt unless the group is running or paused.
   std::optional<v1::GroupStatus> Describe() const;
+  // Returns the group's name and its counters since it was loaded, in any phase.
+  const v1::GroupStatus& totals() const { return totals_; }
+  // Logs a warning if the group has new gaps.
+  void WarnOfGaps();
   void RecordLag(uint64_t lag) { lag_history_.Observe(broker().now(), lag); }
 
  private:
@@ -154,7 +158,6 @@ class Group final : public std::enable_shared_from_this<Group>,
   const uint64_t tenure_;
   Phase phase_ = Phase::kLoading;
   GroupStore store_;
-  // Totals since the group was loaded. Only the counter fields are used.
   v1::GroupStatus totals_;
   LagHistory lag_history_;
   std::optional<Dispatcher> dispatcher_;

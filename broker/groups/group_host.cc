@@ -53,6 +53,7 @@ void GroupHost::Stop() {
   reactor().Call([this] {
     timer_.reset();
     list_soon_.reset();
+    for (const auto& [name, group] : groups_) group->WarnOfGaps();
     groups_.clear();
     lookups_.clear();
     inbox_.reset();
@@ -182,7 +183,7 @@ void GroupHost::Route(v1::GroupRequest request, Origin origin) {
     if (Group* const group = GroupNamed(request.group())) group->OnRequest(std::move(request));
     return;
   }
-  groups_.erase(request.group());
+  Remove(request.group());
   // Forward at most once. While the nodes disagree about the leader, the request is dropped and the
   // client retries.
   if (origin == Origin::kClient && !node.empty()) {
@@ -236,6 +237,7 @@ Group* GroupHost::GroupNamed(const std::string& name) {
   if (found != groups_.end() && !found->second->ended()) return found->second.get();
   const uint64_t tenure = broker().node().replay->TenureOf(GroupStateTopic(name));
   if (tenure == 0) return nullptr;
+  Remove(name);
   const std::shared_ptr<Group>& group = groups_[name] =
       std::make_shared<Group>(context_, name, tenure);
   group->Load();
@@ -243,13 +245,21 @@ Group* GroupHost::GroupNamed(const std::string& name) {
   return group.get();
 }
 
+void GroupHost::Remove(const std::string& name) {
+  const auto removed = groups_.extract(name);
+  if (removed.empty()) return;
+  removed.mapped()->WarnOfGaps();
+  loss_counters_.OnLeft(removed.mapped()->totals(), broker().now());
+}
+
 // ---- each second
 
 void GroupHost::Tick() {
   const bool in_use = rules_.keeps_state();
-  std::erase_if(groups_, [&](const auto& entry) {
-    return !in_use || entry.second->ended() || NodeOf(entry.first) != context_.node_id;
-  });
+  for (auto next = groups_.begin(); next != groups_.end();) {
+    const auto& [name, group] = *next++;
+    if (!in_use || group->ended() || NodeOf(name) != context_.node_id) Remove(name);
+  }
   for (const auto& [name, group] : groups_) group->Tick();
   UpdateStatuses();
   if (!in_use) return;
@@ -260,15 +270,22 @@ void GroupHost::Tick() {
 void GroupHost::UpdateStatuses() {
   std::vector<v1::GroupStatus> statuses;
   std::vector<google::protobuf::RepeatedPtrField<v1::WorkerStatus>> workers;
+  std::vector<v1::GroupStatus> losses;
   for (const auto& [name, group] : groups_) {
-    if (std::optional<v1::GroupStatus> status = group->Describe()) {
+    std::optional<v1::GroupStatus> status = group->Describe();
+    if (status || LossCounters::HasLosses(group->totals())) {
+      losses.emplace_back(group->totals()).set_lag(status ? status->lag() : 0);
+    }
+    if (status) {
       group->RecordLag(status->lag());
       workers.emplace_back().Swap(status->mutable_workers());
       statuses.push_back(*std::move(status));
     }
   }
+  losses = loss_counters_.Count(std::move(losses), broker().now());
   MutexLock lock(mutex_);
   statuses_.swap(statuses);
+  losses_.swap(losses);
   workers_.swap(workers);
 }
 
@@ -310,6 +327,11 @@ void GroupHost::OnGroupsFound(const std::vector<std::string>& names, Instant sea
 std::vector<v1::GroupStatus> GroupHost::Statuses() const {
   MutexLock lock(mutex_);
   return statuses_;
+}
+
+std::vector<v1::GroupStatus> GroupHost::Losses() const {
+  MutexLock lock(mutex_);
+  return losses_;
 }
 
 std::vector<v1::GroupStatus> GroupHost::StatusesOf(std::string_view topic) const {

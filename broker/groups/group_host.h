@@ -25,6 +25,7 @@
 #include "broker/core/node/group_requests.h"
 #include "broker/groups/group.h"
 #include "broker/groups/internal_sink.h"
+#include "broker/groups/loss_counters.h"
 #include "broker/groups/stored_filter.h"
 #include "common/mutex.h"
 
@@ -45,6 +46,9 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   bool is_setting_up() const override { return is_setting_up_; }
   // Returns the status of each group on this node as of the last tick, without the workers.
   std::vector<v1::GroupStatus> Statuses() const;
+  // Returns the `group`, `lag`, `dead` and `gaps` of the same groups, and of those that have just
+  // left this node (see LossCounters).
+  std::vector<v1::GroupStatus> Losses() const;
   // Returns the statuses of the groups that consume `topic`, with their workers.
   std::vector<v1::GroupStatus> StatusesOf(std::string_view topic) const;
 
@@ -81,6 +85,8 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   // Returns the group, loading it if necessary. Returns null unless this node leads its state
   // topic.
   Group* GroupNamed(const std::string& name);
+  // Destroys the group if it is on this node, and keeps its losses for the metrics.
+  void Remove(const std::string& name);
   void Tick();
   void UpdateStatuses();
   void ListenToPeers();
@@ -100,6 +106,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   // Updates the statuses soon after a group is loaded, ahead of the next tick.
   std::optional<reactor::Timer> list_soon_;
   std::map<std::string, std::shared_ptr<Group>> groups_;
+  LossCounters loss_counters_;
   std::map<std::string, FilterLookup> lookups_;
   // The subscription to "$g.NODE", on which peers forward requests.
   std::unique_ptr<core::Session> inbox_;
@@ -112,6 +119,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
 
   mutable Mutex mutex_;
   std::vector<v1::GroupStatus> statuses_ BELFRY_GUARDED_BY(mutex_);
+  std::vector<v1::GroupStatus> losses_ BELFRY_GUARDED_BY(mutex_);
   // The workers of each element of statuses_.
   std::vector<google::protobuf::RepeatedPtrField<v1::WorkerStatus>> workers_
       BELFRY_GUARDED_BY(mutex_);

@@ -12,10 +12,13 @@ namespace {
 // Beyond this many groups, only those with the greatest lag are exported.
 constexpr size_t kGroupsWithSeriesMax = 1000;
 
+using ListGroups = std::vector<v1::GroupStatus> (GroupHost::*)() const;
+
 template <class Read>
-observability::MetricSamplesReader ForEachGroup(const GroupHost& host, Read read) {
-  return [&host, read] {
-    std::vector<v1::GroupStatus> groups = host.Statuses();
+observability::MetricSamplesReader ForEachGroup(const GroupHost& host, Read read,
+                                                ListGroups list = &GroupHost::Statuses) {
+  return [&host, read, list] {
+    std::vector<v1::GroupStatus> groups = (host.*list)();
     if (groups.size() > kGroupsWithSeriesMax) {
       std::stable_sort(groups.begin(), groups.end(),
                        [](const auto& a, const auto& b) { return a.lag() > b.lag(); });
@@ -63,10 +66,10 @@ void AddGroupMetrics(observability::MetricsPage& page, const GroupHost& host) {
                    ForEachGroup(host, &Numbers::failed));
   page.AddCounters("belfry_group_dead_letters_total",
                    "Messages that the consumer group moved to its dead-letter topic.",
-                   ForEachGroup(host, &Numbers::dead));
+                   ForEachGroup(host, &Numbers::dead, &GroupHost::Losses));
   page.AddCounters("belfry_group_gaps_total",
                    "Gaps (reports of lost messages) that the consumer group received.",
-                   ForEachGroup(host, &Numbers::gaps));
+                   ForEachGroup(host, &Numbers::gaps, &GroupHost::Losses));
 }
 
 }  // namespace belfry::groups

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The belfry_group_* metrics, labelled by `group`. Only the node that runs a group exports them.
+// The belfry_group_* metrics, labelled by `group`. The node that runs a group exports them. Its
+// previous node still exports its dead letters and gaps for a while (see LossCounters).
 //
 // Threads: as MetricsPage. Ownership: the host outlives the page.
 #pragma once

@@ -337,13 +337,19 @@ class Groups(AlertCase):
             "group", "set", "billing", "--filter", "log.>", "--max-attempts", "1"))
 
     @staticmethod
-    def fail_a_message(node):
-        eventually("it is stored", lambda: node.attempt("pub", "log.bad", "x", "--ack", "stored"))
+    def hosts(scrape):
+        """The nodes that run the group."""
+        return {series.node for series in scrape if series.metric == "belfry_group_lag_seconds"}
 
-        def pull():
-            with contextlib.suppress(OSError):  # The group is moving.
-                return json.loads(node.http("web", "/pull?group=billing&topic=log.%3E&wait=1s", b""))["messages"]
-        (message,) = eventually("it is delivered", pull)
+    @staticmethod
+    def pull(node):
+        with contextlib.suppress(OSError):  # The group is moving.
+            return json.loads(node.http("web", "/pull?group=billing&topic=log.%3E&wait=1s", b""))
+        return {}
+
+    def fail_a_message(self, node):
+        eventually("it is stored", lambda: node.attempt("pub", "log.bad", "x", "--ack", "stored"))
+        (message,) = eventually("it is delivered", lambda: self.pull(node).get("messages"))
         node.http("web", "/ack?group=billing", f"receipt={message['receipt']}&error=malformed".encode())
 
     @staticmethod
@@ -380,13 +386,36 @@ class Groups(AlertCase):
         self.await_replicas()
         self.create(nodes["a"])
         calm = self.calm("belfry_group_gaps_total")
-        (host,) = {series.node for series in calm if series.metric.startswith("belfry_group_")}
+        (host,) = self.hosts(calm)
         nodes.pop(host).kill()
         survivor = next(iter(nodes.values()))
         self.fail_a_message(survivor)
         self.assert_fires(calm, self.shows("belfry_group_dead_letters_total"), "BelfryGroupDeadLetters")
         self.outrun_the_group(survivor)
         self.assert_fires(calm, self.shows("belfry_group_gaps_total"), "BelfryGroupLosesMessages")
+
+    @raises("BelfryGroupDeadLetters", "BelfryGroupLosesMessages")
+    def test_dead_letter_and_gap_right_before_a_move(self):
+        # Prometheus scrapes before the losses and after the move.
+        nodes = {node.name: node.start() for node in self.cluster("abc")}
+        self.await_replicas()
+        self.create(nodes["a"])
+        calm = self.calm("belfry_group_gaps_total")
+        self.fail_a_message(nodes["a"])
+        self.shows("belfry_group_dead_letters_total")
+        self.outrun_the_group(nodes["a"])
+        self.shows("belfry_group_gaps_total")
+        eventually("a worker takes the gap", lambda: self.pull(nodes["a"]).get("gaps"))
+
+        (name,) = self.hosts(self.scrape_when("one node runs it", lambda scrape: len(self.hosts(scrape)) == 1))
+        host = nodes.pop(name)
+        host.process.send_signal(signal.SIGSTOP)
+        try:
+            eventually("the group moves", lambda: any(self.hosts(node.scrape()) for node in nodes.values()))
+        finally:
+            host.process.send_signal(signal.SIGCONT)
+        moved = self.scrape_when("one node runs it again", lambda scrape: len(self.hosts(scrape)) == 1)
+        self.assert_fires(calm, moved, "BelfryGroupDeadLetters", "BelfryGroupLosesMessages")
 
 
 class Upstream(AlertCase):
