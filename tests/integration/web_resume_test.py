@@ -388,11 +388,15 @@ class Positions(OneNode):
         target = address(SUBSCRIBE, "short.a", **{"from": "now"})
         self.publish("first", ["short.a"])
         last_id = self.id_after(target)
-        self.publish("lost", ["short.a"] * 5)
+        for word in "12345":
+            self.publish(word, ["short.a"])
         page = self.open(target, last_id)
         self.assertEqual(page.next()["event"], "gap")
         page.close()
-        self.assert_gets(self.open(target, page.last_id), ["short.a"], ["lost short.a"] * 2)
+        page = self.open(target, page.last_id)
+        # No marker: it would make retention remove a message that the page may not have read yet.
+        self.assertEqual(page.read(["5 short.a"]), ["4 short.a"])
+        self.assertEqual(page.gaps, [])
 
     def test_a_break_at_a_gap_brings_all_entries(self):
         self.start(table("topics", match="state.>", replay="memory", keys=10, retain_messages=2))
