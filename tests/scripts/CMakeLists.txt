@@ -110,6 +110,8 @@ if(BELFRY_INSTALL)
   belfry_script_test(deploy_systemd /usr/bin/python3 tests/deploy/systemd_test.py "${packages}")
   belfry_script_test(deploy_clusters /usr/bin/python3 tests/deploy/clusters_test.py)
   belfry_script_test(deploy_alerts /usr/bin/python3 tests/deploy/alerts_test.py)
+  # It starts brokers for each of the alerts.
+  belfry_script_timeout(900 deploy_alerts)
   belfry_script_test(deploy_monitoring /usr/bin/python3 tests/deploy/monitoring_test.py)
   set_tests_properties(make_debian_packages PROPERTIES FIXTURES_SETUP debian_packages)
   set_tests_properties(debian_packages deploy_image deploy_systemd PROPERTIES FIXTURES_REQUIRED debian_packages)

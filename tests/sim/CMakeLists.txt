@@ -46,13 +46,14 @@ belfry_executable(belfry_sim
 add_dependencies(belfry_sim belfry_raft)
 add_dependencies(belfry_tests belfry_sim)
 
-# belfry_sim_test(NAME SEEDS n TIMEOUT s SOURCES a.cc [MUTANTS b.cc] DEPS x): MUTANTS are sources that plant bugs.
+# belfry_sim_test(NAME SEEDS n SOURCES a.cc [MUTANTS b.cc] DEPS x): MUTANTS are sources that plant bugs.
 function(belfry_sim_test name)
-  cmake_parse_arguments(ARG "" "SEEDS;TIMEOUT" "SOURCES;MUTANTS;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "SEEDS" "SOURCES;MUTANTS;DEPS" ${ARGN})
   if(BELFRY_MUTANTS)
     list(APPEND ARG_SOURCES ${ARG_MUTANTS})
   endif()
-  belfry_test(${name} SOURCES ${ARG_SOURCES} DEPS belfry_repeatable_store ${ARG_DEPS} LABELS sim TIMEOUT ${ARG_TIMEOUT})
+  # A simulation takes up to two minutes of processor time, and gets a small share of a busy machine.
+  belfry_test(${name} SOURCES ${ARG_SOURCES} DEPS belfry_repeatable_store ${ARG_DEPS} LABELS sim TIMEOUT 1200)
   math(EXPR seeds "${ARG_SEEDS}")
   target_compile_definitions(${name} PRIVATE BELFRY_SIM_SEEDS=${seeds})
   add_dependencies(${name} belfry_raft)
@@ -65,36 +66,36 @@ else()
   set(seeds 2000)
 endif()
 
-belfry_sim_test(sim_test SEEDS ${seeds} TIMEOUT 120
+belfry_sim_test(sim_test SEEDS ${seeds}
   SOURCES invariants_test.cc sim_test.cc
   MUTANTS mutants_test.cc
   DEPS belfry_simulation)
-belfry_sim_test(replay_sim_test SEEDS ${seeds}/2 TIMEOUT 900
+belfry_sim_test(replay_sim_test SEEDS ${seeds}/2
   SOURCES replay_mirror.cc replay_reader.cc replay_sim_test.cc replay_values.cc replay_world.cc
   MUTANTS replay_mutants_test.cc
   DEPS belfry_store_memory)
-belfry_sim_test(cluster_sim_test SEEDS ${seeds}/2 TIMEOUT 600
+belfry_sim_test(cluster_sim_test SEEDS ${seeds}/2
   SOURCES cluster_lives.cc cluster_sim_test.cc
   MUTANTS cluster_mutants_test.cc
   DEPS belfry_fake_peer_network)
-belfry_sim_test(groups_sim_test SEEDS ${seeds}/2 TIMEOUT 600
+belfry_sim_test(groups_sim_test SEEDS ${seeds}/2
   SOURCES groups_sim_test.cc
   DEPS belfry_group_dispatch)
 # Of RocksDB's stores only a share: `./dev sim --cluster` runs as many as one likes.
-belfry_sim_test(copies_sim_test SEEDS ${seeds}/20 TIMEOUT 300
+belfry_sim_test(copies_sim_test SEEDS ${seeds}/20
   SOURCES copies_sim_test.cc
   DEPS belfry_copies)
-belfry_sim_test(settings_sim_test SEEDS ${seeds}/20 TIMEOUT 300
+belfry_sim_test(settings_sim_test SEEDS ${seeds}/20
   SOURCES settings/ballots_test.cc settings/first_copies_test.cc settings/settings_cases_test.cc
           settings/settings_sim_test.cc
   DEPS belfry_settings)
-belfry_sim_test(moves_sim_test SEEDS ${seeds}/80 TIMEOUT 900
+belfry_sim_test(moves_sim_test SEEDS ${seeds}/80
   SOURCES holders_sim_test.cc moves/moves_sim_test.cc
   DEPS belfry_moves)
-belfry_sim_test(hosts_sim_test SEEDS 8 TIMEOUT 600
+belfry_sim_test(hosts_sim_test SEEDS 8
   SOURCES hosts/hosts_sim_test.cc
   DEPS belfry_hosts belfry_test_support)
 add_dependencies(hosts_sim_test belfry_sim)
-belfry_sim_test(resume_sim_test SEEDS ${seeds}/10 TIMEOUT 300
+belfry_sim_test(resume_sim_test SEEDS ${seeds}/10
   SOURCES resume/resume_sim_test.cc
   DEPS belfry_hosts)
