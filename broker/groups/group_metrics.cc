@@ -2,35 +2,45 @@
 #include "broker/groups/group_metrics.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <limits>
+#include <utility>
 #include <vector>
 
 namespace belfry::groups {
 namespace {
 
-// Beyond this many groups, only those with the greatest lag are exported.
+// Beyond this many groups, only those with the highest rank are exported.
 constexpr size_t kGroupsWithSeriesMax = 1000;
 
-using ListGroups = std::vector<v1::GroupStatus> (GroupHost::*)() const;
+template <class Read, class Rank>
+std::vector<observability::MetricSample> SamplesOf(std::vector<v1::GroupStatus> groups, Read read,
+                                                   Rank rank) {
+  if (groups.size() > kGroupsWithSeriesMax) {
+    std::ranges::stable_sort(groups, std::greater(), rank);
+    groups.resize(kGroupsWithSeriesMax);
+  }
+  std::vector<observability::MetricSample> samples;
+  samples.reserve(groups.size());
+  for (const v1::GroupStatus& group : groups) {
+    samples.push_back({{{"group", group.group()}}, static_cast<double>(std::invoke(read, group))});
+  }
+  return samples;
+}
 
 template <class Read>
-observability::MetricSamplesReader ForEachGroup(const GroupHost& host, Read read,
-                                                ListGroups list = &GroupHost::Statuses) {
-  return [&host, read, list] {
-    std::vector<v1::GroupStatus> groups = (host.*list)();
-    if (groups.size() > kGroupsWithSeriesMax) {
-      std::stable_sort(groups.begin(), groups.end(),
-                       [](const auto& a, const auto& b) { return a.lag() > b.lag(); });
-      groups.resize(kGroupsWithSeriesMax);
-    }
-    std::vector<observability::MetricSample> samples;
-    samples.reserve(groups.size());
-    for (const v1::GroupStatus& group : groups) {
-      samples.push_back(
-          {{{"group", group.group()}}, static_cast<double>(std::invoke(read, group))});
-    }
-    return samples;
+observability::MetricSamplesReader ForEachGroup(const GroupHost& host, Read read) {
+  return [&host, read] { return SamplesOf(host.Statuses(), read, &v1::GroupStatus::lag); };
+}
+
+// A group that has lost messages often has no lag, and its alert needs the series.
+observability::MetricSamplesReader ForEachLoss(const GroupHost& host,
+                                               uint64_t (v1::GroupStatus::*count)() const) {
+  return [&host, count] {
+    return SamplesOf(host.Losses(), count, [count](const v1::GroupStatus& group) {
+      return std::pair((group.*count)() != 0, group.lag());
+    });
   };
 }
 
@@ -66,10 +76,10 @@ void AddGroupMetrics(observability::MetricsPage& page, const GroupHost& host) {
                    ForEachGroup(host, &Numbers::failed));
   page.AddCounters("belfry_group_dead_letters_total",
                    "Messages that the consumer group moved to its dead-letter topic.",
-                   ForEachGroup(host, &Numbers::dead, &GroupHost::Losses));
+                   ForEachLoss(host, &Numbers::dead));
   page.AddCounters("belfry_group_gaps_total",
                    "Gaps (reports of lost messages) that the consumer group received.",
-                   ForEachGroup(host, &Numbers::gaps, &GroupHost::Losses));
+                   ForEachLoss(host, &Numbers::gaps));
 }
 
 }  // namespace belfry::groups

@@ -7,6 +7,8 @@ import urllib.request
 from group_events_test import EventCase, attempts
 from processes import PATIENCE, eventually
 
+GROUPS_WITH_SERIES = 1000
+
 
 class WaitingLetters(EventCase):
     def bury(self, *payloads, group="billing"):
@@ -27,6 +29,10 @@ class WaitingLetters(EventCase):
         self.assertEqual([each["payload"] for each in self.waiting(group)], list(payloads))
         eventually("the number agrees", lambda: self.show(group)["dead_waiting"] == len(payloads))
 
+    def metrics(self):
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['http']}/metrics", timeout=PATIENCE) as answer:
+            return answer.read().decode()
+
     def kill_and_start(self):
         self.broker.kill()
         self.broker.wait()
@@ -40,11 +46,16 @@ class WaitingLetters(EventCase):
         (letter,) = self.waiting("billing", "--after", "0", "--limit", "1")
         self.assertEqual([letter[key] for key in ("payload", "topic", "reason", "attempts", "offset")],
                          ["b", "orders.eu", "declined", 1, 1])
+        eventually("it is a metric", lambda: 'belfry_group_dead_letters_waiting{group="billing"} 3' in self.metrics())
 
-        def page():
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.ports['http']}/metrics", timeout=PATIENCE) as answer:
-                return answer.read().decode()
-        eventually("it is a metric", lambda: 'belfry_group_dead_letters_waiting{group="billing"} 3' in page())
+    def test_they_are_counted_among_more_groups_than_have_series(self):
+        self.begin("a")
+        for number in range(GROUPS_WITH_SERIES):
+            self.post(f"/pull?group=audit-{number}&topic=audit&wait=0s")
+        eventually("the others displace it", lambda: 'belfry_group_workers{group="billing"}' not in self.metrics())
+        counted = [line for line in self.metrics().splitlines() if line.startswith("belfry_group_dead_letters_total{")]
+        self.assertEqual(len(counted), GROUPS_WITH_SERIES)
+        self.assertIn('belfry_group_dead_letters_total{group="billing"} 1', counted)
 
     def test_one_is_retried_once_and_a_discarded_one_never(self):
         self.begin(*"abcde")
