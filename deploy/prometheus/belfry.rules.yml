@@ -226,11 +226,17 @@ groups:
         annotations:
           summary: "Consumer group {{ $labels.group }} is more than 15 minutes behind"
           description: docs/operate/alerts.md#belfrygrouplags
+      # A group's series come and go with the group, so one can reappear above zero on a node that was up all the time.
+      # A node that stops takes its counters along, but the number of waiting dead letters is stored.
       - alert: BelfryGroupDeadLetters
         expr: >-
           increase(belfry_group_dead_letters_total[1h]) > 0
           or (max_over_time(belfry_group_dead_letters_total[1h]) > 0
             unless max_over_time(belfry_group_dead_letters_total[1h] offset 1h) > 0)
+          or max_over_time((belfry_group_dead_letters_total > 0 unless belfry_group_dead_letters_total offset 2m
+            and on (job, instance) up offset 2m == 1)[1h:1m])
+          or on (job, group) belfry_group_dead_letters_waiting > on (job, group) group_left ()
+            min by (job, group) (min_over_time(belfry_group_dead_letters_waiting[1h]))
         labels: {severity: warning}
         annotations:
           summary: "Consumer group {{ $labels.group }} has new dead letters"
@@ -240,6 +246,8 @@ groups:
           increase(belfry_group_gaps_total[1h]) > 0
           or (max_over_time(belfry_group_gaps_total[1h]) > 0
             unless max_over_time(belfry_group_gaps_total[1h] offset 1h) > 0)
+          or max_over_time((belfry_group_gaps_total > 0 unless belfry_group_gaps_total offset 2m
+            and on (job, instance) up offset 2m == 1)[1h:1m])
         labels: {severity: critical}
         annotations:
           summary: "Consumer group {{ $labels.group }} has lost messages"

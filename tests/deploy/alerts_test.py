@@ -379,6 +379,18 @@ class Groups(AlertCase):
         self.outrun_the_group(node)
         self.assert_fires(calm, self.shows("belfry_group_gaps_total"), "BelfryGroupLosesMessages")
 
+    @raises("BelfryGroupDeadLetters")
+    def test_dead_letter_right_before_a_restart(self):
+        node = self.node().start()
+        self.create(node)
+        self.shows("belfry_group_dead_letters_waiting", is_zero)
+        calm = self.calm()
+        self.fail_a_message(node)
+        self.shows("belfry_group_dead_letters_total")
+        node.stop()
+        node.start()
+        self.assert_fires(calm, self.shows("belfry_group_dead_letters_waiting"), "BelfryGroupDeadLetters")
+
     @raises("BelfryGroupDeadLetters", "BelfryGroupLosesMessages")
     def test_dead_letter_and_gap_right_after_a_failover(self):
         # The group's series begin above zero on its new node, and never rise.

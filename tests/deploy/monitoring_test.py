@@ -57,6 +57,7 @@ PEACE = {
     'belfry_store_refused_busy_total{store="disk"}': STEADY.format(7),
     'belfry_group_lag_seconds{group="g"}': STEADY.format(60),
     'belfry_group_dead_letters_total{group="g"}': STEADY.format(7),
+    'belfry_group_dead_letters_waiting{group="g"}': STEADY.format(7),
     'belfry_group_gaps_total{group="g"}': STEADY.format(7),
     "belfry_redis_upstream_relays": STEADY.format(1),
     "belfry_redis_upstream_messages_refused_total": STEADY.format(7),
@@ -143,6 +144,22 @@ class Alerts(unittest.TestCase):
                                      "exp_alerts": [expected(rule, series)] if rule["alert"] == trouble else []}
                                     for rule in ALERTS]})
         self.assertEqual(set(TROUBLE), {rule["alert"] for rule in ALERTS})
+        evaluate(tests)
+
+    def test_a_group_that_returns_to_a_node_with_a_new_loss_is_reported(self):
+        """Its series is missing in the same way while the node cannot be scraped, which is no loss."""
+        missing = "1+0x169 stale _x29 1+0x100"
+        tests = []
+        for alert in "BelfryGroupDeadLetters", "BelfryGroupLosesMessages":
+            series = TROUBLE[alert][0]
+            (rule,) = [each for each in ALERTS if each["alert"] == alert]
+            for up, alerts in ("1+0x300", [expected(rule, series)]), ("1+0x169 0+0x29 1+0x100", []):
+                tests.append({
+                    "interval": "1m",
+                    "input_series": [{"series": labelled(series), "values": missing},
+                                     {"series": labelled("up"), "values": up}],
+                    "alert_rule_test": [{"eval_time": time, "alertname": alert, "exp_alerts": then}
+                                        for time, then in (("195m", []), ("250m", alerts), ("270m", []))]})
         evaluate(tests)
 
     def test_a_job_that_loses_all_its_targets_is_reported(self):
