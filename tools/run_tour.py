@@ -110,25 +110,36 @@ class Page(http.server.SimpleHTTPRequestHandler):
         pass
 
 
-def publish(port, text):
-    """When it was sent. A node that answers 503 has not published it."""
+def ask(port, method, target, body=None):
+    """The node's status and answer. It asks again after a 503, with which a node has done nothing."""
     deadline = time.monotonic() + ARRIVAL_SECONDS
-    began = time.monotonic()
     while True:
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=ARRIVAL_SECONDS)
         try:
-            connection.request("POST", f"/publish?topic={TOPIC}&ack=stored", text.encode())
+            connection.request(method, target, body)
             response = connection.getresponse()
             answer = response.read().decode("utf-8", "replace").strip()
         except (OSError, http.client.HTTPException) as error:
-            raise Trouble(f"cannot publish on port {port}: {error}") from None
+            raise Trouble(f"cannot reach the node on port {port}: {error}") from None
         finally:
             connection.close()
-        if response.status == 200:
-            return began
         if response.status != 503 or time.monotonic() > deadline:
-            raise Trouble(f"the node on port {port} answered {response.status}: {answer}")
+            return response.status, answer
         time.sleep(0.05)
+
+
+def publish(port, text, offset):
+    """When it was sent. If the leader changes just then, only the log can tell whether it has the line at `offset`."""
+    began = time.monotonic()
+    while True:
+        status, answer = ask(port, "POST", f"/publish?topic={TOPIC}&ack=stored", text.encode())
+        if answer.startswith("OWNER_LOST") and time.monotonic() < began + ARRIVAL_SECONDS:
+            status, answer = ask(port, "GET", f"/fetch?topic={TOPIC}&from=earliest")
+            if status == 200 and (not answer or answer.count("\n") < offset):
+                continue
+        if status != 200:
+            raise Trouble(f"the node on port {port} answered {status}: {answer}")
+        return began
 
 
 def input_lines(path):
@@ -188,7 +199,7 @@ class ChatTour(Tour):
             if number == len(lines) // 2:
                 listener = self.kill_leader()  # it misses the line at first
                 speaker = NODES[NODES.index(listener) - 1]
-            began = publish(self.browsers[speaker].ports[0], line)
+            began = publish(self.browsers[speaker].ports[0], line, number)
             arrived = {name: browser.await_line(line) for name, browser in self.browsers.items()}
             latencies.append((arrived[listener] - began) * 1000)
             print(f"{PEOPLE[speaker]} -> {PEOPLE[listener]} {latencies[-1]:7.2f} ms  {line}", flush=True)

@@ -53,11 +53,19 @@ class Trouble(unittest.TestCase):
     def test_what_a_node_cannot_publish_now_is_sent_again(self):
         port = self.serve((503, b"OWNER_AWAY: wait"), (200, b"{}"))
         began = time.monotonic()
-        self.assertTrue(began <= run_tour.publish(port, "x") <= time.monotonic())
+        self.assertTrue(began <= run_tour.publish(port, "x", 0) <= time.monotonic())
+
+    def test_after_a_change_of_leader_a_line_is_sent_again_only_if_the_log_lacks_it(self):
+        lost, refused = (500, b"OWNER_LOST: unknown"), (400, b"sent again")
+        for offset in 0, 1, 2:
+            before = b"{}\n" * offset
+            run_tour.publish(self.serve(lost, (503, b"OWNER_AWAY"), (200, before + b"{}\n"), refused), "x", offset)
+            with self.assertRaisesRegex(run_tour.Trouble, "sent again"):
+                run_tour.publish(self.serve(lost, (200, before), refused), "x", offset)
 
     def test_a_refusal_is_reported(self):
         with self.assertRaisesRegex(run_tour.Trouble, "answered 400: NO_REPLAY: none$"):
-            run_tour.publish(self.serve((400, b"NO_REPLAY: none\n")), "x")
+            run_tour.publish(self.serve((400, b"NO_REPLAY: none\n")), "x", 0)
 
     def test_a_browser_that_gets_something_else_is_reported(self):
         browser = run_tour.Browser("A", [self.serve((200, b"event: subscribed\ndata: {}\n\ndata: x\n\ndata: x\n\n"))])
