@@ -243,8 +243,9 @@ class Teams:
     def the_messages_of_a_group_need_the_permissions_for_its_filter(self):
         self.create_group()
         missing = {"ops": "subscribe", "partly": "subscribe", "live": "read"}
-        for ports in self.nodes:
-            self.ok("pub", "orders.eu", "order", "--ack", "stored", "--server", f"127.0.0.1:{ports['grpc']}")
+
+        def only_the_shop_acknowledges(ports):
+            """False if the group has moved meanwhile: that ends the receipt, and the order is delivered again."""
             pulled = self.ask("shop", ports["web"], "/pull?group=billing&topic=orders.%3E&wait=50s", b"")[1]
             ack = "/ack?group=billing&receipt=" + json.loads(pulled)["messages"][0]["receipt"]
             for user, right in missing.items():
@@ -258,7 +259,10 @@ class Teams:
             self.assertEqual(self.run_as("ops", ports, "group", "set", "billing", "--filter", "ops.>", "--dead-letter",
                                          "ops.dead").returncode, 1)
             self.assertNotIn("ops.dead", self.assert_allowed("ops", ports, "group", "show", "billing"))
-            self.assertEqual(json.loads(self.ask("shop", ports["web"], ack, b"")[1]), {"acknowledged": 1})
+            return self.ask("shop", ports["web"], ack, b"") == (200, '{"acknowledged":1}\n')
+        for ports in self.nodes:
+            self.ok("pub", "orders.eu", "order", "--ack", "stored", "--server", f"127.0.0.1:{ports['grpc']}")
+            eventually("the denials leave a receipt valid", lambda ports=ports: only_the_shop_acknowledges(ports))
             self.assertEqual(self.ask("ops", ports["web"], "/ack?group=none&receipt=1", b"")[0], 404)
         for number, ports in enumerate(self.nodes):
             self.assert_allowed("shop", ports, "group", "set", "billing", "--dead-letter", f"ops.{number}")
