@@ -106,7 +106,7 @@ test("a visitor can log in where the default user needs no password", async () =
 test("a page of another site can neither read nor act", async (t) => {
   const site = createServer((_, response) => response.setHeader("content-type", "text/html").end("<title>elsewhere</title>"));
   await once(site.listen(0, "127.0.0.1"), "listening");
-  t.after(() => site.close().closeAllConnections());
+  t.after(() => (site.close(), site.closeAllConnections()));
   const page = await openTab(browser, `http://127.0.0.1:${site.address().port}/`, []);
   const read = await page.evaluate(async ([url, ...calls]) => {
     const texts = [];

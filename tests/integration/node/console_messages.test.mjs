@@ -326,7 +326,7 @@ test("it works under a proxy's path prefix", async (t) => {
       pipeline(answer, response.writeHead(answer.statusCode, answer.headers), () => {})), () => {});
   });
   await once(proxy.listen(0, "127.0.0.1"), "listening");
-  t.after(() => proxy.close().closeAllConnections());
+  t.after(() => (proxy.close(), proxy.closeAllConnections()));
   const page = await openTab(browser, `http://127.0.0.1:${proxy.address().port}/ops/belfry/#/topic/proxied?tab=live`, problems);
   await see(page, "#tail h2", "live");
   await page.getByLabel("Payload").fill("through the proxy");
