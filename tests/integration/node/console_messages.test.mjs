@@ -163,7 +163,7 @@ test("the tails of several windows leave the browser connections for the rest", 
   const context = await browser.newContext();
   for (const state of ["live", "live", "live", "live", "stopped", "stopped"]) {
     const page = await openTab(context, `${node.url}#/topic/quiet?tab=live`, problems);
-    await see(page, "#tail h2", state);
+    await see(page, "#tail h2 .badge", state);
     await see(page, "#state", "ready");
   }
   await context.close();
@@ -223,7 +223,7 @@ test("topics are paged, sorted and totalled by prefix", async () => {
 
 test("a fast tail samples, says so, and counts every message", async () => {
   const page = await open("topic/flood?tab=live");
-  await see(page, "#tail h2", "live");
+  await see(page, "#tail h2 .badge", "live");
   // The note goes away three seconds after the last skipped message.
   await page.clock.setFixedTime(Date.now());
   node.belfry("pub", "flood", "x".repeat(100), "--count", "50000");
@@ -238,7 +238,7 @@ test("a fast tail samples, says so, and counts every message", async () => {
 test("a hidden or closed tab holds no subscription and asks nothing", async () => {
   await eventually("earlier tails have ended", () => sessions().length === 0);
   const page = await open("topic/quiet?tab=live");
-  await see(page, "#tail h2", "live");
+  await see(page, "#tail h2 .badge", "live");
   assert.equal(sessions().length, 1);
   await setHidden(page, true);
   await eventually("the tail has ended", () => sessions().length === 0);
@@ -328,7 +328,7 @@ test("it works under a proxy's path prefix", async (t) => {
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   t.after(() => (proxy.close(), proxy.closeAllConnections()));
   const page = await openTab(browser, `http://127.0.0.1:${proxy.address().port}/ops/belfry/#/topic/proxied?tab=live`, problems);
-  await see(page, "#tail h2", "live");
+  await see(page, "#tail h2 .badge", "live");
   await page.getByLabel("Payload").fill("through the proxy");
   await press(page, "Publish");
   await see(page, "#tail summary", "through the proxy");
@@ -339,7 +339,7 @@ test("it works under a proxy's path prefix", async (t) => {
 
 test("a node stops while a tail is open, and the page says so", async () => {
   const page = await open("topic/quiet?tab=live");
-  await see(page, "#tail h2", "live");
+  await see(page, "#tail h2 .badge", "live");
   await client.close({ timeout: 1 });
   assert.equal(await node.end(), 0);
   await see(page, "#tail h2", "stopped");
