@@ -63,7 +63,10 @@ class RedisWorkers(RedisCase):
                 eventually("the job is done", sent.ready)
             self.assertEqual(sent.get(timeout=PATIENCE), number + 1)
             sent.forget()
-        self.everywhere([sys.executable, "-m", "celery", "-A", "celery_tasks", "worker", "--pool", "solo"], do_job)
+        # With these three, a worker of Celery 5.2 at times stops consuming after a restart of Redis:
+        # https://github.com/celery/celery/issues/8030
+        self.everywhere([sys.executable, "-m", "celery", "-A", "celery_tasks", "worker", "--pool", "solo",
+                         "--without-heartbeat", "--without-gossip", "--without-mingle"], do_job)
 
     def test_rq(self):
         def do_job(port, number):
