@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One of three nodes is killed under 1,000 sockets of pusher-js with the script, while events are published at all nodes.
 import assert from "node:assert/strict";
+import { performance } from "node:perf_hooks";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { eventually } from "../node/support.mjs";
@@ -10,8 +11,16 @@ import { Balancer, stageOf, startCluster } from "./nodes.mjs";
 const SOCKETS = 1000;
 // Enough that every node leads some.
 const ROOMS = 20;
-// Between the events of a channel. This process also runs all browsers, and pusher-js gives up a connection that takes too long.
 const PAUSE_MS = 200;
+const BUSY = 0.8;
+
+// Between the events of a channel. This process also runs all browsers and the balancer. If events keep it busy, pusher-js gives up
+// each connection before the balancer has accepted it.
+async function pauseUntilIdle() {
+  const before = performance.eventLoopUtilization();
+  await pause(PAUSE_MS);
+  if (performance.eventLoopUtilization(before).utilization > BUSY) await pauseUntilIdle();
+}
 
 test("no event is missing or repeated, and members are exact", async (t) => {
   const stage = stageOf(t);
@@ -37,14 +46,16 @@ test("no event is missing or repeated, and members are exact", async (t) => {
     for (let turn = 0; !isOver; ++turn) {
       // A call that the kill cuts off is tried again at another node.
       await numbers.publish({ server: () => alive[turn % alive.length].server() });
-      await pause(PAUSE_MS);
+      await pauseUntilIdle();
     }
   }));
   t.after(() => (isOver = true));
   const progress = async () => {
     const before = all.map(({ published }) => published.length);
-    const more = eventually("all channels have more events", () => all.every(({ published }, index) => published.length >= before[index] + 30));
-    await Promise.race([more, publishing]);
+    for (let count = 1; count <= 30; ++count) {
+      const more = eventually("all channels have more events", () => all.every(({ published }, index) => published.length >= before[index] + count));
+      await Promise.race([more, publishing]);
+    }
   };
 
   await progress();
