@@ -336,6 +336,13 @@ class Groups(AlertCase):
         eventually("the group is created", lambda: node.attempt(
             "group", "set", "billing", "--filter", "log.>", "--max-attempts", "1"))
 
+    def cluster_with_group(self):
+        """Its nodes by name, and a calm scrape."""
+        nodes = {node.name: node.start() for node in self.cluster("abc")}
+        self.await_replicas()
+        self.create(nodes["a"])
+        return nodes, self.calm("belfry_group_gaps_total")
+
     @staticmethod
     def hosts(scrape):
         """The nodes that run the group."""
@@ -394,10 +401,7 @@ class Groups(AlertCase):
     @raises("BelfryGroupDeadLetters", "BelfryGroupLosesMessages")
     def test_dead_letter_and_gap_right_after_a_failover(self):
         # The group's series begin above zero on its new node, and never rise.
-        nodes = {node.name: node.start() for node in self.cluster("abc")}
-        self.await_replicas()
-        self.create(nodes["a"])
-        calm = self.calm("belfry_group_gaps_total")
+        nodes, calm = self.cluster_with_group()
         (host,) = self.hosts(calm)
         nodes.pop(host).kill()
         survivor = next(iter(nodes.values()))
@@ -409,10 +413,7 @@ class Groups(AlertCase):
     @raises("BelfryGroupDeadLetters", "BelfryGroupLosesMessages")
     def test_dead_letter_and_gap_right_before_a_move(self):
         # Prometheus scrapes before the losses and after the move.
-        nodes = {node.name: node.start() for node in self.cluster("abc")}
-        self.await_replicas()
-        self.create(nodes["a"])
-        calm = self.calm("belfry_group_gaps_total")
+        nodes, calm = self.cluster_with_group()
         self.fail_a_message(nodes["a"])
         self.shows("belfry_group_dead_letters_total")
         self.outrun_the_group(nodes["a"])
