@@ -489,7 +489,7 @@ void Group::Tick() {
   if (std::exchange(logged_problem_, problem) != problem && !problem.empty()) {
     context_.log.Warn("a consumer group has a problem", {{"group", name_}, {"why", problem}});
   }
-  WarnOfGaps();
+  NoteLosses();
   const bool holds_too_much = dispatcher_->bytes() > kIdleBytesMax && dispatcher_->messages() > 1 &&
                               dispatcher_->is_replaceable();
   if (holds_too_much || (reader_ && reader_->state() == GroupReader::State::kRefused)) Restart();
@@ -498,8 +498,22 @@ void Group::Tick() {
   if (phase_ == Phase::kRunning && HasTenure()) CountUnused(broker().now());
 }
 
-void Group::WarnOfGaps() {
-  if (std::exchange(logged_gaps_, totals_.gaps()) == totals_.gaps()) return;
+GroupLosses Group::Losses() const {
+  return {.group = name_,
+          .dead = totals_.dead(),
+          .gaps = totals_.gaps(),
+          .last_loss_unix_us = last_loss_unix_us_};
+}
+
+void Group::NoteLosses() {
+  // Stored gaps count only once the group has started on this node.
+  if (totals_.gaps() == 0 || !store_.progress().TakeNewLoss()) return;
+  last_loss_unix_us_ = broker().WallUnixMicros();
+  if (std::exchange(logged_gaps_, totals_.gaps()) == totals_.gaps()) {
+    // The gap of a group without workers can grow for days.
+    if (broker().now() < next_warning_of_same_gap_) return;
+    next_warning_of_same_gap_ = broker().now() + std::chrono::minutes(1);
+  }
   context_.log.Warn(
       "a consumer group has lost messages",
       {{"group", name_}, {"gaps", totals_.gaps()}, {"lost_at_least", totals_.lost()}});

@@ -33,6 +33,7 @@
 #include "broker/groups/group_store.h"
 #include "broker/groups/group_topic_rules.h"
 #include "broker/groups/lag_history.h"
+#include "broker/groups/loss_counters.h"
 #include "broker/groups/picked_reader.h"
 #include "broker/groups/retry_reader.h"
 #include "broker/groups/stale_message_check.h"
@@ -83,10 +84,10 @@ class Group final : public std::enable_shared_from_this<Group>,
   bool ended() const { return phase_ == Phase::kEnded; }
   // Returns nullopt unless the group is running or paused.
   std::optional<v1::GroupStatus> Describe() const;
-  // Returns the group's name and its counters since it was loaded, in any phase.
-  const v1::GroupStatus& totals() const { return totals_; }
-  // Logs a warning if the group has new gaps.
-  void WarnOfGaps();
+  // Returns the group's losses since it was loaded, in any phase, without its lag.
+  GroupLosses Losses() const;
+  // If the group has lost more messages, records the time and logs a warning.
+  void NoteLosses();
   void RecordLag(uint64_t lag) { lag_history_.Observe(broker().now(), lag); }
 
  private:
@@ -201,6 +202,8 @@ class Group final : public std::enable_shared_from_this<Group>,
   // The problem and the gap count that were last logged, to avoid repeating a warning.
   std::string logged_problem_;
   uint64_t logged_gaps_ = 0;
+  Instant next_warning_of_same_gap_{};
+  int64_t last_loss_unix_us_ = 0;
 };
 
 }  // namespace belfry::groups

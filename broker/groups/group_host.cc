@@ -53,7 +53,7 @@ void GroupHost::Stop() {
   reactor().Call([this] {
     timer_.reset();
     list_soon_.reset();
-    for (const auto& [name, group] : groups_) group->WarnOfGaps();
+    for (const auto& [name, group] : groups_) group->NoteLosses();
     groups_.clear();
     lookups_.clear();
     inbox_.reset();
@@ -248,8 +248,8 @@ Group* GroupHost::GroupNamed(const std::string& name) {
 void GroupHost::Remove(const std::string& name) {
   const auto removed = groups_.extract(name);
   if (removed.empty()) return;
-  removed.mapped()->WarnOfGaps();
-  loss_counters_.OnLeft(removed.mapped()->totals(), broker().now());
+  removed.mapped()->NoteLosses();
+  loss_counters_.OnLeft(removed.mapped()->Losses(), broker().now());
 }
 
 // ---- each second
@@ -270,11 +270,11 @@ void GroupHost::Tick() {
 void GroupHost::UpdateStatuses() {
   std::vector<v1::GroupStatus> statuses;
   std::vector<google::protobuf::RepeatedPtrField<v1::WorkerStatus>> workers;
-  std::vector<v1::GroupStatus> losses;
+  std::vector<GroupLosses> losses;
   for (const auto& [name, group] : groups_) {
     std::optional<v1::GroupStatus> status = group->Describe();
-    if (status || LossCounters::HasLosses(group->totals())) {
-      losses.emplace_back(group->totals()).set_lag(status ? status->lag() : 0);
+    if (GroupLosses of_group = group->Losses(); status || of_group.any()) {
+      losses.emplace_back(std::move(of_group)).lag = status ? status->lag() : 0;
     }
     if (status) {
       group->RecordLag(status->lag());
@@ -329,7 +329,7 @@ std::vector<v1::GroupStatus> GroupHost::Statuses() const {
   return statuses_;
 }
 
-std::vector<v1::GroupStatus> GroupHost::Losses() const {
+std::vector<GroupLosses> GroupHost::Losses() const {
   MutexLock lock(mutex_);
   return losses_;
 }

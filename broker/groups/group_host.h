@@ -46,9 +46,8 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   bool is_setting_up() const override { return is_setting_up_; }
   // Returns the status of each group on this node as of the last tick, without the workers.
   std::vector<v1::GroupStatus> Statuses() const;
-  // Returns the `group`, `lag`, `dead` and `gaps` of the same groups, and of those that have just
-  // left this node (see LossCounters).
-  std::vector<v1::GroupStatus> Losses() const;
+  // Returns the losses of the same groups, and of those that have just left this node.
+  std::vector<GroupLosses> Losses() const;
   // Returns the statuses of the groups that consume `topic`, with their workers.
   std::vector<v1::GroupStatus> StatusesOf(std::string_view topic) const;
 
@@ -119,7 +118,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
 
   mutable Mutex mutex_;
   std::vector<v1::GroupStatus> statuses_ BELFRY_GUARDED_BY(mutex_);
-  std::vector<v1::GroupStatus> losses_ BELFRY_GUARDED_BY(mutex_);
+  std::vector<GroupLosses> losses_ BELFRY_GUARDED_BY(mutex_);
   // The workers of each element of statuses_.
   std::vector<google::protobuf::RepeatedPtrField<v1::WorkerStatus>> workers_
       BELFRY_GUARDED_BY(mutex_);

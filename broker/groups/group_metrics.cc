@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -14,8 +15,11 @@ namespace {
 // Beyond this many groups, only those with the highest rank are exported.
 constexpr size_t kGroupsWithSeriesMax = 1000;
 
-template <class Read, class Rank>
-std::vector<observability::MetricSample> SamplesOf(std::vector<v1::GroupStatus> groups, Read read,
+const std::string& GroupLabel(const v1::GroupStatus& status) { return status.group(); }
+const std::string& GroupLabel(const GroupLosses& losses) { return losses.group; }
+
+template <class Numbers, class Read, class Rank>
+std::vector<observability::MetricSample> SamplesOf(std::vector<Numbers> groups, Read read,
                                                    Rank rank) {
   if (groups.size() > kGroupsWithSeriesMax) {
     std::ranges::stable_sort(groups, std::greater(), rank);
@@ -23,8 +27,9 @@ std::vector<observability::MetricSample> SamplesOf(std::vector<v1::GroupStatus> 
   }
   std::vector<observability::MetricSample> samples;
   samples.reserve(groups.size());
-  for (const v1::GroupStatus& group : groups) {
-    samples.push_back({{{"group", group.group()}}, static_cast<double>(std::invoke(read, group))});
+  for (const Numbers& group : groups) {
+    samples.push_back(
+        {{{"group", GroupLabel(group)}}, static_cast<double>(std::invoke(read, group))});
   }
   return samples;
 }
@@ -35,13 +40,25 @@ observability::MetricSamplesReader ForEachGroup(const GroupHost& host, Read read
 }
 
 // A group that has lost messages often has no lag, and its alert needs the series.
-observability::MetricSamplesReader ForEachLoss(const GroupHost& host,
-                                               uint64_t (v1::GroupStatus::*count)() const) {
-  return [&host, count] {
-    return SamplesOf(host.Losses(), count, [count](const v1::GroupStatus& group) {
-      return std::pair((group.*count)() != 0, group.lag());
+template <class Read>
+observability::MetricSamplesReader ForEachLoss(const GroupHost& host, Read read) {
+  return [&host, read] {
+    return SamplesOf(host.Losses(), read, [read](const GroupLosses& group) {
+      return std::pair(std::invoke(read, group) != 0, group.lag);
     });
   };
+}
+
+std::vector<observability::MetricSample> WaitingLetterSamples(const GroupHost& host) {
+  return SamplesOf(
+      host.Statuses(),
+      [](const v1::GroupStatus& group) {
+        return group.has_dead_waiting() ? static_cast<double>(group.dead_waiting())
+                                        : std::numeric_limits<double>::quiet_NaN();
+      },
+      [](const v1::GroupStatus& group) {
+        return std::pair(group.dead_waiting() != 0, group.lag());
+      });
 }
 
 }  // namespace
@@ -64,10 +81,7 @@ void AddGroupMetrics(observability::MetricsPage& page, const GroupHost& host) {
                  ForEachGroup(host, &Numbers::workers_total));
   page.AddGauges("belfry_group_dead_letters_waiting",
                  "Dead letters of the consumer group that were neither retried nor discarded.",
-                 ForEachGroup(host, [](const Numbers& group) {
-                   return group.has_dead_waiting() ? static_cast<double>(group.dead_waiting())
-                                                   : std::numeric_limits<double>::quiet_NaN();
-                 }));
+                 [&host] { return WaitingLetterSamples(host); });
   page.AddCounters("belfry_group_done_total",
                    "Messages acknowledged by the consumer group's workers.",
                    ForEachGroup(host, &Numbers::done));
@@ -76,10 +90,16 @@ void AddGroupMetrics(observability::MetricsPage& page, const GroupHost& host) {
                    ForEachGroup(host, &Numbers::failed));
   page.AddCounters("belfry_group_dead_letters_total",
                    "Messages that the consumer group moved to its dead-letter topic.",
-                   ForEachLoss(host, &Numbers::dead));
+                   ForEachLoss(host, &GroupLosses::dead));
   page.AddCounters("belfry_group_gaps_total",
                    "Gaps (reports of lost messages) that the consumer group received.",
-                   ForEachLoss(host, &Numbers::gaps));
+                   ForEachLoss(host, &GroupLosses::gaps));
+  page.AddGauges(
+      "belfry_group_last_loss_timestamp_seconds",
+      "Unix time at which the node last noticed that the consumer group lost messages, or 0.",
+      ForEachLoss(host, [](const GroupLosses& group) {
+        return static_cast<double>(group.last_loss_unix_us) / 1e6;
+      }));
 }
 
 }  // namespace belfry::groups

@@ -253,6 +253,7 @@ void Progress::ForgetAll() {
 
 bool Progress::KeepGap(const core::Gap& gap) {
   gaps_changed_ = true;
+  has_new_loss_ = true;
   const auto same = std::ranges::find(unsent_gaps_, gap.cause, &core::Gap::cause);
   if (same != unsent_gaps_.end()) {
     same->Merge(gap);

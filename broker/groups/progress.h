@@ -82,6 +82,8 @@ class Progress {
   // Keeps a gap until a worker acknowledges it. Returns false if it was merged into an unsent gap
   // with the same cause.
   bool KeepGap(const core::Gap& gap);
+  // Returns whether a gap was kept or merged since the last call.
+  bool TakeNewLoss() { return std::exchange(has_new_loss_, false); }
   bool has_gaps() const { return !sent_gaps_.empty() || !unsent_gaps_.empty(); }
   // Returns all unacknowledged gaps.
   std::vector<core::Gap> gaps() const;
@@ -145,6 +147,7 @@ class Progress {
   std::vector<core::Gap> unsent_gaps_;
   uint32_t gap_attempts_ = 0;
   bool gaps_changed_ = false;
+  bool has_new_loss_ = false;
 };
 
 }  // namespace belfry::groups

@@ -237,13 +237,19 @@ groups:
             and on (job, instance) up offset 2m == 1)[1h:1m])
           or on (job, group) belfry_group_dead_letters_waiting > on (job, group) group_left ()
             min by (job, group) (min_over_time(belfry_group_dead_letters_waiting[1h]))
+          or on (job, group) (belfry_group_dead_letters_waiting > 0
+            unless on (job, group) max_over_time(belfry_group_dead_letters_waiting[1h] offset 1h) > 0)
         labels: {severity: warning}
         annotations:
           summary: "Consumer group {{ $labels.group }} has new dead letters"
           description: docs/operate/alerts.md#belfrygroupdeadletters
+      # The time of the last loss also changes when the count of gaps does not. Nodes before 0.5.0 have only the count.
       - alert: BelfryGroupLosesMessages
         expr: >-
-          increase(belfry_group_gaps_total[1h]) > 0
+          (max_over_time(belfry_group_last_loss_timestamp_seconds[1h]) > 0
+            unless max_over_time(belfry_group_last_loss_timestamp_seconds[1h])
+              == max_over_time(belfry_group_last_loss_timestamp_seconds[1h] offset 1h))
+          or increase(belfry_group_gaps_total[1h]) > 0
           or (max_over_time(belfry_group_gaps_total[1h]) > 0
             unless max_over_time(belfry_group_gaps_total[1h] offset 1h) > 0)
           or max_over_time((belfry_group_gaps_total > 0 unless belfry_group_gaps_total offset 2m

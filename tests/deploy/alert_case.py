@@ -219,10 +219,11 @@ class AlertCase(unittest.TestCase):
             and not any(values(scrape, "belfry_copies_missing"))
             and all(values(scrape, metric) for metric in metrics)))
 
-    def assert_fires(self, calm, troubled, *alerts, minutes=20, continued=None):
+    def assert_fires(self, calm, troubled, *alerts, minutes=20, continued=None, quiet=CALM_MINUTES):
         """No alert is even pending while Prometheus gets `calm`, and these fire within `minutes` of `troubled`.
-        The metric `continued` changes in each further minute as it did between the two scrapes."""
-        tests = [{"expr": f"count_over_time(ALERTS[{CALM_MINUTES}m])", "eval_time": f"{CALM_MINUTES - 1}m30s",
+        The metric `continued` changes in each further minute as it did between the two scrapes. If `calm` shows
+        an earlier trouble, only its last `quiet` minutes are without alerts."""
+        tests = [{"expr": f"count_over_time(ALERTS[{quiet}m])", "eval_time": f"{CALM_MINUTES - 1}m30s",
                   "exp_samples": []}]
         for alert in alerts:
             firing = f'last_over_time(ALERTS{{alertname="{alert}",alertstate="firing"}}[{minutes + 1}m])'

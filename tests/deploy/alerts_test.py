@@ -8,6 +8,7 @@ import select
 import shutil
 import signal
 import subprocess
+import time
 import unittest
 
 import own_namespaces
@@ -17,6 +18,7 @@ from library_clients import start_stuck_client
 
 MIB = 1 << 20
 LARGE = "x" * 100_000
+LAST_LOSS = "belfry_group_last_loss_timestamp_seconds"
 
 
 def with_clock(offset):
@@ -386,9 +388,32 @@ class Groups(AlertCase):
         self.outrun_the_group(node)
         self.assert_fires(calm, self.shows("belfry_group_gaps_total"), "BelfryGroupLosesMessages")
 
+    def lose_messages(self, node):
+        """Returns a scrape that shows the loss."""
+        begun = time.time()
+        self.outrun_the_group(node)
+        return self.shows(LAST_LOSS, lambda noticed: noticed > begun)
+
+    @raises("BelfryGroupLosesMessages")
+    def test_further_losses_that_leave_the_count_of_gaps_unchanged(self):
+        node = self.node().start()
+        self.create(node)
+        first = self.lose_messages(node)
+        # No worker takes the gap, so it grows.
+        second = self.lose_messages(node)
+        self.assert_fires(first, second, "BelfryGroupLosesMessages", quiet=60)
+        log = self.stage.folder / "a.log"
+        eventually("both are logged", lambda: log.read_text().count("a consumer group has lost messages") >= 2)
+
+        eventually("a worker takes the gap", lambda: self.pull(node).get("gaps"))
+        node.stop()
+        node.start()
+        self.assert_fires(second, self.lose_messages(node), "BelfryGroupLosesMessages", quiet=60)
+
     @raises("BelfryGroupDeadLetters")
     def test_dead_letter_right_before_a_restart(self):
         node = self.node().start()
+        without_group = self.calm()
         self.create(node)
         self.shows("belfry_group_dead_letters_waiting", is_zero)
         calm = self.calm()
@@ -396,7 +421,8 @@ class Groups(AlertCase):
         self.shows("belfry_group_dead_letters_total")
         node.stop()
         node.start()
-        self.assert_fires(calm, self.shows("belfry_group_dead_letters_waiting"), "BelfryGroupDeadLetters")
+        for before in calm, without_group:
+            self.assert_fires(before, self.shows("belfry_group_dead_letters_waiting"), "BelfryGroupDeadLetters")
 
     @raises("BelfryGroupDeadLetters", "BelfryGroupLosesMessages")
     def test_dead_letter_and_gap_right_after_a_failover(self):

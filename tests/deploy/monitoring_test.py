@@ -59,6 +59,7 @@ PEACE = {
     'belfry_group_dead_letters_total{group="g"}': STEADY.format(7),
     'belfry_group_dead_letters_waiting{group="g"}': STEADY.format(7),
     'belfry_group_gaps_total{group="g"}': STEADY.format(7),
+    'belfry_group_last_loss_timestamp_seconds{group="g"}': STEADY.format(7),
     "belfry_redis_upstream_relays": STEADY.format(1),
     "belfry_redis_upstream_messages_refused_total": STEADY.format(7),
     "belfry_redis_upstream_messages_unsent_total": STEADY.format(7),

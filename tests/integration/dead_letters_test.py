@@ -56,6 +56,7 @@ class WaitingLetters(EventCase):
         counted = [line for line in self.metrics().splitlines() if line.startswith("belfry_group_dead_letters_total{")]
         self.assertEqual(len(counted), GROUPS_WITH_SERIES)
         self.assertIn('belfry_group_dead_letters_total{group="billing"} 1', counted)
+        eventually("it waits", lambda: 'belfry_group_dead_letters_waiting{group="billing"} 1' in self.metrics())
 
     def test_one_is_retried_once_and_a_discarded_one_never(self):
         self.begin(*"abcde")

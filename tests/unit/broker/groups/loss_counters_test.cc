@@ -14,18 +14,14 @@ namespace {
 constexpr Duration kKeptFor = LossCounters::kKeptFor;
 constexpr Duration kSecond = std::chrono::seconds(1);
 
-v1::GroupStatus Totals(const std::string& group, uint64_t dead, uint64_t gaps) {
-  v1::GroupStatus totals;
-  totals.set_group(group);
-  totals.set_dead(dead);
-  totals.set_gaps(gaps);
-  return totals;
+GroupLosses Totals(const std::string& group, uint64_t dead, uint64_t gaps) {
+  return {.group = group, .dead = dead, .gaps = gaps};
 }
 
-std::string Text(const std::vector<v1::GroupStatus>& groups) {
+std::string Text(const std::vector<GroupLosses>& groups) {
   std::string text;
-  for (const v1::GroupStatus& each : groups) {
-    text += fmt::format("{} {} {};", each.group(), each.dead(), each.gaps());
+  for (const GroupLosses& each : groups) {
+    text += fmt::format("{} {} {};", each.group, each.dead, each.gaps);
   }
   return text;
 }
@@ -52,6 +48,16 @@ TEST(LossCounters, NeverFallWhileAGroupThatReturnedRuns) {
   // The group is loaded again, and is not listed meanwhile.
   counters.OnLeft(Totals("billing", 1, 1), later);
   EXPECT_EQ(Text(counters.Count({}, later + kSecond)), "billing 3 2;");
+}
+
+TEST(LossCounters, KeepTheTimeOfTheLatestLoss) {
+  LossCounters counters;
+  const Instant left;
+  counters.OnLeft({.group = "billing", .gaps = 1, .last_loss_unix_us = 5}, left);
+  EXPECT_EQ(counters.Count({}, left).at(0).last_loss_unix_us, 5);
+  EXPECT_EQ(counters.Count({Totals("billing", 0, 0)}, left).at(0).last_loss_unix_us, 5);
+  const GroupLosses again = {.group = "billing", .gaps = 1, .last_loss_unix_us = 7};
+  EXPECT_EQ(counters.Count({again}, left).at(0).last_loss_unix_us, 7);
 }
 
 }  // namespace
