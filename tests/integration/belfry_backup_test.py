@@ -161,6 +161,8 @@ class ClusterBackup(ClusterCase):
         nodes = [first, *(self.start_keeper(name, first.peer, **more) for name in "bc")]
         for node in nodes:
             self.await_ready(node.server)
+        # A node is ready before the shards have leaders.
+        self.ok("wait", "--replicas", "--server", first.server)
         return nodes
 
     def publish(self, node, *topics):

@@ -39,7 +39,7 @@ export class Stage extends Programs {
     return broker;
   }
 
-  /** The nodes a, b and c, which know each other. */
+  /** The nodes a, b and c, once any one of them may fail. */
   async cluster(sets = []) {
     const peers = await freePorts(3);
     const seeds = `cluster.seeds=[${peers.map(port => `"${HOST}:${port}"`)}]`;
@@ -50,6 +50,7 @@ export class Stage extends Programs {
       const views = await Promise.all(nodes.map(node => belfry(node, 'cluster', '--json')));
       return views.every(view => view.trim().split('\n').map(line => JSON.parse(line).state).sort().join() === 'self,up,up');
     });
+    for (const node of nodes) await belfry(node, 'wait', '--replicas', '--timeout', '2m');
     return nodes;
   }
 

@@ -159,6 +159,7 @@ class Stage:
             block_until("it is linked to the others", lambda: sorted(
                 json.loads(line)["state"] for line in command(node, "cluster", "--json").splitlines()
             ) == ["self", "up", "up"])
+            command(node, "wait", "--replicas", "--timeout", f"{PATIENCE - 5}s")
         return nodes
 
     async def connect(self, to, **options):

@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import { createAdapter } from 'belfry-socketio';
 import { Server } from 'socket.io';
 import { io } from 'socket.io-client';
-import { belfry, eventually, Stage as Brokers } from '../../node/test/stage.mjs';
+import { eventually, Stage as Brokers } from '../../node/test/stage.mjs';
 
 export { eventually };
 
@@ -75,9 +75,7 @@ export class Stage extends Brokers {
   /** Three nodes, each with a copy of that. */
   async clusterWithLog() {
     this.#log = `${LOG}replicas = 3\n`;
-    const nodes = await this.cluster(['cluster.nodes=["a", "b", "c"]']);
-    await belfry(nodes[0], 'wait', '--copies', '--timeout', '60s');
-    return nodes;
+    return this.cluster(['cluster.nodes=["a", "b", "c"]']);
   }
   broker(options) {
     return super.broker({ config: this.#log, ...options });
