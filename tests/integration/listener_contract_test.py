@@ -97,7 +97,8 @@ class ListenerCase(RedisCase):
         try:
             self.response(login, "GET", "/fetch?topic=log.none").read()
         except Refused as refusal:
-            self.assertIn("UNAUTHENTICATED", str(refusal))
+            # LOGIN_ENDED: the token expired during this request.
+            self.assertRegex(str(refusal), "UNAUTHENTICATED|LOGIN_ENDED")
             return False
         return True
 
