@@ -26,6 +26,10 @@ function(belfry_script_test name)
   set_tests_properties(${name} PROPERTIES LABELS "${labels}"
     ENVIRONMENT "BELFRY_BIN=${CMAKE_BINARY_DIR}/bin;BELFRY_SANITIZER=${BELFRY_SANITIZE}")
   belfry_script_timeout(600 ${name})
+  # One script for each core, not two: brokers under a sanitizer would miss their own deadlines, as for forming shards.
+  if(BELFRY_SANITIZE)
+    set_tests_properties(${name} PROPERTIES PROCESSORS 2)
+  endif()
 endfunction()
 
 # belfry_python_tests([TIER t] NAME...): tests/integration/NAME_test.py
