@@ -69,9 +69,11 @@ class SharedConnectionChecks:
     def check_cancelled_calls(self):
         shared = self.connect()
         bystander = self.session(shared, "bystander")
-        for _ in range(2500):
+        for count in range(1, 2501):
             call = shared.Subscribe(pb.SubscribeRequest(filters=[pb.Filter(text="room")]), timeout=PATIENCE)
             next(call)
             call.cancel()
-        bystander.send(ping=pb.Ping(nonce=7))
-        eventually("it gets an answer", lambda: bystander.next("heartbeat").nonce == 7)
+            # Not only at the end: the broker ends a session that is silent for three heartbeat intervals.
+            if count % 100 == 0:
+                bystander.send(ping=pb.Ping(nonce=count))
+                eventually("it gets an answer", lambda: bystander.next("heartbeat").nonce == count)
