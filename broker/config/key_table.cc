@@ -220,8 +220,8 @@ const Key kKeys[] = {
 
     {.name = "store.free_min", .kind = KeyKind::kSize,
      .field = +[](Config& c) { return &c.store.free_min; }, .min = 16 * kMiB, .max = 1024 * kGiB,
-     .doc = "Minimum free space in node.data_dir; below it, publishes to persistent topics are "
-            "refused"},
+     .doc = "Minimum free space in node.data_dir; below it, or below 5% of the file system, "
+            "publishes to persistent topics are refused"},
     {.name = "store.ballast", .kind = KeyKind::kSize,
      .field = +[](Config& c) { return &c.store.ballast; }, .min = 0, .max = 16 * kGiB,
      .doc = "Size of a file that reserves space for recovering from a full disk; 0: none"},
