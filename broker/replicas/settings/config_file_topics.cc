@@ -26,14 +26,14 @@ constexpr Duration kPatience = std::chrono::seconds(2);
 void ConfigFileTopics::Tick() {
   if (!AllAgree()) {
     agreed_since_.reset();
-    refusal_.clear();
+    refusal_ = {};
   } else if (!agreed_since_) {
     agreed_since_ = node_.clock.Now();
   }
 }
 
 void ConfigFileTopics::OnReload() {
-  refusal_.clear();
+  refusal_ = {};
   again_at_ = Instant();
   reloaded_at_ = node_.clock.Now();
 }
@@ -63,7 +63,7 @@ void ConfigFileTopics::OnMade(const Status& status) {
   const bool is_urgent =
       status.code() == StatusCode::kUnavailable && (soon() || settings_.forming());
   again_at_ = node_.clock.Now() + (is_urgent ? kTryAgainSoon : kTryAgain);
-  refusal_ = MessageOf(status);
+  refusal_ = status;
   if (status.ok()) node_.log.Info("the [[topics]] in the files of all nodes are now in effect");
 }
 
@@ -71,13 +71,24 @@ bool ConfigFileTopics::soon() const {
   return agreed_since_ && node_.clock.Now() - *agreed_since_ <= kPatience;
 }
 
-bool ConfigFileTopics::just_reloaded() const {
-  return reloaded_at_ && node_.clock.Now() - *reloaded_at_ <= kPatience;
+bool ConfigFileTopics::pending() const {
+  if (soon() || (reloaded_at_ && node_.clock.Now() - *reloaded_at_ <= kPatience)) return true;
+  if (!AllAgree()) return false;
+  const auto coordinator = nodes_.members().find(nodes_.file_coordinator());
+  // This node is the coordinator.
+  if (coordinator == nodes_.members().end()) return !rejected();
+  const peer::v1::Service& service = coordinator->second.service;
+  return service.has_file_rejected() && !service.file_rejected();
+}
+
+bool ConfigFileTopics::rejected() const {
+  return !refusal_.ok() && refusal_.code() != StatusCode::kUnavailable;
 }
 
 std::string ConfigFileTopics::problem() const {
   if (settings_.file_in_effect()) return "";
-  if (!refusal_.empty()) return fmt::format("{}: {}", kNotInEffect, refusal_);
+  const std::string refusal = MessageOf(refusal_);
+  if (!refusal.empty()) return fmt::format("{}: {}", kNotInEffect, refusal);
   std::vector<std::string> others = Missing();
   for (const auto& [node_id, member] : nodes_.members()) {
     if (nodes_.IsPresent(member) && member.service.file_rules() != settings_.file_digest())

@@ -36,9 +36,11 @@ class ConfigFileTopics {
 
   // Whether the tables are about to take effect. A starting node waits for them meanwhile.
   bool soon() const;
-  // Whether the file was reloaded so recently that news of the other nodes' reloads may be on its
-  // way.
-  bool just_reloaded() const;
+  // Whether the tables will take effect without an operator, however long that takes. Also true
+  // right after a reload, when news of the other nodes' reloads may be on its way.
+  bool pending() const;
+  // Whether this node's last attempt failed for a reason that needs an operator.
+  bool rejected() const;
   // Explains why this node's tables are not in effect. Empty if they are.
   std::string problem() const;
 
@@ -55,7 +57,7 @@ class ConfigFileTopics {
   std::optional<Instant> agreed_since_{};
   std::optional<Instant> reloaded_at_{};
   // Why the last attempt failed, and when to retry.
-  std::string refusal_;
+  Status refusal_;
   Instant again_at_{};
 };
 

@@ -51,6 +51,7 @@ void SettingsChanges::Join(cluster::Mesh& mesh) {
 void SettingsChanges::FillService(peer::v1::Service& service) const {
   settings_.FillService(service);
   leases_.FillService(service);
+  service.set_file_rejected(file_.rejected());
 }
 
 void SettingsChanges::OnReady() {

@@ -69,8 +69,8 @@ class SettingsChanges {
   std::string waiting_for() const;
   // Explains why the [[topics]] in this node's file are not in effect. Empty if they are.
   std::string file_problem() const;
-  // Whether a change that applies those tables may be about to begin.
-  bool expects_file_change() const { return file_.just_reloaded() || file_.soon(); }
+  // Whether a change that applies those tables is under way, or may be about to begin.
+  bool expects_file_change() const { return file_.pending(); }
   std::string lease_problem() const { return leases_.problem(); }
 
  private:

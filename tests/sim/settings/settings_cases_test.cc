@@ -73,6 +73,9 @@ class SettingsCases : public testing::Test {
     answer_.reset();
     nodes_.at(at)->changes().Change(request, [this](const auto& set) { answer_ = set.status(); });
   }
+  void ReloadAll(const std::vector<store::FilterSettings>& file) {
+    for (const auto& [id, node] : nodes_) node->changes().SetFile(file);
+  }
   uint64_t CopiesAt(const std::string& id) const {
     return nodes_.at(id)->rules()->For("log.1").settings.replicas;
   }
@@ -142,14 +145,40 @@ TEST_F(SettingsCases, NoTopicKeepsTheSingleCopyOfAClusterThatIsForming) {
 
 TEST_F(SettingsCases, NodesAreAddedOneByOneForAFileThatNeedsFive) {
   Start({"a", "b", "c", "d", "e"}, {"a", "b", "c"});
-  for (const auto& [id, node] : nodes_) {
-    node->changes().SetFile({{"log.>", {.replay = ReplayKind::kDisk, .replicas = 5}}});
-  }
+  ReloadAll({{"log.>", {.replay = ReplayKind::kDisk, .replicas = 5}}});
   cluster_.Run(std::chrono::seconds(2));
   EXPECT_EQ(Add("d", "a"), "");
   EXPECT_EQ(Add("e", "a"), "");
   cluster_.Run(std::chrono::seconds(10));
   EXPECT_EQ(CopiesAt("b"), 5u);
+}
+
+TEST_F(SettingsCases, AllNodesExpectReloadedTablesHoweverLongTheChangeTakes) {
+  Start({"a", "b", "c"}, {"a", "b", "c"});
+  cluster_.Run(std::chrono::seconds(10));
+  nodes_.at("a")->StallDisk(std::chrono::seconds(10));
+  ReloadAll({{"log.>", {.replay = ReplayKind::kDisk, .retain_bytes = 1 << 29, .replicas = 0}}});
+  cluster_.Run(std::chrono::seconds(8));
+  for (const auto& [id, node] : nodes_) {
+    ASSERT_NE(node->changes().file_problem(), "") << id;
+    EXPECT_TRUE(node->changes().expects_file_change()) << id;
+  }
+  cluster_.Run(std::chrono::seconds(20));
+  for (const auto& [id, node] : nodes_) {
+    EXPECT_EQ(node->changes().file_problem(), "") << id;
+    EXPECT_FALSE(node->changes().expects_file_change()) << id;
+  }
+}
+
+TEST_F(SettingsCases, NoNodeExpectsTablesThatNeedAnOperator) {
+  Start({"a", "b", "c"}, {"a", "b", "c"});
+  cluster_.Run(std::chrono::seconds(10));
+  ReloadAll({{"log.>", {.replay = ReplayKind::kDisk, .replicas = 5}}});
+  cluster_.Run(std::chrono::seconds(4));
+  for (const auto& [id, node] : nodes_) {
+    ASSERT_NE(node->changes().file_problem(), "") << id;
+    EXPECT_FALSE(node->changes().expects_file_change()) << id;
+  }
 }
 
 // With the number of copies, and the node that it needs.
