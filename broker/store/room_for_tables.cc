@@ -20,9 +20,15 @@ void RoomForTables::Stop() {
 
 void RoomForTables::OnBackgroundError(rocksdb::BackgroundErrorReason reason,
                                       rocksdb::Status* error) {
+  // A failed compaction changes nothing, and RocksDB retries it. If its error were recorded, 7.8
+  // would fail the next flush without releasing that flush's memtables, and DB::Resume would wait
+  // for them forever (https://github.com/facebook/rocksdb/pull/11872).
+  if (reason == rocksdb::BackgroundErrorReason::kCompaction && error->IsNoSpace()) {
+    *error = rocksdb::Status::OK();
+    return;
+  }
   const bool table = reason == rocksdb::BackgroundErrorReason::kFlush ||
-                     reason == rocksdb::BackgroundErrorReason::kFlushNoWAL ||
-                     reason == rocksdb::BackgroundErrorReason::kCompaction;
+                     reason == rocksdb::BackgroundErrorReason::kFlushNoWAL;
   MutexLock lock(mutex_);
   if (table && error->IsNoSpace()) {
     out_of_space_ = true;

@@ -34,6 +34,12 @@ class RocksStoreTest : public testing::Test {
       store.Flush();
     }
   }
+  static std::string IncompressibleValue() {
+    std::minstd_rand random;
+    std::string value(500'000, '\0');
+    for (char& byte : value) byte = static_cast<char>(random());
+    return value;
+  }
   static void ExpectMerged(RocksStore& store) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
     const auto merged = [&] { return store.WaitingTables() < 4 && store.merges().owed() == 0; };
@@ -117,9 +123,7 @@ TEST_F(RocksStoreTest, AWriteWaitsWhileATableFindsNoRoom) {
     batch.Put(store.batches(), key, value);
     return store.Write(/*sync=*/true, batch, [] { return true; });
   };
-  std::minstd_rand random;
-  std::string value(500'000, '\0');  // not to be compressed
-  for (char& byte : value) byte = static_cast<char>(random());
+  const std::string value = IncompressibleValue();
   ASSERT_TRUE(write("before", value).ok());
   const std::string filler = disk.path() + "/filler";
   {
@@ -140,6 +144,35 @@ TEST_F(RocksStoreTest, AWriteWaitsWhileATableFindsNoRoom) {
   EXPECT_TRUE(db.Get({}, opened->store->batches(), "before", &read).ok());
   EXPECT_EQ(read, value);
   EXPECT_TRUE(db.Get({}, opened->store->batches(), "after", &read).ok());
+}
+
+TEST_F(RocksStoreTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpace) {
+  TmpfsMount disk("64m");
+  ASSERT_TRUE(disk.mounted());
+  const std::string path = disk.path() + "/db";
+  ASSERT_TRUE(RocksStore::Create(path, 7, log_).ok());
+  const auto opened = OpenWithoutReserves(path);
+  ASSERT_TRUE(opened.ok());
+  RocksStore& store = *opened->store;
+  store.merges().Watch();
+  store.merges().Allow(0);
+  // The first table overlaps the others, so that a compaction has to rewrite it.
+  for (const char* key : {"a", "z"}) {
+    ASSERT_TRUE(store.db().Put({}, store.batches(), key, IncompressibleValue()).ok());
+  }
+  WriteTables(store);
+  const std::string filler = disk.path() + "/filler";
+  for (std::ofstream file(filler); file.good();) file << std::string(100'000, 'x') << std::flush;
+  // The allowance predates the other program's file.
+  store.merges().Allow(1 << 30);
+  const rocksdb::Status compacted = store.db().CompactRange({}, store.batches(), nullptr, nullptr);
+  ASSERT_TRUE(compacted.IsNoSpace()) << compacted.ToString();
+
+  std::filesystem::remove(filler);
+  ASSERT_TRUE(store.db().Put({}, store.batches(), "key", "last").ok());
+  const rocksdb::Status flushed = store.Flush();
+  ASSERT_TRUE(flushed.ok()) << flushed.ToString();
+  ExpectMerged(store);
 }
 
 TEST_F(RocksStoreTest, AWriteEndsItsWaitWhenTheStoreStopsOrPatienceDoes) {
