@@ -39,10 +39,18 @@ void FillUpAndFree(const std::string& disk, uint64_t seed, int rounds, Tally* ta
   for (int round = 1; round <= rounds; ++round) {
     history.FaultBegins();
     const uint64_t failed = history.failed();
+    const size_t logged = broker.process().log().size();
+    // If the filler takes the space of a flush, publishes in flight wait for space. They fill the
+    // writers' windows, so that no new publish is left to be refused.
+    const auto writers_wait = [&] {
+      return broker.process().log().find("background flush error", logged) != std::string::npos;
+    };
     // The rest is filled by what is published.
     filler.FillUpTo((kFreeMinMib + 6) << 20);
-    const bool refused = WaitFor([&] { return history.failed() > failed; });
-    EXPECT_TRUE(WaitFor([&] { return traffic.writer(0).last_error() == Error::kStoreFull; }));
+    const bool refused = WaitFor([&] { return history.failed() > failed || writers_wait(); });
+    EXPECT_TRUE(refused) << broker.process().log();
+    EXPECT_TRUE(WaitFor(
+        [&] { return traffic.writer(0).last_error() == Error::kStoreFull || writers_wait(); }));
     for (int i = 0; i < 100; ++i) {
       const PublishOutcome outcome = client->Publish("live.a", "x").get();
       ASSERT_TRUE(outcome.ok()) << outcome.error.text << broker.process().log();
