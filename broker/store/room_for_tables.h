@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Lets writes survive when another program fills the disk during a RocksDB flush or compaction.
+// Lets writes survive when another program fills the disk during a RocksDB flush.
 // RocksDB then rejects every write, before it reaches the write-ahead log, until DB::Resume. A
 // write that was rejected only for this reason can safely be retried. After an error in the
 // write-ahead log or the manifest it cannot, because the state on disk is unknown.
@@ -37,8 +37,8 @@ class RoomForTables final : public rocksdb::EventListener {
 
   Mutex mutex_;
   Condition changed_;
-  // Set when a flush or compaction runs out of space. Never reset, because a write that later fails
-  // for another reason has its own error.
+  // Set when a flush runs out of space. Never reset, because a write that later fails for another
+  // reason has its own error.
   bool out_of_space_ BELFRY_GUARDED_BY(mutex_) = false;
   bool other_error_ BELFRY_GUARDED_BY(mutex_) = false;
   bool stopped_ BELFRY_GUARDED_BY(mutex_) = false;
