@@ -30,7 +30,7 @@ from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 FIRST_RELEASE = "66f4e1b"
-CHECKED = "99f1b71"
+CHECKED = "9dd86150"
 # A change of these concerns every file.
 SETTINGS = (".clang-tidy", ".clang-format")
 # The client library for Python and its users. mypy takes their settings from the library.
