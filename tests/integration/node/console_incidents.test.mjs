@@ -205,8 +205,12 @@ test("pages of topics from all shards and nodes are the whole list", async () =>
   const listed = [];
   for (let count = -1; listed.length > count;) {
     count = listed.length;
-    const { text } = await post(b, "ListTopics", { filter: "paged.>", cluster: true, limit: 4, after: listed.at(-1)?.topic });
-    listed.push(...text.trim().split("\n").map((line) => JSON.parse(line).item).filter(Boolean));
+    // While a shard changes its leader, a page ends with an item that reports it as incomplete.
+    listed.push(...await eventually("a page is complete", async () => {
+      const { text } = await post(b, "ListTopics", { filter: "paged.>", cluster: true, limit: 4, after: listed.at(-1)?.topic });
+      const items = text.trim().split("\n").map((line) => JSON.parse(line).item).filter(Boolean);
+      return items.every((item) => item.topic) && items;
+    }));
     assert.ok(listed.length <= count + 4);
   }
   assert.deepEqual(listed.map(({ topic, log }) => [topic, log?.head]), names.map((name) => [name, name.includes("live") ? undefined : 1]));
