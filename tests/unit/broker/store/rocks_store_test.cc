@@ -40,6 +40,10 @@ class RocksStoreTest : public testing::Test {
     for (char& byte : value) byte = static_cast<char>(random());
     return value;
   }
+  static void FillDisk(const std::string& filler) {
+    std::ofstream file(filler);
+    while (file.good()) file << std::string(100'000, 'x') << std::flush;
+  }
   static void ExpectMerged(RocksStore& store) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
     const auto merged = [&] { return store.WaitingTables() < 4 && store.merges().owed() == 0; };
@@ -126,10 +130,7 @@ TEST_F(RocksStoreTest, AWriteWaitsWhileATableFindsNoRoom) {
   const std::string value = IncompressibleValue();
   ASSERT_TRUE(write("before", value).ok());
   const std::string filler = disk.path() + "/filler";
-  {
-    std::ofstream file(filler);
-    while (file.good()) file << value << std::flush;
-  }
+  FillDisk(filler);
   const rocksdb::Status flushed = store.Flush();
   const rocksdb::Status refused = store.db().Put({}, store.batches(), "now", "");
   ASSERT_TRUE(refused.IsNoSpace()) << refused.ToString() << ", after " << flushed.ToString();
@@ -162,7 +163,7 @@ TEST_F(RocksStoreTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpac
   }
   WriteTables(store);
   const std::string filler = disk.path() + "/filler";
-  for (std::ofstream file(filler); file.good();) file << std::string(100'000, 'x') << std::flush;
+  FillDisk(filler);
   // The allowance predates the other program's file.
   store.merges().Allow(1 << 30);
   const rocksdb::Status compacted = store.db().CompactRange({}, store.batches(), nullptr, nullptr);
@@ -184,10 +185,7 @@ TEST_F(RocksStoreTest, AWriteEndsItsWaitWhenTheStoreStopsOrPatienceDoes) {
   ASSERT_TRUE(opened.ok());
   RocksStore& store = *opened->store;
   ASSERT_TRUE(store.db().Put({}, store.batches(), "key", std::string(100'000, 'x')).ok());
-  {
-    std::ofstream file(disk.path() + "/filler");
-    while (file.good()) file << std::string(100'000, 'x') << std::flush;
-  }
+  FillDisk(disk.path() + "/filler");
   store.Flush();
   rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
   batch.Put(store.batches(), "key", "x");
