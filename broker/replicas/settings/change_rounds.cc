@@ -116,7 +116,7 @@ void SettingsChanges::OnAnswer(const Pointer& change, const std::string& node_id
   const std::string silent = fmt::format("node {} did not respond; try again", node_id);
   Status status = answer != nullptr ? cluster::StatusOf(*answer)
                   : prepares        ? Unavailable(silent)
-                                    : FailedPrecondition(silent);
+                                    : change->NotNow(silent);
   // The peer has not heard of the setting that is being reset.
   if (status.code() == StatusCode::kNotFound && node_id != node_.node_id) status = {};
   if (!prepares && change->way == Way::kBallot && !TakeVote(*change, node_id, answer)) status = {};
@@ -300,9 +300,9 @@ bool SettingsChanges::MayCopy(const Pointer& change) {
       nodes_.missing({.stopped_storage = true, .members = !change->is_of_groups});
   if (!stopped_ && missing.empty()) return true;
   Finish(change,
-         FailedPrecondition(fmt::format("nothing was changed, because {} became unavailable while "
-                                        "logs were being copied; try again",
-                                        stopped_ ? "this node" : "node " + missing.front())));
+         change->NotNow(fmt::format("nothing was changed, because {} became unavailable while "
+                                    "logs were being copied; try again",
+                                    stopped_ ? "this node" : "node " + missing.front())));
   return false;
 }
 

@@ -78,8 +78,12 @@ void SettingsChanges::Tick() {
   const bool changes_rules =
       AnyOther(nullptr, [](const SettingChange& change) { return change.kind != Kind::kTopic; });
   if (file_.due() && !changes_rules) {
-    Add({.kind = Kind::kFile,
-         .done = [this](const auto& result) { file_.OnMade(result.status()); }});
+    const auto done = [this, tried = settings_.file_digest()](const auto& result) {
+      // The result says nothing about tables that were reloaded meanwhile and still wait.
+      if (tried != settings_.file_digest() && !settings_.file_in_effect()) return;
+      file_.OnMade(result.status());
+    };
+    Add({.kind = Kind::kFile, .done = done});
   }
   AdoptZones();
   Run();

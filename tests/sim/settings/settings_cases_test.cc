@@ -181,6 +181,17 @@ TEST_F(SettingsCases, NoNodeExpectsTablesThatNeedAnOperator) {
   }
 }
 
+TEST_F(SettingsCases, TheRejectionOfEarlierTablesDoesNotDelayCorrectedOnes) {
+  Start({"a", "b", "c"}, {"a", "b", "c"});
+  cluster_.Run(std::chrono::seconds(10));
+  nodes_.at("a")->StallDisk(std::chrono::seconds(2));
+  ReloadAll({{"log.>", {.replay = ReplayKind::kDisk, .replicas = 5}}});
+  cluster_.Run(std::chrono::seconds(1));
+  ReloadAll({{"log.>", {.replay = ReplayKind::kDisk, .retain_bytes = 1 << 29, .replicas = 0}}});
+  cluster_.Run(std::chrono::seconds(4));
+  for (const auto& [id, node] : nodes_) EXPECT_EQ(node->changes().file_problem(), "") << id;
+}
+
 // With the number of copies, and the node that it needs.
 class AnInterruptedChange : public SettingsCases,
                             public testing::WithParamInterface<std::pair<uint32_t, std::string>> {};
