@@ -32,7 +32,8 @@ class GroupWorker final : public ResumingReader,
     if (!reader_) Run();
     if (reader_->state() == groups::GroupReader::State::kRefused) return Leave();
     if (reader_->state() == groups::GroupReader::State::kReading) {
-      if (store_->group().as_of().empty()) {
+      // A reader that starts from the earliest message during a change of leaders knows no commits.
+      if (store_->group().as_of().empty() && !reader_->as_of().empty()) {
         store_->SetAsOf(reader_->as_of(), broker()->WallUnixMicros());
       }
       has_begun_ = has_begun_ || !store_->changed();
