@@ -178,6 +178,12 @@ rocksdb::ColumnFamilyOptions ForValues(rocksdb::ColumnFamilyOptions options) {
   return options;
 }
 
+bool HasPendingFlush(rocksdb::DB& db) {
+  uint64_t memtables = 0;
+  db.GetAggregatedIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &memtables);
+  return memtables != 0;
+}
+
 }  // namespace
 
 rocksdb::ReadOptions CheckedReads(const rocksdb::Snapshot* snapshot) {
@@ -224,7 +230,16 @@ rocksdb::Status RocksStore::Flush() {
   rocksdb::FlushOptions options;
   // Rather than wait until tables are merged, for which there may be no room.
   options.allow_write_stall = true;
-  return db_->Flush(options, {batches(), topics(), producers(), state()});
+  const rocksdb::SequenceNumber last_write = db_->GetLatestSequenceNumber();
+  rocksdb::Status flushed = db_->Flush(options, {batches(), topics(), producers(), state()});
+  // After DB::Resume, RocksDB 7.8 only starts each flush and reports success, because it never
+  // clears ErrorHandler::is_db_stopped_.
+  while (flushed.ok() && tables_->has_run_out() && HasPendingFlush(*db_) &&
+         !tables_->AwaitFlushOf(last_write)) {
+    // The default family is empty, so this call only returns the background error, if any.
+    flushed = db_->Flush(options);
+  }
+  return flushed;
 }
 
 rocksdb::Status RocksStore::WriteUnlogged(rocksdb::WriteBatch& batch,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/store/room_for_tables.h"
 
+#include <algorithm>
+
 namespace belfry::store {
 
 bool RoomForTables::AwaitAfter(const rocksdb::Status& error) {
@@ -14,6 +16,21 @@ void RoomForTables::Stop() {
   {
     MutexLock lock(mutex_);
     stopped_ = true;
+  }
+  changed_.notify_all();
+}
+
+bool RoomForTables::AwaitFlushOf(rocksdb::SequenceNumber write) {
+  MutexLock lock(mutex_);
+  if (flushed_ < write) changed_.wait_for(lock, kLook);
+  return flushed_ >= write;
+}
+
+void RoomForTables::OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo& flush) {
+  if (!has_run_out()) return;
+  {
+    MutexLock lock(mutex_);
+    flushed_ = std::max(flushed_, flush.largest_seqno);
   }
   changed_.notify_all();
 }

@@ -15,6 +15,8 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/status.h>
 
+#include <atomic>
+
 #include "common/clock.h"
 #include "common/mutex.h"
 
@@ -27,7 +29,13 @@ class RoomForTables final : public rocksdb::EventListener {
   [[nodiscard]] bool AwaitAfter(const rocksdb::Status& error);
   // Ends all waiting, because the store is about to close.
   void Stop();
+  // Whether any flush has run out of space since the store was opened.
+  bool has_run_out() const { return out_of_space_; }
+  // Waits briefly for a flush. Returns true if a flushed table has this write or a later one.
+  // Requires has_run_out(), because earlier flushes are not tracked.
+  [[nodiscard]] bool AwaitFlushOf(rocksdb::SequenceNumber write);
 
+  void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& flush) override;
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason reason, rocksdb::Status error,
                             bool* by_itself) override;
@@ -39,9 +47,10 @@ class RoomForTables final : public rocksdb::EventListener {
   Condition changed_;
   // Set when a flush runs out of space. Never reset, because a write that later fails for another
   // reason has its own error.
-  bool out_of_space_ BELFRY_GUARDED_BY(mutex_) = false;
+  std::atomic<bool> out_of_space_ = false;
   bool other_error_ BELFRY_GUARDED_BY(mutex_) = false;
   bool stopped_ BELFRY_GUARDED_BY(mutex_) = false;
+  rocksdb::SequenceNumber flushed_ BELFRY_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace belfry::store

@@ -147,6 +147,38 @@ TEST_F(RocksStoreTest, AWriteWaitsWhileATableFindsNoRoom) {
   EXPECT_TRUE(db.Get({}, opened->store->batches(), "after", &read).ok());
 }
 
+// Replicas have no write-ahead log, so Raft log compaction, snapshots and backups rely on Flush.
+TEST_F(RocksStoreTest, AFlushReportsItsResultAfterAnEarlierFlushRanOutOfSpace) {
+  TmpfsMount disk("64m");
+  ASSERT_TRUE(disk.mounted());
+  const std::string path = disk.path() + "/db";
+  ASSERT_TRUE(RocksStore::Create(path, 7, log_).ok());
+  const auto opened = OpenWithoutReserves(path);
+  ASSERT_TRUE(opened.ok());
+  RocksStore& store = *opened->store;
+  const auto write = [&](const char* key) {
+    rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
+    batch.Put(store.batches(), key, IncompressibleValue());
+    return store.WriteUnlogged(batch, [] { return true; });
+  };
+  const std::string filler = disk.path() + "/filler";
+  for (const char* key : {"first", "second"}) {
+    ASSERT_TRUE(write(key).ok());
+    FillDisk(filler);
+    EXPECT_TRUE(store.Flush().IsNoSpace()) << key;
+    std::filesystem::remove(filler);
+  }
+
+  ASSERT_TRUE(write("last").ok());
+  ASSERT_EQ(store.CopyTo(disk.path() + "/copy"), Status());
+  const auto copy = RocksStore::Open(disk.path() + "/copy", log_);
+  ASSERT_TRUE(copy.ok()) << copy.status();
+  for (const char* key : {"first", "second", "last"}) {
+    std::string value;
+    EXPECT_TRUE(copy->store->db().Get({}, copy->store->batches(), key, &value).ok()) << key;
+  }
+}
+
 TEST_F(RocksStoreTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpace) {
   TmpfsMount disk("64m");
   ASSERT_TRUE(disk.mounted());
