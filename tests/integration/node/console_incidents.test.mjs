@@ -22,7 +22,8 @@ async function client(node, name) {
 async function search(text, result = text) {
   await follow(page, "Overview");
   await page.getByRole("searchbox").fill(text);
-  await follow(page.locator("main"), result);
+  // The results for clients have a link with the same text, and may load first.
+  await follow(page.locator("#topics .results"), result);
 }
 
 before(async () => {
