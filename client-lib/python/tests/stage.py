@@ -35,6 +35,13 @@ keys = 100000
 """
 
 
+def in_development_mode(program):
+    """The arguments with which Python runs a program and warns of misuse, but not of callbacks that a busy machine has
+    slowed down."""
+    ignore_slow = "import logging; logging.getLogger('asyncio').addFilter(lambda line: ' took %' not in line.msg)"
+    return "-X", "dev", "-c", f"{ignore_slow}\n{program}"
+
+
 def looks(what, look):
     """Yields until look() returns something true, and then yields that."""
     deadline = time.perf_counter() + PATIENCE

@@ -9,7 +9,7 @@ import pytest
 
 import belfry
 import belfry.blocking
-from stage import PATIENCE, block_until, command, fails_with, freeze, thaw
+from stage import PATIENCE, block_until, command, fails_with, freeze, in_development_mode, thaw
 
 
 @pytest.fixture
@@ -119,7 +119,7 @@ def test_a_lazy_client_connects_when_it_can(broker):
 
 
 def test_forked_children_get_their_own_connections(stage, broker):
-    assert stage.output_of("-X", "dev", "-W", "ignore::DeprecationWarning", "-c", f"""
+    assert stage.output_of("-W", "ignore::DeprecationWarning", *in_development_mode(f"""
 import os, sys, threading, belfry.blocking
 client = belfry.blocking.connect({broker.address!r}, name="web", on_state=lambda state, why: why and print(why))
 messages, lease = client.subscribe("t"), client.acquire("state.jobs", "j")
@@ -143,7 +143,7 @@ for number in range(10):
 forking = False
 noise.join()
 print(*[messages.next().text() for _ in range(10)], lease.held, client.try_acquire("state.jobs", "j"))
-""") == "0 1 2 3 4 5 6 7 8 9 True None\n"
+""")) == "0 1 2 3 4 5 6 7 8 9 True None\n"
 
 
 def test_a_child_does_not_keep_the_connection_of_its_dead_parent_open(stage):

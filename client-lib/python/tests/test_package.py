@@ -12,7 +12,7 @@ import hpack
 import pytest
 
 import belfry
-from stage import PACKAGE, ROOT, command
+from stage import PACKAGE, ROOT, command, in_development_mode
 
 PAGE = (ROOT / "docs/connect/python.md").read_text()
 
@@ -64,7 +64,7 @@ def test_the_first_example_in_an_empty_environment(stage, broker, source, origin
     python = install(stage, source, source / f"wheels/belfry-{belfry.__version__}-py3-none-any.whl" if origin == "wheel"
                      else from_git)
     example = blocks(PAGE)[0].replace("127.0.0.1:7450", broker.address)
-    assert run(python, "-I", "-X", "dev", "-c", example, cwd=stage.directory) == "town.square hello\n"
+    assert run(python, "-I", *in_development_mode(example), cwd=stage.directory) == "town.square hello\n"
     site, = (stage.directory / "venv/lib").glob("python*/site-packages")
     assert {path.name for path in site.iterdir() if "-info" not in path.name} == {"belfry", "hpack"}
     assert (site / "belfry/py.typed").exists()
