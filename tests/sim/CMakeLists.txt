@@ -7,6 +7,18 @@ set(belfry_precompiled "${belfry_o2_headers}")
 add_library(belfry_repeatable_store OBJECT repeatable_store.cc)
 target_include_directories(belfry_repeatable_store PRIVATE "${PROJECT_SOURCE_DIR}")
 
+# The scheduler wraps std::thread::_State, which is private from GCC 13 on.
+set_source_files_properties(scheduler.cc PROPERTIES COMPILE_OPTIONS -fno-access-control SKIP_UNITY_BUILD_INCLUSION ON)
+belfry_library(belfry_scheduler SOURCES scheduler.cc DEPS belfry_common)
+# The calls that scheduler.cc takes over.
+foreach(symbol
+    pthread_mutex_lock pthread_rwlock_rdlock pthread_rwlock_wrlock
+    pthread_cond_wait pthread_cond_timedwait pthread_cond_signal pthread_cond_broadcast
+    _ZNSt28__atomic_futex_unsigned_base19_M_futex_wait_untilEPjjbNSt6chrono8durationIlSt5ratioILl1ELl1EEEENS2_IlS3_ILl1ELl1000000000EEEE
+    _ZNSt6thread15_M_start_threadESt10unique_ptrINS_6_StateESt14default_deleteIS1_EEPFvvE _ZNSt6thread4joinEv
+    _ZNSt6chrono3_V212steady_clock3nowEv _ZN6belfry8RandomIdEv)
+  target_link_options(belfry_scheduler INTERFACE "LINKER:--wrap=${symbol}")
+endforeach()
 belfry_library(belfry_simulation
   SOURCES actions.cc client.cc connection.cc coverage.cc failure_notice.cc heal.cc invariants.cc lane_history.cc model.cc
           model_frames.cc model_traffic.cc sim_node.cc simulation.cc swarm.cc trace.cc
@@ -17,7 +29,7 @@ belfry_library(belfry_copies
   DEPS belfry_fake_peer_network belfry_replicas)
 belfry_library(belfry_moves
   SOURCES moves/move_node.cc moves/moves.cc moves/topic_truth.cc
-  DEPS belfry_fake_peer_network belfry_replicas)
+  DEPS belfry_fake_peer_network belfry_replicas belfry_scheduler)
 belfry_library(belfry_settings
   SOURCES settings/failing_files.cc settings/settings.cc settings/settings_node.cc settings/settings_truth.cc
   DEPS belfry_fake_peer_network belfry_replicas)
@@ -25,21 +37,10 @@ belfry_library(belfry_settings
 foreach(symbol rename lseek)
   target_link_options(belfry_settings INTERFACE "LINKER:--wrap=${symbol}" "LINKER:--undefined=__wrap_${symbol}")
 endforeach()
-# The scheduler wraps std::thread::_State, which is private from GCC 13 on.
-set_source_files_properties(hosts/scheduler.cc PROPERTIES COMPILE_OPTIONS -fno-access-control SKIP_UNITY_BUILD_INCLUSION ON)
 belfry_library(belfry_hosts
-  SOURCES hosts/host_client.cc hosts/host_node.cc hosts/hosts.cc hosts/message_truth.cc hosts/node_stores.cc hosts/scheduler.cc
+  SOURCES hosts/host_client.cc hosts/host_node.cc hosts/hosts.cc hosts/message_truth.cc hosts/node_stores.cc
           resume/group_worker.cc resume/loss_ledger.cc resume/resume.cc resume/room_clients.cc resume/session_readers.cc
-  DEPS belfry_frontend_web belfry_groups belfry_settings)
-# The calls that hosts/scheduler.cc takes over.
-foreach(symbol
-    pthread_mutex_lock pthread_rwlock_rdlock pthread_rwlock_wrlock
-    pthread_cond_wait pthread_cond_timedwait pthread_cond_signal pthread_cond_broadcast
-    _ZNSt28__atomic_futex_unsigned_base19_M_futex_wait_untilEPjjbNSt6chrono8durationIlSt5ratioILl1ELl1EEEENS2_IlS3_ILl1ELl1000000000EEEE
-    _ZNSt6thread15_M_start_threadESt10unique_ptrINS_6_StateESt14default_deleteIS1_EEPFvvE _ZNSt6thread4joinEv
-    _ZNSt6chrono3_V212steady_clock3nowEv _ZN6belfry8RandomIdEv)
-  target_link_options(belfry_hosts INTERFACE "LINKER:--wrap=${symbol}")
-endforeach()
+  DEPS belfry_frontend_web belfry_groups belfry_scheduler belfry_settings)
 belfry_executable(belfry_sim
   SOURCES main.cc
   DEPS belfry_repeatable_store belfry_simulation belfry_agreement belfry_copies belfry_moves belfry_settings belfry_hosts)

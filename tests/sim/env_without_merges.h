@@ -43,7 +43,7 @@ class EnvWithoutMerges : public rocksdb::EnvWrapper {
     void (*unscheduled)(void*);
   };
 
-  // Not a Mutex: hosts/scheduler.h would switch threads there, while RocksDB holds its own lock.
+  // Not a Mutex: scheduler.h would switch threads there, while RocksDB holds its own lock.
   std::mutex mutex_;
   std::vector<Job> merges_;
 };

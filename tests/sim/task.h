@@ -6,11 +6,12 @@
 // Threads: Confined to the simulation, but for Pause.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <thread>
 #include <utility>
 
-#include "tests/sim/semaphore.h"
+#include "common/mutex.h"
 
 namespace belfry::sim {
 
@@ -19,7 +20,7 @@ class Task {
   Task() : thread_([this] { Run(); }) {}
   // The task must not be busy.
   ~Task() {
-    to_task_.Post();
+    GiveTurn(Side::kTask);
     thread_.join();
   }
 
@@ -28,22 +29,33 @@ class Task {
   void Begin(std::function<void()> job) { job_ = std::move(job); }
   // Runs the job until it pauses or returns.
   void Resume() {
-    to_task_.Post();
-    to_simulation_.Wait();
+    GiveTurn(Side::kTask);
+    AwaitTurn(Side::kSimulation);
   }
 
   static bool inside() { return current_ != nullptr; }
   // Lets the simulation take other steps. Does nothing outside a task.
   static void Pause() {
     if (!inside()) return;
-    current_->to_simulation_.Post();
-    current_->to_task_.Wait();
+    current_->GiveTurn(Side::kSimulation);
+    current_->AwaitTurn(Side::kTask);
   }
 
  private:
+  enum class Side : uint8_t { kSimulation, kTask };
+
+  void GiveTurn(Side side) {
+    MutexLock lock(mutex_);
+    turn_ = side;
+    turn_changed_.notify_one();
+  }
+  void AwaitTurn(Side side) {
+    MutexLock lock(mutex_);
+    while (turn_ != side) turn_changed_.wait(lock);
+  }
   void Run() {
     current_ = this;
-    to_task_.Wait();
+    AwaitTurn(Side::kTask);
     while (busy()) {
       job_();
       job_ = nullptr;
@@ -53,8 +65,10 @@ class Task {
 
   static inline thread_local Task* current_ = nullptr;
   std::function<void()> job_;
-  Semaphore to_task_;
-  Semaphore to_simulation_;
+  // Not a Semaphore: a Scheduler has to see that the thread waits.
+  Mutex mutex_;
+  Condition turn_changed_;
+  Side turn_ BELFRY_GUARDED_BY(mutex_) = Side::kSimulation;
   std::thread thread_;
 };
 

@@ -18,7 +18,7 @@
 #include "broker/replicas/shared_topics.h"
 #include "tests/sim/hosts/host_client.h"
 #include "tests/sim/hosts/node_stores.h"
-#include "tests/sim/hosts/scheduler.h"
+#include "tests/sim/scheduler.h"
 #include "tests/support/hand_driven_cluster.h"
 
 namespace belfry::sim {

@@ -16,8 +16,8 @@
 #include "broker/replicas/raft/raft_library.h"
 #include "tests/sim/folder.h"
 #include "tests/sim/hosts/host_node.h"
-#include "tests/sim/hosts/scheduler.h"
 #include "tests/sim/resume/room_clients.h"
+#include "tests/sim/scheduler.h"
 
 namespace belfry::sim {
 namespace {

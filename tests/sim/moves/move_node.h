@@ -6,8 +6,8 @@
 //     publishers, readers ─▶ LedTopics ─▶ own store (node 0 alone), GroupCopy
 //     a task: ArrivingLogs::Turn ── Network ──▶ a task of another node: LeavingLogs::Answer
 //
-// Threads: Confined to the simulation and its tasks. The own store has the product's threads; each
-// step waits until they are idle. Ownership: what Around refers to outlives the node.
+// Threads: under a Scheduler. The own store has the product's threads; each step waits until they
+// are idle. Ownership: what Around refers to outlives the node.
 #pragma once
 
 #include <cstdint>

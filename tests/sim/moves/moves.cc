@@ -10,6 +10,7 @@
 #include "tests/sim/folder.h"
 #include "tests/sim/moves/move_node.h"
 #include "tests/sim/moves/topic_truth.h"
+#include "tests/sim/scheduler.h"
 
 namespace belfry::sim {
 namespace {
@@ -320,6 +321,9 @@ class MovingCluster final : private MoveNode::Network, private core::CommitListe
   const size_t lateness_ = random_.OneIn(2) ? 1 : 20;
   ManualClock clock_;
   observability::Log log_{clock_, observability::LogLevel::kError, observability::LogFormat::kText};
+  // The order of the own store's threads decides which appends share a write. This member follows
+  // log_, because a Scheduler cannot wait for the log's detached thread.
+  Scheduler scheduler_{random_, random_.Between(5, 100)};
   const Folder folder_;
   MovesResult result_;
   std::map<std::string, TopicTruth> truths_;

@@ -6,7 +6,7 @@
 // work. topic_truth.h checks what publishers and readers get. In the end each log has to be where
 // the settings want it, and nowhere else.
 //
-// Threads: Confined; one run at a time. The same seed does the same each time.
+// Threads: one run at a time, under a Scheduler. The same seed does the same each time.
 #pragma once
 
 #include <cstddef>

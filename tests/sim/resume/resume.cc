@@ -10,8 +10,8 @@
 #include "broker/core/commit_dispatcher.h"
 #include "tests/sim/folder.h"
 #include "tests/sim/hosts/node_stores.h"
-#include "tests/sim/hosts/scheduler.h"
 #include "tests/sim/resume/room_clients.h"
+#include "tests/sim/scheduler.h"
 #include "tests/support/hand_driven_node.h"
 
 namespace belfry::sim {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/sim/hosts/scheduler.h"
+#include "tests/sim/scheduler.h"
 
 #include <pthread.h>
 
