@@ -34,6 +34,6 @@ belfry_fuzz(web_token SOURCES ../support/token_key.cc DEPS belfry_auth)
 set(session_sources client_session_script.cc frame_maker.cc replay_teller.cc scripted_application.cc scripted_fetch.cc
                     strict_broker.cc)
 if(NOT BELFRY_FUZZ)
-  list(APPEND session_sources client_session_reach_test.cc)
+  list(APPEND session_sources client_session_reach_test.cc strict_broker_test.cc)
 endif()
 belfry_fuzz(client_session SOURCES ${session_sources} DEPS belfry_client_core)

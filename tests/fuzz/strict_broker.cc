@@ -19,7 +19,9 @@ void StrictBroker::OnSession(const v1::Welcome& welcome, bool resumed) {
     earlier_ = sequences_;
     return;
   }
-  const uint64_t through = std::min<uint64_t>(welcome.publishes_through(), last_sequence_);
+  // A Welcome may claim more than this session was sent. The client still has to send the rest.
+  const uint64_t through =
+      std::min<uint64_t>(welcome.publishes_through(), next_sequence_.value_or(1) - 1);
   // What an earlier session was given may still have arrived there.
   std::erase_if(sequences_, [&](const auto& entry) {
     return entry.second > through && !earlier_.contains(entry.first);

@@ -51,6 +51,7 @@ class StrictBroker {
 
   // Told before the client is: it may write at once. A Welcome that it will take.
   void OnSession(const v1::Welcome& welcome, bool resumed);
+  void OnPublishes(const v1::PublishBatch& batch);
   // What FAILED, by the broker's word, did not arrive.
   void OnResults(const v1::PublishResults& results);
   // A numbered frame; the client may acknowledge it.
@@ -58,7 +59,6 @@ class StrictBroker {
 
  private:
   friend class StrictStream;
-  void OnPublishes(const v1::PublishBatch& batch);
   void CheckThrough(uint64_t frames_through);
 
   ReplayTeller& replay_;
