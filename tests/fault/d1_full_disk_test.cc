@@ -9,11 +9,11 @@
 #include <future>
 #include <random>
 
-#include "tests/fault/disk_filler.h"
 #include "tests/fault/loop_disk.h"
 #include "tests/fault/replay_traffic.h"
 #include "tests/fault/store_broker.h"
 #include "tests/fault/traffic.h"
+#include "tests/support/disk_filler.h"
 #include "tests/unit/broker/store/tmpfs_mount.h"
 
 namespace belfry::test {

@@ -20,17 +20,17 @@
 #include <string>
 #include <vector>
 
-#include "tests/fault/disk_filler.h"
 #include "tests/fault/loop_disk.h"
 #include "tests/support/belfryd_process.h"
+#include "tests/support/disk_filler.h"
 
 namespace belfry::test {
 
 class Town {
  public:
   // `settings`: KEY=VALUE, for all brokers. `keeps_log`: topics below "log." are on disk, each on
-  // so many of the nodes, and those below "mem." in memory. `disk_mib`: each node has a disk of its own, of this size; 0: none has.
-  // `spare`: the last so many nodes keep nothing at first.
+  // so many of the nodes, and those below "mem." in memory. `disk_mib`: each node has a disk of its
+  // own, of this size; 0: none has. `spare`: the last so many nodes keep nothing at first.
   explicit Town(int nodes = 3, std::vector<std::string> settings = {}, bool keeps_log = false,
                 int replicas = 1, uint64_t disk_mib = 0, int spare = 0);
   ~Town();

@@ -14,9 +14,11 @@
 #include <random>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "broker/store/table_check.h"
+#include "tests/support/disk_filler.h"
 #include "tests/support/log_lines.h"
 #include "tests/support/temp_folder.h"
 #include "tests/unit/broker/store/tmpfs_mount.h"
@@ -34,31 +36,11 @@ class RocksStoreTest : public testing::Test {
       store.Flush();
     }
   }
-  static std::string IncompressibleValue() {
-    std::minstd_rand random;
-    std::string value(500'000, '\0');
-    for (char& byte : value) byte = static_cast<char>(random());
-    return value;
-  }
-  static void FillDisk(const std::string& filler) {
-    std::ofstream file(filler);
-    while (file.good()) file << std::string(100'000, 'x') << std::flush;
-  }
   static void ExpectMerged(RocksStore& store) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
     const auto merged = [&] { return store.WaitingTables() < 4 && store.merges().owed() == 0; };
     while (!merged() && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
     EXPECT_TRUE(merged()) << store.WaitingTables() << " tables wait";
-  }
-
-  // RocksDB 9 frees the room that it has reserved for a log when a flush begins, and the table
-  // would fit in there.
-  StatusOr<RocksStore::Opened> OpenWithoutReserves(const std::string& path) {
-    RocksStore::AdaptEach(
-        [](RocksStore&, rocksdb::DBOptions& options) { options.allow_fallocate = false; });
-    auto opened = RocksStore::Open(path, log_);
-    RocksStore::AdaptEach({});
-    return opened;
   }
 
   test::TempFolder folder_;
@@ -114,14 +96,35 @@ TEST_F(RocksStoreTest, ACopyDoesNotWaitForMergesThatHaveNoRoom) {
   EXPECT_EQ(value, "last");
 }
 
-TEST_F(RocksStoreTest, AWriteWaitsWhileATableFindsNoRoom) {
-  TmpfsMount disk("64m");
-  ASSERT_TRUE(disk.mounted());
-  const std::string path = disk.path() + "/db";
-  ASSERT_TRUE(RocksStore::Create(path, 7, log_).ok());
-  auto opened = OpenWithoutReserves(path);
-  ASSERT_TRUE(opened.ok());
-  RocksStore& store = *opened->store;
+class RocksStoreOnSmallDiskTest : public RocksStoreTest {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(disk_.mounted());
+    ASSERT_TRUE(RocksStore::Create(store_path_, 7, log_).ok());
+    // RocksDB 9 frees the room that it has reserved for a log when a flush begins, and the table
+    // would fit in there.
+    RocksStore::AdaptEach(
+        [](RocksStore&, rocksdb::DBOptions& options) { options.allow_fallocate = false; });
+    auto opened = RocksStore::Open(store_path_, log_);
+    RocksStore::AdaptEach({});
+    ASSERT_TRUE(opened.ok());
+    store_ = std::move(opened->store);
+  }
+  static std::string IncompressibleValue() {
+    std::minstd_rand random;
+    std::string value(500'000, '\0');
+    for (char& byte : value) byte = static_cast<char>(random());
+    return value;
+  }
+
+  const TmpfsMount disk_{"64m"};
+  const test::DiskFiller filler_{disk_.path() + "/filler"};
+  const std::string store_path_ = disk_.path() + "/db";
+  std::unique_ptr<RocksStore> store_;
+};
+
+TEST_F(RocksStoreOnSmallDiskTest, AWriteWaitsWhileATableFindsNoRoom) {
+  RocksStore& store = *store_;
   const auto write = [&](const std::string& key, const std::string& value) {
     rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
     batch.Put(store.batches(), key, value);
@@ -129,16 +132,15 @@ TEST_F(RocksStoreTest, AWriteWaitsWhileATableFindsNoRoom) {
   };
   const std::string value = IncompressibleValue();
   ASSERT_TRUE(write("before", value).ok());
-  const std::string filler = disk.path() + "/filler";
-  FillDisk(filler);
+  filler_.FillUpTo(0);
   const rocksdb::Status flushed = store.Flush();
   const rocksdb::Status refused = store.db().Put({}, store.batches(), "now", "");
   ASSERT_TRUE(refused.IsNoSpace()) << refused.ToString() << ", after " << flushed.ToString();
-  std::thread frees([&] { std::filesystem::remove(filler); });
+  std::thread frees([&] { filler_.Remove(); });
   EXPECT_TRUE(write("after", "x").ok());
   frees.join();
-  opened->store.reset();
-  opened = RocksStore::Open(path, log_);
+  store_.reset();
+  const auto opened = RocksStore::Open(store_path_, log_);
   ASSERT_TRUE(opened.ok());
   std::string read;
   rocksdb::DB& db = opened->store->db();
@@ -148,30 +150,23 @@ TEST_F(RocksStoreTest, AWriteWaitsWhileATableFindsNoRoom) {
 }
 
 // Replicas have no write-ahead log, so Raft log compaction, snapshots and backups rely on Flush.
-TEST_F(RocksStoreTest, AFlushReportsItsResultAfterAnEarlierFlushRanOutOfSpace) {
-  TmpfsMount disk("64m");
-  ASSERT_TRUE(disk.mounted());
-  const std::string path = disk.path() + "/db";
-  ASSERT_TRUE(RocksStore::Create(path, 7, log_).ok());
-  const auto opened = OpenWithoutReserves(path);
-  ASSERT_TRUE(opened.ok());
-  RocksStore& store = *opened->store;
+TEST_F(RocksStoreOnSmallDiskTest, AFlushReportsItsResultAfterAnEarlierFlushRanOutOfSpace) {
+  RocksStore& store = *store_;
   const auto write = [&](const char* key) {
     rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
     batch.Put(store.batches(), key, IncompressibleValue());
     return store.WriteUnlogged(batch, [] { return true; });
   };
-  const std::string filler = disk.path() + "/filler";
   for (const char* key : {"first", "second"}) {
     ASSERT_TRUE(write(key).ok());
-    FillDisk(filler);
+    filler_.FillUpTo(0);
     EXPECT_TRUE(store.Flush().IsNoSpace()) << key;
-    std::filesystem::remove(filler);
+    filler_.Remove();
   }
 
   ASSERT_TRUE(write("last").ok());
-  ASSERT_EQ(store.CopyTo(disk.path() + "/copy"), Status());
-  const auto copy = RocksStore::Open(disk.path() + "/copy", log_);
+  ASSERT_EQ(store.CopyTo(disk_.path() + "/copy"), Status());
+  const auto copy = RocksStore::Open(disk_.path() + "/copy", log_);
   ASSERT_TRUE(copy.ok()) << copy.status();
   for (const char* key : {"first", "second", "last"}) {
     std::string value;
@@ -179,14 +174,8 @@ TEST_F(RocksStoreTest, AFlushReportsItsResultAfterAnEarlierFlushRanOutOfSpace) {
   }
 }
 
-TEST_F(RocksStoreTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpace) {
-  TmpfsMount disk("64m");
-  ASSERT_TRUE(disk.mounted());
-  const std::string path = disk.path() + "/db";
-  ASSERT_TRUE(RocksStore::Create(path, 7, log_).ok());
-  const auto opened = OpenWithoutReserves(path);
-  ASSERT_TRUE(opened.ok());
-  RocksStore& store = *opened->store;
+TEST_F(RocksStoreOnSmallDiskTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpace) {
+  RocksStore& store = *store_;
   store.merges().Watch();
   store.merges().Allow(0);
   // The first table overlaps the others, so that a compaction has to rewrite it.
@@ -194,30 +183,23 @@ TEST_F(RocksStoreTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpac
     ASSERT_TRUE(store.db().Put({}, store.batches(), key, IncompressibleValue()).ok());
   }
   WriteTables(store);
-  const std::string filler = disk.path() + "/filler";
-  FillDisk(filler);
+  filler_.FillUpTo(0);
   // The allowance predates the other program's file.
   store.merges().Allow(1 << 30);
   const rocksdb::Status compacted = store.db().CompactRange({}, store.batches(), nullptr, nullptr);
   ASSERT_TRUE(compacted.IsNoSpace()) << compacted.ToString();
 
-  std::filesystem::remove(filler);
+  filler_.Remove();
   ASSERT_TRUE(store.db().Put({}, store.batches(), "key", "last").ok());
   const rocksdb::Status flushed = store.Flush();
   ASSERT_TRUE(flushed.ok()) << flushed.ToString();
   ExpectMerged(store);
 }
 
-TEST_F(RocksStoreTest, AWriteEndsItsWaitWhenTheStoreStopsOrPatienceDoes) {
-  TmpfsMount disk("64m");
-  ASSERT_TRUE(disk.mounted());
-  const std::string path = disk.path() + "/db";
-  ASSERT_TRUE(RocksStore::Create(path, 7, log_).ok());
-  const auto opened = OpenWithoutReserves(path);
-  ASSERT_TRUE(opened.ok());
-  RocksStore& store = *opened->store;
+TEST_F(RocksStoreOnSmallDiskTest, AWriteEndsItsWaitWhenTheStoreStopsOrPatienceDoes) {
+  RocksStore& store = *store_;
   ASSERT_TRUE(store.db().Put({}, store.batches(), "key", std::string(100'000, 'x')).ok());
-  FillDisk(disk.path() + "/filler");
+  filler_.FillUpTo(0);
   store.Flush();
   rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
   batch.Put(store.batches(), "key", "x");
