@@ -13,7 +13,7 @@ namespace {
 std::string FolderIn(const std::string& data_dir) { return data_dir + "/backup"; }
 
 Status Failed(std::string_view what, const std::string& path, std::string_view why) {
-  return Unavailable(fmt::format("cannot {} {}: {}", what, path, why));
+  return FailedPrecondition(fmt::format("cannot {} {}: {}", what, path, why));
 }
 
 }  // namespace

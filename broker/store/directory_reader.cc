@@ -13,7 +13,7 @@ namespace belfry::store {
 namespace {
 
 Status CannotRead(const std::string& path, std::string_view why) {
-  return Unavailable(fmt::format("cannot read {}: {}", path, why));
+  return FailedPrecondition(fmt::format("cannot read {}: {}", path, why));
 }
 
 }  // namespace

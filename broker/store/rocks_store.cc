@@ -184,6 +184,24 @@ bool HasPendingFlush(rocksdb::DB& db) {
   return memtables != 0;
 }
 
+rocksdb::Status FlushOnce(RocksStore& store, RoomForTables& tables) {
+  rocksdb::DB& db = store.db();
+  rocksdb::FlushOptions options;
+  // Rather than wait until tables are merged, for which there may be no room.
+  options.allow_write_stall = true;
+  const rocksdb::SequenceNumber last_write = db.GetLatestSequenceNumber();
+  rocksdb::Status flushed =
+      db.Flush(options, {store.batches(), store.topics(), store.producers(), store.state()});
+  // After DB::Resume, RocksDB 7.8 only starts each flush and reports success, because it never
+  // clears ErrorHandler::is_db_stopped_.
+  while (flushed.ok() && tables.has_run_out() && HasPendingFlush(db) &&
+         !tables.AwaitFlushOf(last_write)) {
+    // The default family is empty, so this call only returns the background error, if any.
+    flushed = db.Flush(options);
+  }
+  return flushed;
+}
+
 }  // namespace
 
 rocksdb::ReadOptions CheckedReads(const rocksdb::Snapshot* snapshot) {
@@ -227,19 +245,12 @@ uint64_t RocksStore::WaitingTables() {
 }
 
 rocksdb::Status RocksStore::Flush() {
-  rocksdb::FlushOptions options;
-  // Rather than wait until tables are merged, for which there may be no room.
-  options.allow_write_stall = true;
-  const rocksdb::SequenceNumber last_write = db_->GetLatestSequenceNumber();
-  rocksdb::Status flushed = db_->Flush(options, {batches(), topics(), producers(), state()});
-  // After DB::Resume, RocksDB 7.8 only starts each flush and reports success, because it never
-  // clears ErrorHandler::is_db_stopped_.
-  while (flushed.ok() && tables_->has_run_out() && HasPendingFlush(*db_) &&
-         !tables_->AwaitFlushOf(last_write)) {
-    // The default family is empty, so this call only returns the background error, if any.
-    flushed = db_->Flush(options);
-  }
-  return flushed;
+  rocksdb::Status flushed = FlushOnce(*this, *tables_);
+  // RocksDB keeps returning an earlier flush's error until it is resumed, and an idle store has no
+  // write that would resume it.
+  if (!tables_->AwaitAfter(flushed)) return flushed;
+  ResumeIfThereIsRoom();
+  return FlushOnce(*this, *tables_);
 }
 
 rocksdb::Status RocksStore::WriteUnlogged(rocksdb::WriteBatch& batch,
@@ -281,7 +292,8 @@ Status RocksStore::CopyTo(const std::string& path) {
   if (copied.ok()) copied = Flush();
   if (copied.ok()) copied = checkpoint->CreateCheckpoint(path, /*log_size_for_flush=*/UINT64_MAX);
   if (copied.ok()) return {};
-  return Unavailable(fmt::format("cannot copy the store to {}: {}", path, copied.ToString()));
+  return FailedPrecondition(
+      fmt::format("cannot copy the store to {}: {}", path, copied.ToString()));
 }
 
 void RocksStore::MergeOldest() {

@@ -174,6 +174,26 @@ TEST_F(RocksStoreOnSmallDiskTest, AFlushReportsItsResultAfterAnEarlierFlushRanOu
   }
 }
 
+TEST_F(RocksStoreOnSmallDiskTest, ACheckpointSucceedsOnceThereIsSpaceWithoutAnotherWrite) {
+  for (const std::string key : {"first", "second"}) {
+    SCOPED_TRACE(key);
+    const std::string path = disk_.path() + "/" + key;
+    rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
+    batch.Put(store_->batches(), key, IncompressibleValue());
+    ASSERT_TRUE(store_->WriteUnlogged(batch, [] { return true; }).ok());
+    filler_.FillUpTo(0);
+    // The belfry command would report kUnavailable as a broker that does not respond.
+    EXPECT_EQ(store_->CopyTo(path).code(), StatusCode::kFailedPrecondition);
+
+    filler_.Remove();
+    ASSERT_EQ(store_->CopyTo(path), Status());
+    const auto copy = RocksStore::Open(path, log_);
+    ASSERT_TRUE(copy.ok()) << copy.status();
+    std::string value;
+    EXPECT_TRUE(copy->store->db().Get({}, copy->store->batches(), key, &value).ok());
+  }
+}
+
 TEST_F(RocksStoreOnSmallDiskTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpace) {
   RocksStore& store = *store_;
   store.merges().Watch();
