@@ -184,22 +184,11 @@ bool HasPendingFlush(rocksdb::DB& db) {
   return memtables != 0;
 }
 
-rocksdb::Status FlushOnce(RocksStore& store, RoomForTables& tables) {
-  rocksdb::DB& db = store.db();
+// The default family is empty, so flushing it only returns the error that has stopped RocksDB.
+rocksdb::Status BackgroundError(rocksdb::DB& db) {
   rocksdb::FlushOptions options;
-  // Rather than wait until tables are merged, for which there may be no room.
   options.allow_write_stall = true;
-  const rocksdb::SequenceNumber last_write = db.GetLatestSequenceNumber();
-  rocksdb::Status flushed =
-      db.Flush(options, {store.batches(), store.topics(), store.producers(), store.state()});
-  // After DB::Resume, RocksDB 7.8 only starts each flush and reports success, because it never
-  // clears ErrorHandler::is_db_stopped_.
-  while (flushed.ok() && tables.has_run_out() && HasPendingFlush(db) &&
-         !tables.AwaitFlushOf(last_write)) {
-    // The default family is empty, so this call only returns the background error, if any.
-    flushed = db.Flush(options);
-  }
-  return flushed;
+  return db.Flush(options);
 }
 
 }  // namespace
@@ -245,12 +234,25 @@ uint64_t RocksStore::WaitingTables() {
 }
 
 rocksdb::Status RocksStore::Flush() {
-  rocksdb::Status flushed = FlushOnce(*this, *tables_);
-  // RocksDB keeps returning an earlier flush's error until it is resumed, and an idle store has no
-  // write that would resume it.
-  if (!tables_->AwaitAfter(flushed)) return flushed;
-  ResumeIfThereIsRoom();
-  return FlushOnce(*this, *tables_);
+  if (tables_->has_run_out()) {
+    // An idle store has no write that would resume it.
+    if (tables_->AwaitAfter(BackgroundError(*db_))) ResumeIfThereIsRoom();
+    // RocksDB 7.8 queues a flush even while it is stopped. If Resume then runs out of space, the
+    // queued flush never releases its memtables, and every later Resume waits for them forever.
+    if (rocksdb::Status error = BackgroundError(*db_); !error.ok()) return error;
+  }
+  rocksdb::FlushOptions options;
+  // Rather than wait until tables are merged, for which there may be no room.
+  options.allow_write_stall = true;
+  const rocksdb::SequenceNumber last_write = db_->GetLatestSequenceNumber();
+  rocksdb::Status flushed = db_->Flush(options, {batches(), topics(), producers(), state()});
+  // After DB::Resume, RocksDB 7.8 only starts each flush and reports success, because it never
+  // clears ErrorHandler::is_db_stopped_.
+  while (flushed.ok() && tables_->has_run_out() && HasPendingFlush(*db_) &&
+         !tables_->AwaitFlushOf(last_write)) {
+    flushed = BackgroundError(*db_);
+  }
+  return flushed;
 }
 
 rocksdb::Status RocksStore::WriteUnlogged(rocksdb::WriteBatch& batch,
@@ -279,6 +281,8 @@ void RocksStore::ResumeIfThereIsRoom() {
   const std::filesystem::space_info disk = std::filesystem::space(db_->GetName(), unknown);
   // It puts all rows of its memory into tables first.
   if (unknown || disk.available < BytesInMemory()) return;
+  // Another thread may have resumed it.
+  if (BackgroundError(*db_).ok()) return;
   // If it fails, the next write is refused again.
   db_->Resume().PermitUncheckedError();
 }

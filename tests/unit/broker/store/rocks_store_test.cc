@@ -96,15 +96,39 @@ TEST_F(RocksStoreTest, ACopyDoesNotWaitForMergesThatHaveNoRoom) {
   EXPECT_EQ(value, "last");
 }
 
+// Once armed, fills the disk for the duration of one flush.
+class FillDuringFlush : public rocksdb::EventListener {
+ public:
+  explicit FillDuringFlush(const test::DiskFiller& filler) : filler_(filler) {}
+  void Arm() { armed_ = true; }
+  bool has_failed_a_flush() const { return has_failed_a_flush_; }
+
+  void OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) override {
+    if (armed_) filler_.FillUpTo(0);
+  }
+  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*) override {
+    if (!armed_.exchange(false)) return;
+    filler_.Remove();
+    has_failed_a_flush_ = true;
+  }
+
+ private:
+  const test::DiskFiller& filler_;
+  std::atomic<bool> armed_ = false;
+  std::atomic<bool> has_failed_a_flush_ = false;
+};
+
 class RocksStoreOnSmallDiskTest : public RocksStoreTest {
  protected:
   void SetUp() override {
     ASSERT_TRUE(disk_.mounted());
     ASSERT_TRUE(RocksStore::Create(store_path_, 7, log_).ok());
-    // RocksDB 9 frees the room that it has reserved for a log when a flush begins, and the table
-    // would fit in there.
-    RocksStore::AdaptEach(
-        [](RocksStore&, rocksdb::DBOptions& options) { options.allow_fallocate = false; });
+    RocksStore::AdaptEach([this](RocksStore&, rocksdb::DBOptions& options) {
+      // RocksDB 9 frees the room that it has reserved for a log when a flush begins, and the table
+      // would fit in there.
+      options.allow_fallocate = false;
+      options.listeners.push_back(fill_during_flush_);
+    });
     auto opened = RocksStore::Open(store_path_, log_);
     RocksStore::AdaptEach({});
     ASSERT_TRUE(opened.ok());
@@ -116,9 +140,16 @@ class RocksStoreOnSmallDiskTest : public RocksStoreTest {
     for (char& byte : value) byte = static_cast<char>(random());
     return value;
   }
+  rocksdb::Status WriteUnlogged(const std::string& key) {
+    rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
+    batch.Put(store_->batches(), key, IncompressibleValue());
+    return store_->WriteUnlogged(batch, [] { return true; });
+  }
 
   const TmpfsMount disk_{"64m"};
   const test::DiskFiller filler_{disk_.path() + "/filler"};
+  const std::shared_ptr<FillDuringFlush> fill_during_flush_ =
+      std::make_shared<FillDuringFlush>(filler_);
   const std::string store_path_ = disk_.path() + "/db";
   std::unique_ptr<RocksStore> store_;
 };
@@ -152,19 +183,14 @@ TEST_F(RocksStoreOnSmallDiskTest, AWriteWaitsWhileATableFindsNoRoom) {
 // Replicas have no write-ahead log, so Raft log compaction, snapshots and backups rely on Flush.
 TEST_F(RocksStoreOnSmallDiskTest, AFlushReportsItsResultAfterAnEarlierFlushRanOutOfSpace) {
   RocksStore& store = *store_;
-  const auto write = [&](const char* key) {
-    rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
-    batch.Put(store.batches(), key, IncompressibleValue());
-    return store.WriteUnlogged(batch, [] { return true; });
-  };
   for (const char* key : {"first", "second"}) {
-    ASSERT_TRUE(write(key).ok());
+    ASSERT_TRUE(WriteUnlogged(key).ok());
     filler_.FillUpTo(0);
     EXPECT_TRUE(store.Flush().IsNoSpace()) << key;
     filler_.Remove();
   }
 
-  ASSERT_TRUE(write("last").ok());
+  ASSERT_TRUE(WriteUnlogged("last").ok());
   ASSERT_EQ(store.CopyTo(disk_.path() + "/copy"), Status());
   const auto copy = RocksStore::Open(disk_.path() + "/copy", log_);
   ASSERT_TRUE(copy.ok()) << copy.status();
@@ -178,9 +204,7 @@ TEST_F(RocksStoreOnSmallDiskTest, ACheckpointSucceedsOnceThereIsSpaceWithoutAnot
   for (const std::string key : {"first", "second"}) {
     SCOPED_TRACE(key);
     const std::string path = disk_.path() + "/" + key;
-    rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
-    batch.Put(store_->batches(), key, IncompressibleValue());
-    ASSERT_TRUE(store_->WriteUnlogged(batch, [] { return true; }).ok());
+    ASSERT_TRUE(WriteUnlogged(key).ok());
     filler_.FillUpTo(0);
     // The belfry command would report kUnavailable as a broker that does not respond.
     EXPECT_EQ(store_->CopyTo(path).code(), StatusCode::kFailedPrecondition);
@@ -192,6 +216,20 @@ TEST_F(RocksStoreOnSmallDiskTest, ACheckpointSucceedsOnceThereIsSpaceWithoutAnot
     std::string value;
     EXPECT_TRUE(copy->store->db().Get({}, copy->store->batches(), key, &value).ok());
   }
+}
+
+TEST_F(RocksStoreOnSmallDiskTest, WritesContinueAfterTheDiskWasFullAgainDuringTheRecovery) {
+  ASSERT_TRUE(WriteUnlogged("before").ok());
+  filler_.FillUpTo(0);
+  for (int attempt = 0; attempt < 3; ++attempt) ASSERT_TRUE(store_->Flush().IsNoSpace());
+  filler_.Remove();
+  fill_during_flush_->Arm();
+
+  for (const char* key : {"first", "second"}) {
+    EXPECT_TRUE(WriteUnlogged(key).ok()) << key;
+    EXPECT_TRUE(store_->Flush().ok()) << key;
+  }
+  EXPECT_TRUE(fill_during_flush_->has_failed_a_flush());
 }
 
 TEST_F(RocksStoreOnSmallDiskTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpace) {
