@@ -51,7 +51,9 @@ class Certificates(CommandCase):
         _, other = self.start("b", f"cluster.seeds=127.0.0.1:{ports['peer']}", *second)
         self.environment["BELFRY_SERVER"] = f"{host}:{ports['grpc']}"
         self.await_link()
-        return f"localhost:{other['grpc']}"
+        other_server = f"localhost:{other['grpc']}"
+        self.await_ready(other_server)
+        return other_server
 
     def test_a_node_with_only_its_own_name_advertises_it(self):
         second = self.two_nodes(self.issue("a"), self.issue("b", "DNS:localhost"), "127.0.0.1")

@@ -337,6 +337,8 @@ class Town:
     def ask_cluster(self):
         eventually("the nodes are linked", lambda: [
             each["state"] for each in self.ask("cluster", ports=self.first)] == ["self", "up"])
+        # A node that is still joining cannot be drained.
+        run(BIN / "belfry", "wait", "--server", f"127.0.0.1:{self.second['grpc']}", "--timeout", f"{PATIENCE - 5}s")
         for command in ("node show", "node drain", "node undrain"):
             self.ask(command, "second", ports=self.first)
         self.fields.add("/status.json", json.loads(page(self.first, "/status.json")[1]))
