@@ -254,7 +254,10 @@ Status Backup::Lacks(const std::vector<std::string>& only_on,
   } else if (!problem_.empty()) {
     cure = problem_;
   } else if (moving_) {
-    cure = "replicas are moving between nodes: wait for belfry cluster balance";
+    // A node also reports this while a shard has no leader.
+    cure =
+        "replicas are moving between nodes or have no leader: check belfry cluster and each node's "
+        "free disk space";
   }
   std::string what = "some topics";
   if (!only_on.empty()) {
