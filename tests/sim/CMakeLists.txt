@@ -90,7 +90,8 @@ belfry_sim_test(settings_sim_test SEEDS ${seeds}/20
   SOURCES settings/ballots_test.cc settings/first_copies_test.cc settings/settings_cases_test.cc
           settings/settings_sim_test.cc
   DEPS belfry_settings)
-belfry_sim_test(moves_sim_test SEEDS ${seeds}/80
+# Also under sanitizers: a few seeds may contain too few changes of settings.
+belfry_sim_test(moves_sim_test SEEDS 25
   SOURCES holders_sim_test.cc moves/moves_sim_test.cc
   DEPS belfry_moves)
 belfry_sim_test(hosts_sim_test SEEDS 8
