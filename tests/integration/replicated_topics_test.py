@@ -134,6 +134,8 @@ class ReplicatedTopics(ClusterCase):
         said, remarks = replacing.communicate(timeout=60)
         self.assertEqual(said, b"c has all 16 replicas in sync\n", remarks)
         self.assertIn(b"empty node.data_dir", remarks)
+        # A shard's replicas are not counted while its leadership moves.
+        eventually("it is back", lambda: self.copies(nodes["a"])["c"]["whole"] == 16)
         # From now on it is needed.
         nodes["a"].process.kill()
         nodes["a"].process.wait()
