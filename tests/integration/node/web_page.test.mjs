@@ -21,15 +21,38 @@ const stage = new Stage();
 const proxy = new PageProxy(PAGE);
 let port, browser;
 
-async function publish(text) {
-  const response = await fetch(`http://127.0.0.1:${port}/publish?topic=log.a&ack=stored`, { method: 'POST', body: text });
-  assert.equal(response.status, 200, await response.text());
+// Returns the message's ID.
+async function publish(text, query = 'topic=log.a') {
+  const response = await fetch(`http://127.0.0.1:${port}/publish?${query}&ack=stored`, { method: 'POST', body: text });
+  const answer = await response.text();
+  assert.equal(response.status, 200, answer);
+  return JSON.parse(answer).id;
+}
+
+// A page with `events` for the stream at `url`, and `story`: its messages, and the types of its gaps.
+async function visit(t, url) {
+  const site = new PageProxy(`<!doctype html><script type="module">
+    import { Events } from '/events.js';
+    Object.assign(globalThis, { events: new Events('${url}'), story: [] });
+    events.addEventListener('message', event => story.push(event.data));
+    events.addEventListener('gap', event => story.push(event.type));
+  </script>`);
+  site.port = port;
+  await site.start();
+  t.after(() => site.end());
+  const page = await browser.newPage();
+  t.after(() => page.close());
+  await page.goto(site.url);
+  await page.waitForFunction('globalThis.events?.lastEventId');
+  return { site, page };
 }
 
 before(async () => {
   const broker = await stage.startBroker(0, ['listen.web=127.0.0.1:0']);
   port = proxy.port = broker.ports.web;
   stage.run('belfry', ['--server', `${HOST}:${broker.ports.grpc}`, 'topic', 'set', 'log.a', '--replay', 'memory']);
+  stage.run('belfry', ['--server', `${HOST}:${broker.ports.grpc}`, 'topic', 'set', 'log.short', '--replay', 'memory',
+    '--retain-messages', '2']);
   await proxy.start();
   browser = await launchBrowser();
 });
@@ -56,6 +79,64 @@ test('a page continues where it was after its proxy has answered 502', async () 
   await page.waitForFunction('globalThis.texts.length === 3');
   assert.deepEqual(await page.evaluate('globalThis.texts'), ['0', '1', '2']);
   assert.ok(await page.evaluate('globalThis.idsAtOpen.at(-1)'), 'an open event keeps the position');
+});
+
+test('a page resumes from a position event, so expired messages of other keys are no gap', async t => {
+  await eventually('the topic keeps messages', async () => (await fetch(`http://127.0.0.1:${port}/fetch?topic=log.short`)).ok);
+  const { site, page } = await visit(t, '/subscribe?topic=log.short&key=mine&from=now');
+  await publish('0', 'topic=log.short&key=mine');
+  let lastId;
+  for (let count = 0; count < 5; ++count) lastId = await publish('other', 'topic=log.short&key=other');
+  await page.waitForFunction(id => globalThis.events.lastEventId === id, lastId);
+  site.port = undefined;
+  site.cut();
+  await eventually('the browser is refused', () => site.refused > 0);
+  await publish('1', 'topic=log.short&key=mine');
+  site.port = port;
+  await page.waitForFunction('story.includes("1")');
+  assert.deepEqual(await page.evaluate('story'), ['0', '1']);
+});
+
+test('a page gets the same events as from an EventSource, however the stream is split', async t => {
+  const text = ': comment\nretry: 1\nid: 1\ndata: é\u2028€\ndata:\ndata:  a: b\n\nid: 2\nevent: position\n\n' +
+    'event: other\r\ndata\r\n\r\ndata:last\r\rid: 3\ndata: incomplete\n';
+  const { page } = await visit(t, '/subscribe?topic=news');
+  await page.route('**/canned', route => route.fulfill({ contentType: 'text/event-stream', body: text }));
+  const [expected, ...stories] = await page.evaluate(async text => {
+    const storyOf = source => new Promise(resolve => {
+      const story = [];
+      for (const type of ['open', 'message', 'other', 'position']) {
+        source.addEventListener(type, ({ data, lastEventId }) => story.push([type, data, lastEventId]));
+      }
+      source.addEventListener('error', () => resolve(story, source.close()));
+    });
+    const Events = globalThis.events.constructor;
+    const stories = [await storyOf(new globalThis.EventSource('/canned')), await storyOf(new Events('/canned'))];
+    globalThis.fetch = async () => new Response(new ReadableStream({
+      start(stream) {
+        for (const byte of new TextEncoder().encode(text)) stream.enqueue(Uint8Array.of(byte));
+        stream.close();
+      },
+    }), { headers: { 'content-type': 'text/event-stream' } });
+    return [...stories, await storyOf(new Events('/canned'))];
+  }, text);
+  assert.equal(expected.length, 4);
+  assert.deepEqual(stories, [expected, expected]);
+});
+
+test('a page can await one event after another, and gets none after close()', async t => {
+  const { page } = await visit(t, '/subscribe?topic=news');
+  const body = [1, 2, 3, 4].map(number => `id: ${number}\ndata: ${number}\n\n`).join('');
+  await page.route('**/canned', route => route.fulfill({ contentType: 'text/event-stream', body }));
+  await page.evaluate(async () => {
+    const events = globalThis.canned = new globalThis.events.constructor('/canned');
+    const next = () => new Promise(resolve => events.addEventListener('message', resolve, { once: true }));
+    const take = async () => globalThis.story.push((await next()).data);
+    for (let count = 0; count < 3; ++count) await take();
+    events.close();
+    take();
+  });
+  assert.deepEqual(await page.evaluate('[story, canned.lastEventId]'), [['1', '2', '3'], '3']);
 });
 
 test('a page of another site gets messages where all sites are allowed', async t => {
