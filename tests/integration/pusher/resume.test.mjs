@@ -88,6 +88,21 @@ describe("one node", { concurrency: true }, () => {
     await becomes(() => storyOf(channel), [1, 2, 3]);
   });
 
+  for (const [method, ...words] of [["unbind_global"], ["unbind", "state_change"]]) {
+    test(`a channel resumes after connection.${method}(${words})`, async () => {
+      const [browser, numbers] = [await visit(node), new Numbers(method)];
+      const channel = await browser.subscribe(method);
+      await numbers.publish(node);
+      await numbers.arriveAt(channel);
+      browser.pusher.connection[method](...words);
+      await numbers.publish(node, 2);
+      await numbers.arriveAt(channel);
+      await browser.away(() => numbers.publish(node));
+      await numbers.publish(node);
+      await numbers.arriveAt(channel);
+    });
+  }
+
   test("an event for all but the sender does not reach the sender's next connection", async () => {
     const browser = await visit(node);
     const channel = await browser.subscribe("to-others");

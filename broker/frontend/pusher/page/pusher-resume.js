@@ -24,10 +24,7 @@ function pusherResume(pusher) {
   };
   if (pusher.user?.serverToUserChannel?.subscribed) places.set(userChannelNamed(pusher.user.serverToUserChannel.name), null);
 
-  // Global callbacks run first, so an event counts although the page's handler throws.
-  pusher.connection.bind_global((type, message) => {
-    if (type !== 'message') return;
-    const { event, channel: name, data } = message;
+  const track = ({ event, channel: name, data }) => {
     const channel = name && (name.startsWith('#server-to-user-') ? userChannelNamed(name) : pusher.channel(name));
     if (!channel) return;
     if (channel === userChannel && event === 'pusher:gap') pusher.user.emit(event, data);
@@ -38,7 +35,7 @@ function pusherResume(pusher) {
     } else if (places.get(channel) && !event.startsWith('pusher') && !event.startsWith('client-')) {
       places.get(channel).count += 1;
     }
-  });
+  };
 
   // Events for "all but this socket" may name one of the last connections.
   let socketIds = [];
@@ -47,10 +44,18 @@ function pusherResume(pusher) {
     pusher.send_event('pusher:resume', { channels, socket_ids: socketIds });
     socketIds = [pusher.connection.socket_id, ...socketIds].slice(0, 8);
   };
-  // This event comes before the library subscribes again.
-  pusher.connection.bind('state_change', ({ current }) => {
-    if (current === 'connected') tell([...pusher.allChannels(), userChannel].filter(channel => places.has(channel)));
-  });
+
+  // Not a binding, which the page's unbind() or unbind_global() would remove. It also runs before all handlers, so an event
+  // counts although one of them throws.
+  const { emit } = pusher.connection;
+  pusher.connection.emit = function (type, detail, ...rest) {
+    if (type === 'message') track(detail);
+    // This event comes before the library subscribes again.
+    if (type === 'state_change' && detail.current === 'connected') {
+      tell([...pusher.allChannels(), userChannel].filter(channel => places.has(channel)));
+    }
+    return emit.call(this, type, detail, ...rest);
+  };
   if (pusher.connection.state === 'connected') tell([]);
   return pusher;
 }
