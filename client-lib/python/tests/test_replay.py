@@ -213,6 +213,56 @@ async def test_saving_continues_after_a_store_was_cancelled_or_hung(stage, broke
     await eventually("it is saved after all", lambda: "n" in store)
 
 
+class HangingStore(BlockingStore):
+    """Saves of the names that begin with "hung" wait for `go_on`."""
+
+    def __init__(self):
+        self.hung, self.go_on = [], asyncio.Event()
+
+    async def save(self, name, positions):
+        if name.startswith("hung") and not self.go_on.is_set():
+            self.hung.append(name)
+            await self.go_on.wait()
+        self[name] = positions
+
+
+async def test_a_save_that_hangs_holds_up_only_its_own_name(stage, broker, advance_clock, monkeypatch):
+    monkeypatch.setattr("belfry._position_saver._INTERVAL", 0.01)
+    store = HangingStore()
+    client = await stage.connect(broker, positions=store)
+    hung = await client.subscribe("log.a", name="hung", start="earliest")
+    await eventually("the save hangs", lambda: store.hung)
+    await fill(client, "log.a", 3)
+    assert await texts(hung, 2) == ["0", "1"]
+    await hung.close()
+    await client.subscribe("log.a", print, name="other", start="now")
+    advance_clock(15)
+    await eventually("the other name is saved", lambda: "other" in store)
+
+    # A second call for the name could be overtaken by the first, and a load could miss what it saves.
+    again = asyncio.ensure_future(client.subscribe("log.a", name="hung", start="now"))
+    await client.subscribe("log.a", print, name="third", start="now")
+    await eventually("the third name is saved", lambda: "third" in store)
+    assert store.hung == ["hung"] and not again.done()
+    store.go_on.set()
+    assert await texts(await again, 1) == ["1"]
+    assert stage.codes() == ["POSITION_STORE"]
+
+
+async def test_a_store_that_hangs_for_all_names_gets_a_limited_number_of_calls(stage, broker, monkeypatch):
+    monkeypatch.setattr("belfry._position_saver._HUNG_MAX", 2)
+    monkeypatch.setattr("belfry._position_saver._STUCK", 0.01)
+    store = HangingStore()
+    client = await stage.connect(broker, positions=store)
+    for name in ("hung1", "hung2", "hung3"):
+        await client.subscribe("log.a", print, name=name, start="now")
+    await eventually("a notice says that the others wait", lambda: any(
+        "all other saves wait" in str(notice) for notice in stage.notices))
+    assert store.hung == ["hung1", "hung2"]
+    store.go_on.set()
+    await eventually("all are saved", lambda: len(store) == 3)
+
+
 async def test_close_reports_the_positions_that_it_has_not_saved(stage, broker):
     class Store(BlockingStore):
         async def save(self, name, positions):

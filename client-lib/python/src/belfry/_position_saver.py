@@ -14,8 +14,10 @@ from ._subscriber import Subscriber
 from ._tasks import Timers, is_done_within, may_go_unawaited
 from ._values import Values
 
-# In seconds: between saves, and how long a call of the store may take before a notice.
+# In seconds: between saves, and how long a call of the store may take before it counts as hung.
 _INTERVAL, _STUCK = 1, 15
+# Each hung save may occupy a thread that handlers need.
+_HUNG_MAX = 8
 
 
 class TopicPositions:
@@ -34,6 +36,8 @@ class TopicPositions:
 
 
 class PositionSaver:
+    """Saves one name at a time, because a store may not expect concurrent saves. Only a hung save is passed over."""
+
     def __init__(self, store: PositionStore, connection: Connection) -> None:
         self._store = store
         self._connection = connection
@@ -41,13 +45,13 @@ class PositionSaver:
         self._timers = Timers()
         self._saving = asyncio.Lock()
         self._failing: set[str] = set()
-        self._being_saved: str | None = None
+        self._saves: dict[str, asyncio.Task[None]] = {}
         self._unsaved: list[str] = []
 
     async def load(self, name: str) -> Positions | None:
         self._check_free(name)
         if name in self._named:
-            await self._save_some([name])
+            await self._save_and_wait([name])
         try:
             positions = await self._call(self._store.load, name)
             if positions is not None and not isinstance(positions, Positions):
@@ -63,20 +67,47 @@ class PositionSaver:
         self._plan()
 
     async def save_all(self) -> None:
-        await self._save_some(self._named)
+        await self._save_and_wait(self._named)
 
-    async def _save_some(self, names: Iterable[str]) -> None:
+    async def _save_and_wait(self, names: Iterable[str]) -> None:
+        """After a hung save has returned, saves what has changed since it began."""
+        while names := await self._save_some(names):
+            if all(name in self._saves for name in names):
+                await asyncio.wait([self._saves[name] for name in names], return_when=asyncio.FIRST_COMPLETED)
+
+    async def _save_some(self, names: Iterable[str]) -> list[str]:
+        """Returns the names whose saves hang."""
+        hung = []
         async with self._saving:
             for name in list(names):
-                subscriber = self._named.get(name)
-                if subscriber and await self._save(name, subscriber) and self._named.get(name) is subscriber:
-                    del self._named[name]
+                if name in self._saves or not await self._save_unless_hung(name):
+                    hung.append(name)
         self._plan()
+        return hung
+
+    async def _save_unless_hung(self, name: str) -> bool:
+        subscriber = self._named.get(name)
+        if subscriber is None or not (subscriber.closed or subscriber.progress and subscriber.progress.changed):
+            return True
+        if len(self._saves) >= _HUNG_MAX:
+            self._connection.notices.report(BelfryError(
+                "POSITION_STORE", f"the saves of {', '.join(self._saves)} hang, and all other saves wait"))
+            await asyncio.wait(self._saves.values(), return_when=asyncio.FIRST_COMPLETED)
+        self._saves[name] = self._connection.tasks.spawn(self._save_and_forget(name, subscriber))
+        return await is_done_within(_STUCK, self._saves[name])
+
+    async def _save_and_forget(self, name: str, subscriber: Subscriber) -> None:
+        try:
+            if await self._save(name, subscriber) and self._named.get(name) is subscriber:
+                del self._named[name]
+        finally:
+            self._saves.pop(name, None)
 
     def close(self) -> None:
         self._unsaved += [name for name, subscriber in self._named.items()
-                          if name == self._being_saved or subscriber.progress and subscriber.progress.changed]
+                          if name in self._saves or subscriber.progress and subscriber.progress.changed]
         self._named.clear()
+        self._saves.clear()
         self._timers.clear_all()
 
     def report_unsaved(self) -> None:
@@ -92,7 +123,7 @@ class PositionSaver:
 
     def _plan(self) -> None:
         if self._named and "save" not in self._timers:
-            self._timers.set("save", _INTERVAL, lambda: self._connection.tasks.spawn(self.save_all()))
+            self._timers.set("save", _INTERVAL, lambda: self._connection.tasks.spawn(self._save_some(self._named)))
 
     async def _save(self, name: str, subscriber: Subscriber) -> bool:
         """Returns whether these were its last positions."""
@@ -102,7 +133,6 @@ class PositionSaver:
         if not progress.changed:
             return last
         progress.changed = saved = False
-        self._being_saved = name
         try:
             await self._call(self._store.save, name, progress.handled())
             saved = True
@@ -113,7 +143,6 @@ class PositionSaver:
                     cause=error))
         finally:
             progress.changed |= not saved
-            self._being_saved = None
         (self._failing.discard if saved else self._failing.add)(name)
         return saved and last
 
