@@ -51,6 +51,7 @@ export class Client implements AsyncDisposable {
   readonly #subscriptions = new Set<Subscription>();
   readonly #owner: SubscriptionOwner = {
     backlog: () => this.#connection.backlog,
+    stallMax: () => this.#connection.stallMax,
     notice: error => this.#connection.notices.report(error),
     leave: ended => {
       this.#subscriptions.delete(ended);
@@ -170,8 +171,7 @@ export class Client implements AsyncDisposable {
   }
   #consume(filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions, start: Start | undefined): Subscription {
     const subscription = this.#subscribe(filter, handler, options, start);
-    // Live subscriptions do not yield, so that messages keep their order across them.
-    if (start !== undefined) subscription.turn = new Turn();
+    subscription.turn = new Turn();
     return subscription;
   }
   #subscribe(filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions, start: Start | undefined): Subscription {
@@ -313,7 +313,7 @@ export class Client implements AsyncDisposable {
       checkServe(handler, options);
       // A request that is lost ends with a timeout at its sender.
       const events = { ...withIsolated(options), onGap() {} };
-      return this.#serving.serve(checked, isolated(handler), take => this.#subscribe(checked, take, events, undefined), options).ready;
+      return this.#serving.serve(checked, isolated(handler), take => this.#consume(checked, take, events, undefined), options).ready;
     });
   }
   /** Resolves to the first reply. Rejects with a RequestError whose code is NOBODY_THERE, REQUEST_FAILED or TIMEOUT. */

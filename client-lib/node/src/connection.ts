@@ -138,6 +138,11 @@ export class Connection {
     return [...new Set([...(this.#phase === 'live' ? [this.#endpoint] : []), ...this.#options.servers])];
   }
 
+  /** In ms: handlers that keep the event loop for longer put members and leases at risk. Infinity if there are none. */
+  get stallMax(): number {
+    return this.contact.isEmpty ? Infinity : this.#heartbeat;
+  }
+
   /** A client begins to hold or await keys in this topic. */
   watchTopic(topic: string): void {
     this.contact.add(topic);

@@ -30,6 +30,10 @@ export class Contact {
   get partitioned(): boolean {
     return this.#state === 'partitioned';
   }
+  /** No client holds or awaits a key. */
+  get isEmpty(): boolean {
+    return this.#topics.size === 0;
+  }
   dangerFrom(topic: string): number {
     return Math.max(this.#dangerFrom, this.#topics.get(topic)?.dangerFrom ?? -Infinity);
   }

@@ -11,7 +11,7 @@ import { ReplayProgress } from './replay-progress.js';
 import type { Route } from './routes.js';
 import { SelectedKeys } from './selected-keys.js';
 import type { CheckedStart, Start } from './start.js';
-import type { Turn } from './turn.js';
+import { turnLength, type Turn } from './turn.js';
 import { onAbort } from './wait-limit.js';
 
 /** One at a time and in order: if it returns a promise, the next message waits for it. */
@@ -58,6 +58,8 @@ export interface SubscriptionOwner {
   changeKeys(subscription: Subscription): void;
   /** Counts what waits and what is dropped. */
   backlog(): Backlog;
+  /** In ms: how long handlers may keep the event loop, or Infinity if no member or lease depends on it. */
+  stallMax(): number;
 }
 
 /** Of a subscription that serves requests. @internal */
@@ -91,7 +93,7 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   route: Route | undefined;
   /** @internal */
   server: Server | undefined;
-  /** Of the application's subscriptions with a start. @internal */
+  /** Of the application's subscriptions. @internal */
   turn: Turn | undefined;
 
   readonly #owner: SubscriptionOwner;
@@ -487,11 +489,16 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
     }
   }
   #mustYield(): boolean {
-    return this.turn !== undefined && this.turn.isOver() && this.#state === 'confirmed' && this.#canYield;
+    // Live subscriptions yield only for members and leases, because their messages then lose their order across subscriptions.
+    if (this.turn === undefined || (this.replay === undefined && this.#owner.stallMax() === Infinity)) return false;
+    return this.turn.isOver() && this.#state === 'confirmed' && this.#canYield;
   }
-  // More messages arrive meanwhile. Those of a log are read again if the queue overflows, but live messages would be lost.
+  // More messages arrive meanwhile. Those of a log are read again if the queue overflows, but live messages would be lost. Only
+  // members and leases are worth that gap.
   get #canYield(): boolean {
-    return !this.liveToo || (this.#waiting?.halfFree ?? true);
+    if ((this.replay !== undefined && !this.liveToo) || (this.#waiting?.halfFree ?? true)) return true;
+    const stallMax = this.#owner.stallMax();
+    return stallMax !== Infinity && turnLength() >= stallMax;
   }
   #yieldHandler(): void {
     this.#busy = true;

@@ -16,6 +16,8 @@ const MANY = 256;
 // Counts the turns in which a consumer has asked.
 let turns = 0;
 let isCounting = false;
+// When the first consumer asked in this turn.
+let began = 0;
 
 // A single immediate can run before the timers.
 function afterTimers(then: () => void): void {
@@ -24,6 +26,11 @@ function afterTimers(then: () => void): void {
 /** Resolves after timers and I/O have run. */
 export function nextTurn(): Promise<void> {
   return new Promise(afterTimers);
+}
+
+/** In ms: for how long consumers have kept the event loop in this turn. */
+export function turnLength(): number {
+  return isCounting ? performance.now() - began : 0;
 }
 
 /** The share that one consumer has of each turn of the event loop. */
@@ -44,6 +51,7 @@ export class Turn {
     this.#ends = performance.now() + TURN_MAX;
     if (!isCounting) {
       isCounting = true;
+      began = performance.now();
       setImmediate(() => {
         isCounting = false;
         ++turns;

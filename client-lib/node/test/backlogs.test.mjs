@@ -68,3 +68,49 @@ test('yielding loses no live messages', async t => {
   await client.close();
   assert.deepEqual(slow.received, ALL);
 });
+
+for (const [kind, consume] of Object.entries({
+  'a live handler': (client, handle) => client.subscribe('live', handle),
+  'an async live handler': (client, handle) => client.subscribe('live', async message => handle(message)),
+  'a live loop': async (client, handle) => void loop(await client.subscribe('live'), handle),
+  'a request handler': (client, handle) => client.serve('live', handle),
+})) {
+  test(`${kind} yields to the event loop while its client has a lease`, async t => {
+    const client = await stage.connect(broker);
+    await client.acquire('state.jobs', kind);
+    const slow = slowHandler(t);
+    await consume(client, slow.handle);
+    await Promise.all(ALL.map(number => client[kind === 'a request handler' ? 'request' : 'publish']('live', number)));
+    await eventually('all are handled', () => slow.received.length === COUNT);
+    await client.close();
+    assert.deepEqual(slow.received, ALL);
+    assert.ok(slow.longestRun <= 4, `${slow.longestRun} messages in one turn`);
+  });
+}
+
+test('without members and leases, slow live handlers keep the order across subscriptions', async t => {
+  const client = await stage.connect(broker);
+  const slow = slowHandler(t);
+  for (const topic of ['live.0', 'live.1']) await client.subscribe(topic, slow.handle);
+  for (const number of ALL) client.publish(`live.${Number(number % 10 === 9)}`, number);
+  await eventually('all are handled', () => slow.received.length === COUNT);
+  await client.close();
+  assert.deepEqual(slow.received, ALL);
+});
+
+// The default heartbeat of 5 s lasts for 167 calls of the slow handler, and a long turn reads the clock for every 16th.
+for (const [count, overflows] of [[COUNT, false], [1000, true]]) {
+  test(`a full queue delays yielding for a lease by one heartbeat at most: ${count} messages`, async t => {
+    const client = await stage.connect(broker);
+    const lease = await client.acquire('state.jobs', `burst of ${count}`);
+    const slow = slowHandler(t);
+    let lost = 0;
+    await client.subscribe('live', slow.handle, { queueMessages: 4, onGap: gap => (lost += gap.count) });
+    for (let number = 0; number < count; number++) client.publish('live', number);
+    await eventually('all are handled or lost', () => slow.received.length + lost === count);
+    assert.ok(slow.longestRun <= 167 + 16, `${slow.longestRun} messages in one turn`);
+    if (!overflows) assert.equal(lost, 0);
+    assert.ok(!lease.signal.aborted);
+    await client.close();
+  });
+}
