@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // events.js, which each node serves, in a browser whose proxy answers 502 for a while.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
 import { launchBrowser } from './browser.mjs';
 import { PageProxy } from './page_proxy.mjs';
@@ -137,6 +139,24 @@ test('a page can await one event after another, and gets none after close()', as
     take();
   });
   assert.deepEqual(await page.evaluate('[story, canned.lastEventId]'), [['1', '2', '3'], '3']);
+});
+
+test('a page backs off at a 502 without CORS headers, but not while nothing answers', async t => {
+  const { page } = await visit(t, '/subscribe?topic=news');
+  let isAnswering = true;
+  const other = createServer((request, response) => (isAnswering ? response.writeHead(502).end() : request.socket.destroy()));
+  await once(other.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => other.close().closeAllConnections());
+  // The first waits that the script asks for, without jitter. None of them is waited for.
+  const waitsOf = () => page.evaluate(url => new Promise(resolve => {
+    const waits = [];
+    Math.random = () => 1;
+    globalThis.setTimeout = (retry, wait) => (waits.push(wait) < 7 ? queueMicrotask(retry) : resolve(waits, events.close()));
+    const events = new globalThis.events.constructor(url);
+  }), `http://127.0.0.1:${other.address().port}/subscribe?topic=news`);
+  assert.deepEqual(await waitsOf(), [1000, 2000, 4000, 8000, 16_000, 30_000, 30_000]);
+  isAnswering = false;
+  assert.deepEqual(await waitsOf(), Array(7).fill(3000));
 });
 
 test('a page of another site gets messages where all sites are allowed', async t => {

@@ -56,8 +56,9 @@ export class Events extends EventTarget {
     if (!response && !this.#closed && await this.#dropCredentials() && !this.#closed) return this.#open();
     if (!this.#closed) this.dispatchEvent(new Event('error'));
     if (this.#closed) return;
-    // Without a response, the network is down, and the page should not have to wait long once it is back.
-    const isRefused = response && !isStream;
+    // If nothing answers, the node or the network is down, and the page should not have to wait long once it is back.
+    const isRefused = response ? !isStream : await this.#isAnswered();
+    if (this.#closed) return;
     // Not all browsers at the same moment.
     this.#timer = setTimeout(() => this.#open(), isRefused ? this.#wait * (0.5 + Math.random() / 2) : this.#retry);
     if (isRefused) this.#wait = Math.min(2 * this.#wait, WAIT_MS[1]);
@@ -73,6 +74,12 @@ export class Events extends EventTarget {
       if (isOwn && /^[ -~]+$/.test(this.lastEventId)) headers['last-event-id'] = this.lastEventId;
     }
     return fetch(this.#url, { headers, credentials: this.#credentials, cache: 'no-store', signal: this.#request.signal });
+  }
+  // To fetch(), an answer without CORS headers, such as a proxy's 502, is a network error, except in this mode.
+  #isAnswered() {
+    this.#request = new AbortController();
+    const options = { method: 'HEAD', mode: 'no-cors', credentials: 'omit', cache: 'no-store', signal: this.#request.signal };
+    return fetch(this.#url, options).then(() => true, () => false);
   }
   // A browser blocks a stream with credentials on a site that only "*" in web.origins allows.
   async #dropCredentials() {
