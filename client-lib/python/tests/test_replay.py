@@ -263,6 +263,25 @@ async def test_a_store_that_hangs_for_all_names_gets_a_limited_number_of_calls(s
     await eventually("all are saved", lambda: len(store) == 3)
 
 
+async def test_close_saves_the_other_names_before_it_gives_up_on_a_save(stage, broker, advance_clock, monkeypatch):
+    monkeypatch.setattr("belfry._position_saver._INTERVAL", 0.01)
+    monkeypatch.setattr("belfry._position_saver._STUCK", 3600)
+    store = HangingStore()
+    client = await stage.connect(broker, positions=store)
+    await client.subscribe("log.a", print, name="hung", start="now")
+    await eventually("the save hangs", lambda: store.hung)
+    other = await client.subscribe("log.a", print, name="other", start="now")
+    closing = asyncio.create_task(client.close(timeout=10))
+    await eventually("the client is closing", lambda: other.closed)
+    assert "other" not in store
+    advance_clock(5)
+    await eventually("the other name is saved, or close() gives up", lambda: "other" in store or closing.done())
+    advance_clock(5)
+    await closing
+    assert list(store) == ["other"] and store.hung == ["hung"]
+    assert stage.codes() == ["POSITION_STORE"] and "the positions of hung were" in str(stage.notices[0])
+
+
 async def test_close_reports_the_positions_that_it_has_not_saved(stage, broker):
     class Store(BlockingStore):
         async def save(self, name, positions):

@@ -401,6 +401,8 @@ class Client(Resource):
             return
         self._closing = self._loop.create_future()
         connection.handlers.disown(caller)
+        if self._saver is not None:
+            self._saver.begin_close(deadline)
         try:
             await self._stop_workers(deadline, caller)
             self._end_all(hand_over)

@@ -2,6 +2,7 @@
 """Saves how far named subscriptions have come: once a second while there is news, and when they end."""
 import asyncio
 import json
+import time
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -11,11 +12,13 @@ from ._position_store import PositionStore
 from ._positions import Positions
 from ._publishes import STORED, tail_of
 from ._subscriber import Subscriber
-from ._tasks import Timers, is_done_within, may_go_unawaited
+from ._tasks import Timers, is_done_within, may_go_unawaited, settle
 from ._values import Values
 
 # In seconds: between saves, and how long a call of the store may take before it counts as hung.
 _INTERVAL, _STUCK = 1, 15
+# In seconds: however soon the client closes, a save that is younger does not count as hung.
+_STUCK_MIN = 1
 # Each hung save may occupy a thread that handlers need.
 _HUNG_MAX = 8
 
@@ -47,6 +50,8 @@ class PositionSaver:
         self._failing: set[str] = set()
         self._saves: dict[str, asyncio.Task[None]] = {}
         self._unsaved: list[str] = []
+        # When the client began to close, and when it gives up.
+        self._closing: asyncio.Future[tuple[float, float]] = asyncio.get_running_loop().create_future()
 
     async def load(self, name: str) -> Positions | None:
         self._check_free(name)
@@ -65,6 +70,9 @@ class PositionSaver:
     def add(self, name: str, subscriber: Subscriber) -> None:
         self._named[name] = subscriber
         self._plan()
+
+    def begin_close(self, deadline: float) -> None:
+        settle(self._closing, (time.monotonic(), deadline))
 
     async def save_all(self) -> None:
         await self._save_and_wait(self._named)
@@ -94,7 +102,18 @@ class PositionSaver:
                 "POSITION_STORE", f"the saves of {', '.join(self._saves)} hang, and all other saves wait"))
             await asyncio.wait(self._saves.values(), return_when=asyncio.FIRST_COMPLETED)
         self._saves[name] = self._connection.tasks.spawn(self._save_and_forget(name, subscriber))
-        return await is_done_within(_STUCK, self._saves[name])
+        return await self._is_done_in_time(self._saves[name])
+
+    async def _is_done_in_time(self, save: "asyncio.Task[None]") -> bool:
+        """While the client closes, a save leaves half of the remaining time to the other names."""
+        began = time.monotonic()
+        either: list[asyncio.Future[Any]] = [save, self._closing]
+        await asyncio.wait(either, timeout=_STUCK, return_when=asyncio.FIRST_COMPLETED)
+        if not self._closing.done():
+            return save.done()
+        closing_since, deadline = self._closing.result()
+        halfway = (max(began, closing_since) + deadline) / 2
+        return await is_done_within(min(max(halfway, began + _STUCK_MIN), began + _STUCK) - time.monotonic(), save)
 
     async def _save_and_forget(self, name: str, subscriber: Subscriber) -> None:
         try:
