@@ -171,7 +171,7 @@ export class Client implements AsyncDisposable {
   }
   #consume(filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions, start: Start | undefined): Subscription {
     const subscription = this.#subscribe(filter, handler, options, start);
-    subscription.turn = new Turn();
+    subscription.turn = new Turn(this.#connection.turn);
     return subscription;
   }
   #subscribe(filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions, start: Start | undefined): Subscription {

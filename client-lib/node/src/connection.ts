@@ -22,6 +22,7 @@ import { Publishes } from './publishes.js';
 import type { Requests } from './requests.js';
 import { Routes } from './routes.js';
 import { Timers } from './timers.js';
+import { SharedTurn } from './turn.js';
 import { VERSION } from './version.js';
 import * as wire from './wire.js';
 
@@ -55,6 +56,8 @@ export class Connection {
   readonly publishes: Publishes;
   readonly routes: Routes;
   readonly contact = new Contact();
+  /** Its consumers share one turn of the event loop while members or leases depend on its heartbeats. */
+  readonly turn = new SharedTurn(() => !this.contact.isEmpty);
   /** Beside the session: for short calls, and for fetches. */
   readonly calls = new SharedConnections();
   readonly fetches = new SharedConnections(SHARED_FETCHES_MAX);

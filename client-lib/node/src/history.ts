@@ -14,7 +14,7 @@ import type { Position } from './positions.js';
 import { encode, Fields, idOf, withRoom, type Field } from './protobuf.js';
 import { checkKeys } from './selected-keys.js';
 import { checkStart, type Start } from './start.js';
-import { nextTurn, Turn } from './turn.js';
+import { Turn } from './turn.js';
 import { onAbort } from './wait-limit.js';
 import * as wire from './wire.js';
 
@@ -56,10 +56,10 @@ export interface FetchExtras {
 
 // Keep this generator small. V8 optimizes the generator that runs for each message, and takes 0.2 s for one as large as fetchBatches().
 export async function* fetchHistory(context: FetchContext, topic: Topic, options: FetchOptions, extras: FetchExtras = {}): AsyncGenerator<Message, void> {
-  const turn = new Turn();
+  const turn = new Turn(context.connection.turn);
   for await (const messages of fetchBatches(context, topic, options, extras)) {
     for (let at = 0; at < messages.length; at++) {
-      if (turn.isOver()) await nextTurn();
+      if (turn.isOver()) await turn.next();
       context.closed.throwIfAborted();
       yield messages[at];
     }

@@ -11,7 +11,7 @@ import { ReplayProgress } from './replay-progress.js';
 import type { Route } from './routes.js';
 import { SelectedKeys } from './selected-keys.js';
 import type { CheckedStart, Start } from './start.js';
-import { turnLength, type Turn } from './turn.js';
+import { turnLength, type SharedTurn, type Turn } from './turn.js';
 import { onAbort } from './wait-limit.js';
 
 /** One at a time and in order: if it returns a promise, the next message waits for it. */
@@ -118,6 +118,8 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   // Live messages have passed while there was no lane.
   #liveLost = false;
   #warned = false;
+  // The last call of the handler returned no promise.
+  #isSync = false;
   readonly #stopListening: (() => void) | undefined;
 
   /** @internal */
@@ -256,7 +258,16 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   #yieldLoop(): Promise<void> {
     if (this.#current !== undefined) this.#handled(this.#current);
     this.#current = undefined;
-    return new Promise(resolve => this.turn!.wait(resolve));
+    return new Promise(resolve => this.turn!.wait(() => resolve()));
+  }
+  #yieldWaiter(): void {
+    const waiter = this.#waiter!;
+    this.#waiter = undefined;
+    this.turn!.wait(() => {
+      const item = this.#shift();
+      if (item === undefined && this.#state !== 'ended') this.#waiter = waiter;
+      else waiter(item);
+    });
   }
   // Only when all before it has been handled.
   #shift(): Item | undefined {
@@ -309,6 +320,8 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   }
   // False: somebody is busy, and it has to wait.
   #handOver(message: Message): boolean {
+    const shared = this.turn?.shared;
+    if (shared !== undefined) return this.#handOverIn(shared, message);
     if (this.#handler !== undefined && !this.#busy) {
       this.#handle(message);
       if (!this.#busy && this.#mustYield()) this.#yieldHandler();
@@ -317,6 +330,19 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
     } else {
       return false;
     }
+    return true;
+  }
+  // Other subscriptions may have used up the turn, so even the first message may have to wait.
+  #handOverIn(shared: SharedTurn, message: Message): boolean {
+    if (this.#handler === undefined ? this.#waiter === undefined : this.#busy) return false;
+    if ((shared.isOver() || (shared.isCrowded && !this.#isSync)) && this.#canYield) {
+      if (this.#handler === undefined) this.#yieldWaiter();
+      else this.#yieldHandler();
+      return false;
+    }
+    if (this.#handler === undefined) this.#wake(message);
+    else this.#handle(message);
+    if (!this.#isSync) shared.onAsyncStart();
     return true;
   }
   /** @internal */
@@ -448,12 +474,14 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
       const result = this.#handler!(message);
       if (result !== undefined && result !== null && typeof (result as PromiseLike<unknown>).then === 'function') {
         this.#busy = true;
+        this.#isSync = false;
         void this.#finish(message, result as PromiseLike<unknown>);
         return;
       }
     } catch (error) {
       this.#report(error);
     }
+    this.#isSync = true;
     if (this.replay !== undefined) this.#handled(message);
   }
   // Waits for the handler's promise, then goes on with what has gathered.
@@ -469,11 +497,11 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
     if (!interrupted) this.#handled(message);
     this.#drain();
   }
-  #drain(): void {
+  #drain(isGranted = false): void {
     this.#busy = false;
     // Until the handler returns a promise again.
-    while (!this.#busy) {
-      if (this.#mustYield()) return this.#yieldHandler();
+    for (; !this.#busy; isGranted = false) {
+      if (!isGranted && this.#mustYield()) return this.#yieldHandler();
       const item = this.#shift();
       if (item === undefined) {
         if (this.#error !== undefined) this.#tellEnd();
@@ -502,7 +530,7 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   }
   #yieldHandler(): void {
     this.#busy = true;
-    this.turn!.wait(() => this.#drain());
+    this.turn!.wait(isGranted => this.#drain(isGranted));
   }
   #tell(item: Exclude<Item, Message>): void {
     const { onGap, onStarted, onAttached, onComplete } = this.#options;

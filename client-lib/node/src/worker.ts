@@ -13,7 +13,7 @@ import { BelfryError, codeName, guard, isShortage, PublishError, reasonOf, Subsc
 import { gapFrom, type Gap } from './gap.js';
 import { Message, type Untyped } from './message.js';
 import { encode, Fields, type Field } from './protobuf.js';
-import { nextTurn, Turn } from './turn.js';
+import { Turn } from './turn.js';
 import { onAbort } from './wait-limit.js';
 import * as wire from './wire.js';
 import type { Membership } from './work-options.js';
@@ -50,7 +50,7 @@ export class Worker implements AsyncDisposable {
   #queue: Task[] = [];
   #loopCount = 0;
   readonly #running = new Set<Task>();
-  readonly #turn = new Turn();
+  readonly #turn: Turn;
   #results: Field[] = [];
   #request: Promise<void> | undefined;
   #requestDue = false;
@@ -66,6 +66,7 @@ export class Worker implements AsyncDisposable {
   /** @internal */
   constructor(link: Link, membership: Membership, handler: WorkHandler, onEnded: () => void, decline?: (request: Message) => void) {
     this.#link = link;
+    this.#turn = new Turn(link.connection.turn);
     this.#membership = membership;
     this.#handler = handler;
     this.#decline = decline;
@@ -268,7 +269,7 @@ export class Worker implements AsyncDisposable {
           new BelfryError('HANDLER_THREW', `the handler of group ${this.#membership.group} threw: ${reason}`, { cause, told: true }));
       }
       this.#onResult(task, began);
-      if (this.#queue.length > 0 && this.#turn.isOver()) await nextTurn();
+      if (this.#queue.length > 0 && this.#turn.isOver()) await this.#turn.next();
     }
     --this.#loopCount;
   }

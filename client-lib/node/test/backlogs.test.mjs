@@ -88,6 +88,54 @@ for (const [kind, consume] of Object.entries({
   });
 }
 
+// At most 8 loops or async handlers start together.
+for (const [kind, runMax, consume] of [
+  ['handlers', 4, (client, topic, handle) => client.subscribe(topic, handle)],
+  ['async handlers', 8 + 4, (client, topic, handle) => client.subscribe(topic, message => Promise.resolve(message).then(handle))],
+  ['loops', 8 + 4, async (client, topic, handle) => void loop(await client.subscribe(topic), handle)],
+]) {
+  test(`many live ${kind} share one turn while their client has a lease, and none starves`, async t => {
+    const client = await stage.connect(broker);
+    await client.acquire('state.jobs', `many ${kind}`);
+    const slow = slowHandler(t);
+    const rounds = ALL.slice(0, 10);
+    const received = ALL.map(() => []);
+    let leadMax = 0;
+    await Promise.all(received.map((own, index) => consume(client, `live.${index}`, message => {
+      slow.handle(message);
+      own.push(message.json());
+      leadMax = Math.max(leadMax, own.length - Math.min(...received.map(other => other.length)));
+    })));
+    for (const round of rounds) for (const index of ALL) client.publish(`live.${index}`, round);
+    await eventually('all are handled', () => slow.received.length === COUNT * rounds.length);
+    await client.close();
+    assert.deepEqual(received, ALL.map(() => rounds));
+    assert.ok(slow.longestRun <= runMax, `${slow.longestRun} messages in one turn`);
+    assert.ok(leadMax < rounds.length, 'a subscription has finished before another has begun');
+  });
+}
+
+// Each may handle its first message at once.
+for (const [kind, consume] of Object.entries({
+  fetches: (client, handle) => loop(client.fetch('log.backlog'), handle),
+  workers: (client, handle, index) => client.work(`many${index}`, 'log.backlog', handle, { prefetch: COUNT }),
+})) {
+  test(`many ${kind} share one turn while their client has a lease`, async t => {
+    const client = await stage.connect(broker);
+    await client.acquire('state.jobs', `many ${kind}`);
+    const slow = slowHandler(t);
+    const received = Array.from({ length: 8 }, () => []);
+    await Promise.all(received.map((own, index) => consume(client, message => {
+      slow.handle(message);
+      own.push(message.json());
+    }, index)));
+    await eventually('all are handled', () => slow.received.length === COUNT * received.length);
+    await client.close();
+    assert.deepEqual(received, received.map(() => ALL));
+    assert.ok(slow.longestRun <= received.length + 4, `${slow.longestRun} messages in one turn`);
+  });
+}
+
 test('without members and leases, slow live handlers keep the order across subscriptions', async t => {
   const client = await stage.connect(broker);
   const slow = slowHandler(t);
