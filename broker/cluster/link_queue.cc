@@ -22,11 +22,23 @@ void LinkQueue::Push(Ref<const core::Record> record, uint64_t interest_version) 
   while (waiting_bytes_ > queue_bytes_ && waiting_.size() > 1) LoseOldest();
 }
 
+void LinkQueue::Push(const core::Gap& gap, uint64_t interest_version) {
+  // Neighbouring gaps merge, so that queue_bytes bounds their number too.
+  if (waiting_.empty() || waiting_[waiting_.size() - 1].record) {
+    ++records_in_;
+    waiting_.push_back({{}, 0, std::make_unique<core::Gap>(core::GapCause::kPeerLink)});
+  }
+  Item& last = waiting_[waiting_.size() - 1];
+  last.gap->Merge(gap);
+  last.interest_version = std::max(last.interest_version, interest_version);
+}
+
 void LinkQueue::LoseOldest() {
   const Item item = waiting_.pop_front();
+  lost_here_version_ = std::max(lost_here_version_, item.interest_version);
+  if (item.gap) return lost_here_.Merge(*item.gap);
   waiting_bytes_ -= item.record->memory_bytes();
   lost_here_.Add(item.record->topic(), 1);
-  lost_here_version_ = std::max(lost_here_version_, item.interest_version);
   ++records_lost_;
 }
 
@@ -65,7 +77,7 @@ void LinkQueue::LoseSent(size_t count) {
 
 void LinkQueue::Clear() {
   for (size_t i = 0; i < sent_.size(); ++i) records_lost_ += sent_[i].record ? 1 : 0;
-  records_lost_ += waiting_.size();
+  for (size_t i = 0; i < waiting_.size(); ++i) records_lost_ += waiting_[i].record ? 1 : 0;
   sent_ = {};
   waiting_ = {};
   sent_bytes_ = waiting_bytes_ = given_ = ever_given_ = 0;
@@ -111,10 +123,12 @@ bool LinkQueue::SendNext() {
     sent_.push_back({{}, std::exchange(lost_here_version_, 0), std::move(gap)});
   } else if (!waiting_.empty()) {
     Item item = waiting_.pop_front();
-    const size_t bytes = item.record->memory_bytes();
-    waiting_bytes_ -= bytes;
-    sent_bytes_ += bytes;
-    ++records_sent_;
+    if (item.record) {
+      const size_t bytes = item.record->memory_bytes();
+      waiting_bytes_ -= bytes;
+      sent_bytes_ += bytes;
+      ++records_sent_;
+    }
     sent_.push_back(std::move(item));
   } else {
     return false;

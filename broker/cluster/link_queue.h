@@ -32,6 +32,8 @@ class LinkQueue {
 
   // `interest_version`: of the peer's interest, by which the record was matched.
   void Push(Ref<const core::Record> record, uint64_t interest_version);
+  // The same for a gap that belongs behind the records that wait.
+  void Push(const core::Gap& gap, uint64_t interest_version);
   // Something is lost here that never came in; it concerns who is in that version of the peer's
   // interest.
   void Lose(const core::Gap& gap, uint64_t interest_version);

@@ -107,7 +107,9 @@ void SendingLink::OnGoodbye(Instant now) {
 void SendingLink::Send(std::span<core::RoutedParcel> records) {
   for (core::RoutedParcel& routed : records) {
     const std::optional<uint64_t> version = interest_.VersionOf(routed.interest_version);
-    if (!version) {
+    if (routed.loss) {
+      if (version != 0) queue_.Push(routed.loss->gap, version.value_or(interest_.applied()));
+    } else if (!version) {
       core::Gap gap{core::GapCause::kPeerLink};
       gap.Add(routed.parcel.topic(), routed.parcel.messages());
       queue_.Lose(gap, interest_.applied());

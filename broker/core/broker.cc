@@ -9,7 +9,7 @@ Broker::Broker(DestinationId self, Node& node, const Clock& clock, const BrokerL
                const LaneBounds& lane_bounds)
     : context_{self, node, clock, limits},
       router_(
-          context_, [this](uint64_t known_through) { sessions_.OnUnknownLoss(known_through); },
+          context_, [this](const PeerLoss& loss) { sessions_.OnUnknownLoss(loss); },
           [this, &node](const Record& record) {
             return node.replay != nullptr && node.replay->shared() &&
                    late_records_.IsLate(record, *node.replay);

@@ -94,6 +94,11 @@ class Broker {
                     uint64_t interest_version = KnownInterest::kEverything) {
     router_.LoseFromPeer(std::move(gap), known_through, interest_version);
   }
+  // Messages were lost on their way from redis.upstream to this reactor. Live subscribers
+  // on all nodes get a gap at this place: those of `topic` for one message, or all for an unknown
+  // number.
+  void LoseMessage(std::string_view topic) { router_.LoseMessage(topic); }
+  void LoseUpstreamMessages() { router_.LoseUpstreamMessages(); }
 
   // A publisher's connection takes part in back-pressure from its first publish to its end.
   void JoinIntake(Intake& intake) { router_.outboxes().Join(intake); }

@@ -40,7 +40,8 @@ Status RedisListener::Listen(const reactor::Acceptor::Options& accept, const rpc
     };
     frontend::redis::UpstreamRelay::Options relay{
         .message_bytes_max = config_.limits.frame_bytes,
-        .both_ways = config_.redis.relay == config::RedisRelay::kBoth};
+        .both_ways = config_.redis.relay == config::RedisRelay::kBoth,
+        .other_relay_works = [this] { return frontend::redis::OtherRelayWorks(Peers()); }};
     if (!relay.both_ways) {
       // Redis matches each message against every pattern.
       constexpr size_t kPatternsMax = 1000;
@@ -89,14 +90,20 @@ void RedisListener::LookAround() {
 }
 
 bool RedisListener::HandOver() {
-  if (!is_relay_) return true;
+  if (!is_relay_) return HasLeft();
   // Without a successor, the node relays until it stops.
   if (!frontend::redis::HasSuccessor(Peers())) {
     return !context_.upstream->is_sending() || context_.upstream->HasProblem();
   }
   const bool goes_on = relay_state().working && ShouldRelay(/*takes_clients=*/false);
   if (!goes_on) SetRelays(false);
-  return !goes_on;
+  return !goes_on && HasLeft();
+}
+
+bool RedisListener::HasLeft() {
+  bool has_left = true;
+  if (relay_ != nullptr) first_reactor().Call([&] { has_left = relay_->FinishLeaving(); });
+  return has_left;
 }
 
 cluster::RelayState RedisListener::relay_state() const {

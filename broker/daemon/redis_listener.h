@@ -64,6 +64,8 @@ class RedisListener final : public Listener {
   std::vector<cluster::PeerStatus> Peers() const;
   bool ShouldRelay(bool takes_clients) const;
   void SetRelays(bool relays);
+  // See UpstreamRelay::FinishLeaving.
+  bool HasLeft();
   reactor::Reactor& first_reactor() const { return *context_.shared.reactors.front(); }
 
   const config::Config& config_;

@@ -3,6 +3,7 @@
 """Applications that use more of Redis than Pub/Sub, at one URL: belfryd with a real redis-server behind it."""
 import functools
 import http.server
+import json
 import signal
 import socket
 import socketserver
@@ -223,6 +224,80 @@ class RedisUpstream(RedisCase):
         self.assertEqual(self.direct().info("keyspace")["db2"]["keys"], 1)
 
     # ---- the upstream is away
+
+    def events(self, ports, topic):
+        """Subscribes by gRPC. Returns a function that returns the next gap's cause or message's payload."""
+        sub = self.start_sub(topic, "--json", "--server", f"127.0.0.1:{ports['grpc']}")
+        while json.loads(sub.stdout.readline())["type"] != "subscribed":
+            pass
+
+        def following():
+            event = json.loads(sub.stdout.readline())
+            return event.get("payload") or event.get("cause") or following()
+        return following
+
+    def test_subscribers_on_all_nodes_get_a_gap_when_a_burst_closes_the_relay(self):
+        a = self.start("a")
+        b = self.start("b", f"cluster.seeds=127.0.0.1:{a['peer']}")
+        self.wait_until_linked(b)
+        eventually("one relays", lambda: [self.relays(each) for each in (a, b)] == [1, 0])
+        listeners = {topic: self.events(ports, topic) for topic, ports in (("here", a), ("there", b))}
+
+        def publish(payload):
+            for topic in listeners:
+                eventually("the relay is subscribed", lambda topic=topic: self.direct().publish(topic, payload))
+        publish("before")
+        self.assertEqual([following() for following in listeners.values()], ["before"] * 2)
+        self.direct().config_set("client-output-buffer-limit", "pubsub 100kb 0 0")
+        self.direct().eval("for i = 1, 1000 do redis.call('PUBLISH', 'there', ARGV[1]) end", 0, "x" * 1000)
+        publish("after")
+        self.assertEqual([[following(), following()] for following in listeners.values()], [["peer_link", "after"]] * 2)
+
+    def test_a_message_that_belfry_rejects_is_a_gap_in_its_topic_alone(self):
+        a = self.start("a", "limits.payload_bytes=1KiB", "limits.frame_bytes=1MiB")
+        b = self.start("b", f"cluster.seeds=127.0.0.1:{a['peer']}")
+        self.wait_until_linked(b)
+        eventually("one relays", lambda: [self.relays(each) for each in (a, b)] == [1, 0])
+        town, port = self.events(b, "town"), self.events(b, "port")
+        for size in (2000, 2 << 20):
+            for topic, payload in (("town", "before"), ("town", "x" * size), ("town", "after"), ("port", "calm")):
+                self.direct().publish(topic, payload)
+            self.assertEqual([town(), town(), town(), port()], ["before", "peer_link", "after", "calm"])
+
+    def test_a_takeover_is_a_gap_unless_it_is_planned(self):
+        a = self.start("a")
+        first = self.broker
+        b = self.start("b", f"cluster.seeds=127.0.0.1:{a['peer']}")
+        second = self.broker
+        c = self.start("c", f"cluster.seeds=127.0.0.1:{a['peer']}")
+        eventually("all are linked", lambda: all(
+            [node["state"] for node in self.belfry_of(each, "cluster")].count("up") == 2 for each in (a, b, c)))
+        for each in (a, b, c):
+            self.wait_until_linked(each)
+        eventually("one relays", lambda: [self.relays(each) for each in (a, b, c)] == [1, 0, 0])
+        following = self.events(c, "town")
+        self.assertEqual(self.stage.end(first), 0)
+        self.ok("pub", "town", "planned", "--server", f"127.0.0.1:{c['grpc']}")
+        self.assertEqual(following(), "planned")
+        eventually("the second relays", lambda: self.relays(b) and not self.relays(c))
+        # It has published nothing, so its end alone is no gap.
+        second.kill()
+        eventually("the third relays", lambda: self.relays(c))
+        self.direct().publish("town", "after")
+        self.assertEqual(following(), "peer_link")
+
+    def test_the_relay_follows_an_ip_address_to_another_server(self):
+        _, new = start_redis(self.stage)
+        with Front(self.port) as front, redis.Redis(port=new) as second:
+            threading.Thread(target=front.serve_forever, daemon=True).start()
+            self.addCleanup(front.shutdown)
+            ports = RedisCase.start(self, "a", f"redis.upstream=127.0.0.1:{front.server_address[1]}")
+            eventually("it relays", lambda: self.relays(ports))
+            eventually("the node knows its primary", lambda: "cmdstat_role" in self.direct().info("commandstats"))
+            following = self.events(ports, "town")
+            front.to = new
+            eventually("the relay has moved", lambda: second.publish("town", "moved"))
+            self.assertEqual([following(), following()], ["peer_link", "moved"])
 
     def test_a_restart_is_a_lost_connection_to_who_waits_and_nothing_to_others(self):
         ports = self.start("a")

@@ -54,6 +54,7 @@ std::string EncodeGap(const core::Gap& gap) {
     told.set_count(topic.count);
   }
   if (gap.count_known && gap.topics.empty()) encoded.set_count(gap.count);
+  encoded.set_from_upstream(gap.from_upstream);
   return encoded.SerializeAsString();
 }
 
@@ -195,6 +196,7 @@ Status IncomingRecords::ParseGap(std::string_view bytes) {
   }
   if (encoded.topics().empty() && encoded.count() == 0) {
     gap_ = core::Gap::OfUnknownCount(core::GapCause::kPeerLink);
+    gap_->from_upstream = encoded.from_upstream();
     return {};
   }
   gap_.emplace(core::Gap{core::GapCause::kPeerLink});

@@ -46,6 +46,8 @@ struct Gap {
   std::vector<TopicGap> topics{};
   uint64_t count = 0;
   bool count_known = true;
+  // All that was lost had been published on redis.upstream. Clients are not told of this.
+  bool from_upstream = false;
 
   static Gap OfUnknownCount(GapCause cause) { return Gap{cause, {}, 0, false}; }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Records from a peer that never came, on the way to the sessions concerned: it travels among that
-// peer's records, so that it stands at its place between them in every lane.
+// Records from a peer or from redis.upstream that never came, on the way to the sessions concerned:
+// it travels among the other records from there, so that it stands at its place between them in
+// every lane.
 //
 // Threads: Immutable. Ownership: shared by reference by the reactors that are told.
 #pragma once

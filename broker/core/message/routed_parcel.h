@@ -18,7 +18,7 @@ struct RoutedParcel {
   Parcel parcel;
   // Of the interest table, when it was matched: subscriptions made since do not get it.
   uint64_t interest_version = 0;
-  // Then there is no parcel, but this in its place. Only between this node's own reactors.
+  // Then there is no parcel, but this in its place.
   Ref<const PeerLoss> loss{};
 
   // For bounds of queues.

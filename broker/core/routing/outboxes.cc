@@ -11,6 +11,14 @@ void Outboxes::Connect(DestinationId id, Destination& destination) {
   outboxes_[id] = std::make_unique<Outbox>(destination, [this] { OnSpillChanged(); });
 }
 
+DestinationSet Outboxes::connected() const {
+  DestinationSet all;
+  for (size_t id = 0; id < outboxes_.size(); ++id) {
+    if (outboxes_[id] != nullptr) all.Add(static_cast<DestinationId>(id));
+  }
+  return all;
+}
+
 void Outboxes::Flush() {
   std::exchange(filled_, {}).ForEach([this](DestinationId id) { outboxes_[id]->Flush(); });
 }

@@ -33,6 +33,7 @@ class Outboxes {
   Outboxes& operator=(const Outboxes&) = delete;
 
   void Connect(DestinationId id, Destination& destination);
+  DestinationSet connected() const;
   void Push(DestinationId id, const RoutedParcel& routed) {
     outboxes_[id]->Push(routed);
     filled_.Add(id);

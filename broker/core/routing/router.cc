@@ -128,14 +128,34 @@ void Router::ReceiveFromPeer(const Ref<const Record>& record, uint64_t interest_
 }
 
 void Router::LoseFromPeer(Gap gap, uint64_t known_through, uint64_t interest_version) {
+  DestinationSet all;
+  for (DestinationId id = 0; id < context_.node.interest.reactors(); ++id) all.Add(id);
+  SendLoss(std::move(gap), known_through, interest_version, all);
+}
+
+void Router::LoseMessage(std::string_view topic) {
+  Gap gap{GapCause::kPeerLink};
+  gap.Add(topic, 1);
+  const InterestTable::Match match = matches_.Find(topic, TopicHash(topic));
+  SendLoss(std::move(gap), /*known_through=*/0, match.version, match.destinations);
+}
+
+void Router::LoseUpstreamMessages() {
+  DestinationSet all = outboxes_.connected();
+  all.Add(context_.self);
+  Gap gap = Gap::OfUnknownCount(GapCause::kPeerLink);
+  gap.from_upstream = true;
+  SendLoss(std::move(gap), /*known_through=*/0, KnownInterest::kEverything, all);
+}
+
+void Router::SendLoss(Gap gap, uint64_t known_through, uint64_t interest_version,
+                      const DestinationSet& destinations) {
   // By the way of the records, so that it stays among them.
   RoutedParcel routed;
   routed.interest_version = interest_version;
   routed.loss = Ref<const PeerLoss>::Adopt(new PeerLoss(std::move(gap), known_through));
   SendGathered();
-  DestinationSet all;
-  for (DestinationId id = 0; id < context_.node.interest.reactors(); ++id) all.Add(id);
-  Send(routed, all);
+  Send(routed, destinations);
 }
 
 void Router::TellLoss(const PeerLoss& loss, uint64_t interest_version) {
@@ -147,7 +167,7 @@ void Router::TellLoss(const PeerLoss& loss, uint64_t interest_version) {
   // The peer counts subscriptions that it knows as members of the fan-out, though some may still
   // wait for their turn.
   JoinKnown(std::numeric_limits<size_t>::max());
-  on_unknown_loss_(loss.known_through);
+  on_unknown_loss_(loss);
 }
 
 // ---- subscriptions

@@ -40,10 +40,9 @@ namespace belfry::core {
 
 class Router {
  public:
-  // `on_unknown_loss`: messages were lost on a peer's link, and nobody knows which. It concerns
-  // lanes that have a subscription younger than this version of the interest table.
+  // `on_unknown_loss`: messages were lost on a peer's link, and nobody knows which.
   // `is_late` is asked of each record with a position. Subscribers get a gap for a late one.
-  Router(BrokerContext& context, std::function<void(uint64_t known_through)> on_unknown_loss,
+  Router(BrokerContext& context, std::function<void(const PeerLoss&)> on_unknown_loss,
          std::function<bool(const Record&)> is_late)
       : context_(context),
         on_unknown_loss_(std::move(on_unknown_loss)),
@@ -67,6 +66,8 @@ class Router {
   }
   void ReceiveFromPeer(const Ref<const Record>& record, uint64_t interest_version);
   void LoseFromPeer(Gap gap, uint64_t known_through, uint64_t interest_version);
+  void LoseMessage(std::string_view topic);
+  void LoseUpstreamMessages();
   // What is gathered, and what the outboxes have, leaves.
   void Flush();
 
@@ -105,13 +106,15 @@ class Router {
   void Send(const RoutedParcel& routed, const DestinationSet& destinations);
   void DeliverRun();
   bool IsLate(const Parcel& parcel) const;
+  void SendLoss(Gap gap, uint64_t known_through, uint64_t interest_version,
+                const DestinationSet& destinations);
   void TellLoss(const PeerLoss& loss, uint64_t interest_version);
   void Join(Subscription& subscription, uint64_t since);
   void JoinKnown(size_t joins_max);
   uint64_t ChangeInterest(FilterView filter, InterestDelta delta);
 
   BrokerContext& context_;
-  const std::function<void(uint64_t known_through)> on_unknown_loss_;
+  const std::function<void(const PeerLoss&)> on_unknown_loss_;
   const std::function<bool(const Record&)> is_late_;
   Fanout fanout_;
   MatchCache matches_;

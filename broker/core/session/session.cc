@@ -402,16 +402,19 @@ void Session::OnGap() {
   Touch();
 }
 
-void Session::OnUnknownLoss(uint64_t known_through) {
+void Session::OnUnknownLoss(const PeerLoss& loss) {
   if (subscriptions_.empty()) return;
+  Gap gap = Gap::OfUnknownCount(GapCause::kPeerLink);
+  gap.from_upstream = loss.gap.from_upstream;
   ForEachLane([&](LiveLane& lane) {
-    if (lane.youngest_since() <= known_through) return;
-    lane.PushGap(Gap::OfUnknownCount(GapCause::kPeerLink));
+    if (lane.youngest_since() <= loss.known_through) return;
+    lane.PushGap(gap);
     OnGap();
   });
-  if (replay_ == nullptr) return;
+  // What the upstream has lost never reached a log.
+  if (replay_ == nullptr || gap.from_upstream) return;
   replay_->ForEach([&](ReplayLane& lane) {
-    if (lane.youngest_since() > known_through) lane.OnHintsMissed();
+    if (lane.youngest_since() > loss.known_through) lane.OnHintsMissed();
   });
 }
 

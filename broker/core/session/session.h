@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/core/message/peer_loss.h"
 #include "broker/core/node/session_directory.h"
 #include "broker/core/publishing/append_waiter.h"
 #include "broker/core/publishing/publish.h"
@@ -185,9 +186,8 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // Called by Sessions.
   // It has a number, by which it can be found until it is over.
   void Enter();
-  // Messages were lost on the link of a peer, and nobody knows which: concerns lanes that have a
-  // subscription younger than this version of the interest table.
-  void OnUnknownLoss(uint64_t known_through);
+  // Messages were lost on the link of a peer, and nobody knows which.
+  void OnUnknownLoss(const PeerLoss& loss);
   void Flush(Instant now);
   // It is no longer among the touched.
   void FlushTouched(Instant now) {

@@ -167,8 +167,8 @@ void Sessions::set_lane_bounds(const LaneBounds& bounds) {
   for (Session* session : host_.sessions) session->set_lane_bounds(bounds);
 }
 
-void Sessions::OnUnknownLoss(uint64_t known_through) {
-  for (Session* session : host_.sessions) session->OnUnknownLoss(known_through);
+void Sessions::OnUnknownLoss(const PeerLoss& loss) {
+  for (Session* session : host_.sessions) session->OnUnknownLoss(loss);
 }
 
 }  // namespace belfry::core

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/core/message/peer_loss.h"
 #include "broker/core/node/broker_context.h"
 #include "broker/core/session/session.h"
 #include "broker/core/session/session_host.h"
@@ -59,7 +60,7 @@ class Sessions {
   void Flush();
   // About once a second.
   void Tick();
-  void OnUnknownLoss(uint64_t known_through);
+  void OnUnknownLoss(const PeerLoss& loss);
   // Gives up this reactor's part of what the node has too much.
   void ShedMemory();
 

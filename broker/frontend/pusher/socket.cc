@@ -415,7 +415,7 @@ void Socket::OnGap(uint32_t lane, const core::Gap& gap) {
     // Terminations have a lane of their own, so that a full one for events loses none.
     if (!gap.topics.empty()) return Deliver(lane, {Event::Kind::kTerminate}, {});
     // Otherwise each crash of a node would close all sockets of presence channels.
-    if (!user_) return;
+    if (!user_ || gap.from_upstream) return;
     CloseWith(wire_, Code::kReconnect, "a termination may have been lost; sign in again");
   }
 }

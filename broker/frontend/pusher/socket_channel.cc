@@ -294,7 +294,8 @@ void Socket::Channel::OnLiveGap(const core::Gap& gap) {
     }
   };
   if (!start_ && !awaits_events_) tell(kGapEvent, EventTopic());
-  if (client_events_ != 0 && !awaits_client_events_) tell(kClientGapEvent, Topic(Area::kClient));
+  if (client_events_ == 0 || awaits_client_events_ || gap.from_upstream) return;
+  tell(kClientGapEvent, Topic(Area::kClient));
 }
 
 void Socket::Channel::SendGap(std::string_view event, core::GapCause cause,

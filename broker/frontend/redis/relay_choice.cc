@@ -13,6 +13,10 @@ bool IsCandidate(const cluster::PeerStatus& peer) {
   return peer.up() && peer.can_relay && (peer.takes_clients || (peer.relay && peer.relay->chosen));
 }
 
+bool Works(const cluster::PeerStatus& peer) {
+  return IsCandidate(peer) && peer.relay && peer.relay->working;
+}
+
 // Releases up to 0.4 go by IDs alone, so all nodes do while there is such a candidate.
 bool GoesByIds(std::span<const cluster::PeerStatus> peers) {
   return std::ranges::any_of(peers, [](const auto& one) { return IsCandidate(one) && !one.relay; });
@@ -48,11 +52,16 @@ bool ShouldRelay(const RelayCandidate& own, std::span<const cluster::PeerStatus>
 }
 
 std::string OtherRelay(std::span<const cluster::PeerStatus> peers) {
-  const auto working = std::ranges::find_if(
-      peers, [](const auto& one) { return IsCandidate(one) && one.relay && one.relay->working; });
+  const auto working = std::ranges::find_if(peers, Works);
   if (working != peers.end()) return working->node_id;
   const std::optional<RelayCandidate> preferred = PreferredOf(peers);
   return preferred ? preferred->node_id : "";
+}
+
+bool OtherRelayWorks(std::span<const cluster::PeerStatus> peers) {
+  // A relay stays subscribed while its connection hangs.
+  return std::ranges::any_of(
+      peers, [](const auto& one) { return Works(one) && !one.relay->upstream_away; });
 }
 
 bool HasSuccessor(std::span<const cluster::PeerStatus> peers) {

@@ -24,6 +24,8 @@ struct RelayCandidate {
 bool ShouldRelay(const RelayCandidate& own, std::span<const cluster::PeerStatus> peers);
 // Returns the other node that relays, or would. Empty if there is none.
 std::string OtherRelay(std::span<const cluster::PeerStatus> peers);
+// Whether another node is subscribed at the upstream, and reaches it.
+bool OtherRelayWorks(std::span<const cluster::PeerStatus> peers);
 // Whether another node would take over from a relay that stops.
 bool HasSuccessor(std::span<const cluster::PeerStatus> peers);
 

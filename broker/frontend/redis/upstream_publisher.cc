@@ -92,7 +92,9 @@ void UpstreamPublisher::SendDeliver(uint32_t, std::span<const core::Parcel> parc
 }
 
 void UpstreamPublisher::SendGap(uint32_t, const core::Gap& gap) {
-  server_.NoteUnsent("slow.queue_bytes", gap.count);
+  if (gap.from_upstream) return;
+  const bool is_own = gap.cause != core::GapCause::kPeerLink;
+  server_.NoteUnsent(is_own ? "slow.queue_bytes" : "they did not reach this node", gap.count);
 }
 
 void UpstreamPublisher::Close(ErrorCode) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <chrono>
 #include <iterator>
 #include <utility>
@@ -21,10 +22,27 @@ constexpr Duration kDialsEvery = std::chrono::milliseconds(10);
 constexpr Duration kDialsAgainAfter = std::chrono::milliseconds(50);
 // Of changes of subscriptions that a stalled upstream has not read.
 constexpr size_t kUnsentBytesMax = 64 << 20;
+constexpr Duration kLeavingSilenceMax = std::chrono::seconds(2);
 constexpr std::string_view kPing[] = {"PING"};
 constexpr size_t kPingAfterTicks = 5;
 // By then, UpstreamWatch has noticed an upstream that answers nobody.
 constexpr size_t kDeadAfterTicks = kPingAfterTicks + 10;
+
+// Returns the bulk strings that are complete in the first bytes of an array of them.
+std::vector<std::string_view> LeadingBulks(std::string_view head) {
+  std::vector<std::string_view> bulks;
+  // `at` is the line break before the next bulk string.
+  for (size_t at = head.find("\r\n"); at < head.size() && head.substr(at).starts_with("\r\n$");) {
+    size_t size = 0;
+    const char* const end = head.data() + head.size();
+    const char* const line_end = std::from_chars(head.data() + at + 3, end, size).ptr;
+    const size_t begin = static_cast<size_t>(line_end - head.data()) + 2;
+    if (begin > head.size() || size > head.size() - begin) break;
+    bulks.push_back(head.substr(begin, size));
+    at = begin + size;
+  }
+  return bulks;
+}
 
 }  // namespace
 
@@ -49,11 +67,13 @@ UpstreamRelay::~UpstreamRelay() {
 void UpstreamRelay::SetActive(bool active) {
   if (pinged_ != 0 && std::exchange(is_late_, true)) {
     is_stalled_ = true;
+    owes_gap_ = owes_gap_ || unconfirmed_ != 0;
     CompleteWaiting(waiting_.size());
   }
   if (needs_everything_) SubscribeToEverything();
   FollowInterest();
   if (std::exchange(active_, active) == active) {
+    if (!FinishLeaving()) return;
     if (subscribed_ && publisher_ != nullptr && publisher_->ended()) StartPublisher();
     if (publisher_ != nullptr) publisher_->Tick();
     // Its rules may have changed.
@@ -61,7 +81,35 @@ void UpstreamRelay::SetActive(bool active) {
     return CheckSilence();
   }
   if (!active) server_.NoteRelay(false, {});
+  if (!active && subscribed_) return BeginLeaving();
   Connect(Duration(0));
+}
+
+void UpstreamRelay::BeginLeaving() {
+  StopHoldingBack();
+  leaving_ = {.heard_at = broker_.now()};
+  AppendRequest(upstream_->output(), kPing);
+  upstream_->Send();
+  ++pings_;
+}
+
+void UpstreamRelay::OnReadAll() {
+  leaving_->has_read_all = true;
+  // Not now, because the connection is still being read.
+  Later (&UpstreamRelay::FinishLeaving)();
+}
+
+bool UpstreamRelay::FinishLeaving() {
+  if (!leaving_) return true;
+  if (!leaving_->has_read_all && broker_.now() - leaving_->heard_at < kLeavingSilenceMax) {
+    return false;
+  }
+  Connect(Duration(0));
+  return true;
+}
+
+void UpstreamRelay::SettleGap() {
+  if (std::exchange(owes_gap_, false)) broker_.LoseUpstreamMessages();
 }
 
 void UpstreamRelay::CheckSilence() {
@@ -89,6 +137,11 @@ std::function<void()> UpstreamRelay::Later(std::function<void(UpstreamRelay&)> s
 
 void UpstreamRelay::Connect(Duration pause) {
   StopHoldingBack();
+  const bool has_read_all = leaving_ && leaving_->has_read_all;
+  leaving_.reset();
+  owes_gap_ = owes_gap_ || (subscribed_ && !has_read_all);
+  // The successor may not have heard of the loss.
+  if (!active_) SettleGap();
   subscribed_ = refused_ = is_stalled_ = needs_everything_ = has_idle_ping_ = false;
   CompleteWaiting(waiting_.size());
   subscriptions_.reset();
@@ -189,6 +242,7 @@ void UpstreamRelay::FollowInterest() {
   for (const auto& change : changes) subscriptions_->SetWanted(change.filter, change.is_wanted);
   const bool has_written = subscriptions_->TakeWritten();
   if (has_written) upstream_->Send();
+  owes_gap_ = owes_gap_ || (has_written && is_stalled_);
   if (upstream_->output().size() > kUnsentBytesMax && is_stalled_) return Connect(kRetryAfter);
   if (is_stalled_ || version <= node.known_interest.relayed()) return;
   if (!has_written && unconfirmed_ == 0) return core::SetRelayedInterest(node, version);
@@ -219,6 +273,7 @@ void UpstreamRelay::StopHoldingBack() {
 
 bool UpstreamRelay::OnUpstreamBytes(std::string_view bytes) {
   silent_ticks_ = 0;
+  if (leaving_) leaving_->heard_at = broker_.now();
   while (!bytes.empty()) {
     size_t taken = 0;
     const ReplyScanner::Outcome outcome = scanner_.Scan(bytes, &taken);
@@ -229,6 +284,9 @@ bool UpstreamRelay::OnUpstreamBytes(std::string_view bytes) {
     const bool is_new = reply_bytes_ == 0;
     reply_bytes_ += part.size();
     if (reply_bytes_ > options_.message_bytes_max) {
+      if (reply_bytes_ - part.size() <= options_.message_bytes_max) {
+        LoseLongMessage(is_new ? part : beginning_.append(part));
+      }
       std::string().swap(beginning_);
       if (is_whole) server_.NoteUnheard("it is larger than limits.frame_bytes");
     } else if (is_whole && is_new) {
@@ -266,9 +324,23 @@ void UpstreamRelay::TakeReply(std::string_view reply) {
   messages_.Keep();
 }
 
+void UpstreamRelay::LoseLongMessage(std::string_view head) {
+  const std::vector<std::string_view> words = LeadingBulks(head);
+  const bool has_pattern = head.starts_with("*4");
+  if (!subscribed_ || words.size() < (has_pattern ? 3 : 2)) return;
+  const std::string_view channel = words[has_pattern ? 2 : 1];
+  if (subscriptions_->IsRepeat(channel, has_pattern ? std::optional(words[1]) : std::nullopt) ||
+      channel.size() > broker_.limits().topic_bytes_max) {
+    return;
+  }
+  broker_.LoseMessage(TopicOfChannel(channel, &room_));
+}
+
 void UpstreamRelay::TakePong() {
   if (pings_ == 0 || --pings_ != 0) return;
   const bool was_stalled = std::exchange(is_stalled_, false);
+  if (!needs_everything_) SettleGap();
+  if (leaving_) OnReadAll();
   CompleteWaiting(pinged_);
   if (!waiting_.empty() && pinged_ == 0) Ping();
   if (was_stalled) FollowInterest();
@@ -278,6 +350,9 @@ void UpstreamRelay::TakePong() {
 // does not: earlier releases needed no other command than PSUBSCRIBE.
 void UpstreamRelay::TakeRefusal(std::string_view reply) {
   const bool was_following = walk_ || follows_interest_;
+  // During the walk, the relay is still subscribed to all channels.
+  owes_gap_ = owes_gap_ || follows_interest_;
+  if (leaving_) OnReadAll();
   StopHoldingBack();
   pings_ = 0;
   CompleteWaiting(waiting_.size());
@@ -292,7 +367,8 @@ void UpstreamRelay::TakeConfirmation(std::string_view reply) {
   subscriptions_->OnConfirmed();
   if (!needs_everything_ || !reply.starts_with("*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n")) return;
   needs_everything_ = false;
-  if (!may_follow_) return;
+  SettleGap();
+  if (!may_follow_ || leaving_) return;
   subscriptions_->KeepOnlyEverything();
   BeginToFollow();
 }
@@ -311,6 +387,9 @@ void UpstreamRelay::TakeAnswer(std::string_view answer) {
   if (!subscribed_) return;
   const std::string before = std::exchange(broken_with_, {});
   if (!before.empty() && before == upstream_->run_id()) server_.NoteRelayDropped();
+  const bool is_seamless = options_.other_relay_works && options_.other_relay_works();
+  owes_gap_ = owes_gap_ || !is_seamless;
+  SettleGap();
   subscriptions_.emplace(upstream_->output());
   if (options_.both_ways) StartPublisher();
   if (options_.stored) BeginToFollow();
@@ -332,7 +411,10 @@ void UpstreamRelay::Publish(std::string_view channel, std::string_view payload) 
   publish.payload = payload;
   const core::PublishOutcome outcome =
       broker_.PublishNamed(publish, core::Publisher::Trusted(kUpstreamPrincipal), ++last_sequence_);
-  if (!outcome.pending) Note(outcome.delivered_in_doubt() ? core::PublishOutcome() : outcome);
+  if (outcome.pending) return;
+  if (outcome.ok() || outcome.delivered_in_doubt()) return server_.NoteHeard();
+  Note(outcome);
+  broker_.LoseMessage(publish.topic);
 }
 
 void UpstreamRelay::OnSettled(const core::SettledAppend& settled) {
@@ -347,6 +429,7 @@ void UpstreamRelay::Note(const core::PublishOutcome& outcome) {
 }
 
 void UpstreamRelay::OnUpstreamLost(const UpstreamLoss& loss) {
+  if (leaving_) return Connect(Duration(0));
   server_.NoteRelay(true, loss.why);
   if (subscribed_) broken_with_ = upstream_->run_id();
   switch (loss.kind) {

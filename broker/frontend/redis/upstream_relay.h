@@ -10,6 +10,9 @@
 // first subscription. From then on, a new subscription on any node is confirmed only when the
 // upstream has it too (core::KnownInterest), unless the upstream is unresponsive.
 //
+// Live subscribers get a gap for each message that the broker rejects, after each time in which no
+// node has relayed, and after subscriptions were confirmed that the upstream did not have yet.
+//
 // Lifecycle: construct, SetActive any number of times. After a loss it opens a new connection each
 // second. Threads: Confined to its reactor. Ownership: broker and server outlive it.
 #pragma once
@@ -48,6 +51,8 @@ class UpstreamRelay final : private Upstream::User,
     // Returns the filters of the replay topics. If null, the relay stays subscribed to all
     // channels, as `both_ways` requires.
     std::function<std::vector<Filter>()> stored{};
+    // Returns whether another node still relays, so that taking over loses nothing. May be null.
+    std::function<bool()> other_relay_works{};
   };
 
   UpstreamRelay(core::Broker& broker, UpstreamServer& server, const Options& options,
@@ -60,6 +65,9 @@ class UpstreamRelay final : private Upstream::User,
   // upstream and restarts the UpstreamPublisher.
   void SetActive(bool active);
   bool active() const { return active_; }
+  // A relay that is no longer active first reads the messages that wait for it. Returns whether it
+  // has finished. SetActive calls this too.
+  bool FinishLeaving();
   // Calls `done` once this node has relayed all that the upstream has published so far. Calls it at
   // once if this node does not relay, and after a few seconds at the latest.
   void AwaitMessages(std::function<void()> done);
@@ -80,6 +88,11 @@ class UpstreamRelay final : private Upstream::User,
   // Returns a function that any thread may call, and that runs `step` on the relay's reactor.
   std::function<void()> Later(std::function<void(UpstreamRelay&)> step) const;
   void Connect(Duration pause);
+  // Sends a PING, so that the connection can be closed after the messages that precede the reply.
+  void BeginLeaving();
+  void OnReadAll();
+  // Reports a gap to all live subscribers, if they are owed one.
+  void SettleGap();
   // Replaces a connection that stays silent while the upstream answers others.
   void CheckSilence();
   // Handles a complete reply. The first is the answer to PSUBSCRIBE.
@@ -101,6 +114,8 @@ class UpstreamRelay final : private Upstream::User,
   void Ping();
   void CompleteWaiting(size_t count);
   void StartPublisher();
+  // Reports the gap for a message that is too long to read, given its first bytes.
+  void LoseLongMessage(std::string_view head);
   void Publish(std::string_view channel, std::string_view payload);
   void Note(const core::PublishOutcome& outcome);
 
@@ -146,6 +161,14 @@ class UpstreamRelay final : private Upstream::User,
   size_t silent_ticks_ = 0;
   // Whether the PING of CheckSilence is unanswered. It is not among `pings_`, and precedes them.
   bool has_idle_ping_ = false;
+  // Whether the relay may have missed messages, and subscribers have not had their gap yet.
+  bool owes_gap_ = false;
+  // Set from BeginLeaving until the connection is closed.
+  struct Leaving {
+    Instant heard_at{};
+    bool has_read_all = false;
+  };
+  std::optional<Leaving> leaving_;
   // The run_id of the server whose connection broke while the relay was subscribed.
   std::string broken_with_;
   // Exists while the relay is subscribed, if `both_ways` is set.

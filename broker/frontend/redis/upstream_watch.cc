@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "broker/frontend/redis/request_writer.h"
-#include "net/reactor/host_port.h"
 
 namespace belfry::frontend::redis {
 namespace {
@@ -16,7 +15,7 @@ constexpr Duration kConnectAgainAfter = std::chrono::seconds(1);
 constexpr uint64_t kPatienceTicks = 2;
 // Longer than a script runs before Redis answers BUSY.
 constexpr uint64_t kSilentTicks = 7;
-constexpr uint64_t kNameTicks = 15;
+constexpr uint64_t kProbeTicks = 15;
 // INFO of a Redis with all its commands takes some 50 KiB.
 constexpr size_t kReplyBytesMax = 4 << 20;
 
@@ -64,9 +63,9 @@ void UpstreamWatch::RunProbe() {
     if (probe_.connection->open()) probe_.connection = nullptr;
     return;
   }
-  const bool name_is_due =
-      ticks_ % kNameTicks == 0 && !reactor::HostPort::Parse(server_.options().address).ok();
-  if (!upstream_->open() || looks_again_ || !(name_is_due || server_.HasProblem())) return;
+  // A virtual IP address or a proxy can lead to another server, just as a host name can.
+  const bool is_due = ticks_ % kProbeTicks == 0;
+  if (!upstream_->open() || looks_again_ || !(is_due || server_.HasProblem())) return;
   probe_.connection = open_({.name = std::string(kRelayName)}, Duration(0), probe_);
 }
 

@@ -8,8 +8,8 @@
 //                     no answer: the same
 //                     the primary again: MovedTo, and other connections leave the old one
 //     Tick ─▶ another connection has reached another server: reconnect
-//     Tick ─▶ a probe, because only a new connection shows that a refusal is over, or that the host
-//             name leads to another server
+//     Tick ─▶ a probe, because only a new connection shows that a refusal is over, or that the
+//             address leads to another server
 //
 // In a failover, the host name often moves to the new primary, while the old primary keeps running
 // as a replica and closes no connections.

@@ -1,14 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 // Operating a node with sockets: reloads, proxies, users, sessions, metrics, --dev, and what remains afterwards.
 import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
-import { eventually } from "../node/support.mjs";
+import { promisify } from "node:util";
+import { HOST, eventually, freePorts } from "../node/support.mjs";
 import { Browser, Numbers, Socket, becomes, memberOf, range, resumeScriptOf } from "./clients.mjs";
-import { Node, SHOP, appOf, stageOf, topicsOf } from "./nodes.mjs";
+import { Node, SHOP, appOf, atEnd, stageOf, topicsOf } from "./nodes.mjs";
 
 const BLOG = appOf("blog");
 const from = (address) => ({ headers: { "x-forwarded-for": address } });
+
+test("a break of the relay from Redis is a gap in events, and closes no signed-in socket", async (t) => {
+  const stage = stageOf(t);
+  const [port] = await freePorts(1);
+  const redis = spawn("redis-server", ["--bind", HOST, "--port", String(port), "--save", ""], { cwd: stage.folder, stdio: "ignore" });
+  atEnd(stage, () => redis.kill("SIGKILL"));
+  const node = await Node.start(stage, { apps: [appOf("shop", { client_events: true })], sets: [`redis.upstream=${HOST}:${port}`] });
+  await becomes(() => node.metric("belfry_redis_upstream_relays"), 1);
+  const socket = await Socket.connect(node);
+  await socket.signIn({ id: "ann" });
+  await socket.subscribe("private-a");
+  await promisify(execFile)("redis-cli", ["-h", HOST, "-p", String(port), "CLIENT", "KILL", "TYPE", "pubsub"]);
+  await socket.next("pusher:gap");
+  await socket.ping();
+  assert.deepEqual(socket.all("pusher:client_gap"), []);
+});
 
 test("a reload changes the secret and the limits of sockets that stay connected", async (t) => {
   const node = await Node.start(stageOf(t));

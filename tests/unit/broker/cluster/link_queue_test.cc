@@ -157,6 +157,36 @@ TEST(LinkQueue, ALossWithoutARecordBehindItIsToldAtOnce) {
   EXPECT_THAT(Send(queue, connection), ElementsAre("1 v7: gap 0"));
 }
 
+void PushGap(LinkQueue& queue) {
+  Gap gap{GapCause::kPeerLink};
+  gap.Add("t", 1);
+  queue.Push(gap, /*interest_version=*/1);
+}
+
+TEST(LinkQueue, APushedGapKeepsItsPlaceAmongTheRecordsThatWait) {
+  LinkQueue queue(kMuch, kMuch);
+  RecordingConnection connection;
+  Push(queue, "a");
+  PushGap(queue);
+  PushGap(queue);
+  Push(queue, "b");
+  EXPECT_THAT(Send(queue, connection), ElementsAre("1 v1: a", "2 v1: gap 2 b"));
+  EXPECT_FALSE(queue.HasDone(queue.records_in()));
+  EXPECT_TRUE(queue.Acknowledge(3));
+  EXPECT_TRUE(queue.HasDone(queue.records_in()));
+  EXPECT_EQ(queue.records_sent(), 2U);
+}
+
+TEST(LinkQueue, APushedGapIsNotShed) {
+  LinkQueue queue(kMuch, kMuch);
+  RecordingConnection connection;
+  PushGap(queue);
+  for (const char* payload : {"a", "b", "c"}) Push(queue, payload);
+  queue.ShedHalf();
+  EXPECT_THAT(Send(queue, connection), ElementsAre("1 v1: gap 2 b c"));
+  EXPECT_EQ(queue.records_lost(), 1U);
+}
+
 TEST(LinkQueue, ShedsTheOlderHalf) {
   LinkQueue queue(kMuch, kMuch);
   RecordingConnection connection;

@@ -106,13 +106,16 @@ TEST(RecordsFrame, EveryKindOfGapComesThrough) {
   exact.Add("t", 3);
   Gap total{GapCause::kPeerLink};
   for (int i = 0; i < 100; ++i) total.Add(std::to_string(i), 1);
-  for (const Gap& gap : {exact, total, Gap::OfUnknownCount(GapCause::kPeerLink)}) {
+  Gap upstream = Gap::OfUnknownCount(GapCause::kPeerLink);
+  upstream.from_upstream = true;
+  for (const Gap& gap : {exact, total, upstream, Gap::OfUnknownCount(GapCause::kPeerLink)}) {
     const std::string bytes = Write({.first_sequence = 1, .gap = &gap});
     IncomingRecords incoming;
     ASSERT_TRUE(incoming.Parse(bytes).ok());
     ASSERT_TRUE(incoming.gap());
     EXPECT_EQ(incoming.gap()->count, gap.count);
     EXPECT_EQ(incoming.gap()->count_known, gap.count_known);
+    EXPECT_EQ(incoming.gap()->from_upstream, gap.from_upstream);
     EXPECT_EQ(incoming.gap()->topics.size(), gap.topics.size());
   }
 }

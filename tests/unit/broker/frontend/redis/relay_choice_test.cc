@@ -39,6 +39,13 @@ TEST(RelayChoice, ANodeThatReturnsDoesNotDisplaceTheRelay) {
   EXPECT_EQ(OtherRelay(Peer("b", kWorking)), "b");
 }
 
+TEST(RelayChoice, ARelayWhoseConnectionHangsDoesNotWork) {
+  constexpr RelayState kHanging = {.chosen = true, .working = true, .upstream_away = true};
+  EXPECT_TRUE(OtherRelayWorks(Peer("b", kWorking, /*takes_clients=*/false)));
+  EXPECT_FALSE(OtherRelayWorks(Peer("b", kHanging)));
+  EXPECT_FALSE(OtherRelayWorks(Peer("b", kConnecting)));
+}
+
 TEST(RelayChoice, OfTwoRelaysOneStops) {
   EXPECT_TRUE(ShouldRelay({"a", true, kWorking}, Peer("b", kWorking)));
   EXPECT_FALSE(ShouldRelay({"b", true, kWorking}, Peer("a", kWorking)));

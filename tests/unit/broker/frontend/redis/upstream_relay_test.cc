@@ -1,19 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/redis/upstream_relay.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "tests/support/api_context.h"
 #include "tests/support/fake_upstream.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/log_lines.h"
+#include "tests/support/recording_sink.h"
 #include "tests/support/redis_talk.h"
 
 namespace belfry::frontend::redis {
 namespace {
+
+using testing::Contains;
+using testing::ElementsAre;
+using testing::IsEmpty;
 
 constexpr char kAnswer[] = "*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n:1\r\n";
 
@@ -177,6 +184,115 @@ TEST_F(Relay, AMessageLargerThanTheNodeTakesIsSkippedAndTheNextOneComes) {
   EXPECT_EQ(client.Take(), "*3|$7|message|$4|town|$3|two|*3|$7|message|$4|town|$5|three|");
   EXPECT_EQ(server_.unheard(), 2u);
   EXPECT_TRUE(server_.relays());
+}
+
+// A relay that follows the interest table, and a subscriber that is told of gaps.
+class RelayGaps : public testing::Test {
+ protected:
+  void SetUp() override {
+    relay_.SetActive(true);
+    Hear(kAnswer);
+    Subscribe("town");
+    Hear(kPong);
+    ASSERT_THAT(Events(), ElementsAre("subscribed 1"));
+    upstream_->Take();
+  }
+  void Hear(const std::string& bytes) { ASSERT_TRUE(upstream_->user.OnUpstreamBytes(bytes)); }
+  void Subscribe(std::string_view topic) {
+    session_->Subscribe(++last_id_, {FilterKind::kLiteral, topic},
+                        core::OverflowPolicy::kDropOldest);
+    node_.Settle();
+  }
+  std::vector<std::string> Events() {
+    node_.Settle();
+    return sink_.Take();
+  }
+
+  static constexpr char kPong[] = "*2\r\n$4\r\npong\r\n$0\r\n\r\n";
+  static constexpr char kGap[] = "gap total=?";
+  test::HandDrivenNode node_;
+  observability::LogLines lines_;
+  observability::Log log_{node_.clock, observability::LogLevel::kInfo,
+                          observability::LogFormat::kText, lines_.Writer()};
+  UpstreamServer server_{{.address = "127.0.0.1:6400"}, log_, node_.clock};
+  test::FakeUpstream* upstream_ = nullptr;
+  UpstreamRelay relay_{
+      node_.broker(),
+      server_,
+      {.stored = [] { return std::vector<Filter>(); }, .other_relay_works = [] { return true; }},
+      [this](const UpstreamState& state, Duration pause, Upstream::User& user) {
+        return std::make_unique<test::FakeUpstream>(state, pause, user, &upstream_);
+      }};
+  test::RecordingSink sink_;
+  const std::unique_ptr<core::Session> session_ = node_.broker().OpenInternal(sink_, {});
+  uint32_t last_id_ = 0;
+};
+
+std::string TownMessage(char payload) {
+  return std::string("*3\r\n$7\r\nmessage\r\n$4\r\ntown\r\n$1\r\n") + payload + "\r\n";
+}
+
+TEST_F(RelayGaps, ABreakIsAGapBeforeTheNextMessage) {
+  Hear(TownMessage('1'));
+  upstream_->user.OnUpstreamLost({UpstreamLoss::Kind::kBroken, "it closed the connection"});
+  Hear(kAnswer + Message("town", "3"));
+  EXPECT_THAT(Events(), ElementsAre("town=1", kGap, "town=3"));
+}
+
+TEST_F(RelayGaps, ARelayThatLeavesReadsItsBacklogFirst) {
+  relay_.SetActive(false);
+  ASSERT_NE(upstream_, nullptr);
+  EXPECT_EQ(upstream_->Take(), "*1|$4|PING|");
+  for (const char payload : {'1', '2', '3'}) {
+    node_.clock.Advance(std::chrono::seconds(1));
+    node_.Settle();
+    ASSERT_FALSE(relay_.FinishLeaving());
+    Hear(TownMessage(payload));
+  }
+  Hear(kPong);
+  EXPECT_THAT(Events(), ElementsAre("town=1", "town=2", "town=3"));
+  EXPECT_EQ(upstream_, nullptr);
+}
+
+TEST_F(RelayGaps, ARelayThatLeavesASilentConnectionReportsAGap) {
+  relay_.SetActive(false);
+  node_.clock.Advance(std::chrono::seconds(3));
+  node_.Settle();
+  EXPECT_TRUE(relay_.FinishLeaving());
+  EXPECT_THAT(Events(), Contains(kGap));
+}
+
+TEST_F(RelayGaps, ARelayThatLeavesABrokenConnectionReportsAGap) {
+  relay_.SetActive(false);
+  ASSERT_NE(upstream_, nullptr);
+  upstream_->user.OnUpstreamLost({UpstreamLoss::Kind::kBroken, "it closed the connection"});
+  EXPECT_THAT(Events(), ElementsAre(kGap));
+  EXPECT_EQ(upstream_, nullptr);
+}
+
+TEST_F(RelayGaps, ASubscriptionThatAStalledUpstreamLackedIsAGap) {
+  Subscribe("port");
+  relay_.SetActive(true);
+  relay_.SetActive(true);
+  EXPECT_THAT(Events(), ElementsAre("subscribed 2"));
+  Hear(kPong);
+  EXPECT_THAT(Events(), ElementsAre(kGap));
+}
+
+TEST_F(RelayGaps, AStallWithoutNewSubscriptionsIsNoGap) {
+  relay_.AwaitMessages([] {});
+  relay_.SetActive(true);
+  relay_.SetActive(true);
+  Hear(kPong);
+  EXPECT_THAT(Events(), IsEmpty());
+}
+
+TEST_F(RelayGaps, ASubscriptionThatABusyUpstreamRefusedIsAGap) {
+  Subscribe("port");
+  Hear("-BUSY a script runs\r\n-BUSY a script runs\r\n");
+  EXPECT_THAT(Events(), ElementsAre("subscribed 2"));
+  Hear(kAnswer);
+  EXPECT_THAT(Events(), ElementsAre(kGap));
 }
 
 }  // namespace
