@@ -113,6 +113,8 @@ int RunGroups(const GlobalOptions& global) {
   if (!list.End()) return Fail(kCannotWrite);
   if (overview->replay_incomplete()) {
     Remark("# some shards are unavailable, so the list may lack consumer groups");
+  } else if (overview->node().store().state() == "offline") {
+    Remark("# the store is offline, so the list may lack consumer groups");
   } else if (list.count() == 0) {
     Remark("# no consumer groups");
   }

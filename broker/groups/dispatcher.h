@@ -231,6 +231,10 @@ class Dispatcher {
     std::string mailbox{};
     Instant due{};
     Instant sent_at{};
+    // A pull sends no further requests, so only the deadline ends its attempt.
+    bool is_pulled = false;
+    // Each pull gets a receipt of its own: `receipt` plus the number of pulls so far.
+    uint32_t pulls = 0;
   };
 
   static void Move(TaskRef task, Queue& to, bool to_front = false);
@@ -263,11 +267,14 @@ class Dispatcher {
   void AttachGaps(const Worker& worker, Instant now, v1::GroupReply& reply);
   // Sends gaps that no reply with messages has carried.
   void SendGaps(Instant now);
+  // Applies the request's results to the gaps. Returns the number of results with their receipt.
+  uint32_t TakeGapResults(const v1::GroupRequest& request, Instant now);
   void OnGapsDone();
   // Returns the first of 256 unused receipts.
   uint64_t NextId();
 
   uint32_t TakeResults(const v1::GroupRequest& request, Worker* sender, Instant now);
+  Duration DurationOf(const v1::GroupRequest::Extension& extension) const;
   void Register(const v1::GroupRequest& request, Instant now);
   // Moves the worker to the back of `line`. A null `line` takes it out of its current one.
   static void MoveToLine(Worker& worker, Line* line);

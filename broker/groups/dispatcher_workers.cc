@@ -70,7 +70,9 @@ void AppendDelivery(uint64_t id, uint32_t tries, const core::Record& record, uin
 uint32_t Dispatcher::OnRequest(const v1::GroupRequest& request, Instant now) {
   const auto known = workers_.find(request.mailbox());
   Worker* const sender = known == workers_.end() ? nullptr : &known->second;
-  const uint32_t valid = TakeResults(request, sender, now);
+  // First, while the messages that came with the gaps are still in flight.
+  uint32_t valid = TakeGapResults(request, now);
+  valid += TakeResults(request, sender, now);
   if (request.kind() == v1::GroupRequest::KIND_LEAVE) {
     if (sender == nullptr) return valid;
     while (!sender->open.tasks.empty()) MakeReady(std::prev(sender->open.tasks.end()));
@@ -86,7 +88,6 @@ uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender
   uint32_t valid = 0;
   // A late acknowledgement counts too: the work is done and need not be repeated.
   for (const uint64_t receipt : request.done()) {
-    if (gap_delivery_ && receipt == gap_delivery_->receipt) OnGapsDone();
     const auto task = Find(receipt);
     // A message that was never sent has no result.
     if (!task || (*task)->sent_at == Instant()) continue;
@@ -116,12 +117,16 @@ uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender
   for (const v1::GroupRequest::Extension& extension : request.extend()) {
     const auto task = FindInFlight(extension.id());
     if (!task) continue;
-    const uint64_t ms = extension.ms() == 0 ? settings_.deadline_ms() : extension.ms();
-    (*task)->extended_until = now + std::chrono::milliseconds(std::min(ms, kExtensionMsMax));
+    (*task)->extended_until = now + DurationOf(extension);
     (*task)->prefetched = false;
     ++valid;
   }
   return valid;
+}
+
+Duration Dispatcher::DurationOf(const v1::GroupRequest::Extension& extension) const {
+  const uint64_t ms = extension.ms() == 0 ? settings_.deadline_ms() : extension.ms();
+  return std::chrono::milliseconds(std::min(ms, kExtensionMsMax));
 }
 
 void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {

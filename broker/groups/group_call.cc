@@ -81,26 +81,15 @@ void GroupCall::OnRecord(Ref<const core::Record> record) {
   } else if (reply.error_code() == static_cast<uint32_t>(ErrorCode::kGroupUnavailable)) {
     refusal_ = reply.error_text();
   } else if (done_) {
-    AcknowledgeGaps(reply);
     Finish(std::move(reply));
   }
 }
 
 void GroupCall::Return(const v1::GroupReply& reply) {
-  if (reply.deliveries().empty()) return;
   v1::GroupRequest results;
   for (const v1::GroupDelivery& delivery : reply.deliveries()) results.add_returned(delivery.id());
-  SubmitResults(std::move(results));
-}
-
-void GroupCall::AcknowledgeGaps(const v1::GroupReply& reply) {
-  if (reply.gaps_receipt() == 0) return;
-  v1::GroupRequest results;
-  results.add_done(reply.gaps_receipt());
-  SubmitResults(std::move(results));
-}
-
-void GroupCall::SubmitResults(v1::GroupRequest results) {
+  if (reply.gaps_receipt() != 0) results.add_returned(reply.gaps_receipt());
+  if (results.returned().empty()) return;
   results.set_kind(v1::GroupRequest::KIND_ACKNOWLEDGE);
   results.set_group(request_.group());
   results.set_mailbox(request_.mailbox());

@@ -33,11 +33,8 @@ class GroupCall final : private InternalSink {
   void SendHeartbeat() override { Ask(); }
   void Close(ErrorCode reason) override { Fail(reason); }
   void Ask();
-  // Gives the reply's messages back to the group, because the caller will not receive them.
+  // Gives the reply's messages and gaps back to the group, because the caller will not get them.
   void Return(const v1::GroupReply& reply);
-  // The caller gets no receipt for gaps, so they count as delivered once they reach its node.
-  void AcknowledgeGaps(const v1::GroupReply& reply);
-  void SubmitResults(v1::GroupRequest results);
   void Fail(ErrorCode code);
   void Finish(v1::GroupReply reply);
 

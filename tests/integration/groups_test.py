@@ -4,12 +4,14 @@
 import base64
 import hashlib
 import json
+import os
 import shutil
 import signal
 import subprocess
 import unittest
 import urllib.error
 import urllib.request
+from unittest import mock
 
 from cluster_test import ClusterCase
 from command_case import CommandCase
@@ -17,6 +19,7 @@ from logins import bearer, login_of, table, users
 from processes import PATIENCE, ROOT, eventually
 
 CONFIG = ROOT / "conf/examples/replay.toml"
+PULL = "/pull?group=billing&topic=orders.%3E"
 
 
 class GroupCase(CommandCase):
@@ -96,6 +99,13 @@ class Groups(GroupCase):
         self.assertEqual(self.take(1), ["d"])
         self.assertEqual(self.json_of("status")["sessions"], 0)
 
+    def test_an_offline_store_is_not_said_to_have_no_groups(self):
+        self.ok("group", "set", "billing", "--filter", "orders.>")
+        self.assertEqual(self.stage.end(self.broker), 0)
+        with mock.patch.dict(os.environ, BELFRYD_NODE__RUNTIME_DIR=str(self.broken_runtime_dir())):
+            self.start()
+        self.assertIn(b"the store is offline", self.belfry("groups").stderr)
+
     def test_a_backup_has_the_groups(self):
         self.publish("a", "b")
         self.ok("group", "set", "billing", "--filter", "orders.>", "--tries", "7")
@@ -115,10 +125,47 @@ class Groups(GroupCase):
         eventually("the group has noticed", lambda: self.show()["gaps"] == 1)
         self.assertEqual(self.stage.end(self.broker), 0)
         self.start()
-        self.assertEqual(self.post("/pull?group=billing&topic=orders.%3E")["gaps"][0]["cause"], "topic-reset")
+        self.assertEqual(self.post(PULL)["gaps"][0]["cause"], "topic-reset")
         self.assertEqual(self.stage.end(self.broker), 0)
         self.start()
-        self.assertNotIn("gaps", self.post("/pull?group=billing&topic=orders.%3E"), "the pull has acknowledged it")
+        again = self.post(PULL + "&wait=20s")
+        self.assertEqual(again["gaps"][0]["cause"], "topic-reset", "the response may not have arrived")
+        self.assertEqual(self.post(f"/ack?group=billing&receipt={again['gaps_receipt']}"), {"acknowledged": 1})
+        self.assertEqual(self.stage.end(self.broker), 0)
+        self.start()
+        self.assertNotIn("gaps", self.post(PULL))
+
+    def lose_a_message(self):
+        """Afterwards, the group has a gap and the message "b"."""
+        self.ok("group", "set", "billing", "--filter", "orders.>", "--deadline", "5s")
+        self.publish("a", "lost")
+        self.assertEqual(self.take(1), ["a"])
+        self.ok("topic", "delete", "orders.eu", "--yes")
+        self.publish("b")
+        eventually("the group has noticed", lambda: (self.show()["gaps"], self.show()["lag"]) == (1, 1))
+
+    def test_a_pulled_gap_is_repeated_after_its_deadline(self):
+        self.lose_a_message()
+        lost = self.post(PULL)
+        eventually("it is repeated", lambda: self.post(PULL + "&wait=5s").get("gaps") == lost["gaps"])
+
+    def test_a_pulled_gap_is_acknowledged_with_a_message_of_its_response(self):
+        self.lose_a_message()
+        pulled = self.post(PULL)
+        self.assertEqual(self.ack(pulled["messages"]), {"acknowledged": 1})
+        self.assertEqual(self.post(f"/ack?group=billing&receipt={pulled['gaps_receipt']}"), {"acknowledged": 0})
+
+    def test_a_pulled_gap_can_be_extended_and_failed(self):
+        self.lose_a_message()
+        pulled = self.post(PULL)
+        result = f"/ack?group=billing&receipt={pulled['gaps_receipt']}"
+        self.assertEqual(self.post(result + "&extend=1h"), {"acknowledged": 1})
+        eventually("the message's deadline has passed", lambda: self.post(PULL + "&wait=5s")["messages"])
+        self.assertNotIn("gaps", self.post(PULL))
+        self.assertEqual(self.post(result + "&error=busy"), {"acknowledged": 1})
+        self.assertEqual(self.post(PULL)["gaps"], pulled["gaps"])
+        self.assertEqual(self.post(result + "&error=late"), {"acknowledged": 0})
+        self.assertEqual(self.post(result), {"acknowledged": 1})
 
     def test_a_group_expires(self):
         self.publish("a")

@@ -37,6 +37,7 @@ nlohmann::json JsonOfPull(const v1::GroupReply& reply) {
   for (const std::string& encoded : reply.gaps()) {
     if (const auto gap = groups::DecodeGap(encoded)) json["gaps"].push_back(JsonOf(*gap));
   }
+  if (reply.gaps_receipt() != 0) json["gaps_receipt"] = std::to_string(reply.gaps_receipt());
   return json;
 }
 
