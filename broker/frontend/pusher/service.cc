@@ -294,7 +294,8 @@ void Service::AddMetrics(observability::MetricsPage& page) const {
                    of_apps(&AppState::webhook_failures));
   page.AddCounters(
       "belfry_pusher_webhook_events_lost_total",
-      "Webhook events that were dropped: too old, too many, or queued at a change of leader.",
+      "Webhook events that were dropped: too old, too many, or queued at a change of leader or for "
+      "a webhook that was removed.",
       of_apps(&AppState::webhook_events_lost));
 }
 

@@ -45,6 +45,12 @@ WebhookQueue::WebhookQueue(const api::Context& context, reactor::Reactor& reacto
       poster_{nullptr, reactor::Timer(reactor, [this] { Post(); })},
       retrier_{nullptr, reactor::Timer(reactor, [this] { Retry(); })} {}
 
+WebhookQueue::~WebhookQueue() {
+  size_t events = waiting_.size() + suspects_.size();
+  for (const auto& [key, aside] : aside_) events += aside.events.size();
+  CountLost(events, "their webhook was removed, or the node is stopping");
+}
+
 void WebhookQueue::SetTarget(std::shared_ptr<const App> app, const WebhookTarget& target) {
   app_ = std::move(app);
   target_ = &target;
@@ -68,10 +74,11 @@ void WebhookQueue::GoOn() {
 }
 
 void WebhookQueue::DropSubjects() {
-  const auto drop = [this](const WebhookEvent& event) {
+  size_t dropped = 0;
+  const auto drop = [&](const WebhookEvent& event) {
     if (event.subject.empty()) return false;
     bytes_ -= event.json.size();
-    ++app_->state->webhook_events_lost;
+    ++dropped;
     return true;
   };
   const bool had_some = std::erase_if(waiting_, drop) != 0;
@@ -85,6 +92,7 @@ void WebhookQueue::DropSubjects() {
   for (auto& [key, aside] : aside_) std::erase_if(aside.events, drop);
   std::erase_if(aside_, [](const auto& one) { return one.second.events.empty(); });
   std::erase_if(turns_, [this](const std::string& key) { return !aside_.contains(key); });
+  CountLost(dropped, "another node posts the webhooks now");
   GoOn();
 }
 
@@ -260,11 +268,14 @@ void WebhookQueue::SettleFirst(std::deque<WebhookEvent>& events, Fate fate) {
 }
 
 void WebhookQueue::Settle(const WebhookEvent& event, Fate fate, std::string_view why) {
-  if (fate != Fate::kPosted) {
-    ++app_->state->webhook_events_lost;
-    losses_.Warn("webhook events lost", {{"app", app_->id}, {"why", why}});
-  }
+  if (fate != Fate::kPosted) CountLost(1, why);
   if (!event.subject.empty()) owner_.OnSettled(event, fate);
+}
+
+void WebhookQueue::CountLost(size_t events, std::string_view why) {
+  if (events == 0) return;
+  app_->state->webhook_events_lost += events;
+  losses_.Warn("webhook events lost", {{"app", app_->id}, {"why", why}});
 }
 
 }  // namespace belfry::frontend::pusher

@@ -67,6 +67,10 @@ class WebhookQueue {
   };
 
   WebhookQueue(const api::Context& context, reactor::Reactor& reactor, Owner& owner);
+  // Counts the events that are still queued as lost. Does not call the owner.
+  ~WebhookQueue();
+  WebhookQueue(const WebhookQueue&) = delete;
+  WebhookQueue& operator=(const WebhookQueue&) = delete;
 
   // Must be called before the first event and after each reload. `target` belongs to `app`.
   void SetTarget(std::shared_ptr<const App> app, const WebhookTarget& target);
@@ -108,6 +112,7 @@ class WebhookQueue {
   bool IsOld(const WebhookEvent& event) const;
   void SettleFirst(std::deque<WebhookEvent>& events, Fate fate);
   void Settle(const WebhookEvent& event, Fate fate, std::string_view why);
+  void CountLost(size_t events, std::string_view why);
 
   reactor::Reactor& reactor_;
   const Clock& clock_;

@@ -19,6 +19,11 @@ namespace {
 // For each of the two walks.
 constexpr size_t kChecksPerTick = 20'000;
 
+// Subscription IDs.
+constexpr uint32_t kClientEventsId = 1;
+constexpr uint32_t kCacheMissesId = 2;
+constexpr uint32_t kHintsId = 3;
+
 // Empty: the topic has the members of no channel.
 std::string_view ChannelOfMembers(std::string_view topic) {
   const std::optional<TopicParts> parts = PartsOf(topic);
@@ -40,41 +45,52 @@ WebhookSource::WebhookSource(core::Broker& broker, std::shared_ptr<const App> ap
     : broker_(broker),
       app_(std::move(app)),
       observer_(observer),
-      follows_occupancy_(PostsOccupancy(*app_)),
       session_(broker.OpenInternal(*this, {})) {
-  uint32_t id = 0;
-  const auto subscribe = [&](FilterKind kind, Area area, std::string_view rest) {
-    session_->Subscribe(++id, {kind, TopicOf(app_->id, area, rest)},
-                        core::OverflowPolicy::kDropOldest);
-  };
-  if (app_->Posts("client_event")) subscribe(FilterKind::kWildcard, Area::kClient, ">");
-  subscribe(FilterKind::kLiteral, Area::kControl, kCacheMissTopic);
-  FollowMembers();
-  if (!follows_occupancy_) return;
-  subscribe(FilterKind::kLiteral, Area::kControl, kOccupiedTopic);
+  Subscribe(kCacheMissesId, FilterKind::kLiteral, Area::kControl, kCacheMissTopic);
+  SetApp(app_);
+}
+
+void WebhookSource::SetApp(std::shared_ptr<const App> app) {
+  app_ = std::move(app);
+  FollowClientEvents(app_->Posts("client_event"));
+  if (PostsMembers(*app_) != members_.has_value()) FollowMembers();
+  FollowOccupancy(PostsOccupancy(*app_));
+}
+
+void WebhookSource::Subscribe(uint32_t id, FilterKind kind, Area area, std::string_view rest) {
+  session_->Subscribe(id, {kind, TopicOf(app_->id, area, rest)}, core::OverflowPolicy::kDropOldest);
+}
+
+void WebhookSource::FollowClientEvents(bool follows) {
+  if (std::exchange(follows_client_events_, follows) == follows) return;
+  if (!follows) return session_->Unsubscribe(kClientEventsId);
+  Subscribe(kClientEventsId, FilterKind::kWildcard, Area::kClient, ">");
+}
+
+void WebhookSource::FollowOccupancy(bool follows) {
+  if (std::exchange(follows_occupancy_, follows) == follows) return;
+  occupied_.clear();
+  if (!follows) return session_->Unsubscribe(kHintsId);
+  Subscribe(kHintsId, FilterKind::kLiteral, Area::kControl, kOccupiedTopic);
   for (size_t part = 0; part < core::InterestTable::kParts; ++part) {
-    for (std::string& channel : OccupiedChannels(broker.node().interest, part, *app_)) {
+    for (std::string& channel : OccupiedChannels(broker_.node().interest, part, *app_)) {
       occupied_.try_emplace(std::move(channel));
     }
   }
 }
 
-bool WebhookSource::Covers(const App& app) const {
-  return PostsOccupancy(app) == follows_occupancy_ && PostsMembers(app) == PostsMembers(*app_) &&
-         app.Posts("client_event") == app_->Posts("client_event");
-}
-
 void WebhookSource::FollowMembers() {
+  knew_members_ = has_failed_ = false;
+  members_.reset();
   if (!PostsMembers(*app_)) return;
   for (auto& [channel, occupancy] : occupied_) occupancy.has_hint = false;
   const std::string filter = TopicOf(app_->id, Area::kMembers, ">");
-  knew_members_ = false;
   members_.emplace(broker_, FilterView{FilterKind::kWildcard, filter},
                    static_cast<MemberMirror::Observer&>(*this));
 }
 
 bool WebhookSource::Tick() {
-  if (std::exchange(has_failed_, false)) FollowMembers();
+  if (has_failed_) FollowMembers();
   if (follows_occupancy_) {
     FindOccupied();
     FindVacated();
@@ -173,7 +189,7 @@ void WebhookSource::OnRecord(Ref<const core::Record> record) {
     // No socket has sent it.
   } else if (parts->rest != kOccupiedTopic) {
     observer_.OnEvent("cache_miss", message.payload, "");
-  } else if (!message.payload.starts_with(kUserChannelPrefix)) {
+  } else if (follows_occupancy_ && !message.payload.starts_with(kUserChannelPrefix)) {
     // A mirror that is still loading never shows a member who has left meanwhile.
     Occupy(message.payload).has_hint |= knew_members_;
   }

@@ -23,6 +23,7 @@
 #include <string_view>
 
 #include "broker/frontend/pusher/apps.h"
+#include "broker/frontend/pusher/channel.h"
 #include "broker/frontend/pusher/member_mirror.h"
 
 namespace belfry::frontend::pusher {
@@ -43,9 +44,9 @@ class WebhookSource final : private groups::InternalSink, private MemberMirror::
   };
 
   WebhookSource(core::Broker& broker, std::shared_ptr<const App> app, Observer& observer);
-  // Whether the source watches the kinds of changes that `app` posts. A new source misses the
-  // changes of its first moments, so a reload keeps the old one if it can.
-  bool Covers(const App& app) const;
+  // Called after a reload. Watches the kinds of changes that `app` posts, and misses no change of
+  // the kinds that were watched before.
+  void SetApp(std::shared_ptr<const App> app);
   // Called each second. Returns true if the list of members has become complete since the last
   // call.
   bool Tick();
@@ -71,6 +72,9 @@ class WebhookSource final : private groups::InternalSink, private MemberMirror::
   void OnMemberRemoved(std::string_view topic, std::string_view user_id) override;
   void OnMirrorGap(const core::Gap& gap) override { SendGap(0, gap); }
   void OnMirrorFailed(ErrorCode /*error*/) override { has_failed_ = true; }
+  void Subscribe(uint32_t id, FilterKind kind, Area area, std::string_view rest);
+  void FollowClientEvents(bool follows);
+  void FollowOccupancy(bool follows);
   void FollowMembers();
   bool knows_members() const { return members_ && members_->complete() && !has_failed_; }
   bool IsOfSocket(const MemberMirror::Member& member) const;
@@ -80,9 +84,10 @@ class WebhookSource final : private groups::InternalSink, private MemberMirror::
   void FindVacated();
 
   core::Broker& broker_;
-  const std::shared_ptr<const App> app_;
+  std::shared_ptr<const App> app_;
   Observer& observer_;
-  const bool follows_occupancy_;
+  bool follows_client_events_ = false;
+  bool follows_occupancy_ = false;
   std::map<std::string, Occupancy, std::less<>> occupied_;
   // Where the next tick continues its scans of `occupied_` and of the interest table.
   std::string checked_through_;

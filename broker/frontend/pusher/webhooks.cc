@@ -61,9 +61,9 @@ uint64_t Webhooks::Tenure() const {
 void Webhooks::Tick(const std::shared_ptr<const App>& app) {
   if (app != app_) {
     if (app_ != nullptr && !PostsTheSame(*app, *app_)) must_compare_ = true;
-    if (source_ && !source_->Covers(*app)) source_.reset();
     app_ = app;
     FollowTargets();
+    if (source_) source_->SetApp(app_);
   }
   if (const uint64_t tenure = Tenure(); tenure != tenure_) {
     Resign();

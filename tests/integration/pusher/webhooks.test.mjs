@@ -9,11 +9,11 @@ import { Socket, becomes, memberOf, range } from "./clients.mjs";
 import { Node, Receiver, SHOP, STORED_RECEIVER, stageOf } from "./nodes.mjs";
 
 // Returns once the node posts webhooks, which begins shortly after its start.
-async function start(t, settings = {}) {
+async function start(t, settings = {}, sets = []) {
   const stage = stageOf(t);
   const receiver = await Receiver.start(stage);
   const app = { ...SHOP, webhook_url: receiver.url, client_events_per_second: 1000, ...settings };
-  const node = await Node.start(stage, { apps: [app] });
+  const node = await Node.start(stage, { apps: [app], sets });
   const socket = await Socket.connect(node);
   await socket.subscribe("private-probe");
   await eventually("the node posts webhooks", async () => {
@@ -188,6 +188,36 @@ describe("webhooks", { concurrency: true }, () => {
     }
     await flush();
     assert.equal(receiver.events("private-probe").filter(({ event }) => event === "client-number").length, sent);
+  });
+
+  test("a reload that changes the kinds loses no event of a kind that stays", async (t) => {
+    // With several threads, events are in flight to the one that posts.
+    const { node, receiver, app, socket, flush } = await start(t, { client_events_per_second: 100_000 }, ["io.threads=4"]);
+    let sent = 0;
+    for (const round of range(0, 8)) {
+      let reloaded;
+      const kinds = round % 2 ? ["client_event", "channel_occupied", "member_added"] : ["client_event"];
+      node.reload({ apps: [{ ...app, webhook_events: kinds }] }).then((ok) => (reloaded = ok));
+      for (const end = sent + 3000; reloaded === undefined && sent < end; await new Promise(setImmediate)) {
+        for (const last = sent + 20; sent < last;) socket.send("client-number", `number ${sent++}`, "private-probe");
+      }
+      await eventually("the reload has ended", () => reloaded);
+    }
+    await socket.subscribe("presence-later", memberOf("ann"));
+    await becomes(() => receiver.names("presence-later"), ["channel_occupied", "member_added ann"]);
+    await flush();
+    assert.equal(receiver.events("private-probe").filter(({ event }) => event === "client-number").length, sent);
+  });
+
+  test("the events that wait for a URL that a reload removes are counted as lost", async (t) => {
+    const { node, receiver, app, socket } = await start(t, { webhook_events: ["client_event"] });
+    receiver.answer = () => 503;
+    const metric = (name) => node.metric(`belfry_pusher_${name}_total{app="shop",pusher_app="shop"}`);
+    socket.send("client-number", 1, "private-probe");
+    await eventually("the webhook has failed", async () => (await metric("webhook_failures")) > 0);
+    const { webhook_url: _url, webhook_events: _kinds, ...plain } = app;
+    assert.ok(await node.reload({ apps: [plain] }));
+    await becomes(() => metric("webhook_events_lost"), 1);
   });
 
   test("only sockets occupy a channel, and its members leave before it is vacated", async (t) => {
