@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The pure parts, for the unit tests.
 belfry_library(belfry_cli_core
-  SOURCES admin_problem.cc amount_text.cc cluster_report.cc command_line.cc command_reference.cc
+  SOURCES admin_problem.cc amount_text.cc backup_manifest.cc cluster_report.cc command_line.cc command_reference.cc
           command_tree.cc completion.cc connect_problem.cc connection_options.cc contexts.cc delivery_report.cc
           disk_report.cc display_width.cc event_format.cc file_copy.cc
           group_report.cc inspection_commands.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc progress.cc

@@ -18,6 +18,7 @@
 #include "cli/admin.h"
 #include "cli/admin_problem.h"
 #include "cli/amount_text.h"
+#include "cli/backup_manifest.h"
 #include "cli/cluster_report.h"
 #include "cli/commands.h"
 #include "cli/file_copy.h"
@@ -270,7 +271,7 @@ Status Backup::Lacks(const std::vector<std::string>& only_on,
       cure)));
 }
 
-// The list with which belfry restore knows that all are there (store/restoring.h).
+// Adds the lists by which belfry restore knows that all stores and files are there.
 Status Backup::Finish() {
   if (stores_.empty())
     return FailedPrecondition("the cluster has no persistent topics; see belfry topics");
@@ -282,6 +283,9 @@ Status Backup::Finish() {
         copy_.Append("parts", fmt::format("belfry-backup 1\n{}\n", fmt::join(stores_, "\n")));
     if (!listed.ok()) return listed;
   }
+  const StatusOr<std::string> manifest = ManifestOf(copy_.partial());
+  if (!manifest.ok()) return manifest.status();
+  if (Status saved = copy_.Append(kManifestFile, *manifest); !saved.ok()) return saved;
   return copy_.Finish();
 }
 

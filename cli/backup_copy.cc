@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "cli/amount_text.h"
+#include "cli/backup_manifest.h"
 #include "cli/belfryd_process.h"
 #include "cli/printer.h"
 #include "cli/text.h"
@@ -28,11 +29,16 @@ constexpr size_t kReadBytes = 1 << 20;
 constexpr Duration kCheckLook = std::chrono::milliseconds(500);
 
 // Of a data directory that was copied by hand: with its tip the store would look whole, and give
-// offsets a second time. Old replicas would do that too, and would forget their votes. The others
-// are no data.
+// offsets a second time. Under this name, the tip only serves to verify the copy.
+std::string NameInCopy(const std::string& name) {
+  return name == "store/tip" ? "store/copied-tip" : name;
+}
+
+// Old replicas would give offsets a second time too, and would forget their votes. The others are
+// no data.
 bool IsLeftOut(std::string_view name) {
-  return name == "store/tip" || name == "store/lock" || name == "store/ballast" ||
-         name.starts_with("backup/") || name.starts_with("replicas/");
+  return name == "store/copied-tip" || name == "store/lock" || name == "store/ballast" ||
+         name == kManifestFile || name.starts_with("backup/") || name.starts_with("replicas/");
 }
 
 // A broker holds it while it runs.
@@ -105,6 +111,13 @@ std::string WhyNoBackup(const std::string& folder) {
 
 StatusOr<CheckedBackup> CopyBackup(const std::string& backup, FileCopy& copy, Interrupt& interrupt,
                                    Progress& progress) {
+  if (Status whole = CheckManifest(backup); !whole.ok()) {
+    if (whole.code() != StatusCode::kDataLoss) return whole;
+    return DataLoss(fmt::format(
+        "nothing was restored, because {} cannot be used ({}); use another backup, or delete its "
+        "file \"{}\" to restore what is left",
+        TerminalText(backup), MessageOf(whole), kManifestFile));
+  }
   std::error_code error;
   if (fs::exists(fs::path(backup) / "replicas", error)) {
     Remark(
@@ -115,7 +128,7 @@ StatusOr<CheckedBackup> CopyBackup(const std::string& backup, FileCopy& copy, In
        at.increment(error)) {
     const std::string name = at->path().lexically_relative(backup).generic_string();
     if (IsLeftOut(name) || !at->is_regular_file(error)) continue;
-    if (Status copied = CopyFile(at->path(), name, copy); !copied.ok()) return copied;
+    if (Status copied = CopyFile(at->path(), NameInCopy(name), copy); !copied.ok()) return copied;
     if (interrupt.Ending()) return Unavailable(kRestoreInterrupted);
     progress.Show([&] { return fmt::format("copied {}", BytesText(copy.bytes())); });
   }

@@ -106,6 +106,20 @@ Status Gather(const std::string& data_dir, const std::set<std::string>& parts, c
   return {};
 }
 
+// RocksDB opens a store with a missing or truncated log or MANIFEST as one that is merely shorter.
+Status CheckCopiedTip(const std::string& data_dir, const CheckedStore& store) {
+  const std::string path = data_dir + "/store/copied-tip";
+  const auto tip = TipFile::Read(path);
+  std::error_code ignored;
+  fs::remove(path, ignored);
+  if (!tip.ok() || !*tip || (*tip)->store != store.id || (*tip)->sequence <= store.sequence) {
+    return {};
+  }
+  return DataLoss(
+      "a file in store/db is missing or truncated, because the store ends before its tip; delete "
+      "store/tip to restore what is left");
+}
+
 }  // namespace
 
 StatusOr<CheckedStore> CompleteRestore(const std::string& data_dir, const Clock& clock,
@@ -126,12 +140,14 @@ StatusOr<CheckedStore> CompleteRestore(const std::string& data_dir, const Clock&
     }
   }
   auto checked = CheckStore(data_dir + "/store", log);
+  if (!checked.ok()) return checked;
+  if (Status whole = CheckCopiedTip(data_dir, *checked); !whole.ok()) return whole;
   constexpr size_t kNamedMax = 10;
   if (damage.size() > kNamedMax) {
     damage[kNamedMax] = fmt::format("more in {} other places", damage.size() - kNamedMax);
     damage.resize(kNamedMax + 1);
   }
-  if (checked.ok() && !damage.empty()) checked->damage = fmt::format("{}", fmt::join(damage, ", "));
+  if (!damage.empty()) checked->damage = fmt::format("{}", fmt::join(damage, ", "));
   return checked;
 }
 

@@ -7,7 +7,8 @@
 //     groups/7/db  ─┐
 //     nodes/a/db   ─┴─ log by log ─▶ store/db ─▶ every table file is verified
 //
-// A single node's backup already has store/db, and no `parts`. Afterwards each topic has one
+// A single node's backup already has store/db, and no `parts`. A copy of a data directory also has
+// its tip, as store/copied-tip, which the store must reach. Afterwards each topic has one
 // replica, until the node starts in a cluster (restore_marker.h).
 //
 // Threads: a function that blocks on the disk. Errors: the Status says what is missing or corrupt,

@@ -403,7 +403,7 @@ StatusOr<CheckedStore> CheckStore(const std::string& directory, observability::L
   OpenedStore opened;
   const auto found = ReadAll(*rocks->store, directory, opened);
   if (!found.ok()) return found.status();
-  CheckedStore checked{.topics = found->size()};
+  CheckedStore checked{.topics = found->size(), .id = opened.id, .sequence = opened.sequence};
   rocksdb::ReadOptions options;
   options.readahead_size = 1 << 20;
   const rocksdb::Status read = rocks->store->db().VerifyChecksum(options);

@@ -64,6 +64,9 @@ Status BeginEpochs(RocksStore& store, const std::string& directory, rocksdb::Wri
 uint64_t KeptIn(RocksStore& store, std::string_view name);
 struct CheckedStore {
   uint64_t topics = 0;
+  // The store's ID, and the sequence of its last commit.
+  uint64_t id = 0;
+  uint64_t sequence = 0;
   // Which messages cannot be read; empty: all can.
   std::string damage{};
 };

@@ -111,6 +111,47 @@ class Backup(CommandCase):
         (self.backup / "topic-settings").write_text("nonsense\n")
         self.assertIn("cannot be used", self.fails(1, "restore", str(self.backup), str(self.stage.folder / "restored")))
 
+    def test_nor_is_one_with_a_missing_or_truncated_file(self):
+        self.start_broker(config=self.config)
+        self.publish("one")
+        self.ok("topic", "set", "other", "--replay", "disk")
+        self.ok("backup", str(self.backup))
+        restore = ("restore", str(self.backup), str(self.stage.folder / "restored"))
+        for file in [each for each in self.backup.rglob("*") if each.is_file() and each.stat().st_size]:
+            name, whole = str(file.relative_to(self.backup)), file.read_bytes()
+            with self.subTest(name):
+                file.write_bytes(whole[:len(whole) // 2])
+                self.assertIn(name, self.fails(1, *restore))
+                file.write_bytes(whole)
+        (self.backup / "topic-settings").unlink()
+        self.assertIn("topic-settings is missing", self.fails(1, *restore))
+        self.assertEqual(list(self.stage.folder.glob("restored*")), [])
+        (self.backup / "manifest").unlink()
+        self.assertIn("restored 1 topic", self.ok(*restore))
+
+    def test_nor_is_a_copied_data_directory_that_ends_before_its_tip(self):
+        self.start_broker(config=self.config)
+        self.publish("one")
+        self.assertEqual(self.stage.end(self.broker), 0)
+        data, restored = self.stage.folder / "data", self.stage.folder / "restored"
+        self.assertIn("restored 1 topic", self.ok("restore", str(data), str(restored)))
+        self.assertEqual(list(restored.glob("store/*tip")), [])
+        shutil.rmtree(restored)
+        shutil.copytree(data / "store/db", self.stage.folder / "older")
+        self.start_broker(config=self.config)
+        self.publish("two")
+        self.assertEqual(self.stage.end(self.broker), 0)
+        shutil.rmtree(data / "store/db")
+        (self.stage.folder / "older").rename(data / "store/db")
+        self.assertIn("ends before its tip", self.fails(1, "restore", str(data), str(restored)))
+        (data / "store/tip").unlink()
+        self.assertIn("restored 1 topic", self.ok("restore", str(data), str(restored)))
+
+    def test_one_with_a_manifest(self):
+        data = self.stage.folder / "data"
+        self.assertIn("restored 6 topics", self.ok("restore", str(STORES / "backup-2"), str(data)))
+        self.assertFalse((data / "manifest").exists())
+
     def test_one_of_an_earlier_release(self):
         """Whose data are in stores/format-1."""
         data = STORES / "format-1/stopped"
