@@ -32,7 +32,6 @@ struct Admin::Servers {
   std::vector<std::unique_ptr<Channel>> channels;
   // Those to ask, in order.
   std::vector<Channel*> all;
-  bool tls = false;
   // Empty: we are nobody.
   Login login;
 };
@@ -46,8 +45,8 @@ using Proto = google::protobuf::MessageLite;
 // over.
 constexpr Duration kAnswerPatience = std::chrono::seconds(1);
 
-// Nobody was there to answer.
-bool IsSilence(const Status& status) {
+// Nobody was there to answer, or the server cannot serve the call now. Another server may.
+bool IsUnserved(const Status& status) {
   return status.code() == StatusCode::kUnavailable ||
          status.code() == StatusCode::kDeadlineExceeded;
 }
@@ -84,7 +83,9 @@ Status AskEach(Servers& servers, const std::function<Status(Channel&)>& ask) {
   for (Channel* const server : servers.all) {
     Status status = ask(*server);
     if (status.ok()) return status;
-    if (!told || IsSilence(*told)) told = std::move(status);
+    if (!told || IsNoResponse(*told) || (IsUnserved(*told) && !IsNoResponse(status))) {
+      told = std::move(status);
+    }
   }
   return told.value_or(Unavailable("no server specified"));
 }
@@ -107,9 +108,11 @@ Status AskOne(Servers& servers, Channel& server, std::string_view method, const 
     status = Internal("the response is not one of Belfry's Admin service");
   }
   if (status.ok()) return status;
-  std::string text = MessageOf(status);
-  if (status.code() == StatusCode::kUnavailable) text = ConnectFailure(text, servers.tls);
-  const bool names_server = IsSilence(status) && text.find(server.address()) != std::string::npos;
+  const std::string text = MessageOf(status);
+  if (IsAnswer(status)) {
+    return AsAnswer(MakeStatus(status.code(), fmt::format("{}: {}", server.address(), text)));
+  }
+  const bool names_server = IsUnserved(status) && text.find(server.address()) != std::string::npos;
   return MakeStatus(status.code(),
                     names_server ? text : fmt::format("{}: {}", server.address(), text));
 }
@@ -135,7 +138,7 @@ StatusOr<v1::NodeStatus> ChooseServer(Servers& servers, Duration patience) {
   for (Channel* const server : servers.all) {
     v1::NodeStatus node;
     silence = AskOne(servers, *server, "GetNode", v1::GetNodeRequest(), patience, node);
-    if (IsSilence(silence)) continue;
+    if (IsUnserved(silence)) continue;
     servers.all = {server};
     return node;
   }
@@ -154,7 +157,7 @@ StatusOr<Response> ChangeOnce(
   const Status status =
       AskOne(servers, *servers.all[0], method, request, to_answer.value_or(patience), response);
   if (status.ok()) return response;
-  if (!IsSilence(status)) return status;
+  if (!IsUnserved(status)) return status;
   std::string problem = MessageOf(status);
   if (problem.ends_with(kNoDataInTime)) problem += fmt::format(" ({})", kLateCause);
   return MakeStatus(StatusCode::kUnknown, fmt::format("{}; {}", problem, advice));
@@ -203,10 +206,9 @@ StatusOr<std::unique_ptr<Admin>> Admin::Create(const GlobalOptions& global) {
   } catch (const std::system_error& error) {
     return Internal("cannot start an event loop: " + error.code().message());
   }
-  servers->tls = !global.tls_ca.empty();
   servers->login = LoginFor(global);
   rpc::ClientOptions options;
-  if (servers->tls) {
+  if (!global.tls_ca.empty()) {
     auto context = rpc::LoadClientTls({.cert = global.tls_cert,
                                        .key = global.tls_key,
                                        .client_ca = global.tls_ca,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/admin_problem.h"
 
+#include <absl/strings/cord.h>
 #include <fmt/format.h>
 
 #include "cli/advice.h"
@@ -9,6 +10,8 @@
 
 namespace belfry::cli {
 namespace {
+
+constexpr char kAnswerMark[] = "belfry.cli/answer";
 
 std::string_view Hint(ConnectFailureKind kind) {
   switch (kind) {
@@ -34,6 +37,18 @@ std::string_view Hint(ConnectFailureKind kind) {
 
 }  // namespace
 
+Status AsAnswer(Status status) {
+  status.SetPayload(kAnswerMark, absl::Cord());
+  return status;
+}
+
+bool IsAnswer(const Status& status) { return status.GetPayload(kAnswerMark).has_value(); }
+
+bool IsNoResponse(const Status& status) {
+  return !IsAnswer(status) && (status.code() == StatusCode::kUnavailable ||
+                               status.code() == StatusCode::kDeadlineExceeded);
+}
+
 std::string ConnectFailure(std::string_view text, bool tls) {
   const std::string_view hint = Hint(KindOfConnectFailure(text, tls));
   std::string explained(text);
@@ -53,6 +68,7 @@ std::string AdminProblem(const Status& status) {
   switch (status.code()) {
     case StatusCode::kUnavailable:
     case StatusCode::kDeadlineExceeded:
+      if (IsAnswer(status)) return WithAdvice(text, "try again, or check belfry status");
       if (const size_t hint = text.find("; "); hint != std::string::npos) {
         return fmt::format("no response ({}){}", text.substr(0, hint), text.substr(hint));
       }

@@ -12,6 +12,13 @@
 
 namespace belfry::cli {
 
+// Marks a status as one that the server has sent, and tests for that mark. UNAVAILABLE alone does
+// not tell a node that cannot do something now from a node that cannot be reached.
+Status AsAnswer(Status status);
+bool IsAnswer(const Status& status);
+// Whether the call failed because no server answered.
+bool IsNoResponse(const Status& status);
+
 // Why a call found no connection and, after a semicolon, what that mostly means for the options.
 std::string ConnectFailure(std::string_view text, bool tls);
 

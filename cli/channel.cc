@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "cli/admin_problem.h"
 #include "cli/advice.h"
 
 namespace belfry::cli {
@@ -114,7 +115,10 @@ Status Channel::Call(std::string_view path, const rpc::CallOptions& options,
                      const std::string& request, Duration patience,
                      const std::function<bool(std::string_view)>& take) {
   Instant deadline = std::chrono::steady_clock::now() + patience;
-  if (Status connected = Connect(patience); !connected.ok()) return connected;
+  if (Status connected = Connect(patience); !connected.ok()) {
+    if (connected.code() != StatusCode::kUnavailable) return connected;
+    return Unavailable(ConnectFailure(MessageOf(connected), options_.tls_context != nullptr));
+  }
   const auto responses = std::make_shared<Responses>();
   bool has_begun = false;
   reactor_.Call([&] {
@@ -134,7 +138,9 @@ Status Channel::Call(std::string_view path, const rpc::CallOptions& options,
   reactor_.Call([&responses] {
     if (responses->call != nullptr) responses->call->Finish(Cancelled("the caller has left"));
   });
-  return end;
+  const MutexLock lock(mutex_);
+  // A connection that breaks ends its calls with UNAVAILABLE too, but is closed by now.
+  return responses->end == end && link_ == Link::kOpen ? AsAnswer(end) : end;
 }
 
 }  // namespace belfry::cli

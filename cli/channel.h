@@ -5,7 +5,7 @@
 //
 // Lifecycle: connects when first asked, and again after a failure. The reactor outlives it.
 // Threads: Confined to the caller, but for Cancel. Fails: UNAVAILABLE if there is no connection;
-// otherwise with the status of the call.
+// otherwise with the status of the call, marked by AsAnswer if the server has sent it.
 #pragma once
 
 #include <deque>

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "cli/admin_problem.h"
 #include "common/check.h"
 
 namespace belfry::cli {
@@ -17,9 +18,8 @@ constexpr Duration kPatience = std::chrono::seconds(2);
 
 std::string ProblemOf(const Status& status) {
   if (status.ok()) return "";
-  const bool silent =
-      status.code() == StatusCode::kUnavailable || status.code() == StatusCode::kDeadlineExceeded;
-  return silent ? fmt::format("no response ({})", MessageOf(status)) : MessageOf(status);
+  if (!IsNoResponse(status)) return MessageOf(status);
+  return fmt::format("no response ({})", MessageOf(status));
 }
 
 }  // namespace

@@ -275,6 +275,21 @@ class AdminCommand(CommandCase):
             self.assertIn("refused the connection (NODE_MEMORY): near its limit; try again later", text)
             self.assertNotIn("cannot reach", text)
 
+    def test_a_node_that_answers_unavailable_is_not_said_to_be_silent(self):
+        def refuse(_, context):
+            context.abort(grpc.StatusCode.UNAVAILABLE, "the store is offline")
+        server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
+        server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(
+            "belfry.v1.Admin", {"GetTopic": grpc.unary_unary_rpc_method_handler(refuse)}),))
+        port = server.add_insecure_port("127.0.0.1:0")
+        server.start()
+        self.addCleanup(server.stop, None)
+        closed = f"127.0.0.1:{self.stage.hold_port()}"
+        for servers in (f"127.0.0.1:{port}", f"127.0.0.1:{port},{closed}", f"{closed},127.0.0.1:{port}"):
+            text = self.fails(1, "topic", "show", "t", "--server", servers)
+            self.assertIn("the store is offline", text)
+            self.assertNotIn("no response", text)
+
     def test_wait_tells_what_the_node_said_though_its_last_look_gets_no_answer(self):
         def no_subscribers(_, context):
             if context.time_remaining() < 0.5:  # the end of the time for all looks is near

@@ -46,6 +46,8 @@ TEST(ConnectProblem, ALoginIsRefused) {
 }
 
 TEST(AdminProblem, SaysWhatToDo) {
+  EXPECT_EQ(AdminProblem(AsAnswer(Unavailable("a:1: the node is joining"))),
+            "a:1: the node is joining; try again, or check belfry status");
   EXPECT_EQ(AdminProblem(Unavailable("a:1: refused")),
             "no response (a:1: refused); start the broker or check --server");
   EXPECT_EQ(AdminProblem(Unavailable("a:1: reset; does it speak TLS?")),
