@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/auth/authenticator.h"
 #include "broker/auth/password_file.h"
@@ -58,7 +59,9 @@ Status CheckSecrets(const config::Config& config) {
 Status CheckFolder(std::string_view key, const std::string& path) {
   std::error_code unknown;
   std::filesystem::path there = std::filesystem::absolute(path, unknown);
-  while (!std::filesystem::exists(there, unknown) && there.has_relative_path()) {
+  // A dangling link is in the way.
+  while (!std::filesystem::exists(std::filesystem::symlink_status(there, unknown)) &&
+         there.has_relative_path()) {
     there = there.parent_path();
   }
   std::string why;
@@ -66,6 +69,9 @@ Status CheckFolder(std::string_view key, const std::string& path) {
     why = "is not a directory";
   } else if (access(there.c_str(), W_OK | X_OK) != 0) {
     why = fmt::format("cannot be written to: {}", std::strerror(errno));
+  } else if (access(there.c_str(), R_OK) != 0) {
+    // The broker opens a directory to sync it.
+    why = fmt::format("cannot be read: {}", std::strerror(errno));
   } else {
     return {};
   }
@@ -75,20 +81,36 @@ Status CheckFolder(std::string_view key, const std::string& path) {
 Status CheckFolders(const config::Config& config) {
   const std::string& data_dir = config.node.data_dir;
   bool stores = !config.cluster.nodes.empty() ||
-                std::any_of(config.topics.begin(), config.topics.end(), [](const auto& rule) {
-                  return rule.settings.replay == ReplayKind::kDisk;
+                std::ranges::any_of(config.topics, [&config](const auto& rule) {
+                  // A cluster stores its settings, also those of in-memory topics.
+                  return rule.settings.replay == ReplayKind::kDisk ||
+                         (rule.settings.replay == ReplayKind::kMemory && config.cluster.any());
                 });
+  std::error_code unknown;
+  // Even a broker that stores nothing looks for its settings there.
+  if (std::filesystem::is_regular_file(data_dir, unknown)) stores = true;
+  std::vector<std::string> parts = {"/store"};
+  if (config.cluster.any()) parts.emplace_back("/replicas");
   // Topics may have been made persistent at run time.
-  for (const char* const part : {"/store", "/replicas"}) {
-    std::error_code unknown;
+  for (const std::string& part : parts) {
     if (!std::filesystem::exists(data_dir + part, unknown)) continue;
     stores = true;
     if (Status status = CheckFolder("node.data_dir", data_dir + part); !status.ok()) return status;
+    for (const char* const name : {"lock", "tip"}) {
+      const std::string file = fmt::format("{}{}/{}", data_dir, part, name);
+      if (access(file.c_str(), R_OK | W_OK) == 0 || errno == ENOENT) continue;
+      return FailedPrecondition(fmt::format("node.data_dir = \"{}\": {} cannot be written to: {}",
+                                            data_dir, file, std::strerror(errno)));
+    }
   }
   if (!stores) return {};
   if (Status status = CheckFolder("node.data_dir", data_dir); !status.ok()) return status;
-  return CheckFolder("node.runtime_dir",
-                     store::RuntimeDirectory(config.node.runtime_dir, data_dir));
+  const std::string runtime_dir = store::RuntimeDirectory(config.node.runtime_dir, data_dir);
+  if (Status status = CheckFolder("node.runtime_dir", runtime_dir); !status.ok()) return status;
+  // Root usually checks on behalf of the service's user.
+  if (geteuid() == 0 && !std::filesystem::is_symlink(runtime_dir, unknown)) return {};
+  return std::filesystem::exists(runtime_dir, unknown) ? store::CheckRuntimeDirectory(runtime_dir)
+                                                       : Status();
 }
 
 // A port that is taken is most likely taken by the broker whose configuration this is.
@@ -107,13 +129,18 @@ Status CheckSocket(std::string_view key, std::string_view text) {
   std::error_code ignored;
   const fs::path path = fs::absolute(text, ignored);
   const fs::file_status file = fs::symlink_status(path, ignored);
-  const bool is_other_file = fs::exists(file) && !fs::is_socket(file);
-  const bool has_folder =
-      fs::is_directory(path.parent_path(), ignored) || text.starts_with("/run/");
-  if (has_folder && !is_other_file) return {};
-  return Unavailable(
-      fmt::format("{}: cannot listen on {}{}: {}", key, kUnixScheme, text,
-                  is_other_file ? "the path exists and is not a socket" : std::strerror(ENOENT)));
+  std::string_view why;
+  if (fs::exists(file) && !fs::is_socket(file)) {
+    why = "the path exists and is not a socket";
+  } else if (!fs::is_directory(path.parent_path(), ignored)) {
+    if (text.starts_with("/run/")) return {};
+    why = std::strerror(ENOENT);
+  } else if (access(path.parent_path().c_str(), W_OK | X_OK) != 0) {
+    why = std::strerror(errno);
+  } else {
+    return {};
+  }
+  return Unavailable(fmt::format("{}: cannot listen on {}{}: {}", key, kUnixScheme, text, why));
 }
 
 // Reports only damage, because the user who runs the check may lack permission to read these files.

@@ -59,21 +59,6 @@ void OnAbort(int) {
   errno = saved;
 }
 
-Status CheckOwner(const std::string& folder) {
-  struct stat status;
-  if (lstat(folder.c_str(), &status) != 0) {
-    return FailedPrecondition(
-        fmt::format("cannot use the runtime directory {}: {}", folder, std::strerror(errno)));
-  }
-  if (!S_ISDIR(status.st_mode) || status.st_uid != geteuid()) {
-    return FailedPrecondition(
-        fmt::format("the runtime directory {} is not a directory owned by this user; set "
-                    "node.runtime_dir to one that is",
-                    folder));
-  }
-  return {};
-}
-
 std::string PathIn(const std::string& runtime_dir) { return runtime_dir + "/crashes"; }
 
 // Of this user and data directory.
@@ -89,10 +74,25 @@ std::string TemporaryFolder(const std::string& data_dir) {
 
 }  // namespace
 
+Status CheckRuntimeDirectory(const std::string& folder) {
+  struct stat status;
+  if (lstat(folder.c_str(), &status) != 0) {
+    return FailedPrecondition(
+        fmt::format("cannot use the runtime directory {}: {}", folder, std::strerror(errno)));
+  }
+  if (!S_ISDIR(status.st_mode) || status.st_uid != geteuid()) {
+    return FailedPrecondition(
+        fmt::format("the runtime directory {} is not a directory owned by this user; set "
+                    "node.runtime_dir to one that is",
+                    folder));
+  }
+  return {};
+}
+
 StatusOr<CrashCounter> CrashCounter::Open(const std::string& runtime_dir,
                                           int64_t now_unix_seconds) {
   if (Status status = MakeFolder(runtime_dir); !status.ok()) return status;
-  if (Status status = CheckOwner(runtime_dir); !status.ok()) return status;
+  if (Status status = CheckRuntimeDirectory(runtime_dir); !status.ok()) return status;
   const std::string path = PathIn(runtime_dir);
   Failures recent;
   const StatusOr<std::string> text = ReadWholeFile(path, kCrashFileBytesMax);

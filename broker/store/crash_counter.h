@@ -65,4 +65,7 @@ std::string GivenRuntimeDirectory();
 // directory among the system's temporary files.
 std::string RuntimeDirectory(const std::string& configured, const std::string& data_dir);
 
+// Fails unless `folder` is a directory of this user, and not a link to one.
+Status CheckRuntimeDirectory(const std::string& folder);
+
 }  // namespace belfry::store

@@ -146,8 +146,15 @@ Status SetProtocol(SSL_CTX* context) {
 }
 
 // By what it says of its uses; one that says nothing is for all.
-bool MayBe(int purpose, X509* certificate) {
-  return X509_check_purpose(certificate, purpose, /*ca=*/0) != 0;
+// An intermediate certificate's extendedKeyUsage limits the certificates that it signs.
+bool MayBe(int purpose, const SSL_CTX& context) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(const_cast<SSL_CTX*>(&context), &chain);
+  const uint32_t usage = purpose == X509_PURPOSE_SSL_SERVER ? XKU_SSL_SERVER : XKU_SSL_CLIENT;
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    if ((X509_get_extended_key_usage(sk_X509_value(chain, i)) & usage) == 0) return false;
+  }
+  return X509_check_purpose(SSL_CTX_get0_certificate(&context), purpose, /*ca=*/0) != 0;
 }
 
 Status UseCertificate(SSL_CTX* context, const TlsFiles& files) {
@@ -216,13 +223,9 @@ StatusOr<std::vector<CertificateFacts>> ReadCertificateFacts(const std::string& 
   return facts;
 }
 
-bool MayServe(const SSL_CTX& context) {
-  return MayBe(X509_PURPOSE_SSL_SERVER, SSL_CTX_get0_certificate(&context));
-}
+bool MayServe(const SSL_CTX& context) { return MayBe(X509_PURPOSE_SSL_SERVER, context); }
 
-bool MayConnect(const SSL_CTX& context) {
-  return MayBe(X509_PURPOSE_SSL_CLIENT, SSL_CTX_get0_certificate(&context));
-}
+bool MayConnect(const SSL_CTX& context) { return MayBe(X509_PURPOSE_SSL_CLIENT, context); }
 
 StatusOr<std::shared_ptr<SSL_CTX>> LoadServerTls(const TlsFiles& files) {
   StatusOr<std::shared_ptr<SSL_CTX>> context = LoadPlainServerTls(files);

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 import unittest.mock
+from pathlib import Path
 
 from processes import BIN, PATIENCE, Stage
 
@@ -39,6 +40,7 @@ REFUSED = {
     "a token for Prometheus": (
         '[listen]\nmetrics = "127.0.0.1:0"\n[security]\nmetrics_token_file = "none"\n', "security.metrics_token_file"),
     "a file for a folder": ('[node]\ndata_dir = "nonsense"\n' + KEPT, "nonsense"),
+    "a file for the folder of live topics": ('[node]\ndata_dir = "nonsense"\n', "nonsense"),
     "a folder that cannot be made": ('[node]\ndata_dir = "nonsense/data"\n' + KEPT, "nonsense"),
     "an address of another machine": (
         '[listen]\nredis = "192.0.2.1:6379"\n[security]\ninsecure = true\n', "cannot listen on 192.0.2.1"),
@@ -89,6 +91,55 @@ class CheckConfig(unittest.TestCase):
             self.assertIn("nonsense is not a directory", self.belfryd(KEPT, "--check-config")[1])
         (self.folder / "store").write_text("")
         self.assertIn("store is not a directory", self.belfryd('[node]\ndata_dir = "."\n', "--check-config")[1])
+
+    @unittest.skipUnless(os.geteuid() == 0, "it changes the user")
+    def test_directories_that_the_user_cannot_use_are_found(self):
+        user = 2_000_000 + os.getpid()
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder.chmod(0o755)
+        belfryd = shutil.copy(BIN / "belfryd", self.folder)
+        for name, mode in (("shared", 0o1777), ("closed", 0o755), ("unreadable", 0o733), ("locked", 0o777),
+                           ("locked/store", 0o777), ("own", 0o700)):
+            (self.folder / name).mkdir()
+            (self.folder / name).chmod(mode)
+        os.chown(self.folder / "own", user, -1)
+        (self.folder / "locked/store/lock").touch(0o600)
+        (self.folder / "own/dangling").symlink_to("missing")
+        (self.folder / "link").symlink_to("own")
+
+        def check(text, *sets):
+            (self.folder / "belfry.toml").write_text(text)
+            words = [word for each in ("node.data_dir=own/data", "node.runtime_dir=own/run", *sets)
+                     for word in ("--set", each)]
+            return subprocess.run([belfryd, "--config", "belfry.toml", "--check-config", *words], cwd=self.folder,
+                                  user=user, capture_output=True, text=True, timeout=PATIENCE, check=False)
+        self.assertEqual(check(KEPT).returncode, 0)
+        in_memory = '[cluster]\nseeds = ["127.0.0.1:7451"]\n' + KEPT.replace("disk", "memory")
+        for text, setting, why in ((KEPT, "node.runtime_dir=shared", "not a directory owned by this user"),
+                                   (KEPT, "node.runtime_dir=link", "not a directory owned by this user"),
+                                   (KEPT, "node.data_dir=own/dangling", "is not a directory"),
+                                   (KEPT, "node.data_dir=locked", "lock cannot be written to"),
+                                   (KEPT, "node.data_dir=unreadable/data", "cannot be read"),
+                                   (KEPT, f"listen.grpc=unix:{self.folder}/closed/grpc", "Permission denied"),
+                                   (in_memory, "node.data_dir=closed", "cannot be written to")):
+            with self.subTest(setting):
+                done = check(text, setting)
+                self.assertEqual(done.returncode, 1, done)
+                self.assertIn(why, done.stderr)
+
+    def test_an_intermediate_certificate_that_rules_out_clients_is_found(self):
+        for name, signer, extensions in (("middle", "one", ("basicConstraints=CA:TRUE", "extendedKeyUsage=serverAuth")),
+                                         ("leaf", "middle", ("basicConstraints=CA:FALSE",))):
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc",
+                            "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", f"{name}.pem", "-CA",
+                            f"{signer}.pem", "-CAkey", f"{signer}.key",
+                            *(word for each in extensions for word in ("-addext", each))],
+                           cwd=self.folder, capture_output=True, check=True)
+        (self.folder / "chain.pem").write_text("".join((self.folder / f"{name}.pem").read_text()
+                                                       for name in ("leaf", "middle")))
+        self.assertNotIn("refuse", self.belfryd(TLS.format("chain.pem", "leaf.key"), "--check-config")[1])
+        peer_tls = '[security.peer_tls]\ncert = "chain.pem"\nkey = "leaf.key"\nca = "one.pem"\n'
+        self.assertIn("intermediate certificates", self.belfryd(peer_tls, "--check-config")[1])
 
     @unittest.skipUnless(os.geteuid() == 0, "it changes the user")
     def test_a_limit_on_threads_is_named(self):
