@@ -112,6 +112,7 @@ int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& comman
     return Fail("nothing was deleted; answer y to delete the topic");
   }
   uint64_t count = 0;
+  bool has_total = false;
   v1::TopicLog total;
   for (const std::string& topic : *topics) {
     const auto deleted = (*admin)->DeleteTopic(topic, global.timeout);
@@ -120,12 +121,15 @@ int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& comman
     if (!deleted.ok()) return Fail(AdminProblem(deleted.status()));
     if (!PrintBlock(DeletedLine(topic, *deleted, global.json))) return Fail(kCannotWrite);
     ++count;
+    has_total = has_total || deleted->has_log();
     total.set_head(total.head() + deleted->log().head() - deleted->log().floor());
     total.set_bytes(total.bytes() + deleted->log().bytes());
     total.set_values(total.values() + deleted->log().values());
   }
   if (count != 0 && !global.json) {
-    Remark(fmt::format("# deleted {} with {}", Plural(count, "topic"), ContentsText(total)));
+    // The broker does not report the contents of a log that it retains without serving it.
+    const std::string contents = has_total ? " with " + ContentsText(total) : "";
+    Remark(fmt::format("# deleted {}{}", Plural(count, "topic"), contents));
   }
   return 0;
 }

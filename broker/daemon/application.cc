@@ -281,11 +281,15 @@ void Application::TellJoining() {
 void Application::TellSystemdReady() {
   systemd_knows_ready_ = true;
   NotifySystemd("READY=1");
+  systemd_status_.clear();
   if (phase_ == Phase::kReady) TellStatus();
 }
 
-void Application::TellStatus() const {
-  NotifySystemdStatus(fmt::format("ready at {}", grpc_server_->local_address().ToString()));
+// A node whose store is offline or full still serves live topics, so it is ready for systemd.
+void Application::TellStatus() {
+  std::string status = fmt::format("ready at {}", grpc_server_->local_address().ToString());
+  for (const std::string& reason : stores_.Reasons()) status += ", but " + reason;
+  if (std::exchange(systemd_status_, status) != status) NotifySystemdStatus(status);
 }
 
 void Application::TellReady() {
@@ -699,6 +703,8 @@ void Application::LookAround() {
   if (phase_ == Phase::kReady && !systemd_knows_ready_) {
     NotifySystemd(kMoreTime);
     NotifySystemdStatus("ready; catching up on missed messages from other nodes");
+  } else if (phase_ == Phase::kReady) {
+    TellStatus();
   }
   for (const auto& listener : listeners_) listener->LookAround();
   if (cluster_ == nullptr || !cluster_->shares_settings()) return;
@@ -741,7 +747,11 @@ void Application::Reload() {
   }
   // In a cluster they hold when all nodes have them.
   const bool shares_topics = cluster_ != nullptr && cluster_->shares_settings();
-  if (status.ok() && !shares_topics) status = stores_.Reload(plan->config.topics);
+  StatusOr<std::vector<std::string>> deleted = std::vector<std::string>();
+  if (status.ok() && !shares_topics) {
+    deleted = stores_.Reload(plan->config.topics);
+    status = deleted.status();
+  }
   if (!status.ok()) {
     reloads_refused_.fetch_add(1);
     constexpr std::string_view kRefused =
@@ -760,6 +770,9 @@ void Application::Reload() {
     if (!needs_restart.empty()) answer += fmt::format("; needs a restart: {}", needs_restart);
     warnings_.Take(plan->config, command_line_.surroundings.environment);
     for (const std::string& warning : warnings_.OfTls()) answer += "\nwarning: " + warning;
+    for (const std::string& what : *deleted) {
+      answer += fmt::format("\nwarning: the change of [[topics]] deleted {}", what);
+    }
     askers->SetAnswer(true, answer);
     config_ = plan->config;
     loaded_topics_ = config_.topics;

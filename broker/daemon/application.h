@@ -73,7 +73,7 @@ class Application {
   frontend::http::HttpServer::Pages Pages();
   void TellJoining();
   void TellSystemdReady();
-  void TellStatus() const;
+  void TellStatus();
   // It serves, and gets copies of topics from other nodes, for the first time since its start.
   bool CatchesUp() const;
   // Clients are served from now on.
@@ -113,6 +113,8 @@ class Application {
   ReloadSocket reload_socket_;
   bool reactors_started_ = false;
   bool systemd_knows_ready_ = false;
+  // What TellStatus has last sent.
+  std::string systemd_status_;
   std::atomic<bool> reactors_turn_{true};  // as of the last watchdog check
 
   auth::TlsReloader tls_;

@@ -44,6 +44,7 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
     : node_(config.node),
       store_(config.store),
       topics_(config.topics),
+      in_cluster_(config.cluster.any()),
       listener_(listener),
       clock_(clock),
       log_(log),
@@ -65,15 +66,12 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
                                 .budget = &budget_,
                                 .holders = &holders_,
                                 .empty_logs = empty_logs_});
-  catalog_ = std::make_unique<store::TopicCatalog>(
-      store::TopicCatalog::Options{.memory = memory_.get(),
-                                   .open_disk = [this](auto may) { return OpenStore(may); },
-                                   .offline_folder = StoreFolder(node_) + "/offline",
-                                   .settings_path = store::SettingsFilePath(node_.data_dir),
-                                   .on_deleted =
-                                       [this](const std::string& what) {
-                                         log_.Warn("logs deleted", {{"what", what}});
-                                       }});
+  catalog_ = std::make_unique<store::TopicCatalog>(store::TopicCatalog::Options{
+      .memory = memory_.get(),
+      .open_disk = [this](auto may) { return OpenStore(may); },
+      .offline_folder = StoreFolder(node_) + "/offline",
+      .settings_path = store::SettingsFilePath(node_.data_dir),
+      .on_deleted = [this](const std::string& what) { OnDeleted(what); }});
 }
 
 StoreHost::~StoreHost() { Stop(); }
@@ -148,18 +146,38 @@ void StoreHost::WarnOfIdleLogs() {
     if (names.size() < kNamesBytes) names.append(names.empty() ? "" : ", ").append(log->name());
   });
   if (idle == 0) return;
-  log_.Warn(
-      "topics have a log on disk, but neither [[topics]] nor belfry topic set gives them replay = "
-      "\"disk\": the logs are retained but not served; restart with this setting to serve them, or "
-      "delete them with belfry topic delete",
-      {{"topics", idle}, {"names", names}});
+  // A cluster changes its settings while it runs, which would replace the logs.
+  const std::string_view advice =
+      in_cluster_ ? "a cluster cannot serve them again: save them with belfry backup --local, "
+                    "delete them with belfry topic delete, add the setting, and run belfry restore "
+                    "--topic"
+                  : "restart with this setting to serve them, or delete them with belfry topic "
+                    "delete";
+  log_.Warn(fmt::format("topics have a log on disk, but neither [[topics]] nor belfry topic set "
+                        "gives them replay = \"disk\": the logs are retained but not served; {}",
+                        advice),
+            {{"topics", idle}, {"names", names}});
 }
 
-Status StoreHost::Reload(const std::vector<config::TopicRule>& topics) {
+void StoreHost::OnDeleted(const std::string& what) {
+  log_.Warn("logs deleted", {{"what", what}});
+  const MutexLock lock(mutex_);
+  if (deleted_by_reload_) deleted_by_reload_->push_back(what);
+}
+
+StatusOr<std::vector<std::string>> StoreHost::Reload(const std::vector<config::TopicRule>& topics) {
+  {
+    const MutexLock lock(mutex_);
+    deleted_by_reload_.emplace();
+  }
   std::promise<Status> done;
   catalog_->SetConfiguration(RulesOf(topics),
                              [&done](const Status& status) { done.set_value(status); });
-  return done.get_future().get();
+  const Status status = done.get_future().get();
+  const MutexLock lock(mutex_);
+  std::vector<std::string> deleted = *std::exchange(deleted_by_reload_, std::nullopt);
+  if (!status.ok()) return status;
+  return deleted;
 }
 
 void StoreHost::LookAround() { memory_->Trim({}); }

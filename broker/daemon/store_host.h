@@ -36,6 +36,7 @@
 #include "broker/store/topic_catalog.h"
 #include "broker/store/workers.h"
 #include "common/clock.h"
+#include "common/mutex.h"
 #include "common/status.h"
 
 namespace belfry::daemon {
@@ -57,7 +58,8 @@ class StoreHost {
 
   Status Start();
   // The [[topics]] of the new configuration. Waits until they hold; an error leaves the old ones.
-  Status Reload(const std::vector<config::TopicRule>& topics);
+  // Returns a description of each set of logs that was deleted meanwhile.
+  StatusOr<std::vector<std::string>> Reload(const std::vector<config::TopicRule>& topics);
   // Topics with copies count, too; none: this node has no copies. Before anybody asks.
   using Copies = std::function<std::optional<store::StoreStats>()>;
   void CountCopies(Copies copies) { copies_ = std::move(copies); }
@@ -98,12 +100,14 @@ class StoreHost {
   bool MayEndStart(int64_t began_unix_seconds) const;
   int64_t UnixSeconds() const;
   void WarnOfIdleLogs();
+  void OnDeleted(const std::string& what);
   // Without copies.
   frontend::admin::StoreTotals TotalsAlone() const;
 
   const config::NodeConfig node_;
   const config::StoreConfig store_;
   const std::vector<config::TopicRule> topics_;
+  const bool in_cluster_;
   core::CommitListener& listener_;
   const Clock& clock_;
   observability::Log& log_;
@@ -121,6 +125,9 @@ class StoreHost {
   std::unique_ptr<store::TopicStore> disk_;
   std::unique_ptr<store::TopicCatalog> catalog_;
   Copies copies_ = [] { return std::nullopt; };
+  Mutex mutex_;
+  // Set only during Reload.
+  std::optional<std::vector<std::string>> deleted_by_reload_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::daemon

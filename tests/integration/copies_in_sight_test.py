@@ -92,6 +92,18 @@ class CopiesInSight(ClusterCase):
             self.assertIn("offline", text)
         self.assertIn(b"offline", self.belfry("wait", "--replicas", "--timeout", "1s", "--server", c.server).stderr)
 
+    def test_systemd_shows_an_offline_store(self):
+        self.ok("topic", "set", "alone.>", "--replay", "disk", "--replicas", "1", "--server", self.nodes["a"].server)
+        self.stage.end(self.nodes["c"].process)
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+            systemd.bind(str(self.stage.folder / "notify"))
+            systemd.settimeout(PATIENCE)
+            with mock.patch.dict(os.environ, NOTIFY_SOCKET=str(self.stage.folder / "notify")):
+                self.start_keeper("c", f"node.runtime_dir={self.broken_runtime_dir()}")
+            while systemd.recv(4096) != b"READY=1":
+                pass
+            self.assertRegex(systemd.recv(4096), b"STATUS=ready at .*offline")
+
     def test_missing_copies_can_be_waited_for(self):
         self.nodes["c"].process.kill()
         self.nodes["c"].process.wait()

@@ -168,6 +168,15 @@ class Environment(DaemonCase):
         self.assertIn("hello", self.ok("fetch", "chat.a"))
         self.assertIn("web-1", self.ok("status"))
 
+    def test_a_reload_reports_the_messages_that_it_deletes(self):
+        table = '[[topics]]\nmatch = "{}"\nreplay = "disk"\n'
+        runtime = {"RUNTIME_DIRECTORY": str(self.stage.folder)}
+        self.start("--config", self.config(table.format("log.>")), **runtime)
+        self.ok("pub", "log.a", "hello", "--ack", "stored")
+        eventually("a reload deletes nothing", lambda: self.belfryd("--reload", **runtime).stdout == "reloaded\n")
+        self.config(table.format("logs.>"))
+        self.assertRegex(self.belfryd("--reload", **runtime).stdout, r"^reloaded\nwarning: .* deleted 1 message .*log\.a")
+
     def test_the_examples_of_the_manual(self):
         for page in ("configuration", "containers"):
             text = "".join(block for kind in ("sh", "yaml") for block in blocks(f"docs/operate/{page}.md", kind))

@@ -112,6 +112,42 @@ class Founding(ClusterCase):
         c.process.kill()
         eventually("it takes a message", lambda: self.stored(a, "log.1", "first", "replicated"))
 
+    def test_a_node_that_lacks_the_first_table_is_not_said_to_be_absent(self) -> None:
+        self.config.write_text("# no tables\n")
+        a, b, c = (self.begin(name, *"abc") for name in "abc")
+        for node in (a, b, c):
+            self.await_ready(node.server)
+        self.config.write_text(TOPICS)
+        self.reload(a, b)
+        eventually("it names the node", lambda: "the same tables; missing: c" in self.ok("status", "--server", a.server))
+
+    def test_a_log_without_a_table_is_recovered_as_the_warning_says(self) -> None:
+        other = TOPICS.replace("log", "other")
+        self.config.write_text(TOPICS + other)
+        alone = self.begin("a")
+        self.await_ready(alone.server)
+        self.assertTrue(self.stored(alone, "log.1", "kept") and self.stored(alone, "other.1", "x"))
+        self.stage.end(alone.process)
+        self.config.write_text(other)
+        nodes = [self.begin(name, *"abc") for name in "abc"]
+        server = ("--server", nodes[0].server)
+        self.ok("wait", "--replicas", *server)
+        self.assertIn("save them with belfry backup --local", nodes[0].text())
+        backup = str(self.stage.folder / "backup")
+        self.ok("backup", backup, "--local", *server)
+        deleted = self.belfry("topic", "delete", "log.1", "--yes", *server)
+        self.assertEqual((deleted.returncode, deleted.stderr), (0, b"# deleted 1 topic\n"))
+        self.config.write_text(TOPICS + other)
+        self.reload(*nodes)
+        self.ok("wait", "--replicas", *server)
+        self.ok("restore", backup, "--topic", "log.1", *server)
+        self.assertEqual(self.payloads(nodes[1], "log.1"), ["kept"])
+
+    def test_a_node_that_has_not_joined_does_not_deny_a_group(self) -> None:
+        a = self.begin("a", *"abc", timeout="10m")
+        said = self.fails(1, "group", "show", "billing", "--timeout", "30s", "--server", a.server)
+        self.assertIn("cannot tell whether the consumer group billing exists", said)
+
     def test_nodes_with_other_seeds_wait(self) -> None:
         nodes = {"a": self.begin("a", *"ab", timeout="1s"), "b": self.begin("b", *"abc", timeout="1s")}
         self.await_ready(nodes["a"].server)

@@ -250,11 +250,13 @@ void SettingsChanges::OnVerdict(const Pointer& change) {
   if (resets_nothing && Overtake(*change)) return Finish(change, ResultOf(*change));
   if (!refusal.ok()) return Finish(change, refusal);
   if (!answers.losses.empty()) {
-    return Finish(change,
-                  Aborted(fmt::format("{}{}; {}", kDeletes, fmt::join(answers.losses, ", and "),
-                                      change->kind == Kind::kFile
-                                          ? "delete these topics first, or restore their tables"
-                                          : "set delete_messages to allow it")));
+    return Finish(
+        change,
+        Aborted(fmt::format(
+            "{}{}; {}", kDeletes, fmt::join(answers.losses, ", and "),
+            change->kind == Kind::kFile
+                ? "back up and delete these topics first, or undo the change of their tables"
+                : "set delete_messages to allow it")));
   }
   if (const std::string why = Lacking(*change); !why.empty()) return Retry(change, why);
   if (change->state == State::kConfirming) return Make(change);

@@ -90,16 +90,16 @@ std::string ConfigFileTopics::problem() const {
   const std::string refusal = MessageOf(refusal_);
   if (!refusal.empty()) return fmt::format("{}: {}", kNotInEffect, refusal);
   std::vector<std::string> others = Missing();
-  for (const auto& [node_id, member] : nodes_.members()) {
-    if (nodes_.IsPresent(member) && member.service.file_rules() != settings_.file_digest())
-      others.push_back(node_id);
-  }
   if (settings_.forming() && !others.empty()) {
     return fmt::format(
         "publishes to persistent topics wait until all nodes that will store replicas have joined "
         "for the first time; missing: {}. If a node will never join, start another node, run "
         "belfry cluster add with its id, then run belfry cluster remove {}",
         fmt::join(others, ", "), others.front());
+  }
+  for (const auto& [node_id, member] : nodes_.members()) {
+    if (nodes_.IsPresent(member) && member.service.file_rules() != settings_.file_digest())
+      others.push_back(node_id);
   }
   const std::string coordinator = nodes_.file_coordinator();
   if (others.empty() && coordinator == node_.node_id) {

@@ -47,8 +47,10 @@ void NodeLeases::Publish() {
   node.informed_until = needs_none ? Duration::max() : leased_until_;
   node.knows_storage_nodes = knows_storage;
   const bool is_alone = settings_.nodes() == std::vector{node_.node_id};
-  node.lacks_settings = knows_storage && ((!is_alone && nodes_.present_storage().empty()) ||
-                                          !settings_.Others(/*ahead=*/true).empty());
+  const bool is_cut_off = !is_alone && nodes_.present_storage().empty();
+  // A node that is still joining may yet hear of storage nodes.
+  node.lacks_settings =
+      knows_storage ? is_cut_off || !settings_.Others(/*ahead=*/true).empty() : !mesh_->ready();
 }
 
 void NodeLeases::Extend(Duration until) {
