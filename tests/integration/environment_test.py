@@ -175,7 +175,8 @@ class Environment(DaemonCase):
         self.ok("pub", "log.a", "hello", "--ack", "stored")
         eventually("a reload deletes nothing", lambda: self.belfryd("--reload", **runtime).stdout == "reloaded\n")
         self.config(table.format("logs.>"))
-        self.assertRegex(self.belfryd("--reload", **runtime).stdout, r"^reloaded\nwarning: .* deleted 1 message .*log\.a")
+        said = self.belfryd("--reload", **runtime).stdout
+        self.assertRegex(said, r"^reloaded\nwarning: .* deleted 1 message .*log\.a")
 
     def test_the_examples_of_the_manual(self):
         for page in ("configuration", "containers"):

@@ -119,7 +119,7 @@ class Founding(ClusterCase):
             self.await_ready(node.server)
         self.config.write_text(TOPICS)
         self.reload(a, b)
-        eventually("it names the node", lambda: "the same tables; missing: c" in self.ok("status", "--server", a.server))
+        eventually("it names c", lambda: "the same tables; missing: c" in self.ok("status", "--server", a.server))
 
     def test_a_log_without_a_table_is_recovered_as_the_warning_says(self) -> None:
         other = TOPICS.replace("log", "other")

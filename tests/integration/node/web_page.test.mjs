@@ -151,7 +151,7 @@ test('a page backs off at a 502 without CORS headers, but not while nothing answ
   const waitsOf = () => page.evaluate(url => new Promise(resolve => {
     const waits = [];
     Math.random = () => 1;
-    globalThis.setTimeout = (retry, wait) => (waits.push(wait) < 7 ? queueMicrotask(retry) : resolve(waits, events.close()));
+    globalThis.setTimeout = (retry, wait) => (waits.push(wait) < 7 ? globalThis.queueMicrotask(retry) : resolve(waits, events.close()));
     const events = new globalThis.events.constructor(url);
   }), `http://127.0.0.1:${other.address().port}/subscribe?topic=news`);
   assert.deepEqual(await waitsOf(), [1000, 2000, 4000, 8000, 16_000, 30_000, 30_000]);

@@ -210,13 +210,12 @@ describe("webhooks", { concurrency: true }, () => {
   });
 
   test("the events that wait for a URL that a reload removes are counted as lost", async (t) => {
-    const { node, receiver, app, socket } = await start(t, { webhook_events: ["client_event"] });
+    const { node, receiver, socket } = await start(t, { webhook_events: ["client_event"] });
     receiver.answer = () => 503;
     const metric = (name) => node.metric(`belfry_pusher_${name}_total{app="shop",pusher_app="shop"}`);
     socket.send("client-number", 1, "private-probe");
     await eventually("the webhook has failed", async () => (await metric("webhook_failures")) > 0);
-    const { webhook_url: _url, webhook_events: _kinds, ...plain } = app;
-    assert.ok(await node.reload({ apps: [plain] }));
+    assert.ok(await node.reload({ apps: [SHOP] }));
     await becomes(() => metric("webhook_events_lost"), 1);
   });
 
