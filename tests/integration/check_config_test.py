@@ -71,12 +71,13 @@ class CheckConfig(unittest.TestCase):
         return done.returncode, done.stderr
 
     def test_what_a_start_refuses_is_refused(self):
-        for what, (text, named) in REFUSED.items():
+        for number, (what, (text, named)) in enumerate(REFUSED.items()):
             with self.subTest(what):
                 status, said = self.belfryd(text, "--check-config")
                 self.assertEqual(status, 1, said)
                 self.assertIn(named, said)
-                status, said = self.belfryd(text, "--set", f"node.runtime_dir={self.folder}/run")
+                # The third start that fails with one runtime directory goes on without its store.
+                status, said = self.belfryd(text, "--set", f"node.runtime_dir={self.folder}/run{number}")
                 self.assertEqual(status, 1, said)
                 self.assertIn(named, said)
 
