@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <charconv>
+#include <cstring>
 #include <optional>
 #include <string_view>
 #include <system_error>
@@ -33,11 +34,14 @@ std::optional<NameLookup::NamePort> Split(std::string_view text) {
   return NameLookup::NamePort{std::string(text.substr(0, colon)), port};
 }
 
-// In the system's words. Asio says "Host not found" also if no name server answers.
+// In the system's words. Asio says "Host not found" also if no name server answers. A lookup can
+// end while the process exits and destroys Asio's categories, so only their addresses are used.
 std::string CauseOf(const asio::error_code& error) {
-  if (error == asio::error::host_not_found) return gai_strerror(EAI_NONAME);
-  if (error == asio::error::host_not_found_try_again) return gai_strerror(EAI_AGAIN);
-  return error.message();
+  const int value = error.value();
+  if (&error.category() == &asio::error::get_addrinfo_category()) return gai_strerror(value);
+  if (&error.category() != &asio::error::get_netdb_category()) return std::strerror(value);
+  if (value == asio::error::host_not_found_try_again) return gai_strerror(EAI_AGAIN);
+  return gai_strerror(value == asio::error::no_recovery ? EAI_FAIL : EAI_NONAME);
 }
 
 // Blocks.
