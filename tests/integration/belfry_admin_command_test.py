@@ -259,16 +259,21 @@ class AdminCommand(CommandCase):
             self.assertIn(part, text)
         self.assertIn("waiting for its client", self.ok("sessions"))
 
+    def start_mock(self, service, method, handler):
+        """Starts a gRPC server with one method, and returns its port."""
+        server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
+        server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(
+            f"belfry.v1.{service}", {method: handler}),))
+        port = server.add_insecure_port("127.0.0.1:0")
+        server.start()
+        self.addCleanup(server.stop, None)
+        return port
+
     def test_a_node_that_refuses_is_not_said_to_be_away(self):
         # A node that is really short of memory is not so for long: this one always is.
         def refuse(_, context):
             context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, "NODE_MEMORY: near its limit; try again later")
-        server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
-        server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(
-            "belfry.v1.Broker", {"Session": grpc.stream_stream_rpc_method_handler(refuse)}),))
-        port = server.add_insecure_port("127.0.0.1:0")
-        server.start()
-        self.addCleanup(server.stop, None)
+        port = self.start_mock("Broker", "Session", grpc.stream_stream_rpc_method_handler(refuse))
         self.environment["BELFRY_SERVER"] = f"127.0.0.1:{port}"
         for words in (["sub", "t"], ["pub", "t", "x"], ["pub", "t", "x", "--count", "3"], ["bench", "latency"]):
             text = self.fails(1, *words, "--timeout", "2s")
@@ -278,12 +283,7 @@ class AdminCommand(CommandCase):
     def test_a_node_that_answers_unavailable_is_not_said_to_be_silent(self):
         def refuse(_, context):
             context.abort(grpc.StatusCode.UNAVAILABLE, "the store is offline")
-        server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
-        server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(
-            "belfry.v1.Admin", {"GetTopic": grpc.unary_unary_rpc_method_handler(refuse)}),))
-        port = server.add_insecure_port("127.0.0.1:0")
-        server.start()
-        self.addCleanup(server.stop, None)
+        port = self.start_mock("Admin", "GetTopic", grpc.unary_unary_rpc_method_handler(refuse))
         closed = f"127.0.0.1:{self.stage.hold_port()}"
         for servers in (f"127.0.0.1:{port}", f"127.0.0.1:{port},{closed}", f"{closed},127.0.0.1:{port}"):
             text = self.fails(1, "topic", "show", "t", "--server", servers)
@@ -295,12 +295,7 @@ class AdminCommand(CommandCase):
             if context.time_remaining() < 0.5:  # the end of the time for all looks is near
                 threading.Event().wait(context.time_remaining())
             return b""
-        server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
-        server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler(
-            "belfry.v1.Admin", {"GetTopic": grpc.unary_unary_rpc_method_handler(no_subscribers)}),))
-        port = server.add_insecure_port("127.0.0.1:0")
-        server.start()
-        self.addCleanup(server.stop, None)
+        port = self.start_mock("Admin", "GetTopic", grpc.unary_unary_rpc_method_handler(no_subscribers))
         self.environment["BELFRY_SERVER"] = f"127.0.0.1:{port}"
         text = self.fails(1, "wait", "--subscribers", "t=1", "--timeout", "2s")
         self.assertIn("t has 0 of 1 subscribers; increase --timeout", text)
