@@ -46,7 +46,7 @@ struct Gap {
   std::vector<TopicGap> topics{};
   uint64_t count = 0;
   bool count_known = true;
-  // All that was lost had been published on redis.upstream. Clients are not told of this.
+  // Whether all lost messages were published on redis.upstream. Not sent to clients.
   bool from_upstream = false;
 
   static Gap OfUnknownCount(GapCause cause) { return Gap{cause, {}, 0, false}; }

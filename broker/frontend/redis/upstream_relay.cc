@@ -23,10 +23,15 @@ constexpr Duration kDialsAgainAfter = std::chrono::milliseconds(50);
 // Of changes of subscriptions that a stalled upstream has not read.
 constexpr size_t kUnsentBytesMax = 64 << 20;
 constexpr Duration kLeavingSilenceMax = std::chrono::seconds(2);
-constexpr std::string_view kPing[] = {"PING"};
 constexpr size_t kPingAfterTicks = 5;
 // By then, UpstreamWatch has noticed an upstream that answers nobody.
 constexpr size_t kDeadAfterTicks = kPingAfterTicks + 10;
+
+void SendPing(Upstream& upstream) {
+  constexpr std::string_view kPing[] = {"PING"};
+  AppendRequest(upstream.output(), kPing);
+  upstream.Send();
+}
 
 // Returns the bulk strings that are complete in the first bytes of an array of them.
 std::vector<std::string_view> LeadingBulks(std::string_view head) {
@@ -88,8 +93,7 @@ void UpstreamRelay::SetActive(bool active) {
 void UpstreamRelay::BeginLeaving() {
   StopHoldingBack();
   leaving_ = {.heard_at = broker_.now()};
-  AppendRequest(upstream_->output(), kPing);
-  upstream_->Send();
+  SendPing(*upstream_);
   ++pings_;
 }
 
@@ -118,8 +122,7 @@ void UpstreamRelay::CheckSilence() {
     silent_ticks_ = 0;
   } else if (++silent_ticks_ == kPingAfterTicks) {
     if (pings_ != 0 || std::exchange(has_idle_ping_, true)) return;
-    AppendRequest(upstream_->output(), kPing);
-    upstream_->Send();
+    SendPing(*upstream_);
   } else if (silent_ticks_ == kDeadAfterTicks) {
     server_.NoteRelay(true, server_.options().address + ": the connection is silent");
     Connect(Duration(0));
@@ -140,7 +143,7 @@ void UpstreamRelay::Connect(Duration pause) {
   const bool has_read_all = leaving_ && leaving_->has_read_all;
   leaving_.reset();
   owes_gap_ = owes_gap_ || (subscribed_ && !has_read_all);
-  // The successor may not have heard of the loss.
+  // The successor may not know of the loss.
   if (!active_) SettleGap();
   subscribed_ = refused_ = is_stalled_ = needs_everything_ = has_idle_ping_ = false;
   CompleteWaiting(waiting_.size());
@@ -169,8 +172,7 @@ void UpstreamRelay::AwaitMessages(std::function<void()> done) {
 }
 
 void UpstreamRelay::Ping() {
-  AppendRequest(upstream_->output(), kPing);
-  upstream_->Send();
+  SendPing(*upstream_);
   ++pings_;
   pinged_ = waiting_.size();
   is_late_ = false;

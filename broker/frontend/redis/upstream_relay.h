@@ -91,7 +91,7 @@ class UpstreamRelay final : private Upstream::User,
   // Sends a PING, so that the connection can be closed after the messages that precede the reply.
   void BeginLeaving();
   void OnReadAll();
-  // Reports a gap to all live subscribers, if they are owed one.
+  // Reports a gap to all live subscribers, if one is pending.
   void SettleGap();
   // Replaces a connection that stays silent while the upstream answers others.
   void CheckSilence();

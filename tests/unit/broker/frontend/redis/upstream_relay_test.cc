@@ -186,7 +186,7 @@ TEST_F(Relay, AMessageLargerThanTheNodeTakesIsSkippedAndTheNextOneComes) {
   EXPECT_TRUE(server_.relays());
 }
 
-// A relay that follows the interest table, and a subscriber that is told of gaps.
+// A relay that subscribes on demand, and a subscriber that records its messages and gaps.
 class RelayGaps : public testing::Test {
  protected:
   void SetUp() override {
