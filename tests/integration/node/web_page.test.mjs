@@ -146,7 +146,10 @@ test('a page backs off at a 502 without CORS headers, but not while nothing answ
   let isAnswering = true;
   const other = createServer((request, response) => (isAnswering ? response.writeHead(502).end() : request.socket.destroy()));
   await once(other.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => other.close().closeAllConnections());
+  t.after(() => {
+    other.close();
+    other.closeAllConnections();
+  });
   // The first waits that the script asks for, without jitter. None of them is waited for.
   const waitsOf = () => page.evaluate(url => new Promise(resolve => {
     const waits = [];
