@@ -4,6 +4,7 @@
 for Python outside tests. Older files are exempt, also where they have moved.
 
   tools/lint.py [--all] [BUILD]     BUILD: a build folder (build/release), which knows how each file is compiled
+  tools/lint.py --format            rewrites the C++ files with clang-format instead
 
 C++ files are checked if they differ from the commit CHECKED, at which all files passed; a new clone, as in CI, checks
 what was changed since then. Files that pass are remembered by their content, for all clones, and an interrupted run
@@ -151,6 +152,7 @@ def lint_cpp(files: list[pathlib.Path], flags: tuple[str, ...]) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="lint", description="Checks new and changed files.")
     parser.add_argument("--all", action="store_true", help="every file that is newer than the first release")
+    parser.add_argument("--format", action="store_true", help="rewrite the C++ files with clang-format")
     parser.add_argument("build", metavar="BUILD", nargs="?", type=pathlib.Path, default=ROOT / "build/release")
     options = parser.parse_args()
     for commit in (FIRST_RELEASE, CHECKED):
@@ -158,6 +160,9 @@ def main() -> int:
             sys.exit(f"lint: commit {commit} is not in this clone; fetch the whole history: git fetch --unshallow")
     files = new_files()
     cpp = [file for file in files if file.suffix in (".h", ".cc")]
+    if options.format:
+        output_of("clang-format", "-i", *map(str, cpp))
+        return 0
     if not options.all:
         cpp = [file for file in changed(cpp) if not mark_of(file).exists()]
     python = [file for file in files if file.suffix == ".py"]

@@ -84,6 +84,14 @@ class Lint(unittest.TestCase):
             self.assertEqual(self.run_lint(*words)[0], 0)
         return names
 
+    def test_format_rewrites_only_the_files_that_are_checked(self) -> None:
+        for name in ("old.cc", "edited.cc", "not_in_git.h"):
+            self.write(name, f"{BAD}int   spaced;\n")
+        self.assertEqual(self.run_lint("--format")[0], 0)
+        self.assertEqual((self.root / "old.cc").read_text(), f"{BAD}int   spaced;\n")
+        for name in ("edited.cc", "not_in_git.h"):
+            self.assertEqual((self.root / name).read_text(), f"{BAD}int spaced;\n")
+
     def test_it_checks_what_changed_since_all_files_passed(self) -> None:
         self.assertEqual(self.checked(), set())
         self.write("old.cc", f"{BAD}int more;\n")
