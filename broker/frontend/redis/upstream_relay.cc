@@ -58,7 +58,7 @@ UpstreamRelay::UpstreamRelay(core::Broker& broker, UpstreamServer& server, const
       options_(options),
       open_(std::move(open)),
       waiter_(broker.AddWaiter(*this)),
-      messages_(options.message_bytes_max) {
+      messages_(std::in_place, options.message_bytes_max) {
   broker_.JoinIntake(*this);
   broker_.node().interest.Watch(Later(&UpstreamRelay::FollowInterest));
 }
@@ -287,7 +287,7 @@ bool UpstreamRelay::OnUpstreamBytes(std::string_view bytes) {
     reply_bytes_ += part.size();
     if (reply_bytes_ > options_.message_bytes_max) {
       if (reply_bytes_ - part.size() <= options_.message_bytes_max) {
-        LoseLongMessage(is_new ? part : beginning_.append(part));
+        LoseUnreadMessage(is_new ? part : beginning_.append(part));
       }
       std::string().swap(beginning_);
       if (is_whole) server_.NoteUnheard("it is larger than limits.frame_bytes");
@@ -315,18 +315,22 @@ void UpstreamRelay::TakeReply(std::string_view reply) {
   if (reply.starts_with('-')) return TakeRefusal(reply);
   const bool is_message = reply.starts_with("*4\r\n") || reply.starts_with("*3\r\n$7\r\nmessage");
   if (!is_message) return TakeConfirmation(reply);
-  // Messages have the form of requests.
-  messages_.Feed(reply);
-  if (messages_.Next() == RequestReader::Outcome::kRequest) {
-    const auto words = messages_.arguments();
-    const std::string_view channel = words[words.size() - 2];
-    const auto pattern = words.size() == 4 ? std::optional(words[1]) : std::nullopt;
-    if (!subscriptions_->IsRepeat(channel, pattern)) Publish(channel, words.back());
+  // Messages have the form of requests, except the invalidations of CLIENT TRACKING.
+  messages_->Feed(reply);
+  if (messages_->Next() != RequestReader::Outcome::kRequest) {
+    // A reader does not recover from an error.
+    messages_.emplace(options_.message_bytes_max);
+    server_.NoteUnheard("its payload is not a string");
+    return LoseUnreadMessage(reply);
   }
-  messages_.Keep();
+  const auto words = messages_->arguments();
+  const std::string_view channel = words[words.size() - 2];
+  const auto pattern = words.size() == 4 ? std::optional(words[1]) : std::nullopt;
+  if (!subscriptions_->IsRepeat(channel, pattern)) Publish(channel, words.back());
+  messages_->Keep();
 }
 
-void UpstreamRelay::LoseLongMessage(std::string_view head) {
+void UpstreamRelay::LoseUnreadMessage(std::string_view head) {
   const std::vector<std::string_view> words = LeadingBulks(head);
   const bool has_pattern = head.starts_with("*4");
   if (!subscribed_ || words.size() < (has_pattern ? 3 : 2)) return;

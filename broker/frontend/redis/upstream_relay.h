@@ -114,8 +114,8 @@ class UpstreamRelay final : private Upstream::User,
   void Ping();
   void CompleteWaiting(size_t count);
   void StartPublisher();
-  // Reports the gap for a message that is too long to read, given its first bytes.
-  void LoseLongMessage(std::string_view head);
+  // Reports the gap for a message that is too long or malformed, given its first bytes.
+  void LoseUnreadMessage(std::string_view head);
   void Publish(std::string_view channel, std::string_view payload);
   void Note(const core::PublishOutcome& outcome);
 
@@ -136,7 +136,7 @@ class UpstreamRelay final : private Upstream::User,
   bool subscribed_ = false;
   // Whether the upstream refused the first PSUBSCRIBE.
   bool refused_ = false;
-  RequestReader messages_;
+  std::optional<RequestReader> messages_;
   std::optional<RelaySubscriptions> subscriptions_;
   // Set only while the relay subscribes to the interest table part by part.
   std::optional<core::InterestWalk> walk_;

@@ -239,6 +239,15 @@ TEST_F(RelayGaps, ABreakIsAGapBeforeTheNextMessage) {
   EXPECT_THAT(Events(), ElementsAre("town=1", kGap, "town=3"));
 }
 
+// Redis sends such a message to the connection that a client names in CLIENT TRACKING REDIRECT.
+TEST_F(RelayGaps, AMessageWhosePayloadIsNoStringIsRejectedAndTheNextOneComes) {
+  Hear("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n*1\r\n$1\r\nk\r\n");
+  Hear(TownMessage('1'));
+  Hear("*3\r\n$7\r\nmessage\r\n$4\r\ntown\r\n$-1\r\n" + TownMessage('3'));
+  EXPECT_THAT(Events(), ElementsAre("town=1", "gap town:1 total=1", "town=3"));
+  EXPECT_EQ(server_.unheard(), 2u);
+}
+
 TEST_F(RelayGaps, ARelayThatLeavesReadsItsBacklogFirst) {
   relay_.SetActive(false);
   ASSERT_NE(upstream_, nullptr);
