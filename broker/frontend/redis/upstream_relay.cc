@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <iterator>
@@ -33,20 +34,37 @@ void SendPing(Upstream& upstream) {
   upstream.Send();
 }
 
-// Returns the bulk strings that are complete in the first bytes of an array of them.
-std::vector<std::string_view> LeadingBulks(std::string_view head) {
-  std::vector<std::string_view> bulks;
-  // `at` is the line break before the next bulk string.
-  for (size_t at = head.find("\r\n"); at < head.size() && head.substr(at).starts_with("\r\n$");) {
-    size_t size = 0;
-    const char* const end = head.data() + head.size();
-    const char* const line_end = std::from_chars(head.data() + at + 3, end, size).ptr;
-    const size_t begin = static_cast<size_t>(line_end - head.data()) + 2;
-    if (begin > head.size() || size > head.size() - begin) break;
-    bulks.push_back(head.substr(begin, size));
-    at = begin + size;
+// Removes a bulk string, and the line break before it, from the front of `bytes`. Empties `bytes`
+// if no complete bulk string is there.
+std::optional<std::string_view> TakeBulk(std::string_view& bytes) {
+  std::string_view rest = std::exchange(bytes, {});
+  if (!rest.starts_with("\r\n$")) return std::nullopt;
+  size_t size = 0;
+  const auto [end, error] = std::from_chars(rest.data() + 3, rest.data() + rest.size(), size);
+  rest.remove_prefix(static_cast<size_t>(end - rest.data()));
+  if (error != std::errc() || !rest.starts_with("\r\n") || size > rest.size() - 2) {
+    return std::nullopt;
   }
-  return bulks;
+  bytes = rest.substr(2 + size);
+  return rest.substr(2, size);
+}
+
+struct MessageParts {
+  std::optional<std::string_view> pattern;
+  std::optional<std::string_view> channel;
+  std::optional<std::string_view> payload;
+};
+
+// Returns the parts that are complete in the first bytes of a `message` or `pmessage`.
+MessageParts PartsOf(std::string_view head) {
+  const bool has_pattern = head.starts_with("*4");
+  head.remove_prefix(std::min(head.find('\r'), head.size()));
+  TakeBulk(head);
+  MessageParts parts;
+  if (has_pattern) parts.pattern = TakeBulk(head);
+  parts.channel = TakeBulk(head);
+  parts.payload = TakeBulk(head);
+  return parts;
 }
 
 }  // namespace
@@ -57,8 +75,7 @@ UpstreamRelay::UpstreamRelay(core::Broker& broker, UpstreamServer& server, const
       server_(server),
       options_(options),
       open_(std::move(open)),
-      waiter_(broker.AddWaiter(*this)),
-      messages_(std::in_place, options.message_bytes_max) {
+      waiter_(broker.AddWaiter(*this)) {
   broker_.JoinIntake(*this);
   broker_.node().interest.Watch(Later(&UpstreamRelay::FollowInterest));
 }
@@ -175,7 +192,7 @@ void UpstreamRelay::Ping() {
   SendPing(*upstream_);
   ++pings_;
   pinged_ = waiting_.size();
-  is_late_ = false;
+  is_late_ = has_changes_after_ping_ = false;
 }
 
 void UpstreamRelay::CompleteWaiting(size_t count) {
@@ -244,6 +261,7 @@ void UpstreamRelay::FollowInterest() {
   for (const auto& change : changes) subscriptions_->SetWanted(change.filter, change.is_wanted);
   const bool has_written = subscriptions_->TakeWritten();
   if (has_written) upstream_->Send();
+  has_changes_after_ping_ = has_changes_after_ping_ || has_written;
   owes_gap_ = owes_gap_ || (has_written && is_stalled_);
   if (upstream_->output().size() > kUnsentBytesMax && is_stalled_) return Connect(kRetryAfter);
   if (is_stalled_ || version <= node.known_interest.relayed()) return;
@@ -315,37 +333,33 @@ void UpstreamRelay::TakeReply(std::string_view reply) {
   if (reply.starts_with('-')) return TakeRefusal(reply);
   const bool is_message = reply.starts_with("*4\r\n") || reply.starts_with("*3\r\n$7\r\nmessage");
   if (!is_message) return TakeConfirmation(reply);
-  // Messages have the form of requests, except the invalidations of CLIENT TRACKING.
-  messages_->Feed(reply);
-  if (messages_->Next() != RequestReader::Outcome::kRequest) {
-    // A reader does not recover from an error.
-    messages_.emplace(options_.message_bytes_max);
+  const auto [pattern, channel, payload] = PartsOf(reply);
+  if (!channel || !payload) {
+    // An invalidation of CLIENT TRACKING has an array as its payload.
     server_.NoteUnheard("its payload is not a string");
     return LoseUnreadMessage(reply);
   }
-  const auto words = messages_->arguments();
-  const std::string_view channel = words[words.size() - 2];
-  const auto pattern = words.size() == 4 ? std::optional(words[1]) : std::nullopt;
-  if (!subscriptions_->IsRepeat(channel, pattern)) Publish(channel, words.back());
-  messages_->Keep();
+  if (!subscriptions_->IsRepeat(*channel, pattern)) Publish(*channel, *payload);
 }
 
 void UpstreamRelay::LoseUnreadMessage(std::string_view head) {
-  const std::vector<std::string_view> words = LeadingBulks(head);
-  const bool has_pattern = head.starts_with("*4");
-  if (!subscribed_ || words.size() < (has_pattern ? 3 : 2)) return;
-  const std::string_view channel = words[has_pattern ? 2 : 1];
-  if (subscriptions_->IsRepeat(channel, has_pattern ? std::optional(words[1]) : std::nullopt) ||
-      channel.size() > broker_.limits().topic_bytes_max) {
+  const auto [pattern, channel, payload] = PartsOf(head);
+  if (!subscribed_ || !channel || subscriptions_->IsRepeat(*channel, pattern) ||
+      channel->size() > broker_.limits().topic_bytes_max) {
     return;
   }
-  broker_.LoseMessage(TopicOfChannel(channel, &room_));
+  broker_.LoseMessage(TopicOfChannel(*channel, &room_));
 }
 
 void UpstreamRelay::TakePong() {
   if (pings_ == 0 || --pings_ != 0) return;
   const bool was_stalled = std::exchange(is_stalled_, false);
   if (!needs_everything_) SettleGap();
+  // The upstream may still lack confirmed subscriptions, so another gap follows the next PING.
+  if (was_stalled && has_changes_after_ping_) {
+    owes_gap_ = true;
+    waiting_.emplace_back([] {});
+  }
   if (leaving_) OnReadAll();
   CompleteWaiting(pinged_);
   if (!waiting_.empty() && pinged_ == 0) Ping();

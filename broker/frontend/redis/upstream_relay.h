@@ -31,7 +31,6 @@
 #include "broker/core/publishing/append_waiter.h"
 #include "broker/frontend/redis/relay_subscriptions.h"
 #include "broker/frontend/redis/reply_scanner.h"
-#include "broker/frontend/redis/request_reader.h"
 #include "broker/frontend/redis/upstream.h"
 #include "broker/frontend/redis/upstream_publisher.h"
 #include "broker/frontend/redis/upstream_server.h"
@@ -136,7 +135,6 @@ class UpstreamRelay final : private Upstream::User,
   bool subscribed_ = false;
   // Whether the upstream refused the first PSUBSCRIBE.
   bool refused_ = false;
-  std::optional<RequestReader> messages_;
   std::optional<RelaySubscriptions> subscriptions_;
   // Set only while the relay subscribes to the interest table part by part.
   std::optional<core::InterestWalk> walk_;
@@ -155,6 +153,8 @@ class UpstreamRelay final : private Upstream::User,
   std::deque<std::function<void()>> waiting_;
   size_t pinged_ = 0;
   bool is_late_ = false;
+  // Whether changes of subscriptions were sent after the last PING.
+  bool has_changes_after_ping_ = false;
   // Whether a PING has gone unanswered for a second or two.
   bool is_stalled_ = false;
   // The calls of SetActive since the last byte from the upstream.

@@ -248,6 +248,16 @@ TEST_F(RelayGaps, AMessageWhosePayloadIsNoStringIsRejectedAndTheNextOneComes) {
   EXPECT_EQ(server_.unheard(), 2u);
 }
 
+TEST_F(RelayGaps, AMalformedLengthAffectsOnlyItsOwnMessage) {
+  Hear("*3\r\n$7\r\nmessage\r\n$4\r\ntown\r\n$1\r0\r\n0123456789\r\n" + TownMessage('2'));
+  EXPECT_THAT(Events(), ElementsAre("gap town:1 total=1", "town=2"));
+}
+
+TEST_F(RelayGaps, AnEmptyPayloadIsRelayed) {
+  Hear("*3\r\n$7\r\nmessage\r\n$4\r\ntown\r\n$0\r\n\r\n");
+  EXPECT_THAT(Events(), ElementsAre("town="));
+}
+
 TEST_F(RelayGaps, ARelayThatLeavesReadsItsBacklogFirst) {
   relay_.SetActive(false);
   ASSERT_NE(upstream_, nullptr);
@@ -286,6 +296,21 @@ TEST_F(RelayGaps, ASubscriptionThatAStalledUpstreamLackedIsAGap) {
   EXPECT_THAT(Events(), ElementsAre("subscribed 2"));
   Hear(kPong);
   EXPECT_THAT(Events(), ElementsAre(kGap));
+}
+
+TEST_F(RelayGaps, TheLastGapOfAStallComesAfterTheUpstreamHasAllSubscriptions) {
+  Subscribe("port");
+  relay_.SetActive(true);
+  relay_.SetActive(true);
+  Subscribe("hill");
+  EXPECT_THAT(Events(), testing::UnorderedElementsAre("subscribed 2", "subscribed 3"));
+  EXPECT_EQ(upstream_->Take(), "*2|$9|SUBSCRIBE|$4|port|*1|$4|PING|*2|$9|SUBSCRIBE|$4|hill|");
+  Hear(kPong);
+  EXPECT_THAT(Events(), ElementsAre(kGap));
+  EXPECT_EQ(upstream_->Take(), "*1|$4|PING|");
+  Hear(kPong);
+  EXPECT_THAT(Events(), ElementsAre(kGap));
+  EXPECT_EQ(upstream_->Take(), "");
 }
 
 TEST_F(RelayGaps, AStallWithoutNewSubscriptionsIsNoGap) {
