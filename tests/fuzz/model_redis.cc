@@ -70,7 +70,10 @@ std::string ModelRedis::ReplyTo(const Request& request) {
   if (restricted_ && command != "psubscribe") return "-NOPERM no permission for this command\r\n";
   if (busy_) return "-BUSY Redis is busy running a script\r\n";
   if (command == "ping") {
-    return subscriptions() == 0 ? "+PONG\r\n" : "*2\r\n" + Bulk("pong") + Bulk("");
+    const bool has_argument = request.size() > 1;
+    const std::string echo = Bulk(has_argument ? request[1] : "");
+    if (subscriptions() != 0) return "*2\r\n" + Bulk("pong") + echo;
+    return has_argument ? echo : "+PONG\r\n";
   }
   EXPECT_TRUE(command.ends_with("subscribe")) << command;
   std::set<std::string>& held = command[0] == 'p' ? connection_.patterns : connection_.channels;

@@ -179,7 +179,8 @@ class RelayRun {
     may_lose_ = true;
     const size_t kind = source_.Below(16);
     // A tick is a fault because Redis need not have answered by then.
-    if (kind < 6) return Tick();
+    if (kind < 4) return Tick();
+    if (kind < 6) return PassSilentSeconds(source_.Below(20));
     if (kind < 9) return redis_.set_busy(source_.Flag());
     if (kind < 11) return Publish(kRelayedBytesMax - 64 + source_.Below(128));
     if (kind == 11) return Break();
@@ -239,6 +240,13 @@ class RelayRun {
     node_.Settle();
     trace_.Add("tick", is_active_ ? "active" : "inactive");
     relay_.SetActive(is_active_);
+  }
+
+  void PassSilentSeconds(size_t seconds) {
+    for (; seconds != 0; --seconds) {
+      Tick();
+      Settle();
+    }
   }
 
   void Settle() {

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <chrono>
 #include <iterator>
+#include <span>
 #include <utility>
 
 #include "broker/core/node_news.h"
@@ -27,12 +28,6 @@ constexpr Duration kLeavingSilenceMax = std::chrono::seconds(2);
 constexpr size_t kPingAfterTicks = 5;
 // By then, UpstreamWatch has noticed an upstream that answers nobody.
 constexpr size_t kDeadAfterTicks = kPingAfterTicks + 10;
-
-void SendPing(Upstream& upstream) {
-  constexpr std::string_view kPing[] = {"PING"};
-  AppendRequest(upstream.output(), kPing);
-  upstream.Send();
-}
 
 // Removes a bulk string, and the line break before it, from the front of `bytes`. Empties `bytes`
 // if no complete bulk string is there.
@@ -92,7 +87,7 @@ void UpstreamRelay::SetActive(bool active) {
     owes_gap_ = owes_gap_ || unconfirmed_ != 0;
     CompleteWaiting(waiting_.size());
   }
-  if (needs_everything_) SubscribeToEverything();
+  if (needs_everything_) AskForEverything();
   FollowInterest();
   if (std::exchange(active_, active) == active) {
     if (!FinishLeaving()) return;
@@ -110,7 +105,7 @@ void UpstreamRelay::SetActive(bool active) {
 void UpstreamRelay::BeginLeaving() {
   StopHoldingBack();
   leaving_ = {.heard_at = broker_.now()};
-  SendPing(*upstream_);
+  SendPing();
   ++pings_;
 }
 
@@ -139,7 +134,7 @@ void UpstreamRelay::CheckSilence() {
     silent_ticks_ = 0;
   } else if (++silent_ticks_ == kPingAfterTicks) {
     if (pings_ != 0 || std::exchange(has_idle_ping_, true)) return;
-    SendPing(*upstream_);
+    SendPing();
   } else if (silent_ticks_ == kDeadAfterTicks) {
     server_.NoteRelay(true, server_.options().address + ": the connection is silent");
     Connect(Duration(0));
@@ -165,7 +160,7 @@ void UpstreamRelay::Connect(Duration pause) {
   subscribed_ = refused_ = is_stalled_ = needs_everything_ = has_idle_ping_ = false;
   CompleteWaiting(waiting_.size());
   subscriptions_.reset();
-  pings_ = 0;
+  pings_ = refusals_ = 0;
   if (!active_) publisher_ = nullptr;
   if (publisher_ != nullptr) publisher_->Pause();
   scanner_ = {};
@@ -188,8 +183,15 @@ void UpstreamRelay::AwaitMessages(std::function<void()> done) {
   if (pinged_ == 0) Ping();
 }
 
+void UpstreamRelay::SendPing() {
+  const std::string mark = std::to_string(refusals_);
+  const std::string_view ping[] = {"PING", mark};
+  AppendRequest(upstream_->output(), std::span(ping).first(refusals_ == 0 ? 1 : 2));
+  upstream_->Send();
+}
+
 void UpstreamRelay::Ping() {
-  SendPing(*upstream_);
+  SendPing();
   ++pings_;
   pinged_ = waiting_.size();
   is_late_ = has_changes_after_ping_ = false;
@@ -219,6 +221,22 @@ void UpstreamRelay::SubscribeToEverything() {
   constexpr std::string_view kAll[] = {"PSUBSCRIBE", "*"};
   AppendRequest(upstream_->output(), kAll);
   upstream_->Send();
+}
+
+void UpstreamRelay::AskForEverything() {
+  if (!may_follow_) return SubscribeToEverything();
+  if (std::exchange(has_asked_for_everything_, true)) return;
+  SubscribeToEverything();
+  SendPing();
+  ++pings_;
+}
+
+void UpstreamRelay::OnEverythingConfirmed() {
+  needs_everything_ = false;
+  SettleGap();
+  if (!may_follow_ || leaving_) return;
+  subscriptions_->KeepOnlyEverything();
+  BeginToFollow();
 }
 
 void UpstreamRelay::BeginToFollow() {
@@ -326,7 +344,10 @@ bool UpstreamRelay::OnUpstreamBytes(std::string_view bytes) {
 
 void UpstreamRelay::TakeReply(std::string_view reply) {
   if (!subscribed_) return TakeAnswer(reply);
-  const bool is_pong = reply.starts_with("+PONG") || reply.starts_with("*2\r\n$4\r\npong");
+  // Without subscriptions, Redis answers a PING with its argument alone.
+  const bool is_pong =
+      reply.starts_with("+PONG") || reply.starts_with('$') || reply.starts_with("*2\r\n$4\r\npong");
+  if (is_pong && refusals_ != 0 && !reply.ends_with(fmt::format("\n{}\r\n", refusals_))) return;
   // Any answer shows that the connection works, also BUSY.
   if ((is_pong || reply.starts_with('-')) && std::exchange(has_idle_ping_, false)) return;
   if (is_pong) return TakePong();
@@ -364,6 +385,7 @@ void UpstreamRelay::TakePong() {
   CompleteWaiting(pinged_);
   if (!waiting_.empty() && pinged_ == 0) Ping();
   if (was_stalled) FollowInterest();
+  if (needs_everything_ && has_asked_for_everything_) OnEverythingConfirmed();
 }
 
 // Some subscription may be missing now, so the relay goes back to all channels. BUSY passes. NOPERM
@@ -375,22 +397,22 @@ void UpstreamRelay::TakeRefusal(std::string_view reply) {
   if (leaving_) OnReadAll();
   StopHoldingBack();
   pings_ = 0;
+  ++refusals_;
+  is_stalled_ = has_asked_for_everything_ = false;
   CompleteWaiting(waiting_.size());
-  if (!was_following) return;
-  needs_everything_ = true;
-  may_follow_ = !reply.starts_with("-NOPERM");
-  if (!may_follow_) server_.NoteSubscriptionRefused(reply.substr(1, reply.find('\r') - 1));
-  SubscribeToEverything();
+  needs_everything_ = needs_everything_ || was_following;
+  if (needs_everything_ && may_follow_ && reply.starts_with("-NOPERM")) {
+    may_follow_ = false;
+    server_.NoteSubscriptionRefused(reply.substr(1, reply.find('\r') - 1));
+  }
+  if (was_following) AskForEverything();
 }
 
 void UpstreamRelay::TakeConfirmation(std::string_view reply) {
   subscriptions_->OnConfirmed();
-  if (!needs_everything_ || !reply.starts_with("*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n")) return;
-  needs_everything_ = false;
-  SettleGap();
-  if (!may_follow_ || leaving_) return;
-  subscriptions_->KeepOnlyEverything();
-  BeginToFollow();
+  // Only where PING may be forbidden, because this reply can also belong to an older request.
+  if (!needs_everything_ || may_follow_) return;
+  if (reply.starts_with("*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n")) OnEverythingConfirmed();
 }
 
 void UpstreamRelay::TakeAnswer(std::string_view answer) {
@@ -412,6 +434,7 @@ void UpstreamRelay::TakeAnswer(std::string_view answer) {
   SettleGap();
   subscriptions_.emplace(upstream_->output());
   if (options_.both_ways) StartPublisher();
+  may_follow_ = true;
   if (options_.stored) BeginToFollow();
 }
 

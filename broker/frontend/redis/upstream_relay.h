@@ -101,6 +101,9 @@ class UpstreamRelay final : private Upstream::User,
   void TakeConfirmation(std::string_view reply);
   void TakeRefusal(std::string_view reply);
   void SubscribeToEverything();
+  // Subscribes to all channels again after a refusal. A PING follows, whose reply confirms it.
+  void AskForEverything();
+  void OnEverythingConfirmed();
   // Starts to follow the interest table. The relay must be subscribed to all channels.
   void BeginToFollow();
   // Subscribes to the next part of the interest table, once the previous part is confirmed.
@@ -109,6 +112,9 @@ class UpstreamRelay final : private Upstream::User,
   void FollowInterest();
   // Stops following the interest table, so that subscriptions no longer wait for the upstream.
   void StopHoldingBack();
+  // After a refusal, the PING's argument is `refusals_`, which sets its reply apart from older
+  // ones.
+  void SendPing();
   // Sends a PING, whose reply follows all messages that the upstream has published so far.
   void Ping();
   void CompleteWaiting(size_t count);
@@ -143,6 +149,10 @@ class UpstreamRelay final : private Upstream::User,
   // and whether to follow the interest table again afterwards.
   bool needs_everything_ = false;
   bool may_follow_ = true;
+  // Whether AskForEverything has sent its PING since the last refusal.
+  bool has_asked_for_everything_ = false;
+  // The error replies on this connection. None of them says which request it refuses.
+  size_t refusals_ = 0;
   // Changes of subscriptions that the upstream has not confirmed.
   size_t unconfirmed_ = 0;
   // Incremented by StopHoldingBack, so that stale callbacks can be ignored.

@@ -232,6 +232,10 @@ std::string TownMessage(char payload) {
   return std::string("*3\r\n$7\r\nmessage\r\n$4\r\ntown\r\n$1\r\n") + payload + "\r\n";
 }
 
+std::string PongAfterRefusals(char count) {
+  return std::string("*2\r\n$4\r\npong\r\n$1\r\n") + count + "\r\n";
+}
+
 TEST_F(RelayGaps, ABreakIsAGapBeforeTheNextMessage) {
   Hear(TownMessage('1'));
   upstream_->user.OnUpstreamLost({UpstreamLoss::Kind::kBroken, "it closed the connection"});
@@ -321,11 +325,38 @@ TEST_F(RelayGaps, AStallWithoutNewSubscriptionsIsNoGap) {
   EXPECT_THAT(Events(), IsEmpty());
 }
 
+TEST_F(RelayGaps, ABusyReplyEndsAStall) {
+  session_->Unsubscribe(1);
+  Events();
+  relay_.SetActive(true);
+  relay_.SetActive(true);
+  Hear("-BUSY a script runs\r\n-BUSY a script runs\r\n");
+  relay_.SetActive(true);
+  Hear(kAnswer + PongAfterRefusals('2'));
+  Events();
+  Subscribe("port");
+  EXPECT_THAT(Events(), IsEmpty()) << "the subscription waits for the upstream again";
+  Hear(PongAfterRefusals('2'));
+  EXPECT_THAT(Events(), ElementsAre("subscribed 2"));
+}
+
 TEST_F(RelayGaps, ASubscriptionThatABusyUpstreamRefusedIsAGap) {
   Subscribe("port");
   Hear("-BUSY a script runs\r\n-BUSY a script runs\r\n");
   EXPECT_THAT(Events(), ElementsAre("subscribed 2"));
-  Hear(kAnswer);
+  relay_.SetActive(true);
+  Hear(kAnswer + PongAfterRefusals('2'));
+  EXPECT_THAT(Events(), ElementsAre(kGap));
+}
+
+TEST_F(RelayGaps, RepliesToRequestsFromBeforeARefusalConfirmNothing) {
+  Subscribe("port");
+  upstream_->Take();
+  Hear("-BUSY a script runs\r\n");
+  EXPECT_EQ(upstream_->Take(), "*2|$10|PSUBSCRIBE|$1|*|*2|$4|PING|$1|1|");
+  Hear(std::string(kAnswer) + kPong);
+  EXPECT_THAT(Events(), ElementsAre("subscribed 2"));
+  Hear(kAnswer + PongAfterRefusals('1'));
   EXPECT_THAT(Events(), ElementsAre(kGap));
 }
 
