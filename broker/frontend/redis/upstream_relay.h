@@ -112,8 +112,7 @@ class UpstreamRelay final : private Upstream::User,
   void FollowInterest();
   // Stops following the interest table, so that subscriptions no longer wait for the upstream.
   void StopHoldingBack();
-  // After a refusal, the PING's argument is `refusals_`, which sets its reply apart from older
-  // ones.
+  // After a refusal, the PING carries `refusals_`, which sets its reply apart from older ones.
   void SendPing();
   // Sends a PING, whose reply follows all messages that the upstream has published so far.
   void Ping();
