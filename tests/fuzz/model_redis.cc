@@ -67,9 +67,13 @@ bool ModelRedis::Holds(uint64_t number) const {
 std::string ModelRedis::ReplyTo(const Request& request) {
   std::string command = request.at(0);
   for (char& c : command) c = static_cast<char>(std::tolower(c));
-  if (restricted_ && command != "psubscribe") return "-NOPERM no permission for this command\r\n";
+  if (restricted_ && command != "psubscribe") {
+    connection_.has_refused_for_good = true;
+    return "-NOPERM no permission for this command\r\n";
+  }
   if (busy_) return "-BUSY Redis is busy running a script\r\n";
   if (command == "ping") {
+    if (disk_full_) return "-MISCONF Redis cannot save its data\r\n";
     const bool has_argument = request.size() > 1;
     const std::string echo = Bulk(has_argument ? request[1] : "");
     if (subscriptions() != 0) return "*2\r\n" + Bulk("pong") + echo;

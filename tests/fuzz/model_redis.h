@@ -23,6 +23,10 @@ class ModelRedis {
   // Whether the subscriber's user may run PSUBSCRIBE only.
   void set_restricted(bool restricted) { restricted_ = restricted; }
 
+  // A server that cannot save its data refuses PING, and still serves Pub/Sub.
+  void set_disk_full(bool full) { disk_full_ = full; }
+  bool has_refused_for_good() const { return connection_.has_refused_for_good; }
+
   // Drops the subscriptions, requests and replies of the connection.
   void Disconnect() { connection_ = {}; }
   // Queues the whole requests in `bytes`.
@@ -34,6 +38,7 @@ class ModelRedis {
   // Removes and returns at most `count` bytes of the replies.
   std::string Send(size_t count);
 
+  size_t subscriptions() const { return connection_.channels.size() + connection_.patterns.size(); }
   bool idle() const { return connection_.requests.empty() && connection_.replies.empty(); }
   // Whether this message waits to be sent, and no byte of it has been.
   bool Holds(uint64_t number) const;
@@ -52,14 +57,15 @@ class ModelRedis {
     std::deque<Reply> replies;
     // The number of the last message of which a byte was sent.
     uint64_t last_begun = 0;
+    bool has_refused_for_good = false;
   };
 
   std::string ReplyTo(const Request& request);
   std::string Confirmation(std::string_view kind, const std::string& bulk) const;
-  size_t subscriptions() const { return connection_.channels.size() + connection_.patterns.size(); }
 
   bool busy_ = false;
   bool restricted_ = false;
+  bool disk_full_ = false;
   Connection connection_;
 };
 

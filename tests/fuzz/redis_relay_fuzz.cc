@@ -138,7 +138,8 @@ class RelayRun {
   RelayRun(test::HandDrivenNode& node, ByteSource& source)
       : node_(node),
         source_(source),
-        relay_(node.broker(), server_, OptionsFrom(source),
+        options_(OptionsFrom(source)),
+        relay_(node.broker(), server_, options_,
                [this](const UpstreamState& state, Duration pause, Upstream::User& user) {
                  trace_.Add("connect");
                  redis_.Disconnect();
@@ -157,9 +158,20 @@ class RelayRun {
       Settle();
     }
     RecoverAndCheck();
+    DropSubscribers();
+    redis_.set_disk_full(false);
+    Recover();
+    // Only the pattern of replay topics, or the subscription to all channels, is left.
+    if (redis_.has_refused_for_good()) return;
+    EXPECT_EQ(redis_.subscriptions(), options_.stored ? options_.stored().size() : 1)
+        << trace_.text();
   }
 
  private:
+  void DropSubscribers() {
+    for (std::optional<Subscriber>& subscriber : subscribers_) subscriber.reset();
+  }
+
   void Step() {
     const size_t kind = source_.Below(32);
     if (kind < 10) return Publish(0);
@@ -181,7 +193,8 @@ class RelayRun {
     // A tick is a fault because Redis need not have answered by then.
     if (kind < 4) return Tick();
     if (kind < 6) return PassSilentSeconds(source_.Below(20));
-    if (kind < 9) return redis_.set_busy(source_.Flag());
+    if (kind < 8) return redis_.set_busy(source_.Flag());
+    if (kind == 8) return redis_.set_disk_full(source_.Flag());
     if (kind < 11) return Publish(kRelayedBytesMax - 64 + source_.Below(128));
     if (kind == 11) return Break();
     if (kind == 12) return DeliverMalformed();
@@ -219,7 +232,7 @@ class RelayRun {
                                                           "9",
                                                           "-ERR",
                                                           "+PONG\r\n"};
-    for (std::optional<Subscriber>& subscriber : subscribers_) subscriber.reset();
+    DropSubscribers();
     if (upstream_ == nullptr) return;
     std::string bytes = test::StretchedText(source_, kTokens);
     bytes.resize(bytes.size() + source_.Byte(), 'x');
@@ -300,6 +313,7 @@ class RelayRun {
   test::ModelRedis redis_;
   test::FakeUpstream* upstream_ = nullptr;
   int waiting_ = 0;
+  const UpstreamRelay::Options options_;
   UpstreamRelay relay_;
   std::array<std::optional<Subscriber>, 4> subscribers_;
   bool is_active_ = true;

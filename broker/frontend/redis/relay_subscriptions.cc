@@ -8,8 +8,9 @@
 #include "common/topic/channel.h"
 
 namespace belfry::frontend::redis {
+namespace {
 
-std::string PatternOf(FilterView filter) {
+std::string PlainPatternOf(FilterView filter) {
   const std::string_view text = filter.text;
   if (filter.kind == FilterKind::kGlob || filter.kind == FilterKind::kChannelGlob) {
     return std::string(text);
@@ -29,6 +30,14 @@ std::string PatternOf(FilterView filter) {
   return pattern;
 }
 
+}  // namespace
+
+std::string PatternOf(FilterView filter) {
+  std::string pattern = PlainPatternOf(filter);
+  if (pattern == "*") pattern += '*';
+  return pattern;
+}
+
 RelaySubscriptions::RelaySubscriptions(rpc::ByteChain& output) : output_(output) {
   patterns_["*"].emplace(kEverything, "");
 }
@@ -36,9 +45,11 @@ RelaySubscriptions::RelaySubscriptions(rpc::ByteChain& output) : output_(output)
 void RelaySubscriptions::KeepOnlyEverything() {
   constexpr std::array<std::string_view, 1> kAllChannels = {"UNSUBSCRIBE"};
   AppendRequest(output_, kAllChannels);
-  for (const auto& [pattern, reasons] : patterns_) {
-    if (pattern != "*") Write("PUNSUBSCRIBE", pattern);
-  }
+  for (const auto& [pattern, reasons] : patterns_) dropping_.insert(pattern);
+  std::set<std::string> unwanted(dropping_.begin(), dropping_.end());
+  unwanted.erase("*");
+  dropping_ = {unwanted.begin(), unwanted.end()};
+  for (const std::string& pattern : unwanted) Write("PUNSUBSCRIBE", pattern);
   patterns_ = {{"*", {{kEverything, ""}}}};
   stored_.clear();
 }
@@ -71,7 +82,12 @@ void RelaySubscriptions::Set(const std::string& pattern, const Reason& reason, b
     reasons.erase(reason);
   }
   if (is_new != reasons.empty()) Write(is_new ? "PSUBSCRIBE" : "PUNSUBSCRIBE", pattern);
+  if (!is_new && reasons.empty()) dropping_.insert(pattern);
   if (reasons.empty()) patterns_.erase(known);
+}
+
+void RelaySubscriptions::OnDropped(std::string_view pattern) {
+  if (const auto found = dropping_.find(pattern); found != dropping_.end()) dropping_.erase(found);
 }
 
 void RelaySubscriptions::Write(std::string_view command, std::string_view name) {

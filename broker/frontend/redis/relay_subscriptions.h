@@ -15,6 +15,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -29,6 +30,8 @@
 namespace belfry::frontend::redis {
 
 // Returns the Redis pattern for a filter. In Redis `*` also matches dots, so it may match more.
+// It is never "*", so a confirmation of that pattern is always for the subscription to all
+// channels.
 std::string PatternOf(FilterView filter);
 
 class RelaySubscriptions {
@@ -38,7 +41,7 @@ class RelaySubscriptions {
 
   void SetWanted(FilterView filter, bool is_wanted);
   void SetStored(const std::vector<Filter>& filters);
-  // Ends the subscription to all channels, unless a filter needs it.
+  // Ends the subscription to all channels.
   void DropEverything() { Set("*", {kEverything, ""}, false); }
   // Ends all other subscriptions, after the connection has subscribed to all channels again.
   void KeepOnlyEverything();
@@ -50,6 +53,8 @@ class RelaySubscriptions {
   bool IsRepeat(std::string_view channel, std::optional<std::string_view> pattern);
   // Called when Redis confirms a change of subscriptions. The next message cannot be a duplicate.
   void OnConfirmed() { matched_.clear(); }
+  // Called when Redis confirms a PUNSUBSCRIBE.
+  void OnDropped(std::string_view pattern);
 
  private:
   // Why a pattern is needed: a FilterKind with the filter's text, or one of the two constants.
@@ -64,6 +69,8 @@ class RelaySubscriptions {
   bool written_ = false;
   std::map<std::string, std::set<Reason>> patterns_;
   std::set<std::string> stored_;
+  // A pattern for each PUNSUBSCRIBE that Redis has not confirmed, and may have refused.
+  std::multiset<std::string, std::less<>> dropping_;
   // The channel of the last message, and the subscriptions that have delivered it so far.
   std::string channel_;
   std::vector<std::optional<std::string>> matched_;

@@ -44,6 +44,8 @@ std::optional<std::string_view> TakeBulk(std::string_view& bytes) {
   return rest.substr(2, size);
 }
 
+std::string_view ErrorText(std::string_view reply) { return reply.substr(1, reply.find('\r') - 1); }
+
 struct MessageParts {
   std::optional<std::string_view> pattern;
   std::optional<std::string_view> channel;
@@ -224,17 +226,16 @@ void UpstreamRelay::SubscribeToEverything() {
 }
 
 void UpstreamRelay::AskForEverything() {
-  if (!may_follow_) return SubscribeToEverything();
   if (std::exchange(has_asked_for_everything_, true)) return;
   SubscribeToEverything();
+  if (!may_follow_) return;
   SendPing();
   ++pings_;
 }
 
-void UpstreamRelay::OnEverythingConfirmed() {
+void UpstreamRelay::FollowAgain() {
   needs_everything_ = false;
-  SettleGap();
-  if (!may_follow_ || leaving_) return;
+  if (leaving_) return;
   subscriptions_->KeepOnlyEverything();
   BeginToFollow();
 }
@@ -385,11 +386,11 @@ void UpstreamRelay::TakePong() {
   CompleteWaiting(pinged_);
   if (!waiting_.empty() && pinged_ == 0) Ping();
   if (was_stalled) FollowInterest();
-  if (needs_everything_ && has_asked_for_everything_) OnEverythingConfirmed();
+  if (needs_everything_ && has_asked_for_everything_ && may_follow_) FollowAgain();
 }
 
 // Some subscription may be missing now, so the relay goes back to all channels. BUSY passes. NOPERM
-// does not: earlier releases needed no other command than PSUBSCRIBE.
+// and an unknown command do not: earlier releases needed no other command than PSUBSCRIBE.
 void UpstreamRelay::TakeRefusal(std::string_view reply) {
   const bool was_following = walk_ || follows_interest_;
   // During the walk, the relay is still subscribed to all channels.
@@ -398,28 +399,39 @@ void UpstreamRelay::TakeRefusal(std::string_view reply) {
   StopHoldingBack();
   pings_ = 0;
   ++refusals_;
-  is_stalled_ = has_asked_for_everything_ = false;
+  is_stalled_ = false;
+  const bool had_asked = std::exchange(has_asked_for_everything_, false);
   CompleteWaiting(waiting_.size());
   needs_everything_ = needs_everything_ || was_following;
-  if (needs_everything_ && may_follow_ && reply.starts_with("-NOPERM")) {
-    may_follow_ = false;
-    server_.NoteSubscriptionRefused(reply.substr(1, reply.find('\r') - 1));
+  if (!needs_everything_) return;
+  if (!reply.starts_with("-NOPERM") && !reply.starts_with("-ERR")) {
+    if (was_following) AskForEverything();
+  } else if (std::exchange(may_follow_, false)) {
+    server_.NoteSubscriptionRefused(ErrorText(reply));
+    // Not AskForEverything, because the next refusals may belong to older requests.
+    SubscribeToEverything();
+  } else if (had_asked) {
+    server_.NoteRelay(true, fmt::format("PSUBSCRIBE: {}", ErrorText(reply)));
   }
-  if (was_following) AskForEverything();
 }
 
 void UpstreamRelay::TakeConfirmation(std::string_view reply) {
   subscriptions_->OnConfirmed();
-  // Only where PING may be forbidden, because this reply can also belong to an older request.
-  if (!needs_everything_ || may_follow_) return;
-  if (reply.starts_with("*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n")) OnEverythingConfirmed();
+  if (reply.starts_with("*3\r\n$12\r\npunsubscribe")) {
+    return subscriptions_->OnDropped(PartsOf(reply).channel.value_or(""));
+  }
+  if (!needs_everything_ || !reply.starts_with("*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n")) return;
+  SettleGap();
+  if (may_follow_) return;
+  needs_everything_ = false;
+  if (!leaving_) server_.NoteRelay(true, {});
 }
 
 void UpstreamRelay::TakeAnswer(std::string_view answer) {
   subscribed_ = answer.starts_with('*');
   refused_ = !subscribed_;
   std::string why;
-  if (refused_) why = fmt::format("PSUBSCRIBE: {}", answer.substr(1, answer.find('\r') - 1));
+  if (refused_) why = fmt::format("PSUBSCRIBE: {}", ErrorText(answer));
   // A new user of Redis 7 has no channels.
   if (answer.starts_with("-NOPERM")) {
     why += "; its user needs all channels: ACL SETUSER NAME allchannels";

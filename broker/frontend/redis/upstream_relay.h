@@ -101,9 +101,10 @@ class UpstreamRelay final : private Upstream::User,
   void TakeConfirmation(std::string_view reply);
   void TakeRefusal(std::string_view reply);
   void SubscribeToEverything();
-  // Subscribes to all channels again after a refusal. A PING follows, whose reply confirms it.
+  // Subscribes to all channels again after a refusal. A PING follows, unless it is forbidden.
   void AskForEverything();
-  void OnEverythingConfirmed();
+  // Follows the interest table again, once that PING is answered.
+  void FollowAgain();
   // Starts to follow the interest table. The relay must be subscribed to all channels.
   void BeginToFollow();
   // Subscribes to the next part of the interest table, once the previous part is confirmed.
@@ -144,11 +145,11 @@ class UpstreamRelay final : private Upstream::User,
   // Set only while the relay subscribes to the interest table part by part.
   std::optional<core::InterestWalk> walk_;
   bool follows_interest_ = false;
-  // After a refused subscription: whether the subscription to all channels is still unconfirmed,
-  // and whether to follow the interest table again afterwards.
+  // After a refused subscription: whether the relay still waits for the replies to
+  // AskForEverything, and whether to follow the interest table again afterwards.
   bool needs_everything_ = false;
   bool may_follow_ = true;
-  // Whether AskForEverything has sent its PING since the last refusal.
+  // Whether AskForEverything has sent its requests since the last refusal.
   bool has_asked_for_everything_ = false;
   // The error replies on this connection. None of them says which request it refuses.
   size_t refusals_ = 0;

@@ -354,9 +354,45 @@ TEST_F(RelayGaps, RepliesToRequestsFromBeforeARefusalConfirmNothing) {
   upstream_->Take();
   Hear("-BUSY a script runs\r\n");
   EXPECT_EQ(upstream_->Take(), "*2|$10|PSUBSCRIBE|$1|*|*2|$4|PING|$1|1|");
-  Hear(std::string(kAnswer) + kPong);
   EXPECT_THAT(Events(), ElementsAre("subscribed 2"));
-  Hear(kAnswer + PongAfterRefusals('1'));
+  Hear(std::string(kPong) + kAnswer);
+  EXPECT_THAT(Events(), ElementsAre(kGap));
+  EXPECT_EQ(upstream_->Take(), "");
+  Hear(PongAfterRefusals('1'));
+  EXPECT_THAT(upstream_->Take(), testing::StartsWith("*1|$11|UNSUBSCRIBE|"));
+}
+
+TEST_F(RelayGaps, TheGapDoesNotWaitForAnUpstreamThatRefusesPing) {
+  Subscribe("port");
+  Hear("-MISCONF cannot save\r\n");
+  upstream_->Take();
+  EXPECT_THAT(Events(), ElementsAre("subscribed 2"));
+  Hear(kAnswer + std::string("-MISCONF cannot save\r\n"));
+  EXPECT_THAT(Events(), ElementsAre(kGap));
+  EXPECT_EQ(upstream_->Take(), "") << "the next attempt waits a second";
+}
+
+TEST_F(RelayGaps, AnUnknownCommandIsNotTriedAgain) {
+  Subscribe("port");
+  upstream_->Take();
+  Hear("-ERR unknown command 'SUBSCRIBE'\r\n" + std::string(kPong) + kAnswer);
+  relay_.SetActive(true);
+  EXPECT_EQ(upstream_->Take(), "*2|$10|PSUBSCRIBE|$1|*|");
+  EXPECT_TRUE(server_.relays());
+}
+
+TEST_F(RelayGaps, AUserWhoLosesThePermissionToSubscribeIsAProblemUntilItReturns) {
+  constexpr char kForbidden[] = "-NOPERM no access\r\n";
+  Subscribe("port");
+  Hear(std::string(kForbidden) + kForbidden);
+  EXPECT_TRUE(server_.relays()) << "these may be the replies to SUBSCRIBE and PING";
+  relay_.SetActive(true);
+  Hear(kForbidden);
+  EXPECT_FALSE(server_.relays());
+  Events();
+  relay_.SetActive(true);
+  Hear(kAnswer);
+  EXPECT_TRUE(server_.relays());
   EXPECT_THAT(Events(), ElementsAre(kGap));
 }
 
