@@ -185,6 +185,10 @@ void UpstreamRelay::AwaitMessages(std::function<void()> done) {
   if (pinged_ == 0) Ping();
 }
 
+void UpstreamRelay::ExpectReplies() {
+  AwaitMessages([] {});
+}
+
 void UpstreamRelay::SendPing() {
   const std::string mark = std::to_string(refusals_);
   const std::string_view ping[] = {"PING", mark};
@@ -216,6 +220,7 @@ std::function<void()> UpstreamRelay::StoredChanged() const {
     if (!relay.follows_interest_) return;
     relay.subscriptions_->SetStored(relay.options_.stored());
     relay.FollowInterest();
+    relay.ExpectReplies();
   });
 }
 
@@ -264,7 +269,7 @@ void UpstreamRelay::SubscribeToNextPart() {
   FollowInterest();
   if (!follows_interest_) return;
   subscriptions_->DropEverything();
-  upstream_->Send();
+  ExpectReplies();
 }
 
 void UpstreamRelay::FollowInterest() {
@@ -378,12 +383,11 @@ void UpstreamRelay::TakePong() {
   const bool was_stalled = std::exchange(is_stalled_, false);
   if (!needs_everything_) SettleGap();
   // The upstream may still lack confirmed subscriptions, so another gap follows the next PING.
-  if (was_stalled && has_changes_after_ping_) {
-    owes_gap_ = true;
-    waiting_.emplace_back([] {});
-  }
+  const bool is_behind = was_stalled && has_changes_after_ping_;
+  owes_gap_ = owes_gap_ || is_behind;
   if (leaving_) OnReadAll();
   CompleteWaiting(pinged_);
+  if (is_behind) ExpectReplies();
   if (!waiting_.empty() && pinged_ == 0) Ping();
   if (was_stalled) FollowInterest();
   if (needs_everything_ && has_asked_for_everything_ && may_follow_) FollowAgain();

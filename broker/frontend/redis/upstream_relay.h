@@ -113,6 +113,9 @@ class UpstreamRelay final : private Upstream::User,
   void FollowInterest();
   // Stops following the interest table, so that subscriptions no longer wait for the upstream.
   void StopHoldingBack();
+  // Has a PING follow the requests so far. Until its reply, an error counts as their refusal, and
+  // not as the answer to the PING of CheckSilence.
+  void ExpectReplies();
   // After a refusal, the PING carries `refusals_`, which sets its reply apart from older ones.
   void SendPing();
   // Sends a PING, whose reply follows all messages that the upstream has published so far.

@@ -191,7 +191,7 @@ class RelayGaps : public testing::Test {
  protected:
   void SetUp() override {
     relay_.SetActive(true);
-    Hear(kAnswer);
+    Hear(std::string(kAnswer) + kPong);
     Subscribe("town");
     Hear(kPong);
     ASSERT_THAT(Events(), ElementsAre("subscribed 1"));
@@ -332,7 +332,7 @@ TEST_F(RelayGaps, ABusyReplyEndsAStall) {
   relay_.SetActive(true);
   Hear("-BUSY a script runs\r\n-BUSY a script runs\r\n");
   relay_.SetActive(true);
-  Hear(kAnswer + PongAfterRefusals('2'));
+  Hear(kAnswer + PongAfterRefusals('2') + PongAfterRefusals('2'));
   Events();
   Subscribe("port");
   EXPECT_THAT(Events(), IsEmpty()) << "the subscription waits for the upstream again";
