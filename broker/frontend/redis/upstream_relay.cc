@@ -269,6 +269,7 @@ void UpstreamRelay::SubscribeToNextPart() {
   FollowInterest();
   if (!follows_interest_) return;
   subscriptions_->DropEverything();
+  upstream_->Send();
   ExpectReplies();
 }
 
