@@ -26,7 +26,8 @@ from commands import Failure, output_of
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 DOWNLOADS = ROOT / "build/downloads"
 CPU = platform.machine()
-NPM_PACKAGES = ("client-lib/node", "client-lib/socketio")
+NODE_PACKAGE = "client-lib/node"
+NPM_PACKAGES = (NODE_PACKAGE, "client-lib/socketio")
 PYTHON_PACKAGE = "client-lib/python"
 # Of every file in the wheel, so that each CPU's build gives the same bytes.
 FILE_TIME = "499162500"
@@ -43,6 +44,20 @@ def version_of_tree(tag: str | None) -> str:
         if other != version:
             raise Failure(f"{name} does not have the version of CMakeLists.txt, {version}")
     return str(version)
+
+
+def check_root_manifest(root_json: str, library_json: str) -> None:
+    """Fails unless an install from a git URL, which reads the root's package.json, gives what client-lib/node packs."""
+    root = json.loads(root_json)
+    wanted = json.loads(library_json.replace('"./dist/', f'"./{NODE_PACKAGE}/dist/'))
+    # The library's own manifest says that dist/ has ES modules. A "type" at the root would apply to the whole tree.
+    del wanted["type"]
+    wanted["files"] = [f"{NODE_PACKAGE}/{name}" for name in (*wanted["files"], "package.json") if name != "README.md"]
+    wanted["devDependencies"] = {name: pin for name, pin in wanted["devDependencies"].items() if "eslint" not in name}
+    for field in sorted({*root, *wanted} - {"//", "keywords", "private", "scripts"}):
+        # As text, because the order of the conditions in "exports" matters.
+        if json.dumps(root.get(field)) != (value := json.dumps(wanted.get(field))):
+            raise Failure(f'"{field}" in package.json must be {value}, to match {NODE_PACKAGE}/package.json')
 
 
 def pack_libraries(scratch: pathlib.Path) -> None:
@@ -137,6 +152,7 @@ def main() -> int:
     options = parser.parse_args()
     try:
         version = version_of_tree(options.tag)
+        check_root_manifest((ROOT / "package.json").read_text(), (ROOT / NODE_PACKAGE / "package.json").read_text())
         if not options.no_image and os.geteuid() != 0:
             raise Failure("building the image needs root; run as root, or with --no-image")
         if platform.freedesktop_os_release()["ID"] != "debian":
