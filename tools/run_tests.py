@@ -26,7 +26,7 @@ DEV = build.directory_of("dev")
 TOUCHED_SECONDS = 40.0
 PROGRAM_SECONDS = 4.0
 # tests/scripts/CMakeLists.txt registers a rolling upgrade from each.
-RELEASES = ("66f4e1b", "63b2c2d", "99f1b71", "99d2c57")
+RELEASES = ("66f4e1b", "63b2c2d", "99f1b71", "99d2c57", "5a70f08d")
 
 
 def scripts(name: str, directory: pathlib.Path, *selection: str) -> Suite:

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster of the last release without regions gets this version and its labels, node by node, under traffic.
+"""A cluster in two regions gets this version, node by node, under traffic.
 
-It needs that release's belfryd in the third folder of BELFRY_RELEASED_BIN: `./dev test --long` builds it."""
+It needs the belfryd of each release in the folders BELFRY_RELEASED_BIN: `./dev test --long` builds them."""
 import unittest
 
 from cluster_test import ClusterCase, Node
@@ -13,6 +13,10 @@ from rolling_upgrade_test import RELEASED
 # In the order of the upgrade, so that old and new nodes meet on both sides.
 REGIONS = {"s": "syd", "a": "ams", "t": "syd", "b": "ams", "c": "ams"}
 STORAGE = "abc"
+
+
+def labels_of(name):
+    return f"node.region={REGIONS[name]}", f"node.zone=zone-{name}"
 
 
 @unittest.skipUnless(RELEASED, "BELFRY_RELEASED_BIN is not set; ./dev test --long sets it")
@@ -38,16 +42,24 @@ class RegionsUpgrade(ClusterCase):
             self.await_ready(node.server)
             eventually(f"{name} sees all replicas", lambda: has_all_replicas(self.of(node, "cluster")))
 
-    def test_node_by_node(self):
+    def test_from_the_last_release_without_regions(self):
         for name in REGIONS:
             self.start_node(name, f"{RELEASED[2]}/belfryd")
+        self.upgrade_node_by_node()
+
+    def test_from_the_latest_release(self):
+        for name in REGIONS:
+            self.start_node(name, f"{RELEASED[-1]}/belfryd", *labels_of(name))
+        self.upgrade_node_by_node()
+
+    def upgrade_node_by_node(self):
         self.await_cluster()
-        for step, (name, region) in enumerate(REGIONS.items()):
+        for step, name in enumerate(REGIONS):
             # Only the clients of the other nodes are promised that they lose nothing.
             traffic = Traffic(self, {each: node.server for each, node in self.nodes.items() if each != name}, step)
             self.assertEqual(self.stage.end(self.nodes[name].process), 0)
             traffic.flows()
-            self.start_node(name, "belfryd", f"node.region={region}", f"node.zone=zone-{name}")
+            self.start_node(name, "belfryd", *labels_of(name))
             self.await_cluster()
             traffic.finish()
 
