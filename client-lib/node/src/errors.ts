@@ -79,10 +79,10 @@ export interface ErrorDetails {
 
 /**
  * A process may load this package twice, by import and by require(), or again after a change. The copies share connections, so
- * `instanceof` holds for the errors and messages of each.
+ * `instanceof` holds for the errors and messages of each. `name` is given because minifiers rename classes.
  */
-export function shareInstanceof(type: { readonly prototype: object; readonly name: string }): void {
-  const mark = Symbol.for(`belfry ${type.name}`);
+export function shareInstanceof(type: { readonly prototype: object }, name: string): void {
+  const mark = Symbol.for(`belfry ${name}`);
   Object.defineProperty(type.prototype, mark, { value: true });
   Object.defineProperty(type, Symbol.hasInstance, {
     value(this: unknown, value: unknown): boolean {
@@ -158,7 +158,9 @@ export class InvalidOption extends BelfryError {
   }
 }
 
-for (const type of [BelfryError, ConnectError, PublishError, RequestError, SubscribeError, InvalidOption]) shareInstanceof(type);
+for (const [name, type] of Object.entries({ BelfryError, ConnectError, PublishError, RequestError, SubscribeError, InvalidOption })) {
+  shareInstanceof(type, name);
+}
 
 export function codeName(number: number): string {
   return CODES[number]?.[0] ?? `CODE_${number}`;

@@ -155,4 +155,4 @@ export class Message<T = Untyped> {
 }
 Object.defineProperties(Message.prototype, { kind: { value: 'message' }, tries: { value: 1 },
   attempt: { get(this: Message) { return this.tries; } } });
-shareInstanceof(Message);
+shareInstanceof(Message, 'Message');

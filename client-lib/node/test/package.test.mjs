@@ -3,7 +3,8 @@
 // TypeScript.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { PACKAGE, Stage } from './stage.mjs';
@@ -39,6 +40,25 @@ function runs(file, text) {
 test('an ES module', () => runs('hello.mjs', `import { connect } from 'belfry';\n${PROGRAM}`));
 
 test('a CommonJS module', () => runs('hello.cjs', `const { connect } = require('belfry');\n(async () => {\n${PROGRAM}\n})();`));
+
+test('instanceof holds between copies whose classes a minifier has renamed', () => {
+  const CLASSES = ['BelfryError', 'ConnectError', 'PublishError', 'RequestError', 'SubscribeError', 'InvalidOption', 'Message'];
+  const [one, other] = [0, 1].map(shift => {
+    const copy = join(stage.folder, `minified${shift}`);
+    cpSync(join(PACKAGE, 'dist/commonjs'), copy, { recursive: true });
+    for (const file of ['errors.js', 'message.js'].map(name => join(copy, name))) {
+      const rename = (head, name) => `${head} static name = 'c${CLASSES.indexOf(name) + shift}';`;
+      writeFileSync(file, readFileSync(file, 'utf8').replace(/^class (\w+).*\{/gm, rename));
+    }
+    return createRequire(import.meta.url)(join(copy, 'index.js'));
+  });
+  assert.equal(one.ConnectError.name, other.BelfryError.name);
+  for (const name of CLASSES) {
+    const value = Object.create(one[name].prototype);
+    const expected = CLASSES.filter(each => each === name || (each === 'BelfryError' && name !== 'Message'));
+    assert.deepEqual(CLASSES.filter(each => value instanceof other[each]), expected);
+  }
+});
 
 test('it has no dependencies, and no files that nobody needs', () => {
   const installed = join(folder, 'node_modules');
