@@ -172,6 +172,7 @@ export class Client implements AsyncDisposable {
   #consume(filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions, start: Start | undefined): Subscription {
     const subscription = this.#subscribe(filter, handler, options, start);
     subscription.turn = new Turn(this.#connection.turn);
+    if (handler !== undefined && start === undefined) subscription.order = this.#connection.order;
     return subscription;
   }
   #subscribe(filter: CheckedFilter, handler: Handler | undefined, options: SubscribeOptions, start: Start | undefined): Subscription {

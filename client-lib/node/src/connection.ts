@@ -6,6 +6,7 @@
 //
 // A new attempt begins only when the last call has ended, so frames of two sessions never mix. After a break it returns to the
 // same node first, because only that one can resume the session. A node that is silent, or cut off from its cluster, is tried last.
+import { ArrivalOrder } from './arrival-order.js';
 import { Backoff } from './backoff.js';
 import { Call, SharedConnections, type Frame } from './call.js';
 import { Contact } from './contact.js';
@@ -58,6 +59,7 @@ export class Connection {
   readonly contact = new Contact();
   /** Its consumers share one turn of the event loop while members or leases depend on its heartbeats. */
   readonly turn = new SharedTurn(() => !this.contact.isEmpty);
+  readonly order = new ArrivalOrder(this.turn);
   /** Beside the session: for short calls, and for fetches. */
   readonly calls = new SharedConnections();
   readonly fetches = new SharedConnections(SHARED_FETCHES_MAX);

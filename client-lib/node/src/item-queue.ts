@@ -47,11 +47,14 @@ export class ItemQueue {
   readonly #bytesMax: number;
   readonly #backlog: Backlog;
   #items: (Item | Mark | undefined)[] = [];
+  // The arrival number of each of them.
+  #arrivals: number[] = [];
   #first = 0;
   #messages = 0;
   #bytes = 0;
   // Stands before all others.
   #lostFirst: Gap | undefined;
+  #lostFirstArrival = 0;
   // drop-newest: full, and not half free since.
   #shut = false;
   // The last item, which grows by what is lost next.
@@ -81,6 +84,13 @@ export class ItemQueue {
   }
   get halfFree(): boolean {
     return this.#messages * 2 <= this.#messagesMax && this.#bytes * 2 <= this.#bytesMax;
+  }
+
+  /** The arrival number of the item that `shift` returns next. A gap has that of the first item that it replaces or precedes. */
+  get firstArrival(): number | undefined {
+    if (this.#lostFirst !== undefined) return this.#lostFirstArrival;
+    while (this.#first < this.#items.length && this.#items[this.#first] === undefined) this.#takeAt(this.#first);
+    return this.#arrivals[this.#first];
   }
 
   /** False: the subscription is to end (disconnect). */
@@ -114,7 +124,7 @@ export class ItemQueue {
   #add(message: Message): void {
     if (this.#open.size > 0) this.#open.clear();
     this.#lostLast = undefined;
-    this.#items.push(message);
+    this.#append(message);
     ++this.#messages;
     ++this.#backlog.queued;
     this.#bytes += message.bytes + OVERHEAD;
@@ -135,14 +145,18 @@ export class ItemQueue {
       if (item.kind === 'gap' && before.kind === 'gap' && before.cause === item.cause) return mergeGaps(before, item);
       if (item.kind === 'started' && before.kind === 'started') return void Object.assign(before, item);
     }
-    if (item.kind === 'checkpoint' && this.#items.at(-1)?.kind === 'checkpoint') this.#items.pop();
     this.#lostLast = undefined;
     if (item.kind === 'gap' || item.kind === 'started') this.#pushOpen(item);
-    else this.#items.push(item);
+    else if (item.kind === 'checkpoint' && this.#items.at(-1)?.kind === 'checkpoint') this.#items[this.#items.length - 1] = item;
+    else this.#append(item);
   }
   #pushOpen(item: Gap | Started): void {
     this.#open.add(item);
+    this.#append(item);
+  }
+  #append(item: Item | Mark): void {
     this.#items.push(item);
+    this.#arrivals.push(++this.#backlog.arrivals);
   }
 
   shift(): Item | Mark | undefined {
@@ -160,6 +174,7 @@ export class ItemQueue {
   clear(): void {
     this.#backlog.queued -= this.#messages;
     this.#items = [];
+    this.#arrivals = [];
     this.#first = this.#messages = this.#bytes = 0;
     this.#lostFirst = this.#lostLast = undefined;
     this.#shut = false;
@@ -183,16 +198,19 @@ export class ItemQueue {
     if (this.#first === this.#items.length) {
       this.#taken += this.#first;
       this.#items = [];
+      this.#arrivals = [];
       this.#first = this.#frameBytes = 0;
       this.#frame = undefined;
     } else if (this.#first > 16_384 && this.#first * 2 > this.#items.length) {
       this.#taken += this.#first;
       this.#items = this.#items.slice(this.#first);
+      this.#arrivals = this.#arrivals.slice(this.#first);
       this.#first = 0;
     }
     return item;
   }
   #dropOldest(): void {
+    this.#lostFirstArrival = this.firstArrival!;
     let at = this.#first;
     while (this.#items[at]?.kind !== 'message') ++at;
     const lost = gapOf(this.#takeAt(at) as Message);

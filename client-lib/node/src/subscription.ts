@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { isGiven } from './arguments.js';
+import type { ArrivalOrder } from './arrival-order.js';
 import type { Backlog } from './backlog.js';
 import { BelfryError, guard, reasonOf, SubscribeError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
@@ -11,7 +12,7 @@ import { ReplayProgress } from './replay-progress.js';
 import type { Route } from './routes.js';
 import { SelectedKeys } from './selected-keys.js';
 import type { CheckedStart, Start } from './start.js';
-import { turnLength, type SharedTurn, type Turn } from './turn.js';
+import type { SharedTurn, Turn } from './turn.js';
 import { onAbort } from './wait-limit.js';
 
 /** One at a time and in order: if it returns a promise, the next message waits for it. */
@@ -95,6 +96,8 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   server: Server | undefined;
   /** Of the application's subscriptions. @internal */
   turn: Turn | undefined;
+  /** Of the application's live subscriptions with a handler. @internal */
+  order: ArrivalOrder | undefined;
 
   readonly #owner: SubscriptionOwner;
   readonly #handler: Handler | undefined;
@@ -118,8 +121,10 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   // Live messages have passed while there was no lane.
   #liveLost = false;
   #warned = false;
-  // The last call of the handler returned no promise.
-  #isSync = false;
+  // Whether the last call of the handler returned no promise; undefined before the first.
+  #isSync: boolean | undefined;
+  // Its queued items wait for their place in `order`. It counts as busy meanwhile.
+  #waitsInOrder = false;
   readonly #stopListening: (() => void) | undefined;
 
   /** @internal */
@@ -294,9 +299,14 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   take(message: Message): void {
     if (this.#state !== 'confirmed') return;
     this.hadLive = true;
-    if (!this.#handOver(message) && !this.#queue.push(message)) {
+    if (this.#keepsOrder) {
+      if (this.order!.isEmpty && (this.turn!.shared?.admits(this.isSync) ?? true)) return this.#handleInOrder(message);
+      this.#queue.push(message);
+      this.#waitInOrder();
+    } else if (!this.#handOver(message) && !this.#queue.push(message)) {
       this.end(new SubscribeError('SLOW_SUBSCRIBER', `the handler of ${this.filter.text} is too slow`));
     }
+    while (this.#waitsInOrder && !this.#canYield) this.order!.step();
     if (!this.#canYield) this.turn?.endWait();
   }
   /** Of its own lane. @internal */
@@ -335,7 +345,7 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   // Other subscriptions may have used up the turn, so even the first message may have to wait.
   #handOverIn(shared: SharedTurn, message: Message): boolean {
     if (this.#handler === undefined ? this.#waiter === undefined : this.#busy) return false;
-    if ((shared.isOver() || (shared.isCrowded && !this.#isSync)) && this.#canYield) {
+    if (!shared.admits(this.isSync) && this.#canYield) {
       if (this.#handler === undefined) this.#yieldWaiter();
       else this.#yieldHandler();
       return false;
@@ -428,6 +438,7 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
     }
     this.keys?.end(error ?? new SubscribeError('CLIENT_CLOSED', `the subscription to ${this.filter.text} was closed`));
     if (error === undefined) this.#waiting?.clear();
+    if (error === undefined && this.#waitsInOrder) this.#rest();
     this.#wake(undefined);
     this.turn?.endWait();
   }
@@ -443,10 +454,46 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
     else if (this.#handler !== undefined) this.#owner.notice(error);
   }
 
+  // ---- the order across subscriptions
+
+  // An async handler is left out, because all others would have to wait for its promises.
+  get #keepsOrder(): boolean {
+    return this.order !== undefined && !this.#busy && this.#isSync !== false;
+  }
+  #waitInOrder(): void {
+    this.#busy = this.#waitsInOrder = true;
+    this.order!.add(this);
+  }
+  #handleInOrder(message: Message): void {
+    this.#handle(message);
+    if (!this.#isSync) this.turn!.shared?.onAsyncStart();
+  }
+  /** @internal */
+  get isSync(): boolean {
+    return this.#isSync === true;
+  }
+  /** @internal */
+  get firstArrival(): number | undefined {
+    return this.#waitsInOrder ? this.#queue.firstArrival : undefined;
+  }
+  /** @internal */
+  handleFirst(): void {
+    this.#busy = this.#waitsInOrder = false;
+    const item = this.#shift()!;
+    if (item.kind === 'message') this.#handleInOrder(item);
+    else this.#tell(item);
+    if (this.#busy) return;
+    if (this.#queue.firstArrival === undefined) this.#rest();
+    else this.#busy = this.#waitsInOrder = true;
+  }
+
   // ---- handing over
 
   #offer(item: Exclude<Item, Message>): void {
-    if (this.#handler !== undefined && !this.#busy) {
+    if (this.#keepsOrder && !this.order!.isEmpty) {
+      this.#queue.pushOther(item);
+      this.#waitInOrder();
+    } else if (this.#handler !== undefined && !this.#busy) {
       this.#tell(item);
       this.#handled(item);
     } else if (this.#waiter !== undefined) {
@@ -503,11 +550,7 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
     for (; !this.#busy; isGranted = false) {
       if (!isGranted && this.#mustYield()) return this.#yieldHandler();
       const item = this.#shift();
-      if (item === undefined) {
-        if (this.#error !== undefined) this.#tellEnd();
-        for (const resolve of this.#atRest.splice(0)) resolve();
-        return;
-      }
+      if (item === undefined) return this.#rest();
       if (item.kind === 'message') {
         this.#handle(item);
       } else {
@@ -516,8 +559,13 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
       }
     }
   }
+  #rest(): void {
+    this.#busy = this.#waitsInOrder = false;
+    if (this.#error !== undefined) this.#tellEnd();
+    for (const resolve of this.#atRest.splice(0)) resolve();
+  }
   #mustYield(): boolean {
-    // Live subscriptions yield only for members and leases, because their messages then lose their order across subscriptions.
+    // Live subscriptions yield only for members and leases, because their queues can overflow meanwhile.
     if (this.turn === undefined || (this.replay === undefined && this.#owner.stallMax() === Infinity)) return false;
     return this.turn.isOver() && this.#state === 'confirmed' && this.#canYield;
   }
@@ -525,8 +573,7 @@ export class Subscription<T = Untyped> implements AsyncIterableIterator<Message<
   // members and leases are worth that gap.
   get #canYield(): boolean {
     if ((this.replay !== undefined && !this.liveToo) || (this.#waiting?.halfFree ?? true)) return true;
-    const stallMax = this.#owner.stallMax();
-    return stallMax !== Infinity && turnLength() >= stallMax;
+    return (this.turn?.shared?.length ?? 0) >= this.#owner.stallMax();
   }
   #yieldHandler(): void {
     this.#busy = true;

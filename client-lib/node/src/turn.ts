@@ -32,11 +32,6 @@ export function nextTurn(): Promise<void> {
   return new Promise(afterTimers);
 }
 
-/** In ms: for how long consumers have kept the event loop in this turn. */
-export function turnLength(): number {
-  return isCounting ? performance.now() - began : 0;
-}
-
 /** `isGranted`: it has waited for its place in a shared turn, and may handle one message without asking. */
 type Resume = (isGranted: boolean) => void;
 
@@ -118,9 +113,13 @@ export class SharedTurn {
     if (this.#overIn !== turns && this.#turn.isOver()) this.#overIn = turns;
     return this.#overIn === turns;
   }
-  /** No more loops and async handlers are to start in this turn, except through `wait`. */
-  get isCrowded(): boolean {
-    return this.#startsIn === turns && this.#asyncStarts >= ASYNC_STARTS_MAX;
+  /** In place of `isOver`: whether a consumer may get a message without `wait`. Only a few loops and async handlers may in each turn. */
+  admits(isSync: boolean): boolean {
+    return !this.isOver() && (isSync || this.#startsIn !== turns || this.#asyncStarts < ASYNC_STARTS_MAX);
+  }
+  /** In ms: for how long consumers have kept the event loop in this turn. */
+  get length(): number {
+    return isCounting ? performance.now() - began : 0;
   }
   onAsyncStart(): void {
     this.#asyncStarts = this.#startsIn === turns ? this.#asyncStarts + 1 : 1;
