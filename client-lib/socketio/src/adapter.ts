@@ -15,11 +15,13 @@ import { Outbox, type Header, type Order } from './outbox.js';
 import { EncodedPacket, encodePortable, EVENT, PacketCodec, type Packet } from './packets.js';
 import { timerDelay } from './patience.js';
 import { Place } from './place.js';
+import { report } from './report.js';
 import { RoomTopics, type SubscriptionMode } from './room-topics.js';
 
 export interface Settings {
   requestsTimeout: number;
   subscriptionMode: SubscriptionMode;
+  unresponsiveTimeout?: number;
 }
 
 const JOINED = Promise.resolve();
@@ -138,7 +140,20 @@ export class BelfryAdapter extends Adapter implements Respondent {
   }
   receive(frame: Frame<Header>): void {
     const { from, header } = frame;
-    if (!this.#arrived.advance(from, header.number)) return;
+    if (this.#arrived.advance(from, header.number)) this.carryOut(frame);
+    // The same number again is the same packet, for another room.
+    else if (header.number < this.#arrived.of(from)) this.onLate(frame);
+  }
+  /** Later messages of its sender have overtaken this one, as happens when a frozen node resumes. It was lost in its place. */
+  protected onLate(frame: Frame<Header>): void {
+    const { from, header: { order } } = frame;
+    // These are safer late than never: a socket must not stay in a room from which it was removed.
+    if (order === 'leave' || order === 'disconnect' || order === 'repair') this.carryOut(frame);
+    if (order !== 'note' && order !== 'repair') report('messages for sockets were lost', `those of the sender ${from} arrived out of order`);
+  }
+  /** Acts on a message of another server. */
+  carryOut(frame: Frame<Header>): void {
+    const { from, header } = frame;
     if (header.order === 'join') this.#outbox.expectJoins(header.names!);
     if (header.order === undefined) this.passOn(frame);
     else if (header.order === 'repair') this.onLoss?.(from, header.after);

@@ -29,6 +29,8 @@ const PAUSE_MAX = 30_000;
 type Signal =
   | { kind: 'hello' | 'here'; parser?: string; beat?: true }
   | { kind: 'goodbye' }
+  // From a server to itself, behind its probes.
+  | { kind: 'echo'; check: number }
   | { kind: 'more'; id: number };
 type Header = Signal | QuestionHeader | AnswerHeader | PieceHeader;
 
@@ -51,6 +53,8 @@ export interface Asking extends Pick<QuestionHeader, 'namespace' | 'question' | 
   onAnswer: (value: unknown) => void;
   /** The question may be sent again while answers are missing, because a broker may have failed with it. */
   repeat?: true;
+  /** In ms: a server that does not respond at all for this long is left out, also of later questions, until it responds again. */
+  unresponsiveTimeout?: number;
 }
 
 export class Cluster {
@@ -65,6 +69,7 @@ export class Cluster {
   readonly #subscriptions: Promise<Subscription>[];
   readonly #heartbeat: NodeJS.Timeout;
   #checks: NodeJS.Timeout | undefined;
+  #lastCheck = 0;
   #lastQuestion = 0;
   // While this server is finding out who the others are; `patiently` resolves soon even without a broker.
   #greeting: { ended: Promise<void>; patiently: Promise<void> } | undefined;
@@ -132,12 +137,12 @@ export class Cluster {
   // ---- questions
 
   /** Asks all other servers. Resolves to undefined, or to the reason why answers are missing. Throws if the question is over the limit. */
-  ask({ content, timeout, onAnswer, repeat, ...about }: Asking): Promise<Error | undefined> {
+  ask({ content, timeout, onAnswer, repeat, unresponsiveTimeout, ...about }: Asking): Promise<Error | undefined> {
     if (this.#closed || (this.#greeting === undefined && this.#members.all.length === 0)) return Promise.resolve(undefined);
     const id = ++this.#lastQuestion;
     const header: Header = { kind: 'question', ...about, id, pieces: true, joining: joinsOf(this.id) };
     const frame = writeFrame(this.id, header, encodeValue(content, about.exact));
-    const question = new Question(timeout, onAnswer);
+    const question = new Question(timeout, onAnswer, unresponsiveTimeout);
     this.#questions.set(id, question);
     const resend = repeat && setInterval(() => this.#isConnected && question.waiting.forEach(server => this.#reach(server, frame)), REPEAT);
     void question.ended.then(() => {
@@ -148,6 +153,7 @@ export class Cluster {
 
     const askAll = (): void => {
       for (const server of this.#members.all) if (question.add(server)) this.#reach(server, frame);
+      this.#leaveOutUnresponsive(question);
     };
     try {
       askAll();
@@ -205,11 +211,29 @@ export class Cluster {
     if (this.#isConnected) void this.#signal(this.sender.topics.servers, { kind: 'here', parser: this.#parser, beat: true });
   }
   #check(): void {
-    const missing = new Set([...this.#questions.values()].flatMap(question => question.waiting));
-    if (this.#isConnected) for (const server of missing) this.#reach(server, this.#frame({ kind: 'here', parser: this.#parser }));
+    const missing = this.#missing;
+    if (this.#isConnected && missing.size > 0) {
+      // A running server answers a greeting at once, however long the question takes.
+      for (const server of missing) this.#reach(server, this.#frame({ kind: 'hello', parser: this.#parser }));
+      void this.#signal(this.sender.topics.server(this.id), { kind: 'echo', check: ++this.#lastCheck });
+    }
     if (this.#questions.size > 0) return;
     clearInterval(this.#checks);
     this.#checks = undefined;
+  }
+  /** The servers whose answers are missing. */
+  get #missing(): Set<string> {
+    return new Set([...this.#questions.values()].flatMap(question => question.waiting));
+  }
+  #onEcho(check: number): void {
+    // A late echo shows that this server or its node is slow, which says nothing about the others.
+    if (check !== this.#lastCheck) return;
+    for (const server of this.#missing) this.#members.addUnresponsive(server, CHECK);
+    for (const question of this.#questions.values()) this.#leaveOutUnresponsive(question);
+  }
+  #leaveOutUnresponsive(question: Question): void {
+    // The last probe has only just left.
+    for (const server of question.waiting) if (this.#members.unresponsiveFor(server) - CHECK >= question.unresponsiveTimeout) question.lose(server);
   }
   #forget(server: string): void {
     this.#members.forget(server);
@@ -223,6 +247,7 @@ export class Cluster {
     if (isFrom(this.id, payload)) {
       const { header } = readFrame<Header>(payload);
       if (header.kind === 'here' && header.beat) for (const server of this.#members.countSilence()) this.#forget(server);
+      if (header.kind === 'echo') this.#onEcho(header.check);
       return;
     }
     const { from, header, body } = readFrame<Header>(payload);

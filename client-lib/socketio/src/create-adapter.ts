@@ -10,6 +10,9 @@ import type { SubscriptionMode } from './room-topics.js';
 import { Sender } from './sender.js';
 import { Topics } from './topics.js';
 
+// In ms. After three missed heartbeats, a server counts as gone in any case.
+const UNRESPONSIVE_MAX = 15_000;
+
 export interface AdapterOptions {
   /** The first segment of all topics, by default 'socketio'. Servers with the same prefix work together. */
   prefix?: string;
@@ -19,6 +22,8 @@ export interface AdapterOptions {
   requestsTimeout?: number;
   /** 'dynamic', the default: the server receives the packets of rooms in which it has a socket. 'static': those of all rooms. */
   subscriptionMode?: SubscriptionMode;
+  /** In ms: how long connection state recovery waits for a server that hangs; by default, and at most, 15,000. */
+  unresponsiveTimeout?: number;
 }
 
 /** For the option `adapter` of a Socket.IO server. The client stays open when the server is closed. */
@@ -39,7 +44,7 @@ export function createAdapter(client: Client, options: AdapterOptions = {}): (na
   };
 }
 
-function settingsOf({ requestsTimeout, subscriptionMode = 'dynamic' }: AdapterOptions): Settings {
+function settingsOf({ requestsTimeout, subscriptionMode = 'dynamic', unresponsiveTimeout }: AdapterOptions): Settings {
   // As with the Redis adapter, 0 means the default, and the number may be a text from the environment.
   const timeout = Number(requestsTimeout || 5000);
   if (!(timeout > 0 && timeout < 2 ** 31)) {
@@ -48,5 +53,9 @@ function settingsOf({ requestsTimeout, subscriptionMode = 'dynamic' }: AdapterOp
   if (subscriptionMode !== 'dynamic' && subscriptionMode !== 'static') {
     throw new InvalidOption(`subscriptionMode: must be 'dynamic' or 'static', not ${String(subscriptionMode)}`);
   }
-  return { requestsTimeout: timeout, subscriptionMode };
+  const patience = Number(unresponsiveTimeout ?? UNRESPONSIVE_MAX);
+  if (!(patience > 0 && patience <= UNRESPONSIVE_MAX)) {
+    throw new InvalidOption(`unresponsiveTimeout: must be from 1 to ${UNRESPONSIVE_MAX} milliseconds, not ${String(unresponsiveTimeout)}`);
+  }
+  return { requestsTimeout: timeout, subscriptionMode, unresponsiveTimeout: patience };
 }

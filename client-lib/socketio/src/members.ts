@@ -17,6 +17,8 @@ const ABSENT_HEARTBEATS = 12;
 interface Member {
   present: boolean;
   silence: number;
+  /** In ms: for how long it has ignored probes. */
+  unresponsiveFor: number;
   /** Earlier versions do not name it. */
   parser: string | undefined;
 }
@@ -44,10 +46,13 @@ export class Members {
   has(server: string): boolean {
     return this.#members.has(server);
   }
+  unresponsiveFor(server: string): number {
+    return this.#members.get(server)?.unresponsiveFor ?? 0;
+  }
 
   hear(server: string, parser?: string): void {
     const before = this.#members.get(server)?.parser;
-    this.#members.set(server, { present: true, silence: 0, parser: parser ?? before });
+    this.#members.set(server, { present: true, silence: 0, unresponsiveFor: 0, parser: parser ?? before });
     if (parser !== undefined && parser !== before) this.#compareParsers();
   }
   setSubscribed(server: string, subscribed: boolean): void {
@@ -55,6 +60,10 @@ export class Members {
     if (member === undefined || member.present === subscribed) return;
     member.present = subscribed;
     if (subscribed) member.silence = 0;
+  }
+  addUnresponsive(server: string, milliseconds: number): void {
+    const member = this.#members.get(server);
+    if (member !== undefined) member.unresponsiveFor += milliseconds;
   }
   forget(server: string): void {
     this.#members.delete(server);

@@ -20,7 +20,8 @@ export class Question {
   #sealed = false;
   #end!: (failure: Error | undefined) => void;
 
-  constructor(timeout: number, onAnswer: (value: unknown) => void) {
+  /** `unresponsiveTimeout`: in ms; a server that ignores probes for this long is left out. */
+  constructor(timeout: number, onAnswer: (value: unknown) => void, readonly unresponsiveTimeout = Infinity) {
     this.#onAnswer = onAnswer;
     this.ended = new Promise(resolve => (this.#end = resolve));
     const timer = setTimeout(() => {

@@ -65,7 +65,7 @@ export class RecoveringAdapter extends BelfryAdapter {
       name: namespace.name, client, cluster, codec: this.codec, place: this.#place, headStarts: this.#headStarts,
       packetsTopic: topics.packets(namespace.name), recorder,
       rooms: this.rooms, roomTopics: this.roomTopics, sessions: this.#sessions, sessionLog, repair: this.#repair, window,
-      maxDisconnectionDuration: window - REFRESH - HEARTBEATS,
+      maxDisconnectionDuration: window - REFRESH - HEARTBEATS, unresponsiveTimeout: settings.unresponsiveTimeout,
     });
     this.#watchConnects();
   }
@@ -92,10 +92,16 @@ export class RecoveringAdapter extends BelfryAdapter {
     this.#repair.need(sender, after);
     this.#recovery.work();
   }
-  override receive(frame: Frame<Header>): void {
+  protected override onLate(frame: Frame<Header>): void {
+    const { from, header: { number, previous } } = frame;
+    if (this.#repair.remembers(from, number)) return;
+    if (previous !== undefined && this.#repair.reaches(from, number)) this.onLoss(from, number - 1);
+    else super.onLate(frame);
+  }
+  override carryOut(frame: Frame<Header>): void {
     if (this.#repair.begin !== undefined) return this.#repair.hold(frame);
     this.#place.advance(frame.from, frame.header.number);
-    if (!this.#repair.hasPassed(frame)) super.receive(frame);
+    if (!this.#repair.hasPassed(frame)) super.carryOut(frame);
   }
 
   protected override pass(packet: EncodedPacket, options: BroadcastOptions): void {

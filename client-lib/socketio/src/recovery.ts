@@ -68,6 +68,8 @@ interface Parts {
   window: number;
   /** In ms: how long a browser may have been away. */
   maxDisconnectionDuration: number;
+  /** In ms: how long to wait for a server that does not respond at all. */
+  unresponsiveTimeout: number | undefined;
 }
 
 export class Recovery {
@@ -96,8 +98,8 @@ export class Recovery {
   }
 
   #ask(question: string, content: unknown, onAnswer: (value: unknown) => void): Promise<Error | undefined> {
-    const { name, cluster } = this.#parts;
-    return cluster.ask({ namespace: name, question, content, timeout: ANSWER_TIMEOUT, onAnswer, repeat: true });
+    const { name, cluster, unresponsiveTimeout } = this.#parts;
+    return cluster.ask({ namespace: name, question, content, timeout: ANSWER_TIMEOUT, onAnswer, repeat: true, unresponsiveTimeout });
   }
   #newReader(): LogReader<PacketLog> {
     const { client, codec, packetsTopic } = this.#parts;

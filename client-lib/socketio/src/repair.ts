@@ -12,7 +12,7 @@ const REMEMBERED = 20_000;
 
 /** What a repair needs of its adapter. */
 interface Receiver {
-  receive(frame: Frame<Header>): void;
+  carryOut(frame: Frame<Header>): void;
   passOn(frame: Frame<Header>): void;
 }
 
@@ -24,6 +24,9 @@ export class Repair {
   // The packets that were passed on last. A repair may start before them, because a sender does not know which packets arrived.
   #passed = new Set<string>();
   #passedBefore = new Set<string>();
+  // Where the server was when each of those two sets was started.
+  #passedSince = new Place();
+  #passedBeforeSince = new Place();
   // The last packets that were passed on from the log. Their own messages may still arrive.
   readonly #repaired = new Place();
   /** Messages after this place are missing. undefined: there is nothing to repair. */
@@ -44,8 +47,18 @@ export class Repair {
     this.#held.push(frame);
   }
   remember(from: string, number: number): void {
-    if (this.#passed.size >= REMEMBERED) [this.#passedBefore, this.#passed] = [this.#passed, new Set()];
+    if (this.#passed.size >= REMEMBERED) {
+      [this.#passedBefore, this.#passed] = [this.#passed, new Set()];
+      [this.#passedBeforeSince, this.#passedSince] = [this.#passedSince, this.#place.copy()];
+    }
     this.#passed.add(from + number);
+  }
+  remembers(from: string, number: number): boolean {
+    return this.#passed.has(from + number) || this.#passedBefore.has(from + number);
+  }
+  /** Whether a repair can start at this packet without repeating later ones. */
+  reaches(from: string, number: number): boolean {
+    return number > this.#passedBeforeSince.of(from);
   }
   /** Whether a repair has passed this message on. Orders and volatile packets are not in the log. */
   hasPassed({ from, header }: Frame<Header>): boolean {
@@ -58,27 +71,28 @@ export class Repair {
   finish(log: PacketLog): void {
     const reached = this.begin!;
     this.begin = undefined;
-    const held = this.#held.splice(0);
+    const held = new Set(this.#held.splice(0));
     // The messages of each sender that waited, the earliest last.
-    const stacks = new Map<string, Frame<Header>[]>(held.map(({ from }) => [from, []]));
+    const stacks = new Map<string, Frame<Header>[]>([...held].map(({ from }) => [from, []]));
     for (const frame of [...held].reverse()) stacks.get(frame.from)!.push(frame);
     for (const { from, header, packet } of log.entries) {
       if (from === this.#server || !reached.advance(from, header.number)) continue;
       // An order to join a room takes effect before the packets that were sent after it.
       const stack = stacks.get(from) ?? [];
-      while (stack.length > 0 && stack.at(-1)!.header.number < header.number) this.#receiver.receive(stack.pop()!);
+      while (stack.length > 0 && stack.at(-1)!.header.number < header.number) {
+        held.delete(stack.at(-1)!);
+        this.#receiver.carryOut(stack.pop()!);
+      }
       this.#place.advance(from, header.number);
       this.#repaired.advance(from, header.number);
-      const key = from + header.number;
-      if (header.flags?.local || this.#passed.has(key) || this.#passedBefore.has(key)) continue;
+      if (header.flags?.local || this.remembers(from, header.number)) continue;
       this.#receiver.passOn({ from, header, body: packet.parts });
     }
-    // The adapter ignores those that it has received by now.
-    for (const frame of held) this.#receiver.receive(frame);
+    for (const frame of held) this.#receiver.carryOut(frame);
   }
   /** Passes on the messages that waited, although the missing packets were not found. */
   release(): void {
     this.begin = undefined;
-    for (const frame of this.#held.splice(0)) this.#receiver.receive(frame);
+    for (const frame of this.#held.splice(0)) this.#receiver.carryOut(frame);
   }
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { BelfryError } from 'belfry';
-import { Emitter } from 'belfry-socketio';
+import { createAdapter, Emitter } from 'belfry-socketio';
 import { fakeDate, fakeTimeouts } from '../../node/test/fake-time.mjs';
 import { Proxy } from '../../node/test/proxy.mjs';
 import { belfry } from '../../node/test/stage.mjs';
@@ -442,4 +442,26 @@ test('rooms that are not strings end no server, and one that JSON cannot hold co
   await socketOf(first, ann).join(7n);
   await breakConnection(first, ann);
   await reconnected(ann.connect(), false);
+});
+
+test('with unresponsiveTimeout, browsers recover while a frozen server still counts as present', async t => {
+  const own = new Stage();
+  t.after(() => own.end());
+  const node = await own.brokerWithLog();
+  const client = await own.connect(node);
+  for (const unresponsiveTimeout of [0, -1, 15_001, 'soon']) assert.throws(() => createAdapter(client, { unresponsiveTimeout }), { code: 'INVALID_OPTION' });
+  const server = await own.serverOn(client, { ...RECOVERY, adapter: createAdapter(client, { unresponsiveTimeout: 400 }) });
+  const frozen = await own.serverProcess(node, RECOVERY);
+  const ann = await own.browser(server, 'ann', [room]);
+  frozen.signal('SIGSTOP');
+  for (const number of upTo(2)) {
+    ann.io.engine.close();
+    server.to(room).emit('news', number);
+    await reconnected(ann);
+  }
+  assert.equal(await server.of('/').adapter.serverCount(), 2);
+  frozen.signal('SIGCONT');
+  frozen.emit(room, 2);
+  await eventually('ann has heard all', () => ann.heard.length >= 3);
+  assert.deepEqual(numbersOf(ann), upTo(3));
 });
