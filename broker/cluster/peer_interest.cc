@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "common/topic/channel.h"
 #include "common/topic/topic.h"
@@ -35,11 +36,20 @@ Status PeerInterest::Apply(const peer::v1::InterestDelta& delta) {
     table_.BeginResync(peer_);
     resyncing_ = true;
     cleaning_.reset();
+    uncounted_.clear();
   }
   for (const peer::v1::InterestEntry& entry : delta.entries()) {
     const StatusOr<FilterView> filter = FilterOf(entry);
     if (!filter.ok()) return filter.status();
-    changed_at_ = table_.Set(*filter, peer_, {.routed = entry.routed(), .active = entry.active()});
+    const core::InterestCounts counts{.routed = entry.routed(), .active = entry.active()};
+    if (resyncing_) {
+      // A resync has all filters of the peer, which are too many to keep twice.
+      table_.Set(*filter, peer_, counts);
+    } else {
+      if (counts.routed != 0) table_.AddRoute(*filter, peer_);
+      uncounted_.push_back({Filter(*filter), counts});
+    }
+    changed_at_ = table_.version();
   }
   if (delta.version() == 0) return {};  // more follows
 
@@ -56,6 +66,9 @@ Status PeerInterest::Apply(const peer::v1::InterestDelta& delta) {
   } else {
     // Nothing of it is new to this node: what was matched since the last step was matched by this.
     steps_.back().peers = applied_;
+  }
+  for (const core::OwnInterest& entry : std::exchange(uncounted_, {})) {
+    table_.Set(entry.filter, peer_, entry.counts);
   }
   return {};
 }
@@ -74,6 +87,7 @@ void PeerInterest::Forget() {
   cleaning_.emplace();
   resyncing_ = steps_dropped_ = false;
   applied_ = changed_at_ = 0;
+  uncounted_.clear();
   steps_.clear();
 }
 

@@ -7,6 +7,9 @@
 //     the peer's, all in it        7               9               12
 //     matched at 55: by the peer's 9. It goes to no subscription there that is younger.
 //
+// A change adds its routes first, then becomes a step, and sets its counts last. A publish that
+// counts a subscriber is therefore matched by a version that includes the subscriber.
+//
 // What the peer wanted stays while it is away or tells everything anew, so that there is no moment
 // without routes.
 //
@@ -17,6 +20,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <vector>
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/core/node/interest_table.h"
@@ -30,7 +34,10 @@ class PeerInterest {
 
   Status Apply(const peer::v1::InterestDelta& delta);
   // The connection is over, perhaps in the middle of telling everything anew.
-  void Interrupt() { resyncing_ = false; }
+  void Interrupt() {
+    resyncing_ = false;
+    uncounted_.clear();
+  }
   // The peer wants nothing any more.
   void Forget();
   // Takes out of the table what is not wanted any more, a step at a time.
@@ -59,6 +66,8 @@ class PeerInterest {
   bool resyncing_ = false;
   // Ours with the last change that is in no step yet; 0: there is none.
   uint64_t changed_at_ = 0;
+  // The entries of the change that is arriving.
+  std::vector<core::OwnInterest> uncounted_;
   std::deque<Step> steps_;
   bool steps_dropped_ = false;
   std::optional<core::InterestWalk> cleaning_;

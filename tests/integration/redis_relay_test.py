@@ -53,6 +53,20 @@ class RedisRelay(RedisCase):
         self.await_relay(a)
         self.check_subscriptions(b)
 
+    def test_a_counted_subscriber_gets_the_message_without_waiting_for_its_confirmation(self):
+        a = self.start("a")
+        b = self.start("b", f"cluster.seeds=127.0.0.1:{a['peer']}")
+        self.wait_until_linked(b)
+        eventually("one relays", lambda: not self.metric(b, "belfry_redis_upstream_relays"))
+        self.await_relay(a)
+        listener = self.client(b).pubsub()
+        self.addCleanup(listener.close)
+        for number, publish in enumerate([self.client(a).publish, self.client(b).publish, self.count] * 50):
+            kind = "p" if number % 2 else ""
+            getattr(listener, f"{kind}subscribe")(f"room.{number}")
+            self.assertTrue(any(publish(f"room.{number}", "counted") for _ in range(100_000)))
+            self.assertEqual([self.next(listener)["type"] for _ in range(2)], [f"{kind}subscribe", f"{kind}message"])
+
     def test_a_stopping_node_without_a_successor_relays_for_its_last_clients(self):
         ports = self.start("a", "session.drain_window=60s")
         self.await_relay(ports)

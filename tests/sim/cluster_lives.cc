@@ -117,7 +117,12 @@ void ClusterLives::Subscribe(const std::string& id) {
   test::HandDrivenCluster::Node& node = *town_.nodes.at(id);
   if (!node.mesh->ready() || subscribers_.size() >= kSubscribersMax) return;
   Note(fmt::format("somebody subscribes at {}", id));
-  subscribers_.push_back({id, std::make_unique<Client>(node.core.broker(Below(town_.reactors)))});
+  // As a Redis client.
+  const bool is_early = subscribers_.size() % 3 == 1;
+  subscribers_.push_back(
+      {id, std::make_unique<Client>(node.core.broker(Below(town_.reactors)), is_early)});
+  const Publisher& own = publishers_.at(id);
+  if (is_early) subscribers_.back().places[own.name] = {.next = own.next, .counted = true};
   const FilterKind kind = OneIn(2) ? FilterKind::kLiteral : FilterKind::kWildcard;
   subscribers_.back().client->Subscribe(1, {kind, "t"});
 }
@@ -237,7 +242,10 @@ void ClusterLives::OnEvent(Subscriber& subscriber, std::string_view event) {
   if (event.starts_with("subscribed")) {
     subscriber.confirmed = true;
     // From here on it misses nothing, of nobody; it may have had something before.
-    for (const auto& [name, count] : published_) subscriber.places[name].next = count;
+    for (const auto& [name, count] : published_) {
+      Subscriber::Place& place = subscriber.places[name];
+      if (!place.any && !place.counted) place.next = count;
+    }
   } else if (event.starts_with("gap")) {
     ++result_.gaps;
     Note(fmt::format("a gap at {}", subscriber.node));
@@ -255,6 +263,7 @@ void ClusterLives::OnMessage(Subscriber& subscriber, std::string_view payload) {
   std::from_chars(digits.data(), digits.data() + digits.size(), number);
   // Of one that has started since the subscription, everything.
   Subscriber::Place& place = subscriber.places[std::string(payload.substr(0, colon))];
+  if (!subscriber.confirmed && !place.any && !place.counted) place.next = number;
   const std::string seen =
       fmt::format("{} at {}, expected {}", payload, subscriber.node, place.next);
   if (number < place.next && place.any) return Break(Broken::kTwice, seen);

@@ -64,6 +64,8 @@ class ClusterLives {
       // The last Gap came when so many had been published.
       uint64_t covered = 0;
       bool any = false;
+      // `next` holds before the confirmation, because the publisher has counted the subscriber.
+      bool counted = false;
     };
     std::string node;
     std::unique_ptr<Client> client;

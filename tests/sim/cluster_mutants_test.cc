@@ -62,6 +62,7 @@ INSTANTIATE_TEST_SUITE_P(
         Planted{"DeltaLost", Mutant::kInterestDeltaLost, {Broken::kHole, Broken::kUnsettled}},
         Planted{"ResyncSkipped", Mutant::kResyncSkipped, {Broken::kHole, Broken::kUnsettled}},
         Planted{"AcknowledgedEarly", Mutant::kInterestAckEarly, {Broken::kHole}},
+        Planted{"NoEarlyDelivery", Mutant::kNoEarlyDelivery, {Broken::kHole}},
         Planted{"GapDropped", Mutant::kPeerGapDropped, {Broken::kHole}},
         Planted{"HealMiscounted",
                 Mutant::kHealMiscounted,

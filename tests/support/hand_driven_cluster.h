@@ -26,7 +26,8 @@ class HandDrivenCluster {
  public:
   // A subscriber, or a publisher, or both.
   struct Client {
-    Client(core::Broker& broker) : session(broker.session_host(), sink, {}) {}
+    Client(core::Broker& broker, bool delivers_early = false)
+        : session(broker.session_host(), sink, {.delivers_early = delivers_early}) {}
 
     void Subscribe(uint32_t id, FilterView filter) {
       session.Subscribe(id, filter, core::OverflowPolicy::kDropOldest);

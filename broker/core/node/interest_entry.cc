@@ -44,6 +44,11 @@ bool InterestEntry::Set(DestinationId destination, InterestCounts counts, uint16
   return is_new;
 }
 
+bool InterestEntry::AddRoute(DestinationId destination, uint16_t resync) {
+  const InterestCounts counts = PartOf(destination).counts;
+  return Set(destination, {.routed = std::max(counts.routed, 1u), .active = counts.active}, resync);
+}
+
 void InterestEntry::DropEmptyParts() {
   if (more_ == nullptr) return;
   std::erase_if(*more_, [](const Part& part) { return part.counts.none(); });

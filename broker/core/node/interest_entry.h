@@ -40,6 +40,8 @@ class InterestEntry {
   void Change(DestinationId destination, InterestDelta delta);
   // True if the destination had none.
   bool Set(DestinationId destination, InterestCounts counts, uint16_t resync);
+  // Raises `routed` to at least 1. Returns the same.
+  bool AddRoute(DestinationId destination, uint16_t resync);
   bool empty() const { return more_ == nullptr && first_.counts.none(); }
   // Of all destinations below `end`.
   InterestCounts Sum(DestinationId end) const;

@@ -63,8 +63,11 @@ class InterestTable::Gatherer {
 uint64_t InterestTable::Change(FilterView filter, DestinationId destination, InterestDelta delta) {
   BELFRY_CHECK(destination < DestinationSet::kMax);
   const bool own = destination < reactors_;
-  const uint64_t version =
-      Apply(filter, own, [&](InterestEntry& entry) { entry.Change(destination, delta); });
+  uint64_t version = 0;
+  {
+    ShardedMutex::Reader lock(own_changes_mutex_, destination);
+    version = Apply(filter, own, [&](InterestEntry& entry) { entry.Change(destination, delta); });
+  }
   TellWatcher();
   if (!own || on_change_ == nullptr) return version;
   // Read first, for it is nearly always told already.
@@ -82,6 +85,14 @@ uint64_t InterestTable::Set(FilterView filter, DestinationId peer, InterestCount
   });
   TellWatcher();
   return version;
+}
+
+void InterestTable::AddRoute(FilterView filter, DestinationId peer) {
+  BELFRY_CHECK(on_change_ != nullptr && peer >= reactors_ && peer < DestinationSet::kMax);
+  Apply(filter, /*own=*/false, [&](InterestEntry& entry) {
+    if (entry.AddRoute(peer, resyncs_[peer])) ++filters_[peer];
+  });
+  TellWatcher();
 }
 
 template <class Update>
@@ -288,8 +299,9 @@ bool InterestTable::ReadOwn(InterestWalk* walk, std::vector<OwnInterest>* own) {
 }
 
 uint64_t InterestTable::TakeChanges(Changes which, std::vector<OwnInterest>* changes) {
-  // In this order: a change that comes too late for its part is told again, and is of a later
-  // version.
+  // A peer would count a subscription that is younger than the version, and send it messages that
+  // the fan-out skips.
+  ShardedMutex::Writer no_changes(own_changes_mutex_);
   change_told_.store(false);
   const uint64_t version = version_.load(std::memory_order_acquire);
   for (Stripe& stripe : stripes_) {

@@ -10,7 +10,8 @@
 // In a cluster the node's peers are destinations, too: their interest is Set as they tell it. What
 // this node's own reactors want together (own interest) is gathered as it changes, for the peers.
 //
-// Threads: Thread-safe. Locks are leaves and short. A change is visible to every later Match.
+// Threads: Thread-safe. Locks are short, and leaves except for own_changes_mutex_. A change is
+// visible to every later Match.
 #pragma once
 
 #include <absl/container/btree_set.h>
@@ -155,6 +156,8 @@ class InterestTable {
   // What a peer wants of one filter, in absolute counts; returns the version as Change does. All
   // calls for one peer come from one thread.
   uint64_t Set(FilterView filter, DestinationId peer, InterestCounts counts);
+  // Routes the filter's messages to the peer from now on, without counting a new subscriber.
+  void AddRoute(FilterView filter, DestinationId peer);
   // The peer is away: its subscribers are not counted as active, though messages still gather for
   // it.
   void SetAway(DestinationId peer, bool away) {
@@ -179,6 +182,7 @@ class InterestTable {
   // Appends own interest that has changed since it was taken, and returns a version up to which
   // every change of that kind is in what was taken. kRouted: only where `routed` became zero or
   // ceased to be; that decides where messages go, so peers are told at once. kAll: counts, too.
+  // No later change is in it.
   // Changes are gathered from the first ReadOwn on: a node without peers need not pay for that.
   enum class Changes : uint8_t { kRouted, kAll };
   uint64_t TakeChanges(Changes which, std::vector<OwnInterest>* changes);
@@ -267,6 +271,8 @@ class InterestTable {
   // In a cluster.
   std::function<void()> on_change_;
   std::atomic<bool> change_told_{false};
+  // Shared by changes of own interest, and exclusive in TakeChanges. Taken before the other locks.
+  ShardedMutex own_changes_mutex_;
   // Read under the lock of what changes, so that a change is in a walk that has begun or gathered.
   std::atomic<bool> gathers_{false};
   Gathered gathered_patterns_ BELFRY_GUARDED_BY(patterns_mutex_);

@@ -3,7 +3,7 @@
 // How far every live peer knows what this node wants, as a version of its interest table. A
 // subscription that is younger waits: it joins the fan-out, and its client is told so, once all
 // know it. Then whatever any node takes in afterwards reaches it. Without peers everything is
-// known, and nobody waits.
+// known, and nobody waits. With SessionOptions::delivers_early, only the confirmation waits.
 //
 // The Redis server from which this node relays messages has to know the table in the same way.
 //

@@ -55,6 +55,7 @@ enum class Mutant : uint8_t {
   kRoomNotAwaited,
   // broker.cc, node.cc: what concerns peers
   kPeersNotAwaited,
+  kNoEarlyDelivery,
   kWaitersNotWoken,
   kPeerLossUntold,
   // broker/cluster: interest_feed.cc, link_queue.cc, receiving_link.cc

@@ -32,7 +32,7 @@ class Lane {
   Lane& operator=(const Lane&) = delete;
 
   // Unless the lane is closed:
-  // The subscription is in the fan-out now.
+  // The subscription is in the fan-out, and all peers know it.
   virtual void OnJoined(const Subscription& subscription) = 0;
   // These messages match one of its subscriptions, or several.
   virtual void Deliver(const Delivery& delivery, Instant now) = 0;

@@ -134,9 +134,12 @@ void Router::LoseFromPeer(Gap gap, uint64_t known_through, uint64_t interest_ver
 }
 
 void Router::LoseMessage(std::string_view topic) {
+  const InterestTable::Match match = context_.node.interest.Find(topic);
+  if (match.destinations.empty()) return;
+  // Names of any length could make a gap larger than a frame.
+  if (topic.size() > kTopicBytesMax) return LoseUpstreamMessages();
   Gap gap{GapCause::kPeerLink};
   gap.Add(topic, 1);
-  const InterestTable::Match match = matches_.Find(topic, TopicHash(topic));
   SendLoss(std::move(gap), /*known_through=*/0, match.version, match.destinations);
 }
 
@@ -172,15 +175,22 @@ void Router::TellLoss(const PeerLoss& loss, uint64_t interest_version) {
 
 // ---- subscriptions
 
-void Router::Add(Subscription& subscription) {
+void Router::Add(Subscription& subscription, bool delivers_early) {
   const uint64_t version = ChangeInterest(subscription.filter(), {.routed = 1, .active = 1});
   context_.counters.subscriptions.Add();
   KnownInterest& known = context_.node.known_interest;
-  if (!known.Covers(version) && !Mutated(Mutant::kPeersNotAwaited)) {
-    known.Await(context_.self);
-    if (!known.Covers(version)) return pending_.Push(subscription, version);
+  if (known.Covers(version) || Mutated(Mutant::kPeersNotAwaited)) {
+    return Join(subscription, version);
   }
-  Join(subscription, version);
+  known.Await(context_.self);
+  if (known.Covers(version)) return Join(subscription, version);
+  if (!delivers_early || Mutated(Mutant::kNoEarlyDelivery)) {
+    return pending_.Push(subscription, version);
+  }
+  DeliverAll();
+  fanout_.Add(subscription, version);
+  subscription.lane().NoteJoined(version);
+  early_.emplace(version, &subscription);
 }
 
 void Router::Join(Subscription& subscription, uint64_t since) {
@@ -190,15 +200,29 @@ void Router::Join(Subscription& subscription, uint64_t since) {
 }
 
 void Router::JoinKnown(size_t joins_max) {
-  KnownInterest& known = context_.node.known_interest;
   for (size_t left = joins_max; left > 0; --left) {
-    Subscription* const next = pending_.front();
-    if (next == nullptr) return known.Leave(context_.self);
-    if (!known.Covers(next->since())) return;
-    pending_.Remove(*next);
-    Join(*next, next->since());
+    if (pending_.front() == nullptr && early_.empty()) {
+      return context_.node.known_interest.Leave(context_.self);
+    }
+    if (!ConfirmNextEarly() && !JoinNextPending()) return;
   }
   context_.Later([this] { OnInterestKnown(); });
+}
+
+bool Router::JoinNextPending() {
+  Subscription* const next = pending_.front();
+  if (next == nullptr || !context_.node.known_interest.Covers(next->since())) return false;
+  pending_.Remove(*next);
+  Join(*next, next->since());
+  return true;
+}
+
+bool Router::ConfirmNextEarly() {
+  if (early_.empty() || !context_.node.known_interest.Covers(early_.begin()->first)) return false;
+  const Subscription& next = *early_.begin()->second;
+  early_.erase(early_.begin());
+  if (!next.lane().closed()) next.lane().OnJoined(next);
+  return true;
 }
 
 void Router::Remove(Subscription& subscription, bool active) {
@@ -208,6 +232,7 @@ void Router::Remove(Subscription& subscription, bool active) {
   if (subscription.pending()) {
     pending_.Remove(subscription);
   } else {
+    early_.erase(subscription.since());
     fanout_.Remove(subscription);
   }
   context_.counters.subscriptions.Subtract();

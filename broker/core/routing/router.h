@@ -12,6 +12,8 @@
 // Threads: Confined to its reactor. Ownership: links subscriptions, owns none.
 #pragma once
 
+#include <absl/container/btree_map.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -71,8 +73,9 @@ class Router {
   // What is gathered, and what the outboxes have, leaves.
   void Flush();
 
-  // Lane::OnJoined is called when it is in the fan-out: at once, or when all peers know it.
-  void Add(Subscription& subscription);
+  // Lane::OnJoined is called at once, or when all peers know the subscription. It enters the
+  // fan-out then, unless it `delivers_early`, which no subscription with a twin may do.
+  void Add(Subscription& subscription, bool delivers_early = false);
   // `active`: it is counted as a subscriber.
   void Remove(Subscription& subscription, bool active);
   void ChangeActive(FilterView filter, int32_t by);
@@ -111,6 +114,9 @@ class Router {
   void TellLoss(const PeerLoss& loss, uint64_t interest_version);
   void Join(Subscription& subscription, uint64_t since);
   void JoinKnown(size_t joins_max);
+  // Each returns false if no waiting subscription of its kind is known to all peers.
+  bool JoinNextPending();
+  bool ConfirmNextEarly();
   uint64_t ChangeInterest(FilterView filter, InterestDelta delta);
 
   BrokerContext& context_;
@@ -123,6 +129,8 @@ class Router {
   // Records of one topic that came one by one, on their way to the fan-out together.
   std::vector<RoutedParcel> run_;
   PendingSubscriptions pending_;
+  // Subscriptions that are in the fan-out before all peers know them, by Subscription::since.
+  absl::btree_map<uint64_t, const Subscription*> early_;
   Outboxes outboxes_;
 };
 

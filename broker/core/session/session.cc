@@ -206,7 +206,7 @@ void Session::Refuse(uint32_t id, ErrorCode error, FilterView filter) {
 const Subscription& Session::AddSubscription(uint32_t id, FilterView filter, Lane& lane) {
   Subscription& subscription = **subscriptions_.insert(Subscription::Make(id, filter, lane)).first;
   std::erase_if(trail_.refusals, [&](const auto& one) { return one.filter.view() == filter; });
-  host_.router.Add(subscription);
+  host_.router.Add(subscription, options_.delivers_early && !lane.is_replay());
   const std::optional<ClientTopic> own = ClientTopicOf(filter);
   if (own && own->kind == ClientTopic::Kind::kHolder) holders_.push_back(&subscription);
   return subscription;

@@ -61,6 +61,9 @@ struct SessionOptions {
   std::string resume_token{};
   // The frontend has found its filters good; they may be of hidden topics (channel.h).
   bool knows_hidden = false;
+  // Live subscriptions receive messages as soon as publishers count them, which can be before their
+  // result. The sink holds such messages back until then, and repeats no filter or id.
+  bool delivers_early = false;
   // The client asked to resume a session that is gone: its live lanes begin with Gap{RECONNECT}.
   bool reconnected = false;
   // Silence for three of these ends the session's connection, and something is sent at least this

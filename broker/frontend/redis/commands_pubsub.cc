@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Subscribing, publishing, and who listens. A subscription is told when every node of the cluster
-// knows it; what stands behind it in the pipeline goes on meanwhile.
+// knows it; what stands behind it in the pipeline goes on meanwhile. Its messages are collected from
+// the start, because many clients publish without waiting for the confirmation.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -111,6 +112,7 @@ void Conversation::SubscribeToOne(Kind kind, std::string_view name) {
     const core::Subscription* const made =
         session_->Subscribe(*id, filter, core::OverflowPolicy::kDisconnect);
     if (made != nullptr) subscriptions_->Add(*made);
+    subscriptions_->waiting()[*id].accepted = made != nullptr;
     // The first one has made the lane.
     TakeLaneBounds();
   }
@@ -124,13 +126,13 @@ void Conversation::SendSubscribeResults(std::span<const core::SubscribeResult> r
   for (const core::SubscribeResult& result : results) {
     if (result.verdict == core::Verdict::kRemoved) continue;
     const auto found = subscriptions_->waiting().find(result.id);
-    if (found == subscriptions_->waiting().end()) {
+    const bool is_told = found == subscriptions_->waiting().end();
+    if (result.error == ErrorCode::kPermissionDenied && (is_told || found->second.accepted)) {
       // It worked until the user lost the right. redis-server cuts such a client, too.
-      if (result.error == ErrorCode::kPermissionDenied && !ending_) {
-        Cut(result.error, ErrorCodeText(result.error));
-      }
-      continue;
+      subscriptions_->RemoveAll();
+      if (!ending_) Cut(result.error, ErrorCodeText(result.error));
     }
+    if (is_told) continue;
     const Subscriptions::Waiting waiting = std::move(found->second);
     subscriptions_->waiting().erase(found);
     if (result.verdict == core::Verdict::kRefused) {

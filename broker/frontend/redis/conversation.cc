@@ -309,6 +309,8 @@ bool Conversation::OpenSession() {
   options.client_id = SessionName();
   options.library = library_version_.empty() ? library_ : library_ + " " + library_version_;
   options.knows_hidden = true;
+  // The messages wait in line_, behind the place of the confirmation.
+  options.delivers_early = true;
   ErrorCode refused = ErrorCode::kNone;
   session_ = login_.caller().Open(*this, std::move(options), &refused);
   if (session_ != nullptr) subscriptions_ = std::make_unique<Subscriptions>();
@@ -412,8 +414,7 @@ void Conversation::TellMessages(std::string_view topic, SharedPushes::Parcels pa
   const std::optional<std::string_view> channel = ChannelOf(topic);
   const std::string_view name = channel ? *channel : topic.substr(kShardMark.size());
   voices_.clear();
-  const std::optional<uint32_t> id = subscriptions_->Find({FilterKind::kLiteral, topic});
-  if (id && subscriptions_->IsTold(*id)) {
+  if (subscriptions_->Find({FilterKind::kLiteral, topic})) {
     voices_.push_back({.verb = channel ? "message" : "smessage", .channel = name});
   }
   if (channel) {

@@ -39,6 +39,8 @@ class Subscriptions {
       size_t count = 0;
     };
     std::vector<Reply> replies{};
+    // The session has accepted it, so its messages may be waiting behind the replies.
+    bool accepted = false;
   };
 
   // The view is of `name` or of *room.
@@ -79,6 +81,12 @@ class Subscriptions {
     if (filter.kind != FilterKind::kLiteral) return static_cast<void>(patterns_.Erase(filter.text));
     if (channels_.erase(filter.text) != 0 && !ChannelOf(filter.text)) --shard_channels_;
   }
+  // For when the session has ended some by itself, whose names are gone with them.
+  void RemoveAll() {
+    channels_.clear();
+    shard_channels_ = 0;
+    for (const std::string& pattern : NamesOf(Kind::kPattern)) patterns_.Erase(pattern);
+  }
   // The names of all of one kind.
   std::vector<std::string> NamesOf(Kind kind) const {
     std::vector<std::string> names;
@@ -97,15 +105,14 @@ class Subscriptions {
     return names;
   }
 
-  // From then on the client gets its messages.
+  // Whether its confirmation is written.
   bool IsTold(uint32_t id) const { return waiting_.empty() || !waiting_.contains(id); }
-  // visit(std::string_view pattern) for each that matches and that the client knows of.
+  // visit(std::string_view pattern) for each that matches.
   template <class Visit>
   void MatchPatterns(std::string_view channel, Visit&& visit) const {
     if (patterns_.empty()) return;
-    patterns_.Match(channel, [&](const core::Subscription* pattern) {
-      if (IsTold(pattern->id())) visit(pattern->filter().text);
-    });
+    patterns_.Match(channel,
+                    [&](const core::Subscription* pattern) { visit(pattern->filter().text); });
   }
 
   absl::flat_hash_map<uint32_t, Waiting>& waiting() { return waiting_; }

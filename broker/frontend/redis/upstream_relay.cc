@@ -372,10 +372,9 @@ void UpstreamRelay::TakeReply(std::string_view reply) {
 
 void UpstreamRelay::LoseUnreadMessage(std::string_view head) {
   const auto [pattern, channel, payload] = PartsOf(head);
-  if (!subscribed_ || !channel || subscriptions_->IsRepeat(*channel, pattern) ||
-      channel->size() > broker_.limits().topic_bytes_max) {
-    return;
-  }
+  if (!subscribed_) return;
+  if (!channel) return broker_.LoseUpstreamMessages();
+  if (subscriptions_->IsRepeat(*channel, pattern)) return;
   broker_.LoseMessage(TopicOfChannel(*channel, &room_));
 }
 
@@ -463,29 +462,37 @@ void UpstreamRelay::StartPublisher() {
 
 void UpstreamRelay::Publish(std::string_view channel, std::string_view payload) {
   if (publisher_ != nullptr && publisher_->TakeEcho(channel, payload)) return;
-  if (channel.size() > broker_.limits().topic_bytes_max) {
-    return server_.NoteUnheard("the channel's name is longer than limits.topic_bytes");
-  }
   wire::PublishView publish;
   publish.topic = TopicOfChannel(channel, &room_);
   publish.payload = payload;
+  if (channel.size() > broker_.limits().topic_bytes_max) {
+    return Reject(publish.topic, "the channel's name is longer than limits.topic_bytes");
+  }
   const core::PublishOutcome outcome =
       broker_.PublishNamed(publish, core::Publisher::Trusted(kUpstreamPrincipal), ++last_sequence_);
-  if (outcome.pending) return;
-  if (outcome.ok() || outcome.delivered_in_doubt()) return server_.NoteHeard();
-  Note(outcome);
-  broker_.LoseMessage(publish.topic);
+  if (outcome.pending) {
+    appending_.emplace(last_sequence_, publish.topic);
+  } else if (outcome.ok() || outcome.delivered_in_doubt()) {
+    server_.NoteHeard();
+  } else {
+    Reject(publish.topic, ErrorCodeText(outcome.error));
+  }
 }
 
 void UpstreamRelay::OnSettled(const core::SettledAppend& settled) {
   for (const core::AppendPart& part : settled.parts) {
-    for (uint32_t i = 0; i < part.count; ++i) Note(core::OutcomeOf(settled, part, i));
+    for (uint32_t i = 0; i < part.count; ++i) {
+      const core::PublishOutcome outcome = core::OutcomeOf(settled, part, i);
+      const auto topic = appending_.extract(outcome.sequence);
+      if (topic.empty()) continue;
+      outcome.ok() ? server_.NoteHeard() : Reject(topic.mapped(), ErrorCodeText(outcome.error));
+    }
   }
 }
 
-void UpstreamRelay::Note(const core::PublishOutcome& outcome) {
-  if (outcome.ok()) return server_.NoteHeard();
-  server_.NoteUnheard(ErrorCodeText(outcome.error));
+void UpstreamRelay::Reject(std::string_view topic, std::string_view why) {
+  server_.NoteUnheard(why);
+  broker_.LoseMessage(topic);
 }
 
 void UpstreamRelay::OnUpstreamLost(const UpstreamLoss& loss) {

@@ -17,6 +17,8 @@
 // second. Threads: Confined to its reactor. Ownership: broker and server outlive it.
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -125,7 +127,8 @@ class UpstreamRelay final : private Upstream::User,
   // Reports the gap for a message that is too long or malformed, given its first bytes.
   void LoseUnreadMessage(std::string_view head);
   void Publish(std::string_view channel, std::string_view payload);
-  void Note(const core::PublishOutcome& outcome);
+  // Counts a message that the broker has rejected, and reports its gap.
+  void Reject(std::string_view topic, std::string_view why);
 
   core::Broker& broker_;
   UpstreamServer& server_;
@@ -133,6 +136,8 @@ class UpstreamRelay final : private Upstream::User,
   const UpstreamOpen open_;
   const uint64_t waiter_;
   uint64_t last_sequence_ = 0;
+  // The topics of the messages that wait for a log, by sequence.
+  absl::flat_hash_map<uint64_t, std::string> appending_;
   bool active_ = false;
   // Null while another node relays.
   std::unique_ptr<Upstream> upstream_;

@@ -83,6 +83,27 @@ TEST_F(InterestFeedTest, AVersionComesAtOnceAndItsCountsLater) {
   EXPECT_EQ(Subscribers("first"), 2u);
 }
 
+TEST_F(InterestFeedTest, ASubscriberIsCountedOnlyByAVersionThatIncludesIt) {
+  InterestFeed::Reader reader(feed_, 0);
+  Tell(reader);
+  const uint64_t since = known_.applied() + 1;
+  peer::v1::InterestDelta delta;
+  peer::v1::InterestEntry& entry = *delta.add_entries();
+  entry.set_kind(static_cast<uint32_t>(FilterKind::kLiteral));
+  entry.set_text("second");
+  entry.set_routed(1);
+  entry.set_active(1);
+  ASSERT_TRUE(known_.Apply(delta).ok());
+  EXPECT_EQ(Subscribers("second"), 0u);
+
+  entry.set_text("third");
+  delta.set_version(since);
+  ASSERT_TRUE(known_.Apply(delta).ok());
+  EXPECT_EQ(Subscribers("second"), 1u);
+  EXPECT_EQ(known_.VersionOf(a_.Find("second").version), since);
+  EXPECT_EQ(a_.FiltersOf(kB), 3u);
+}
+
 TEST_F(InterestFeedTest, APeerThatComesBackSoonGoesOnWhereItWas) {
   {
     InterestFeed::Reader reader(feed_, 0);

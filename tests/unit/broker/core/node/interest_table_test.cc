@@ -270,7 +270,7 @@ TEST_F(ClusterInterest, NoChangeUpToTheToldVersionIsMissing) {
     for (const OwnInterest& own : changes) ++taken[own.filter.text[0] == '0' ? 0 : 1];
     // Each change has a version of its own, from 2 on.
     EXPECT_GE(version, std::max(done[0], done[1]));
-    EXPECT_GE(static_cast<uint64_t>(taken[0] + taken[1]) + 1, version);
+    EXPECT_EQ(static_cast<uint64_t>(taken[0] + taken[1]) + 1, version);
   }
   for (std::thread& thread : threads) thread.join();
 }

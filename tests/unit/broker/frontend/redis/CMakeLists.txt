@@ -4,5 +4,5 @@ belfry_test(frontend_redis_test
           command_advice_test.cc refused_commands_test.cc
           commands_upstream_test.cc reply_scanner_test.cc upstream_greeting_test.cc
           upstream_publisher_test.cc upstream_relay_test.cc upstream_watch_test.cc relay_choice_test.cc
-  DEPS belfry_frontend_redis rapidcheck rapidcheck_gtest
+  DEPS belfry_frontend_redis belfry_store_memory rapidcheck rapidcheck_gtest
   LABELS unit)

@@ -69,10 +69,47 @@ TEST_F(ConversationTest, ASubscriptionIsToldWhenPeersKnowItAndHoldsUpNoCommand) 
   EXPECT_EQ(other->Say("publish a early\r\n"), ":1|");
   SetKnownInterest(node_.node, node_.interest.version());
   node_.Settle();
-  EXPECT_EQ(client->Take(), "*3|$9|subscribe|$1|a|:1|*3|$9|subscribe|$1|a|:1|*2|$4|pong|$0||");
+  EXPECT_EQ(client->Take(),
+            "*3|$9|subscribe|$1|a|:1|*3|$9|subscribe|$1|a|:1|*2|$4|pong|$0||"
+            "*3|$7|message|$1|a|$5|early|");
   other->Say("publish a 1\r\n");
   node_.Settle();
   EXPECT_EQ(client->Take(), "*3|$7|message|$1|a|$1|1|");
+}
+
+TEST_F(ConversationTest, CountedMessagesFollowAConfirmationThatWaitsForTheUpstream) {
+  SetRelayedInterest(node_.node, 0);
+  const auto client = Connect();
+  const auto other = Connect();
+  client->Say("hello 3\r\n");
+  EXPECT_EQ(other->Say("publish a 0\r\n"), ":0|");
+  client->Say("psubscribe a*\r\nssubscribe a\r\n");
+  EXPECT_EQ(other->Say("publish a 1\r\nspublish a 2\r\n"), ":1|:1|");
+  node_.Settle();
+  EXPECT_EQ(client->Take(), "");
+  SetRelayedInterest(node_.node, node_.interest.version());
+  node_.Settle();
+  EXPECT_EQ(client->Take(),
+            ">3|$10|psubscribe|$2|a*|:1|>3|$10|ssubscribe|$1|a|:1|"
+            ">4|$8|pmessage|$2|a*|$1|a|$1|1|>3|$8|smessage|$1|a|$1|2|");
+}
+
+TEST_F(ConversationTest, ACountedMessageComesBeforeAnEarlyUnsubscribe) {
+  SetRelayedInterest(node_.node, 0);
+  const auto client = Connect();
+  client->Say("subscribe a\r\n");
+  EXPECT_EQ(Connect()->Say("publish a 1\r\n"), ":1|");
+  EXPECT_EQ(client->Say("unsubscribe a\r\n"),
+            "*3|$9|subscribe|$1|a|:1|*3|$7|message|$1|a|$1|1|*3|$11|unsubscribe|$1|a|:0|");
+}
+
+TEST_F(ConversationTest, AClientThatLosesItsPermissionBeforeTheConfirmationIsCut) {
+  test::SomeUsers users(api_);
+  SetRelayedInterest(node_.node, 0);
+  const auto client = Connect();
+  client->Say("hello 3 auth chat chat\r\nsubscribe rooms.1\r\n");
+  EXPECT_THAT(client->Say("auth guest guest\r\nunsubscribe\r\n"), testing::StartsWith("-NOPERM"));
+  EXPECT_TRUE(client->conversation.ending());
 }
 
 TEST_F(ConversationTest, WhoLeavesBeforeItIsInIsToldBoth) {

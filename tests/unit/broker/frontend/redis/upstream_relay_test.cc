@@ -14,6 +14,7 @@
 #include "tests/support/log_lines.h"
 #include "tests/support/recording_sink.h"
 #include "tests/support/redis_talk.h"
+#include "tests/support/replay_node.h"
 
 namespace belfry::frontend::redis {
 namespace {
@@ -186,6 +187,25 @@ TEST_F(Relay, AMessageLargerThanTheNodeTakesIsSkippedAndTheNextOneComes) {
   EXPECT_TRUE(server_.relays());
 }
 
+TEST_F(Relay, AMessageThatALogRejectsIsAGapForLiveSubscribers) {
+  test::ReplayNode node;
+  UpstreamRelay relay(node.broker(), server_, {},
+                      [this](const UpstreamState& state, Duration pause, Upstream::User& user) {
+                        return std::make_unique<test::FakeUpstream>(state, pause, user, &upstream_);
+                      });
+  relay.SetActive(true);
+  ASSERT_TRUE(Hears(kAnswer));
+  test::RecordingSink sink;
+  const auto session = node.broker().OpenInternal(sink, {});
+  session->Subscribe(1, {FilterKind::kLiteral, "log.a"}, core::OverflowPolicy::kDropOldest);
+  // Nothing commits meanwhile, so the log's queue fills up.
+  const std::string payload(1 << 20, 'x');
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(Hears(Message("log.other", payload)));
+  ASSERT_TRUE(Hears(Message("log.a", payload + payload)));
+  node.Settle();
+  EXPECT_THAT(sink.Take(), ElementsAre("subscribed 1", "gap log.a:1 total=1"));
+}
+
 // A relay that subscribes on demand, and a subscriber that records its messages and gaps.
 class RelayGaps : public testing::Test {
  protected:
@@ -255,6 +275,25 @@ TEST_F(RelayGaps, AMessageWhosePayloadIsNoStringIsRejectedAndTheNextOneComes) {
 TEST_F(RelayGaps, AMalformedLengthAffectsOnlyItsOwnMessage) {
   Hear("*3\r\n$7\r\nmessage\r\n$4\r\ntown\r\n$1\r0\r\n0123456789\r\n" + TownMessage('2'));
   EXPECT_THAT(Events(), ElementsAre("gap town:1 total=1", "town=2"));
+}
+
+TEST_F(RelayGaps, AChannelNameOverTheLimitIsAGapIfAFilterMatches) {
+  session_->Subscribe(2, {FilterKind::kGlob, "x*"}, core::OverflowPolicy::kDropOldest);
+  node_.Settle();
+  Hear(kPong);
+  ASSERT_THAT(Events(), ElementsAre("subscribed 2"));
+  const std::string name(600, 'x');
+  for (const size_t payload_bytes : {1, 9 << 20}) {
+    Hear(Message(name, std::string(payload_bytes, '1')));
+    EXPECT_THAT(Events(), ElementsAre("gap " + name + ":1 total=1"));
+  }
+  Hear(Message(std::string(100'000, 'x'), "1"));
+  EXPECT_THAT(Events(), ElementsAre(kGap));
+  Hear(Message(std::string(100'000, 'y'), "1"));
+  EXPECT_THAT(Events(), IsEmpty());
+  // The limit of a frame is reached within the name.
+  Hear(Message(std::string(10 << 20, 'x'), "1").substr(0, 9 << 20));
+  EXPECT_THAT(Events(), ElementsAre(kGap));
 }
 
 TEST_F(RelayGaps, AnEmptyPayloadIsRelayed) {
