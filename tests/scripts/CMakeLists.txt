@@ -71,7 +71,7 @@ belfry_python_tests(
   web_listener web_resume web_resume_cluster)
 belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions settings_majority
   belfry_finding dead_letters globs incidents why
-  certificates open_files shared_connection topic_delete unix_sockets waiting)
+  certificates open_files ordering shared_connection topic_delete unix_sockets waiting)
 if(BELFRY_INSTALL)
   belfry_python_tests(belfry_pages)
 endif()
@@ -91,6 +91,7 @@ endif()
 foreach(test build_plan release)
   belfry_script_test(${test} /usr/bin/python3 tests/systems/${test}_test.py)
 endforeach()
+belfry_script_test(npm_manifest /usr/bin/python3 tests/package/npm_manifest_test.py)
 belfry_script_test(deploy_fly /usr/bin/python3 tests/deploy/fly_test.py Settings)
 belfry_script_test(tour tools/run_tour.py --once)
 if(BELFRY_HARDENED)
@@ -141,9 +142,10 @@ belfry_node_tests(client-lib/node/test node_client_ chat-page
   close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
   careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
   checkpoints compression contact conveniences deadlines ended-requests groups growth held-faults history leases
-  partitions presence refused-holds requests testing unix-sockets waiting)
+  partitions presence refused-holds requests testing unix-sockets waiting backlogs order)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_
-  rooms questions recovery traffic presence parity outages limits)
+  rooms questions recovery traffic presence parity outages limits order)
+belfry_node_tests(tests/fleet js_ fleet ledger)
 
 belfry_python_client_tests(arguments asyncio_rules blocking channel_layer compression faults growth history keys
   package publish_subscribe replay security spellings unix_sockets waiting workers)
@@ -161,7 +163,8 @@ belfry_script_test(lint_workflows TIER lint /usr/bin/python3 tests/systems/workf
 set_tests_properties(lint_workflows PROPERTIES SKIP_RETURN_CODE 77)
 belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
   --config client-lib/node/eslint.config.js --max-warnings 0 bench/growth bench/node bench/socketio bench/websocket
-  broker/frontend/http/page deploy/npm examples tests/integration/node tests/integration/pusher)
+  broker/frontend/http/page deploy/npm examples tests/fleet tests/integration/node tests/integration/pusher
+  tests/integration/runtimes)
 belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
 belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)
 
@@ -173,17 +176,19 @@ belfry_python_tests(TIER benchmarks
 belfry_python_tests(TIER applications demo_pusher redis_applications redis_workers)
 belfry_node_tests(tests/integration/pusher pusher_ TIER applications crowd silence)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
+belfry_node_tests(tests/integration/runtimes js_ TIER applications runtimes)
 belfry_python_client_tests(TIER applications frameworks hosts redis_parity)
 belfry_python_tests(TIER regions demo_regions regions_faults)
 set_tests_properties(regions_faults PROPERTIES TIMEOUT 1800)
 belfry_script_test(deploy_fly_cluster TIER regions /usr/bin/python3 tests/deploy/fly_test.py Cluster)
 belfry_python_tests(TIER upgrades regions_upgrade)
 # One test for each of RELEASES in tools/run_tests.py.
-foreach(release RANGE 1 4)
+foreach(release RANGE 1 5)
   belfry_script_test(rolling_upgrade_from_0.${release} TIER upgrades
     /usr/bin/python3 tests/integration/rolling_upgrade_test.py -k "*_${release}")
 endforeach()
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
+belfry_script_test(npm_from_git TIER source /usr/bin/python3 tests/package/npm_from_git_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)
 
 # Builds on other systems: ../systems/README.md.

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+// The nodes and applications of a fleet, and its rounds of traffic.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { belfry, Stage } from '../../client-lib/node/test/stage.mjs';
+import { bin, eventually, freePorts, HOST, root } from '../integration/node/support.mjs';
+import { ANY, Ledger } from './ledger.mjs';
+
+const SUBSCRIBERS = ['node', 'python', 'cpp', 'plain'];
+const RECEIVERS = { live: SUBSCRIBERS, stored: SUBSCRIBERS, counted: ['plain'], packet: ['ann', 'ben'], request: ANY, job: ANY, long: ANY };
+// The sizes of the rounds, which repeat.
+const ROUNDS = [10, 10, 500, 10];
+
+const script = file => [file.endsWith('.py') ? '/usr/bin/python3' : process.execPath, join(root, 'tests/fleet', file)];
+
+export class Fleet extends Stage {
+  #applications = [];
+  #ledger = new Ledger(RECEIVERS);
+
+  async begin() {
+    this.nodes = await this.cluster([`listen.redis=${HOST}:0`, `listen.web=${HOST}:0`]);
+    const [a, b, c] = this.nodes;
+    // A new cluster moves its leaders, which is an operation of its own.
+    await belfry(a, 'cluster', 'balance', '--timeout', '2m');
+    const ports = await freePorts(2);
+    await Promise.all([
+      this.#launch(script('socketio_app.mjs'), 'web1', a.address, HOST, ports[0]),
+      this.#launch(script('socketio_app.mjs'), 'web2', b.address, HOST, ports[1]),
+    ]);
+    await Promise.all([
+      this.#launch(script('browser_app.mjs'), 'ann', `http://${HOST}:${ports[0]}`),
+      this.#launch(script('browser_app.mjs'), 'ben', `http://${HOST}:${ports[1]}`),
+      this.#launch(script('library_app.mjs'), 'node', a.address, 'python'),
+      this.#launch(script('library_app.py'), 'python', b.address, 'cpp'),
+      this.#launch([join(bin, 'fleet_app')], 'cpp', c.address, 'node'),
+      this.#launch(script('plain_app.mjs'), 'plain', `redis://${HOST}:${c.ports.redis}`, `http://${HOST}:${c.ports.web}`),
+    ]);
+  }
+
+  /** Runs traffic before, during and after the operation, while long jobs last throughout. Returns the ledger's result. */
+  async during(operation) {
+    await this.#command('hold');
+    await this.#rounds();
+    let isRunning = true;
+    const traffic = async () => {
+      while (isRunning) await this.#rounds();
+    };
+    await Promise.all([traffic(), operation().finally(() => (isRunning = false))]);
+    await this.#rounds();
+    // What does not arrive is a loss in the result.
+    await eventually('all messages have arrived', () => this.#ledger.isComplete).catch(() => {});
+    await this.#command('release');
+    await eventually('all jobs are acknowledged', async () => {
+      const group = JSON.parse(await belfry(this.nodes[0], 'group', 'show', 'workers', '--json'));
+      return group.lag === 0;
+    });
+    return this.#ledger.result();
+  }
+
+  async #rounds() {
+    for (const count of ROUNDS) await this.#command(`round ${count}`);
+  }
+  #command(line) {
+    return Promise.all(this.#applications.map(run => run(line)));
+  }
+
+  async #launch([program, ...words], name, ...addresses) {
+    const env = { ...process.env, PYTHONPATH: join(root, 'client-lib/python/src') };
+    const child = spawn(program, [...words, name, ...addresses], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+    await once(child, 'spawn');
+    const exited = once(child, 'close');
+    this.programs.push({ end: () => (child.kill('SIGKILL'), exited) });
+    let isDone = false;
+    createInterface(child.stdout).on('line', line => {
+      const [time, event, ...text] = line.split(' ');
+      if (event === 'done') isDone = true;
+      else this.#ledger.add(name, Number(time), event, text.join(' '));
+    });
+    const finished = what => eventually(`${name} finishes ${what}`, () => {
+      const status = child.exitCode ?? child.signalCode;
+      if (status !== null) throw new Error(`${name} has exited with ${status}`);
+      return isDone;
+    });
+    await finished('its start');
+    this.#applications.push(line => {
+      isDone = false;
+      child.stdin.write(`${line}\n`);
+      return finished(line);
+    });
+  }
+}
