@@ -114,6 +114,11 @@ export class Cluster {
   includes(id: string): boolean {
     return id === this.id || this.#members.has(id);
   }
+  /** Whether a server that is still connected has ignored probes for `timeout` ms. */
+  isUnresponsive(server: string, timeout = Infinity): boolean {
+    // The last probe has only just left.
+    return this.#members.unresponsiveFor(server) - CHECK >= timeout;
+  }
   add(namespace: string, respondent: Respondent): void {
     this.#respondents.set(namespace, respondent);
   }
@@ -232,8 +237,7 @@ export class Cluster {
     for (const question of this.#questions.values()) this.#leaveOutUnresponsive(question);
   }
   #leaveOutUnresponsive(question: Question): void {
-    // The last probe has only just left.
-    for (const server of question.waiting) if (this.#members.unresponsiveFor(server) - CHECK >= question.unresponsiveTimeout) question.lose(server);
+    for (const server of question.waiting) if (this.isUnresponsive(server, question.unresponsiveTimeout)) question.lose(server);
   }
   #forget(server: string): void {
     this.#members.forget(server);

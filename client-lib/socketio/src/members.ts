@@ -47,7 +47,8 @@ export class Members {
     return this.#members.has(server);
   }
   unresponsiveFor(server: string): number {
-    return this.#members.get(server)?.unresponsiveFor ?? 0;
+    const member = this.#members.get(server);
+    return member?.present ? member.unresponsiveFor : 0;
   }
 
   hear(server: string, parser?: string): void {

@@ -21,7 +21,7 @@ export class Question {
   #end!: (failure: Error | undefined) => void;
 
   /** `unresponsiveTimeout`: in ms; a server that ignores probes for this long is left out. */
-  constructor(timeout: number, onAnswer: (value: unknown) => void, readonly unresponsiveTimeout = Infinity) {
+  constructor(timeout: number, onAnswer: (value: unknown) => void, readonly unresponsiveTimeout?: number) {
     this.#onAnswer = onAnswer;
     this.ended = new Promise(resolve => (this.#end = resolve));
     const timer = setTimeout(() => {

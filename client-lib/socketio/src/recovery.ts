@@ -201,7 +201,7 @@ export class Recovery {
   }
 
   async #restore(requests: Request[]): Promise<void> {
-    const { codec, headStarts, place, recorder, repair, roomTopics, sessions, sessionLog } = this.#parts;
+    const { cluster, codec, headStarts, place, recorder, repair, roomTopics, sessions, sessionLog } = this.#parts;
     const pids = requests.map(({ pid }) => pid);
     await this.begun;
     for (const pid of pids) sessions.release(pid);
@@ -209,6 +209,10 @@ export class Recovery {
     const found = await sessionLog.find(pids);
     for (const { pid, at } of requests) {
       if (at - (found.get(pid)?.lostAt ?? at) > this.#parts.maxDisconnectionDuration) found.delete(pid);
+    }
+    // A server that hangs may have yet to remove its socket from a room.
+    for (const [pid, { server, lostAt }] of found) {
+      if (lostAt === undefined && cluster.isUnresponsive(server, this.#parts.unresponsiveTimeout)) found.delete(pid);
     }
     if (found.size === 0) return;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Filter, Handler, Subscription } from 'belfry';
+import type { Filter, Gap, Handler, Subscription } from 'belfry';
 import type { Room, SocketId } from 'socket.io-adapter';
 import type { Cluster } from './cluster.js';
 import { trackJoin } from './joining.js';
@@ -37,7 +37,12 @@ export class RoomTopics {
     this.#receive = receive;
     this.#onLoss = onLoss;
     const { topics } = cluster.sender;
-    this.#common = [this.#subscribe({ topic: topics.all(namespace) })];
+    // This topic also carries the orders, which no log has.
+    const onGap = onLoss && (({ cause }: Gap) => {
+      report('calls of socketsJoin(), socketsLeave() or disconnectSockets() on other servers may have been lost', `a gap (${cause})`);
+      onLoss();
+    });
+    this.#common = [this.#subscribe({ topic: topics.all(namespace) }, onGap)];
     if (mode === 'static') this.#common.push(this.#subscribe(topics.rooms(namespace)));
   }
 
@@ -95,8 +100,8 @@ export class RoomTopics {
     }
     return entries;
   }
-  #subscribe(filter: Filter): Entry {
-    const subscription = this.#cluster.sender.client.subscribe(filter, this.#receive, { onGap: this.#onLoss }).catch(error => {
+  #subscribe(filter: Filter, onGap: ((gap: Gap) => void) | undefined = this.#onLoss): Entry {
+    const subscription = this.#cluster.sender.client.subscribe(filter, this.#receive, { onGap }).catch(error => {
       report('sockets are missing room broadcasts from other servers', error);
       return undefined;
     });

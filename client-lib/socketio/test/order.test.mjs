@@ -62,3 +62,12 @@ for (const options of [{}, { connectionStateRecovery: {} }]) {
     assert.deepEqual(heard(), [1, 2]);
   });
 }
+
+test('with recovery, a gap that may have held a socketsLeave() is reported', async t => {
+  const client = await stage.connect(broker);
+  const { mock } = t.mock.method(client, 'subscribe');
+  await stage.serverOn(client, { connectionStateRecovery: {} });
+  const [, , { onGap }] = mock.calls.map(call => call.arguments).find(([{ topic }]) => topic === 'socketio.all./');
+  onGap({ cause: 'overflow' });
+  assert.match((await soon(process, 'warning'))[0].message, /socketsLeave.*lost.*overflow/);
+});

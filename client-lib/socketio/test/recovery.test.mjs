@@ -453,12 +453,17 @@ test('with unresponsiveTimeout, browsers recover while a frozen server still cou
   const server = await own.serverOn(client, { ...RECOVERY, adapter: createAdapter(client, { unresponsiveTimeout: 400 }) });
   const frozen = await own.serverProcess(node, RECOVERY);
   const ann = await own.browser(server, 'ann', [room]);
+  const ben = await own.browser(frozen, 'ben', [room]);
   frozen.signal('SIGSTOP');
   for (const number of upTo(2)) {
     ann.io.engine.close();
     server.to(room).emit('news', number);
     await reconnected(ann);
   }
+  // The frozen server may still change his session.
+  route(ben, server);
+  ben.io.engine.close();
+  await reconnected(ben, false);
   assert.equal(await server.of('/').adapter.serverCount(), 2);
   frozen.signal('SIGCONT');
   frozen.emit(room, 2);
