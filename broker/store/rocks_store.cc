@@ -101,7 +101,6 @@ rocksdb::DBOptions DatabaseOptions(observability::Log& log, const Sizes& sizes, 
                                    bool up_to_damage) {
   rocksdb::DBOptions options;
   options.create_if_missing = create;
-  options.create_missing_column_families = create;
   options.error_if_exists = create;
   options.paranoid_checks = true;
   options.wal_recovery_mode = up_to_damage
@@ -176,6 +175,20 @@ rocksdb::ColumnFamilyOptions ForValues(rocksdb::ColumnFamilyOptions options) {
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.01;
   return options;
+}
+
+// RocksDB 7.8 writes and parses its OPTIONS file once for each family that DB::Open creates, which
+// would be most of the work. CreateColumnFamilies does so once for all.
+rocksdb::Status CreateDatabase(const rocksdb::DBOptions& options, const std::string& path,
+                               const std::vector<rocksdb::ColumnFamilyDescriptor>& families,
+                               std::vector<rocksdb::ColumnFamilyHandle*>* handles,
+                               std::unique_ptr<rocksdb::DB>* db) {
+  rocksdb::Status status = OpenDatabase(options, path, {families.front()}, handles, db);
+  if (!status.ok()) return status;
+  std::vector<rocksdb::ColumnFamilyHandle*> others;
+  status = (*db)->CreateColumnFamilies({families.begin() + 1, families.end()}, &others);
+  handles->insert(handles->end(), others.begin(), others.end());
+  return status;
 }
 
 bool HasPendingFlush(rocksdb::DB& db) {
@@ -366,8 +379,8 @@ StatusOr<std::unique_ptr<RocksStore>> RocksStore::TryOpen(const std::string& pat
   if (const Adapt& adapt = AdaptOfEach()) adapt(*store, options);
   store->env_ = WithoutRecycledLogs(options.env);
   options.env = store->env_.get();
-  const rocksdb::Status opened =
-      OpenDatabase(options, path, families, &store->families_, &store->db_);
+  const auto open = create ? CreateDatabase : OpenDatabase;
+  const rocksdb::Status opened = open(options, path, families, &store->families_, &store->db_);
   if (opened.IsNoSpace()) return Unavailable(opened.ToString());
   if (opened.IsCorruption()) return MakeStatus(StatusCode::kDataLoss, opened.ToString());
   // The disk fails, or the file is not ours to read; one that is missing is damage.
