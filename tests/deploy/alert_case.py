@@ -126,7 +126,8 @@ class Node:
     def stalled(self, name):
         """Holds the thread of this name, while the others run."""
         tasks = pathlib.Path(f"/proc/{self.process.pid}/task")
-        (thread,) = [int(task.name) for task in tasks.iterdir() if name_of(task) == name]
+        # Threads that it has started, such as those of the Go runtime, inherit its name.
+        thread, *_ = [int(task.name) for task in tasks.iterdir() if name_of(task) == name]
         ptrace(PTRACE_SEIZE, thread)
         ptrace(PTRACE_INTERRUPT, thread)
         os.waitpid(thread, WAIT_FOR_THREADS)
@@ -172,11 +173,12 @@ class AlertCase(unittest.TestCase):
         return nodes
 
     def await_replicas(self):
-        """Until the replay topics would survive the loss of a node."""
+        """Until the replay topics would survive the loss of a node, and their leaders stay where they are."""
         for node in self.nodes:
             node.belfry("wait", "--replicas", "--timeout", f"{PATIENCE - 5}s")
             eventually("the settings of the files are in effect", lambda node=node: json.loads(
                 node.belfry("topic", "show", "log.a", "--json")).get("replicas") == len(self.nodes))
+        self.nodes[0].belfry("cluster", "balance", "--timeout", f"{PATIENCE - 5}s")
 
     def mount(self, folder, size):
         """A small disk."""

@@ -306,14 +306,14 @@ class Store(AlertCase):
         self.assertFalse(node.attempt("fetch", "log.a"))
         self.assert_fires(calm, self.shows("belfry_store_damaged_reads_total"), "BelfryStoreDamaged")
 
-    def check_hanging_writes(self):
+    def check_hanging_writes(self, thread):
         first = self.nodes[0]
         first.belfry("pub", "log.a", "x", "--ack", "stored")
         calm = self.calm()
         metric = "belfry_store_refused_busy_total"
         with contextlib.ExitStack() as stalls:
             for node in self.nodes:
-                stalls.enter_context(node.stalled("store-writer"))
+                stalls.enter_context(node.stalled(thread))
             for _ in range(4):
                 self.addCleanup(first.in_background("pub", "log.a", LARGE, "--count", "60").kill)
             troubled = self.shows(metric)
@@ -322,14 +322,14 @@ class Store(AlertCase):
     @raises("BelfryDiskSlow")
     def test_writes_hang(self):
         self.node().start("store.queue_bytes=16MiB")
-        self.check_hanging_writes()
+        self.check_hanging_writes("store-writer")
 
     @raises("BelfryDiskSlow")
     def test_writes_of_replicas_hang(self):
         for node in self.cluster("abc"):
             node.start("store.queue_bytes=16MiB")
         self.await_replicas()
-        self.check_hanging_writes()
+        self.check_hanging_writes("replicas")
 
 
 class Groups(AlertCase):
