@@ -9,7 +9,7 @@ import subprocess
 import unittest
 
 from follow_cases import FollowCases
-from processes import BIN, PATIENCE, ROOT, Stage
+from processes import PATIENCE, ROOT, Stage
 
 EXAMPLE = ROOT / "examples/python/follow.py"
 
@@ -81,8 +81,7 @@ class Generators(unittest.TestCase):
         (app / "main.go").write_text(program)
         (app / "snippets.go").write_text(GO_SNIPPETS % "".join(snippets))
         (app / "codec.go").write_text(GO_CODEC)
-        environment = {**os.environ, "GO111MODULE": "off", "GOPATH": f"/usr/share/gocode:{self.stage.folder}",
-                       "GOCACHE": str(BIN.parent / "go-cache")}
+        environment = {**os.environ, "GO111MODULE": "off", "GOPATH": f"/usr/share/gocode:{self.stage.folder}"}
 
         def build(name, what):
             subprocess.run(["go", "build", "-o", self.stage.folder / name, what], check=True, env=environment)

@@ -27,7 +27,7 @@ def eventually(what, look, patience=PATIENCE):
         if waited > patience:
             raise AssertionError(f"not within {patience} s: {what}")
         # A look often starts a program, so a long wait looks less often and leaves the CPU to others.
-        time.sleep(min(0.01 + waited / 10, 0.15))
+        time.sleep(min(0.01 + waited / 10, 0.3))
 
 
 class Stage:

@@ -6,10 +6,13 @@ usage: grpc_stubs_test.py BUILD [TEST...]     BUILD: a build folder, as build/re
 """
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+
+import compiler_cache
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/release").resolve()
@@ -20,11 +23,11 @@ from follow_cases import FollowCases  # noqa: E402
 EXAMPLE = ROOT / "examples/grpc-cpp"
 # The example as a part of a project that asks for the package again, with a program that links all three targets,
 # and a library that is exported.
-PROJECT = f"""
+PROJECT = """
 cmake_minimum_required(VERSION 3.16)
 project(both LANGUAGES CXX)
-add_subdirectory({EXAMPLE} example)
-find_package(belfry REQUIRED COMPONENTS client ${{MORE}})
+add_subdirectory(example)
+find_package(belfry REQUIRED COMPONENTS client ${MORE})
 add_executable(both both.cc)
 target_link_libraries(both PRIVATE belfry::client belfry::grpc belfry::grpc_admin)
 add_library(exported STATIC EXCLUDE_FROM_ALL both.cc)
@@ -59,7 +62,9 @@ class Stubs(FollowCases, unittest.TestCase):
         (cls.folder / "first").rename(cls.folder / "moved")
         (cls.folder / "CMakeLists.txt").write_text(PROJECT)
         (cls.folder / "both.cc").write_text(BOTH)
-        cls.configure("build", "-DMORE=grpc")
+        shutil.copytree(EXAMPLE, cls.folder / "example")
+        cls.configure("build", "-DMORE=grpc",
+                      f"-DCMAKE_CXX_COMPILER_LAUNCHER={';'.join(compiler_cache.launcher(cls.folder))}")
         run("cmake", "--build", cls.folder / "build", "--parallel", "1")
         cls.follow_command = [cls.folder / "build/example/follow"]
 

@@ -6,6 +6,7 @@ so does the program of the quick start; and Doxygen makes its pages of them with
 usage: public_headers_test.py BUILD     BUILD: a build folder, as build/release
 """
 import concurrent.futures
+import hashlib
 import pathlib
 import re
 import shutil
@@ -14,6 +15,8 @@ import sys
 import tempfile
 import unittest
 
+import compiler_cache
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/release").resolve()
 FOLDERS = [ROOT / "client-lib/include", BUILD / "client-lib/include"]
@@ -21,13 +24,16 @@ HEADERS = sorted(path.relative_to(folder) for folder in FOLDERS for path in fold
 sys.path.insert(0, str(ROOT / "tests/integration"))
 import pages  # noqa: E402
 
-FLAGS = ["-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion", "-Werror", "-fsyntax-only"]
+FLAGS = ["-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion", "-Werror", "-c", "-MD"]
 
 
 def compile_text(compiler, text):
     """What the compiler has to say; empty if nothing."""
-    done = subprocess.run([compiler, *FLAGS, *(f"-I{folder}" for folder in FOLDERS), "-x", "c++", "-"],
-                          input=text, capture_output=True, text=True, check=False, timeout=240)
+    source = BUILD / f"header-checks/{hashlib.sha256(text.encode()).hexdigest()}.cc"
+    source.parent.mkdir(exist_ok=True)
+    source.write_text(text)
+    done = subprocess.run([*compiler_cache.launcher(ROOT), compiler, *FLAGS, *(f"-I{folder}" for folder in FOLDERS),
+                           source], cwd=source.parent, capture_output=True, text=True, check=False, timeout=240)
     return done.stderr if done.returncode != 0 else ""
 
 

@@ -123,7 +123,8 @@ test("jobs have failed", async () => {
   await follow(page.locator("#notices"), /^billing/);
   await see(page, "#workers tr", "biller");
   await see(page, ".reason h3", /card declined4 dead letters/);
-  assert.match(await page.locator(".figure", { hasText: "Lag" }).locator(".line").getAttribute("d"), /^M[\d.]+,[\d.]+ L/);
+  const lag = page.locator(".figure", { hasText: "Lag" }).locator(".line");
+  await eventually("the chart has a second sample", async () => /^M[\d.]+,[\d.]+ L/.test(await lag.getAttribute("d")));
   await picture(page, "group");
 
   isFixed = true;

@@ -21,10 +21,12 @@ export const HOST = "127.0.0.2";
 export async function eventually(what, look, patience = PATIENCE_MS) {
   const deadline = Date.now() + patience;
   for (;;) {
+    const begun = process.uptime();
     const found = await look();
     if (found) return found;
     if (Date.now() > deadline) throw new Error(`not within ${patience} ms: ${what}`);
-    await new Promise((done) => setTimeout(done, 10));
+    // A slow look has often started a program, so the next one leaves the CPU to others for a while.
+    await new Promise((done) => setTimeout(done, Math.min(10 + 2000 * (process.uptime() - begun), 200)));
   }
 }
 
