@@ -31,3 +31,12 @@ if(TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
     add_dependencies(belfry_benchmarks belfry_groups_bench)
   endif()
 endif()
+
+if(BELFRY_GRPC)
+  # GCC refuses the precompiled headers with the flags of grpc++.
+  set(belfry_precompiled "")
+  belfry_executable(belfry_grpcpp_server SOURCES grpc/server_main.cc DEPS belfry_common belfry_proto gRPC::grpc++)
+  belfry_executable(belfry_grpc_bench SOURCES grpc/load_main.cc process_cpu.cc
+    DEPS belfry_common belfry_proto CLI11::CLI11 gRPC::grpc++)
+  add_dependencies(belfry_benchmarks belfry_grpcpp_server belfry_grpc_bench)
+endif()

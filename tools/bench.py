@@ -15,6 +15,7 @@ import bench_docs
 import bench_idle
 import bench_groups
 import bench_growth
+import bench_grpc
 import bench_node
 import bench_presence
 import bench_python
@@ -49,7 +50,8 @@ IDLE_FACTOR = 5
 OTHERS = {"replay": bench_replay, "cluster": bench_cluster, "redis": bench_redis, "node": bench_node,
           "socketio": bench_socketio, "state": bench_state, "presence": bench_presence, "web": bench_web,
           "groups": bench_groups, "python": bench_python, "growth": bench_growth, "soak": bench_soak,
-          "websocket": bench_websocket, "regions": bench_regions, "counts": bench_counts, "docs": bench_docs}
+          "websocket": bench_websocket, "regions": bench_regions, "counts": bench_counts, "grpc": bench_grpc,
+          "docs": bench_docs}
 
 
 def parse_options(arguments):
@@ -66,6 +68,7 @@ other benchmarks, each with its own --help:
   state        the key-value store, compared with Redis
   presence     presence, compared with Redis; request-reply, compared with NATS
   groups       consumer groups, compared with Redis Streams, JetStream and RabbitMQ
+  grpc         the gRPC listener, compared with a server on grpc++
   web          the HTTP listener, compared with nginx and gRPC
   websocket    WebSockets, compared with ws, Socket.IO on Redis and nats-server
   regions      one cluster in three simulated regions, compared with NATS gateways

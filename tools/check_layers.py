@@ -61,6 +61,7 @@ BESIDE = {
     "client-lib/examples": ["client-lib", "proto", "common"],
     "bench/load": ["client-lib", "common"],
     "bench": ["bench/load", "client-lib", "common"],
+    "bench/grpc": ["bench", "proto", "common"],
     "cli": ["bench/load", "client-lib", "proto", "common", "net/rpc", "net/reactor"],
 }
 
@@ -89,10 +90,10 @@ LIBRARIES = {
     "spdlog": (r"spdlog/", ["broker/observability"]),
     # The client library's adapter takes any Asio and includes none; its tests bring one.
     "Asio": (r"asio/|asio\.hpp$", ["net/reactor/private_asio.h", "tests/unit/client-lib", "tests/package"]),
-    "grpc++": (r"grpcpp/|grpc\+\+/|grpc/(?!health/|reflection/)|.*\.grpc\.pb\.h$", []),
+    "grpc++": (r"grpcpp/|grpc\+\+/|grpc/(?!health/|reflection/)|.*\.grpc\.pb\.h$", ["bench/grpc"]),
     "protobuf": (r"google/protobuf/|.*\.pb\.h$",
                  ["proto", "common/admin", "net/rpc", "broker/cluster", "broker/frontend/admin", "broker/frontend/console",
-                  "broker/frontend/grpc", "broker/frontend/web",
+                  "broker/frontend/grpc", "broker/frontend/web", "bench/grpc",
                   "broker/api", "broker/groups", "broker/peers", "broker/replicas", "broker/daemon", "client-lib", "cli"]),
     "CLI11": (r"CLI/", ["common/help_layout.h", "broker/daemon", "cli", "bench"]),
     "libsystemd": (r"systemd/", ["broker/daemon"]),
