@@ -34,7 +34,7 @@ block(PROPAGATE belfry_etcd_version_files)
   if(series IN_LIST tested_series)
     message(STATUS "Found etcd ${version}: ${etcd}")
   elseif(BELFRY_UNTESTED_ETCD)
-    message(WARNING "${problem} Run ./dev test --tier raft behaviour before you store data with this build.")
+    message(WARNING "${problem} Run ./dev test --tier raft quick extended before you store data with this build.")
   else()
     message(FATAL_ERROR "${problem} Set BELFRY_GOPATH to a GOPATH with one of these, or set BELFRY_UNTESTED_ETCD=ON to "
                         "build anyway. Both are environment variables, and options of CMake.")

@@ -97,11 +97,13 @@ function(belfry_embed_page variable)
   set(${variable} "${source}" PARENT_SCOPE)
 endfunction()
 
-# belfry_test(NAME SOURCES a_test.cc THREADS b_test.cc DEPS x LABELS unit [TIMEOUT s]): a GoogleTest binary; each
-# of its tests is a ctest test. THREADS are the sources whose tests start threads: ThreadSanitizer's preset builds these
-# alone, since it finds nothing in the others. Labels: unit, contract, sim, integration, fault.
+# belfry_test(NAME SOURCES a_test.cc THREADS b_test.cc DEPS x LABELS unit [TIMEOUT s] [EXTENDED filter]): a GoogleTest
+# binary; each of its tests is a ctest test. Those that match the GoogleTest filter EXTENDED belong to that tier, and with
+# "*" the quick tier does not build the binary.
+# THREADS are the sources whose tests start threads: ThreadSanitizer's preset builds these
+# alone, since it finds nothing in the others. Labels: unit, contract, sim, integration, fault; the tier is appended.
 function(belfry_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;THREADS;DEPS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT;EXTENDED" "SOURCES;THREADS;DEPS;LABELS" ${ARGN})
   if(NOT BELFRY_SANITIZE MATCHES "thread")
     list(APPEND ARG_THREADS ${ARG_SOURCES})
   endif()
@@ -114,8 +116,14 @@ function(belfry_test name)
     set(ARG_TIMEOUT 120)
   endif()
   math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * ${belfry_test_slowdown}")
-  gtest_discover_tests(${name} DISCOVERY_TIMEOUT 60
-    PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
+  set(discovery DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT ${ARG_TIMEOUT})
+  if(ARG_EXTENDED)
+    gtest_discover_tests(${name} TEST_FILTER "${ARG_EXTENDED}" ${discovery} LABELS ${ARG_LABELS}-extended)
+  endif()
+  if(NOT ARG_EXTENDED STREQUAL "*")
+    add_dependencies(belfry_quick_tests ${name})
+    gtest_discover_tests(${name} TEST_FILTER "*-${ARG_EXTENDED}" ${discovery} LABELS ${ARG_LABELS}-quick)
+  endif()
 endfunction()
 if(BELFRY_TESTS)
   include(GoogleTest)
@@ -126,6 +134,8 @@ if(BELFRY_TESTS)
   endif()
   # Every test program, and what it needs.
   add_custom_target(belfry_tests)
+  # Those of them that have tests in the quick tier.
+  add_custom_target(belfry_quick_tests)
   # What the tests in Python, shell and JavaScript run.
   add_custom_target(belfry_scripted)
 endif()

@@ -122,8 +122,8 @@ missing: $(printf '%s\n' "${missing[@]%% *}" | first_packages | xargs)"
   # invoke-rc.d, which sysvinit's packages start services with, starts none in runlevel 1. systemd does not ask.
   [ ${#new[@]} = 0 ] || environment=(RUNLEVEL=1 PREVLEVEL=N)
   echo "dev: installing ${chosen[*]}"
-  "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive "${environment[@]}" apt-get install -y -qq --no-install-recommends "${chosen[@]}" \
-    >/dev/null || die "apt-get could not install: ${chosen[*]}"
+  quietly "apt-get could not install: ${chosen[*]}" "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive "${environment[@]}" \
+    apt-get install -y -q --no-install-recommends "${chosen[@]}"
   [ ${#new[@]} -gt 0 ] || return 0
   if [ -d /run/systemd/system ]; then
     "${sudo[@]}" systemctl disable --now --quiet "${new[@]}"

@@ -27,6 +27,9 @@ TOUCHED_SECONDS = 40.0
 PROGRAM_SECONDS = 4.0
 # tests/scripts/CMakeLists.txt registers a rolling upgrade from each.
 RELEASES = ("66f4e1b", "63b2c2d", "99f1b71", "99d2c57", "5a70f08d")
+LEFT_OUT = """left out: faults of disks and networks, the longer tests of clusters and libraries, most seeds of the
+simulations, the lists of released names, browsers, terminals, proxies, packages, containers, systemd and alerts.
+As root, ./dev test --tier extended runs them, and ./dev test --all both parts. tests/README.md lists further tiers."""
 
 
 def scripts(name: str, directory: pathlib.Path, *selection: str) -> Suite:
@@ -38,18 +41,18 @@ def has_room_for_both(directory: pathlib.Path) -> bool:
     return build.machine(directory)["spare_mib"] >= at_once() * TEST_MIB
 
 
-def test_behaviour(run: Run, preset: str = "dev") -> None:
-    """Scripts wait much of their time, so they run while the tests in C++ are compiled."""
+def test_behaviour(name: str, preset: str, target: str, selection: tuple[str, ...], run: Run) -> None:
+    """Scripts wait much of their time, so they run while the tests in C++, which are `target`, are compiled."""
     directory = build.directory_of(preset)
     build.configure(preset)
     run.build(preset, "belfry_scripted")
     if not has_room_for_both(directory):
-        run.build(preset, "belfry_tests")
+        run.build(preset, target)
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        programs = pool.submit(run.build, preset, "belfry_tests", nice=5)
-        run.test(scripts(f"{preset}-scripts", directory, "-LE", "lint|long"))
+        programs = pool.submit(run.build, preset, target, nice=5)
+        run.test(scripts(f"{name}-scripts", directory, "-LE", "lint|long", *selection))
         programs.result()
-    run.test(Suite(preset, directory, ("-LE", "script")))
+    run.test(Suite(name, directory, ("-LE", "script", *selection)))
 
 
 def test_preset(preset: str, run: Run) -> None:
@@ -95,11 +98,12 @@ def test_raft_core(run: Run) -> None:
 
 
 TIERS: dict[str, Callable[[Run], None]] = {
-    "behaviour": test_behaviour,
+    "quick": functools.partial(test_behaviour, "quick", "dev", "belfry_quick_tests", ("-L", "quick")),
+    "extended": functools.partial(test_behaviour, "extended", "dev", "belfry_tests", ("-L", "extended")),
     # The targets generate the headers that clang-tidy reads.
     "lint": lambda run: test_labelled("lint", run, "belfry_proto_grpc", "belfry_client_proto"),
     "tsan": functools.partial(test_preset, "tsan"),
-    "asan": functools.partial(test_behaviour, preset="asan"),
+    "asan": functools.partial(test_behaviour, "asan", "asan", "belfry_tests", ()),
     "mutants": functools.partial(test_preset, "mutants"),
     "benchmarks": lambda run: test_labelled("benchmarks", run, "belfry_scripted", "belfry_benchmarks"),
     "applications": lambda run: test_labelled("applications", run, "belfry_scripted"),
@@ -152,14 +156,20 @@ def take_out_of_batches(paths: list[str]) -> None:
 
 def test_touched(run: Run, paths: list[str]) -> None:
     files = {file for path in paths for file in found(path)}
-    if not (DEV / "bin/core_test").exists():
+    # The quick tier does not build the fault tests.
+    program = "fault_test" if any(file.is_relative_to(ROOT / "tests/fault") for file in files) else "core_test"
+    if not (DEV / "bin" / program).exists():
         build.configure("dev")
         run.build("dev")  # only then is it known what reads a file
     groups = touched(DEV, files)
     if not groups:
         sys.exit(f"dev: test: no test of behaviour is known to touch {' '.join(paths)}; see tests/README.md")
-    chosen = near(groups)
-    further = [group.name for group in groups if group not in chosen]
+    quick = [quick_part for group in groups if (quick_part := group.quick()).tests]
+    if not quick and subprocess.run([ROOT / "dev", "deps", "extended"], check=False).returncode != 0:
+        sys.exit(1)
+    chosen = near(quick or groups)
+    names = {group.name for group in chosen}
+    further = [group.name for group in groups if group.name not in names]
     print(f"dev: {sum(len(group.tests) for group in chosen)} tests of {', '.join(group.name for group in chosen)}")
     if further:
         print(f"dev: not run, as they would take longer: {', '.join(further)}")
@@ -169,8 +179,7 @@ def test_touched(run: Run, paths: list[str]) -> None:
     take_out_of_batches(paths)
     run.build("dev", *sorted(programs))
     # The build may have found new tests, and numbers change.
-    names = {group.name for group in chosen}
-    numbers = [str(test.number) for test in all_tests(DEV) if test.group in names]
+    numbers = [str(test.number) for test in all_tests(DEV) if test.group in names and (test.is_quick or not quick)]
     run.test(Suite("dev", DEV, ("-I", ",".join(["0", "0", "0", *numbers]))))
 
 
@@ -193,7 +202,7 @@ def main() -> int:
     except build.BuildFailed as failure:
         print(failure, file=sys.stderr)
         run.failed += 1
-    return run.close()
+    return run.close(LEFT_OUT if "quick" in options.tiers and "extended" not in options.tiers else "")
 
 
 if __name__ == "__main__":

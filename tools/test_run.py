@@ -114,7 +114,7 @@ class Run:
             self.passed += len(lucky)
             self.failed += len(bad) - len(lucky)
 
-    def close(self) -> int:
+    def close(self, remark: str = "") -> int:
         self.test_again()
         print("dev: the slowest steps:")
         for seconds, name in sorted(self.steps, reverse=True)[:SLOWEST]:
@@ -124,6 +124,8 @@ class Run:
             for name, first in self.unsteady.items():
                 print(f"dev: {name} passed only when it ran again alone; {counts[name]} times so far, "
                       f"see {keep_failure(name, first)}")
+        if remark:
+            build.say(remark)
         print(f"{self.passed} passed, {self.failed} failed")
         return 0 if self.failed == 0 else 1
 

@@ -23,6 +23,7 @@ class Test:
     name: str
     group: str  # the script that it runs, or the name of its program
     seconds: float
+    is_quick: bool
 
 
 @dataclass
@@ -35,6 +36,9 @@ class Group:
 
     def seconds(self) -> float:
         return sum(test.seconds for test in self.tests)
+
+    def quick(self) -> "Group":
+        return Group(self.name, self.distance, [test for test in self.tests if test.is_quick])
 
 
 def output_of(build: pathlib.Path, *words: str) -> str:
@@ -56,15 +60,16 @@ def group_of(build: pathlib.Path, command: list[str]) -> str:
 
 
 def all_tests(build: pathlib.Path) -> list[Test]:
-    """Those of a plain ./dev test."""
+    """Those of ./dev test --all."""
     seconds = known_seconds(build)
     found = []
     for number, test in enumerate(json.loads(output_of(build, "ctest", "--show-only=json-v1"))["tests"], 1):
-        labels = [label for each in test.get("properties", []) if each["name"] == "LABELS" for label in each["value"]]
+        labels = [part for each in test.get("properties", []) if each["name"] == "LABELS"
+                  for label in each["value"] for part in label.split("-")]
         guess = max((SECONDS_UNKNOWN.get(label, 0.0) for label in labels), default=0.05)
         group = group_of(build, test.get("command", []))
         if group and "lint" not in labels and "long" not in labels:
-            found.append(Test(number, test["name"], group, seconds.get(test["name"], guess)))
+            found.append(Test(number, test["name"], group, seconds.get(test["name"], guess), "quick" in labels))
     return found
 
 

@@ -21,7 +21,7 @@ belfry_test(fault_test
           o6_reconnect_herd_test.cc p1_kill_test.cc p2_every_call_test.cc p3_stopped_test.cc
           p7_damaged_start_test.cc p8_application_test.cc
   DEPS belfry_replay_traffic belfry_test_support
-  LABELS fault TIMEOUT 300)
+  LABELS fault TIMEOUT 300 EXTENDED *)
 add_dependencies(fault_test belfryd belfry_cli belfry_disk_fault_shim)
 
 # Clusters, in networks of the test's own: all that these processes start is in there.
@@ -30,7 +30,7 @@ belfry_test(cluster_fault_test
           n4_loss_test.cc n6_swizzle_test.cc n7_peer_resets_test.cc n11_blinks_test.cc n12_large_packets_test.cc n8_vanished_test.cc n9_slow_link_test.cc
           o11_hot_topic_test.cc p1_owners_test.cc p3_peer_stopped_test.cc r1_leaders_test.cc town.cc town_traffic.cc
   DEPS belfry_proto_grpc belfry_replay_traffic belfry_test_support
-  LABELS fault TIMEOUT 300)
+  LABELS fault TIMEOUT 300 EXTENDED *)
 belfry_executable(member_server SOURCES member_server.cc DEPS belfry::client)
 belfry_executable(group_worker SOURCES group_worker.cc DEPS belfry::client)
 add_dependencies(cluster_fault_test belfryd belfry_cli client_driver group_worker member_server)

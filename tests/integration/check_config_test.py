@@ -18,6 +18,8 @@ ISSUER = '[[issuers]]\nissuer = "https://login.example"\naudience = "belfry"\nke
 TLS = '[security.tls]\ncert = "{}"\nkey = "{}"\n'
 UPSTREAM = '[listen]\nredis = "127.0.0.1:0"\n[redis]\nupstream = "127.0.0.1:6379"\n'
 KEPT = '[[topics]]\nmatch = "a"\nreplay = "disk"\n'
+# A user without other processes, because a limit on threads counts them all.
+USER = 2_000_000 + os.getpid()
 
 # What is wrong, and what the message has to name. Files: a private key, its certificate, another key, and nonsense.
 REFUSED = {
@@ -47,6 +49,14 @@ REFUSED = {
     "one port for two listeners": (
         '[listen]\nredis = "127.0.0.1:7453"\nmetrics = "127.0.0.1:7453"\n', "cannot have the same port"),
 }
+
+
+def may_become(user):
+    """In a rootless container, even root has only a few users."""
+    try:
+        return subprocess.run(["/bin/true"], user=user, check=False).returncode == 0
+    except OSError:
+        return False
 
 
 class CheckConfig(unittest.TestCase):
@@ -93,9 +103,8 @@ class CheckConfig(unittest.TestCase):
         (self.folder / "store").write_text("")
         self.assertIn("store is not a directory", self.belfryd('[node]\ndata_dir = "."\n', "--check-config")[1])
 
-    @unittest.skipUnless(os.geteuid() == 0, "it changes the user")
+    @unittest.skipUnless(may_become(USER), "it changes the user")
     def test_directories_that_the_user_cannot_use_are_found(self):
-        user = 2_000_000 + os.getpid()
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.folder.chmod(0o755)
         belfryd = shutil.copy(BIN / "belfryd", self.folder)
@@ -103,7 +112,7 @@ class CheckConfig(unittest.TestCase):
                            ("locked/store", 0o777), ("own", 0o700)):
             (self.folder / name).mkdir()
             (self.folder / name).chmod(mode)
-        os.chown(self.folder / "own", user, -1)
+        os.chown(self.folder / "own", USER, -1)
         (self.folder / "locked/store/lock").touch(0o600)
         (self.folder / "own/dangling").symlink_to("missing")
         (self.folder / "link").symlink_to("own")
@@ -113,7 +122,7 @@ class CheckConfig(unittest.TestCase):
             words = [word for each in ("node.data_dir=own/data", "node.runtime_dir=own/run", *sets)
                      for word in ("--set", each)]
             return subprocess.run([belfryd, "--config", "belfry.toml", "--check-config", *words], cwd=self.folder,
-                                  user=user, capture_output=True, text=True, timeout=PATIENCE, check=False)
+                                  user=USER, capture_output=True, text=True, timeout=PATIENCE, check=False)
         self.assertEqual(check(KEPT).returncode, 0)
         in_memory = '[cluster]\nseeds = ["127.0.0.1:7451"]\n' + KEPT.replace("disk", "memory")
         for text, setting, why in ((KEPT, "node.runtime_dir=shared", "not a directory owned by this user"),
@@ -142,15 +151,13 @@ class CheckConfig(unittest.TestCase):
         peer_tls = '[security.peer_tls]\ncert = "chain.pem"\nkey = "leaf.key"\nca = "one.pem"\n'
         self.assertIn("intermediate certificates", self.belfryd(peer_tls, "--check-config")[1])
 
-    @unittest.skipUnless(os.geteuid() == 0, "it changes the user")
+    @unittest.skipUnless(may_become(USER), "it changes the user")
     def test_a_limit_on_threads_is_named(self):
-        # A user without other processes, because the limit counts them all.
-        user = 2_000_000 + os.getpid()
         with tempfile.TemporaryDirectory() as folder:
             os.chmod(folder, 0o777)
             done = subprocess.run(
                 [shutil.copy(BIN / "belfryd", folder), "--set", "listen.grpc=127.0.0.1:0", "--set", "listen.http=",
-                 "--set", "listen.peer=", "--set", "io.threads=8"], cwd=folder, user=user, capture_output=True,
+                 "--set", "listen.peer=", "--set", "io.threads=8"], cwd=folder, user=USER, capture_output=True,
                 text=True, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NPROC, (6, 6)), timeout=PATIENCE,
                 check=False)
         self.assertEqual(done.returncode, 1, done.stderr)

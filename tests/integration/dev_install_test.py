@@ -107,6 +107,23 @@ class Installing(unittest.TestCase):
         self.assertNotIn("libgtest-dev", listed.stdout)
         self.assertIn("expected ON or OFF", deps("never").stderr)
 
+    def dev(self, *words):
+        """On a machine that has all Debian packages."""
+        self.stub("dpkg-query", "#!/bin/sh\nprintf installed\n")
+        return subprocess.run([self.folder / "dev", *words], env={"PATH": f"{self.stubs}:{os.environ['PATH']}"},
+                              capture_output=True, text=True, timeout=PATIENCE, check=False)
+
+    def test_a_failed_npm_says_why(self):
+        (self.folder / "client-lib/node").mkdir(parents=True)
+        self.stub("npm", '#!/bin/sh\ncase "$*" in *silent*) ;; *) echo SELF_SIGNED_CERT_IN_CHAIN ;; esac\nexit 1\n')
+        self.assertEqual(self.dev("test").stderr, "SELF_SIGNED_CERT_IN_CHAIN\ndev: npm ci failed in client-lib/node\n")
+
+    def test_missing_privileges_are_named_before_anything_is_installed(self):
+        self.stub("awk", "#!/bin/sh\necho 00000000a80425fb\n")  # the capabilities of a Docker container
+        done = self.dev("test", "--all")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertRegex(done.stderr, r"CAP_NET_ADMIN.*\n +CAP_SYS_ADMIN")
+
     def test_without_apt_the_libraries_are_listed_and_cmake_is_tried(self):
         for name in "apt-get", "systemctl":
             (self.stubs / name).unlink()

@@ -36,7 +36,7 @@ def project_version():
     return re.search(r"project\(belfry VERSION (\d+\.\d+\.\d+)", text).group(1)
 
 
-class InstalledPackage(unittest.TestCase):
+class InstalledCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         folder = tempfile.TemporaryDirectory(prefix="belfry-package-")
@@ -71,6 +71,8 @@ class InstalledPackage(unittest.TestCase):
             said = self.ok(program, f"127.0.0.1:{port}", patience=PATIENCE, **options)
         self.assertEqual(said, f"in {package_version} {self.version} {self.version}\n")
 
+
+class InstalledPackage(InstalledCase):
     def test_find_package_builds_a_program_that_works(self):
         configured = self.configure("cmake")
         self.assertEqual(configured.returncode, 0, configured.stderr)
@@ -95,18 +97,6 @@ class InstalledPackage(unittest.TestCase):
                 OUTSIDE / "main.cc", *flags, "-o", program)
         environment = dict(os.environ, LD_LIBRARY_PATH=self.pkg_config("--variable=libdir")[0])
         self.assert_works(program, self.version, env=environment)
-
-    def test_an_application_has_its_own_asio(self):
-        """Boost's is another version. Without epoll, the classes of standalone Asio have the library's names and other
-        members, and -rdynamic would offer them to the library."""
-        environment = dict(os.environ, LD_LIBRARY_PATH=str(self.library_folder))
-        for options in ["-DWITH_BOOST"], ["-DASIO_DISABLE_EPOLL", "-rdynamic"]:
-            with self.subTest(options), Stage() as stage:
-                program = stage.folder / "with_asio"
-                self.ok("g++", "-std=c++20", *options, OUTSIDE / "with_asio.cc", *self.pkg_config("--cflags", "--libs"),
-                        "-o", program)
-                said = self.ok(program, f"localhost:{stage.start_broker()[1]}", patience=PATIENCE, env=environment)
-                self.assertEqual(said, "in, on the application's thread\n")
 
     def test_an_older_language_is_told_what_to_do(self):
         done = run("g++", "-std=c++17", "-fsyntax-only", '-DPACKAGE_VERSION=""', OUTSIDE / "main.cc",
@@ -135,6 +125,20 @@ class InstalledPackage(unittest.TestCase):
                                    "libbelfry_client.so", "libbelfry_client.so.0.1",
                                    f"libbelfry_client.so.{self.version}", "belfry-targets.cmake"},
                          {name for name in others if re.fullmatch(r"belfry-targets-\w+\.cmake", name)})
+
+
+class BesideAsio(InstalledCase):
+    def test_an_application_has_its_own_asio(self):
+        """Boost's is another version. Without epoll, the classes of standalone Asio have the library's names and other
+        members, and -rdynamic would offer them to the library."""
+        environment = dict(os.environ, LD_LIBRARY_PATH=str(self.library_folder))
+        for options in ["-DWITH_BOOST"], ["-DASIO_DISABLE_EPOLL", "-rdynamic"]:
+            with self.subTest(options), Stage() as stage:
+                program = stage.folder / "with_asio"
+                self.ok("g++", "-std=c++20", *options, OUTSIDE / "with_asio.cc", *self.pkg_config("--cflags", "--libs"),
+                        "-o", program)
+                said = self.ok(program, f"localhost:{stage.start_broker()[1]}", patience=PATIENCE, env=environment)
+                self.assertEqual(said, "in, on the application's thread\n")
 
 
 if __name__ == "__main__":

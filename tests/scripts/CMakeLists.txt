@@ -15,16 +15,24 @@ function(belfry_script_timeout seconds)
 endfunction()
 
 # belfry_script_test(NAME [TIER t] COMMAND...): one test; BELFRY_BIN tells it where the binaries are. Without a TIER it
-# is a test of behaviour.
+# is in the quick tier.
 function(belfry_script_test name)
   cmake_parse_arguments(PARSE_ARGV 1 ARG "" "TIER" "")
+  if(NOT ARG_TIER)
+    set(ARG_TIER quick)
+  endif()
   set(labels script integration ${ARG_TIER})
-  if(ARG_TIER AND NOT ARG_TIER STREQUAL "lint")
+  if(NOT ARG_TIER MATCHES "^(quick|extended|lint)$")
     list(APPEND labels long)
   endif()
   add_test(NAME ${name} COMMAND ${ARG_UNPARSED_ARGUMENTS} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(${name} PROPERTIES LABELS "${labels}"
     ENVIRONMENT "BELFRY_BIN=${CMAKE_BINARY_DIR}/bin;BELFRY_SANITIZER=${BELFRY_SANITIZE}")
+  # Images often set these two, with which each of thousands of processes compiles the Python library, or parses all
+  # certificate authorities. Only the long tiers download anything.
+  if(NOT "long" IN_LIST labels)
+    set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT PYTHONDONTWRITEBYTECODE= NODE_EXTRA_CA_CERTS=)
+  endif()
   belfry_script_timeout(600 ${name})
   # One script for each core, not two: brokers under a sanitizer would miss their own deadlines, as for forming shards.
   if(BELFRY_SANITIZE)
@@ -57,98 +65,117 @@ function(belfry_python_client_tests)
   endforeach()
 endfunction()
 
-# ---- Behaviour
+# ---- ./dev test: no privileges, and only the packages of [test]
 
 belfry_python_tests(
-  addresses chat_history ensure_topics environment
-  admin_service bad_days belfry_admin_command belfry_backup belfry_command belfry_replay_command
-  belfry_sub_losses belfry_top bench_docs check_config clocks cluster cluster_logs cluster_nodes copies_in_sight
-  cut_off_node dev_install error_codes examples expiry_in_moves founding group_events groups incomplete_lists
-  listener_contract log_reader manual mercure mercure_presence metrics_listener moving_topics other_languages
-  presence_command proxies recover redis_difference redis_door redis_faults redis_tools redis_upstream reference_docs
-  released_names replica_count replicated_topics restored_state restored_topics run_tour socketio_tour start_pages
-  state_page store_formats tls_page topic_settings users users_page values values_in_cluster web_bodies
-  web_listener web_resume web_resume_cluster)
-belfry_python_tests(admin_permission redis_relay forgetting forgetting_readers pusher_page regions settings_majority
-  belfry_finding dead_letters globs incidents why
-  certificates open_files ordering shared_connection topic_delete unix_sockets waiting)
+  addresses admin_permission admin_service belfry_admin_command belfry_backup belfry_command belfry_replay_command
+  certificates check_config cluster dead_letters ensure_topics environment error_codes examples globs groups incidents
+  libraries_page listener_contract log_reader manual mercure mercure_presence metrics_listener open_files ordering
+  presence_command pusher_page redis_difference redis_door redis_faults redis_relay redis_tools reference_docs regions
+  shared_connection start_pages state_page store_formats tls_page topic_delete topic_settings unix_sockets users
+  users_page values values_in_cluster waiting web_bodies web_listener web_resume_cluster why)
+belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_smoke.py)
+foreach(test metrics shows stopped_reader)
+  belfry_script_test(${test} tests/integration/${test}_test.sh)
+endforeach()
+belfry_script_test(npm_manifest /usr/bin/python3 tests/package/npm_manifest_test.py)
+belfry_script_test(tour tools/run_tour.py --once)
 if(BELFRY_INSTALL)
-  belfry_python_tests(belfry_pages)
+  # What an application's developer gets: ../package/README.md.
+  belfry_script_test(installed_package
+    /usr/bin/python3 tests/package/installed_package_test.py "${CMAKE_BINARY_DIR}" InstalledPackage)
+  belfry_script_test(exported_symbols /usr/bin/python3 tests/package/exported_symbols_test.py "${CMAKE_BINARY_DIR}")
 endif()
+
+belfry_node_tests(tests/fleet js_ fleet ledger)
+# Of this directory's npm packages, the quick tier has only the `dependencies`.
+belfry_node_tests(tests/integration/node js_ grpc_js_smoke transcripts)
+belfry_node_tests(tests/integration/pusher pusher_ api cluster libraries resume webhooks)
+# The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
+belfry_node_tests(client-lib/node/test node_client_
+  backlogs bad-arguments broken-connections careless-program chat-page checkpoints close compression contact conveniences
+  deadlines ended-requests ended-sessions groups growth guide handlers history keys leases login lost-brokers lost-nodes
+  mirror order partitions positions presence processes publishes readme refused-holds requests slow-clients testing tls
+  unix-sockets values waiting wrong-servers)
+belfry_node_tests(client-lib/socketio/test socketio_adapter_ order presence questions recovery rooms)
+belfry_python_client_tests(arguments asyncio_rules blocking channel_layer compression history keys publish_subscribe
+  replay security spellings unix_sockets waiting workers)
+
+# ---- ./dev test --tier extended
+
+# Long tests, most of them with a new cluster for each case.
+belfry_python_tests(TIER extended
+  belfry_sub_losses chat_history cluster_logs cluster_nodes copies_in_sight cut_off_node expiry_in_moves forgetting
+  forgetting_readers founding group_events incomplete_lists moving_topics recover redis_upstream replica_count
+  replicated_topics restored_state restored_topics run_tour settings_majority web_resume)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
 belfry_script_timeout(900 belfry_sub_losses cluster_nodes)
 # The slowest start first, so that others run beside them.
 set_tests_properties(cluster_nodes moving_topics replicated_topics PROPERTIES COST 500)
-belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_smoke.py)
-foreach(test metrics shows stopped_reader systemd_unit)
-  belfry_script_test(${test} tests/integration/${test}_test.sh)
-endforeach()
-# A sanitizer's runtime makes system calls of its own, and is not in the packages.
-if(NOT BELFRY_SANITIZE)
-  belfry_python_tests(systemd_sandbox)
-  belfry_script_test(portable_packages /usr/bin/python3 tests/package/portable_packages_test.py)
-endif()
-foreach(test build_plan release)
-  belfry_script_test(${test} /usr/bin/python3 tests/systems/${test}_test.py)
-endforeach()
-belfry_script_test(npm_manifest /usr/bin/python3 tests/package/npm_manifest_test.py)
-belfry_script_test(deploy_fly /usr/bin/python3 tests/deploy/fly_test.py Settings)
-belfry_script_test(tour tools/run_tour.py --once)
-if(BELFRY_HARDENED)
-  belfry_script_test(hardening tools/check_hardening.py
-    "${CMAKE_BINARY_DIR}/bin/belfryd" "${CMAKE_BINARY_DIR}/bin/belfry")
-endif()
+belfry_node_tests(tests/integration/pusher pusher_ TIER extended failover frames operation strained)
+belfry_node_tests(client-lib/node/test node_client_ TIER extended held-faults package)
+belfry_node_tests(client-lib/socketio/test socketio_adapter_ TIER extended limits outages parity traffic)
+belfry_python_client_tests(TIER extended faults growth package)
 
-if(BELFRY_INSTALL)
-  # What an application's developer gets: ../package/README.md.
-  foreach(test installed_package grpc_stubs exported_symbols public_headers debian_packages)
-    belfry_script_test(${test} /usr/bin/python3 tests/package/${test}_test.py "${CMAKE_BINARY_DIR}")
-  endforeach()
-  # It compiles the generated code on one core, beside the build of the other tests.
-  belfry_script_timeout(1800 grpc_stubs)
-  # Made once, for those that install them.
-  set(packages "${CMAKE_BINARY_DIR}/packages")
-  belfry_script_test(make_debian_packages sh -c [[rm -rf "$2" && cpack --config "$1" -B "$2"]] sh
-    "${CMAKE_BINARY_DIR}/CPackConfig.cmake" "${packages}")
-  # What is in deploy/: ../deploy/README.md.
-  belfry_script_test(deploy_image /usr/bin/python3 tests/deploy/image_test.py "${packages}")
-  belfry_script_test(deploy_systemd /usr/bin/python3 tests/deploy/systemd_test.py "${packages}")
-  belfry_script_test(deploy_clusters /usr/bin/python3 tests/deploy/clusters_test.py)
-  belfry_script_test(deploy_alerts /usr/bin/python3 tests/deploy/alerts_test.py)
-  # It starts brokers for each of the alerts.
-  belfry_script_timeout(900 deploy_alerts)
-  belfry_script_test(deploy_monitoring /usr/bin/python3 tests/deploy/monitoring_test.py)
-  set_tests_properties(make_debian_packages PROPERTIES FIXTURES_SETUP debian_packages)
-  set_tests_properties(debian_packages deploy_image deploy_systemd PROPERTIES FIXTURES_REQUIRED debian_packages)
-endif()
-
-belfry_node_tests(tests/integration/node js_
-  config_workers console_access console_incidents console_messages grpc_js_smoke mercure_page redis_clients
-  redis_sentinel socketio status_page transcripts two_nodes_chat web_http2 web_page)
+# With further programs or privileges.
+belfry_python_tests(TIER extended
+  bad_days belfry_finding belfry_top clocks other_languages proxies released_names socketio_tour)
+belfry_script_test(systemd_unit TIER extended tests/integration/systemd_unit_test.sh)
+belfry_node_tests(tests/integration/node js_ TIER extended
+  config_workers console_access console_incidents console_messages mercure_page redis_clients redis_sentinel socketio
+  status_page two_nodes_chat web_http2 web_page)
 execute_process(COMMAND ${NODE} --print process.versions.node OUTPUT_VARIABLE node_version COMMAND_ERROR_IS_FATAL ANY)
 if(node_version VERSION_GREATER_EQUAL 20.19)
-  belfry_node_tests(tests/integration/node js_ answers web_events)
-  belfry_script_test(build_react_router npm --prefix examples/react-router run build)
+  belfry_node_tests(tests/integration/node js_ TIER extended answers web_events)
+  belfry_script_test(build_react_router TIER extended npm --prefix examples/react-router run build)
   set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
   set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
 else()
-  belfry_script_test(react_router_needs_node_20 ${CMAKE_COMMAND} -E echo skipped)
+  belfry_script_test(react_router_needs_node_20 TIER extended ${CMAKE_COMMAND} -E echo skipped)
   set_tests_properties(react_router_needs_node_20 PROPERTIES SKIP_REGULAR_EXPRESSION skipped)
 endif()
-belfry_node_tests(tests/integration/pusher pusher_ api cluster failover frames libraries operation resume strained webhooks)
 
-# The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
-belfry_node_tests(client-lib/node/test node_client_ chat-page
-  close guide readme broken-connections lost-brokers lost-nodes handlers login publishes tls positions package
-  careless-program ended-sessions processes wrong-servers bad-arguments slow-clients keys values mirror
-  checkpoints compression contact conveniences deadlines ended-requests groups growth held-faults history leases
-  partitions presence refused-holds requests testing unix-sockets waiting backlogs order)
-belfry_node_tests(client-lib/socketio/test socketio_adapter_
-  rooms questions recovery traffic presence parity outages limits order)
-belfry_node_tests(tests/fleet js_ fleet ledger)
-
-belfry_python_client_tests(arguments asyncio_rules blocking channel_layer compression faults growth history keys
-  package publish_subscribe replay security spellings unix_sockets waiting workers)
+# The project's tools, packages and deployment files.
+belfry_python_tests(TIER extended bench_docs dev_install)
+foreach(test build_plan release)
+  belfry_script_test(${test} TIER extended /usr/bin/python3 tests/systems/${test}_test.py)
+endforeach()
+belfry_script_test(deploy_fly TIER extended /usr/bin/python3 tests/deploy/fly_test.py Settings)
+# A sanitizer's runtime makes system calls of its own, and is not in the packages.
+if(NOT BELFRY_SANITIZE)
+  belfry_python_tests(TIER extended systemd_sandbox)
+  belfry_script_test(portable_packages TIER extended /usr/bin/python3 tests/package/portable_packages_test.py)
+endif()
+if(BELFRY_HARDENED)
+  belfry_script_test(hardening TIER extended tools/check_hardening.py
+    "${CMAKE_BINARY_DIR}/bin/belfryd" "${CMAKE_BINARY_DIR}/bin/belfry")
+endif()
+if(BELFRY_INSTALL)
+  belfry_python_tests(TIER extended belfry_pages)
+  belfry_script_test(installed_beside_asio TIER extended
+    /usr/bin/python3 tests/package/installed_package_test.py "${CMAKE_BINARY_DIR}" BesideAsio)
+  foreach(test grpc_stubs public_headers debian_packages)
+    belfry_script_test(${test} TIER extended /usr/bin/python3 tests/package/${test}_test.py "${CMAKE_BINARY_DIR}")
+  endforeach()
+  # The first time, it compiles the generated code on one core, beside the build of the other tests.
+  belfry_script_timeout(1800 grpc_stubs)
+  # Made once, for those that install them.
+  set(packages "${CMAKE_BINARY_DIR}/packages")
+  belfry_script_test(make_debian_packages TIER extended sh -c [[rm -rf "$2" && cpack --config "$1" -B "$2"]] sh
+    "${CMAKE_BINARY_DIR}/CPackConfig.cmake" "${packages}")
+  # What is in deploy/: ../deploy/README.md.
+  foreach(test image systemd)
+    belfry_script_test(deploy_${test} TIER extended /usr/bin/python3 tests/deploy/${test}_test.py "${packages}")
+  endforeach()
+  foreach(test alerts clusters monitoring)
+    belfry_script_test(deploy_${test} TIER extended /usr/bin/python3 tests/deploy/${test}_test.py)
+  endforeach()
+  # It starts brokers for each of the alerts, and so is among the slowest.
+  belfry_script_timeout(900 deploy_alerts)
+  set_tests_properties(deploy_alerts PROPERTIES COST 500)
+  set_tests_properties(make_debian_packages PROPERTIES FIXTURES_SETUP debian_packages)
+  set_tests_properties(debian_packages deploy_image deploy_systemd PROPERTIES FIXTURES_REQUIRED debian_packages)
+endif()
 
 # ---- ./dev check
 
@@ -172,7 +199,7 @@ belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socke
 
 belfry_python_tests(TIER benchmarks
   bench bench_cluster bench_counts bench_groups bench_growth bench_node bench_presence bench_python bench_regions
-  bench_replay bench_socketio bench_state bench_web bench_websocket)
+  bench_grpc bench_replay bench_socketio bench_state bench_web bench_websocket)
 belfry_python_tests(TIER applications demo_pusher redis_applications redis_workers)
 belfry_node_tests(tests/integration/pusher pusher_ TIER applications crowd silence)
 belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)

@@ -47,14 +47,21 @@ belfry_executable(belfry_sim
 add_dependencies(belfry_sim belfry_raft)
 add_dependencies(belfry_tests belfry_sim)
 
-# belfry_sim_test(NAME SEEDS n SOURCES a.cc [MUTANTS b.cc] DEPS x): MUTANTS are sources that plant bugs.
+# belfry_sim_test(NAME SEEDS n [EXTENDED filter] SOURCES a.cc [MUTANTS b.cc] DEPS x): MUTANTS are sources that plant bugs.
+# The EXTENDED tests also run in the quick tier, with few seeds (seed_count.h).
 function(belfry_sim_test name)
-  cmake_parse_arguments(ARG "" "SEEDS" "SOURCES;MUTANTS;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "SEEDS;EXTENDED" "SOURCES;MUTANTS;DEPS" ${ARGN})
   if(BELFRY_MUTANTS)
     list(APPEND ARG_SOURCES ${ARG_MUTANTS})
   endif()
   # A simulation takes up to two minutes of processor time, and gets a small share of a busy machine.
-  belfry_test(${name} SOURCES ${ARG_SOURCES} DEPS belfry_repeatable_store ${ARG_DEPS} LABELS sim TIMEOUT 1200)
+  belfry_test(${name} SOURCES ${ARG_SOURCES} DEPS belfry_repeatable_store ${ARG_DEPS} LABELS sim TIMEOUT 1200
+    EXTENDED ${ARG_EXTENDED})
+  # Sanitizers have few seeds in any case.
+  if(ARG_EXTENDED AND NOT BELFRY_SANITIZE)
+    gtest_discover_tests(${name} TEST_FILTER "${ARG_EXTENDED}" TEST_SUFFIX .FewSeeds DISCOVERY_TIMEOUT 60
+      PROPERTIES LABELS sim-quick TIMEOUT 600 ENVIRONMENT BELFRY_FEW_SEEDS=1)
+  endif()
   math(EXPR seeds "${ARG_SEEDS}")
   target_compile_definitions(${name} PRIVATE BELFRY_SIM_SEEDS=${seeds})
   add_dependencies(${name} belfry_raft)
@@ -71,22 +78,22 @@ belfry_sim_test(sim_test SEEDS ${seeds}
   SOURCES invariants_test.cc sim_test.cc
   MUTANTS mutants_test.cc
   DEPS belfry_simulation)
-belfry_sim_test(replay_sim_test SEEDS ${seeds}/2
+belfry_sim_test(replay_sim_test SEEDS ${seeds}/2 EXTENDED ReplaySimulation.Keeps*
   SOURCES replay_mirror.cc replay_reader.cc replay_sim_test.cc replay_values.cc replay_world.cc
   MUTANTS replay_mutants_test.cc
   DEPS belfry_store_memory)
-belfry_sim_test(cluster_sim_test SEEDS ${seeds}/2
+belfry_sim_test(cluster_sim_test SEEDS ${seeds}/2 EXTENDED ClusterSimulation.Keeps*
   SOURCES cluster_lives.cc cluster_sim_test.cc
   MUTANTS cluster_mutants_test.cc
   DEPS belfry_fake_peer_network)
-belfry_sim_test(groups_sim_test SEEDS ${seeds}/2
+belfry_sim_test(groups_sim_test SEEDS ${seeds}/2 EXTENDED GroupSimulation.Keeps*
   SOURCES groups_sim_test.cc
   DEPS belfry_group_dispatch)
 # Of RocksDB's stores only a share: `./dev sim --cluster` runs as many as one likes.
-belfry_sim_test(copies_sim_test SEEDS ${seeds}/20
+belfry_sim_test(copies_sim_test SEEDS ${seeds}/20 EXTENDED Copies.Keep*
   SOURCES copies_sim_test.cc
   DEPS belfry_copies)
-belfry_sim_test(settings_sim_test SEEDS ${seeds}/20
+belfry_sim_test(settings_sim_test SEEDS ${seeds}/20 EXTENDED Settings.ReachAll*
   SOURCES settings/ballots_test.cc settings/first_copies_test.cc settings/settings_cases_test.cc
           settings/settings_sim_test.cc
   DEPS belfry_settings)
@@ -94,10 +101,10 @@ belfry_sim_test(settings_sim_test SEEDS ${seeds}/20
 belfry_sim_test(moves_sim_test SEEDS 25
   SOURCES holders_sim_test.cc moves/moves_sim_test.cc
   DEPS belfry_moves)
-belfry_sim_test(hosts_sim_test SEEDS 8
+belfry_sim_test(hosts_sim_test SEEDS 8 EXTENDED Hosts.Keep*
   SOURCES hosts/hosts_sim_test.cc
   DEPS belfry_hosts belfry_test_support)
 add_dependencies(hosts_sim_test belfry_sim)
-belfry_sim_test(resume_sim_test SEEDS ${seeds}/10
+belfry_sim_test(resume_sim_test SEEDS ${seeds}/10 EXTENDED Resume.EveryLoss*
   SOURCES resume/resume_sim_test.cc
   DEPS belfry_hosts)

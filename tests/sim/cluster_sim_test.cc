@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "tests/sim/cluster_lives.h"
+#include "tests/sim/seed_count.h"
 #include "tests/sim/stale_trunk_frame.h"
 
 namespace belfry::sim {
@@ -17,7 +18,7 @@ using Broken = ClusterLives::Broken;
 void ExpectPromisesKept(ClusterLives::Regions regions) {
   const char* const given = std::getenv("BELFRY_SEED");
   const uint64_t first = given != nullptr ? std::strtoull(given, nullptr, 0) : 1;
-  const uint64_t count = given != nullptr ? 1 : BELFRY_SIM_SEEDS;
+  const uint64_t count = given != nullptr ? 1 : SeedCount(BELFRY_SIM_SEEDS);
   uint64_t messages = 0;
   uint64_t gaps = 0;
   for (uint64_t seed = first; seed < first + count; ++seed) {

@@ -9,6 +9,7 @@
 
 #include "broker/core/node/mutant.h"
 #include "tests/sim/copies.h"
+#include "tests/sim/seed_count.h"
 
 namespace belfry::sim {
 namespace {
@@ -16,7 +17,7 @@ namespace {
 TEST(Copies, KeepWhatWasAcknowledged) {
   const char* const given = std::getenv("BELFRY_SEED");
   const uint64_t first = given != nullptr ? std::strtoull(given, nullptr, 0) : 1;
-  const uint64_t count = given != nullptr ? 1 : BELFRY_SIM_SEEDS;
+  const uint64_t count = given != nullptr ? 1 : SeedCount(BELFRY_SIM_SEEDS);
   CopiesResult all;
   for (uint64_t seed = first; seed < first + count; ++seed) {
     const CopiesResult result = RunCopies(seed);

@@ -27,6 +27,7 @@
 #include "broker/groups/dispatcher.h"
 #include "broker/groups/gap_encoding.h"
 #include "broker/groups/settings.h"
+#include "tests/sim/seed_count.h"
 
 namespace belfry::sim {
 namespace {
@@ -401,7 +402,8 @@ class GroupWorld final : private groups::Mailboxes {
 };
 
 TEST(GroupSimulation, KeepsItsPromises) {
-  for (uint64_t seed = 1; seed <= BELFRY_SIM_SEEDS; ++seed) {
+  const uint64_t seeds = SeedCount(BELFRY_SIM_SEEDS);
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
     ASSERT_EQ(GroupWorld(seed).Run(), "") << "seed " << seed;
   }
 }

@@ -2,11 +2,12 @@
 #include <gtest/gtest.h>
 
 #include "tests/sim/replay_world.h"
+#include "tests/sim/seed_count.h"
 
 namespace belfry::sim {
 namespace {
 
-constexpr uint64_t kSeeds = BELFRY_SIM_SEEDS;
+const uint64_t kSeeds = SeedCount(BELFRY_SIM_SEEDS);
 
 void RunSeeds(ReplayTraffic traffic, ReplayResult& all) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {

@@ -18,7 +18,9 @@ def run_the_two_commands(test, version):
     system = MinimalDebian(version)
     system.make()
     system.run("./dev run --once")
-    test.assertRegex(system.run("./dev test"), ALL_PASSED)
+    # As in an ordinary container, and before the packages of the extended tests are installed.
+    test.assertRegex(system.run("setpriv --bounding-set=-sys_admin,-net_admin ./dev test"), ALL_PASSED)
+    test.assertRegex(system.run("./dev test --tier extended"), ALL_PASSED)
     test.assertRegex(system.run("./dev test --tier raft"), ALL_PASSED)
 
 

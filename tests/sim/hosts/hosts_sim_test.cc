@@ -10,6 +10,7 @@
 
 #include "broker/core/node/mutant.h"
 #include "tests/sim/hosts/hosts.h"
+#include "tests/sim/seed_count.h"
 #include "tests/support/belfryd_process.h"
 
 namespace belfry::sim {
@@ -26,7 +27,8 @@ void ExpectSameSchedule(uint64_t seed, const HostsResult& first) {
 
 TEST(Hosts, KeepWhatWasAcknowledged) {
   HostsResult all;
-  for (uint64_t seed = 1; seed <= BELFRY_SIM_SEEDS; ++seed) {
+  const uint64_t seeds = SeedCount(BELFRY_SIM_SEEDS);
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const HostsResult result = RunHosts(seed);
     ASSERT_EQ(result.problem, "") << "seed " << seed;
     if (seed == 2) ExpectSameSchedule(seed, result);
@@ -35,8 +37,8 @@ TEST(Hosts, KeepWhatWasAcknowledged) {
     all.kills += result.kills;
     all.lost_disks += result.lost_disks;
   }
-  EXPECT_GT(all.acknowledged, 100u * BELFRY_SIM_SEEDS);
-  EXPECT_GT(all.changes, 2u * BELFRY_SIM_SEEDS);
+  EXPECT_GT(all.acknowledged, 100u * seeds);
+  EXPECT_GT(all.changes, 2u * seeds);
   EXPECT_GT(all.kills, all.lost_disks);
   EXPECT_GT(all.lost_disks, 0u);
 }

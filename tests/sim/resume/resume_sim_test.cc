@@ -6,13 +6,15 @@
 
 #include "broker/core/node/mutant.h"
 #include "tests/sim/resume/resume.h"
+#include "tests/sim/seed_count.h"
 
 namespace belfry::sim {
 namespace {
 
 TEST(Resume, EveryLossGivesAGapAndNothingElseDoes) {
   ResumeResult all;
-  for (uint64_t seed = 1; seed <= BELFRY_SIM_SEEDS; ++seed) {
+  const uint64_t seeds = SeedCount(BELFRY_SIM_SEEDS);
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const ResumeResult result = RunResume(seed);
     ASSERT_EQ(result.problem, "") << "seed " << seed;
     all.delivered += result.delivered;
@@ -22,8 +24,8 @@ TEST(Resume, EveryLossGivesAGapAndNothingElseDoes) {
     all.restores += result.restores;
   }
   EXPECT_GT(all.delivered, all.gaps);
-  EXPECT_GT(all.gaps, 0U + BELFRY_SIM_SEEDS);
-  EXPECT_GT(all.forgotten, 5U * BELFRY_SIM_SEEDS);
+  EXPECT_GT(all.gaps, seeds);
+  EXPECT_GT(all.forgotten, 5U * seeds);
   EXPECT_GT(all.restarts, 0U);
   EXPECT_GT(all.restores, 0U);
 }

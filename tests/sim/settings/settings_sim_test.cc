@@ -8,6 +8,7 @@
 #include <string>
 
 #include "broker/core/node/mutant.h"
+#include "tests/sim/seed_count.h"
 #include "tests/sim/settings/settings.h"
 
 namespace belfry::sim {
@@ -15,7 +16,8 @@ namespace {
 
 TEST(Settings, ReachAllNodesAndBlockNoChange) {
   SettingsResult all;
-  for (uint64_t seed = 1; seed <= BELFRY_SIM_SEEDS; ++seed) {
+  const uint64_t seeds = SeedCount(BELFRY_SIM_SEEDS);
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const SettingsResult result = RunSettings(seed);
     ASSERT_EQ(result.problem, "") << "seed " << seed;
     if (seed % 10 == 0) {
@@ -27,9 +29,9 @@ TEST(Settings, ReachAllNodesAndBlockNoChange) {
     all.unconfirmed += result.unconfirmed;
     all.doubts += result.doubts;
   }
-  EXPECT_GT(all.changes, 10u * BELFRY_SIM_SEEDS);
-  EXPECT_GT(all.refusals, 10u * BELFRY_SIM_SEEDS);
-  EXPECT_GT(all.faults, 3u * BELFRY_SIM_SEEDS);
+  EXPECT_GT(all.changes, 10u * seeds);
+  EXPECT_GT(all.refusals, 10u * seeds);
+  EXPECT_GT(all.faults, 3u * seeds);
   EXPECT_GT(all.unconfirmed, 0u);
   EXPECT_GT(all.doubts, 0u);
 }
