@@ -36,11 +36,15 @@ constexpr int kCannotRun = 127;
   _exit(kCannotRun);
 }
 
-// The settings in the environment are meant for the broker that serves, not for this one.
+// The settings and systemd's variables are meant for the broker that serves, not for this one.
 std::vector<char*> EnvironmentWithoutSettings() {
   std::vector<char*> variables;
   for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (!std::string_view(*variable).starts_with("BELFRYD_")) variables.push_back(*variable);
+    const std::string_view text = *variable;
+    const bool is_of_service = text.starts_with("BELFRYD_") ||
+                               text.starts_with("RUNTIME_DIRECTORY=") ||
+                               text.starts_with("NOTIFY_SOCKET=");
+    if (!is_of_service) variables.push_back(*variable);
   }
   variables.push_back(nullptr);
   return variables;

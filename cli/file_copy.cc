@@ -40,6 +40,15 @@ bool StaysBelow(const fs::path& file) {
   return true;
 }
 
+// A new ext4 volume has only lost+found.
+bool IsUnused(const std::string& folder, std::error_code& error) {
+  if (!fs::is_directory(folder, error)) return false;
+  for (const fs::directory_entry& entry : fs::directory_iterator(folder, error)) {
+    if (entry.path().filename() != "lost+found") return false;
+  }
+  return !error;
+}
+
 }  // namespace
 
 StatusOr<FileCopy> FileCopy::Begin(const std::string& folder, Owner owner) {
@@ -47,7 +56,7 @@ StatusOr<FileCopy> FileCopy::Begin(const std::string& folder, Owner owner) {
   const std::string path = fs::absolute(folder).lexically_normal().string();
   const std::string plain = path.ends_with('/') ? path.substr(0, path.size() - 1) : path;
   const bool exists = fs::exists(plain, error);
-  if (exists && !fs::is_empty(plain, error)) {
+  if (exists && !IsUnused(plain, error)) {
     return error
                ? Cannot("read", plain, error.message())
                : FailedPrecondition(fmt::format(

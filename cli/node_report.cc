@@ -54,6 +54,7 @@ std::string StoreText(const v1::StoreStatus& store, bool shared, const Style& st
       shared ? "accepts writes for " : "", Plural(store.topics(), "topic"),
       Plural(store.messages(), "message"), Plural(store.commits(), "commit"),
       BytesText(store.bytes()), BytesText(store.queued_bytes()));
+  if (store.created()) text += "new store     created empty since startup\n";
   if (!store.reason().empty()) {
     text += fmt::format("reason        {}\n", TerminalText(store.reason()));
   }
@@ -73,6 +74,7 @@ std::string StoreJson(const v1::StoreStatus& store) {
       .Number("queued_bytes", store.queued_bytes())
       .Number("holders", store.holders())
       .Number("holders_gone", store.holders_gone())
+      .Bool("created", store.created())
       .Line();
 }
 

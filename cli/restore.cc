@@ -13,6 +13,7 @@
 #include "cli/restored_topics.h"
 #include "cli/text.h"
 #include "common/clock.h"
+#include "common/data_dir_claim.h"
 
 namespace belfry::cli {
 
@@ -20,12 +21,18 @@ int RunRestore(const GlobalOptions& global, const RestoreCommand& command) {
   Interrupt interrupt;
   if (const std::string why = WhyNoBackup(command.backup); !why.empty()) return Fail(why);
   if (!command.filter.empty()) return RestoredTopics(global, command, interrupt).Run();
+  const std::string in_use = fmt::format(
+      "nothing was restored, because {} is the data directory of a running broker; stop that broker first, or restore single topics with --topic",
+      TerminalText(command.data_dir));
+  if (DataDirClaim::Exists(command.data_dir)) return Fail(in_use);
   auto copy = FileCopy::Begin(command.data_dir, FileCopy::Owner::kOfFolder);
   if (!copy.ok()) return Fail(MessageOf(copy.status()));
   const SystemClock clock;
   Progress progress(clock, Progress::ForPeople(global));
   const auto checked = CopyBackup(command.backup, *copy, interrupt, progress);
   if (!checked.ok()) return Fail(MessageOf(checked.status()));
+  // A supervisor may have started the broker meanwhile.
+  if (DataDirClaim::Exists(command.data_dir)) return Fail(in_use);
   if (Status finished = copy->Finish(); !finished.ok()) return Fail(MessageOf(finished));
   if (!checked->damage.empty()) {
     Remark(fmt::format(

@@ -6,11 +6,13 @@
 // A reload has two steps, so that one that is refused elsewhere changes nothing here.
 //
 // Lifecycle: without Open, TLS is off; it outlives the listeners that ask it.
-// Threads: Thread-safe. How it fails: as the loading function.
+// Threads: Current, on and Source are Thread-safe; the rest is Confined to the main thread. How it
+// fails: as the loading function.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "net/rpc/tls_context.h"
 #include "common/mutex.h"
@@ -35,8 +37,17 @@ class TlsReloader {
   // Reads the files anew, also if their paths are the same. What it returns puts them in force.
   StatusOr<std::function<void()>> Prepare(const rpc::TlsFiles& files);
 
+  // Loads the files in force again if they have changed, and have not changed since the last call.
+  // Returns whether it did. After an error, the next call tries again.
+  StatusOr<bool> Renew();
+  const rpc::TlsFiles& files() const { return files_; }
+
  private:
   const Load load_;
+  rpc::TlsFiles files_;
+  // The identities, sizes and times of the files, when they were loaded and at the last Renew.
+  std::string loaded_;
+  std::string seen_;
   mutable Mutex mutex_;
   std::shared_ptr<SSL_CTX> current_ BELFRY_GUARDED_BY(mutex_);
 };

@@ -218,7 +218,7 @@ void Application::AwaitReactors() {
 
 Status Application::Start() {
   const LongStart long_start;
-  warnings_.Take(config_, command_line_.surroundings.environment);
+  warnings_.Take(config_, command_line_);
   warnings_.LogNews(log_);
   TellKeptId(config_, log_);
   const auto take_users = logins_.authenticator().Prepare(config_);
@@ -236,6 +236,7 @@ Status Application::Start() {
   if (const Status status = StartCluster(); !status.ok()) return status;
   StartReactors();
   if (const Status status = StartHttp(); !status.ok()) return status;
+  WatchCertificates();
   Ports ports;
   ports.grpc = TcpPortOf(grpc_server_->local_address());
   if (cluster_ != nullptr) ports.peer = cluster_->address().port;
@@ -266,6 +267,13 @@ Status Application::Start() {
   return Status();
 }
 
+void Application::WatchCertificates() {
+  certificates_.Watch({&tls_});
+  for (const auto& listener : listeners_) certificates_.Watch(listener->tls());
+  if (metrics_listener_ != nullptr) certificates_.Watch({&metrics_listener_->tls()});
+  if (cluster_ != nullptr) certificates_.Watch(cluster_->tls());
+}
+
 // systemd waits with us, however long that takes; but not for other nodes to be restarted, which
 // may have to wait for it.
 void Application::TellJoining() {
@@ -289,6 +297,12 @@ void Application::TellSystemdReady() {
 void Application::TellStatus() {
   std::string status = fmt::format("ready at {}", grpc_server_->local_address().ToString());
   for (const std::string& reason : stores_.Reasons()) status += ", but " + reason;
+  // The package's postinst reads these two phrases. Without storage nodes, the members are unknown.
+  if (cluster_ != nullptr && cluster_->shares_settings() && !cluster_->homes().empty()) {
+    const std::string down = Joined(cluster_->MembersDown());
+    status +=
+        down.empty() ? "; all cluster members are up" : ", but cluster members are down: " + down;
+  }
   if (std::exchange(systemd_status_, status) != status) NotifySystemdStatus(status);
 }
 
@@ -655,7 +669,7 @@ bool Application::CatchesUp() const {
   return cluster_ != nullptr && !cluster_->view()->caught_up;
 }
 
-int Application::Run() {
+Status Application::Run() {
   // Once a second, or as often as systemd wants to hear from us.
   const Duration period = std::min(kSecond, WatchdogInterval().value_or(kSecond));
   Instant next_look = clock_.Now() + period;
@@ -671,7 +685,7 @@ int Application::Run() {
     if (phase_ == Phase::kStarting && shared_.closed != ErrorCode::kNodeJoining) {
       TellReady();
     }
-    if (event == Signals::Event::kStop) break;
+    if (event == Signals::Event::kStop || !stores_.fatal_error().ok()) break;
     if (event == Signals::Event::kReload) Reload();
     if (clock_.Now() >= next_look) {
       // From now, not from when it was due: after a pause there is nothing to catch up with.
@@ -682,11 +696,14 @@ int Application::Run() {
   NotifySystemd("STOPPING=1");
   Drain();
   log_.Info("stopped");
-  return 0;
+  return stores_.fatal_error();
 }
 
 void Application::LookAround() {
   node_.wall_history.Look(clock_);
+  for (const std::string& table : certificates_.Check(clock_.Now())) {
+    warnings_.TakeRenewed(config_, table);
+  }
   warnings_.LogNews(log_);
   memory_watch_.Observe();
   memory_watch_.OnTopics(stores_.MemoryStats().topics + stores_.DiskStats().topics +
@@ -768,7 +785,7 @@ void Application::Reload() {
       log_.Info(kWait);
     }
     if (!needs_restart.empty()) answer += fmt::format("; needs a restart: {}", needs_restart);
-    warnings_.Take(plan->config, command_line_.surroundings.environment);
+    warnings_.Take(plan->config, command_line_);
     for (const std::string& warning : warnings_.OfTls()) answer += "\nwarning: " + warning;
     for (const std::string& what : *deleted) {
       answer += fmt::format("\nwarning: the change of [[topics]] deleted {}", what);

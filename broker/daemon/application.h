@@ -18,9 +18,11 @@
 #include "broker/config/config.h"
 #include "broker/core/commit_dispatcher.h"
 #include "broker/core/node/node.h"
+#include "broker/daemon/certificate_renewal.h"
 #include "broker/daemon/command_line.h"
 #include "broker/daemon/config_warnings.h"
 #include "broker/daemon/connection_limit_watch.h"
+#include "broker/daemon/data_dir_guard.h"
 #include "broker/daemon/logins.h"
 #include "broker/daemon/memory_watch.h"
 #include "broker/daemon/metrics_listener.h"
@@ -55,8 +57,8 @@ class Application {
   ~Application();
 
   Status Start();
-  // Returns the exit status.
-  int Run();
+  // Fails if a store that was offline turns out to be unusable.
+  Status Run();
 
  private:
   enum class Phase { kStarting, kReady, kDraining };
@@ -69,6 +71,7 @@ class Application {
   void StartReactors();
   Status StartCluster();
   Status StartHttp();
+  void WatchCertificates();
   void FillMetrics();
   frontend::http::HttpServer::Pages Pages();
   void TellJoining();
@@ -102,6 +105,7 @@ class Application {
   SettingsInForce settings_;
   SystemClock clock_;
   observability::Log log_;
+  DataDirGuard data_dir_{config_.node.data_dir, log_};
   ConfigWarnings warnings_{clock_};
   observability::RepeatedWarning tls_failures_;
   observability::RepeatedWarning narrow_paths_;
@@ -118,6 +122,7 @@ class Application {
   std::atomic<bool> reactors_turn_{true};  // as of the last watchdog check
 
   auth::TlsReloader tls_;
+  CertificateRenewal certificates_{log_};
   core::Node node_;
   std::vector<std::unique_ptr<reactors::BrokerReactor>> reactors_;
   core::CommitDispatcher dispatcher_;

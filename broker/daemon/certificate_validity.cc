@@ -39,9 +39,9 @@ std::string CertificateValidity::ProblemAt(int64_t now) const {
                        setting, CertificateTime(begins));
   }
   if (!IsExpiring(now)) return "";
-  return fmt::format("the certificate in {} {} at {}; replace it and {} the node", setting,
+  return fmt::format("the certificate in {} {} at {}; replace it{}", setting,
                      now >= ends ? "expired" : "expires", CertificateTime(ends),
-                     is_in_variable ? "restart" : "reload");
+                     is_in_variable ? " and restart the node" : "");
 }
 
 std::vector<CertificateValidity> ReadCertificateValidities(const config::Config& config) {

@@ -13,6 +13,7 @@
 #include "broker/config/ignored_settings.h"
 #include "broker/config/validate.h"
 #include "broker/daemon/machine_share.h"
+#include "broker/daemon/service_paths.h"
 #include "common/quantity.h"
 #include "net/rpc/tls_context.h"
 
@@ -49,35 +50,60 @@ bool IsRefusedForItsUse(const rpc::TlsFiles& files, bool connects) {
 
 }  // namespace
 
-void ConfigWarnings::Take(const config::Config& config, std::span<const std::string> environment) {
+void ConfigWarnings::Take(const config::Config& config, const CommandLine& command_line) {
   auto found = std::make_shared<Findings>();
   const auto add = [&found](std::string_view heading, std::vector<std::string> texts) {
     for (std::string& text : texts) found->warnings.push_back({heading, std::move(text)});
   };
-  add("unknown variable", config::UnknownVariables(environment));
+  add("unknown variable", config::UnknownVariables(command_line.surroundings.environment));
   add("check the configuration", config::DoubtsAbout(config));
   add("check the configuration", config::IgnoredSettings(config));
   add("check the configuration", DoubtsAboutMachine(config, clock_));
+  if (const auto temporary = WarnIfTemporary(config.node.data_dir, command_line)) {
+    add("check the configuration", {*temporary});
+  }
   add("check the users", auth::Authenticator::DoubtsAbout(config));
   found->first_of_tls = found->warnings.size();
+  AddTlsWarnings(config, *found);
+  found->certificates = ReadCertificateValidities(config);
+  logged_ = 0;
+  certificates_logged_.clear();
+  const MutexLock lock(mutex_);
+  findings_ = std::move(found);
+}
+
+void ConfigWarnings::AddTlsWarnings(const config::Config& config, Findings& found) {
+  const auto add = [&found](std::string_view heading, std::string text) {
+    found.warnings.push_back({heading, std::move(text)});
+  };
   if (auth::IsOfAnotherAuthority(auth::PeerTlsFiles(config.security.peer_tls))) {
     add("other nodes will refuse this node's certificate",
-        {"security.peer_tls.cert is not signed by an authority in security.peer_tls.ca"});
+        "security.peer_tls.cert is not signed by an authority in security.peer_tls.ca");
   }
   if (IsRefusedForItsUse(auth::ClientTlsFiles(config), /*connects=*/false)) {
     add("clients will refuse this node's certificate",
-        {"security.tls.cert is not a server certificate; it needs extendedKeyUsage serverAuth, "
-         "which its intermediate certificates must allow too"});
+        "security.tls.cert is not a server certificate; it needs extendedKeyUsage serverAuth, "
+         "which its intermediate certificates must allow too");
   }
   if (IsRefusedForItsUse(auth::PeerTlsFiles(config.security.peer_tls), /*connects=*/true)) {
     add("other nodes will refuse this node's certificate",
-        {"security.peer_tls.cert must be valid as both a server and a client certificate; issue it "
+        "security.peer_tls.cert must be valid as both a server and a client certificate; issue it "
          "with extendedKeyUsage = serverAuth, clientAuth and keyUsage = digitalSignature, from "
-         "intermediate certificates that allow both uses"});
+         "intermediate certificates that allow both uses");
   }
-  found->certificates = ReadCertificateValidities(config);
-  settings_logged_ = false;
-  certificates_logged_.clear();
+}
+
+void ConfigWarnings::TakeRenewed(const config::Config& config, const std::string& table) {
+  auto found = std::make_shared<Findings>(*findings());
+  found->warnings.resize(found->first_of_tls);
+  logged_ = std::min(logged_, found->first_of_tls);
+  AddTlsWarnings(config, *found);
+  for (const CertificateValidity& renewed : ReadCertificateValidities(config)) {
+    if (!renewed.setting.starts_with(table)) continue;
+    for (CertificateValidity& loaded : found->certificates) {
+      if (loaded.setting == renewed.setting) loaded = renewed;
+    }
+  }
   const MutexLock lock(mutex_);
   findings_ = std::move(found);
 }
@@ -114,10 +140,8 @@ std::vector<std::string> ConfigWarnings::OfCertificates() const {
 }
 
 void ConfigWarnings::LogNews(observability::Log& log) {
-  if (!std::exchange(settings_logged_, true)) {
-    const auto found = findings();
-    for (const Warning& warning : found->warnings)
-      log.Warn(warning.heading, {{"why", warning.text}});
+  for (const auto found = findings(); logged_ < found->warnings.size(); ++logged_) {
+    log.Warn(found->warnings[logged_].heading, {{"why", found->warnings[logged_].text}});
   }
   std::vector<std::string> problems = OfCertificates();
   const bool is_due = clock_.Now() - certificates_logged_at_ >= kRepeatCertificateWarnings;

@@ -4,7 +4,7 @@
 // status. Certificates are checked against the clock on each call, so that one that expires while
 // the node runs is reported too.
 //
-// Threads: Thread-safe, except that Take and LogNews are Confined to the main thread.
+// Threads: Thread-safe, except that Take, TakeRenewed and LogNews are Confined to the main thread.
 #pragma once
 
 #include <memory>
@@ -14,6 +14,7 @@
 
 #include "broker/config/config.h"
 #include "broker/daemon/certificate_validity.h"
+#include "broker/daemon/command_line.h"
 #include "broker/observability/logging.h"
 #include "broker/observability/metrics.h"
 #include "common/clock.h"
@@ -26,7 +27,9 @@ class ConfigWarnings {
   explicit ConfigWarnings(const Clock& clock) : clock_(clock) {}
 
   // Replaces the warnings with those for `config`. Reads the files that `config` names.
-  void Take(const config::Config& config, std::span<const std::string> environment);
+  void Take(const config::Config& config, const CommandLine& command_line);
+  // Updates the warnings about certificates after those of one table were renewed.
+  void TakeRenewed(const config::Config& config, const std::string& table);
 
   std::vector<std::string> All() const;
   // Those about certificates: their dates, uses and authorities.
@@ -48,6 +51,7 @@ class ConfigWarnings {
     size_t first_of_tls = 0;
     std::vector<CertificateValidity> certificates;
   };
+  static void AddTlsWarnings(const config::Config& config, Findings& found);
   std::shared_ptr<const Findings> findings() const;
   int64_t UnixSeconds() const { return clock_.WallUnixMicros() / 1'000'000; }
 
@@ -55,7 +59,8 @@ class ConfigWarnings {
   mutable Mutex mutex_;
   std::shared_ptr<const Findings> findings_ BELFRY_GUARDED_BY(mutex_) =
       std::make_shared<Findings>();
-  bool settings_logged_ = false;
+  // How many of the warnings are in the log.
+  size_t logged_ = 0;
   std::vector<std::string> certificates_logged_;
   Instant certificates_logged_at_;
 };

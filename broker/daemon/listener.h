@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/auth/tls_reloader.h"
 #include "broker/config/config.h"
 #include "broker/observability/metrics.h"
 #include "common/clock.h"
@@ -31,6 +32,7 @@ class Listener {
   virtual const reactor::HostPort& address() const = 0;
   // Reads the certificates and secrets for a reload. Returns a function that applies them.
   virtual StatusOr<std::function<void()>> PrepareReload(const config::Config& next) = 0;
+  virtual std::vector<auth::TlsReloader*> tls() = 0;
   // Called on each reactor after a reload, once the new users are in force and its broker has
   // applied the new lane bounds to all sessions.
   virtual void OnReloaded(int /*reactor*/) {}

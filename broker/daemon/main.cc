@@ -9,8 +9,10 @@
 #include <cerrno>
 #include <cstdio>
 #include <exception>
+#include <filesystem>
 #include <iterator>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <system_error>
 #include <variant>
@@ -24,6 +26,7 @@
 #include "broker/daemon/config_warnings.h"
 #include "broker/daemon/dev_mode.h"
 #include "broker/daemon/reload_socket.h"
+#include "broker/daemon/service_paths.h"
 #include "broker/daemon/signals.h"
 #include "broker/daemon/start_check.h"
 #include "broker/observability/line_writer.h"
@@ -35,11 +38,15 @@
 
 namespace {
 
+const char* ErrorPrefix() {
+  return belfry::observability::JournalPrefix(belfry::observability::LogLevel::kError);
+}
+
 int Fail(const belfry::Status& status) {
   // Not by stdio: a reader that has stopped must not keep the process from ending.
-  belfry::observability::LineWriter(STDERR_FILENO, [](uint64_t) {
-    return std::string();
-  }).Write("belfryd: " + belfry::MessageOf(status));
+  belfry::observability::LineWriter writer(STDERR_FILENO, [](uint64_t) { return std::string(); });
+  std::istringstream lines("belfryd: " + belfry::MessageOf(status));
+  for (std::string line; std::getline(lines, line);) writer.Write(ErrorPrefix() + line);
   return status.code() == belfry::StatusCode::kDataLoss ? 3 : 1;
 }
 
@@ -52,6 +59,7 @@ void EndIfAtALimit() {
     const bool lacks_files = error.code().value() == EMFILE;
     if (!lacks_files && error.code() != std::errc::resource_unavailable_try_again) return;
     // Not by Fail, which needs a thread.
+    std::fputs(ErrorPrefix(), stderr);
     std::fputs(
         lacks_files
             ? "belfryd: cannot start: Too many open files; raise LimitNOFILE or lower io.threads\n"
@@ -68,6 +76,18 @@ void PrintWarnings(const std::vector<std::string>& warnings) {
   for (const std::string& warning : warnings) {
     std::fprintf(stderr, "belfryd: warning: %s\n", warning.c_str());
   }
+}
+
+// Makes relative paths mean what they mean to the service. Returns false if the service has no
+// working directory yet.
+bool EnterServiceDirectory(std::string& config_path) {
+  const auto directory = belfry::daemon::ServiceDirectory(config_path);
+  std::error_code unknown;
+  if (!directory || std::filesystem::equivalent(*directory, ".", unknown)) return true;
+  config_path = std::filesystem::absolute(config_path, unknown);
+  std::fprintf(stderr, "belfryd: relative paths start at %s, as for the service\n",
+               directory->c_str());
+  return chdir(directory->c_str()) == 0;
 }
 
 // Prints how many topics the folder has and, after a space, what is damaged.
@@ -93,6 +113,8 @@ int main(int argc, char** argv) {
 
   if (command_line.reload) return daemon::AskForReload();
   if (command_line.restored_path) return CompleteRestore(*command_line.restored_path);
+  const bool has_working_directory = !command_line.check_config || !command_line.config_path ||
+                                     EnterServiceDirectory(*command_line.config_path);
   daemon::DevMode dev;
   if (command_line.dev) {
     auto defaults = dev.Begin();
@@ -122,9 +144,10 @@ int main(int argc, char** argv) {
   if (command_line.check_config) {
     const SystemClock clock;
     daemon::ConfigWarnings warnings(clock);
-    warnings.Take(*config, command_line.surroundings.environment);
+    warnings.Take(*config, command_line);
     PrintWarnings(warnings.All());
-    if (const Status status = daemon::CheckStart(*config); !status.ok()) return Fail(status);
+    const Status status = daemon::CheckStart(*config, has_working_directory);
+    if (!status.ok()) return Fail(status);
     std::puts("configuration ok");
     return 0;
   }
@@ -143,5 +166,6 @@ int main(int argc, char** argv) {
                                   "; raise LimitNOFILE or lower io.threads"));
   }
   if (const Status status = application->Start(); !status.ok()) return Fail(status);
-  return application->Run();
+  const Status ended = application->Run();
+  return ended.ok() ? 0 : Fail(ended);
 }

@@ -33,6 +33,7 @@ class MetricsListener {
   uint16_t port() const { return server_->port(); }
   // See Listener::PrepareReload.
   StatusOr<std::function<void()>> PrepareReload(const rpc::TlsFiles& files);
+  auth::TlsReloader& tls() { return tls_; }
 
  private:
   StatusOr<auth::PasswordFile> ReadToken() const;

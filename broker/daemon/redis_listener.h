@@ -33,6 +33,10 @@ class RedisListener final : public Listener {
   Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) override;
   const reactor::HostPort& address() const override { return server_->local_address(); }
   StatusOr<std::function<void()>> PrepareReload(const config::Config& next) override;
+  std::vector<auth::TlsReloader*> tls() override {
+    if (upstream_ == nullptr) return {&tls_};
+    return {&tls_, &upstream_->tls_reloader()};
+  }
   void OnReloaded(int reactor) override { server_->OnReloaded(static_cast<size_t>(reactor)); }
   void LookAround() override;
   void GoAway(Duration window) override { server_->GoAway(window); }

@@ -33,6 +33,7 @@ class RedisUpstream {
   static StatusOr<std::string> ReadPassword(const config::RedisConfig& config);
   // Rereads the password and certificate files. Returns a function that applies them.
   StatusOr<std::function<void()>> PrepareReload();
+  auth::TlsReloader& tls_reloader() { return tls_; }
 
  private:
   explicit RedisUpstream(const config::RedisConfig& config) : config_(config) {}

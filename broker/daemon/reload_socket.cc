@@ -48,6 +48,18 @@ std::string ReadAll(int fd) {
   return text;
 }
 
+bool HasListener(const std::string& path) {
+  sockaddr_un address = {};
+  const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd < 0) return false;
+  const bool listens =
+      SetPath(address, path) &&
+      (connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0 ||
+       errno == EAGAIN);
+  close(fd);
+  return listens;
+}
+
 int Refuse(std::string_view why) {
   std::fprintf(stderr, "belfryd: %.*s\n", static_cast<int>(why.size()), why.data());
   return 1;
@@ -69,6 +81,10 @@ Status ReloadSocket::Open() {
   // An empty volume of a container, for instance.
   const std::string folder = path.substr(0, path.rfind('/'));
   if (Status status = store::MakeFolder(folder); !status.ok()) return status;
+  if (HasListener(path)) {
+    return FailedPrecondition(
+        fmt::format("another broker uses {}; give each its own $RUNTIME_DIRECTORY", path));
+  }
   sockaddr_un address = {};
   fd_ = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   // What is there is left from a broker that has ended.

@@ -185,9 +185,15 @@ int BindError(const reactor::HostPort& address) {
   return error;
 }
 
-Status CheckStart(const config::Config& config) {
-  for (const auto check : {&auth::Authenticator::Check, &frontend::pusher::Apps::Check, &CheckTls,
-                           &CheckSecrets, &CheckFolders, &CheckSettingsFiles, &CheckAddresses}) {
+Status CheckStart(const config::Config& config, bool has_working_directory) {
+  std::vector checks = {&auth::Authenticator::Check, &frontend::pusher::Apps::Check, &CheckTls,
+                        &CheckSecrets};
+  if (has_working_directory || config.node.data_dir.starts_with('/')) {
+    checks.push_back(&CheckFolders);
+    checks.push_back(&CheckSettingsFiles);
+  }
+  checks.push_back(&CheckAddresses);
+  for (const auto check : checks) {
     if (Status status = check(config); !status.ok()) return status;
   }
   return {};

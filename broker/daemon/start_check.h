@@ -13,7 +13,9 @@
 
 namespace belfry::daemon {
 
-Status CheckStart(const config::Config& config);
+// Without `has_working_directory`, systemd has yet to create the directory where relative paths
+// start.
+Status CheckStart(const config::Config& config, bool has_working_directory);
 
 // Returns the errno of a trial bind to `address`, or 0 if the bind succeeds.
 int BindError(const reactor::HostPort& address);

@@ -11,6 +11,7 @@
 #include "broker/daemon/disk_use.h"
 #include "broker/store/crash_counter.h"
 #include "broker/store/file_bytes.h"
+#include "broker/store/pinned_directory.h"
 #include "broker/store/settings_file.h"
 
 namespace belfry::daemon {
@@ -82,12 +83,14 @@ Status StoreHost::Start() {
   const int64_t began = UnixSeconds();
   std::error_code unknown;
   const bool disk_exists = std::filesystem::exists(StoreFolder(node_), unknown);
+  is_new_ = !disk_exists && !unknown &&
+            !std::filesystem::exists(node_.data_dir + "/replicas", unknown);
   const Status status = catalog_->Start(RulesOf(topics_), disk_exists);
   if (!status.ok()) {
     if (!IsOfTheDisk(status) || MayEndStart(began)) return status;
     catalog_->StartOffline(
         RulesOf(topics_),
-        fmt::format("{}; fix the cause, then restart the broker", MessageOf(status)));
+        fmt::format("{}; fix the cause, and the store opens by itself", MessageOf(status)));
   }
   if (const auto why = catalog_->offline()) log_.Error("the store stays offline", {{"why", *why}});
   WarnOfIdleLogs();
@@ -108,12 +111,15 @@ StatusOr<store::TopicStore*> StoreHost::OpenStore(store::MayGoOn may_go_on) {
   const auto crashes = store::CrashCounter::Open(runtime_dir, UnixSeconds());
   if (!crashes.ok()) return crashes.status();
   if (crashes->too_many()) {
+    reopen_at_ = Instant::max();
     return Unavailable(
         fmt::format("it has crashed this broker {} times in a row; see the log for what failed in "
                     "{}, fix it, wait a minute, and restart the broker",
                     crashes->recent(), node_.data_dir));
   }
   if (Status status = store::MakeFolder(node_.data_dir); !status.ok()) return status;
+  std::error_code unknown;
+  const bool existed = std::filesystem::exists(StoreFolder(node_) + "/db", unknown);
   auto opened = open_disk_({.directory = StoreFolder(node_),
                             .runtime_directory = runtime_dir,
                             .free_min = store_.free_min,
@@ -128,6 +134,10 @@ StatusOr<store::TopicStore*> StoreHost::OpenStore(store::MayGoOn may_go_on) {
   if (!opened.ok()) return opened.status();
   disk_ = *std::move(opened);
   store::Backup::Tidy(node_.data_dir);
+  if (!existed) {
+    is_new_ = true;
+    log_.Info("created a new, empty store", {{"directory", StoreFolder(node_)}});
+  }
   log_.Info("store opened", {{"directory", StoreFolder(node_)},
                              {"topics", disk_->stats().topics},
                              {"runtime_dir", runtime_dir}});
@@ -180,12 +190,42 @@ StatusOr<std::vector<std::string>> StoreHost::Reload(const std::vector<config::T
   return deleted;
 }
 
-void StoreHost::LookAround() { memory_->Trim({}); }
+void StoreHost::LookAround() {
+  memory_->Trim({});
+  if (is_checking_.exchange(true)) return;
+  // Not on the main thread, which must feed the watchdog while a disk hangs.
+  catalog_->Post([this] {
+    store::CheckPaths();
+    ReopenIfOffline();
+    is_checking_ = false;
+  });
+}
+
+void StoreHost::ReopenIfOffline() {
+  if (!catalog_->offline() || clock_.Now() < reopen_at_) return;
+  reopen_at_ = clock_.Now() + kReopenEvery;
+  const Status status = catalog_->Reopen();
+  if (status.ok()) return WarnOfIdleLogs();
+  if (std::exchange(reopen_problem_, MessageOf(status)) != MessageOf(status)) {
+    log_.Warn("the store still cannot be opened", {{"why", reopen_problem_}});
+  }
+  if (IsOfTheDisk(status) || status.code() == StatusCode::kAlreadyExists) return;
+  reopen_at_ = Instant::max();
+  const MutexLock lock(mutex_);
+  fatal_error_ = status;
+}
+
+Status StoreHost::fatal_error() const {
+  const MutexLock lock(mutex_);
+  return fatal_error_;
+}
 
 void StoreHost::Stop() {
   // In the order of dependence: what was asked is done, what was appended is stored and handed on.
   holders_.Stop();
   backups_.reset();
+  // LookAround's work uses the pointer.
+  if (is_checking_) store::Drain([this](auto work) { catalog_->Post(std::move(work)); });
   catalog_.reset();
   const bool had_disk = disk_ != nullptr;
   disk_.reset();
@@ -243,6 +283,7 @@ StoreTotals StoreHost::Totals() const {
 StoreTotals StoreHost::TotalsAlone() const {
   StoreTotals totals;
   totals.data_dir = node_.data_dir;
+  totals.is_new = is_new_;
   if (const auto why = catalog_->offline()) {
     totals.state = StoreTotals::State::kOffline;
     totals.reason = *why;

@@ -12,9 +12,10 @@
 // LookAround and Stop on the main thread; the rest is Thread-safe between Start and Stop. Errors:
 // Start fails with DATA_LOSS if what lies in node.data_dir is damaged or of a newer version, and if
 // the disk does not let it open the store; the third time in short order it goes on without the
-// store (crash_counter.h).
+// store (crash_counter.h), and LookAround keeps trying to open it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -50,6 +51,8 @@ class StoreHost {
   // A write to the disk that takes longer is told.
   static constexpr Duration kSlowWrite = std::chrono::seconds(5);
 
+  static constexpr Duration kReopenEvery = std::chrono::seconds(5);
+
   // All that is given outlives it. The listener gets the commits of both logs, each on a thread of
   // its log's own.
   StoreHost(const config::Config& config, core::CommitListener& listener, const Clock& clock,
@@ -65,6 +68,8 @@ class StoreHost {
   void CountCopies(Copies copies) { copies_ = std::move(copies); }
   // About once a second.
   void LookAround();
+  // What an offline store turned out to have once it could be read: an error that ends a start.
+  Status fatal_error() const;
   void Stop();
 
   store::TopicCatalog& catalog() { return *catalog_; }
@@ -99,6 +104,8 @@ class StoreHost {
   // Of a start that failed for its disk: whether it may end, to be tried again.
   bool MayEndStart(int64_t began_unix_seconds) const;
   int64_t UnixSeconds() const;
+  // On the catalog's thread.
+  void ReopenIfOffline();
   void WarnOfIdleLogs();
   void OnDeleted(const std::string& what);
   // Without copies.
@@ -125,7 +132,15 @@ class StoreHost {
   std::unique_ptr<store::TopicStore> disk_;
   std::unique_ptr<store::TopicCatalog> catalog_;
   Copies copies_ = [] { return std::nullopt; };
-  Mutex mutex_;
+  // Whether node.data_dir had neither a store nor replicas at the start, or lacked a store that was
+  // needed later.
+  std::atomic<bool> is_new_{false};
+  std::atomic<bool> is_checking_{false};
+  // Never for a store that has crashed the broker. Used by Start, then on the catalog's thread.
+  Instant reopen_at_{};
+  std::string reopen_problem_;
+  mutable Mutex mutex_;
+  Status fatal_error_ BELFRY_GUARDED_BY(mutex_);
   // Set only during Reload.
   std::optional<std::vector<std::string>> deleted_by_reload_ BELFRY_GUARDED_BY(mutex_);
 };

@@ -26,6 +26,7 @@ class WebListener final : public Listener {
   Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) override;
   const reactor::HostPort& address() const override { return server_->local_address(); }
   StatusOr<std::function<void()>> PrepareReload(const config::Config& next) override;
+  std::vector<auth::TlsReloader*> tls() override { return {&tls_}; }
   void LookAround() override { pusher_.LookAround(); }
   void GoAway(Duration window) override { server_->GoAway(window); }
   void Drain(Duration window) override { server_->Drain(window); }

@@ -6,9 +6,11 @@
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmath>
+#include <cstdlib>
 #include <ctime>
 #include <iterator>
 #include <mutex>
@@ -66,6 +68,18 @@ class WriterSink final : public spdlog::sinks::base_sink<Mutex> {
 
 }  // namespace
 
+const char* JournalPrefix(LogLevel level) {
+  // A process inherits the variable even if its stderr is redirected.
+  static const bool is_journal = [] {
+    const char* const stream = std::getenv("JOURNAL_STREAM");
+    struct stat own {};
+    return stream != nullptr && fstat(STDERR_FILENO, &own) == 0 &&
+           stream == fmt::format("{}:{}", own.st_dev, own.st_ino);
+  }();
+  constexpr const char* kPrefixes[] = {"<7>", "<6>", "<4>", "<3>"};
+  return is_journal ? kPrefixes[static_cast<size_t>(level)] : "";
+}
+
 struct Log::Backend {
   explicit Backend(spdlog::sink_ptr sink) : logger("belfry", std::move(sink)) {
     // The lines are made here, not by a pattern, because only here the fields are known.
@@ -120,7 +134,7 @@ std::string Log::Line(LogLevel level, std::string_view message,
                       std::span<const LogField> fields) const {
   const std::string time = Timestamp(clock_.WallUnixMicros());
   const auto rank = static_cast<size_t>(level);
-  std::string line;
+  std::string line = stderr_ ? JournalPrefix(level) : "";
   const auto out = std::back_inserter(line);
   if (format_ == LogFormat::kText) {
     fmt::format_to(out, "{} {} {}", time, kTextLevels[rank], message);

@@ -54,6 +54,10 @@ struct LogField {
   LogValue value;
 };
 
+// Returns the prefix that gives a line its priority if stderr is the systemd journal
+// (sd-daemon(3)), and otherwise "".
+const char* JournalPrefix(LogLevel level);
+
 class LineWriter;
 
 class Log {

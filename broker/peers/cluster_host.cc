@@ -511,6 +511,19 @@ std::shared_ptr<const ClusterHost::View> ClusterHost::view() const {
   return view_;
 }
 
+std::vector<std::string> ClusterHost::MembersDown() const {
+  std::vector<std::string> down;
+  if (topics_ != nullptr) down = topics_->settings().nodes();
+  std::erase(down, config_.node.id);
+  const std::shared_ptr<const View> now = view();
+  for (const PeerStatus& peer : now->peers) {
+    if (peer.left()) continue;
+    std::erase(down, peer.node_id);
+    if (!peer.up()) down.push_back(peer.node_id);
+  }
+  return down;
+}
+
 void ClusterHost::AddProblems(std::vector<std::string>& reasons) const {
   const std::shared_ptr<const View> now = view();
   if (!now->refusal.empty()) {

@@ -106,6 +106,7 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   // Whether a cluster can have this configuration, and new files of security.peer_tls. What it
   // returns puts them in force.
   StatusOr<std::function<void()>> PrepareReload(const config::Config& config);
+  std::vector<auth::TlsReloader*> tls() { return {&server_tls_, &client_tls_}; }
 
   // See cluster::Mesh::AskCounts; on any thread, `done` on that of the first reactor. False: there
   // is nobody to ask.
@@ -128,6 +129,9 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   // SettingsChanges::Change.
   bool shares_settings() const { return topics_ != nullptr; }
   std::vector<config::TopicRule> topics() const;
+  // Returns the storage nodes without a link, and other nodes that have not shut down cleanly.
+  // Thread-safe.
+  std::vector<std::string> MembersDown() const;
   void SetTopic(const v1::SetTopicRequest& request, replicas::SettingsChanges::Done done) {
     topics_->changes().Change(request, std::move(done));
   }

@@ -31,6 +31,13 @@ std::vector<std::string> NodesOf(const MembersByNode& members) {
 }  // namespace
 
 Status GroupBootstrap::Open() {
+  Status opened = OpenDriver();
+  if (opened.ok() || opened.code() == StatusCode::kDataLoss) return opened;
+  Fail(opened);
+  return {};
+}
+
+Status GroupBootstrap::OpenDriver() {
   auto driver = RaftDriver::Open(options_.driver);
   if (!driver.ok()) return driver.status();
   driver_ = *std::move(driver);
@@ -40,14 +47,24 @@ Status GroupBootstrap::Open() {
 
 Status GroupBootstrap::Resume(const cluster::Membership& membership, const Sizes& stored) {
   membership_ = &membership;
+  stored_ = stored;
   if (opened_ == nullptr) return {};
+  if (Status loaded = LoadNotes(); !loaded.ok()) return loaded;
+  has_notes_ = true;
+  Status started = resumed_ ? Start(initial_members_) : Status();
+  if (started.code() != StatusCode::kUnavailable) return started;
+  Fail(started);
+  return {};
+}
+
+Status GroupBootstrap::LoadNotes() {
   options_.members.Load(*driver_);
   const ShardMap* const homes = options_.keepers.homes().get();
   // This node has lost its settings, and relearns its shards from the other nodes.
   if (homes == nullptr) return {};
   for (const uint64_t size : {3, 5}) {
     std::string note = driver_->Note(InitialMembersNote(size));
-    if (note.empty() && stored.contains(size)) note = driver_->Note(kOldInitialMembersNote);
+    if (note.empty() && stored_.contains(size)) note = driver_->Note(kOldInitialMembersNote);
     MembersByNode members;
     for (const RaftMember& member : ParseMembers(note)) members.emplace(member.node, member.id);
     if (members.empty()) continue;
@@ -60,7 +77,7 @@ Status GroupBootstrap::Resume(const cluster::Membership& membership, const Sizes
     initial_members_.emplace(size, std::move(members));
   }
   resumed_ = !initial_members_.empty();
-  return resumed_ ? Start(initial_members_) : Status();
+  return {};
 }
 
 template <class Step>
@@ -72,12 +89,16 @@ void GroupBootstrap::Enter(Phase phase, Step step) {
 }
 
 void GroupBootstrap::Reconcile(const Sizes& wanted) {
-  if (phase_ != Phase::kIdle || options_.driver.clock.Now() < retry_at_) return;
-  SetProblem("");
+  if (options_.driver.clock.Now() < retry_at_) return;
+  if (phase_ == Phase::kFailed) phase_ = Phase::kIdle;
+  if (phase_ != Phase::kIdle) return;
+  if (failure_.ok()) SetProblem("");
   if (!options_.keepers.HasThisNode()) return;
   const Sizes missing = Missing(wanted);
   if (missing.empty()) return;
-  if (opened_ == nullptr) return Enter(Phase::kOpening, [this] { return Open(); });
+  if (opened_ == nullptr) return Enter(Phase::kOpening, [this] { return OpenDriver(); });
+  if (Status loaded = has_notes_ ? Status() : LoadNotes(); !loaded.ok()) return Fail(loaded);
+  has_notes_ = true;
   // Start both factors together if peers have both, because logs may be moving between them.
   InitialMembers found;
   for (const uint64_t size : missing) {
@@ -94,19 +115,25 @@ void GroupBootstrap::Reconcile(const Sizes& wanted) {
 
 void GroupBootstrap::OnStepDone(const Status& status) {
   phase_ = Phase::kIdle;
-  if (status.ok()) return options_.announcer.AnnounceService();
-  SetProblem(MessageOf(status));
-  const bool has_groups = started_ != nullptr;
-  options_.driver.log.Error(
-      has_groups ? "this node has no replicas of topics with a different replication factor"
-                 : "this node has no replicas of replicated topics",
-      {{"why", MessageOf(status)}});
-  if (has_groups) {
-    retry_at_ = options_.driver.clock.Now() + kRetryFormationAfter;
-  } else {
-    phase_ = Phase::kFailed;
-    failure_ = status;
+  if (!status.ok()) return Fail(status);
+  failure_ = {};
+  options_.announcer.AnnounceService();
+}
+
+void GroupBootstrap::Fail(const Status& why) {
+  retry_at_ = options_.driver.clock.Now() + kRetryFormationAfter;
+  if (started_ != nullptr) {
+    SetProblem(MessageOf(why));
+    return options_.driver.log.Error(
+        "this node has no replicas of topics with a different replication factor",
+        {{"why", MessageOf(why)}});
   }
+  phase_ = Phase::kFailed;
+  if (why.code() == StatusCode::kDataLoss) retry_at_ = Instant::max();
+  SetProblem("this node has no replicas: " + MessageOf(why));
+  if (std::exchange(failure_, why) == why) return;
+  options_.driver.log.Error("this node has no replicas of replicated topics",
+                            {{"why", MessageOf(why)}});
 }
 
 MembersByNode GroupBootstrap::FindInitialMembers(uint64_t size) {

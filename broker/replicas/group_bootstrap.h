@@ -12,6 +12,8 @@
 //     kIdle ─▶ kOpening ─▶ kIdle ─▶ kStarting ─▶ kIdle
 //                 └────▶ kFailed ◀──────┘
 //
+// After an error other than damage, kFailed returns to kIdle every few seconds.
+//
 // Lifecycle: Resume, then Reconcile repeatedly; Stop before the shards stop. Threads: Confined to
 // reactor 0, except where noted. Errors: Open and Resume return a Status; problem() reports later
 // failures.
@@ -64,7 +66,8 @@ class GroupBootstrap {
 
   explicit GroupBootstrap(Options options) : options_(std::move(options)) {}
 
-  // Opens the replica store. Reconcile calls this if the node needed no store at startup.
+  // Opens the replica store at startup. Fails only if the store is damaged; Reconcile tries again
+  // after other errors.
   Status Open();
   // Starts the shards that this node had before its restart. `stored` lists the replication factors
   // of the replicas on disk.
@@ -79,7 +82,7 @@ class GroupBootstrap {
   bool WaitsForAbsentStorageNode() const;
   // Returns true if Resume found shards to start.
   bool resumed() const { return resumed_; }
-  // Returns the error, if any, that keeps this node from storing replicas until it restarts.
+  // Returns the error, if any, that keeps this node from storing replicas.
   const Status& failure() const { return failure_; }
   // Adds the initial members to this node's announcement.
   void FillService(peer::v1::Service& service) const;
@@ -98,6 +101,10 @@ class GroupBootstrap {
   // The initial members of the shards, by replication factor.
   using InitialMembers = std::map<uint64_t, MembersByNode>;
 
+  Status OpenDriver();
+  // Reads what this node knew of its shards before its restart.
+  Status LoadNotes();
+  void Fail(const Status& why);
   // Returns the initial members for a replication factor. Empty if they are not decided yet.
   MembersByNode FindInitialMembers(uint64_t size);
   // Persists the initial members and starts their shards. Runs on the worker.
@@ -113,9 +120,10 @@ class GroupBootstrap {
   const cluster::Membership* membership_ = nullptr;
   Phase phase_ = Phase::kIdle;
   Status failure_;
-  // When to retry after the shards of a second replication factor failed to start.
   Instant retry_at_;
   bool resumed_ = false;
+  bool has_notes_ = false;
+  Sizes stored_;
   InitialMembers initial_members_;
 
   std::unique_ptr<RaftDriver> driver_;

@@ -5,7 +5,8 @@ belfry_library(belfry_store_memory
           producer_cache.cc producer_window.cc value_chunk.cc value_table.cc workers.cc
   DEPS belfry_core Threads::Threads)
 
-belfry_library(belfry_store_files SOURCES directory_lock.cc file_bytes.cc directory_reader.cc journal_file.cc DEPS belfry_common fmt::fmt)
+belfry_library(belfry_store_files SOURCES directory_lock.cc file_bytes.cc directory_reader.cc journal_file.cc pinned_directory.cc
+  DEPS belfry_common fmt::fmt)
 
 # Which topics have replay, over any stores.
 belfry_library(belfry_store_catalog

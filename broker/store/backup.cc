@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "broker/store/file_bytes.h"
 #include "broker/store/settings_file.h"
 
 namespace belfry::store {
@@ -19,8 +20,7 @@ Status Failed(std::string_view what, const std::string& path, std::string_view w
 }  // namespace
 
 void Backup::Tidy(const std::string& data_dir) {
-  std::error_code ignored;
-  std::filesystem::remove_all(FolderIn(data_dir), ignored);
+  RemoveAll(FolderIn(data_dir));
 }
 
 StatusOr<std::unique_ptr<Backup>> Backup::Make(const std::string& data_dir,

@@ -16,6 +16,7 @@
 namespace belfry::store {
 
 StatusOr<std::unique_ptr<DirectoryLock>> DirectoryLock::Take(const std::string& directory) {
+  CheckPaths();
   std::error_code error;
   const std::filesystem::path parent = std::filesystem::path(directory).parent_path();
   if (!parent.empty()) std::filesystem::create_directories(parent, error);
@@ -44,7 +45,7 @@ StatusOr<std::unique_ptr<DirectoryLock>> DirectoryLock::Take(const std::string& 
                                   "or give this one a directory of its own",
                                   directory));
   }
-  return std::unique_ptr<DirectoryLock>(new DirectoryLock(fd));
+  return std::unique_ptr<DirectoryLock>(new DirectoryLock(fd, directory));
 }
 
 DirectoryLock::~DirectoryLock() { close(fd_); }

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "broker/store/pinned_directory.h"
 #include "common/status.h"
 
 namespace belfry::store {
@@ -22,8 +23,9 @@ class DirectoryLock {
   DirectoryLock& operator=(const DirectoryLock&) = delete;
 
  private:
-  explicit DirectoryLock(int fd) : fd_(fd) {}
+  DirectoryLock(int fd, const std::string& directory) : fd_(fd), directory_(directory) {}
   const int fd_;
+  const PinnedDirectory directory_;
 };
 
 }  // namespace belfry::store

@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "broker/store/file_bytes.h"
+
 namespace belfry::store {
 namespace {
 
@@ -19,8 +21,7 @@ Status CannotRead(const std::string& path, std::string_view why) {
 }  // namespace
 
 DirectoryReader::~DirectoryReader() {
-  std::error_code ignored;
-  std::filesystem::remove_all(folder_, ignored);
+  RemoveAll(folder_);
 }
 
 Status DirectoryReader::List() {

@@ -283,7 +283,7 @@ void DiskWriter::Write(rocksdb::WriteBatch& batch, uint64_t sequence, bool sync)
         since = std::min(since, wait_clock_.Now());
         return wait_clock_.Now() - since < kRecoveryTime;
       });
-  if (!written.ok()) FailStop(around_.log, "a write", directory_, written.ToString());
+  if (!written.ok()) FailStop(around_.log, "a write", directory_, ErrorText(written));
   around_.counters.writing_since_ns.store(0);
   DiskCounters::Add(around_.counters.groups);
   const uint64_t before = synced_;
@@ -304,7 +304,7 @@ void DiskWriter::Sync() {
   if (!unsynced_since_) return;
   around_.counters.writing_since_ns.store(around_.clock.Now().time_since_epoch().count());
   const rocksdb::Status synced = around_.store.db().FlushWAL(/*sync=*/true);
-  if (!synced.ok()) FailStop(around_.log, "a sync", directory_, synced.ToString());
+  if (!synced.ok()) FailStop(around_.log, "a sync", directory_, ErrorText(synced));
   around_.counters.writing_since_ns.store(0);
   Written(sequence_);
   if (around_.visible != nullptr) {

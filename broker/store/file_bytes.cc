@@ -10,6 +10,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "broker/store/pinned_directory.h"
+
 namespace belfry::store {
 namespace {
 
@@ -85,6 +87,7 @@ StatusOr<std::string> ReadWholeFile(const std::string& path, size_t bytes_max) {
 Status ReplaceFile(const std::string& path, std::string_view bytes,
                    const std::function<Status()>& before_it_counts) {
   const std::string fresh = path + ".new";
+  CheckPaths();
   {
     const Descriptor file(
         open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
@@ -96,11 +99,13 @@ Status ReplaceFile(const std::string& path, std::string_view bytes,
     unlink(fresh.c_str());
     return status;
   }
+  CheckPaths();
   if (rename(fresh.c_str(), path.c_str()) != 0) return Failed("replace", path, errno);
   return SyncFolder(FolderOf(path));
 }
 
 Status AppendToFile(const std::string& path, std::string_view bytes) {
+  CheckPaths();
   const Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   if (file.get() < 0 || !WriteAll(file.get(), bytes)) return Failed("write", path, errno);
   const auto size = static_cast<off_t>(bytes.size());
@@ -110,6 +115,7 @@ Status AppendToFile(const std::string& path, std::string_view bytes) {
 }
 
 Status WriteInFile(const std::string& path, size_t offset, std::string_view bytes) {
+  CheckPaths();
   const Descriptor file(open(path.c_str(), O_WRONLY | O_CLOEXEC));
   if (file.get() < 0 || lseek(file.get(), static_cast<off_t>(offset), SEEK_SET) < 0 ||
       !WriteAll(file.get(), bytes)) {
@@ -124,8 +130,22 @@ Status MakeFolder(const std::string& path) {
   if (Status status = MakeFolder(std::filesystem::path(path).parent_path()); !status.ok()) {
     return status;
   }
+  CheckPaths();
   if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return Failed("make", path, errno);
   return SyncFolder(FolderOf(path));
+}
+
+void RemoveAll(const std::string& path) {
+  CheckPaths();
+  std::error_code ignored;
+  std::filesystem::remove_all(path, ignored);
+}
+
+std::error_code Rename(const std::string& from, const std::string& to) {
+  CheckPaths();
+  std::error_code error;
+  std::filesystem::rename(from, to, error);
+  return error;
 }
 
 }  // namespace belfry::store

@@ -10,6 +10,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <system_error>
 
 #include "common/status.h"
 
@@ -37,5 +38,9 @@ Status SyncFile(const std::string& path);
 
 // Mode 0700, with its parents; one that is there stays as it is.
 Status MakeFolder(const std::string& path);
+
+// Deletes a file or a directory, as far as it can.
+void RemoveAll(const std::string& path);
+std::error_code Rename(const std::string& from, const std::string& to);
 
 }  // namespace belfry::store

@@ -308,7 +308,7 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
   }
   const auto unreadable = [&](const rocksdb::Status& why) {
     return Internal(
-        fmt::format("cannot read the log of topic {}: {}", topic.handle->name(), why.ToString()));
+        fmt::format("cannot read the log of topic {}: {}", topic.handle->name(), ErrorText(why)));
   };
   const TopicRow row = {.name = topic.handle->name(),
                         .epoch = topic.handle->epoch(),

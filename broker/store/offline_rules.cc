@@ -79,8 +79,7 @@ void OfflineRules::Clear() {
   if (sets_.empty()) return;
   sets_.clear();
   // If it is there again after all, readers are told once more after the next start.
-  std::error_code error;
-  std::filesystem::remove_all(folder_, error);
+  RemoveAll(folder_);
   (void)SyncFolder(StoreFolder());
 }
 

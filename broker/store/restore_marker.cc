@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "broker/store/file_bytes.h"
 #include "broker/store/settings_file.h"
 
 namespace belfry::store {
@@ -45,8 +46,7 @@ std::optional<TopicRules::RunTime> RestoredSettings(const std::string& data_dir,
 
 void RemoveRestoreMarker(const std::string& data_dir) {
   // If it stays, the shared settings outrank it.
-  std::error_code ignored;
-  std::filesystem::remove(MarkerIn(data_dir), ignored);
+  RemoveAll(MarkerIn(data_dir));
 }
 
 }  // namespace belfry::store

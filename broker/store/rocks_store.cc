@@ -59,9 +59,9 @@ class LogBridge final : public rocksdb::Logger {
     const bool waits =
         std::string_view(text).find("Compaction too large") != std::string_view::npos;
     if (level >= rocksdb::InfoLogLevel::ERROR_LEVEL && !waits) {
-      log_.Warn("rocksdb", {{"text", static_cast<const char*>(text)}});
+      log_.Warn("rocksdb", {{"text", PinnedDirectory::WithNames(text)}});
     } else {
-      log_.Debug("rocksdb", {{"text", static_cast<const char*>(text)}});
+      log_.Debug("rocksdb", {{"text", PinnedDirectory::WithNames(text)}});
     }
   }
   void Logv(const char*, va_list) override {}
@@ -88,6 +88,15 @@ struct Sizes {
 RocksStore::Adapt& AdaptOfEach() {
   static RocksStore::Adapt adapt;
   return adapt;
+}
+
+// Returns the path for RocksDB. A simulation's file system knows its files by their names.
+std::string Pin(const std::string& directory, std::optional<PinnedDirectory>& pin) {
+  if (AdaptOfEach()) return directory;
+  pin.emplace(directory);
+  // The pinned directory must not be the replacement.
+  CheckPaths();
+  return pin->path();
 }
 
 // What is not in tables yet, of all stores that are many. One that is written to may have nearly
@@ -307,10 +316,13 @@ Status RocksStore::CopyTo(const std::string& path) {
   // What is in memory goes into tables first, so that no log need be copied while it grows. The
   // checkpoint's own flush would wait until tables are merged.
   if (copied.ok()) copied = Flush();
-  if (copied.ok()) copied = checkpoint->CreateCheckpoint(path, /*log_size_for_flush=*/UINT64_MAX);
+  const std::filesystem::path name = path;
+  std::optional<PinnedDirectory> parent;
+  const std::string target = Pin(name.parent_path(), parent) / name.filename();
+  if (copied.ok()) copied = checkpoint->CreateCheckpoint(target, /*log_size_for_flush=*/UINT64_MAX);
   if (copied.ok()) return {};
   return FailedPrecondition(
-      fmt::format("cannot copy the store to {}: {}", path, copied.ToString()));
+      fmt::format("cannot copy the store to {}: {}", path, ErrorText(copied)));
 }
 
 void RocksStore::MergeOldest() {
@@ -380,12 +392,13 @@ StatusOr<std::unique_ptr<RocksStore>> RocksStore::TryOpen(const std::string& pat
   store->env_ = WithoutRecycledLogs(options.env);
   options.env = store->env_.get();
   const auto open = create ? CreateDatabase : OpenDatabase;
-  const rocksdb::Status opened = open(options, path, families, &store->families_, &store->db_);
-  if (opened.IsNoSpace()) return Unavailable(opened.ToString());
-  if (opened.IsCorruption()) return MakeStatus(StatusCode::kDataLoss, opened.ToString());
+  const rocksdb::Status opened =
+      open(options, Pin(path, store->directory_), families, &store->families_, &store->db_);
+  if (opened.IsNoSpace()) return Unavailable(ErrorText(opened));
+  if (opened.IsCorruption()) return MakeStatus(StatusCode::kDataLoss, ErrorText(opened));
   // The disk fails, or the file is not ours to read; one that is missing is damage.
-  if (opened.IsIOError() && !opened.IsPathNotFound()) return FailedPrecondition(opened.ToString());
-  if (!opened.ok()) return Internal(opened.ToString());
+  if (opened.IsIOError() && !opened.IsPathNotFound()) return FailedPrecondition(ErrorText(opened));
+  if (!opened.ok()) return Internal(ErrorText(opened));
   return store;
 }
 
@@ -414,7 +427,7 @@ Status RocksStore::Create(const std::string& path, uint64_t store_id, observabil
   if (written.ok()) return absl::OkStatus();
   return Internal(
       fmt::format("cannot write to {}: {}; check the disk and the permissions of the directory",
-                  path, written.ToString()));
+                  path, ErrorText(written)));
 }
 
 void RocksStore::RaiseFormat(rocksdb::WriteBatch& batch) {
@@ -432,9 +445,8 @@ StatusOr<RocksStore::Opened> RocksStore::Open(const std::string& path, observabi
   if (store.ok()) return Opened{.store = std::move(*store)};
   const std::string first = MessageOf(store.status());
   if (store.status().code() == StatusCode::kUnavailable) {
-    return Unavailable(fmt::format(
-        "the disk of the store in {} is full: {}; free space there, then restart the broker", path,
-        first));
+    return Unavailable(
+        fmt::format("the disk of the store in {} is full: {}; free space there", path, first));
   }
   if (store.status().code() == StatusCode::kFailedPrecondition) {
     return FailedPrecondition(fmt::format(

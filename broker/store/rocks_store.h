@@ -19,12 +19,14 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "broker/observability/logging.h"
 #include "broker/store/merge_room.h"
+#include "broker/store/pinned_directory.h"
 #include "broker/store/room_for_tables.h"
 #include "common/status.h"
 
@@ -32,9 +34,13 @@ namespace belfry::store {
 
 inline rocksdb::Slice SliceOf(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
 inline std::string_view ViewOf(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
+inline std::string ErrorText(const rocksdb::Status& status) {
+  return PinnedDirectory::WithNames(status.ToString());
+}
+
 // For errors of the disk. RocksDB's text names the file.
 inline Status StatusOf(const rocksdb::Status& status) {
-  return status.ok() ? Status() : FailedPrecondition(status.ToString());
+  return status.ok() ? Status() : FailedPrecondition(ErrorText(status));
 }
 
 // Verifies checksums. `snapshot`: null for the present state.
@@ -126,6 +132,7 @@ class RocksStore {
                                                        bool create, bool up_to_damage,
                                                        observability::Log& log);
 
+  std::optional<PinnedDirectory> directory_;
   std::shared_ptr<rocksdb::Cache> cache_;
   std::shared_ptr<MergeRoom> merges_;
   std::shared_ptr<RoomForTables> tables_;

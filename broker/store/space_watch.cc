@@ -9,6 +9,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/store/file_bytes.h"
+#include "broker/store/pinned_directory.h"
+
 namespace belfry::store {
 namespace {
 
@@ -24,7 +27,7 @@ void SpaceWatch::MakeRoom(const std::string& directory, uint64_t free_min) {
   struct statvfs system;
   if (statvfs(directory.c_str(), &system) != 0) return;
   const uint64_t free = system.f_bavail * system.f_frsize;
-  if (free < WatermarkOf(system, free_min) / 4) unlink(BallastOf(directory).c_str());
+  if (free < WatermarkOf(system, free_min) / 4) RemoveAll(BallastOf(directory));
 }
 
 SpaceWatch::SpaceWatch(std::string directory, uint64_t free_min, uint64_t ballast,
@@ -44,7 +47,7 @@ SpaceWatch::SpaceWatch(std::string directory, uint64_t free_min, uint64_t ballas
     has_ballast_ = stat(ballast_path_.c_str(), &found) == 0;
     // Of another size, or cut short by a crash while it was made: made anew.
     if (has_ballast_ && (static_cast<uint64_t>(found.st_size) != ballast_bytes_)) {
-      unlink(ballast_path_.c_str());
+      RemoveAll(ballast_path_);
       has_ballast_ = false;
     }
     news = LookNow(0);
@@ -85,7 +88,7 @@ SpaceWatch::News SpaceWatch::LookNow(uint64_t about_to_write) {
   watermark_.store(needed, std::memory_order_relaxed);
   if (has_ballast_ && free < reserve) {
     // Its blocks are given back at once.
-    unlink(ballast_path_.c_str());
+    RemoveAll(ballast_path_);
     has_ballast_ = false;
     free += ballast_bytes_;
   } else if (!has_ballast_ && ballast_bytes_ != 0 && free > needed + 2 * ballast_bytes_ &&
@@ -116,11 +119,12 @@ void SpaceWatch::Tell(News news) {
 }
 
 bool SpaceWatch::MakeBallast() {
+  CheckPaths();
   const int fd = open(ballast_path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return false;
   const bool made = posix_fallocate(fd, 0, static_cast<off_t>(ballast_bytes_)) == 0;
   close(fd);
-  if (!made) unlink(ballast_path_.c_str());
+  if (!made) RemoveAll(ballast_path_);
   return made;
 }
 

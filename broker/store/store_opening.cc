@@ -63,10 +63,10 @@ Status Damaged(const std::string& directory, std::string_view what) {
 // What RocksDB could not read: of a disk that fails, or that it may not read, nobody knows whether
 // it is damaged.
 Status Unreadable(const std::string& directory, const rocksdb::Status& error) {
-  if (!error.IsIOError()) return Damaged(directory, error.ToString());
+  if (!error.IsIOError()) return Damaged(directory, ErrorText(error));
   return Internal(fmt::format(
       "cannot read the store in {}: {}; check the disk and the permissions of the directory",
-      directory, error.ToString()));
+      directory, ErrorText(error)));
 }
 
 // None: there is no such row.
@@ -198,7 +198,7 @@ Status Write(RocksStore& store, const std::string& directory, rocksdb::WriteBatc
   if (written.ok()) return absl::OkStatus();
   return Internal(fmt::format(
       "cannot write to the store in {}: {}; check the disk and the permissions of the directory",
-      directory, written.ToString()));
+      directory, ErrorText(written)));
 }
 
 // The topic's log goes on in a new epoch, behind what is still there of the old one.
@@ -355,13 +355,11 @@ Status MakeStore(const std::string& directory, uint64_t id, observability::Log& 
                  RocksStore::Size size) {
   const std::string path = directory + "/db";
   const std::string fresh = path + ".new";
-  std::error_code error;
   // Left by a crash in here; nothing was ever served from it.
-  std::filesystem::remove_all(fresh, error);
+  RemoveAll(fresh);
   Status made = RocksStore::Create(fresh, id, lines, size);
   if (!made.ok()) return made;
-  std::filesystem::rename(fresh, path, error);
-  if (error) {
+  if (const std::error_code error = Rename(fresh, path)) {
     return Internal(fmt::format(
         "cannot rename {} to {}: {}; check the disk and the permissions of the directory", fresh,
         path, error.message()));
@@ -408,7 +406,7 @@ StatusOr<CheckedStore> CheckStore(const std::string& directory, observability::L
   options.readahead_size = 1 << 20;
   const rocksdb::Status read = rocks->store->db().VerifyChecksum(options);
   if (read.IsCorruption()) {
-    checked.damage = read.ToString();
+    checked.damage = ErrorText(read);
   } else if (!read.ok()) {
     return Unreadable(directory, read);
   }
@@ -478,6 +476,7 @@ StatusOr<OpenedStore> OpenStore(const DiskLogOptions& options, core::MessageLog&
   }
   AddTopics(std::move(*found), opened.sequence, log, topics);
 
+  CheckPaths();
   auto file = TipFile::Open(opened.tip_path, *tip ? (*tip)->number : 0);
   if (!file.ok()) return file.status();
   opened.tip = std::move(*file);

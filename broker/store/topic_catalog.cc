@@ -73,22 +73,22 @@ Status TopicCatalog::Start(std::vector<FilterSettings> configuration, bool disk_
     offline_rules_.Read();
     if (Status status = OpenDisk(rules); !status.ok() && !offline()) return status;
   }
-  if (Status kept = CheckEntriesAtStart(rules); !kept.ok()) return kept;
+  if (Status kept = CheckEntriesAtStart(disk(), rules); !kept.ok()) return kept;
   BeginWith(std::move(rules));
   return {};
 }
 
-Status TopicCatalog::CheckEntriesAtStart(const TopicRules& rules) const {
-  if (disk() == nullptr) return {};
+Status TopicCatalog::CheckEntriesAtStart(const TopicStore* disk, const TopicRules& rules) {
+  if (disk == nullptr) return {};
   // A runtime setting without keys is an operator's decision, which a crash has interrupted.
   TopicRules with_keys = rules;
   with_keys.SetConfiguration({{">", {.replay = ReplayKind::kDisk, .keys = 1}}});
   Losses losses;
-  disk()->ForEach([&](const Ref<const core::ReplayTopic>& log, const TopicSettings& stored) {
+  disk->ForEach([&](const Ref<const core::ReplayTopic>& log, const TopicSettings& stored) {
     if (log->values() == 0) return;
     const TopicSettings wanted = rules.For(log->name()).settings;
     if (wanted.replay != ReplayKind::kDisk || with_keys.For(log->name()).settings.keys == 0) return;
-    losses.AddShrinking(*disk(), *log, stored, wanted, kTablesMayShrink);
+    losses.AddShrinking(*disk, *log, stored, wanted, kTablesMayShrink);
   });
   if (!losses.any()) return {};
   return Aborted(
@@ -111,6 +111,32 @@ void TopicCatalog::StartOffline(std::vector<FilterSettings> configuration, std::
     offline_ = std::move(why);
   }
   BeginWith(std::move(rules));
+}
+
+Status TopicCatalog::Reopen() {
+  TopicRules next = *rules();
+  // StartOffline may have gone on without the settings file.
+  if (Status read = in_cluster_ ? Status() : ReadSettings(next); !read.ok()) return read;
+  // Nor may it have been able to record which topics have bypassed the store since.
+  offline_rules_.Read();
+  if (Status kept = offline_rules_.Add(*rules()); !kept.ok()) return kept;
+  const StatusOr<TopicStore*> disk = TryDisk(next);
+  if (!disk.ok()) return disk.status();
+  if (Status kept = CheckEntriesAtStart(*disk, next); !kept.ok()) return kept;
+  // Publishers are waiting, so the logs need their settings before they are served.
+  FollowPlacement(**disk, {}, next, TopicScope::All());
+  (*disk)->ForEach([&](const Ref<const core::ReplayTopic>& log, const TopicSettings& stored) {
+    const TopicSettings wanted = next.For(log->name()).settings;
+    if (wanted.replay != ReplayKind::kDisk || wanted == stored) return;
+    (*disk)->Configure(log->name(), wanted, {});
+  });
+  disk_.store(*disk, std::memory_order_release);
+  {
+    MutexLock lock(mutex_);
+    offline_.reset();
+  }
+  BeginWith(std::move(next));
+  return {};
 }
 
 void TopicCatalog::BeginWith(TopicRules rules) {
@@ -207,18 +233,22 @@ Status TopicCatalog::DeleteNow(const std::string& topic) {
 }
 
 Status TopicCatalog::NeedDisk(const TopicRules& rules) {
-  // Offline, a topic may be given to the disk all the same: it waits for the next start.
+  // Offline, a topic may be given to the disk all the same: it waits until the store opens.
   if (disk() != nullptr || offline() || !rules.AnyDisk()) return {};
   return OpenDisk(rules);
 }
 
-Status TopicCatalog::OpenDisk(const TopicRules& rules) {
+StatusOr<TopicStore*> TopicCatalog::TryDisk(const TopicRules& rules) {
   const auto may_go_on = [&](std::string_view topic, const TopicSettings& last) {
     // One that is not served now is asked about again when it is.
     return rules.ReplayOf(topic) != ReplayKind::kDisk ||
            (last.replay == ReplayKind::kDisk && offline_rules_.OnDisk(topic));
   };
-  const StatusOr<TopicStore*> disk = options_.open_disk(may_go_on);
+  return options_.open_disk(may_go_on);
+}
+
+Status TopicCatalog::OpenDisk(const TopicRules& rules) {
+  const StatusOr<TopicStore*> disk = TryDisk(rules);
   if (disk.ok()) {
     disk_.store(*disk, std::memory_order_release);
     return {};

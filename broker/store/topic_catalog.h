@@ -44,7 +44,7 @@ class TopicCatalog final : public core::ReplayCatalog {
   struct Options {
     TopicStore* memory = nullptr;
     // The store on disk; the first one that it returns is kept. UNAVAILABLE: it stays offline until
-    // the process ends, for that reason. May block.
+    // Reopen succeeds, for that reason. May block.
     std::function<StatusOr<TopicStore*>(MayGoOn)> open_disk{};
     // offline_rules.h.
     std::string offline_folder{};
@@ -76,6 +76,8 @@ class TopicCatalog final : public core::ReplayCatalog {
   Status Start(std::vector<FilterSettings> configuration, bool disk_exists);
   // After a Start that failed: goes on without the store on disk, for this reason.
   void StartOffline(std::vector<FilterSettings> configuration, std::string why);
+  // Tries again to open a store that is offline, with the errors of Start. Called like Follow.
+  Status Reopen();
 
   // These end with a call of `done` on topic-changes, when what they changed outlives a crash. An
   // error of a change that needs the disk leaves everything as it was. ABORTED: messages would go
@@ -159,7 +161,8 @@ class TopicCatalog final : public core::ReplayCatalog {
   Status NeedDisk(const TopicRules& rules);
   // `rules`: by which it will be used.
   Status OpenDisk(const TopicRules& rules);
-  Status CheckEntriesAtStart(const TopicRules& rules) const;
+  StatusOr<TopicStore*> TryDisk(const TopicRules& rules);
+  static Status CheckEntriesAtStart(const TopicStore* disk, const TopicRules& rules);
   // The first rules that hold.
   void BeginWith(TopicRules rules);
   // What the store has to learn when it is open again.

@@ -117,7 +117,7 @@ Offset TopicScan::NextWhole(Offset from, Offset to) {
 }
 
 std::string TopicScan::problem() const {
-  return at_->status().ok() ? "corrupt data" : at_->status().ToString();
+  return at_->status().ok() ? "corrupt data" : ErrorText(at_->status());
 }
 
 DamagedScan::DamagedScan(RocksStore& store, const DiskTopic& topic) {

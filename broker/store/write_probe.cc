@@ -9,10 +9,14 @@
 #include <cerrno>
 #include <cstring>
 
+#include "broker/store/pinned_directory.h"
+
 namespace belfry::store {
 
 WriteProbe::WriteProbe(const std::string& file)
-    : descriptor_(open(file.c_str(), O_WRONLY | O_CLOEXEC)) {}
+    : path_(file), descriptor_(open(file.c_str(), O_WRONLY | O_CLOEXEC)) {
+  if (descriptor_ >= 0) fstat(descriptor_, &opened_);
+}
 
 WriteProbe::~WriteProbe() {
   if (descriptor_ >= 0) close(descriptor_);
@@ -20,8 +24,8 @@ WriteProbe::~WriteProbe() {
 
 std::string WriteProbe::Look() const {
   if (descriptor_ < 0) return "";
-  struct stat file;
-  if (fstat(descriptor_, &file) == 0 && file.st_nlink == 0) {
+  if (IsReplaced(path_, opened_)) {
+    CheckPaths();
     return "its files were removed while it was in use";
   }
   // A change of the file's times takes part in the journal.

@@ -6,10 +6,13 @@
 // (Linux, fs/jbd2: jbd2_complete_transaction; older kernels' ext4_sync_file answers a file system
 // that has become read-only with success, too). That state stays, so who looks after the sync sees
 // it: a change that needs the journal is refused, or the file system says that it is read-only.
-// Files that somebody has removed take writes, too, and are gone with the process.
+// Files that somebody has removed or hidden under a mount take writes, too, but the next start does
+// not find them.
 //
 // Threads: Confined to the writer. Errors: a probe that cannot be opened finds nothing wrong.
 #pragma once
+
+#include <sys/stat.h>
 
 #include <string>
 
@@ -27,7 +30,9 @@ class WriteProbe {
   std::string Look() const;
 
  private:
+  const std::string path_;
   const int descriptor_;
+  struct stat opened_ {};
 };
 
 }  // namespace belfry::store

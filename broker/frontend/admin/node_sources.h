@@ -35,6 +35,8 @@ struct StoreTotals {
   // See store::HolderWatch.
   uint64_t holders = 0;
   uint64_t holders_gone = 0;
+  // See v1::StoreStatus::created.
+  bool is_new = false;
 };
 
 // One key of the configuration; values as they would stand in the file.

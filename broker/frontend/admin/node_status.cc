@@ -34,6 +34,8 @@ void FillStore(const StoreTotals& totals, v1::StoreStatus& out) {
   out.set_queued_bytes(totals.stats.queued_bytes);
   out.set_holders(totals.holders);
   out.set_holders_gone(totals.holders_gone);
+  using State = StoreTotals::State;
+  out.set_created(totals.is_new && totals.state != State::kNone && totals.state != State::kOffline);
 }
 
 }  // namespace

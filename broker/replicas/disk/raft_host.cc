@@ -849,8 +849,7 @@ void RaftHost::TakeCopy(GroupId group, MemberId from) {
     const bool taken =
         store->Replace(SnapshotTransfer::IncomingIn(FolderOf(group)), self(), began, term);
     // Delete a rejected snapshot.
-    std::error_code ignored;
-    if (!taken) std::filesystem::remove_all(SnapshotTransfer::IncomingIn(FolderOf(group)), ignored);
+    if (!taken) store::RemoveAll(SnapshotTransfer::IncomingIn(FolderOf(group)));
     Post([this, group, from, taken] {
       Replica& own = replicas_.at(group);
       own.state = ReplicaState::kActive;

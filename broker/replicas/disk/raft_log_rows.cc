@@ -39,7 +39,7 @@ Status ForEachRow(store::RocksStore& store, rocksdb::ColumnFamilyHandle* family,
     if (!visited.ok()) return visited;
   }
   if (row->status().ok()) return {};
-  const std::string why = row->status().ToString();
+  const std::string why = store::ErrorText(row->status());
   return row->status().IsCorruption() ? DataLoss(why) : FailedPrecondition(why);
 }
 

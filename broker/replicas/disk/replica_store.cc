@@ -118,9 +118,9 @@ StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(Around around) {
   std::error_code unknown;
   // If a crash interrupted a replacement, restore the old database.
   if (!std::filesystem::exists(path, unknown)) {
-    std::filesystem::rename(ReplacedIn(around.directory), path, unknown);
+    store::Rename(ReplacedIn(around.directory), path);
   }
-  std::filesystem::remove_all(ReplacedIn(around.directory), unknown);
+  store::RemoveAll(ReplacedIn(around.directory));
   if (!std::filesystem::exists(path, unknown)) {
     Status made = store::MakeStore(around.directory, around.store_id, around.log,
                                    store::RocksStore::Size::kOneOfMany);
@@ -179,9 +179,8 @@ bool ReplicaStore::Replace(const std::string& path, MemberId self, bool began, T
 bool ReplicaStore::Clear() {
   if (logs_ != 0) return false;
   const std::string folder = around_.directory + "/empty";
-  std::error_code ignored;
   // A crash may have left the directory behind.
-  std::filesystem::remove_all(folder, ignored);
+  store::RemoveAll(folder);
   Status made = store::MakeFolder(folder);
   if (made.ok()) {
     made = store::MakeStore(folder, around_.store_id, around_.log,
@@ -193,7 +192,7 @@ bool ReplicaStore::Clear() {
     return false;
   }
   PutInPlace(PathIn(folder));
-  std::filesystem::remove_all(folder, ignored);
+  store::RemoveAll(folder);
   return true;
 }
 
@@ -214,7 +213,7 @@ bool ReplicaStore::Recover(std::span<const LogEntry> rest, const RaftMember& sel
   Write(batch, {.index = applied_, .term = term});
   // The replica must be durable before the Raft log records the new position.
   const rocksdb::Status flushed = store_->Flush();
-  if (!flushed.ok()) store::FailStop(around_.log, "a write", around_.directory, flushed.ToString());
+  if (!flushed.ok()) store::FailStop(around_.log, "a write", around_.directory, store::ErrorText(flushed));
   return true;
 }
 
@@ -227,15 +226,14 @@ void ReplicaStore::PutInPlace(const std::string& path) {
   }
   const std::string place = PathIn(around_.directory);
   const std::string replaced = ReplacedIn(around_.directory);
-  std::error_code error;
-  std::filesystem::rename(place, replaced, error);
-  if (!error) std::filesystem::rename(path, place, error);
+  std::error_code error = store::Rename(place, replaced);
+  if (!error) error = store::Rename(path, place);
   if (error) store::FailStop(around_.log, "a rename", around_.directory, error.message());
   Status moved = store::SyncFolder(around_.directory);
   auto opened = OpenReplicaDb(place, around_.log);
   if (moved.ok()) moved = opened.status();
   if (!moved.ok()) store::FailStop(around_.log, "a read", around_.directory, MessageOf(moved));
-  std::filesystem::remove_all(replaced, error);
+  store::RemoveAll(replaced);
   Take(*std::move(opened));
 }
 
@@ -280,7 +278,7 @@ void ReplicaStore::Write(rocksdb::WriteBatch& batch, const LogEntry& last) {
               store::EncodeNumber(kAppliedTermKey, last.term));
   }
   const rocksdb::Status written = store_->WriteUnlogged(batch, store::RocksStore::ForAWhile());
-  if (!written.ok()) store::FailStop(around_.log, "a write", around_.directory, written.ToString());
+  if (!written.ok()) store::FailStop(around_.log, "a write", around_.directory, store::ErrorText(written));
 }
 
 bool ReplicaStore::Flush() {
@@ -290,7 +288,7 @@ bool ReplicaStore::Flush() {
                                       : store_->Flush();
   if (flushed.ok()) return true;
   around_.log.Warn("cannot flush a shard's replica to its tables yet",
-                   {{"directory", around_.directory}, {"why", flushed.ToString()}});
+                   {{"directory", around_.directory}, {"why", store::ErrorText(flushed)}});
   return false;
 }
 

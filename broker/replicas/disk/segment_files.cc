@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/store/file_bytes.h"
+#include "broker/store/pinned_directory.h"
 #include "broker/store/rocks_store.h"
 #include "broker/store/store_bytes.h"
 #include "broker/store/store_seal.h"
@@ -145,6 +146,7 @@ Status SegmentFiles::StartSegment(uint64_t reserved_bytes) {
   }
   const uint32_t next = sizes_.empty() ? 1 : newest() + 1;
   sizes_[next] = 0;
+  store::CheckPaths();
   Status made = StatusOf(env_.NewWritableFile(PathOf(next), &writer_, {}));
   if (!made.ok()) return made;
   // Reserve space, so that a node whose disk suddenly fills can still resign. The file size is
@@ -227,6 +229,7 @@ void SegmentFiles::DeleteRetired() {
     uint32_t segment = 0;
     std::from_chars(name.data(), name.data() + name.size(), segment);
     if (name.ends_with(kSuffix) && !sizes_.contains(segment)) {
+      store::CheckPaths();
       env_.DeleteFile(PathOf(segment)).PermitUncheckedError();
     }
   }

@@ -45,10 +45,10 @@ bool SnapshotTransfer::IsPart(std::string_view message) {
 
 void SnapshotTransfer::Tidy(const std::string& folder) {
   std::error_code ignored;
-  std::filesystem::remove_all(IncomingIn(folder), ignored);
+  store::RemoveAll(IncomingIn(folder));
   for (const auto& entry : std::filesystem::directory_iterator(folder, ignored)) {
     if (entry.path().filename().string().starts_with(kLeaving)) {
-      std::filesystem::remove_all(entry.path(), ignored);
+      store::RemoveAll(entry.path());
     }
   }
 }
@@ -89,8 +89,7 @@ void SnapshotTransfer::CheckTimeouts() {
 
 void SnapshotTransfer::Begin(GroupId group, MemberId from) {
   const std::string folder = IncomingIn(options_.owner.FolderOf(group));
-  std::error_code ignored;
-  std::filesystem::remove_all(folder, ignored);
+  store::RemoveAll(folder);
   arriving_ = Arriving{.group = group,
                        .from = from,
                        .copy = options_.random(),
@@ -160,8 +159,7 @@ Status SnapshotTransfer::Finish() {
 
 void SnapshotTransfer::GiveUp(const Status& why) {
   const Arriving gone = *std::exchange(arriving_, std::nullopt);
-  std::error_code ignored;
-  std::filesystem::remove_all(IncomingIn(options_.owner.FolderOf(gone.group)), ignored);
+  store::RemoveAll(IncomingIn(options_.owner.FolderOf(gone.group)));
   options_.log.Warn("a shard snapshot did not arrive; it will be requested again",
                     {{"group", gone.group}, {"bytes", gone.bytes}, {"why", MessageOf(why)}});
   options_.owner.OnSnapshot(gone.group, gone.from, false);

@@ -59,6 +59,7 @@ StatusOr<std::unique_ptr<StoredRaftLog>> StoredRaftLog::Open(
     const uint64_t id = Mutated(Mutant::kMemberIdReused) ? store::SealHash(owner) : random();
     Status made = store::MakeStore(directory, id, log, store::RocksStore::Size::kOnlyOne);
     if (!made.ok()) return made;
+    log.Info("created a new, empty store for replicas", {{"directory", directory}});
   }
   auto opened = store::RocksStore::OpenWhole(path, log);
   if (!opened.ok()) return MustNotVote(directory, opened.status());
@@ -115,11 +116,10 @@ Status StoredRaftLog::Replay() {
 // so a crash merely repeats it.
 Status StoredRaftLog::Migrate() {
   const std::string folder = directory_ + std::string(kSegmentsFolder);
-  std::error_code ignored;
-  std::filesystem::remove_all(folder, ignored);
+  store::RemoveAll(folder);
   if (Status copied = CopyRows(); !copied.ok()) {
     // The disk may be full.
-    std::filesystem::remove_all(folder, ignored);
+    store::RemoveAll(folder);
     return copied;
   }
   rocksdb::WriteBatch batch = store::RocksStore::NewBatch(0);
@@ -157,7 +157,7 @@ std::string StoredRaftLog::Note(std::string_view name) {
   std::string value;
   const rocksdb::Status got = store_->db().Get(store::CheckedReads(), store_->state(), key, &value);
   if (got.IsNotFound()) return {};
-  if (!got.ok()) store::FailStop(log_, "a read", directory_, got.ToString());
+  if (!got.ok()) store::FailStop(log_, "a read", directory_, store::ErrorText(got));
   const std::optional<std::string_view> row = store::Unseal(key, value);
   if (!row) store::FailStop(log_, "a read", directory_, key + " is corrupt");
   return std::string(*row);

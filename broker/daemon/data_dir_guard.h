@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Ends the process when node.data_dir is replaced under it: when a directory of its stores is
+// moved, deleted or hidden by a mount, or when a volume with data appears under a broker that has
+// stored nothing yet. The next start opens whatever is at the path. While the guard lives, it is
+// the check behind store::CheckPaths, and belfry restore refuses the directory.
+//
+// Lifecycle: one in a process; it outlives the stores. Threads: Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <tuple>
+
+#include "broker/observability/logging.h"
+#include "common/data_dir_claim.h"
+#include "common/mutex.h"
+
+namespace belfry::daemon {
+
+class DataDirGuard {
+ public:
+  DataDirGuard(const std::string& data_dir, observability::Log& log);
+  ~DataDirGuard();
+  DataDirGuard(const DataDirGuard&) = delete;
+  DataDirGuard& operator=(const DataDirGuard&) = delete;
+
+ private:
+  // The mount's ID, and the device's major and minor number.
+  using Volume = std::tuple<uint64_t, uint32_t, uint32_t>;
+
+  Volume FindVolume() const;
+  bool HasData() const;
+  void Check();
+  [[noreturn]] void Exit(const std::string& directory);
+
+  const std::string data_dir_;
+  observability::Log& log_;
+  const DataDirClaim claim_;
+  Mutex mutex_;
+  Volume volume_ BELFRY_GUARDED_BY(mutex_);
+};
+
+}  // namespace belfry::daemon
