@@ -62,6 +62,10 @@ AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset 
           Tell(plan.settled.parts, sequence, {.error = ErrorCode::kSequenceTooOld});
           break;
         case ProducerWindow::Verdict::kNew:
+          if (window != nullptr && append.abandoned_through > window->pushed_out()) {
+            plan.batch.refused_through =
+                std::max(plan.batch.refused_through, append.abandoned_through);
+          }
           const Offset offset = base + plan.records.size();
           AppendPart told;
           if (values != nullptr) told = values->Take(append.records[index], offset);

@@ -9,8 +9,8 @@
 //     OLD, nobody knows   | not among them, and above pushed_out(): NEW
 //
 // A producer keeps at most 256 PublishBatches unsettled, so that what it may have
-// to repeat is never pushed out. A batch can also push out sequences that the log has refused, so
-// that a delayed earlier attempt is not stored after the producer has learned of the refusal.
+// to repeat is never pushed out. A batch can also push out sequences that the log has refused or the
+// producer has abandoned, so that a delayed earlier attempt is not stored after all.
 //
 // There may be one for each of a hundred thousand topics, most of them with a single batch: it is
 // 64 bytes and 24 for each run of sequences.

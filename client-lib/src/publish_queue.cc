@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // ClientFrame  = { 4: PublishBatch }
-// PublishBatch = { 1: producer id, 2: first sequence, 3: Publish* }
+// PublishBatch = { 1: producer id, 2: first sequence, 4: abandoned through, 3: Publish* }
 // Publish      = see publish_encoding.h
 //
 // A chunk's buffer is  [room for the head][3: Publish][3: Publish]…; sealing it writes
-// [4: PublishBatch's length][1: …][2: …] backwards into the room, so that no message byte moves.
+// [4: PublishBatch's length][1: …][2: …][4: …] backwards into the room, so no message byte moves.
 #include "client-lib/src/publish_queue.h"
 
 #include <algorithm>
@@ -29,8 +29,9 @@ using wire::WireWriter;
 constexpr uint32_t kPublishFrameField = 4;
 constexpr uint32_t kProducerIdField = 1;
 constexpr uint32_t kFirstSequenceField = 2;
+constexpr uint32_t kAbandonedField = 4;
 constexpr size_t kProducerIdBytes = 16;
-// Two heads of length-delimited fields, the producer id, and a tag with the longest varint.
+// Two heads of length-delimited fields, the producer id, and two tags with the longest varint.
 constexpr size_t kHeadBytesMax = 64;
 // Deadlines are looked for in all pending publishes at once, so not more often than this.
 constexpr Duration kExpireInterval = std::chrono::milliseconds(5);
@@ -198,8 +199,11 @@ OutFrame PublishQueue::Seal(Chunk chunk, uint64_t first_sequence, bool again) {
   expect(last_chunk_entries_, chunk.entries.size());
   const auto buffer = std::make_shared<std::string>(std::move(chunk.buffer));
   const size_t messages = buffer->size() - kHeadBytesMax;
+  const uint64_t abandoned = std::min(abandoned_through_, first_sequence - 1);
   const size_t batch_size = BytesFieldSize(kProducerIdField, producer_id_.size()) +
-                            VarintFieldSize(kFirstSequenceField, first_sequence) + messages;
+                            VarintFieldSize(kFirstSequenceField, first_sequence) +
+                            (abandoned == 0 ? 0 : VarintFieldSize(kAbandonedField, abandoned)) +
+                            messages;
   const size_t frame_size = BytesFieldSize(kPublishFrameField, batch_size);
   BELFRY_CHECK(frame_size <= buffer->size());
   const size_t begin = buffer->size() - frame_size;
@@ -207,12 +211,14 @@ OutFrame PublishQueue::Seal(Chunk chunk, uint64_t first_sequence, bool again) {
   writer.BytesHead(kPublishFrameField, batch_size);
   writer.BytesField(kProducerIdField, producer_id_);
   writer.VarintField(kFirstSequenceField, first_sequence);
+  if (abandoned != 0) writer.VarintField(kAbandonedField, abandoned);
   BELFRY_CHECK(writer.at() == buffer->data() + kHeadBytesMax);
 
   Batch& batch = in_flight_.emplace_back();
   batch.first_sequence = first_sequence;
   batch.buffer = buffer;
   batch.entries = std::move(chunk.entries);
+  for (Pending& pending : batch.entries) pending.sequence = first_sequence++;
   batch.again = again;
   return OutFrame{buffer, begin};
 }
@@ -470,6 +476,7 @@ void PublishQueue::Settle(Pending& pending, AddOutcome outcome,
       break;
     case PublishOutcome::Kind::kUnknown:
       ++counts_.unknown;
+      abandoned_through_ = std::max(abandoned_through_, pending.sequence);
       break;
   }
   pending.settled = true;

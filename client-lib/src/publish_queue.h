@@ -130,6 +130,8 @@ class PublishQueue {
  private:
   struct Pending {
     uint64_t id = 0;
+    // With which it was last sent.
+    uint64_t sequence = 0;
     Instant deadline;
     // Where its field stands in the chunk's buffer.
     uint32_t offset = 0;
@@ -194,6 +196,8 @@ class PublishQueue {
   uint64_t next_sequence_ = 1;
   // The last one of earlier sessions.
   uint64_t sequences_before_ = 0;
+  // The highest sequence that has ended UNKNOWN.
+  uint64_t abandoned_through_ = 0;
   uint64_t last_id_ = 0;
   size_t bytes_ = 0;
   Instant next_deadline_ = Instant::max();

@@ -277,10 +277,11 @@ Append& Ingress::AppendFor(const Ref<const ReplayTopic>& topic) {
 }
 
 void Ingress::SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure,
-                          bool may_be_resent) {
+                          bool may_be_resent, uint64_t abandoned_through) {
   for (Append& append : appends_) {
     append.tenure = tenure;
     append.may_be_resent = may_be_resent;
+    append.abandoned_through = abandoned_through;
     append.producer_id = producer_id;
     append.owner = {context_.self, waiter};
     MessageLog& log = append.topic->log();

@@ -43,7 +43,7 @@ class Ingress {
   // A message that another node has taken in for the topic's log, which it has no more.
   PublishOutcome PassOn(const Record& record);
   void SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure = 0,
-                   bool may_be_resent = false);
+                   bool may_be_resent = false, uint64_t abandoned_through = 0);
   bool has_appends() const { return !appends_.empty(); }
   uint64_t AddWaiter(AppendWaiter& waiter);
   void RemoveWaiter(uint64_t waiter) { waiters_.erase(waiter); }

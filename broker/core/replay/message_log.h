@@ -63,6 +63,8 @@ struct Append {
   // The producer may have sent these sequences before, through another session, and that attempt
   // may still be on its way. The log therefore makes its refusals final (PlanAppend).
   bool may_be_resent = false;
+  // See PublishBatch.abandoned_through. Below all of `sequences`.
+  uint64_t abandoned_through = 0;
 
   // What it takes in memory.
   size_t bytes() const;

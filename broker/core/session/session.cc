@@ -358,11 +358,12 @@ PublishOutcome Session::Publish(const wire::PublishView& publish, uint64_t seque
   return outcome;
 }
 
-void Session::EndPublishBatch() {
+void Session::EndPublishBatch(uint64_t abandoned_through) {
   const bool may_be_resent = publishes_.CountBatch() && options_.reconnected;
   if (!host_.ingress.has_appends()) return;
   if (waiter_ == 0) waiter_ = host_.ingress.AddWaiter(*this);
-  host_.ingress.SendAppends(waiter_, publishes_.producer_id(), /*tenure=*/0, may_be_resent);
+  host_.ingress.SendAppends(waiter_, publishes_.producer_id(), /*tenure=*/0, may_be_resent,
+                            abandoned_through);
 }
 
 void Session::OnSettled(const SettledAppend& settled) {

@@ -134,7 +134,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // is taken in with the batch, and settles when the log says so.
   PublishOutcome Publish(const wire::PublishView& publish, uint64_t sequence);
   // The PublishBatch is over: what it has for logs goes there.
-  void EndPublishBatch();
+  void EndPublishBatch(uint64_t abandoned_through = 0);
   // See SessionPublishes.
   [[nodiscard]] bool TakeProducer(std::string_view producer_id) {
     return publishes_.TakeProducer(producer_id);

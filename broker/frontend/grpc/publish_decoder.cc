@@ -85,6 +85,8 @@ const ParsedPublishes* ParsePublishes(std::string_view bytes, const PublishField
       if (!reader.ReadBytes(&parsed.producer_id)) return nullptr;
     } else if (field == fields.first_sequence && type == WireType::kVarint) {
       if (!reader.ReadVarint(&parsed.first_sequence)) return nullptr;
+    } else if (field == fields.abandoned_through && type == WireType::kVarint) {
+      if (!reader.ReadVarint(&parsed.abandoned_through)) return nullptr;
     } else if (!reader.Skip(type)) {
       return nullptr;
     }

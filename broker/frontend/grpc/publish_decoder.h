@@ -27,13 +27,16 @@ struct PublishFields {
   uint32_t messages;
   uint32_t producer_id;
   uint32_t first_sequence;
+  // 0: the message has no such field.
+  uint32_t abandoned_through = 0;
 };
-inline constexpr PublishFields kPublishBatchFields = {3, 1, 2};
+inline constexpr PublishFields kPublishBatchFields = {3, 1, 2, 4};
 inline constexpr PublishFields kPublishRequestFields = {1, 2, 3};
 
 struct ParsedPublishes {
   std::string_view producer_id{};
   uint64_t first_sequence = 0;
+  uint64_t abandoned_through = 0;
   // All of them, also if they are too many to stand here.
   size_t count = 0;
   std::vector<wire::PublishView> messages{};

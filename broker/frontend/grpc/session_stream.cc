@@ -376,7 +376,7 @@ void SessionStream::OnPublish(std::string_view batch) {
     if (!publish.headers.empty())
       api::LogTrace(context_.shared, publish, session_->client_id(), outcome);
   }
-  session_->EndPublishBatch();
+  session_->EndPublishBatch(std::min(parsed->abandoned_through, parsed->first_sequence - 1));
 }
 
 void SessionStream::OnHalfClose() {

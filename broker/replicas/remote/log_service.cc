@@ -135,6 +135,7 @@ Status LogService::OnAppend(const peer::v1::LogsRequest& request) {
   core::Append wanted;
   wanted.producer_id = append.producer_id();
   wanted.may_be_resent = append.may_be_resent();
+  wanted.abandoned_through = append.abandoned_through();
   uint64_t count = 0;
   for (const peer::v1::LogSequences& run : append.sequences()) {
     wanted.sequences.push_back({run.first(), run.count()});
