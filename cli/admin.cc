@@ -268,11 +268,9 @@ StatusOr<std::vector<std::string>> Admin::ListLogKeepers(Duration patience) {
   return std::vector<std::string>();
 }
 
-StatusOr<std::vector<std::string>> Admin::ChangeNodes(const v1::ChangeNodesRequest& request,
-                                                      Duration patience) {
-  const auto answer = AskOnce<v1::ChangeNodesResponse>(*servers_, "ChangeNodes", request, patience);
-  if (!answer.ok()) return answer.status();
-  return std::vector<std::string>(answer->nodes().begin(), answer->nodes().end());
+StatusOr<v1::ChangeNodesResponse> Admin::ChangeNodes(const v1::ChangeNodesRequest& request,
+                                                     Duration patience) {
+  return AskOnce<v1::ChangeNodesResponse>(*servers_, "ChangeNodes", request, patience);
 }
 
 StatusOr<v1::RecoverTopicsResponse> Admin::RecoverTopics(const v1::RecoverTopicsRequest& request,

@@ -35,8 +35,8 @@ class Admin {
   // The ids of the nodes that keep topics with replay for all (cluster.nodes). Empty: none do.
   StatusOr<std::vector<std::string>> ListLogKeepers(Duration patience);
   // The nodes that keep copies from then on.
-  StatusOr<std::vector<std::string>> ChangeNodes(const v1::ChangeNodesRequest& request,
-                                                 Duration patience);
+  StatusOr<v1::ChangeNodesResponse> ChangeNodes(const v1::ChangeNodesRequest& request,
+                                                Duration patience);
   // What is lost; with `give_up`, what was recovered.
   StatusOr<v1::RecoverTopicsResponse> RecoverTopics(const v1::RecoverTopicsRequest& request,
                                                     Duration patience);

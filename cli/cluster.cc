@@ -366,7 +366,13 @@ int RunClusterCopies(const GlobalOptions& global, const ClusterCopiesCommand& co
   }
   const auto nodes = (*admin)->ChangeNodes(request, std::max(global.timeout, kMovePatience));
   if (!nodes.ok()) return Fail(AdminProblem(nodes.status()));
-  return Answer(global, JsonObject().Number("copies", command.copies),
+  JsonObject json;
+  json.Number("copies", command.copies);
+  if (const std::string& pinned = nodes->pinned_replicas(); !pinned.empty()) {
+    json.Text("warning", pinned);
+    Remark("warning: " + TerminalText(pinned));
+  }
+  return Answer(global, json,
                 fmt::format("persistent topics have {} unless their replicas setting overrides it",
                             command.copies == 1   ? "one replica"
                             : command.copies == 3 ? "three replicas"

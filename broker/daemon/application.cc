@@ -474,6 +474,7 @@ Status Application::StartCluster() {
     services_.change_nodes = [this](const v1::ChangeNodesRequest& request, auto done) {
       cluster_->ChangeNodes(request, std::move(done));
     };
+    services_.pinned_replicas = [this] { return cluster_->PinnedReplicas(/*only_fewer=*/false); };
     services_.recover_topics = [this](const v1::RecoverTopicsRequest& request, auto done) {
       cluster_->RecoverTopics(request, std::move(done));
     };
@@ -507,7 +508,12 @@ void Application::FillServices() {
   services_.clock = &clock_;
   services_.started_at = clock_.Now();
   services_.readiness = [this] { return Readiness(); };
-  services_.warnings = [this] { return warnings_.All(); };
+  services_.warnings = [this] {
+    std::vector<std::string> warnings = warnings_.All();
+    std::string pinned = cluster_ == nullptr ? "" : cluster_->PinnedReplicas(/*only_fewer=*/true);
+    if (!pinned.empty()) warnings.push_back(std::move(pinned));
+    return warnings;
+  };
   services_.count = [this](v1::NodeStatus& status) {
     meter_.Count(node_, Connections(), status);
     if (web_ != nullptr) status.set_websockets(web_->websockets());

@@ -129,6 +129,10 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   // SettingsChanges::Change.
   bool shares_settings() const { return topics_ != nullptr; }
   std::vector<config::TopicRule> topics() const;
+  // See replicas::DescribePinnedReplicas. Thread-safe.
+  std::string PinnedReplicas(bool only_fewer) const {
+    return topics_ == nullptr ? "" : topics_->settings().PinnedReplicas(only_fewer);
+  }
   // Returns the storage nodes without a link, and other nodes that have not shut down cleanly.
   // Thread-safe.
   std::vector<std::string> MembersDown() const;

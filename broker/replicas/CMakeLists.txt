@@ -4,7 +4,7 @@ belfry_library(belfry_replicas
           member_tracker.cc node_members.cc raft_outbox.cc replica_host.cc shared_topics.cc
           remote/wanted_placement.cc moves/arriving_logs.cc moves/leaving_logs.cc moves/waiting_appends.cc
           settings/ballots.cc settings/change_effects.cc settings/change_rounds.cc
-          settings/config_file_topics.cc settings/bootstrap.cc
+          settings/config_file_topics.cc settings/default_replicas.cc settings/bootstrap.cc
           settings/storage_node_rules.cc settings/lease_list.cc settings/node_leases.cc settings/led_log_settings.cc
           settings/local_settings.cc settings/open_commands.cc settings/participants.cc
           settings/settings_commit.cc settings/voter.cc

@@ -28,11 +28,22 @@ inline constexpr SettingFields kAll = 127;
 inline constexpr SettingFields kWhole = 255;
 }  // namespace field
 
+// Who chose a setting's replication factor. The values are stored on disk and sent to other nodes.
+enum class ReplicasSource : uint8_t {
+  // Releases up to 0.5 do not record it.
+  kUnknown = 0,
+  // The factor follows `belfry cluster replicas`.
+  kDefault = 1,
+  kUser = 2,
+};
+
 struct PartialSettings {
   TopicSettings values{};
   SettingFields fields = field::kWhole;
+  ReplicasSource replicas_source = ReplicasSource::kUnknown;
 
   bool whole() const { return fields == field::kWhole; }
+  bool Sets(SettingFields any) const { return (fields & any) != 0; }
 
   // Returns `below` with the set fields replaced.
   TopicSettings Over(TopicSettings below) const {
@@ -51,7 +62,8 @@ struct PartialSettings {
 
   PartialSettings Only(SettingFields some) const {
     const PartialSettings part = {values, fields & some};
-    return {part.Over({}), part.fields};
+    return {part.Over({}), part.fields,
+            part.Sets(field::kReplicas) ? replicas_source : ReplicasSource::kUnknown};
   }
 
   bool operator==(const PartialSettings&) const = default;

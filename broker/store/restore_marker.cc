@@ -11,13 +11,21 @@ namespace {
 
 std::string MarkerIn(const std::string& data_dir) { return data_dir + "/restored-settings"; }
 
+void SetOneReplica(PartialSettings& set) {
+  // The user has not asked for a single replica.
+  if (set.values.replicas != 1 && set.replicas_source == ReplicasSource::kUser) {
+    set.replicas_source = ReplicasSource::kDefault;
+  }
+  set.values.replicas = 1;
+}
+
 // Without other nodes, more replicas would be waited for.
 TopicRules::RunTime WithOneReplica(TopicRules::RunTime rules) {
   PersistentMap(rules.topics).ForEach("", [&rules](const std::string& topic, PartialSettings set) {
-    set.values.replicas = 1;
+    SetOneReplica(set);
     rules.topics.Set(topic, set);
   });
-  for (FilterPart& filter : rules.filters) filter.set.values.replicas = 1;
+  for (FilterPart& filter : rules.filters) SetOneReplica(filter.set);
   rules.restored_by.clear();
   return rules;
 }

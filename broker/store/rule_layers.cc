@@ -57,6 +57,11 @@ RuleLayers::RuleLayers(const std::vector<FilterSettings>& configuration,
   }
   SortByPrecedence(laid);
   for (const Layer* layer : laid) run_time_.push_back({layer->match, layer->settings()});
+  for (const FilterSettings& table : configuration) {
+    if (laid.empty() || !Below(RuleFilter::Of(table.match)).back()->of_run_time) {
+      tables_.push_back(table);
+    }
+  }
 }
 
 void RuleLayers::Add(Layer layer) {

@@ -5,7 +5,7 @@
 // a topic gives its settings. Layers are indexed by the levels before their first wildcard, so a
 // lookup examines only the rules that can match.
 //
-// Threads: Immutable. Errors: none; the filters passed ValidateRule.
+// Threads: Immutable once shared. Errors: none; the filters passed ValidateRule.
 #pragma once
 
 #include <cstddef>
@@ -74,16 +74,21 @@ class RuleLayers {
   const Layer* Find(std::string_view filter) const;
   // Returns the runtime layers, by precedence.
   const std::vector<FilterSettings>& run_time() const { return run_time_; }
+  // Returns the rules of the configuration, except those that a runtime layer hides completely.
+  const std::vector<FilterSettings>& tables() const { return tables_; }
+
+  // Adds a part above all others, for Of, Below and Find.
+  void Lay(const FilterPart& part);
 
  private:
   void Add(Layer layer);
-  void Lay(const FilterPart& part);
 
   Layer default_{">"};
   // Layers by the levels before their first wildcard, each list in ascending rank.
   std::map<std::string, std::vector<Layer>, std::less<>> by_stem_;
   size_t ranks_ = 0;
   std::vector<FilterSettings> run_time_;
+  std::vector<FilterSettings> tables_;
 };
 
 }  // namespace belfry::store

@@ -17,7 +17,8 @@ namespace belfry::store {
 namespace {
 
 constexpr std::string_view kMagic = "belfry-topic-settings ";
-constexpr uint64_t kFormatMax = 5;
+constexpr uint64_t kFormatMax = 6;
+constexpr int kReplicasSourceShift = 8;
 constexpr std::string_view kRestoredLine = "restored ";
 constexpr std::string_view kJournalLine = "journal";
 constexpr std::string_view kResetItem = "reset ";
@@ -68,6 +69,10 @@ bool TakeSettings(std::string_view& line, uint64_t format, PartialSettings& set)
   if (format > 2 && !TakeNumber(line, &keys)) return false;
   uint64_t fields = field::kWhole;
   if (format > 3 && !TakeNumber(line, &fields)) return false;
+  const uint64_t source = fields >> kReplicasSourceShift;
+  if (source > (format > 5 ? static_cast<uint64_t>(ReplicasSource::kUser) : 0)) return false;
+  set.replicas_source = static_cast<ReplicasSource>(source);
+  fields &= field::kWhole;
   if (keys > kKeysMax || fields == 0 || (fields > field::kAll && fields != field::kWhole)) {
     return false;
   }
@@ -117,7 +122,8 @@ bool TakeChange(std::string_view text, TopicRules::RunTime& rules) {
 std::string LineText(uint64_t format, std::string_view kind, std::string_view match,
                      const PartialSettings& set) {
   const TopicSettings& settings = set.values;
-  const std::string fields = format > 3 ? fmt::format("{} ", set.fields) : "";
+  const uint32_t source = static_cast<uint32_t>(set.replicas_source) << kReplicasSourceShift;
+  const std::string fields = format > 3 ? fmt::format("{} ", set.fields | source) : "";
   const std::string copies = format > 1 ? fmt::format("{} ", settings.replicas) : "";
   const std::string keys = format > 2 ? fmt::format("{} ", settings.keys) : "";
   return fmt::format("{} {} {} {} {} {} {}{}{}{}", kind, ReplayKindName(settings.replay),
@@ -133,12 +139,12 @@ bool HasGlobs(const TopicRules::RunTime& rules) {
 
 // Older versions know 1, so nothing else is written without need.
 uint64_t FormatFor(const TopicRules::RunTime& rules) {
-  if (HasGlobs(rules)) return 5;
-  uint64_t format = rules.restored_by.empty() ? 1 : 4;
+  uint64_t format = HasGlobs(rules) ? 5 : rules.restored_by.empty() ? 1 : 4;
   const auto need = [&](const PartialSettings& set) {
     if (set.values.replicas != 1) format = std::max<uint64_t>(format, 2);
     if (set.values.keys != 0) format = std::max<uint64_t>(format, 3);
-    if (!set.whole()) format = 4;
+    if (!set.whole()) format = std::max<uint64_t>(format, 4);
+    if (set.replicas_source != ReplicasSource::kUnknown) format = 6;
   };
   for (const FilterPart& filter : rules.filters) need(filter.set);
   rules.topics.ForEach("", [&](const std::string&, const PartialSettings& set) { need(set); });
@@ -233,7 +239,10 @@ Status SettingsWriter::Write(const TopicRules& rules,
                              const std::function<Status()>& before_it_counts) {
   const TopicRules::RunTime& now = rules.run_time();
   const auto before = std::exchange(written_, std::nullopt);
-  const bool appends = before && rules.has_partial() && before->restored_by == now.restored_by &&
+  const bool has_sources = rules.has_replicas_sources();
+  const bool has_same_format = std::exchange(had_sources_, has_sources) == has_sources;
+  const bool appends = before && has_same_format &&
+                       rules.has_partial() && before->restored_by == now.restored_by &&
                        HasGlobs(*before) == HasGlobs(now) && file_.takes_changes();
   Status status = appends ? file_.Append(ChangeText(*before, now), before_it_counts)
                           : file_.Replace(TextOf(now, rules.has_partial()), rules.has_partial(),

@@ -10,6 +10,7 @@
 //              4 if any setting is partial: lines also have their SettingFields, and a filter may
 //                have several lines; or after a restore: there is a line "restored " node "\n"
 //              5 if any filter has a glob, written as in rule_filter.h; otherwise as 4
+//              6 if any setting has a ReplicasSource, which is added to its fields times 256
 //     kind   = "topic" | "filter"        filters in their order of precedence
 //     replay = "none" | "memory" | "disk"        durability = "sync" | "async"
 //     age    = milliseconds; 0: no limit, as for bytes and messages
@@ -52,6 +53,7 @@ class SettingsWriter {
   JournalFile file_;
   // What the file says, if its format takes changes.
   std::optional<TopicRules::RunTime> written_;
+  bool had_sources_ = false;
 };
 
 inline Status WriteSettingsFile(const std::string& path, const TopicRules& rules,

@@ -27,6 +27,7 @@ PartialSettings NamedBy(const TopicChange& change) {
   take(change.retain_messages, field::kRetainMessages, &TopicSettings::retain_messages);
   take(change.replicas, field::kReplicas, &TopicSettings::replicas);
   take(change.keys, field::kKeys, &TopicSettings::keys);
+  if (change.replicas) set.replicas_source = change.replicas_source;
   return set;
 }
 
@@ -44,6 +45,12 @@ PartialSettings SetBy(const TopicChange& change) {
   }
   if (change.is_filter && change.durability == Durability::kAsync) set.fields |= field::kReplicas;
   return set;
+}
+
+// Turning replay off sets all fields, among them a replication factor that nobody has asked for.
+bool WasTurnedOff(const TopicRules& rules, const TopicChange& change) {
+  const auto parts = rules.run_time().PartsOf(change.name, change.is_filter);
+  return !parts.empty() && parts.front().Sets(field::kReplay) && !HasLog(parts.front().values);
 }
 
 // For a whole change: what holds before it.
@@ -133,6 +140,10 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
         "retain_messages, replicas, keys");
   }
   PartialSettings set = SetBy(change);
+  if (change.replay == ReplayKind::kDisk && !change.replicas && WasTurnedOff(rules, change)) {
+    set.fields |= field::kReplicas;
+    set.replicas_source = ReplicasSource::kDefault;
+  }
   if (change.whole) set = {set.Over(Base(rules, change))};
   std::vector<TopicSettings> before = {rules.For(change.name).settings};
   if (change.is_filter) before = rules.Within(change.name);
@@ -144,14 +155,14 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
     if (Status status = Validate(change, set.Over(settings)); !status.ok()) return status;
   }
   if (change.is_filter) {
-    changed.SetFilter(change.name, set.values, set.fields);
+    changed.SetFilter(change.name, set.values, set.fields, set.replicas_source);
     if (Status status = CheckOverlaps(rules, changed); !status.ok()) return status;
   } else {
-    changed.SetTopic(change.name, set.values, set.fields);
+    changed.SetTopic(change.name, set.values, set.fields, set.replicas_source);
   }
   if (on_set) on_set(change.name, change.is_filter, changed);
   for (const FilterPart& part : PartsAbove(rules, change, set.fields)) {
-    changed.SetFilter(part.match, part.set.values, part.set.fields);
+    changed.SetFilter(part.match, part.set.values, part.set.fields, part.set.replicas_source);
     if (on_set) on_set(part.match, /*is_filter=*/true, changed);
   }
   return changed;

@@ -37,6 +37,7 @@ struct TopicChange {
   bool is_declaration = false;
   // It fixes all fields, because some node of the cluster knows no other kind of setting.
   bool whole = false;
+  ReplicasSource replicas_source = ReplicasSource::kUnknown;
 };
 
 // The fields whose new values may delete messages or key-value entries.

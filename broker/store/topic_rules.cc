@@ -12,6 +12,10 @@ namespace {
 
 bool HasReplay(const TopicSettings& settings) { return settings.replay != ReplayKind::kNone; }
 
+bool HasSource(const PartialSettings& set) {
+  return set.replicas_source != ReplicasSource::kUnknown;
+}
+
 using Layer = RuleLayers::Layer;
 
 auto FindFilter(auto& filters, std::string_view filter) {
@@ -123,7 +127,7 @@ bool TopicRules::Any(const Test& test) const {
     return test(settings);
   };
   return std::ranges::any_of(kinds_, is_such) ||
-         std::ranges::any_of(configuration_, test, &FilterSettings::settings) ||
+         std::ranges::any_of(layers_->tables(), test, &FilterSettings::settings) ||
          std::ranges::any_of(filters(), test, &FilterSettings::settings);
 }
 
@@ -133,7 +137,7 @@ std::optional<std::string> TopicRules::Example(const Test& test) const {
     if (test(settings)) example = topic;
     return example.has_value();
   });
-  for (const auto* rules : {&filters(), &configuration_}) {
+  for (const auto* rules : {&filters(), &layers_->tables()}) {
     const auto rule = std::ranges::find_if(*rules, test, &FilterSettings::settings);
     if (!example && rule != rules->end()) example = rule->match;
   }
@@ -171,6 +175,11 @@ bool TopicRules::has_partial() const {
          !std::ranges::all_of(run_time_.filters, &PartialSettings::whole, &FilterPart::set);
 }
 
+bool TopicRules::has_replicas_sources() const {
+  return sourced_topics_ != 0 ||
+         std::ranges::any_of(run_time_.filters, HasSource, &FilterPart::set);
+}
+
 TopicScope TopicRules::ChangedSince(const TopicRules& before) const {
   if (configuration_ != before.configuration_) return TopicScope::All();
   TopicScope scope = ChangedFilters(before.run_time_.filters, run_time_.filters);
@@ -201,16 +210,17 @@ void TopicRules::SetRunTime(RunTime run_time) {
 }
 
 void TopicRules::SetTopic(std::string_view topic, const TopicSettings& values,
-                          SettingFields fields) {
+                          SettingFields fields, ReplicasSource source) {
   const PartialSettings* const own = run_time_.topics.Find(topic);
   PartialSettings set = own == nullptr ? PartialSettings{.fields = 0} : *own;
-  set = {PartialSettings{values, fields}.Over(set.values), set.fields | fields};
+  set = {PartialSettings{values, fields}.Over(set.values), set.fields | fields,
+         (fields & field::kReplicas) != 0 ? source : set.replicas_source};
   if (set.fields == field::kAll) set.fields = field::kWhole;
   PutTopic(topic, &set);
 }
 
 void TopicRules::SetFilter(std::string_view filter, const TopicSettings& values,
-                           SettingFields fields) {
+                           SettingFields fields, ReplicasSource source) {
   if (fields == field::kAll && IsOwnTopic(filter)) fields = field::kWhole;
   std::vector<FilterPart>& parts = run_time_.filters;
   for (FilterPart& part : parts) {
@@ -219,7 +229,8 @@ void TopicRules::SetFilter(std::string_view filter, const TopicSettings& values,
     if (part.match == filter && !stays) part.set = part.set.Only(~fields);
   }
   std::erase_if(parts, [](const FilterPart& part) { return part.set.fields == 0; });
-  parts.insert(parts.begin(), {std::string(filter), PartialSettings{values}.Only(fields)});
+  const PartialSettings set = {.values = values, .replicas_source = source};
+  parts.insert(parts.begin(), {std::string(filter), set.Only(fields)});
   Flatten({.filters = {std::string(filter)}});
 }
 
@@ -244,6 +255,7 @@ void TopicRules::PutTopic(std::string_view topic, const PartialSettings* set) {
   if (old != nullptr) {
     if (--kinds_[kind_of(*old)] == 0) kinds_.erase(kind_of(*old));
     if (!old_set->whole()) --partial_topics_;
+    if (HasSource(*old_set)) --sourced_topics_;
   }
   if (set == nullptr) {
     run_time_.topics.Erase(topic);
@@ -253,6 +265,7 @@ void TopicRules::PutTopic(std::string_view topic, const PartialSettings* set) {
       set->whole() ? set->values : Consistent(set->Over(layers_->Of(topic).values));
   ++kinds_[kind_of(settings)];
   if (!set->whole()) ++partial_topics_;
+  if (HasSource(*set)) ++sourced_topics_;
   if (old == nullptr || *old_set != *set) run_time_.topics.Set(topic, *set);
   if (old == nullptr || *old != settings) topics_.Set(topic, settings);
 }

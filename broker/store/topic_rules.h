@@ -96,9 +96,9 @@ class TopicRules {
   void SetConfiguration(std::vector<FilterSettings> rules);
   const std::vector<FilterSettings>& configuration() const { return configuration_; }
   void SetTopic(std::string_view topic, const TopicSettings& values,
-                SettingFields fields = field::kWhole);
+                SettingFields fields = field::kWhole, ReplicasSource source = {});
   void SetFilter(std::string_view filter, const TopicSettings& values,
-                 SettingFields fields = field::kWhole);
+                 SettingFields fields = field::kWhole, ReplicasSource source = {});
   // The settings of exactly this topic or filter; none: nothing is set for it at run time.
   std::optional<TopicSettings> OfTopic(std::string_view topic) const;
   std::optional<TopicSettings> OfFilter(std::string_view filter) const;
@@ -125,6 +125,8 @@ class TopicRules {
   uint64_t PlacementDigest() const;
   // Some setting names only some fields, which releases up to 0.3 do not know.
   bool has_partial() const;
+  // Some setting has a ReplicasSource, which releases up to 0.5 do not know.
+  bool has_replicas_sources() const;
   // The topics whose settings may differ from those in `before`.
   TopicScope ChangedSince(const TopicRules& before) const;
 
@@ -150,9 +152,11 @@ class TopicRules {
   // These follow from the two above.
   std::shared_ptr<const RuleLayers> layers_ = std::make_shared<const RuleLayers>();
   PersistentMap<TopicSettings> topics_;
-  // How many of topics_ are of each kind, and how many are partial.
+  // How many of topics_ are of each kind, how many are partial, and how many have a
+  // ReplicasSource.
   std::map<Kind, size_t> kinds_;
   size_t partial_topics_ = 0;
+  size_t sourced_topics_ = 0;
   uint64_t version_ = 0;
 };
 

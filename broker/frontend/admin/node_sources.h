@@ -81,6 +81,8 @@ struct NodeSources {
   std::function<void(const v1::ChangeNodesRequest& request,
                      std::function<void(StatusOr<std::vector<std::string>>)> done)>
       change_nodes;
+  // See v1::ChangeNodesResponse::pinned_replicas.
+  std::function<std::string()> pinned_replicas = [] { return std::string(); };
   // Recovers topics that have lost too many copies; as above.
   std::function<void(const v1::RecoverTopicsRequest& request,
                      std::function<void(const StatusOr<v1::RecoverTopicsResponse>&)> done)>

@@ -202,10 +202,12 @@ void ChangeNodes(const ServiceContext& context, const v1::ChangeNodesRequest& re
   context.change_nodes(
       request, AtHome<v1::ChangeNodesResponse, Nodes>(
                    context.broker(responder.call()->reactor()), responder,
-                   [](const Nodes& nodes, const rpc::Responder<v1::ChangeNodesResponse>& out) {
+                   [&context](const Nodes& nodes,
+                              const rpc::Responder<v1::ChangeNodesResponse>& out) {
                      if (!nodes.ok()) return out.Fail(nodes.status());
                      v1::ChangeNodesResponse response;
                      response.mutable_nodes()->Assign(nodes->begin(), nodes->end());
+                     response.set_pinned_replicas(context.pinned_replicas());
                      out.Answer(response);
                    }));
 }

@@ -8,6 +8,7 @@
 
 #include "broker/api/topic_settings.h"
 #include "broker/replicas/remote/wanted_placement.h"
+#include "broker/replicas/settings/default_replicas.h"
 
 namespace belfry::replicas {
 namespace {
@@ -28,7 +29,9 @@ bool MayEndKeys(const std::vector<store::FilterSettings>& before,
 
 StatusOr<store::TopicChange> ChangeIn(const peer::v1::LookSettings& what) {
   auto change = api::ChangeOf(what.change());
-  if (change.ok()) change->whole = !what.partial();
+  if (!change.ok()) return change;
+  change->whole = !what.partial();
+  if (what.default_replicas()) change->replicas_source = store::ReplicasSource::kDefault;
   return change;
 }
 
@@ -37,6 +40,9 @@ StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
   if (!what.has_change()) {
     store::TopicRules next = rules;
     next.SetConfiguration(RulesOf(what.rules()));
+    if (what.default_replicas()) {
+      next.SetRunTime(WithDefaultReplicas(rules, next.configuration(), what.rules().copies()));
+    }
     return next;
   }
   const auto change = ChangeIn(what);

@@ -320,14 +320,20 @@ StatusOr<bool> SettingsChanges::Plan(SettingChange& change) const {
   if (change.kind == Kind::kNodes) {
     auto next = RulesAfter(change.nodes, settings_, nodes_, file_, mesh_->membership());
     if (!next.ok()) return next.status();
-    if (*next) *change.what.mutable_rules() = **next;
-    return next->has_value();
+    if (!*next) return false;
+    *change.what.mutable_rules() = **next;
+    if ((*next)->copies() == 0) return true;
+    change.what.set_default_replicas(
+        nodes_.FirstWithout([](const auto& node) { return node.default_replicas(); }).empty());
+    const auto now = node_.topics.rules();
+    return (*next)->copies() != settings_.copies() || !Changed(*now, change.what)->SameAtRunTime(*now);
   }
   if (WouldPinSingleReplica(change.topic)) {
     return Unavailable("nothing was changed: " + file_.problem());
   }
   const auto rules = node_.topics.rules();
   *change.what.mutable_change() = WithCopies(change.topic, *rules);
+  change.what.set_default_replicas(!change.topic.settings().has_replicas());
   // Unavailable nodes are included, because they fetch the setting later.
   change.what.set_partial(std::ranges::all_of(nodes_.members(), [](const auto& node) {
     return node.second.service.version() == 0 || node.second.service.partial_settings();

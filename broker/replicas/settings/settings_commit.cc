@@ -65,6 +65,9 @@ Status SettingsExchange::Make(const peer::v1::LookSettings* what, const SharedSe
   SharedSettings next = Current();
   if (what == nullptr || !what->has_change()) {
     next.ChangeRules(what == nullptr ? next.shared_rules() : what->rules(), by);
+    if (what != nullptr && what->default_replicas()) {
+      next.ChangeInPlace(Changed(*options_.topics.rules(), *what)->run_time(), by);
+    }
     return Commit(next, {}, Write::kRequired);
   }
   const StatusOr<store::TopicChange> change = ChangeIn(*what);

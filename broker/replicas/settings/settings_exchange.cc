@@ -14,6 +14,7 @@
 #include "broker/core/node/mutant.h"
 #include "broker/replicas/remote/wanted_placement.h"
 #include "broker/replicas/settings/bootstrap.h"
+#include "broker/replicas/settings/default_replicas.h"
 #include "broker/store/losses.h"
 #include "broker/store/restore_marker.h"
 
@@ -222,6 +223,7 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_partial_settings(true);
   service.set_knows_zones(true);
   service.set_ballots(true);
+  service.set_default_replicas(true);
   service.set_counts(local_.vote().counts);
   service.set_met(local_.met());
   service.set_replay_spread(local_.replay_spread());
@@ -289,6 +291,15 @@ std::vector<std::string> SettingsExchange::nodes() const {
 uint64_t SettingsExchange::copies() const {
   MutexLock lock(mutex_);
   return settings_.copies();
+}
+
+std::string SettingsExchange::PinnedReplicas(bool only_fewer) const {
+  const uint64_t digest = digest_;
+  if (const MutexLock lock(mutex_); only_fewer && pinned_.first == digest) return pinned_.second;
+  if (copies() > nodes().size()) return "";
+  std::string text = DescribePinnedReplicas(*options_.topics.rules(), copies(), only_fewer);
+  if (const MutexLock lock(mutex_); only_fewer) pinned_ = {digest, text};
+  return text;
 }
 
 bool SettingsExchange::awaits_copies() const {

@@ -99,6 +99,8 @@ class SettingsExchange {
 
   // The default replication factor. Thread-safe.
   uint64_t copies() const;
+  // See DescribePinnedReplicas.
+  std::string PinnedReplicas(bool only_fewer) const;
   // See SharedSettings::awaits_copies.
   bool awaits_copies() const;
   // Returns the settings for a peer that requests them. If this node recently had settings with the
@@ -296,6 +298,8 @@ class SettingsExchange {
   // The result of RulesWhenFormed. Null once the cluster has formed.
   std::shared_ptr<const store::TopicRules> when_formed_ BELFRY_GUARDED_BY(mutex_);
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
+  // The last result of PinnedReplicas(true), and the digest of its settings.
+  mutable std::pair<uint64_t, std::string> pinned_ BELFRY_GUARDED_BY(mutex_);
   std::string storage_node_shortage_ BELFRY_GUARDED_BY(mutex_);
 };
 

@@ -52,7 +52,9 @@ std::vector<VersionedPart> PartsOf(const SharedSetting& setting) {
   std::vector<VersionedPart> parts;
   for (const SharedSetting::Part& part : setting.parts()) {
     const auto values = api::SettingsOf(part.values());
-    if (values.ok()) parts.push_back({{*values, part.fields()}, part.version()});
+    const auto source = static_cast<store::ReplicasSource>(
+        std::min(part.replicas_source(), static_cast<uint32_t>(store::ReplicasSource::kUser)));
+    if (values.ok()) parts.push_back({{*values, part.fields(), source}, part.version()});
   }
   const auto whole = parts.empty() ? SettingsOf(setting) : std::nullopt;
   if (whole) parts.push_back({{*whole}, setting.version()});
@@ -66,12 +68,14 @@ void SetParts(const std::vector<VersionedPart>& parts, SharedSetting& setting) {
   TopicSettings all;
   for (auto part = parts.rbegin(); part != parts.rend(); ++part) all = part->set.Over(all);
   api::FillSettings(store::Consistent(all), *setting.mutable_settings());
-  if (parts.size() == 1 && parts.front().set.whole()) return;
+  const store::PartialSettings& first = parts.front().set;
+  if (parts.size() == 1 && first == store::PartialSettings{first.values}) return;
   for (const VersionedPart& part : parts) {
     SharedSetting::Part& out = *setting.add_parts();
     out.set_fields(part.set.fields);
     api::FillSettings(part.set.values, *out.mutable_values());
     out.set_version(part.version);
+    out.set_replicas_source(static_cast<uint32_t>(part.set.replicas_source));
   }
 }
 
@@ -167,6 +171,19 @@ void SharedSettings::Change(const std::string& name, bool is_filter, const store
   }
   SetParts(parts, setting);
   Put(setting);
+}
+
+void SharedSettings::ChangeInPlace(const store::TopicRules::RunTime& next, const By& by) {
+  const uint64_t version = std::max(version_ + 1, by.version);
+  store::PersistentMap(settings_).ForEach("", [&](const std::string&, SharedSetting setting) {
+    std::vector<VersionedPart> parts = PartsOf(setting);
+    const auto sets = next.PartsOf(setting.name(), setting.wildcard());
+    if (sets.size() != parts.size() || std::ranges::equal(sets, parts, {}, {}, &VersionedPart::set)) return;
+    for (size_t i = 0; i < parts.size(); ++i) parts[i].set = sets[i];
+    SetParts(parts, setting);
+    setting.set_version(version_ = version);
+    Put(setting);
+  });
 }
 
 void SharedSettings::Learn(const store::TopicRules& rules, const std::string& node_id) {

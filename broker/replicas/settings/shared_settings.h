@@ -45,6 +45,9 @@ class SharedSettings {
   // `delete_messages`, see store::TopicChange.
   void Change(const std::string& name, bool is_filter, const store::TopicRules& rules, const By& by,
               bool delete_messages);
+  // Gives the parts of each setting their values in `next`, which has the same parts. Each part
+  // keeps its precedence.
+  void ChangeInPlace(const store::TopicRules::RunTime& next, const By& by);
   // Records every run-time setting in which `rules` differ, before the node is in a cluster. These
   // settings get the lowest versions, so that they undo no change made in a cluster.
   void Learn(const store::TopicRules& rules, const std::string& node_id);

@@ -24,7 +24,6 @@ Rules WithCopies(uint64_t copies, const SettingsExchange& settings, const Config
   }
   if (Status enough = EnoughNodes(copies, settings.nodes().size()); !enough.ok()) return enough;
   if (settings.forming()) return FailedPrecondition(files.problem());
-  if (settings.copies() == copies) return std::optional<peer::v1::SharedRules>();
   // If the file's [[topics]] are in effect, they get the new default now; otherwise they get it
   // once all nodes have the same tables.
   peer::v1::SharedRules next =
