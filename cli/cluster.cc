@@ -29,6 +29,8 @@ constexpr Duration kLook = std::chrono::milliseconds(50);
 constexpr Duration kLate = std::chrono::seconds(2);
 constexpr Duration kProgressLook = std::chrono::milliseconds(500);
 constexpr int kLacksAfterLooks = 6;
+// Longer than an election, or the restart of a node.
+constexpr int kStuckAfterLooks = 30;
 // What the node that answers knows may be older than the restart of another one.
 constexpr int kWholeAfterLooks = 4;
 // The broker waits for a change before this one.
@@ -268,12 +270,39 @@ void TellWhoIsAwaited(const GlobalOptions& global, const std::vector<std::string
   }
 }
 
+// Returns what an operator must do before replicas can move off the node; empty if nothing is known.
+std::string RemovalObstacle(const GlobalOptions& global, const Cluster& cluster,
+                            const std::string& node_id) {
+  if (LeaderWatch::SomeLackLeaders(cluster.answer)) {
+    return "some shards have no leader: start the unavailable nodes with their disks, or run "
+           "belfry cluster recover if those are lost";
+  }
+  if (const std::string away = OtherThatIsAway(cluster, node_id); !away.empty()) {
+    return fmt::format(
+        "{0} is unavailable: start it, with an empty node.data_dir if its disk is lost, or replace "
+        "it (belfry cluster add, then belfry cluster remove {0})",
+        away);
+  }
+  for (const v1::ClusterNode& node : cluster.answer.nodes()) {
+    if (node.copies().whole() == node.copies().groups()) continue;
+    const auto admin = AdminOf(global, cluster, node);
+    const auto status = admin.ok() ? (*admin)->GetNode(global.timeout) : admin.status();
+    if (status.ok() && !status->replicas_problem().empty()) {
+      return TerminalText(fmt::format("node {} cannot take replicas ({})", node.node_id(),
+                                      status->replicas_problem()));
+    }
+  }
+  return "";
+}
+
 // Until other nodes have all that it had.
 int AwaitNoCopies(const GlobalOptions& global, const std::string& node_id) {
   const std::string name = TerminalText(node_id);
   const auto began = std::chrono::steady_clock::now();
   std::optional<uint32_t> first;
   int added_looks = 0;
+  int stuck_looks = 0;
+  uint32_t left_before = 0;
   return Follow(global, [&](const Cluster& cluster, CopyProgress& progress) -> std::optional<int> {
     uint32_t left = 0;
     for (const v1::ClusterNode& node : cluster.answer.nodes()) {
@@ -288,6 +317,15 @@ int AwaitNoCopies(const GlobalOptions& global, const std::string& node_id) {
     if (left == 0 && Settled(cluster)) {
       return Answer(global, JsonObject().Text("node", node_id).Number("groups", 0),
                     fmt::format("{} has no replicas left and can be stopped", name));
+    }
+    const bool has_moved = std::exchange(left_before, left) != left;
+    const std::string obstacle = has_moved ? "" : RemovalObstacle(global, cluster, node_id);
+    stuck_looks = obstacle.empty() ? 0 : stuck_looks + 1;
+    if (stuck_looks == kStuckAfterLooks) {
+      return Fail(
+          fmt::format("the removal cannot finish, because {}. It then continues by itself; keep "
+                      "the disk of {} until this command succeeds",
+                      obstacle, name));
     }
     if (!first) first = left;
     progress.now = left == 0 ? std::string("# other nodes are still catching up")

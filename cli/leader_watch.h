@@ -25,7 +25,6 @@ class LeaderWatch {
     return stalled_polls_ >= kPollsMax;
   }
 
- private:
   static bool SomeLackLeaders(const v1::ListNodesResponse& cluster) {
     // For each number of copies.
     constexpr uint32_t kGroups = 16;
@@ -34,6 +33,7 @@ class LeaderWatch {
     return leaders == 0 || leaders % kGroups != 0;
   }
 
+ private:
   uint64_t last_whole_ = 0;
   int stalled_polls_ = 0;
 };

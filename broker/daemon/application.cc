@@ -517,6 +517,7 @@ void Application::FillServices() {
   services_.count = [this](v1::NodeStatus& status) {
     meter_.Count(node_, Connections(), status);
     if (web_ != nullptr) status.set_websockets(web_->websockets());
+    if (cluster_ != nullptr) status.set_replicas_problem(cluster_->view()->replicas_problem);
   };
   services_.history = &meter_.history();
   services_.settings = [this] { return settings_.All(); };

@@ -353,6 +353,7 @@ void ClusterHost::DescribeTopics(View& now) const {
   const replicas::SettingsExchange& settings = topics_->settings();
   AddNeverSeen(config_.node.id, settings.nodes(), now.peers);
   now.log_problems = topics_->Problems();
+  now.replicas_problem = topics_->replicas_problem();
   now.file_problem = topics_->changes().file_problem();
   now.forming = topics_->AwaitsFileTopics();
   const auto& members = mesh_->membership().members();

@@ -73,6 +73,8 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
     std::string region_problem;
     // What keeps topics with replay away from here.
     std::vector<std::string> log_problems;
+    // See v1::NodeStatus::replicas_problem.
+    std::string replicas_problem;
     // By node. Empty: no topic has copies.
     std::map<std::string, cluster::CopiesStatus> copies;
     // Since its start, this node has had all copies that others can give it. Once true it stays so.

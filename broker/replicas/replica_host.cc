@@ -293,7 +293,7 @@ std::string ReplicaHost::WaitingFor() {
   return now - *waiting_since_ < kFirstPatience ? "its initial replicas" : "";
 }
 
-std::string ReplicaHost::problem() const {
+std::string ReplicaHost::disk_problem() const {
   const RaftDriver* const opened = formation_.opened_driver();
   if (opened != nullptr && opened->outdated()) {
     return fmt::format(
@@ -307,6 +307,11 @@ std::string ReplicaHost::problem() const {
         "the disk that holds {} is full, and other nodes lead its topics; free some space",
         options_.directory);
   }
+  return formation_.failure().ok() ? "" : formation_.problem();
+}
+
+std::string ReplicaHost::problem() const {
+  if (std::string of_disk = disk_problem(); !of_disk.empty()) return of_disk;
   if (std::string waiting = arriving_.problem(); !waiting.empty()) return waiting;
   return formation_.problem();
 }

@@ -141,6 +141,8 @@ class ReplicaHost final : private Places,
   std::string WaitingFor();
   // Describes a replication problem for operators. Empty if there is none.
   std::string problem() const;
+  // Returns only a problem that keeps this node from taking replicas.
+  std::string disk_problem() const;
   // Returns advice for operators if the disk of `node_id` is now in use under another node.id, and
   // otherwise an empty string. Thread-safe.
   std::string RenamedText(const std::string& node_id) const;

@@ -62,6 +62,10 @@ class SharedTopics final : private MovableLogs, private GroupRecovery::Nodes {
   bool HasCaughtUp();
   // Tells operators why replay topics are unavailable or impaired on this node.
   std::vector<std::string> Problems() const;
+  // See v1::NodeStatus::replicas_problem.
+  std::string replicas_problem() const {
+    return stores_replicas() ? replicas_->disk_problem() : no_replicas_reason_;
+  }
   // Whether [[topics]] that are not in effect yet are worth waiting for. Tables that other nodes
   // lack are not, because a rolling restart brings them to one node at a time.
   bool AwaitsFileTopics() const;

@@ -52,7 +52,8 @@ bool IsIn(const std::vector<std::string>& nodes, const std::string& node_id) {
 std::vector<std::string> SettingsChanges::NodesToAsk(const SettingChange& change) const {
   std::vector<std::string> nodes = nodes_.present();
   std::erase_if(nodes, [&](const std::string& node_id) {
-    return change.is_of_groups && node_id != change.command.origin &&
+    const bool is_removed = IsIn(settings_.removed(), node_id) && !IsIn(NodesAfter(change), node_id);
+    return (change.is_of_groups || is_removed) && node_id != change.command.origin &&
            !settings_.MayHaveLogs(nodes_.members().at(node_id));
   });
   return nodes;
@@ -147,7 +148,7 @@ bool SettingsChanges::TakeVote(SettingChange& change, const std::string& node_id
   if (answer == nullptr) {
     if (stores) answers.lacking = fmt::format("node {} did not respond", node_id);
     // An edge node may have logs from before it joined.
-    return !stores && change.changes_replay;
+    return !stores && change.changes_replay && !IsIn(settings_.removed(), node_id);
   }
   const peer::v1::SettingsVote& vote = answer->vote();
   settings_.local().With([&](auto& local) { local.ballots.OnPromiseSeen(vote.promise()); });
@@ -449,11 +450,14 @@ void SettingsChanges::BeginSpread(const Pointer& change) {
   change->replay_version = settings_.versions().replay;
   const bool is_moving = change->awaits_moves && !change->was_forwarded;
   change->spread_until = node_.clock.Now() + (is_moving ? kMovedPatience : kSpreadPatience);
+  if (!settings_.removed().empty()) change->spread_until += NodeLeases::kBriefLease;
 }
 
 std::vector<std::string> SettingsChanges::Unreached(const SettingChange& change) const {
   std::set<std::string> nodes;
   for (const std::string& node_id : settings_.Others(/*ahead=*/false)) {
+    // A node must hear of its own removal.
+    if (IsIn(settings_.removed(), node_id) && node_id != change.nodes.remove()) continue;
     if (!change.is_of_groups || settings_.MayHaveLogs(nodes_.members().at(node_id))) {
       nodes.insert(node_id);
     }

@@ -87,6 +87,15 @@ std::set<std::string> LeaseList::holders() const {
   return holders;
 }
 
+bool LeaseList::HasAskedSince(const std::string& node_id, Instant time) const {
+  // ToSend makes an entry look older by up to this much.
+  constexpr Duration kRounding = std::chrono::seconds(2);
+  return std::ranges::any_of(entries_, [&](const auto& one) {
+    return one.first.first == node_id && one.second.holds() &&
+           one.second.until + kRounding > time + kListedFor;
+  });
+}
+
 peer::v1::LeaseList LeaseList::ToStore() const {
   peer::v1::LeaseList list;
   for (const auto& [key, entry] : entries_) {

@@ -37,6 +37,8 @@ class LeaseList {
 
   // Returns the nodes that have a process that may hold a lease.
   std::set<std::string> holders() const;
+  // Whether any process of the node may have requested a lease after `time`.
+  bool HasAskedSince(const std::string& node_id, Instant time) const;
   peer::v1::LeaseList ToSend(Instant now, bool only_ended = false) const;
   peer::v1::LeaseList ToStore() const;
 

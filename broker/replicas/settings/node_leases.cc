@@ -40,6 +40,10 @@ bool NodeLeases::grants() const {
 
 bool NodeLeases::informed() const { return mesh_->node().IsInformed(node_.clock); }
 
+bool NodeLeases::is_removed() const {
+  return std::ranges::count(settings_.removed(), node_.node_id) != 0;
+}
+
 void NodeLeases::Publish() {
   core::Node& node = mesh_->node();
   const bool knows_storage = !settings_.homes().empty();
@@ -83,7 +87,9 @@ void NodeLeases::Tick() {
     Extend(Now() + kShortLease);
   }
   if (settings_.refuses() && leased_until_ != Duration()) End();
+  if (is_removed()) leased_until_ = std::min(leased_until_, Now() + kBriefLease);
   NoteGoodbyes();
+  GiveUpRemoved();
   Recover();
   WatchSpread();
   Publish();
@@ -116,6 +122,20 @@ void NodeLeases::NoteGoodbyes() {
       if (ended != 0) state.leases.End(node_id, member.incarnation, ended, node_.clock.Now());
     }
   });
+}
+
+bool NodeLeases::MayHoldBriefLease(const std::string& node_id) const {
+  return settings_.local().With([&](const State& state) {
+    return state.leases.HasAskedSince(node_id, node_.clock.Now() - kBriefLease);
+  });
+}
+
+void NodeLeases::GiveUpRemoved() {
+  for (const std::string& node_id : settings_.removed()) {
+    const auto member = nodes_.members().find(node_id);
+    const bool is_member = member != nodes_.members().end() && !member->second.left;
+    if (is_member && !MayHoldBriefLease(node_id)) mesh_->GiveUp(node_id);
+  }
 }
 
 void NodeLeases::Remove(const std::string& node_id) {
@@ -178,8 +198,8 @@ void NodeLeases::OnAnswer(Round& round, const std::string& node_id,
   if (round.renewal > ended_ && vote.lease_ended()) End();
   if (round.renewal > ended_ && vote.given()) {
     round.granted.insert(node_id);
-    Extend(round.sent +
-           (Ballots::IsMajority(round.granted, round.storage) ? kLongLease : kShortLease));
+    const Duration lease = Ballots::IsMajority(round.granted, round.storage) ? kLongLease : kShortLease;
+    Extend(round.sent + (is_removed() ? kBriefLease : lease));
   }
   Publish();
   node_.announcer.AnnounceService();
@@ -247,6 +267,9 @@ std::vector<std::string> NodeLeases::Awaited() const {
   std::set<std::string> awaited;
   if (!Mutated(Mutant::kListNotAwaited)) awaited = nodes_.lease_holders();
   std::erase_if(awaited, [this](const std::string& id) { return reached_.contains(id); });
+  for (const std::string& node_id : settings_.removed()) {
+    if (!MayHoldBriefLease(node_id)) awaited.erase(node_id);
+  }
   for (const std::string& node_id : settings_.nodes()) {
     if (!reported_.contains(node_id)) awaited.insert(node_id);
   }

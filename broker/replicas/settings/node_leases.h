@@ -11,6 +11,9 @@
 //     each node, every 3 s ── digest ─▶ storage node: lists it durably; grants if digests are equal
 //     granted by a majority: 50 minutes; by one: 10 s. The list keeps the node for an hour.
 //
+// A node that an operator has removed may be switched off at any time. It uses each lease for only
+// kBriefLease, so changes stop waiting for it a few seconds after its last request.
+//
 // Storage nodes also send the requests to each other. They use the answers to merge their lists,
 // recover their votes (Ballots::Recover), and learn when a change of replay has reached all nodes.
 //
@@ -34,6 +37,8 @@ namespace belfry::replicas {
 
 class NodeLeases {
  public:
+  static constexpr Duration kBriefLease = std::chrono::seconds(3);
+
   NodeLeases(SettingsExchange& settings, const Participants& nodes)
       : settings_(settings), nodes_(nodes), node_(settings.options()) {}
 
@@ -77,6 +82,10 @@ class NodeLeases {
   void Publish();
   // Ends the listed leases that their holders have announced as given up.
   void NoteGoodbyes();
+  // Treats removed nodes that have vanished as if they had shut down.
+  void GiveUpRemoved();
+  bool MayHoldBriefLease(const std::string& node_id) const;
+  bool is_removed() const;
   void Ask();
   void OnAnswer(Round& round, const std::string& node_id, const peer::v1::SettingsVote& vote);
   void Recover();

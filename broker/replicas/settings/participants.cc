@@ -42,6 +42,7 @@ std::vector<std::string> Participants::missing(Needs needs) const {
   }
   if (needs.lease_holders) missing.merge(lease_holders());
   missing.erase(self_);
+  for (const std::string& node_id : settings_.removed()) missing.erase(node_id);
   for (const std::string& node_id : present()) missing.erase(node_id);
   return {missing.begin(), missing.end()};
 }

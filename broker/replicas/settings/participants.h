@@ -39,7 +39,7 @@ class Participants {
     // All nodes that may hold a lease.
     bool lease_holders = false;
   };
-  // Returns the needed nodes that are unreachable.
+  // Returns the needed nodes that are unreachable. Removed nodes are never needed.
   std::vector<std::string> missing(Needs needs) const;
   // Whether some node runs a release without ballots. Changes are then made as in that release.
   bool lacks_ballots() const;

@@ -237,6 +237,11 @@ std::vector<std::string> SettingsExchange::explicit_storage_nodes() const {
   return settings_.nodes();
 }
 
+std::vector<std::string> SettingsExchange::removed() const {
+  MutexLock lock(mutex_);
+  return settings_.removed();
+}
+
 std::map<std::string, std::string> SettingsExchange::zones() const {
   MutexLock lock(mutex_);
   return settings_.zones();

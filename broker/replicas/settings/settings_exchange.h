@@ -99,6 +99,8 @@ class SettingsExchange {
 
   // The default replication factor. Thread-safe.
   uint64_t copies() const;
+  // See peer::v1::RemovedNodes.
+  std::vector<std::string> removed() const;
   // See DescribePinnedReplicas.
   std::string PinnedReplicas(bool only_fewer) const;
   // See SharedSettings::awaits_copies.

@@ -289,6 +289,7 @@ void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& b
   if (rules.homes().empty()) *rules_->mutable_homes() = before.homes();
   if (!rules.has_zones() && before.has_zones()) *rules_->mutable_zones() = before.zones();
   if (rules_->zones().nodes().empty()) rules_->clear_zones();
+  if (!rules.has_removed() && before.has_removed()) *rules_->mutable_removed() = before.removed();
   rules_->set_restored_by(before.restored_by());
   rules_->set_restore_id(before.restore_id());
   rules_->set_replay_version(by.changes_replay ? version : before.replay_version());
@@ -311,6 +312,11 @@ bool SharedSettings::ChangesReplayAfter(uint64_t version, FilterView topics) con
 std::vector<std::string> SharedSettings::nodes() const {
   if (!rules_) return {};
   return {rules_->nodes().begin(), rules_->nodes().end()};
+}
+
+std::vector<std::string> SharedSettings::removed() const {
+  if (!rules_) return {};
+  return {rules_->removed().nodes().begin(), rules_->removed().nodes().end()};
 }
 
 std::map<std::string, std::string> SharedSettings::zones() const {

@@ -75,7 +75,7 @@ class SharedSettings {
   // Records that `node_id` found the cluster to predate replication. Its topics keep a single
   // replica, also on nodes that assumed a new cluster.
   void KeepSingleReplica(const std::string& node_id);
-  // Replaces the rules under a new version. `copies`, `nodes`, `homes` and `zones` keep their
+  // Replaces the rules under a new version. `copies`, `nodes`, `homes`, `zones` and `removed` keep their
   // values if `rules` leaves them unset.
   void ChangeRules(const peer::v1::SharedRules& rules, const By& by);
   // The [[topics]] in effect, or nullopt before Begin.
@@ -91,6 +91,8 @@ class SharedSettings {
   bool ChangesReplayAfter(uint64_t version, FilterView topics) const;
   // The storage nodes. Empty if they are still the homes.
   std::vector<std::string> nodes() const;
+  // See peer::v1::RemovedNodes.
+  std::vector<std::string> removed() const;
   // The zone of each storage node that has one.
   std::map<std::string, std::string> zones() const;
   // The nodes that store single-replica topics. Empty before the bootstrap.

@@ -43,10 +43,28 @@ Status MayRemove(const std::string& node_id, size_t left, const SettingsExchange
   }
   const auto alone = rules->Example(IsSingleReplica);
   if (!Has(settings.homes(), node_id) || !alone) return {};
+  const bool is_async = std::ranges::any_of(rules->Within(*alone), [](const TopicSettings& some) {
+    return some.durability == Durability::kAsync;
+  });
   return FailedPrecondition(
-      fmt::format("{} may have the only replica of topics, because {} has a replication factor of "
-                  "1; raise it to 3 first (belfry topic set '{}' --replicas 3)",
-                  node_id, ShownRule(*alone), ShownRule(*alone)));
+      fmt::format("{0} may have the only replica of topics, because {1} has a replication factor of 1; raise it to 3 first (belfry topic set '{1}' --replicas 3{2})",
+                  node_id, ShownRule(*alone), is_async ? " --durability sync" : ""));
+}
+
+// Returns the removed nodes after the request, which leaves `keepers` as the storage nodes.
+std::vector<std::string> RemovedAfter(const v1::ChangeNodesRequest& request,
+                                      const std::vector<std::string>& keepers,
+                                      const SettingsExchange& settings, const Participants& nodes) {
+  constexpr size_t kRemovedMax = 64;
+  std::vector<std::string> removed = settings.removed();
+  std::erase_if(removed, [&](const std::string& node_id) { return Has(keepers, node_id); });
+  // The lease of a node that is away ends at once (NodeLeases::Remove).
+  if (request.has_remove() && !Has(removed, request.remove()) &&
+      nodes.MustBePresent(request.remove()).ok()) {
+    if (removed.size() == kRemovedMax) removed.erase(removed.begin());
+    removed.push_back(request.remove());
+  }
+  return removed;
 }
 
 }  // namespace
@@ -107,9 +125,12 @@ Rules RulesAfter(const v1::ChangeNodesRequest& request, const SettingsExchange& 
   }
   const std::map<std::string, std::string> zones = ZonesOf(keepers, settings, membership);
   const bool same_nodes = keepers.size() == before;
-  if (same_nodes && zones == settings.zones()) return std::optional<peer::v1::SharedRules>();
+  const std::vector<std::string> removed = RemovedAfter(request, keepers, settings, nodes);
+  const bool same_removed = removed == settings.removed();
+  if (same_nodes && same_removed && zones == settings.zones()) return std::optional<peer::v1::SharedRules>();
   peer::v1::SharedRules next = SharedRulesOf(settings.rules());
   if (!same_nodes) next.mutable_nodes()->Assign(keepers.begin(), keepers.end());
+  if (!same_removed) next.mutable_removed()->mutable_nodes()->Assign(removed.begin(), removed.end());
   auto& recorded = *next.mutable_zones()->mutable_nodes();
   for (const auto& [node_id, zone] : zones) {
     peer::v1::NodeZones::Node& node = *recorded.Add();
