@@ -16,6 +16,6 @@ belfry_library(belfry_store_catalog
 
 belfry_library(belfry_store
   SOURCES disk_keeper.cc disk_log.cc disk_reader.cc disk_values.cc disk_writer.cc forgotten_rows.cc keeper_thread.cc merge_room.cc moving_log.cc no_recycled_logs.cc producer_sweep.cc recent_values.cc restoring.cc rocks_store.cc
-          room_for_tables.cc row_eraser.cc space_watch.cc store_format.cc store_opening.cc storage_times.cc store_seal.cc table_check.cc tip_file.cc tip_keeper.cc topic_scan.cc value_rows.cc visible_file.cc
+          room_for_tables.cc row_eraser.cc space_watch.cc store_format.cc store_opening.cc storage_times.cc store_seal.cc table_check.cc table_space.cc tip_file.cc tip_keeper.cc topic_scan.cc value_rows.cc visible_file.cc
           write_group.cc write_probe.cc
   DEPS belfry_store_catalog belfry_observability RocksDB::rocksdb-shared PkgConfig::XXHASH fmt::fmt)

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/store/disk_keeper.h"
 
-#include <rocksdb/convenience.h>
-#include <rocksdb/experimental.h>
 
 #include <algorithm>
 #include <future>
@@ -28,17 +26,6 @@ core::Removed::Stored StoredIn(const std::optional<BatchHead>& batch,
                                const core::Removed::Stored& unread) {
   if (!batch) return unread;
   return {batch->commit, static_cast<uint64_t>(batch->time_unix_us)};
-}
-
-using Tables = std::vector<rocksdb::SstFileMetaData>;
-
-// Of a level's tables, which stand in the order of their keys, those that have some in this range.
-uint64_t BytesWithin(const Tables& tables, const std::string& first, const std::string& last) {
-  auto table = std::partition_point(tables.begin(), tables.end(),
-                                    [&](const auto& one) { return one.largestkey < first; });
-  uint64_t bytes = 0;
-  for (; table != tables.end() && table->smallestkey <= last; ++table) bytes += table->size;
-  return bytes;
 }
 
 int64_t Micros(Duration duration) {
@@ -138,8 +125,7 @@ void DiskKeeper::Pass() {
     due_.Remove(topic);
     ranges.emplace_back(BatchKey(topic->id(), 0), BatchKey(topic->id() + 1, 0));
   }
-  // Another node may lead by now, and still have them.
-  if (!writer_.stepped_down()) GiveBack(ranges);
+  GiveBack(ranges);
 }
 
 void DiskKeeper::TrimDueTopics(int64_t now_us) {
@@ -412,23 +398,26 @@ void DiskKeeper::Write(const std::vector<Trimmed>& trimmed) {
       },
       /*sync=*/!ranges.empty(), [&] { written.set_value(); });
   written.get_future().wait();
-  if (!writer_.stepped_down()) GiveBack(ranges);
+  GiveBack(ranges);
 }
 
 void DiskKeeper::GiveBack(const std::vector<std::pair<std::string, std::string>>& ranges) {
+  // Each replica frees its own space (replica_reclaimer.h).
+  if (writer_.is_replicated()) return;
   for (const auto& [from, to] : ranges) removed_[from] = to;
   const bool full = space_.full();
   // With room, what was removed is forgotten before it is all back.
   if (full && !was_full_) FindDeleted();
   was_full_ = full;
-  if (!removed_.empty()) DropTables();
+  DropTables(store_, removed_);
   if (full) {
     // An error is found by the next write, too.
     if (NeedsFlush()) store_.Flush().PermitUncheckedError();
     // The next pass finds what this has moved into the ranges.
-    merged_ = MergeOne();
+    merged_ = MergeOne(store_);
   } else {
     merged_ = false;
+    SuggestMerges(store_, removed_);
     removed_.clear();
   }
 }
@@ -455,66 +444,6 @@ void DiskKeeper::FindDeleted() {
     if (id > next) removed_[BatchKey(next, 0)] = BatchKey(id, 0);
     next = id + 1;
   }
-}
-
-void DiskKeeper::DropTables() {
-  // Tables that lie within a range altogether go at once, and take no room for it; the others when
-  // they are merged next, which they are as soon as there is room. Neither changes what is read, so
-  // that an error is RocksDB's matter, which says so in the log.
-  std::vector<std::pair<rocksdb::Slice, rocksdb::Slice>> ends;
-  for (const auto& [from, to] : removed_) {
-    if (!ends.empty() && ends.back().second == rocksdb::Slice(from)) {
-      ends.back().second = to;
-    } else {
-      ends.emplace_back(from, to);
-    }
-  }
-  std::vector<rocksdb::RangePtr> whole;
-  for (const auto& [from, to] : ends) whole.emplace_back(&from, &to);
-  rocksdb::DeleteFilesInRanges(&store_.db(), store_.batches(), whole.data(), whole.size(),
-                               /*include_end=*/false)
-      .PermitUncheckedError();
-  // On a full disk they are chosen by MergeOne.
-  if (was_full_) return;
-  for (const rocksdb::RangePtr& range : whole) {
-    rocksdb::experimental::SuggestCompactRange(&store_.db(), store_.batches(), range.start,
-                                               range.limit)
-        .PermitUncheckedError();
-  }
-}
-
-bool DiskKeeper::MergeOne() {
-  const uint64_t waiting = store_.WaitingTables();
-  store_.MergeOldest();
-  if (store_.WaitingTables() < waiting) return true;
-  // It did not fit, because of those that came before it. So the next level gives one of its tables
-  // to the one below, or that one does.
-  rocksdb::ColumnFamilyMetaData family;
-  store_.db().GetColumnFamilyMetaData(store_.batches(), &family);
-  rocksdb::CompactionOptions options;
-  // As the family has it.
-  options.compression = rocksdb::kDisableCompressionOption;
-  options.output_file_size_limit = store_.db().GetOptions(store_.batches()).target_file_size_base;
-  for (size_t level = 1; level + 1 < family.levels.size(); ++level) {
-    const Tables& below = family.levels[level + 1].files;
-    const rocksdb::SstFileMetaData* best = nullptr;
-    uint64_t least = std::numeric_limits<uint64_t>::max();
-    for (const rocksdb::SstFileMetaData& table : family.levels[level].files) {
-      // If none waits, it is for the room of what was deleted alone.
-      if (table.being_compacted || (waiting == 0 && table.num_deletions == 0)) continue;
-      const uint64_t bytes = table.size + BytesWithin(below, table.smallestkey, table.largestkey);
-      if (bytes >= least) continue;
-      least = bytes;
-      best = &table;
-    }
-    if (best != nullptr &&
-        store_.db()
-            .CompactFiles(options, store_.batches(), {best->name}, static_cast<int>(level) + 1)
-            .ok()) {
-      return true;
-    }
-  }
-  return false;
 }
 
 bool DiskKeeper::NeedsFlush() {

@@ -32,6 +32,7 @@
 #include "broker/store/keeper_thread.h"
 #include "broker/store/producer_sweep.h"
 #include "broker/store/storage_times.h"
+#include "broker/store/table_space.h"
 #include "common/mutex.h"
 
 namespace belfry::store {
@@ -106,11 +107,6 @@ class DiskKeeper final : private KeeperThread::Keeper {
   void GiveBack(const std::vector<std::pair<std::string, std::string>>& ranges);
   // Adds to removed_ all topics that are gone, whenever that was.
   void FindDeleted();
-  // Tables that hold nothing but what was removed.
-  void DropTables();
-  // RocksDB takes all tables that wait together, for which a full disk has no room; this finds some
-  // that fit. False: none do, or none need it.
-  bool MergeOne();
   // Whether what was deleted has to be brought to the disk for its room.
   bool NeedsFlush();
 
@@ -131,7 +127,7 @@ class DiskKeeper final : private KeeperThread::Keeper {
   int64_t clock_kept_us_ = 0;
   // Ranges of rows that are gone, by their beginning, while the disk is full: their room may not be
   // back yet.
-  std::map<std::string, std::string> removed_;
+  DeadRanges removed_;
   // The last pass found the disk full, and merged some tables: the next one follows at once.
   bool was_full_ = false;
   bool merged_ = false;

@@ -100,6 +100,7 @@ class DiskWriter {
   bool stepped_down() const { return stepped_down_; }
   // The last commit sequence that readers see.
   uint64_t committed() const { return committed_.load(std::memory_order_acquire); }
+  bool is_replicated() const { return around_.group != nullptr; }
   // Of appends whose commits the listener has not had yet.
   size_t waiting_bytes() const { return waiting_bytes_.load(std::memory_order_acquire); }
 

@@ -40,10 +40,12 @@ uint64_t MergeRoom::owed() const {
   return bytes;
 }
 
-void MergeRoom::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) {
+void MergeRoom::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) { Refresh(*db); }
+
+void MergeRoom::Refresh(const rocksdb::DB& db) {
   if (watchers_ != 0) return;
   std::error_code unknown;
-  const std::filesystem::space_info disk = std::filesystem::space(db->GetName(), unknown);
+  const std::filesystem::space_info disk = std::filesystem::space(db.GetName(), unknown);
   if (!unknown) Allow(disk.available / 2);
 }
 

@@ -5,7 +5,7 @@
 // up meanwhile. A compaction that does not fit waits, and is reconsidered every second.
 //
 // A SpaceWatch sets the allowance. Without one, as on a follower's replica, the allowance is half
-// of the space that was free at the last flush.
+// of the space that was free at the last flush or Refresh.
 //
 // Lifecycle: call Allow before GiveTo, because the initial allowance is zero. Threads: Thread-safe.
 // Ownership: shared with RocksDB. Units: bytes. Source: RocksDB 7.8, file/sst_file_manager_impl.cc
@@ -36,6 +36,8 @@ class MergeRoom final : public rocksdb::EventListener,
   // Registers a watcher that calls Allow. Flushes set the allowance only while there is none.
   void Watch() { ++watchers_; }
   void Unwatch() { --watchers_; }
+  // Sets the allowance from the free space, unless there is a watcher.
+  void Refresh(const rocksdb::DB& db);
   // Returns the bytes that running compactions may still write.
   uint64_t owed() const;
 

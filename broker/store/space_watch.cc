@@ -102,8 +102,12 @@ SpaceWatch::News SpaceWatch::LookNow(uint64_t about_to_write) {
   // little more has to be free: otherwise it would be full and not full in turns, and say so.
   const uint64_t slack = this->full() ? watermark / 16 : 0;
   const bool full = free < needed + std::max(about_to_write, slack);
-  if (full == full_.exchange(full, std::memory_order_relaxed)) return News::kNone;
-  return full ? News::kFull : News::kRoom;
+  resumes_at_.store(needed + slack, std::memory_order_relaxed);
+  const bool was_full = full_.exchange(full, std::memory_order_relaxed);
+  if (!full) return was_full ? News::kRoom : News::kNone;
+  if (was_full && looked_ < remind_at_) return News::kNone;
+  remind_at_ = looked_ + (was_full ? kReminders : kFirstReminder);
+  return was_full ? News::kStillFull : News::kFull;
 }
 
 void SpaceWatch::Tell(News news) {
@@ -112,6 +116,13 @@ void SpaceWatch::Tell(News news) {
         "the store's disk is full: publishes to persistent topics are refused (STORE_FULL) until "
         "there is space again; free some space, or reduce retention",
         {{"directory", directory_}, {"free_bytes", free_bytes()}, {"free_bytes_min", watermark()}});
+  } else if (news == News::kStillFull) {
+    log_.Warn("publishes are still refused (STORE_FULL), because less space is free than needed",
+              {{"directory", directory_},
+               {"free_bytes", free_bytes()},
+               {"needed_bytes", resumes_at_.load(std::memory_order_relaxed)},
+               {"unflushed_bytes", owed_ ? owed_() : 0},
+               {"compacting_bytes", merges_ != nullptr ? merges_->owed() : 0}});
   } else if (news == News::kRoom) {
     log_.Info("disk space recovered; accepting publishes to persistent topics",
               {{"directory", directory_}, {"free_bytes", free_bytes()}});

@@ -53,7 +53,9 @@ class SpaceWatch {
  private:
   static constexpr Duration kInterval = std::chrono::milliseconds(100);
 
-  enum class News { kNone, kFull, kRoom };
+  static constexpr Duration kFirstReminder = std::chrono::seconds(10);
+  static constexpr Duration kReminders = std::chrono::seconds(30);
+  enum class News { kNone, kFull, kStillFull, kRoom };
 
   News LookNow(uint64_t about_to_write) BELFRY_REQUIRES(mutex_);
   bool MakeBallast() BELFRY_REQUIRES(mutex_);
@@ -71,10 +73,14 @@ class SpaceWatch {
   std::atomic<uint64_t> free_{0};
   std::atomic<uint64_t> watermark_{0};
 
+  // The free bytes from which a full store accepts appends again.
+  std::atomic<uint64_t> resumes_at_{0};
   Mutex mutex_;
   bool has_ballast_ BELFRY_GUARDED_BY(mutex_) = false;
   uint64_t written_ BELFRY_GUARDED_BY(mutex_) = 0;
   Instant looked_ BELFRY_GUARDED_BY(mutex_);
+  // When the log next says why appends are still refused.
+  Instant remind_at_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::store

@@ -39,6 +39,7 @@ constexpr uint64_t kChangeTicks = 20;
 constexpr uint64_t kSnapshotRetryTicks = 80;
 // Ticks between a leader's checks of which nodes lack entries.
 constexpr uint64_t kReportTicks = 5;
+constexpr int kReclaimTicks = 8;
 // Entries by which a member may lag and still count as caught up.
 constexpr LogIndex kCaughtUpEntries = 100;
 constexpr std::string_view kOutdatedNote = "outdated";
@@ -490,6 +491,7 @@ void RaftHost::TakeInput() {
     replica.led_term == 0 ? done(false) : replica.reads.Add(std::move(done));
   }
   const Instant now = threads_.clock.Now();
+  ReclaimIfDue(now);
   if (IsOutOfSpace()) {
     for (auto& [group, replica] : replicas_) {
       if (replica.led_term != 0) raft_->Resign(group);
@@ -563,6 +565,21 @@ bool RaftHost::IsOutOfSpace() {
   space_.Look();
   full_ = space_.full();
   return space_.free_bytes() < space_.watermark() / 4;
+}
+
+void RaftHost::ReclaimIfDue(Instant now) {
+  if (now < reclaim_at_ || is_reclaiming_.exchange(true)) return;
+  reclaim_at_ = now + kReclaimTicks * options_.tick;
+  threads_.copies([this, now] {
+    for (const GroupId group : groups()) {
+      // A flush of this size is as cheap as the one before each compaction of the Raft log.
+      Find(group)->Reclaim({.now = now,
+                            .is_full = space_.full(),
+                            .free_bytes = space_.free_bytes(),
+                            .worth_bytes = options_.log_bytes / 2});
+    }
+    is_reclaiming_ = false;
+  });
 }
 
 void RaftHost::Propose() {

@@ -287,6 +287,8 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
   // Returns true if the disk has no space even for Raft entries. The node then steps down and drops
   // all Raft messages until it has space again.
   bool IsOutOfSpace();
+  // Gives each replica a turn to free disk space, on threads.copies.
+  void ReclaimIfDue(Instant now);
   // Proposes the next write batch of each shard that this node leads, one per shard at a time.
   void Propose();
   // Holds back the results of failed conditions until a quorum confirms this node's leadership,
@@ -368,10 +370,12 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
   std::atomic<Instant> sure_until_{Instant()};
   std::atomic<bool> outdated_{false};
   std::atomic<bool> full_{false};
+  std::atomic<bool> is_reclaiming_{false};
 
   // The remaining members are used only in turns, except `exchange_`, which is thread-safe.
   store::SpaceWatch space_;
   Instant next_tick_{};
+  Instant reclaim_at_{};
   Instant commit_notices_due_ = Instant::max();
   uint64_t ticks_ = 0;
   bool storage_nodes_agreed_ = false;

@@ -138,6 +138,7 @@ void ReplicaStore::Take(Opened opened) {
     reader_ = std::make_unique<ReplicaReader>(*store_, *this, around_.options.budget, around_.clock,
                                               around_.log);
   }
+  reclaimer_.emplace(*store_, applying_);
   applied_ = opened.applied;
   applied_term_ = opened.applied_term;
   SetMembers(std::move(opened.members));
@@ -277,6 +278,7 @@ void ReplicaStore::Write(rocksdb::WriteBatch& batch, const LogEntry& last) {
     batch.Put(store_->state(), store::SliceOf(kAppliedTermKey),
               store::EncodeNumber(kAppliedTermKey, last.term));
   }
+  const MutexLock lock(applying_);
   const rocksdb::Status written = store_->WriteUnlogged(batch, store::RocksStore::ForAWhile());
   if (!written.ok()) store::FailStop(around_.log, "a write", around_.directory, store::ErrorText(written));
 }

@@ -43,6 +43,7 @@
 #include "broker/observability/logging.h"
 #include "broker/replicas/disk/member_list.h"
 #include "broker/replicas/disk/replica_reader.h"
+#include "broker/replicas/disk/replica_reclaimer.h"
 #include "broker/replicas/raft/raft_log.h"
 #include "broker/store/disk_log.h"
 #include "broker/store/rocks_store.h"
@@ -97,6 +98,11 @@ class ReplicaStore final : public core::MessageLog {
   // applied again from the Raft log. Thread-safe.
   bool Flush();
 
+  // See ReplicaReclaimer::Step. Thread-safe.
+  void Reclaim(const ReplicaReclaimer::Situation& situation) {
+    MutexLock lock(replacing_);
+    reclaimer_->Step(situation);
+  }
   // Exposes the database to simulations. The reference is valid until the replica is replaced.
   store::RocksStore& rows() { return *store_; }
 
@@ -171,10 +177,13 @@ class ReplicaStore final : public core::MessageLog {
   void Write(rocksdb::WriteBatch& batch, const LogEntry& last);
 
   const Around around_;
-  // Held while the database is snapshotted, flushed, recovered or replaced. Apply does not take it,
+  // Held while the database is snapshotted, flushed, reclaimed, recovered or replaced. Apply does not take it,
   // because Apply is paused during a replacement.
   Mutex replacing_;
   std::unique_ptr<store::RocksStore> store_;
+  // Held during each write, after `replacing_`.
+  Mutex applying_;
+  std::optional<ReplicaReclaimer> reclaimer_;
   // Held while `reader_` is used, or replaced together with the database.
   Mutex reading_;
   std::unique_ptr<ReplicaReader> reader_ BELFRY_GUARDED_BY(reading_);
