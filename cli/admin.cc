@@ -446,6 +446,18 @@ Status Admin::Backup(const v1::BackupRequest& request, Duration patience, std::s
   return AskList(*servers_, "Backup", request, std::max(patience, kCopying), take);
 }
 
+StatusOr<v1::BackupPiece> Admin::BackupGroups(Duration patience) {
+  v1::BackupPiece whole;
+  const Status read = AskList<v1::BackupPiece>(*servers_, "BackupGroups", v1::BackupGroupsRequest(),
+                                               patience, [&whole](const v1::BackupPiece& piece) {
+                                                 whole.set_file(piece.file());
+                                                 whole.mutable_bytes()->append(piece.bytes());
+                                                 return true;
+                                               });
+  if (!read.ok()) return read;
+  return whole;
+}
+
 void Admin::Cancel() {
   for (const auto& channel : servers_->channels) channel->Cancel();
 }

@@ -78,6 +78,8 @@ class Admin {
   // `node_id`.
   Status Backup(const v1::BackupRequest& request, Duration patience, std::string* node_id,
                 const std::function<bool(const v1::BackupPiece&)>& take);
+  // The whole file, in one piece.
+  StatusOr<v1::BackupPiece> BackupGroups(Duration patience);
 
   // What is being asked ends at once, and so does all that is asked later: with CANCELLED.
   void Cancel();

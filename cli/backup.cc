@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// belfry backup: asks node by node for its share, until all parts are there that any node needs. A
-// part may come from another node than a moment ago, for groups change their leaders.
+// belfry backup: reads the state of consumer groups, and then asks all nodes at once for their
+// shares, until all parts are there that any node needs. A part may come from another node than a
+// moment ago, for shards change their leaders.
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <future>
 #include <iterator>
 #include <map>
 #include <optional>
@@ -28,6 +31,7 @@
 #include "cli/progress.h"
 #include "cli/text.h"
 #include "common/clock.h"
+#include "common/mutex.h"
 
 namespace belfry::cli {
 namespace {
@@ -90,7 +94,10 @@ class Backup {
     std::optional<std::string> file;
   };
 
-  Status TakeShare(const v1::BackupShare& share);
+  Status TakeGroupState(Admin& admin);
+  Status TakeFromEach(const std::vector<std::string>& servers);
+  // `repeated` gets the parts that another node is sending already.
+  Status TakeShare(const v1::BackupShare& share, std::set<std::string>& repeated);
   std::set<std::string> Missing() const;
   bool has_all() const { return !needs_.empty() && Missing().empty(); }
   // Of nodes that are not there, those that alone keep topics, and all.
@@ -98,12 +105,16 @@ class Backup {
                const std::vector<std::string>& absent) const;
 
   const GlobalOptions& global_;
+  // Guards all below while several calls of Take run.
+  Mutex mutex_;
   FileCopy copy_;
   Interrupt& interrupt_;
   const SystemClock clock_;
   Progress progress_{clock_, Progress::ForPeople(global_)};
   // The newest that a node has sent.
   std::optional<Settings> settings_;
+  // None: the node that was asked runs an older version.
+  std::optional<v1::BackupPiece> group_state_;
   // Names of parts (BackupPart).
   std::set<std::string> has_;
   std::set<std::string> needs_;
@@ -117,9 +128,45 @@ class Backup {
   // Of the last round: why a node gave nothing.
   bool moving_ = false;
   std::string problem_;
+  // The first error that ends the backup.
+  Status failure_;
 };
 
-Status Backup::TakeShare(const v1::BackupShare& share) {
+Status Backup::TakeGroupState(Admin& admin) {
+  // Longer than an election.
+  const Instant deadline = clock_.Now() + std::max<Duration>(global_.timeout, std::chrono::seconds(10));
+  while (true) {
+    auto state = admin.BackupGroups(std::max(global_.timeout, kProgressPatience));
+    if (state.ok()) group_state_ = *std::move(state);
+    if (group_state_ || state.status().code() == StatusCode::kUnimplemented) return {};
+    if (state.status().code() != StatusCode::kUnavailable) return Unavailable(AdminProblem(state.status()));
+    if (clock_.Now() >= deadline) {
+      const auto cluster = admin.ListNodes(global_.timeout, nullptr).value_or(v1::ListNodesResponse());
+      std::vector<std::string> all;
+      for (const v1::ClusterNode& node : cluster.nodes()) all.push_back(node.node_id());
+      problem_ = MessageOf(state.status());
+      return Lacks({}, AbsentNodes(cluster, all));
+    }
+    if (interrupt_.Wait(kPause) == Interrupt::Cause::kSignal) return Unavailable(kInterrupted);
+  }
+}
+
+// Each node takes its snapshots before it sends them, so all are of nearly the same moment.
+Status Backup::TakeFromEach(const std::vector<std::string>& servers) {
+  std::vector<std::future<void>> calls;
+  calls.reserve(servers.size());
+  for (const std::string& server : servers) {
+    calls.push_back(std::async(std::launch::async, [this, &server] {
+      const Status taken = Take({server}, /*cluster=*/true);
+      const MutexLock lock(mutex_);
+      failure_.Update(taken);
+    }));
+  }
+  for (std::future<void>& call : calls) call.get();
+  return failure_;
+}
+
+Status Backup::TakeShare(const v1::BackupShare& share, std::set<std::string>& repeated) {
   needs_.insert(share.needs().begin(), share.needs().end());
   moving_ = moving_ || share.moving();
   if (share.parts().empty()) return {};
@@ -129,8 +176,11 @@ Status Backup::TakeShare(const v1::BackupShare& share) {
   }
   layout_ = share.layout();
   for (const v1::BackupPart& part : share.parts()) {
-    has_.insert(part.name());
-    topics_ += part.topics();
+    if (has_.insert(part.name()).second) {
+      topics_ += part.topics();
+    } else {
+      repeated.insert(part.name());
+    }
   }
   return {};
 }
@@ -142,34 +192,41 @@ Status Backup::Take(const std::vector<std::string>& servers, bool cluster) {
   if (!admin.ok()) return admin.status();
   v1::BackupRequest request;
   request.set_cluster(cluster);
-  request.mutable_has()->Assign(has_.begin(), has_.end());
-  const uint64_t files = copy_.files();
+  {
+    const MutexLock lock(mutex_);
+    request.mutable_has()->Assign(has_.begin(), has_.end());
+  }
+  bool has_begun = false;
+  std::set<std::string> repeated;
   bool is_old = cluster;
   std::string node;
   Status taken;
   Settings settings;
   const auto take = [&](const v1::BackupPiece& piece) {
+    const MutexLock lock(mutex_);
+    has_begun = has_begun || !piece.has_share() || !piece.share().parts().empty();
+    const size_t store = piece.file().find("/db/");
     if (piece.has_share()) {
       is_old = false;
       settings.version = piece.share().settings_version();
-      taken = TakeShare(piece.share());
+      taken = TakeShare(piece.share(), repeated);
     } else if (!is_old && piece.file() == kSettings) {
       if (!settings.file) settings.file.emplace();
       settings.file->append(piece.bytes());
-    } else if (!is_old) {
-      taken = copy_.Append(piece.file(), piece.bytes());
-      const size_t store = piece.file().find("/db/");
+    } else if (!is_old && !repeated.contains(piece.file().substr(0, store))) {
+      taken = copy_.Append(piece.file(), piece.bytes(), servers.front());
       if (store != std::string::npos) stores_.insert(piece.file().substr(0, store));
     }
     progress_.Show([&] { return fmt::format("received {}", BytesText(copy_.bytes())); });
-    return taken.ok() && !is_old && !interrupt_.Ending();
+    return taken.ok() && failure_.ok() && !is_old && !interrupt_.Ending();
   };
   const Status sent = (*admin)->Backup(request, global_.timeout, &node, take);
+  const MutexLock lock(mutex_);
   progress_.Clear();
   if (interrupt_.Ending()) return Unavailable(kInterrupted);
   if (!taken.ok()) return taken;
   const std::string name = TerminalText(node);
-  if (!sent.ok() && copy_.files() != files) {
+  if (!sent.ok() && has_begun) {
     return Unavailable(
         fmt::format("node {} aborted the backup, so nothing was saved ({}); run the command again",
                     name, TerminalText(MessageOf(sent))));
@@ -204,26 +261,31 @@ Status Backup::TakeAll() {
   auto admin = Admin::Create(global_);
   if (!admin.ok()) return admin.status();
   const std::map<std::string, std::string> named = NamedServers(global_);
-  while (true) {
+  for (bool is_first = true;; is_first = false) {
     std::string server;
     const auto cluster = (*admin)->ListNodes(global_.timeout, &server);
     if (!cluster.ok()) return Unavailable(AdminProblem(cluster.status()));
+    if (is_first) {
+      first_node_ = cluster->nodes().empty() ? "" : cluster->nodes(0).node_id();
+      if (Status read = TakeGroupState(**admin); !read.ok()) return read;
+    }
     moving_ = false;
     problem_.clear();
     const size_t had = has_.size();
     std::vector<const v1::ClusterNode*> unaddressed;
+    std::vector<std::string> servers;
     for (const v1::ClusterNode& node : cluster->nodes()) {
       const bool is_self = node.state() == "self";
-      if (has_all() || !(is_self || node.state() == "up" || node.state() == "drained")) continue;
+      if (!(is_self || node.state() == "up" || node.state() == "drained")) continue;
       const auto known = named.find(node.node_id());
       const std::string& other = known == named.end() ? node.client_address() : known->second;
       if (!is_self && other.empty()) {
         unaddressed.push_back(&node);
         continue;
       }
-      const Status taken = Take({is_self ? server : other}, /*cluster=*/true);
-      if (!taken.ok()) return taken;
+      servers.push_back(is_self ? server : other);
     }
+    if (Status taken = TakeFromEach(servers); !taken.ok()) return taken;
     if (has_all()) return {};
     if (has_.size() != had) deadline = clock_.Now() + kProgressPatience;
     if (cluster->nodes_size() == 1 && !problem_.empty()) return Unavailable(problem_);
@@ -263,6 +325,8 @@ Status Backup::Lacks(const std::vector<std::string>& only_on,
   std::string what = "some topics";
   if (!only_on.empty()) {
     what = fmt::format("topics stored only on {}", fmt::join(only_on, ", "));
+  } else if (needs_.empty()) {
+    what = "consumer groups and topics";
   } else if (Missing().begin()->starts_with("groups/")) {
     what = "replicated topics";
   }
@@ -282,6 +346,8 @@ Status Backup::Finish() {
     const Status listed =
         copy_.Append("parts", fmt::format("belfry-backup 1\n{}\n", fmt::join(stores_, "\n")));
     if (!listed.ok()) return listed;
+    const Status added = group_state_ ? copy_.Append(group_state_->file(), group_state_->bytes()) : Status();
+    if (!added.ok()) return added;
   }
   const StatusOr<std::string> manifest = ManifestOf(copy_.partial());
   if (!manifest.ok()) return manifest.status();
@@ -290,10 +356,18 @@ Status Backup::Finish() {
 }
 
 int Backup::Report(const BackupCommand& command) const {
+  // A single store is copied at one instant.
+  const bool groups_consistent = group_state_ || stores_.size() == 1;
+  if (!groups_consistent) {
+    Remark(fmt::format(
+        "warning: node {} runs an older version, so consumer groups in this backup may count jobs as done whose results it lacks; stop the workers during a backup, or upgrade",
+        TerminalText(first_node_)));
+  }
   if (global_.json) {
     JsonObject json;
     json.Text("node", first_node_);
     if (!command.local) json.Number("nodes", nodes_.size()).Number("topics", topics_);
+    if (!groups_consistent) json.Bool("groups_may_be_ahead", true);
     json.Text("folder", command.folder)
         .Number("files", copy_.files())
         .Number("bytes", copy_.bytes());

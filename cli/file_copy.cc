@@ -80,47 +80,49 @@ FileCopy::FileCopy(FileCopy&& other) noexcept
     : folder_(std::move(other.folder_)),
       partial_(std::exchange(other.partial_, {})),
       owner_(other.owner_),
-      file_(std::move(other.file_)),
-      fd_(std::exchange(other.fd_, -1)),
+      open_(std::exchange(other.open_, {})),
       files_(other.files_),
       bytes_(other.bytes_) {}
 
 FileCopy::~FileCopy() {
-  if (fd_ >= 0) close(fd_);
+  for (const auto& [source, file] : open_) {
+    if (file.fd >= 0) close(file.fd);
+  }
   std::error_code ignored;
   if (!partial_.empty()) fs::remove_all(partial_, ignored);
 }
 
-Status FileCopy::Append(std::string_view file, std::string_view bytes) {
-  if (fd_ < 0 || file != file_) {
-    if (Status closed = CloseFile(); !closed.ok()) return closed;
+Status FileCopy::Append(std::string_view file, std::string_view bytes, const std::string& source) {
+  OpenFile& last = open_[source];
+  if (last.fd < 0 || file != last.name) {
+    if (Status closed = Close(last); !closed.ok()) return closed;
     if (!StaysBelow(file)) {
       return Internal(fmt::format("the broker sent a file with the name '{}'", TerminalText(file)));
     }
-    file_ = file;
-    const fs::path path = fs::path(partial_) / file_;
+    last.name = file;
+    const fs::path path = fs::path(partial_) / last.name;
     std::error_code error;
     fs::create_directories(path.parent_path(), error);
-    fd_ = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd_ < 0) return Cannot("write", path.string(), std::strerror(errno));
+    last.fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (last.fd < 0) return Cannot("write", path.string(), std::strerror(errno));
     ++files_;
   }
   bytes_ += bytes.size();
   while (!bytes.empty()) {
-    const ssize_t written = write(fd_, bytes.data(), bytes.size());
+    const ssize_t written = write(last.fd, bytes.data(), bytes.size());
     if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return Cannot("write", partial_ + "/" + file_, std::strerror(errno));
+    if (written < 0) return Cannot("write", partial_ + "/" + last.name, std::strerror(errno));
     bytes.remove_prefix(static_cast<size_t>(written));
   }
   return {};
 }
 
-Status FileCopy::CloseFile() {
-  if (fd_ < 0) return {};
-  const bool synced = fsync(fd_) == 0;
+Status FileCopy::Close(OpenFile& file) {
+  if (file.fd < 0) return {};
+  const bool synced = fsync(file.fd) == 0;
   const int error = errno;
-  close(std::exchange(fd_, -1));
-  return synced ? Status() : Cannot("write", partial_ + "/" + file_, std::strerror(error));
+  close(std::exchange(file.fd, -1));
+  return synced ? Status() : Cannot("write", partial_ + "/" + file.name, std::strerror(error));
 }
 
 Status FileCopy::GiveAway(const std::string& path) const {
@@ -129,7 +131,9 @@ Status FileCopy::GiveAway(const std::string& path) const {
 }
 
 Status FileCopy::Finish() {
-  if (Status closed = CloseFile(); !closed.ok()) return closed;
+  for (auto& [source, file] : open_) {
+    if (Status closed = Close(file); !closed.ok()) return closed;
+  }
   std::error_code error;
   for (fs::recursive_directory_iterator at(partial_, error), end; !error && at != end;
        at.increment(error)) {

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,8 +34,9 @@ class FileCopy {
   FileCopy(FileCopy&& other) noexcept;
   FileCopy& operator=(FileCopy&&) = delete;
 
-  // Pieces of one file follow each other. `file` is below the folder, with slashes.
-  Status Append(std::string_view file, std::string_view bytes);
+  // Pieces of one file follow each other among those of their `source`.
+  // `file` is below the folder, with slashes.
+  Status Append(std::string_view file, std::string_view bytes, const std::string& source = "");
   // They get their names.
   Status Finish();
 
@@ -46,7 +48,11 @@ class FileCopy {
  private:
   FileCopy(std::string folder, std::string partial)
       : folder_(std::move(folder)), partial_(std::move(partial)) {}
-  Status CloseFile();
+  struct OpenFile {
+    std::string name;
+    int fd = -1;
+  };
+  Status Close(OpenFile& file);
   Status GiveAway(const std::string& path) const;
   Status MoveIntoFolder();
 
@@ -59,8 +65,8 @@ class FileCopy {
     gid_t group;
   };
   std::optional<User> owner_;
-  std::string file_;
-  int fd_ = -1;
+  // By source.
+  std::map<std::string, OpenFile> open_;
   uint64_t files_ = 0;
   uint64_t bytes_ = 0;
 };

@@ -10,7 +10,7 @@ belfry_library(belfry_store_files SOURCES directory_lock.cc file_bytes.cc direct
 
 # Which topics have replay, over any stores.
 belfry_library(belfry_store_catalog
-  SOURCES backup.cc crash_counter.cc losses.cc offline_rules.cc restore_marker.cc rule_layers.cc settings_file.cc store_listing.cc
+  SOURCES backup.cc crash_counter.cc group_state_file.cc losses.cc offline_rules.cc restore_marker.cc rule_layers.cc settings_file.cc store_listing.cc
           topic_catalog.cc topic_change.cc topic_rules.cc topic_scope.cc
   DEPS belfry_store_files belfry_store_memory belfry_topic)
 

@@ -14,6 +14,7 @@
 
 #include "broker/store/disk_log.h"
 #include "broker/store/file_bytes.h"
+#include "broker/store/group_state_file.h"
 #include "broker/store/pending_changes.h"
 #include "broker/store/restore_marker.h"
 #include "broker/store/settings_file.h"
@@ -25,6 +26,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kPartsMagic = "belfry-backup 1\n";
 constexpr size_t kPartsBytesMax = 1 << 20;
+constexpr size_t kGroupStateBytesMax = size_t{16} << 30;
 // Of one write to the new store.
 constexpr size_t kRowsBytes = 8 << 20;
 
@@ -103,7 +105,11 @@ Status Gather(const std::string& data_dir, const std::set<std::string>& parts, c
     if (!from.ok()) return from.status();
     if (Status moved = MoveLogs(**from, **whole, damage); !moved.ok()) return moved;
   }
-  return {};
+  const std::string path = fmt::format("{}/{}", data_dir, kGroupStateFile);
+  const auto groups = ReadWholeFile(path, kGroupStateBytesMax);
+  if (groups.status().code() == StatusCode::kNotFound) return {};
+  RemoveAll(path);
+  return groups.ok() ? RestoreGroupState(*groups, **whole) : groups.status();
 }
 
 // RocksDB opens a store with a missing or truncated log or MANIFEST as one that is merely shorter.

@@ -6,6 +6,7 @@
 //     parts              lists the stores that must be present
 //     groups/7/db  ─┐
 //     nodes/a/db   ─┴─ log by log ─▶ store/db ─▶ every table file is verified
+//     group-state        replaces the state of consumer groups (group_state_file.h)
 //
 // A single node's backup already has store/db, and no `parts`. A copy of a data directory also has
 // its tip, as store/copied-tip, which the store must reach. Afterwards each topic has one

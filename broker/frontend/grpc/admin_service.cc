@@ -15,6 +15,7 @@
 #include "broker/frontend/admin/permission.h"
 #include "broker/frontend/admin/session_status.h"
 #include "broker/frontend/grpc/backup_call.h"
+#include "broker/frontend/grpc/group_backup_call.h"
 #include "broker/frontend/grpc/group_calls.h"
 #include "broker/frontend/grpc/inspection_calls.h"
 #include "broker/frontend/grpc/rights_calls.h"
@@ -272,6 +273,11 @@ void AddAdminService(rpc::ServiceTable& table, const ServiceContext& context) {
         [&context, busy = std::make_shared<std::atomic<bool>>(false)](
             const v1::BackupRequest& request, rpc::Call& call) {
           return Backup(context, request, call, busy);
+        });
+    rpc::AddServerStreaming<v1::BackupGroupsRequest>(
+        table, "/belfry.v1.Admin/BackupGroups", {},
+        [&context](const v1::BackupGroupsRequest&, rpc::Call& call) {
+          return std::make_unique<GroupBackupCall>(context.broker(call.reactor()), call);
         });
   }
   rpc::AddUnary<v1::DrainNodeRequest, v1::DrainNodeResponse>(

@@ -75,6 +75,7 @@ constexpr Method kMethods[] = {
     {"/belfry.v1.Admin/ChangeNodes", Need::kAdministerAll},
     {"/belfry.v1.Admin/RecoverTopics", Need::kAdministerAll},
     {"/belfry.v1.Admin/Backup", Need::kAdministerAll, /*streams=*/true},
+    {"/belfry.v1.Admin/BackupGroups", Need::kAdministerAll, /*streams=*/true},
     {"/belfry.v1.Admin/WhoAmI", Need::kLogin},
     {"/belfry.v1.Admin/CheckRight", Need::kLogin},
     {"/grpc.health.v1.Health/Check", Need::kNothing},
