@@ -8,6 +8,8 @@ from own_namespaces import run
 INFO = pathlib.Path("/var/lib/dpkg/info")
 NOT_NEEDED = re.compile(r"usr/share/(doc|man|locale|info)/.")
 MERGED = ("bin", "sbin", "lib", "lib32", "lib64", "libx32")
+# As in debian:12-slim.
+SLIM = "path-exclude /usr/share/doc/*\npath-include /usr/share/doc/*/copyright\n"
 
 
 def installed():
@@ -65,9 +67,11 @@ def make(tar, wanted, scratch):
     own = scratch / "own"
     (own / "var/lib/dpkg").mkdir(parents=True)
     (own / "var/lib/dpkg/status").write_text(run("dpkg-query", "-s", *names))
-    (own / "etc").mkdir()
+    slim = "etc/dpkg/dpkg.cfg.d/docker"
+    (own / slim).parent.mkdir(parents=True)
+    (own / slim).write_text(SLIM)
     for name in ("passwd", "group"):
         (own / "etc" / name).write_bytes(pathlib.Path(f"/usr/share/base-passwd/{name}.master").read_bytes())
     (own / "tmp").mkdir()
     (own / "tmp").chmod(0o1777)
-    run("tar", "-C", own, "-rf", tar, "etc/passwd", "etc/group", "var/lib/dpkg/status", "tmp")
+    run("tar", "-C", own, "-rf", tar, "etc/passwd", "etc/group", slim, "var/lib/dpkg/status", "tmp")

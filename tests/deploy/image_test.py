@@ -112,6 +112,10 @@ class Containers(unittest.TestCase):
         status = run(*self.image.as_inside("dpkg-query", "-W", "-f", "${db:Status-Status}", "ca-certificates"))
         self.assertEqual(status, "installed")
 
+    def test_it_has_the_third_party_notices(self):
+        notices = [file.name for file in self.image.root.glob("usr/share/doc/belfry/third-party/*")]
+        self.assertIn("golang-etcd-server-dev.txt", notices)
+
     def test_a_release_saves_it_for_docker_and_knows_its_sources(self):
         saved = self.stage.folder / "image.tar.gz"
         self.image.builder.save("belfry:latest", saved)
