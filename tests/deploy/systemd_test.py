@@ -107,8 +107,16 @@ class UnderSystemd(unittest.TestCase):
         self.assertEqual(done.returncode, 0, f"{done}\n{self.journal()}")
         return done.stdout.strip()
 
-    def journal(self):
-        return self.tries("journalctl", "--unit", "belfry*", "--no-pager").stdout
+    def journal(self, *options):
+        return self.tries("journalctl", "--unit", "belfry*", "--no-pager", *options).stdout
+
+    def write(self, path, text):
+        (self.root / path).parent.mkdir(exist_ok=True)
+        (self.root / path).write_text(text)
+
+    def install(self, config=CONFIG):
+        self.write("etc/belfry/belfry.toml", config)
+        self.inside("dpkg", "--force-confold", "--install", "/belfry.deb")
 
     def shows(self, name, unit="belfry"):
         return self.inside("systemctl", "show", unit, "--value", "--property", name)
@@ -161,6 +169,43 @@ class UnderSystemd(unittest.TestCase):
             self.assertNotIn(denied, self.journal())
         self.inside("dpkg", "--remove", "belfry")
         self.assertEqual(self.shows("ActiveState"), "inactive")
+
+    def test_the_documented_drop_in_waits_for_the_volume(self):
+        self.install()
+        drop_in = re.search(r"```ini\n(.*?)```", (ROOT / "systemd/README.md").read_text(), re.DOTALL).group(1)
+        self.write("etc/systemd/system/belfry.service.d/data.conf", drop_in.replace("DIRECTORY", "/data"))
+        self.write("etc/systemd/system/data.mount", "[Mount]\nWhat=/volume\nWhere=/data\nOptions=bind\n")
+        self.write("etc/belfry/belfry.toml", f"{CONFIG}[node]\ndata_dir = '/data'\n")
+        self.inside("install", "-d", "-o", "belfry", "/volume", "/data")
+        self.inside("systemctl", "daemon-reload")
+        self.inside("systemctl", "restart", "belfry")
+        self.inside("belfry", "pub", "fast", "kept", "--ack", "stored")
+        self.assertIn("data.mount", self.shows("After").split())
+        self.assertTrue((self.root / "volume/store").exists())
+
+    def test_the_runtime_directory_lasts_until_a_purge(self):
+        self.install()
+        self.inside("mount", "--mkdir", "--bind", "/run/belfry", "/container")
+        self.inside("systemctl", "stop", "belfry")
+        self.inside("systemctl", "start", "belfry")
+        self.inside("belfry", "--server", "unix:/container/grpc.sock", "pub", "town", "hi")
+        self.inside("mkdir", "/run/belfry-of-root")
+        self.inside("dpkg", "--purge", "belfry")
+        self.assertEqual(self.inside("sh", "-c", "echo /run/belfry*"), "/run/belfry-of-root")
+
+    def test_only_a_damaged_store_ends_the_attempts_to_start(self):
+        self.write("etc/systemd/system/belfry.service.d/hurry.conf", "[Service]\nRestartSec=50ms\n")
+        self.install("nonsense\n")
+        eventually("it has failed many times", lambda: int(self.shows("NRestarts")) > 15)
+        self.write("etc/belfry/repaired", CONFIG)
+        self.inside("mv", "/etc/belfry/repaired", "/etc/belfry/belfry.toml")
+        eventually("it starts by itself", lambda: self.shows("ActiveState") == "active")
+
+        self.inside("belfry", "pub", "fast", "kept", "--ack", "stored")
+        self.inside("systemctl", "stop", "belfry")
+        next((self.root / "var/lib/belfry").rglob("CURRENT")).write_text("nonsense")
+        self.tries("systemctl", "start", "belfry")
+        self.assertEqual((self.shows("ActiveState"), self.shows("ExecMainStatus")), ("failed", "3"))
 
     def replicates_in_the_sandbox(self):
         """With names to resolve, and the library that replication loads."""
