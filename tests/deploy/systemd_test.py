@@ -207,6 +207,28 @@ class UnderSystemd(unittest.TestCase):
         self.tries("systemctl", "start", "belfry")
         self.assertEqual((self.shows("ActiveState"), self.shows("ExecMainStatus")), ("failed", "3"))
 
+    def test_the_journal_knows_errors_from_information(self):
+        self.install()
+        self.write("etc/belfry/belfry.toml", "no_such_key = 1\n")
+        self.inside("systemctl", "kill", "--signal", "SIGHUP", "belfry")
+        eventually("the refused reload is logged", lambda: "no_such_key" in self.journal())
+        urgent = self.journal("--priority", "warning")
+        self.assertIn("no_such_key", urgent)
+        self.assertNotIn(" ready ", urgent)
+
+    def test_a_data_directory_that_systemd_erases_draws_a_warning(self):
+        self.install()
+        for directory in "/tmp/belfry", "/var/tmp/belfry":
+            self.write("etc/belfry/belfry.toml", f"{CONFIG}[node]\ndata_dir = '{directory}'\n")
+            self.inside("systemctl", "restart", "belfry")
+            self.assertIn("node.data_dir", str(json.loads(self.inside("belfry", "status", "--json"))["warnings"]))
+
+    def test_the_user_of_the_service_checks_its_configuration_from_any_directory(self):
+        self.install()
+        for directory in "/var/lib/belfry", "/etc/belfry", "/":
+            self.inside("env", "-C", directory, "setpriv", "--reuid=belfry", "--regid=belfry", "--clear-groups",
+                        "belfryd", "--config", "/etc/belfry/belfry.toml", "--check-config")
+
     def replicates_in_the_sandbox(self):
         """With names to resolve, and the library that replication loads."""
         self.start_instances()
