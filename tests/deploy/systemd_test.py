@@ -259,7 +259,16 @@ class UnderSystemd(unittest.TestCase):
         eventually("the journal has the restarts", lambda: len(steps()) == 9)
         self.assertEqual(steps()[3:], [(step, unit) for unit in INSTANCES for step in ("Stopping", "Started")])
 
-        (self.root / "etc/belfry/1.toml").write_text("nonsense\n")
+        self.inside("systemctl", "stop", "belfry@3")
+        before, single = of_each("MainPID"), self.shows("MainPID")
+        upgrade = self.tries("dpkg", "--install", "/belfry.deb")
+        self.assertEqual(upgrade.returncode, 0, upgrade)
+        self.assertEqual(of_each("MainPID"), before, "no second member is stopped")
+        self.assertNotEqual(self.shows("MainPID"), single)
+        self.assertIn("belfry@1.service still runs the old version: cluster members are down", upgrade.stderr)
+        self.inside("systemctl", "start", "belfry@3")
+
+        self.write("etc/systemd/system/belfry@1.service.d/broken.conf", "[Service]\nExecStartPre=false\n")
         before = of_each("InvocationID")
         upgrade = self.tries("dpkg", "--install", "/belfry.deb")
         self.assertEqual(upgrade.returncode, 0, upgrade)
