@@ -99,8 +99,8 @@ belfry_node_tests(client-lib/node/test node_client_
   mirror order partitions positions presence processes publishes readme refused-holds requests slow-clients testing tls
   unix-sockets values waiting wrong-servers)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_ order presence questions recovery rooms)
-belfry_python_client_tests(arguments asyncio_rules blocking channel_layer compression history keys publish_subscribe
-  replay security spellings unix_sockets waiting workers)
+belfry_python_client_tests(abandoned arguments asyncio_rules blocking channel_layer compression history keys
+  publish_subscribe replay security spellings unix_sockets waiting workers)
 
 # ---- ./dev test --tier extended
 

@@ -14,6 +14,11 @@ export function messagesOf({ buffer, start, end }: Frame): Buffer[] {
   return new Fields(buffer, start, end).message(4).all(3);
 }
 
+export interface PublishFrame extends Frame {
+  /** As encoded in the frame's last field, which is omitted for 0. */
+  abandonedThrough: number;
+}
+
 export class PublishWriter {
   readonly #producer: Uint8Array;
   readonly #topics = new Map<string, Uint8Array>();
@@ -73,7 +78,7 @@ export class PublishWriter {
   }
 
   /** The ClientFrame so far. */
-  take(firstSequence: number): Frame {
+  take(firstSequence: number, abandonedThrough: number): PublishFrame {
     const buffer = this.#slab;
     let at = this.#at;
     buffer[at++] = 0x0a; // PublishBatch.producer_id
@@ -82,6 +87,24 @@ export class PublishWriter {
     at += this.#producer.length;
     buffer[at++] = 0x10; // PublishBatch.first_sequence
     at = putVarint(buffer, at, firstSequence);
+    return this.#finish(at, abandonedThrough);
+  }
+
+  /** A copy of a frame from `take` with another `abandonedThrough`. The writer must be empty. */
+  copy(frame: PublishFrame, abandonedThrough: number): PublishFrame {
+    const [batch] = new Fields(frame.buffer, frame.start, frame.end).all(4);
+    const bytes = batch.length - (frame.abandonedThrough === 0 ? 0 : 1 + varintSize(frame.abandonedThrough));
+    if (this.#at + bytes + 2 * ROOM > this.#slab.length) this.#renew(bytes);
+    batch.copy(this.#slab, this.#at, 0, bytes);
+    return this.#finish(this.#at + bytes, abandonedThrough);
+  }
+
+  #finish(at: number, abandonedThrough: number): PublishFrame {
+    const buffer = this.#slab;
+    if (abandonedThrough !== 0) {
+      buffer[at++] = 0x20; // PublishBatch.abandoned_through
+      at = putVarint(buffer, at, abandonedThrough);
+    }
     const size = at - this.#start;
     const start = this.#start - 1 - varintSize(size);
     buffer[start] = 0x22; // ClientFrame.publish
@@ -89,7 +112,7 @@ export class PublishWriter {
     this.#start = this.#at = at + ROOM;
     this.count = 0;
     if (this.#start + 4096 > buffer.length) this.#renew(0);
-    return { buffer, start, end: at };
+    return { buffer, start, end: at, abandonedThrough };
   }
 
   #turnTo(topic: string): void {

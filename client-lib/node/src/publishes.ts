@@ -15,7 +15,7 @@ import { describe } from './arguments.js';
 import { BelfryError, errorFrom, InvalidOption, isShortage, PublishError } from './errors.js';
 import { idOfPosition, type Position } from './positions.js';
 import { encode, type Field, type Fields } from './protobuf.js';
-import { messagesOf, PublishWriter } from './publish-writer.js';
+import { messagesOf, type PublishFrame, PublishWriter } from './publish-writer.js';
 import { timeoutOf } from './wait-limit.js';
 import * as wire from './wire.js';
 
@@ -63,7 +63,7 @@ interface Request {
 
 interface Batch {
   /** Of requests: undefined until they are sent. */
-  frame: Frame | undefined;
+  frame: PublishFrame | undefined;
   requests: Request[] | undefined;
   first: number;
   ack: Ack;
@@ -78,8 +78,8 @@ interface Batch {
   again: boolean;
 }
 
-// With one more message, its key and its headers, a frame stays within what any broker reads.
-const FRAME_BYTES = 32 << 10;
+// With one more message, its key and its headers, a frame stays within what any broker reads. 11 bytes are for abandoned_through.
+const FRAME_BYTES = (32 << 10) - 11;
 // The log remembers 256 batches of a producer.
 const BATCHES_UNSETTLED = 200;
 // How long, in ms, messages may gather for one frame while none can be sent: they share a time limit.
@@ -97,7 +97,7 @@ export class Publishes {
   readonly #onFailure: (error: BelfryError) => void;
   readonly #producer = randomBytes(16);
   readonly #writer = new PublishWriter(this.#producer);
-  // For frames that are encoded while another one gathers: requests, and parts of batches.
+  // For frames that are encoded while another one gathers: requests, parts of batches, and copies.
   #spare: PublishWriter | undefined;
   // Of the frame that gathers.
   #ack: Ack = 'accepted';
@@ -113,6 +113,8 @@ export class Publishes {
   readonly #unreported = new WeakSet<Promise<Published>>();
 
   #sequence = 0;
+  // The highest sequence whose result is unknown. Later frames carry it, so that no log stores that message after theirs.
+  #abandoned = 0;
   #waiting: Batch[] = [];
   #inFlight: Batch[] = [];
   #bytes = 0;
@@ -237,7 +239,7 @@ export class Publishes {
     this.#soonest = Math.min(this.#soonest, deadline);
     this.#gatherEnd = Infinity;
     this.#waiting.push({
-      frame: this.#writer.take(first),
+      frame: this.#writer.take(first, this.#abandonedBefore(first)),
       requests: undefined,
       first,
       ack: this.#ack,
@@ -262,10 +264,15 @@ export class Publishes {
       if (this.#waiting.length === 0 || this.#inFlight.length >= BATCHES_UNSETTLED) return undefined;
       const batch = this.#waiting.shift()!;
       if (batch.requests !== undefined && !this.#encodeRequests(batch, batch.requests)) continue;
+      const abandoned = this.#abandonedBefore(batch.first);
+      if (batch.frame!.abandonedThrough !== abandoned) batch.frame = (this.#spare ??= new PublishWriter(this.#producer)).copy(batch.frame!, abandoned);
       batch.state = 'in flight';
       this.#inFlight.push(batch);
       return { frame: batch.frame!, written: () => this.#onWritten(batch) };
     }
+  }
+  #abandonedBefore(first: number): number {
+    return Math.min(this.#abandoned, first - 1);
   }
   // False: they have ended, and were given up. The sequences of a frame are contiguous, so open and ended requests are split first.
   #encodeRequests(batch: Batch, requests: Request[]): boolean {
@@ -282,7 +289,7 @@ export class Publishes {
     }
     const writer = (this.#spare ??= new PublishWriter(this.#producer));
     requests.forEach(({ topic, payload, tail }, at) => writer.add(topic, payload, withTimeout(tail, timesLeft[at])));
-    batch.frame = writer.take(batch.first);
+    batch.frame = writer.take(batch.first, this.#abandonedBefore(batch.first));
     return true;
   }
   #onWritten(batch: Batch): void {
@@ -399,7 +406,7 @@ export class Publishes {
       const bytes = sizes.reduce((sum, size) => sum + size);
       this.#bytes += bytes;
       return {
-        ...batch, first, requests, bytes, frame: requests ? batch.frame : writer.take(first), state: 'in flight',
+        ...batch, first, requests, bytes, frame: requests ? batch.frame : writer.take(first, this.#abandonedBefore(first)), state: 'in flight',
         resolves: batch.resolves.slice(from, to), promises: batch.promises.slice(from, to), settled: 0,
       };
     });
@@ -468,6 +475,7 @@ export class Publishes {
     const resolve = batch.resolves[index];
     if (resolve === undefined) return;
     batch.resolves[index] = undefined;
+    if (error.published === 'unknown') this.#abandoned = Math.max(this.#abandoned, batch.first + index);
     batch.promises[index].catch(() => {});
     resolve(Promise.reject(error));
     // A program that asks for more than the usual outcome looks at it.

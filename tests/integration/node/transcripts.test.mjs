@@ -148,6 +148,7 @@ class Play {
     const frame = await this.frames.take(due, this.over.signal);
     if (body.headers?.["belfry-timeout"] === undefined) delete frame.body.headers?.["belfry-timeout"];
     if (body.start?.checkpoints === undefined) delete frame.body.start?.checkpoints;
+    if (body.abandoned_through === undefined) delete frame.body.abandoned_through;
     if (what === "ping" && body.queued === undefined) delete frame.body.queued;
     delete frame.body.nonce;
     delete frame.body.producer_id;

@@ -14,7 +14,8 @@ import math
 import os
 import time
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from functools import partial
 from typing import Literal, NamedTuple
 
 from . import _wire as wire
@@ -30,8 +31,8 @@ ACKS: tuple[Ack, ...] = ("none", "accepted", "stored", "replicated")
 NONE, ACCEPTED, STORED, REPLICATED = range(4)
 TIMEOUT = 10.0
 
-# With one more message, a frame stays within what any broker reads.
-_FRAME_BYTES = 32 << 10
+# With one more message, a frame stays within what any broker reads. 11 bytes are for abandoned_through.
+_FRAME_BYTES = (32 << 10) - 11
 # A log remembers 256 batches of a producer.
 _IN_FLIGHT_MAX = 200
 # In seconds: how long messages may gather for one frame while none can be sent. They share a deadline.
@@ -110,6 +111,12 @@ class _Batch:
     def cost(self) -> int:
         return self.size + _OVERHEAD * len(self.results)
 
+    def unanswered(self) -> "Iterator[tuple[int, asyncio.Future[Published]]]":
+        """The sequences and futures of its messages without a result, including cancelled ones."""
+        for sequence, result in enumerate(self.results[self.settled:], self.first + self.settled):
+            if result is not None:
+                yield sequence, result
+
     def parts_without_results(self, border: int) -> "list[_Batch]":
         """Its runs of messages that still await a result. A run also ends before the sequence `border`."""
         runs: list[list[int]] = []
@@ -153,6 +160,9 @@ class Publishes:
         self._gather_end = 0.0
         self._waiting: deque[_Batch] = deque()
         self._sequence = 0
+        self._abandoned = 0
+        """The highest sequence whose result stays unknown. Later frames carry it, so that no log stores that message
+        after theirs."""
         self._bytes = 0
         self._flushes: dict[asyncio.Future[None], int] = {}
         self._closed: BelfryError | None = None
@@ -264,6 +274,8 @@ class Publishes:
             self.in_flight.append(batch)
         # PublishBatch.first_sequence, and ClientFrame.publish.
         head = self._producer + b"\x10" + varint(batch.first)
+        if self._abandoned and batch.first > 1:
+            head += b"\x20" + varint(min(self._abandoned, batch.first - 1))  # PublishBatch.abandoned_through
         return b"".join((b"\x22", varint(len(head) + len(messages)), head, messages))
 
     # ---- results
@@ -301,7 +313,7 @@ class Publishes:
                     continue
                 # This attempt was not published, but an earlier attempt may have been.
                 unknown = outcome.number(field.outcome) == 2 or batch.again and error.code not in _OF_THE_VALUE
-                self._fail(batch, result, _failure(error, unknown, place))
+                self._fail(batch, sequence, result, _failure(error, unknown, place))
 
     def _settle(self, batch: _Batch, end: int) -> None:
         published = _RESULTS[batch.kind[0]]
@@ -310,17 +322,23 @@ class Publishes:
                 result.set_result(published)
         batch.settled = max(batch.settled, end)
 
-    def _fail(self, batch: _Batch, result: "asyncio.Future[Published] | None", error: PublishError) -> None:
-        if result is not None and not result.done():
+    def _fail(self, batch: _Batch, sequence: int, result: "asyncio.Future[Published]", error: PublishError) -> None:
+        if error.published == "unknown":
+            self._abandoned = max(self._abandoned, sequence)
+        if not result.done():
             fail(result, error)
             if batch.kind[2]:
                 self._on_failure(error)
 
     def _give_up(self, batch: _Batch, why: BelfryError, sent: bool) -> None:
         error = _failure(why, sent or batch.again)
-        for result in batch.results[batch.settled:]:
-            self._fail(batch, result, error)
+        for sequence, result in batch.unanswered():
+            self._fail(batch, sequence, result, error)
         batch.settled = len(batch.results)
+
+    def _abandon_if_cancelled(self, sequence: int, result: "asyncio.Future[Published]") -> None:
+        if result.cancelled():
+            self._abandoned = max(self._abandoned, sequence)
 
     def _sweep(self) -> None:
         """Forgets the first batches in flight if all their messages have results."""
@@ -354,6 +372,10 @@ class Publishes:
         lost = BelfryError("CONNECTION_LOST", "the connection was lost before the publish result arrived",
                            retryable=True)
         for batch in list(self.in_flight):
+            if batch.kind[0] >= STORED and not batch.again:
+                # The old node may pass these on at any time, so the first frame after a cancellation must fence them.
+                for sequence, result in batch.unanswered():
+                    result.add_done_callback(partial(self._abandon_if_cancelled, sequence))
             batch.again = True
             if batch.kind[0] < STORED:
                 self._give_up(batch, lost, sent=True)
@@ -365,6 +387,8 @@ class Publishes:
         parts = []
         while self.in_flight:
             self._forget(batch := self.in_flight.popleft())
+            for sequence, result in batch.unanswered():
+                self._abandon_if_cancelled(sequence, result)
             parts += batch.parts_without_results(border)
         self._bytes += sum(part.cost for part in parts)
         return parts

@@ -145,7 +145,7 @@ class Run:
 
 
 class PublishBatch:
-    producer_id, first_sequence = 1, 2
+    producer_id, first_sequence, abandoned_through = 1, 2, 4
 
 
 class Publish:
