@@ -310,7 +310,7 @@ class ClusterBackup(ClusterCase):
         asked = ("backup", str(self.backup), "--server", a.server)
         self.assertRegex(self.fails(1, *asked), "would be missing topics stored only on c, .*; start c")
         self.end(b)
-        self.assertRegex(self.fails(1, *asked), "would be missing topics stored only on b, c, .*; start b, c")
+        self.assertRegex(self.fails(1, *asked), "would be missing consumer groups and topics, .*; start b, c")
         self.assertEqual(list(self.stage.folder.glob("backup*")), [])
         self.assertIn("backed up node a", self.ok(*asked, "--local"))
 

@@ -4,6 +4,7 @@
 import hashlib
 import os
 import signal
+import ssl
 import subprocess
 import unittest
 import urllib.request
@@ -54,6 +55,32 @@ class Certificates(CommandCase):
         other_server = f"localhost:{other['grpc']}"
         self.await_ready(other_server)
         return other_server
+
+    def test_renewed_files_take_effect_by_themselves_and_other_settings_do_not(self):
+        folder = self.stage.folder
+
+        def project(version, days):
+            """As Kubernetes updates a Secret."""
+            self.issue("tls", days=days)
+            (folder / version).mkdir()
+            for name in ("tls.pem", "tls.key"):
+                (folder / name).rename(folder / version / name)
+            (folder / "next").symlink_to(version)
+            (folder / "next").rename(folder / "current")
+        project("first", days=3)
+        (folder / "belfry.toml").write_text('[log]\nlevel = "info"\n')
+        sets = [f"security.{table}.{key}=current/tls.{ending}" for table in ("tls", "peer_tls")
+                for key, ending in (("cert", "pem"), ("key", "key"))]
+        _, ports = self.stage.start("a", "belfryd", "--config", "belfry.toml", *self.words(
+            *sets, "security.peer_tls.ca=ca.pem", *(f"listen.{key}=127.0.0.1:0" for key in ("redis", "web"))))
+        self.environment["BELFRY_SERVER"] = f"127.0.0.1:{ports['grpc']}"
+        self.assertEqual(len(self.json_of("status")["warnings"]), 2)
+        (folder / "belfry.toml").write_text("half an edit")
+        project("second", days=365)
+        eventually("nothing expires soon", lambda: not self.json_of("status")["warnings"])
+        for listener in ("redis", "web"):
+            served = ssl.get_server_certificate(("127.0.0.1", ports[listener]))
+            self.assertEqual(served, (folder / "second/tls.pem").read_text(), listener)
 
     def test_a_node_with_only_its_own_name_advertises_it(self):
         second = self.two_nodes(self.issue("a"), self.issue("b", "DNS:localhost"), "127.0.0.1")

@@ -175,7 +175,7 @@ class Clusters(ClusterCase):
             self.assertEqual(found, [*payloads, "more"], topic)
 
     def test_a_cluster_with_zones_goes_on(self):
-        for store in ("zones-1", "zones-2"):
+        for store in ("zones-1", "zones-2", "zones-3"):
             with self.subTest(store=store):
                 self.setUp()
                 shutil.unpack_archive(STORES / store / "nodes.tar.xz", self.stage.folder)
@@ -183,6 +183,21 @@ class Clusters(ClusterCase):
                 zones = {each["node"]: each["zone"] for each in self.of(nodes[0], "cluster")}
                 self.assertEqual(zones, make_cluster.ZONES)
                 self.assert_goes_on(nodes[1], json.loads((self.stage.folder / "expected.json").read_text()))
+                # The older releases did not record that a user asked for this single replica.
+                warnings = str(self.of(nodes[1], "status")[0]["warnings"])
+                self.assertEqual("notes.> has 1" in warnings, store != "zones-3", warnings)
+                changed = str(self.of(nodes[1], "cluster", "replicas", "3"))
+                self.assertEqual("notes.> has 1" in changed, store != "zones-3", changed)
+                self.doCleanups()
+
+    def test_a_backup_with_the_state_of_groups_is_restored(self):
+        backup = self.stage.folder / "backup"
+        shutil.unpack_archive(STORES / "zones-3/backup.tar.xz", backup)
+        self.assertTrue((backup / "topic-settings").read_text().startswith("belfry-topic-settings 6"))
+        self.assertTrue((backup / "group-state").exists())
+        self.ok("restore", backup, self.stage.folder / "data")
+        self.start_broker("node.data_dir=data", "listen.peer=", config=self.stage.keep_topics("orders.>"))
+        self.assertIn(b"salt", self.belfry("sub", "orders.>", "--group", "billing", "--count", "1").stdout)
 
     def test_a_restored_backup_gets_its_replicas_back(self):
         shutil.copytree(STORES / "restored-1", self.stage.folder / "a")

@@ -74,6 +74,7 @@ belfry_python_tests(
   presence_command pusher_page redis_difference redis_door redis_faults redis_relay redis_tools reference_docs regions
   shared_connection start_pages state_page store_formats tls_page topic_delete topic_settings unix_sockets users
   users_page values values_in_cluster waiting web_bodies web_listener web_resume_cluster why)
+belfry_script_test(data_dir /usr/bin/python3 tests/integration/data_dir_test.py Replaced Opening Surroundings)
 belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_smoke.py)
 foreach(test metrics shows stopped_reader)
   belfry_script_test(${test} tests/integration/${test}_test.sh)
@@ -107,8 +108,8 @@ belfry_python_client_tests(abandoned arguments asyncio_rules blocking channel_la
 # Long tests, most of them with a new cluster for each case.
 belfry_python_tests(TIER extended
   belfry_sub_losses chat_history cluster_logs cluster_nodes copies_in_sight cut_off_node expiry_in_moves forgetting
-  forgetting_readers founding group_events incomplete_lists moving_topics recover redis_upstream replica_count
-  replicated_topics restored_state restored_topics run_tour settings_majority web_resume)
+  forgetting_readers founding group_events incomplete_lists moving_topics operating recover redis_upstream
+  replica_count replicated_topics restored_state restored_topics run_tour settings_majority web_resume)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
 belfry_script_timeout(900 belfry_sub_losses cluster_nodes)
 # The slowest start first, so that others run beside them.
@@ -121,6 +122,7 @@ belfry_python_client_tests(TIER extended faults growth package)
 # With further programs or privileges.
 belfry_python_tests(TIER extended
   bad_days belfry_finding belfry_top clocks other_languages proxies released_names socketio_tour)
+belfry_script_test(data_dir_mounted TIER extended /usr/bin/python3 tests/integration/data_dir_test.py Mounted)
 belfry_script_test(systemd_unit TIER extended tests/integration/systemd_unit_test.sh)
 belfry_node_tests(tests/integration/node js_ TIER extended
   config_workers console_access console_incidents console_messages mercure_page redis_clients redis_sentinel socketio

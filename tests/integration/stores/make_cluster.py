@@ -40,15 +40,20 @@ REPLICAS = {"orders.eu": 3, "audit.eu": 3, "notes.eu": 1}
 
 def configure(folder: pathlib.Path, node: str, seed: str = "") -> None:
     folder.mkdir(parents=True, exist_ok=True)
-    (folder / "belfry.toml").write_text(CONFIGURATION.format(node=node, zone=ZONES[node], seeds=seed and f'"{seed}"'))
+    zone = ZONES.get(node, "south")
+    (folder / "belfry.toml").write_text(CONFIGURATION.format(node=node, zone=zone, seeds=seed and f'"{seed}"'))
 
 
 def fill(broker: make.Broker) -> None:
     broker.belfry("topic", "set", "audit.>", "--replay", "disk", "--replicas", "3")
     broker.belfry("topic", "set", "notes.>", "--replay", "disk", "--replicas", "1")
+    broker.belfry("topic", "set", "usual.>", "--replay", "disk")
+    broker.belfry("group", "set", "billing", "--filter", "orders.>")
     for topic, payloads in MESSAGES.items():
         for payload in payloads:
             broker.belfry("pub", topic, payload, "--ack", "stored")
+    broker.belfry("sub", "orders.>", "--group", "billing", "--count", "1")
+    broker.belfry("group", "set", "billing", "--deadline", "1h")
     broker.belfry("wait", "--copies", "--timeout", "50s")
 
 
@@ -68,6 +73,10 @@ def main() -> None:
             brokers[0].belfry("wait", "--copies", "--timeout", "50s")
             if restored:
                 fill(brokers[0])
+                configure(folder / "edge", "d", brokers[0].peer)
+                brokers.append(make.Broker(programs, folder / "edge"))
+                brokers[-1].belfry("wait", "--timeout", "50s")
+                brokers[0].belfry("cluster", "remove", "d")
                 brokers[0].belfry("backup", str(folder / "backup"))
                 (folder / "restored").mkdir()
                 brokers[0].belfry("restore", str(folder / "backup"), str(folder / "restored/data"))
@@ -83,6 +92,7 @@ def main() -> None:
         zones.mkdir()
         shutil.make_archive(str(zones / "nodes"), "xztar", folder / "kept")
         if restored:
+            shutil.make_archive(str(zones / "backup"), "xztar", folder / "backup")
             make.keep(folder / "restored", restored[0], expected)
 
 

@@ -37,7 +37,7 @@ void HostClient::Publish(const std::string& topic, size_t messages) {
     publish.want_outcome = true;
     session_.Publish(publish, last_);
   }
-  session_.EndPublishBatch();
+  session_.EndPublishBatch(abandoned_through_);
 }
 
 void HostClient::SendGap(uint32_t, const core::Gap& gap) {
@@ -54,6 +54,7 @@ void HostClient::SendPublishResults(const core::PublishResults& results) {
         continue;
       }
       error_ = run.error;
+      if (run.unknown) abandoned_through_ = std::max(abandoned_through_, sequence);
       if (!run.unknown) truth_.NoteFailed({name_, sequence});
     }
   }

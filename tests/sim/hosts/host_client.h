@@ -49,6 +49,7 @@ class HostClient final : private core::SessionSink {
   const std::string name_;
   MessageTruth& truth_;
   uint64_t last_ = 0;
+  uint64_t abandoned_through_ = 0;
   // Sequences without an outcome.
   std::set<uint64_t> open_;
   ErrorCode error_ = ErrorCode::kNone;

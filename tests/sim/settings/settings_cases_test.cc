@@ -288,6 +288,25 @@ TEST_F(WithEdgeNodes, ReplayChangesOnlyWhenTheLeaseOfACutOffNodeIsOver) {
   EXPECT_TRUE(Publish("d", "chat").ok());
 }
 
+TEST_F(WithEdgeNodes, ARemovedNodeHoldsUpAChangeOnlyUntilItsBriefLeaseIsOver) {
+  ASSERT_EQ(Remove("d", "a"), "");
+  cluster_.Kill("d");
+  cluster_.Start("d");
+  cluster_.Run(std::chrono::seconds(20));
+  EXPECT_TRUE(Publish("d", "orders.eu").ok());
+  for (const std::string& id : all_) {
+    cluster_.Cut("d", id);
+    cluster_.Cut(id, "d");
+  }
+  EXPECT_EQ(Persist("orders.>"), "");
+  EXPECT_TRUE(Publish("d", "orders.eu").unknown);
+
+  Reconnect();
+  ASSERT_EQ(Add("d", "a"), "");
+  Isolate("d");
+  EXPECT_THAT(Persist("more.>"), HasSubstr("no link to d"));
+}
+
 TEST_F(WithEdgeNodes, ALeaseEndsWhileItsMachineIsSuspended) {
   Isolate("d");
   cluster_.nodes.at("d")->core.clock.Suspend(std::chrono::hours(1));

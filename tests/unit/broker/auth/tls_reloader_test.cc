@@ -100,5 +100,20 @@ TEST_F(TlsReload, IsSafeWhileOthersAsk) {
   asker.join();
 }
 
+TEST_F(TlsReload, RenewsOnceThePairIsWholeAndAtRest) {
+  TlsReloader reloader;
+  ASSERT_EQ(reloader.Open({old_.cert, old_.key, ""}), Status());
+  for (int i = 0; i < 2; ++i) EXPECT_FALSE(reloader.Renew().value());
+  std::filesystem::rename(new_.cert, old_.cert);
+  EXPECT_FALSE(reloader.Renew().value());
+  EXPECT_FALSE(reloader.Renew().ok());
+  std::filesystem::rename(new_.key, old_.key);
+  EXPECT_FALSE(reloader.Renew().value());
+  EXPECT_EQ(ServerName(reloader.Current().get()), "old");
+  EXPECT_TRUE(reloader.Renew().value());
+  EXPECT_EQ(ServerName(reloader.Current().get()), "new");
+  EXPECT_FALSE(reloader.Renew().value());
+}
+
 }  // namespace
 }  // namespace belfry::auth

@@ -58,5 +58,19 @@ TEST(AppendPlan, ARefusalNamesEverySequence) {
   EXPECT_EQ(settled.parts[1].error, ErrorCode::kStoreFull);
 }
 
+TEST(AppendPlan, WhatTheProducerHasAbandonedIsNotStoredAfterItsNextMessage) {
+  using Verdict = ProducerWindow::Verdict;
+  ProducerWindow window;
+  window.Add({.sequences = {{1, 1}}, .base = 40});
+  core::Append repeated = AppendOf({{1, 1}});
+  core::Append later = AppendOf({{4, 1}});
+  repeated.abandoned_through = later.abandoned_through = 2;
+  EXPECT_TRUE(PlanAppend(repeated, &window, 41).batch.sequences.empty());
+  window.Add(PlanAppend(later, &window, 41).batch);
+  EXPECT_EQ(window.Find(1).verdict, Verdict::kStored);
+  EXPECT_EQ(window.Find(2).verdict, Verdict::kTooOld);
+  EXPECT_EQ(window.Find(3).verdict, Verdict::kNew);
+}
+
 }  // namespace
 }  // namespace belfry::store

@@ -51,6 +51,18 @@ class RocksStoreTest : public testing::Test {
                           lines_.Writer()};
 };
 
+TEST_F(RocksStoreTest, ItsFilesStayInTheDirectoryThatItOpened) {
+  const auto opened = RocksStore::Open(path_, log_);
+  ASSERT_TRUE(opened.ok());
+  EXPECT_EQ(PinnedDirectory::FindReplaced(), std::nullopt);
+  std::filesystem::rename(path_, folder_.Path("aside"));
+  std::filesystem::create_directory(path_);
+  WriteTables(*opened->store);
+  ExpectMerged(*opened->store);
+  EXPECT_TRUE(std::filesystem::is_empty(path_));
+  EXPECT_EQ(PinnedDirectory::FindReplaced(), path_);
+}
+
 TEST_F(RocksStoreTest, TablesAreMergedOnceThereIsRoom) {
   const auto opened = RocksStore::Open(path_, log_);
   ASSERT_TRUE(opened.ok());

@@ -159,6 +159,7 @@ std::map<std::string, std::unique_ptr<google::protobuf::MessageLite>> Requests()
   add("Admin/ChangeNodes", v1::ChangeNodesRequest());
   add("Admin/RecoverTopics", v1::RecoverTopicsRequest());
   add("Admin/Backup", v1::BackupRequest());
+  add("Admin/BackupGroups", v1::BackupGroupsRequest());
   add("Admin/WhoAmI", v1::WhoAmIRequest());
   v1::CheckRightRequest check;
   check.set_user("root");
@@ -207,7 +208,7 @@ TEST_F(LoginGateTest, RightsToOtherTopicsDoNotHelp) {
        {"Broker/Subscribe", "Broker/Fetch", "Admin/GetSettings", "Admin/KickSession",
         "Admin/GetTopic", "Admin/SetTopic", "Admin/DeleteTopic", "Admin/DrainNode",
         "Admin/ChangeNodes", "Admin/RecoverTopics", "Admin/Backup", "Admin/CheckRight",
-        "Admin/EnsureTopics", "Admin/ListSubscriptions", "Admin/ExplainDelivery"}) {
+        "Admin/EnsureTopics", "Admin/ListSubscriptions", "Admin/ExplainDelivery", "Admin/BackupGroups"}) {
     const std::string path = std::string("/belfry.v1.") + method;
     const auto calling = Begin(path, "chat", *requests.at(path));
     EXPECT_THAT(StatusOf(*calling), StartsWith("PERMISSION_DENIED: ")) << path;

@@ -1,0 +1,179 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A broker's directories are moved, mounted over, restored into, unreadable for a while, or shared by mistake."""
+import os
+import shutil
+import subprocess
+import unittest
+from unittest import mock
+
+from command_case import CommandCase
+from processes import BIN, PATIENCE, eventually
+
+
+def contents(folder):
+    return {path.relative_to(folder): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+class DataCase(CommandCase):
+    def setUp(self):
+        super().setUp()
+        self.data, self.other = self.stage.folder / "data", self.stage.folder / "other"
+        self.config = self.stage.folder / "belfry.toml"
+        self.config.write_text('[node]\ndata_dir = "data"\nruntime_dir = "run"\n[store]\nballast = 0\n'
+                               '[listen]\ngrpc = "127.0.0.1:0"\npeer = ""\nhttp = ""\n')
+
+    def start(self):
+        self.start_broker(config=self.config)
+
+    def store(self, payload):
+        self.ok("topic", "set", "log.>", "--replay", "disk")
+        self.ok("pub", "log.a", payload, "--ack", "stored")
+
+    def stored(self):
+        return [each["payload"] for each in self.json_lines(self.ok("fetch", "log.a", "--json"))]
+
+    def make_store(self):
+        self.start()
+        self.store("old")
+        self.assertEqual(self.stage.end(self.broker), 0)
+
+    def log(self):
+        return (self.stage.folder / "belfryd.log").read_text()
+
+    def belfryd(self, *words, **options):
+        return subprocess.run([BIN / "belfryd", *words], cwd=self.stage.folder, text=True, timeout=PATIENCE,
+                              check=False, **(options or {"capture_output": True}))
+
+
+class Replaced(DataCase):
+    def test_the_broker_exits_and_leaves_the_other_store_alone(self):
+        for part, command in (("", ("pub", "log.a", "late", "--ack", "stored")), ("store", ("status",)),
+                              ("", ("topic", "set", "more.>", "--replay", "disk")), ("store/db", ("status",))):
+            with self.subTest(part=part, command=command):
+                self.setUp()
+                self.make_store()
+                self.data.rename(self.other)
+                before = contents(self.other / part)
+                self.start()
+                self.store("hidden")
+                (self.data / part).rename(self.stage.folder / "aside")
+                (self.other / part).rename(self.data / part)
+                answer = self.belfry(*command, "--timeout", "1s")
+                self.assertTrue(answer.returncode != 0 or command == ("status",), answer)
+                self.assertEqual(self.broker.wait(PATIENCE), 1)
+                self.assertIn("node.data_dir was replaced", self.log())
+                self.assertEqual(contents(self.data / part), before)
+                self.start()
+                self.assertEqual(self.stored(), ["old"])
+
+    def test_restore_refuses_the_directory_of_a_running_broker(self):
+        backup = self.stage.folder / "backup"
+        self.start()
+        self.store("old")
+        self.ok("backup", backup)
+        self.assertIn("running broker", self.fails(1, "restore", backup, self.data))
+        self.stage.end(self.broker)
+        shutil.rmtree(self.data)
+        self.start()
+        self.assertIn("running broker", self.fails(1, "restore", backup, f"{self.data}/"))
+        (self.data / "lost+found").mkdir(parents=True)
+        self.other.symlink_to(self.data)
+        self.assertIn("running broker", self.fails(1, "restore", backup, self.other))
+        self.ok("restore", backup, self.stage.folder / "beside")
+        self.stage.end(self.broker)
+        self.ok("restore", backup, self.data)
+        self.start()
+        self.assertEqual(self.stored(), ["old"])
+
+
+class Mounted(DataCase):
+    def test_a_volume_arrives_after_the_broker(self):
+        self.make_store()
+        self.data.rename(self.other)
+        self.data.mkdir()
+        before = contents(self.other)
+        for has_store in (False, True):
+            with self.subTest(has_store=has_store):
+                broker, ports = self.stage.start("belfryd", "/usr/bin/unshare", "--map-root-user", "--mount",
+                                                 BIN / "belfryd", "--config", self.config)
+                self.environment["BELFRY_SERVER"] = f"127.0.0.1:{ports['grpc']}"
+                if has_store:
+                    self.store("hidden")
+                subprocess.run(["nsenter", "--target", str(broker.pid), "--user", "--mount", "--preserve-credentials",
+                                "mount", "--bind", self.other, self.data], check=True)
+                self.assertEqual(broker.wait(PATIENCE), 1)
+                self.assertEqual(contents(self.other), before)
+
+
+class Opening(DataCase):
+    def start_offline(self):
+        """Returns what keeps the store from opening."""
+        self.make_store()
+        obstacle = self.data / "store/lock"
+        obstacle.unlink()
+        obstacle.mkdir()
+        for _ in range(2):
+            self.assertEqual(self.belfryd("--config", self.config).returncode, 1)
+        self.start()
+        self.assertEqual(self.json_of("status")["store"]["state"], "offline")
+        return obstacle
+
+    def test_an_offline_store_opens_by_itself(self):
+        self.start_offline().rmdir()
+        eventually("the store is open", lambda: self.json_of("status")["store"]["state"] == "serving")
+        self.assertEqual(self.json_of("pub", "log.a", "new", "--ack", "stored")["offset"], 1)
+        self.assertEqual(self.stored(), ["old", "new"])
+        self.assertNotIn("new epoch", self.log())
+
+    def test_an_offline_store_that_turns_out_damaged_ends_the_broker(self):
+        obstacle = self.start_offline()
+        (self.data / "store/db/CURRENT").write_text("MANIFEST-999999\n")
+        obstacle.rmdir()
+        self.assertEqual(self.broker.wait(PATIENCE), 3)
+        self.assertIn("data/store/db/MANIFEST-999999", self.log())
+
+    def test_only_a_new_store_is_reported_as_new(self):
+        for is_new in (True, False):
+            self.start()
+            self.store("one")
+            self.assertEqual(self.json_of("status")["store"]["created"], is_new)
+            self.assertEqual("new store" in self.ok("status"), is_new)
+            self.assertEqual("created a new, empty store" in self.log(), is_new)
+            self.stage.end(self.broker)
+            (self.stage.folder / "belfryd.log").unlink()
+
+
+class Surroundings(DataCase):
+    def test_a_temporary_directory_draws_a_warning(self):
+        for folder, warns in (("/var/tmp/belfry", True), ("/tmp", True), ("/tmpfs/belfry", False), ("data", False)):
+            check = self.belfryd("--check-config", "--set", f"node.data_dir={folder}")
+            self.assertEqual("temporary directory" in check.stderr, warns, folder)
+        self.start_broker(f"node.data_dir=/var/tmp/{self.stage.folder.name}-unused")
+        self.assertIn("temporary directory", self.json_of("status")["warnings"][0])
+        self.assertIn("temporary directory", self.log())
+
+    def test_only_the_journal_gets_priorities(self):
+        journal = self.stage.folder / "belfryd.log"
+        journal.touch()
+        with mock.patch.dict(os.environ, JOURNAL_STREAM=f"{journal.stat().st_dev}:{journal.stat().st_ino}"):
+            self.assertRegex(self.belfryd("--set", "no.such=key").stderr, "^belfryd: ")
+            with open(journal, "w") as stream:
+                self.belfryd("--set", "no.such=key", stderr=stream)
+            self.assertRegex(self.log(), "^<3>belfryd: ")
+            self.start_broker("limits.memory=1000GiB")
+            self.stage.end(self.broker)
+        self.assertRegex(self.log(), r"(?m)^<4>\S+ WARN ")
+        self.assertRegex(self.log(), r"(?m)^<6>\S+ INFO  ready")
+
+    def test_a_second_broker_leaves_the_reload_socket_alone(self):
+        with mock.patch.dict(os.environ, RUNTIME_DIRECTORY=str(self.stage.folder / "run")):
+            self.start()
+            eventually("the first is ready", lambda: " ready " in self.log())
+            second, _ = self.stage.start("second", "belfryd", "--config", self.config)
+            self.stage.end(second)
+            self.assertEqual(self.belfryd("--reload").stdout, "reloaded\n")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
