@@ -134,14 +134,17 @@ class Backup {
 
 Status Backup::TakeGroupState(Admin& admin) {
   // Longer than an election.
-  const Instant deadline = clock_.Now() + std::max<Duration>(global_.timeout, std::chrono::seconds(10));
+  const Instant deadline =
+      clock_.Now() + std::max<Duration>(global_.timeout, std::chrono::seconds(10));
   while (true) {
     auto state = admin.BackupGroups(std::max(global_.timeout, kProgressPatience));
     if (state.ok()) group_state_ = *std::move(state);
     if (group_state_ || state.status().code() == StatusCode::kUnimplemented) return {};
-    if (state.status().code() != StatusCode::kUnavailable) return Unavailable(AdminProblem(state.status()));
+    if (state.status().code() != StatusCode::kUnavailable)
+      return Unavailable(AdminProblem(state.status()));
     if (clock_.Now() >= deadline) {
-      const auto cluster = admin.ListNodes(global_.timeout, nullptr).value_or(v1::ListNodesResponse());
+      const auto cluster =
+          admin.ListNodes(global_.timeout, nullptr).value_or(v1::ListNodesResponse());
       std::vector<std::string> all;
       for (const v1::ClusterNode& node : cluster.nodes()) all.push_back(node.node_id());
       problem_ = MessageOf(state.status());
@@ -346,7 +349,8 @@ Status Backup::Finish() {
     const Status listed =
         copy_.Append("parts", fmt::format("belfry-backup 1\n{}\n", fmt::join(stores_, "\n")));
     if (!listed.ok()) return listed;
-    const Status added = group_state_ ? copy_.Append(group_state_->file(), group_state_->bytes()) : Status();
+    const Status added =
+        group_state_ ? copy_.Append(group_state_->file(), group_state_->bytes()) : Status();
     if (!added.ok()) return added;
   }
   const StatusOr<std::string> manifest = ManifestOf(copy_.partial());
@@ -360,7 +364,8 @@ int Backup::Report(const BackupCommand& command) const {
   const bool groups_consistent = group_state_ || stores_.size() == 1;
   if (!groups_consistent) {
     Remark(fmt::format(
-        "warning: node {} runs an older version, so consumer groups in this backup may count jobs as done whose results it lacks; stop the workers during a backup, or upgrade",
+        "warning: node {} runs an older version, so consumer groups in this backup may count jobs "
+        "as done whose results it lacks; stop the workers during a backup, or upgrade",
         TerminalText(first_node_)));
   }
   if (global_.json) {

@@ -22,7 +22,8 @@ int RunRestore(const GlobalOptions& global, const RestoreCommand& command) {
   if (const std::string why = WhyNoBackup(command.backup); !why.empty()) return Fail(why);
   if (!command.filter.empty()) return RestoredTopics(global, command, interrupt).Run();
   const std::string in_use = fmt::format(
-      "nothing was restored, because {} is the data directory of a running broker; stop that broker first, or restore single topics with --topic",
+      "nothing was restored, because {} is the data directory of a running broker; stop that "
+      "broker first, or restore single topics with --topic",
       TerminalText(command.data_dir));
   if (DataDirClaim::Exists(command.data_dir)) return Fail(in_use);
   auto copy = FileCopy::Begin(command.data_dir, FileCopy::Owner::kOfFolder);

@@ -83,13 +83,13 @@ void ConfigWarnings::AddTlsWarnings(const config::Config& config, Findings& foun
   if (IsRefusedForItsUse(auth::ClientTlsFiles(config), /*connects=*/false)) {
     add("clients will refuse this node's certificate",
         "security.tls.cert is not a server certificate; it needs extendedKeyUsage serverAuth, "
-         "which its intermediate certificates must allow too");
+        "which its intermediate certificates must allow too");
   }
   if (IsRefusedForItsUse(auth::PeerTlsFiles(config.security.peer_tls), /*connects=*/true)) {
     add("other nodes will refuse this node's certificate",
         "security.peer_tls.cert must be valid as both a server and a client certificate; issue it "
-         "with extendedKeyUsage = serverAuth, clientAuth and keyUsage = digitalSignature, from "
-         "intermediate certificates that allow both uses");
+        "with extendedKeyUsage = serverAuth, clientAuth and keyUsage = digitalSignature, from "
+        "intermediate certificates that allow both uses");
   }
 }
 

@@ -51,7 +51,9 @@ void DataDirGuard::Check() {
 
 void DataDirGuard::Exit(const std::string& directory) {
   log_.Error(
-      "node.data_dir was replaced, or its files were removed while it was in use; the broker exits without touching what is there now, and opens that at its next start. Mount volumes before the broker starts, and stop it before you move or restore its data",
+      "node.data_dir was replaced, or its files were removed while it was in use; the broker exits "
+      "without touching what is there now, and opens that at its next start. Mount volumes before "
+      "the broker starts, and stop it before you move or restore its data",
       {{"directory", directory}});
   log_.Flush();
   _exit(1);

@@ -47,7 +47,9 @@ std::optional<std::string> WarnIfTemporary(const std::string& data_dir,
     if (ScratchDirectoryOf(own) == scratch) return std::nullopt;
   }
   return fmt::format(
-      "node.data_dir = \"{}\" is in a temporary directory, which the systemd unit erases whenever the broker stops, and other systems at a reboot; stored messages are lost then. Use a directory such as {}/belfry-data",
+      "node.data_dir = \"{}\" is in a temporary directory, which the systemd unit erases whenever "
+      "the broker stops, and other systems at a reboot; stored messages are lost then. Use a "
+      "directory such as {}/belfry-data",
       data_dir, kStateDirectory);
 }
 

@@ -19,9 +19,7 @@ Status Failed(std::string_view what, const std::string& path, std::string_view w
 
 }  // namespace
 
-void Backup::Tidy(const std::string& data_dir) {
-  RemoveAll(FolderIn(data_dir));
-}
+void Backup::Tidy(const std::string& data_dir) { RemoveAll(FolderIn(data_dir)); }
 
 StatusOr<std::unique_ptr<Backup>> Backup::Make(const std::string& data_dir,
                                                const std::vector<Store>& stores,

@@ -20,9 +20,7 @@ Status CannotRead(const std::string& path, std::string_view why) {
 
 }  // namespace
 
-DirectoryReader::~DirectoryReader() {
-  RemoveAll(folder_);
-}
+DirectoryReader::~DirectoryReader() { RemoveAll(folder_); }
 
 Status DirectoryReader::List() {
   std::error_code error;

@@ -42,7 +42,8 @@ void ReplicaReclaimer::Step(const Situation& situation) {
   const int hurry = situation.is_full ? kHurryWhenFull : 1;
   const uint64_t worth_bytes = situation.worth_bytes / hurry;
   const Findings found = Find(worth_bytes);
-  due_ = situation.now + (kSearchPause + kSearchPausePerTopic * static_cast<int64_t>(found.topics)) / hurry;
+  due_ = situation.now +
+         (kSearchPause + kSearchPausePerTopic * static_cast<int64_t>(found.topics)) / hurry;
   const auto [fewer, more] = std::minmax({found.dead_bytes, dead_bytes_});
   if (disk_has_changed || more - fewer >= worth_bytes) {
     dead_bytes_ = found.dead_bytes;
@@ -93,7 +94,8 @@ uint64_t ReplicaReclaimer::BytesOf(const Dead& dead) {
   const rocksdb::Range range(from, to);
   uint64_t bytes = 0;
   const rocksdb::SizeApproximationOptions options;
-  return store_.db().GetApproximateSizes(options, store_.batches(), &range, 1, &bytes).ok() ? bytes : 0;
+  return store_.db().GetApproximateSizes(options, store_.batches(), &range, 1, &bytes).ok() ? bytes
+                                                                                            : 0;
 }
 
 void ReplicaReclaimer::KeepBatchAtFloor(Dead& dead) {

@@ -214,7 +214,8 @@ bool ReplicaStore::Recover(std::span<const LogEntry> rest, const RaftMember& sel
   Write(batch, {.index = applied_, .term = term});
   // The replica must be durable before the Raft log records the new position.
   const rocksdb::Status flushed = store_->Flush();
-  if (!flushed.ok()) store::FailStop(around_.log, "a write", around_.directory, store::ErrorText(flushed));
+  if (!flushed.ok())
+    store::FailStop(around_.log, "a write", around_.directory, store::ErrorText(flushed));
   return true;
 }
 
@@ -280,7 +281,8 @@ void ReplicaStore::Write(rocksdb::WriteBatch& batch, const LogEntry& last) {
   }
   const MutexLock lock(applying_);
   const rocksdb::Status written = store_->WriteUnlogged(batch, store::RocksStore::ForAWhile());
-  if (!written.ok()) store::FailStop(around_.log, "a write", around_.directory, store::ErrorText(written));
+  if (!written.ok())
+    store::FailStop(around_.log, "a write", around_.directory, store::ErrorText(written));
 }
 
 bool ReplicaStore::Flush() {

@@ -177,8 +177,8 @@ class ReplicaStore final : public core::MessageLog {
   void Write(rocksdb::WriteBatch& batch, const LogEntry& last);
 
   const Around around_;
-  // Held while the database is snapshotted, flushed, reclaimed, recovered or replaced. Apply does not take it,
-  // because Apply is paused during a replacement.
+  // Held while the database is snapshotted, flushed, reclaimed, recovered or replaced. Apply does
+  // not take it, because Apply is paused during a replacement.
   Mutex replacing_;
   std::unique_ptr<store::RocksStore> store_;
   // Held during each write, after `replacing_`.

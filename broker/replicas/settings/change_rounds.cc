@@ -52,7 +52,8 @@ bool IsIn(const std::vector<std::string>& nodes, const std::string& node_id) {
 std::vector<std::string> SettingsChanges::NodesToAsk(const SettingChange& change) const {
   std::vector<std::string> nodes = nodes_.present();
   std::erase_if(nodes, [&](const std::string& node_id) {
-    const bool is_removed = IsIn(settings_.removed(), node_id) && !IsIn(NodesAfter(change), node_id);
+    const bool is_removed =
+        IsIn(settings_.removed(), node_id) && !IsIn(NodesAfter(change), node_id);
     return (change.is_of_groups || is_removed) && node_id != change.command.origin &&
            !settings_.MayHaveLogs(nodes_.members().at(node_id));
   });

@@ -32,7 +32,8 @@ class DefaultFollower {
     TopicRules::RunTime next = rules.run_time();
     // Each filter's part that has its replication factor, or else the one that is to get it.
     std::map<std::string_view, const store::FilterPart*> deciding;
-    for (const auto fields : {store::field::kReplicas, store::field::kReplay, store::field::kDurability}) {
+    for (const auto fields :
+         {store::field::kReplicas, store::field::kReplay, store::field::kDurability}) {
       for (const store::FilterPart& part : next.filters) {
         if (part.set.Sets(fields)) deciding.emplace(part.match, &part);
       }
@@ -41,7 +42,8 @@ class DefaultFollower {
     for (auto part = next.filters.rbegin(); part != next.filters.rend(); ++part) {
       if (deciding[part->match] == &*part) {
         auto below = layers.Below(RuleFilter::Of(part->match));
-        std::erase_if(below, [&](const auto* one) { return store::Spares(part->match, one->match); });
+        std::erase_if(below,
+                      [&](const auto* one) { return store::Spares(part->match, one->match); });
         Follow(part->set, *rules.OfFilter(part->match), below);
       }
       layers.Lay(*part);
@@ -79,7 +81,8 @@ class DefaultFollower {
       inherited.erase(wanted);
       if (!inherited.empty() ? !assumes_consent_ : wanted == now.replicas) return;
     }
-    PartialSettings next = {set.values, set.fields | store::field::kReplicas, ReplicasSource::kDefault};
+    PartialSettings next = {set.values, set.fields | store::field::kReplicas,
+                            ReplicasSource::kDefault};
     next.values.replicas = wanted;
     if (!next.whole() || ValidateTopicSettings(next.values).ok()) set = next;
   }
@@ -128,7 +131,8 @@ std::string DescribePinnedReplicas(const TopicRules& rules, uint64_t replicas, b
     names.push_back(fmt::format("and {} more (see belfry rules)", pinned.size() - kNamesMax));
   }
   return fmt::format(
-      "the default replication factor is {0}, but {1}. Run belfry topic set TOPIC --replicas {0} for each, or give its present factor there to keep that",
+      "the default replication factor is {0}, but {1}. Run belfry topic set TOPIC --replicas {0} "
+      "for each, or give its present factor there to keep that",
       replicas, fmt::join(names, ", "));
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Applies `belfry cluster replicas` to runtime settings. A setting of persistent, synchronous topics
-// follows the default unless a user has named its replication factor, or it inherits the factor from
-// another rule. Settings change in place, so each keeps its precedence.
+// Applies `belfry cluster replicas` to runtime settings. A setting of persistent, synchronous
+// topics follows the default unless a user has named its replication factor, or it inherits the
+// factor from another rule. Settings change in place, so each keeps its precedence.
 //
 // Threads: pure functions.
 #pragma once

@@ -198,7 +198,8 @@ void NodeLeases::OnAnswer(Round& round, const std::string& node_id,
   if (round.renewal > ended_ && vote.lease_ended()) End();
   if (round.renewal > ended_ && vote.given()) {
     round.granted.insert(node_id);
-    const Duration lease = Ballots::IsMajority(round.granted, round.storage) ? kLongLease : kShortLease;
+    const Duration lease =
+        Ballots::IsMajority(round.granted, round.storage) ? kLongLease : kShortLease;
     Extend(round.sent + (is_removed() ? kBriefLease : lease));
   }
   Publish();

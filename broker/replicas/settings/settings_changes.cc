@@ -326,7 +326,8 @@ StatusOr<bool> SettingsChanges::Plan(SettingChange& change) const {
     change.what.set_default_replicas(
         nodes_.FirstWithout([](const auto& node) { return node.default_replicas(); }).empty());
     const auto now = node_.topics.rules();
-    return (*next)->copies() != settings_.copies() || !Changed(*now, change.what)->SameAtRunTime(*now);
+    return (*next)->copies() != settings_.copies() ||
+           !Changed(*now, change.what)->SameAtRunTime(*now);
   }
   if (WouldPinSingleReplica(change.topic)) {
     return Unavailable("nothing was changed: " + file_.problem());

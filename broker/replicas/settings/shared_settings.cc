@@ -178,7 +178,8 @@ void SharedSettings::ChangeInPlace(const store::TopicRules::RunTime& next, const
   store::PersistentMap(settings_).ForEach("", [&](const std::string&, SharedSetting setting) {
     std::vector<VersionedPart> parts = PartsOf(setting);
     const auto sets = next.PartsOf(setting.name(), setting.wildcard());
-    if (sets.size() != parts.size() || std::ranges::equal(sets, parts, {}, {}, &VersionedPart::set)) return;
+    if (sets.size() != parts.size() || std::ranges::equal(sets, parts, {}, {}, &VersionedPart::set))
+      return;
     for (size_t i = 0; i < parts.size(); ++i) parts[i].set = sets[i];
     SetParts(parts, setting);
     setting.set_version(version_ = version);

@@ -75,8 +75,8 @@ class SharedSettings {
   // Records that `node_id` found the cluster to predate replication. Its topics keep a single
   // replica, also on nodes that assumed a new cluster.
   void KeepSingleReplica(const std::string& node_id);
-  // Replaces the rules under a new version. `copies`, `nodes`, `homes`, `zones` and `removed` keep their
-  // values if `rules` leaves them unset.
+  // Replaces the rules under a new version. `copies`, `nodes`, `homes`, `zones` and `removed` keep
+  // their values if `rules` leaves them unset.
   void ChangeRules(const peer::v1::SharedRules& rules, const By& by);
   // The [[topics]] in effect, or nullopt before Begin.
   std::optional<std::vector<store::FilterSettings>> rules() const;

@@ -47,7 +47,8 @@ Status MayRemove(const std::string& node_id, size_t left, const SettingsExchange
     return some.durability == Durability::kAsync;
   });
   return FailedPrecondition(
-      fmt::format("{0} may have the only replica of topics, because {1} has a replication factor of 1; raise it to 3 first (belfry topic set '{1}' --replicas 3{2})",
+      fmt::format("{0} may have the only replica of topics, because {1} has a replication factor "
+                  "of 1; raise it to 3 first (belfry topic set '{1}' --replicas 3{2})",
                   node_id, ShownRule(*alone), is_async ? " --durability sync" : ""));
 }
 
@@ -127,10 +128,12 @@ Rules RulesAfter(const v1::ChangeNodesRequest& request, const SettingsExchange& 
   const bool same_nodes = keepers.size() == before;
   const std::vector<std::string> removed = RemovedAfter(request, keepers, settings, nodes);
   const bool same_removed = removed == settings.removed();
-  if (same_nodes && same_removed && zones == settings.zones()) return std::optional<peer::v1::SharedRules>();
+  if (same_nodes && same_removed && zones == settings.zones())
+    return std::optional<peer::v1::SharedRules>();
   peer::v1::SharedRules next = SharedRulesOf(settings.rules());
   if (!same_nodes) next.mutable_nodes()->Assign(keepers.begin(), keepers.end());
-  if (!same_removed) next.mutable_removed()->mutable_nodes()->Assign(removed.begin(), removed.end());
+  if (!same_removed)
+    next.mutable_removed()->mutable_nodes()->Assign(removed.begin(), removed.end());
   auto& recorded = *next.mutable_zones()->mutable_nodes();
   for (const auto& [node_id, zone] : zones) {
     peer::v1::NodeZones::Node& node = *recorded.Add();

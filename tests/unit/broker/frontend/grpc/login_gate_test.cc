@@ -208,7 +208,8 @@ TEST_F(LoginGateTest, RightsToOtherTopicsDoNotHelp) {
        {"Broker/Subscribe", "Broker/Fetch", "Admin/GetSettings", "Admin/KickSession",
         "Admin/GetTopic", "Admin/SetTopic", "Admin/DeleteTopic", "Admin/DrainNode",
         "Admin/ChangeNodes", "Admin/RecoverTopics", "Admin/Backup", "Admin/CheckRight",
-        "Admin/EnsureTopics", "Admin/ListSubscriptions", "Admin/ExplainDelivery", "Admin/BackupGroups"}) {
+        "Admin/EnsureTopics", "Admin/ListSubscriptions", "Admin/ExplainDelivery",
+        "Admin/BackupGroups"}) {
     const std::string path = std::string("/belfry.v1.") + method;
     const auto calling = Begin(path, "chat", *requests.at(path));
     EXPECT_THAT(StatusOf(*calling), StartsWith("PERMISSION_DENIED: ")) << path;

@@ -24,7 +24,8 @@ class ReclaimerTest : public testing::Test {
   }
   void PutTopic(uint64_t id, core::Offset floor) {
     const std::string key = store::TopicKey(id);
-    const store::TopicRow row = {.name = "a", .epoch = 1, .settings = {.replay = ReplayKind::kDisk}, .floor = floor};
+    const store::TopicRow row = {
+        .name = "a", .epoch = 1, .settings = {.replay = ReplayKind::kDisk}, .floor = floor};
     ASSERT_TRUE(store_->db().Put({}, store_->topics(), key, store::EncodeTopic(key, row)).ok());
   }
   // Each batch gets a table of its own.
@@ -46,7 +47,8 @@ class ReclaimerTest : public testing::Test {
   const test::TempFolder folder_;
   ManualClock clock_;
   observability::LogLines lines_;
-  observability::Log log_{clock_, observability::LogLevel::kError, observability::LogFormat::kText, lines_.Writer()};
+  observability::Log log_{clock_, observability::LogLevel::kError, observability::LogFormat::kText,
+                          lines_.Writer()};
   std::unique_ptr<store::RocksStore> store_;
   Mutex applying_;
   std::mt19937 random_{1};
@@ -73,7 +75,8 @@ TEST_F(ReclaimerTest, DropsNothingUntilTheDeletionCanBeFlushed) {
   Reclaim(/*is_full=*/true);
   EXPECT_FALSE(Has(1, 0));
   uint64_t unflushed = 1;
-  store_->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kNumEntriesActiveMemTable, &unflushed);
+  store_->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kNumEntriesActiveMemTable,
+                                        &unflushed);
   EXPECT_EQ(unflushed, 0U);
 }
 

@@ -52,7 +52,8 @@ TEST_F(DefaultReplicas, SettingsThatNamedNoFactorFollowUpAndDown) {
   EXPECT_THAT(Pinned(), testing::HasSubstr("alone.> has 1, filled.> has 1, named has 1."));
   for (const uint64_t replicas : {3, 5, 1, 3}) {
     SetDefault(replicas);
-    for (const auto* topic : {"alone.a", "alone.short.a", "named", "filled.a", "again", "again.a"}) {
+    for (const auto* topic :
+         {"alone.a", "alone.short.a", "named", "filled.a", "again", "again.a"}) {
       EXPECT_EQ(Of(topic), replicas) << topic;
     }
   }
@@ -72,7 +73,8 @@ TEST_F(DefaultReplicas, WhatAUserChoseStays) {
   Set("twice.>", {.replay = kOnDisk, .keys = 5});
   SetDefault(3);
   EXPECT_EQ(Of("log.a"), 3U);
-  for (const auto* topic : {"table.a", "log.own.a", "log.own.more.a", "log.fast", "log.fast.a", "fast.a", "twice.a"}) {
+  for (const auto* topic :
+       {"table.a", "log.own.a", "log.own.more.a", "log.fast", "log.fast.a", "fast.a", "twice.a"}) {
     EXPECT_EQ(Of(topic), 1U) << topic;
   }
   EXPECT_EQ(Pinned(), "");
