@@ -303,10 +303,18 @@ void RocksStore::ResumeIfThereIsRoom() {
   const std::filesystem::space_info disk = std::filesystem::space(db_->GetName(), unknown);
   // It puts all rows of its memory into tables first.
   if (unknown || disk.available < BytesInMemory()) return;
-  // Another thread may have resumed it.
-  if (BackgroundError(*db_).ok()) return;
-  // If it fails, the next write is refused again.
-  db_->Resume().PermitUncheckedError();
+  // One thread at a time, because the pause below would hold up the flush of another's Resume.
+  if (is_resuming_.exchange(true)) return;
+  if (!BackgroundError(*db_).ok()) {
+    // A failed flush holds its thread for a second. If Resume waits for that thread, RocksDB 7.8
+    // starts the next queued flush meanwhile. If that one fails too, Resume abandons its own flush,
+    // and every later Resume waits forever. A pause waits without starting anything.
+    db_->PauseBackgroundWork().PermitUncheckedError();
+    db_->ContinueBackgroundWork().PermitUncheckedError();
+    // If it fails, the next write is refused again.
+    db_->Resume().PermitUncheckedError();
+  }
+  is_resuming_ = false;
 }
 
 Status RocksStore::CopyTo(const std::string& path) {

@@ -17,6 +17,7 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -140,6 +141,7 @@ class RocksStore {
   std::unique_ptr<rocksdb::DB> db_;
   // The default one first, which stays empty.
   std::vector<rocksdb::ColumnFamilyHandle*> families_;
+  std::atomic<bool> is_resuming_ = false;
 };
 
 struct RocksStore::Opened {

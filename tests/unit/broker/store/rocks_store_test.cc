@@ -9,6 +9,7 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <future>
 #include <memory>
 #include <random>
@@ -108,25 +109,32 @@ TEST_F(RocksStoreTest, ACopyDoesNotWaitForMergesThatHaveNoRoom) {
   EXPECT_EQ(value, "last");
 }
 
-// Once armed, fills the disk for the duration of one flush.
+// Once armed, fills the disk for the duration of each of the next flushes.
 class FillDuringFlush : public rocksdb::EventListener {
  public:
   explicit FillDuringFlush(const test::DiskFiller& filler) : filler_(filler) {}
-  void Arm() { armed_ = true; }
+  void Arm(int flushes = 1, std::function<void()> during_first = {}) {
+    during_first_ = std::move(during_first);
+    flushes_ = flushes;
+  }
   bool has_failed_a_flush() const { return has_failed_a_flush_; }
 
   void OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) override {
-    if (armed_) filler_.FillUpTo(0);
+    if (flushes_ == 0) return;
+    if (during_first_) std::exchange(during_first_, nullptr)();
+    filler_.FillUpTo(0);
   }
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*) override {
-    if (!armed_.exchange(false)) return;
+    if (flushes_ == 0) return;
+    --flushes_;
     filler_.Remove();
     has_failed_a_flush_ = true;
   }
 
  private:
   const test::DiskFiller& filler_;
-  std::atomic<bool> armed_ = false;
+  std::function<void()> during_first_;
+  std::atomic<int> flushes_ = 0;
   std::atomic<bool> has_failed_a_flush_ = false;
 };
 
@@ -242,6 +250,23 @@ TEST_F(RocksStoreOnSmallDiskTest, WritesContinueAfterTheDiskWasFullAgainDuringTh
     EXPECT_TRUE(store_->Flush().ok()) << key;
   }
   EXPECT_TRUE(fill_during_flush_->has_failed_a_flush());
+}
+
+TEST_F(RocksStoreOnSmallDiskTest, WritesContinueAfterQueuedFlushesFailedInARow) {
+  ASSERT_TRUE(WriteUnlogged("before").ok());
+  fill_during_flush_->Arm(3, [&] {
+    EXPECT_TRUE(WriteUnlogged("queued").ok());
+    rocksdb::FlushOptions options;
+    options.wait = false;
+    options.allow_write_stall = true;
+    EXPECT_TRUE(store_->db().Flush(options, store_->batches()).ok());
+  });
+  ASSERT_TRUE(store_->Flush().IsNoSpace());
+
+  for (const char* key : {"first", "second"}) {
+    EXPECT_TRUE(WriteUnlogged(key).ok()) << key;
+    EXPECT_TRUE(store_->Flush().ok()) << key;
+  }
 }
 
 TEST_F(RocksStoreOnSmallDiskTest, FlushesAndCompactionsContinueAfterACompactionRanOutOfSpace) {
