@@ -16,7 +16,7 @@
 namespace belfry::daemon {
 
 DataDirGuard::DataDirGuard(const std::string& data_dir, observability::Log& log)
-    : data_dir_(data_dir), log_(log), claim_(data_dir), volume_(FindVolume()) {
+    : data_dir_(data_dir), log_(log), claim_(data_dir), volume_(FindVolume()), inode_(FindInode()) {
   store::SetPathCheck([this] { Check(); });
 }
 
@@ -34,6 +34,12 @@ DataDirGuard::Volume DataDirGuard::FindVolume() const {
   }
 }
 
+// Returns 0 if the directory does not exist.
+uint64_t DataDirGuard::FindInode() const {
+  struct stat found {};
+  return stat(data_dir_.c_str(), &found) == 0 ? found.st_ino : 0;
+}
+
 bool DataDirGuard::HasData() const {
   constexpr std::array kNames = {"/store", "/replicas", "/topic-settings", "/shared-settings"};
   return std::ranges::any_of(
@@ -43,6 +49,10 @@ bool DataDirGuard::HasData() const {
 void DataDirGuard::Check() {
   const MutexLock lock(mutex_);
   if (const auto replaced = store::PinnedDirectory::FindReplaced()) Exit(*replaced);
+  if (const uint64_t inode = FindInode(); inode != 0) {
+    const uint64_t former = std::exchange(inode_, inode);
+    if (former != 0 && former != inode && HasData()) Exit(data_dir_);
+  }
   const Volume now = FindVolume();
   if (now == Volume()) return;
   const Volume before = std::exchange(volume_, now);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Ends the process when node.data_dir is replaced under it: when a directory of its stores is
-// moved, deleted or hidden by a mount, or when a volume with data appears under a broker that has
-// stored nothing yet. The next start opens whatever is at the path. While the guard lives, it is
-// the check behind store::CheckPaths, and belfry restore refuses the directory.
+// moved, deleted or hidden by a mount, or when one with data takes its place under a broker that
+// has stored nothing yet. The next start opens whatever is at the path. While the guard lives, it
+// is the check behind store::CheckPaths, and belfry restore refuses the directory.
 //
 // Lifecycle: one in a process; it outlives the stores. Threads: Thread-safe.
 #pragma once
@@ -30,6 +30,7 @@ class DataDirGuard {
   using Volume = std::tuple<uint64_t, uint32_t, uint32_t>;
 
   Volume FindVolume() const;
+  uint64_t FindInode() const;
   bool HasData() const;
   void Check();
   [[noreturn]] void Exit(const std::string& directory);
@@ -39,6 +40,7 @@ class DataDirGuard {
   const DataDirClaim claim_;
   Mutex mutex_;
   Volume volume_ BELFRY_GUARDED_BY(mutex_);
+  uint64_t inode_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::daemon

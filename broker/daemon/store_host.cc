@@ -83,8 +83,8 @@ Status StoreHost::Start() {
   const int64_t began = UnixSeconds();
   std::error_code unknown;
   const bool disk_exists = std::filesystem::exists(StoreFolder(node_), unknown);
-  is_new_ = !disk_exists && !unknown &&
-            !std::filesystem::exists(node_.data_dir + "/replicas", unknown);
+  is_new_ =
+      !disk_exists && !unknown && !std::filesystem::exists(node_.data_dir + "/replicas", unknown);
   const Status status = catalog_->Start(RulesOf(topics_), disk_exists);
   if (!status.ok()) {
     if (!IsOfTheDisk(status) || MayEndStart(began)) return status;
@@ -134,10 +134,8 @@ StatusOr<store::TopicStore*> StoreHost::OpenStore(store::MayGoOn may_go_on) {
   if (!opened.ok()) return opened.status();
   disk_ = *std::move(opened);
   store::Backup::Tidy(node_.data_dir);
-  if (!existed) {
-    is_new_ = true;
-    log_.Info("created a new, empty store", {{"directory", StoreFolder(node_)}});
-  }
+  is_new_ = !existed;
+  if (!existed) log_.Info("created a new, empty store", {{"directory", StoreFolder(node_)}});
   log_.Info("store opened", {{"directory", StoreFolder(node_)},
                              {"topics", disk_->stats().topics},
                              {"runtime_dir", runtime_dir}});
@@ -197,8 +195,21 @@ void StoreHost::LookAround() {
   catalog_->Post([this] {
     store::CheckPaths();
     ReopenIfOffline();
+    WarnOfUnusedStore();
     is_checking_ = false;
   });
+}
+
+// Not fatal, because brokers that store nothing may share a directory with one that does.
+void StoreHost::WarnOfUnusedStore() {
+  if (has_warned_of_unused_store_ || disk_ != nullptr || catalog_->offline()) return;
+  std::error_code unknown;
+  has_warned_of_unused_store_ = std::filesystem::exists(StoreFolder(node_) + "/db", unknown);
+  if (!has_warned_of_unused_store_) return;
+  log_.Warn(
+      "a store has appeared in node.data_dir since startup, and this broker stores nothing in its "
+      "topics; restart the broker, or give each broker its own directory",
+      {{"directory", node_.data_dir}});
 }
 
 void StoreHost::ReopenIfOffline() {

@@ -106,6 +106,7 @@ class StoreHost {
   int64_t UnixSeconds() const;
   // On the catalog's thread.
   void ReopenIfOffline();
+  void WarnOfUnusedStore();
   void WarnOfIdleLogs();
   void OnDeleted(const std::string& what);
   // Without copies.
@@ -138,6 +139,7 @@ class StoreHost {
   std::atomic<bool> is_checking_{false};
   // Never for a store that has crashed the broker. Used by Start, then on the catalog's thread.
   Instant reopen_at_{};
+  bool has_warned_of_unused_store_ = false;
   std::string reopen_problem_;
   mutable Mutex mutex_;
   Status fatal_error_ BELFRY_GUARDED_BY(mutex_);

@@ -67,6 +67,17 @@ class Replaced(DataCase):
                 self.start()
                 self.assertEqual(self.stored(), ["old"])
 
+    def test_data_arrives_under_a_broker_that_has_stored_nothing(self):
+        self.make_store()
+        self.data.rename(self.other)
+        self.data.mkdir()
+        self.start()
+        shutil.copytree(self.other, self.data, dirs_exist_ok=True)
+        eventually("it warns", lambda: "a store has appeared" in self.log())
+        self.data.rename(self.stage.folder / "aside")
+        self.other.rename(self.data)
+        self.assertEqual(self.broker.wait(PATIENCE), 1)
+
     def test_restore_refuses_the_directory_of_a_running_broker(self):
         backup = self.stage.folder / "backup"
         self.start()
@@ -132,6 +143,18 @@ class Opening(DataCase):
         obstacle.rmdir()
         self.assertEqual(self.broker.wait(PATIENCE), 3)
         self.assertIn("data/store/db/MANIFEST-999999", self.log())
+
+    def test_a_store_that_arrives_late_is_not_reported_as_new(self):
+        self.config.write_text(self.config.read_text() + '[[topics]]\nmatch = "log.>"\nreplay = "disk"\n')
+        self.make_store()
+        aside = self.data.rename(self.stage.folder / "aside")
+        self.data.symlink_to(self.other)
+        for _ in range(2):
+            self.assertEqual(self.belfryd("--config", self.config).returncode, 1)
+        self.start()
+        aside.rename(self.other)
+        eventually("the store is open", lambda: self.json_of("status")["store"]["state"] == "serving")
+        self.assertFalse(self.json_of("status")["store"]["created"])
 
     def test_only_a_new_store_is_reported_as_new(self):
         for is_new in (True, False):
