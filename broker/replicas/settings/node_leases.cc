@@ -131,6 +131,8 @@ bool NodeLeases::MayHoldBriefLease(const std::string& node_id) const {
 }
 
 void NodeLeases::GiveUpRemoved() {
+  // A removed node keeps dialling, or two of them would give each other up.
+  if (is_removed()) return;
   for (const std::string& node_id : settings_.removed()) {
     const auto member = nodes_.members().find(node_id);
     const bool is_member = member != nodes_.members().end() && !member->second.left;
