@@ -157,7 +157,9 @@ class ClusterNodes(ClusterCase):
         self.ok("cluster", "replace", "d", "--server", nodes["b"].server)
         self.stage.end(nodes["c"].process)
         nodes["c"] = self.start_keeper("c", nodes["b"].peer)
-        self.await_copies(nodes["c"], a=None, b=16, c=16, d=16)
+        # A restarted node hears of the removed one only until the others have given it up.
+        eventually("b, c and d have all replicas", lambda: dict.fromkeys("bcd", 16) == {
+            name: copies["whole"] for name, copies in self.copies(nodes["c"]).items() if copies})
         self.end(nodes, "b")
         for topic in TOPICS:
             self.publish(nodes["d"], topic, "last")

@@ -114,7 +114,8 @@ TEST(NodeReport, TheStoreIsShown) {
   EXPECT_NE(
       NodeJson(node, "").find(R"("store":{"state":"full","reason":"no room","data_dir":"./d",)"
                               R"("free_bytes":1048576,"commits":1,"messages":2,"bytes":3,)"
-                              R"("topics":4,"queued_bytes":5,"holders":0,"holders_gone":0})"),
+                              R"("topics":4,"queued_bytes":5,"holders":0,"holders_gone":0,)"
+                              R"("created":false})"),
       std::string::npos)
       << NodeJson(node, "");
 }

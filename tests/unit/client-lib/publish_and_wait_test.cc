@@ -35,14 +35,14 @@ std::string Field(uint32_t number, std::string_view bytes) {
 // The ServerFrame that confirms all of a PublishBatch.
 std::string ResultsOf(std::string_view batch) {
   std::string_view producer;
-  std::string_view message;
   uint64_t first = 0;
   uint64_t count = 0;
   wire::WireReader reader(batch);
   uint32_t field = 0;
   for (auto type = wire::WireType::kBytes; !reader.done() && reader.ReadTag(&field, &type);) {
-    EXPECT_TRUE(field == 2 ? reader.ReadVarint(&first)
-                           : reader.ReadBytes(field == 1 ? &producer : &message));
+    EXPECT_TRUE(field == 1   ? reader.ReadBytes(&producer)
+                : field == 2 ? reader.ReadVarint(&first)
+                             : reader.Skip(type));
     count += field == 3 ? 1 : 0;
   }
   std::string through(wire::VarintFieldSize(2, first + count - 1), '\0');

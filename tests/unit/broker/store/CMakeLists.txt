@@ -15,7 +15,7 @@ belfry_test(store_test
 belfry_test(disk_log_test
   THREADS disk_damage_test.cc disk_full_test.cc disk_keeper_test.cc disk_log_test.cc disk_recovery_test.cc
           disk_retention_test.cc moving_log_test.cc recent_values_test.cc restoring_test.cc
-  DEPS belfry_test_support belfry_log_harness belfry_store
+  DEPS belfry_test_support belfry_log_harness belfry_replicas_disk belfry_store
   LABELS unit TIMEOUT 600)
 
 belfry_test(topic_catalog_test

@@ -8,6 +8,7 @@
 
 #include <random>
 
+#include "broker/replicas/disk/replica_reclaimer.h"
 #include "broker/store/disk_log.h"
 #include "broker/store/store_format.h"
 #include "tests/unit/broker/store/disk_case.h"
@@ -83,19 +84,32 @@ class DiskKeeperTest : public DiskCase {
     if (log_ == nullptr) return;
     while (const rocksdb::WriteBatch* const planned = log_->Plan()) {
       rocksdb::WriteBatch changes = *planned;
-      EXPECT_TRUE(rocks_->db().Write({}, &changes).ok());
+      {
+        const MutexLock lock(applying_);
+        EXPECT_TRUE(rocks_->db().Write({}, &changes).ok());
+      }
       log_->Finish();
     }
   }
   void ExpectRoom() {
-    EXPECT_TRUE(test::WaitFor([&] { return !log_->stats().full; }))
-        << log_->stats().free_bytes << " bytes are free, " << rocks_->WaitingTables()
-        << " tables wait";
+    // The log is replicated, so the reclaimer frees what the keeper has deleted.
+    replicas::ReplicaReclaimer reclaimer(*rocks_, applying_);
+    const auto has_room = [&] {
+      const StoreStats stats = log_->stats();
+      reclaimer.Step({.now = SystemClock().Now(),
+                      .is_full = stats.full,
+                      .free_bytes = stats.free_bytes,
+                      .worth_bytes = 4 << 20});
+      return !stats.full;
+    };
+    EXPECT_TRUE(test::WaitFor(has_room)) << log_->stats().free_bytes << " bytes are free, "
+                                         << rocks_->WaitingTables() << " tables wait";
   }
 
   LogSurroundings& around_ = harness_.surroundings();
   TmpfsMount disk_{"400m"};
   std::unique_ptr<RocksStore> rocks_;
+  Mutex applying_;
   Workers writer_{"writer", 1};
   Workers others_{"others", 1};
   KeeperThread keepers_;

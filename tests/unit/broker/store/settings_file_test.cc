@@ -116,9 +116,9 @@ TEST_F(SettingsFile, KeysNeedTheirOwnFormat) {
 
 TEST_F(SettingsFile, OfANewerFormatIsRefusedByName) {
   ASSERT_TRUE(WriteSettingsFile(path(), TopicRules()).ok());
-  Put("belfry-topic-settings 6\nwhatever\n");
+  Put("belfry-topic-settings 7\nwhatever\n");
   EXPECT_EQ(Reading().code(), StatusCode::kDataLoss);
-  EXPECT_THAT(MessageOf(Reading()), HasSubstr("has format 6"));
+  EXPECT_THAT(MessageOf(Reading()), HasSubstr("has format 7"));
 }
 
 TEST_F(SettingsFile, StaysWholeWhenTheNewOneCannotBeWritten) {
