@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/store/rocks_store.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
@@ -298,23 +299,30 @@ std::function<bool()> RocksStore::ForAWhile() {
   return [until = SystemClock().Now() + kWhile] { return SystemClock().Now() < until; };
 }
 
+// RocksDB 7.8 can lose track of a queued flush if the flush before it fails during Resume. Every
+// later Resume then waits forever, so Resume must begin only when its flushes are likely to fit.
 void RocksStore::ResumeIfThereIsRoom() {
-  std::error_code unknown;
-  const std::filesystem::space_info disk = std::filesystem::space(db_->GetName(), unknown);
-  // It puts all rows of its memory into tables first.
-  if (unknown || disk.available < BytesInMemory()) return;
+  const auto may_resume = [this] {
+    std::error_code unknown;
+    const std::filesystem::space_info disk = std::filesystem::space(db_->GetName(), unknown);
+    // Resume puts all rows in memory into tables first. Another thread may have done that.
+    return !unknown && disk.available >= BytesInMemory() && !BackgroundError(*db_).ok();
+  };
   // One thread at a time, because the pause below would hold up the flush of another's Resume.
   if (is_resuming_.exchange(true)) return;
-  if (!BackgroundError(*db_).ok()) {
-    // A failed flush holds its thread for a second. If Resume waits for that thread, RocksDB 7.8
-    // starts the next queued flush meanwhile. If that one fails too, Resume abandons its own flush,
-    // and every later Resume waits forever. A pause waits without starting anything.
-    db_->PauseBackgroundWork().PermitUncheckedError();
-    db_->ContinueBackgroundWork().PermitUncheckedError();
-    // If it fails, the next write is refused again.
-    db_->Resume().PermitUncheckedError();
-  }
-  is_resuming_ = false;
+  const absl::Cleanup resumed = [this] { is_resuming_ = false; };
+  if (!may_resume()) return;
+  // Resume would wait for a failed flush, which holds its thread for a second. The disk may fill
+  // again meanwhile, so wait here and look again.
+  db_->PauseBackgroundWork().PermitUncheckedError();
+  db_->ContinueBackgroundWork().PermitUncheckedError();
+  if (!may_resume()) return;
+  const std::shared_ptr<rocksdb::Logger> log = db_->GetDBOptions().info_log;
+  rocksdb::Error(log,
+                 "recovering from a full disk; publishes are refused until the recovery has ended, "
+                 "so restart the broker if that is not logged within a minute");
+  // If it fails, the next write is refused again.
+  rocksdb::Error(log, "the recovery has ended: %s", db_->Resume().ToString().c_str());
 }
 
 Status RocksStore::CopyTo(const std::string& path) {

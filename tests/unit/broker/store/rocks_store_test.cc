@@ -109,32 +109,40 @@ TEST_F(RocksStoreTest, ACopyDoesNotWaitForMergesThatHaveNoRoom) {
   EXPECT_EQ(value, "last");
 }
 
-// Once armed, fills the disk for the duration of each of the next flushes.
+// Once armed, fills the disk for the duration of one flush.
 class FillDuringFlush : public rocksdb::EventListener {
  public:
   explicit FillDuringFlush(const test::DiskFiller& filler) : filler_(filler) {}
-  void Arm(int flushes = 1, std::function<void()> during_first = {}) {
-    during_first_ = std::move(during_first);
-    flushes_ = flushes;
+  void Arm(std::function<void()> during_flush = {}) {
+    during_flush_ = std::move(during_flush);
+    armed_ = true;
   }
   bool has_failed_a_flush() const { return has_failed_a_flush_; }
+  int errors() const { return errors_; }
+
+  // RocksDB deletes stray tables a second after a failed flush. This one then fills the disk.
+  static constexpr char kStrayTable[] = "/000001.sst";
+  void OnTableFileDeleted(const rocksdb::TableFileDeletionInfo& table) override {
+    if (table.file_path.ends_with(kStrayTable)) filler_.FillUpTo(0);
+  }
 
   void OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) override {
-    if (flushes_ == 0) return;
-    if (during_first_) std::exchange(during_first_, nullptr)();
+    if (!armed_) return;
+    if (during_flush_) std::exchange(during_flush_, nullptr)();
     filler_.FillUpTo(0);
   }
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*) override {
-    if (flushes_ == 0) return;
-    --flushes_;
+    ++errors_;
+    if (!armed_.exchange(false)) return;
     filler_.Remove();
     has_failed_a_flush_ = true;
   }
 
  private:
   const test::DiskFiller& filler_;
-  std::function<void()> during_first_;
-  std::atomic<int> flushes_ = 0;
+  std::function<void()> during_flush_;
+  std::atomic<bool> armed_ = false;
+  std::atomic<int> errors_ = 0;
   std::atomic<bool> has_failed_a_flush_ = false;
 };
 
@@ -252,16 +260,19 @@ TEST_F(RocksStoreOnSmallDiskTest, WritesContinueAfterTheDiskWasFullAgainDuringTh
   EXPECT_TRUE(fill_during_flush_->has_failed_a_flush());
 }
 
-TEST_F(RocksStoreOnSmallDiskTest, WritesContinueAfterQueuedFlushesFailedInARow) {
+TEST_F(RocksStoreOnSmallDiskTest, NoRecoveryBeginsOnADiskThatHasFilledAgain) {
   ASSERT_TRUE(WriteUnlogged("before").ok());
-  fill_during_flush_->Arm(3, [&] {
+  fill_during_flush_->Arm([&] {
+    std::ofstream(store_path_ + FillDuringFlush::kStrayTable) << "stray";
     EXPECT_TRUE(WriteUnlogged("queued").ok());
     rocksdb::FlushOptions options;
     options.wait = false;
     options.allow_write_stall = true;
     EXPECT_TRUE(store_->db().Flush(options, store_->batches()).ok());
   });
-  ASSERT_TRUE(store_->Flush().IsNoSpace());
+  for (int attempt = 0; attempt < 2; ++attempt) ASSERT_TRUE(store_->Flush().IsNoSpace());
+  ASSERT_EQ(fill_during_flush_->errors(), 1);
+  filler_.Remove();
 
   for (const char* key : {"first", "second"}) {
     EXPECT_TRUE(WriteUnlogged(key).ok()) << key;
