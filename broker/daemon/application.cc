@@ -882,6 +882,9 @@ void Application::Drain() {
     // Asked twice to stop: whoever asks has waited enough.
     if (Signals::Wait(kDrainLook) == Signals::Event::kStop) break;
   }
+  groups_->Pause();
+  // Consumer groups move with their shards.
+  if (cluster_ != nullptr) AwaitWhileLeaving([this] { return !cluster_->leads_any() && !cluster_->gives_logs(); });
   groups_->Stop();
   EndSessions();
   for (const auto& listener : listeners_) listener->Stop();
@@ -889,22 +892,21 @@ void Application::Drain() {
   grpc_server_->Stop();
 }
 
+void Application::AwaitWhileLeaving(const std::function<bool()>& done) {
+  const Instant end = clock_.Now() + kLeaveTime;
+  while (!is_hurried_ && clock_.Now() < end && !done()) {
+    is_hurried_ = Signals::Wait(kDrainLook) == Signals::Event::kStop;
+  }
+}
+
 // Peers get what waits for them, and a Goodbye, so that nobody there misses anything.
 void Application::LeaveCluster() {
   if (cluster_ == nullptr) return;
-  bool hurried = false;
-  const auto wait_until = [&](auto done) {
-    const Instant end = clock_.Now() + kLeaveTime;
-    while (!hurried && clock_.Now() < end && !done()) {
-      hurried = Signals::Wait(kDrainLook) == Signals::Event::kStop;
-    }
-  };
-  wait_until([&] { return !cluster_->leads_any() && !cluster_->gives_logs(); });
   cluster_->HoldLogs();
   AwaitReactors();
-  wait_until([&] { return stores_.idle(); });
+  AwaitWhileLeaving([&] { return stores_.idle(); });
   cluster_->Leave();
-  wait_until([&] { return cluster_->left(); });
+  AwaitWhileLeaving([&] { return cluster_->left(); });
 }
 
 }  // namespace belfry::daemon

@@ -91,6 +91,8 @@ class Application {
   void Drain();
   void EndSessions();
   void LeaveCluster();
+  // Waits a few seconds at most, and not at all once another stop signal has ended such a wait.
+  void AwaitWhileLeaving(const std::function<bool()>& done);
   // Nothing that was posted to a reactor before is still to run.
   void AwaitReactors();
   // Rates, and whether every reactor turns.
@@ -137,6 +139,7 @@ class Application {
   frontend::admin::OverviewBoard overview_;
   frontend::admin::OverviewBoard cluster_overview_;
   std::unique_ptr<groups::GroupHost> groups_;
+  bool is_hurried_ = false;
   rpc::ServiceTable methods_;
   rpc::ServiceTable full_methods_;  // where the node is full
   std::unique_ptr<rpc::Server> grpc_server_;

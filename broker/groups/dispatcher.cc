@@ -106,6 +106,7 @@ void Dispatcher::Add(Ref<const core::Record> record, Instant now, Source source)
   budget_.used += message.memory_bytes() + kTaskBytes;
   const auto added = queue.tasks.insert(queue.tasks.end(), std::move(task));
   by_id_.emplace(added->id, added);
+  if (!inherited_.empty() && message.has_position()) ResumeAttempt(added, now);
 }
 
 uint64_t Dispatcher::NextId() { return std::exchange(next_id_, next_id_ + kReceiptsPerTask); }
@@ -118,18 +119,20 @@ void Dispatcher::Move(TaskRef task, Queue& to, bool to_front) {
 }
 
 std::optional<Dispatcher::TaskRef> Dispatcher::Find(uint64_t receipt) {
-  const auto found = by_id_.find(receipt - receipt % kReceiptsPerTask);
+  const auto inherited = inherited_.find(receipt);
+  const auto found = by_id_.find(inherited != inherited_.end() ? inherited->second.task : receipt - receipt % kReceiptsPerTask);
   return found == by_id_.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::optional<Dispatcher::TaskRef> Dispatcher::FindInFlight(uint64_t receipt) {
   const auto task = Find(receipt);
   if (!task || (*task)->queue->worker == nullptr) return std::nullopt;
-  const bool is_current = receipt == (*task)->id + (*task)->attempt;
+  const bool is_current = receipt == (*task)->receipt;
   return is_current || Mutated(Mutant::kStaleFailureCounted) ? task : std::nullopt;
 }
 
 void Dispatcher::MakeReady(TaskRef task) {
+  ClearAttempt(*task);
   Key* const key = KeyOf(*task->record);
   const bool is_first =
       key == nullptr || (key->under_way == 1 &&
@@ -177,6 +180,7 @@ void Dispatcher::Finish(TaskRef task) {
   budget_.used -= record->memory_bytes() + kTaskBytes;
   task->queue->bytes -= record->memory_bytes();
   by_id_.erase(task->id);
+  if (task->inherited_receipt != 0) inherited_.erase(task->inherited_receipt);
   task->queue->tasks.erase(task);
   if (!was_behind) ReleaseKey(*record);
 }
@@ -255,6 +259,7 @@ void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instan
     task->suspect = true;
     return MakeReady(task);
   }
+  ClearAttempt(*task);
   const uint32_t failed = ++task->failed_attempts;
   const uint32_t tries = settings_.tries();
   if (Mutated(Mutant::kKeyReleasedOnFailure)) ReleaseKey(record);
@@ -316,7 +321,7 @@ size_t Dispatcher::open() const {
 
 size_t Dispatcher::workers() const {
   return static_cast<size_t>(std::count_if(workers_.begin(), workers_.end(), [](const auto& one) {
-    return one.second.state != Worker::State::kPulled;
+    return one.second.state != Worker::State::kPulled && !one.second.is_awaited;
   }));
 }
 
@@ -338,7 +343,7 @@ void Dispatcher::Describe(Instant now, int64_t now_unix_us, v1::GroupStatus& sta
   for (const auto& [mailbox, worker] : workers_) {
     const std::list<Task>& tasks = worker.open.tasks;
     const bool has_pulled = worker.state == Worker::State::kPulled;
-    if (has_pulled && tasks.empty()) continue;
+    if (worker.is_awaited || (has_pulled && tasks.empty())) continue;
     v1::WorkerStatus& out = shown.emplace_back();
     out.set_name(worker.name);
     out.set_open(tasks.size());

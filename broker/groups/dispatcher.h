@@ -17,6 +17,7 @@
 // with nothing else in flight, so that only the poison message becomes a dead letter.
 //
 // Gaps are delivered at least once too, one batch at a time (dispatcher_gaps.cc).
+// Attempts in flight pass from one dispatcher to the next (dispatcher_attempts.cc).
 //
 // Threads: Confined to the group's reactor. The dispatcher reads no clock and does no I/O.
 // Ownership: the constructor's arguments outlive the dispatcher.
@@ -90,6 +91,15 @@ class Dispatcher {
   // Relates `now` to the wall clock, because backoffs are stored as Unix times.
   void SetWallClock(Instant now, int64_t unix_us);
 
+  // Takes over the attempts that Progress has stored. Call once, before the first Add.
+  void InheritAttempts(Instant now);
+  // Stores the attempts in flight, however young, because the group is about to stop on this node.
+  // `moves` says that the next dispatcher will get every later request; otherwise only attempts of
+  // workers that repeat their results are stored. The next Tick returns to the ordinary rule.
+  void StoreAttempts(bool moves);
+  // Returns a request for each worker that makes it known to the next dispatcher.
+  std::vector<v1::GroupRequest> IntroduceWorkers() const;
+
   // Readers pass messages and gaps in log order, and pause while wants_messages() is false. Add
   // ignores a message that is already acknowledged.
   bool wants_messages() const;
@@ -121,6 +131,7 @@ class Dispatcher {
   // messages() counts all unacknowledged messages held here, and open() those in flight.
   size_t messages() const { return by_id_.size(); }
   size_t open() const;
+  bool has_dead_letters() const { return !dead_letters_.tasks.empty(); }
   // Returns true if every message is a request with a timeout, or there are no messages.
   bool has_only_requests() const;
   size_t bytes() const { return bytes_; }
@@ -142,8 +153,11 @@ class Dispatcher {
   struct Queue;
   // An unacknowledged message and its delivery state.
   struct Task {
-    // The receipt of a delivery is `id + attempt`.
     uint64_t id = 0;
+    // The receipt of the last delivery: `id + attempt`, unless an earlier dispatcher has made it.
+    uint64_t receipt = 0;
+    // The task's key in inherited_, or 0.
+    uint64_t inherited_receipt = 0;
     Ref<const core::Record> record;
     Source source = Source::kTopics;
     // Number of deliveries, modulo 256. Includes deliveries that the worker gave back.
@@ -154,6 +168,8 @@ class Dispatcher {
     bool backs_off = false;
     // True if the worker had no free slot at delivery, so it may never have started the message.
     bool prefetched = false;
+    // True while Progress has the attempt in flight.
+    bool attempt_is_stored = false;
     // The queue that holds the task, and thereby its state.
     Queue* queue = nullptr;
     Instant added_at{};
@@ -161,6 +177,8 @@ class Dispatcher {
     Instant expires_at = Instant::max();
     Instant sent_at{};
     Instant extended_until{};
+    // Since when the worker's inventories have lacked the attempt in flight.
+    std::optional<Instant> unlisted_since{};
     // Why the last attempt failed. Set when the task becomes a dead letter.
     std::string reason{};
 
@@ -195,12 +213,18 @@ class Dispatcher {
     std::string name;
     State state = State::kWorking;
     bool acknowledges_gaps = false;
+    bool sends_inventory = false;
+    // True while the worker is known only from inherited attempts.
+    bool is_awaited = false;
+    // GroupRequest.clock_ms of the worker's last request.
+    uint64_t clock_ms = 0;
     // The worker's concurrency, and its limit on messages including prefetched ones.
     uint32_t parallel = 1;
     uint32_t window = 0;
     // Messages that the worker reports holding, including those past their deadline.
     uint32_t held = 0;
     Instant heard_at{};
+    Instant inventory_at{};
     // Time of the worker's last result, or of the delivery that ended its idleness.
     Instant progress_at{};
     Instant asked_back_at{};
@@ -216,6 +240,8 @@ class Dispatcher {
     Line::iterator place;
     // The encoded reply that the current Dispatch is building.
     std::string reply;
+    // GroupReply.voided of the next reply.
+    std::vector<uint64_t> voided;
     uint64_t done = 0;
     uint64_t failed = 0;
 
@@ -224,6 +250,18 @@ class Dispatcher {
     bool IsQuiet(Instant now) const;
   };
   enum class Failure : uint8_t { kReported, kDeadline, kWorkerLost };
+  // An attempt that an earlier dispatcher has started.
+  struct Inherited {
+    std::string topic;
+    core::Position position;
+    std::string mailbox;
+    // The id of its task, or 0 until the message has been read again.
+    uint64_t task = 0;
+    // What the worker has reported before that.
+    std::optional<std::string> failure{};
+    Instant extended_until{};
+  };
+
   // The delivery of Progress::GapsToSend.
   struct GapDelivery {
     uint64_t receipt = 0;
@@ -273,6 +311,27 @@ class Dispatcher {
   // Returns the first of 256 unused receipts.
   uint64_t NextId();
 
+  // Returns a task that was just added to the worker that has it, if there is one.
+  void ResumeAttempt(TaskRef task, Instant now);
+  Worker& HolderOf(const Progress::Attempt& attempt, Instant now);
+  // Returns null unless the receipt is inherited, and its message has not been read again.
+  Inherited* FindUnread(uint64_t receipt);
+  // Ends the inherited attempts of a worker whose messages have not been read again.
+  void ReturnUnread(const std::string& mailbox);
+  void StoreAttempt(Task& task);
+  void ClearAttempt(Task& task);
+  void StoreSlowAttempts(Worker& worker, Instant now);
+  // Voids what the worker should not have, and requeues what it lacks.
+  void CheckInventory(Worker& worker, const v1::GroupRequest::Inventory& inventory, Instant now);
+  void SendVoided(Instant now);
+
+  // Each applies one result, and returns false if its receipt is not valid.
+  bool TakeDone(uint64_t receipt, Worker* sender);
+  bool TakeFailure(const v1::GroupRequest::Failure& failure, Instant now);
+  bool TakeExtension(const v1::GroupRequest::Extension& extension, Instant now);
+  void TakeReturned(uint64_t receipt);
+  // Requeues all messages of a worker, without counting their attempts.
+  void ReturnAll(Worker& worker);
   uint32_t TakeResults(const v1::GroupRequest& request, Worker* sender, Instant now);
   Duration DurationOf(const v1::GroupRequest::Extension& extension) const;
   void Register(const v1::GroupRequest& request, Instant now);
@@ -320,6 +379,10 @@ class Dispatcher {
   std::unordered_map<std::string, Key> keys_;
 
   std::optional<GapDelivery> gap_delivery_;
+  // By receipt, until the message is finished.
+  std::map<uint64_t, Inherited> inherited_;
+  // The mailboxes of workers with entries in Worker::voided.
+  std::set<std::string> voiding_;
 
   // Workers by mailbox.
   std::unordered_map<std::string, Worker> workers_;

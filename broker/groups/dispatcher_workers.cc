@@ -9,6 +9,7 @@
 #include "broker/core/node/mutant.h"
 #include "broker/groups/dispatcher.h"
 #include "common/duration.h"
+#include "common/topic/group_topics.h"
 #include "common/wire/wire_writer.h"
 
 namespace belfry::groups {
@@ -24,6 +25,8 @@ constexpr Duration kQuietAfter = std::chrono::milliseconds(1500);
 constexpr Duration kSilentAfter = std::chrono::seconds(3);
 // Time for a worker to connect to another node.
 constexpr Duration kGoneAfter = std::chrono::seconds(1);
+// Time for the holder of an inherited attempt to notice that its own node has failed, too.
+constexpr Duration kAwaitedFor = std::chrono::seconds(5);
 constexpr Duration kLastPullWait = std::chrono::seconds(1);
 // A worker with no result for this long stops prefetching, and its prefetched messages may go to an
 // idle worker.
@@ -75,7 +78,7 @@ uint32_t Dispatcher::OnRequest(const v1::GroupRequest& request, Instant now) {
   valid += TakeResults(request, sender, now);
   if (request.kind() == v1::GroupRequest::KIND_LEAVE) {
     if (sender == nullptr) return valid;
-    while (!sender->open.tasks.empty()) MakeReady(std::prev(sender->open.tasks.end()));
+    ReturnAll(*sender);
     MoveToLine(*sender, nullptr);
     workers_.erase(known);
   } else if (request.kind() != v1::GroupRequest::KIND_ACKNOWLEDGE) {
@@ -86,42 +89,75 @@ uint32_t Dispatcher::OnRequest(const v1::GroupRequest& request, Instant now) {
 
 uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender, Instant now) {
   uint32_t valid = 0;
-  // A late acknowledgement counts too: the work is done and need not be repeated.
-  for (const uint64_t receipt : request.done()) {
-    const auto task = Find(receipt);
-    // A message that was never sent has no result.
-    if (!task || (*task)->sent_at == Instant()) continue;
-    Worker* const holder = (*task)->queue->worker;
-    // The next message of its key has to wait for the attempt that runs now.
-    if (by_key_ && holder != nullptr && receipt != (*task)->id + (*task)->attempt) continue;
-    if (Worker* const worker = sender != nullptr ? sender : holder) ++worker->done;
-    Finish(*task);
-    ++valid;
+  for (const auto* receipts : {&request.done(), &request.inventory().done()}) {
+    for (const uint64_t receipt : *receipts) valid += TakeDone(receipt, sender) ? 1 : 0;
   }
   totals_.set_done(totals_.done() + valid);
-  // Ignore the failure of an earlier attempt, which was counted when its deadline passed.
-  for (const v1::GroupRequest::Failure& failure : request.failed()) {
-    const auto task = FindInFlight(failure.id());
-    if (!task) continue;
-    Fail(*task, Failure::kReported, failure.reason(), now);
-    ++valid;
+  for (const auto* failures : {&request.failed(), &request.inventory().failed()}) {
+    for (const auto& failure : *failures) valid += TakeFailure(failure, now) ? 1 : 0;
   }
   if (sender != nullptr && request.done_size() + request.failed_size() != 0) {
     sender->progress_at = now;
   }
   // Requeue in reverse, so that the first returned message is redelivered first.
-  for (auto receipt = request.returned().rbegin(); receipt != request.returned().rend();
-       ++receipt) {
-    if (const auto task = FindInFlight(*receipt)) MakeReady(*task);
-  }
-  for (const v1::GroupRequest::Extension& extension : request.extend()) {
-    const auto task = FindInFlight(extension.id());
-    if (!task) continue;
-    (*task)->extended_until = now + DurationOf(extension);
-    (*task)->prefetched = false;
-    ++valid;
-  }
+  for (int i = request.returned_size() - 1; i >= 0; --i) TakeReturned(request.returned(i));
+  for (const auto& extension : request.extend()) valid += TakeExtension(extension, now) ? 1 : 0;
   return valid;
+}
+
+// A late acknowledgement counts too: the work is done and need not be repeated.
+bool Dispatcher::TakeDone(uint64_t receipt, Worker* sender) {
+  if (const Inherited* const unread = FindUnread(receipt)) {
+    progress_.OnDone(unread->topic, unread->position);
+    inherited_.erase(receipt);
+    return true;
+  }
+  const auto task = Find(receipt);
+  // A message that was never sent has no result.
+  if (!task || (*task)->receipt == 0) return false;
+  Worker* const holder = (*task)->queue->worker;
+  // The next message of its key has to wait for the attempt that runs now.
+  if (by_key_ && holder != nullptr && receipt != (*task)->receipt) return false;
+  if (Worker* const worker = sender != nullptr ? sender : holder) ++worker->done;
+  Finish(*task);
+  return true;
+}
+
+// Ignores the failure of an earlier attempt, which was counted when its deadline passed.
+bool Dispatcher::TakeFailure(const v1::GroupRequest::Failure& failure, Instant now) {
+  if (Inherited* const unread = FindUnread(failure.id())) {
+    unread->failure = ShortenReason(failure.reason());
+    return true;
+  }
+  const auto task = FindInFlight(failure.id());
+  if (task) Fail(*task, Failure::kReported, failure.reason(), now);
+  return task.has_value();
+}
+
+bool Dispatcher::TakeExtension(const v1::GroupRequest::Extension& extension, Instant now) {
+  if (Inherited* const unread = FindUnread(extension.id())) {
+    unread->extended_until = now + DurationOf(extension);
+    return true;
+  }
+  const auto task = FindInFlight(extension.id());
+  if (!task) return false;
+  (*task)->extended_until = now + DurationOf(extension);
+  (*task)->prefetched = false;
+  return true;
+}
+
+void Dispatcher::TakeReturned(uint64_t receipt) {
+  if (const Inherited* const unread = FindUnread(receipt)) {
+    progress_.ClearAttempt(unread->topic, unread->position);
+    inherited_.erase(receipt);
+  } else if (const auto task = FindInFlight(receipt)) {
+    MakeReady(*task);
+  }
+}
+
+void Dispatcher::ReturnAll(Worker& worker) {
+  while (!worker.open.tasks.empty()) MakeReady(std::prev(worker.open.tasks.end()));
+  ReturnUnread(worker.mailbox);
 }
 
 Duration Dispatcher::DurationOf(const v1::GroupRequest::Extension& extension) const {
@@ -132,7 +168,10 @@ Duration Dispatcher::DurationOf(const v1::GroupRequest::Extension& extension) co
 void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {
   const auto [place, is_new] = workers_.try_emplace(request.mailbox());
   Worker& worker = place->second;
-  if (is_new) {
+  // A request that followed the group from another node may have been overtaken.
+  if (request.hops() > 1 && request.clock_ms() < worker.clock_ms) return;
+  worker.clock_ms = request.clock_ms();
+  if (std::exchange(worker.is_awaited, false) || is_new) {
     worker.mailbox = request.mailbox();
     worker.name = request.worker();
     worker.acknowledges_gaps = request.acknowledges_gaps();
@@ -147,6 +186,7 @@ void Dispatcher::Register(const v1::GroupRequest& request, Instant now) {
     worker.clock_ahead_ms = std::max(ahead, worker.clock_ahead_ms.value_or(ahead) - drift);
   }
   worker.heard_at = now;
+  if (request.has_inventory()) CheckInventory(worker, request.inventory(), now);
   // The pull was repeated while its reply was under way.
   if (worker.state == Worker::State::kPulled) return;
   const bool is_last = request.kind() == v1::GroupRequest::KIND_LAST_PULL;
@@ -261,6 +301,7 @@ void Dispatcher::Dispatch(Instant now, bool more_coming) {
   for (Worker* const worker : served) {
     if (!worker->reply.empty()) Send(*worker, now);
   }
+  SendVoided(now);
   SendGaps(now);
   AnswerLastPulls(now, more_coming);
 }
@@ -272,13 +313,14 @@ void Dispatcher::Assign(TaskRef task, Worker& worker, Instant now, std::vector<W
     return Send(worker, now);
   }
   if (worker.has() == 0) worker.progress_at = now;
-  ++task->attempt;
+  task->receipt = task->id + ++task->attempt;
+  task->unlisted_since.reset();
   task->sent_at = now;
   task->extended_until = {};
   task->prefetched = worker.has() >= worker.parallel;
   if (task->suspect) worker.suspect = task->id;
   const bool is_request = task->expires_at != Instant::max();
-  AppendDelivery(task->id + task->attempt, task->failed_attempts + 1, *task->record,
+  AppendDelivery(task->receipt, task->failed_attempts + 1, *task->record,
                  is_request ? ToMilliseconds(now - task->added_at) : 0, worker.reply);
   // `held` exceeds the in-flight count while handlers run past their deadline. Keep that surplus.
   if (worker.held > worker.open.tasks.size()) ++worker.held;
@@ -293,6 +335,7 @@ void Dispatcher::Send(Worker& worker, Instant now, bool give_back) {
   if (worker.clock_ahead_ms) {
     rest.set_clock_ms(static_cast<uint64_t>(MillisecondsAt(now) + *worker.clock_ahead_ms));
   }
+  for (const uint64_t receipt : std::exchange(worker.voided, {})) rest.add_voided(receipt);
   AttachGaps(worker, now, rest);
   rest.AppendToString(&worker.reply);
   mailboxes_.Send(worker.mailbox, worker.reply);
@@ -318,6 +361,12 @@ void Dispatcher::AnswerLastPulls(Instant now, bool more_coming) {
 bool Dispatcher::Worker::IsQuiet(Instant now) const { return now - heard_at > kQuietAfter; }
 
 bool Dispatcher::CheckWorker(Worker& worker, Instant now) {
+  if (worker.is_awaited) {
+    // The worker may have left while the group had no leader, so its attempts are not counted.
+    const bool is_gone = now - worker.heard_at >= kAwaitedFor;
+    if (is_gone) ReturnAll(worker);
+    return !is_gone;
+  }
   std::list<Task>& open = worker.open.tasks;
   const bool is_silent = now - worker.heard_at > kSilentAfter;
   // A hung handler in a responsive worker harms no other message, so it creates no suspect.
@@ -326,6 +375,11 @@ bool Dispatcher::CheckWorker(Worker& worker, Instant now) {
   for (auto next = open.begin(); next != open.end() && now - next->sent_at >= deadline();) {
     const auto task = next++;
     if (now < task->extended_until) continue;
+    // A single inventory may have crossed the delivery, but two show that it was lost.
+    if (task->unlisted_since && *task->unlisted_since < worker.inventory_at) {
+      MakeReady(task);
+      continue;
+    }
     is_late = true;
     if (!core::Mutated(core::Mutant::kDeadlineIgnored)) {
       Fail(task, late, "no result within the deadline", now);
@@ -361,6 +415,7 @@ void Dispatcher::RecallPrefetched(Instant now) {
 void Dispatcher::Tick(Instant now) {
   for (auto worker = workers_.begin(); worker != workers_.end();) {
     if (CheckWorker(worker->second, now)) {
+      StoreSlowAttempts(worker->second, now);
       ++worker;
     } else {
       MoveToLine(worker->second, nullptr);

@@ -23,6 +23,9 @@ constexpr Duration kCheckEvery = std::chrono::milliseconds(50);
 constexpr Duration kRetryWriteAfter = std::chrono::seconds(1);
 // Limits queued requests and pending replies. Dropping more is safe, because senders retry.
 constexpr size_t kWaitingMax = 10'000;
+constexpr size_t kWaitingBytesMax = 4 << 20;
+// Longer than it takes to save a group and to pause its state topic.
+constexpr Duration kFrozenFor = std::chrono::milliseconds(1500);
 constexpr Duration kCountingMax = std::chrono::seconds(1);
 constexpr Duration kWakingMax = std::chrono::milliseconds(500);
 // A group without workers buffers at most this many bytes, and checks its logs only every few
@@ -80,15 +83,39 @@ void Group::OnRequest(v1::GroupRequest request) {
   if (phase_ == Phase::kRunning || phase_ == Phase::kPaused) {
     Handle(request);
     ScheduleStep();
-  } else if (waiting_.size() < kWaitingMax) {
-    // The request's receipts come from an earlier dispatcher.
-    request.clear_done();
-    request.clear_failed();
-    request.clear_returned();
-    request.clear_extend();
-    // Copy rather than move, because a cleared field keeps its memory.
-    waiting_.push_back(request);
+  } else if (waiting_.size() < kWaitingMax && waiting_bytes_ < kWaitingBytesMax) {
+    waiting_bytes_ += request.ByteSizeLong();
+    waiting_.push_back(std::move(request));
   }
+}
+
+void Group::Pause() {
+  if (phase_ == Phase::kLoading) phase_ = Phase::kEnded;
+  if (phase_ != Phase::kRunning) return;
+  phase_ = Phase::kPaused;
+  dispatcher_->StoreAttempts(/*moves=*/false);
+  ScheduleStep();
+}
+
+std::vector<v1::GroupRequest> Group::Freeze() {
+  // Live messages are not stored, so they are dispatched for as long as possible.
+  if (phase_ >= Phase::kDeleting || (dispatcher_ && context_.rules.IsLive(store_.group().filter()))) return {};
+  if (std::exchange(frozen_until_, broker().now() + kFrozenFor)) return {};
+  ScheduleStep();
+  if (phase_ == Phase::kLoading) {
+    const std::deque<v1::GroupRequest> waiting = std::exchange(waiting_, {});
+    return {waiting.begin(), waiting.end()};
+  }
+  dispatcher_->StoreAttempts(/*moves=*/true);
+  std::vector<v1::GroupRequest> requests = dispatcher_->IntroduceWorkers();
+  for (v1::GroupRequest& request : requests) request.set_group(name_);
+  return requests;
+}
+
+bool Group::is_saved() const {
+  if (ended() || !dispatcher_) return true;
+  const bool writes_letters = dispatcher_->has_dead_letters() && dead_letter_error_.empty();
+  return !store_.changed() && !store_.writing() && !writes_letters;
 }
 
 void Group::FinishLoading() {
@@ -313,6 +340,7 @@ void Group::Restart() {
   dispatcher_.emplace(static_cast<Mailboxes&>(*this), store_.progress(), store_.group().settings(),
                       totals_, (RandomId() >> 12) + 1, &context_.budget);
   dispatcher_->SetWallClock(broker().now(), broker().WallUnixMicros());
+  dispatcher_->InheritAttempts(broker().now());
   log_check_.emplace(broker(), *dispatcher_, [this] { ScheduleStep(); });
   reader_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
 }
@@ -381,7 +409,14 @@ void Group::Step() {
     if (!ended() && !timer_.active()) timer_.StartOnce(kCheckEvery);
     return;
   }
-  if (phase_ == Phase::kLoading) FinishLoading();
+  if (frozen_until_) {
+    // Deadlines wait until the host has passed on the results that it has kept.
+    next_check_ = broker().now() + kCheckEvery;
+    if (broker().now() >= *frozen_until_) frozen_until_.reset();
+    if (store_.error().empty()) next_save_ = {};
+    if (!timer_.active()) timer_.StartOnce(kCheckEvery);
+  }
+  if (phase_ == Phase::kLoading && !frozen()) FinishLoading();
   if (phase_ >= Phase::kDeleting || phase_ == Phase::kLoading) return;
   const Instant now = broker().now();
   if (now >= next_check_) {
@@ -392,7 +427,7 @@ void Group::Step() {
   UpdateReaders();
   waiting_letters_.Step();
   if (picked_) picked_->Step();
-  if (phase_ == Phase::kRunning && has_begun()) Dispatch(now);
+  if (phase_ == Phase::kRunning && !frozen() && has_begun()) Dispatch(now);
   Write(now);
   Confirm();
   if (!timer_.active() && (store_.changed() || dispatcher_->has_timers() || now < waking_until_)) {

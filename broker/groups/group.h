@@ -70,12 +70,14 @@ class Group final : public std::enable_shared_from_this<Group>,
   // The host calls Tick once a second.
   void Tick();
   // Stops dispatching because the node is shutting down. Results are still accepted and stored.
-  void Pause() {
-    if (phase_ == Phase::kLoading) phase_ = Phase::kEnded;
-    if (phase_ == Phase::kRunning) phase_ = Phase::kPaused;
-  }
+  void Pause();
+  // Prepares a planned move: stops dispatching, and stores all attempts in flight. Returns requests
+  // that the next node needs. The host keeps them and all later ones from the group while it is
+  // frozen. If the tenure lasts, the group thaws by itself.
+  std::vector<v1::GroupRequest> Freeze();
+  bool frozen() const { return frozen_until_.has_value() && !ended(); }
   bool has_messages_in_flight() const { return dispatcher_ && dispatcher_->open() != 0; }
-  bool is_saved() const { return ended() || (!store_.changed() && !store_.writing()); }
+  bool is_saved() const;
 
   // Returns the group's filter, or "" unless the group is running.
   std::string filter() const {
@@ -132,7 +134,7 @@ class Group final : public std::enable_shared_from_this<Group>,
   void SetAsOf(const std::vector<core::StorePosition>& positions);
   // Queues the reply to `request` until the current definition is stored. Confirm sends it.
   void AwaitSave(const v1::GroupRequest& request);
-  // Replaces the dispatcher and the readers, which forgets all workers and in-flight messages.
+  // Replaces the dispatcher and the readers, which forgets all workers and unstored attempts.
   void Restart();
   // Starts and stops the readers as needed, and records the commits at which reading began.
   void UpdateReaders();
@@ -173,6 +175,8 @@ class Group final : public std::enable_shared_from_this<Group>,
 
   // Requests that arrived while the group was loading.
   std::deque<v1::GroupRequest> waiting_;
+  size_t waiting_bytes_ = 0;
+  std::optional<Instant> frozen_until_;
   std::vector<Confirmation> confirmations_;
   // The mailbox of the last replay, retry or discard, to recognize a repeat of that request, and
   // the number of dead letters that the last retry or discard affected.

@@ -29,12 +29,13 @@ void GroupHost::Start() {
   reactor().Call([this] {
     timer_.emplace(reactor(), [this] { Tick(); });
     list_soon_.emplace(reactor(), [this] { UpdateStatuses(); });
+    moves_timer_.emplace(reactor(), [this] { FollowMoves(); });
     timer_->StartPeriodic(std::chrono::seconds(1));
     Tick();
   });
 }
 
-void GroupHost::Stop() {
+void GroupHost::Pause() {
   constexpr Duration kPoll = std::chrono::milliseconds(10);
   constexpr int kPollsForResults = 50;
   constexpr int kPollsMax = 100;
@@ -42,16 +43,27 @@ void GroupHost::Stop() {
   for (int poll = 0; !settled && poll < kPollsMax; ++poll) {
     if (poll != 0) std::this_thread::sleep_for(kPoll);
     reactor().Call([&] {
-      settled = true;
+      settled = is_paused_ = true;
       for (const auto& [name, group] : groups_) {
         group->Pause();
-        const bool waits_for_results = poll < kPollsForResults && group->has_messages_in_flight();
+        const bool waits_for_results = poll < kPollsForResults && !group->frozen() && group->has_messages_in_flight();
         settled = settled && group->is_saved() && !waits_for_results;
       }
     });
   }
+}
+
+void GroupHost::Stop() {
+  // The next leader announces itself shortly after this node has stepped down.
+  constexpr int kPollsMax = 50;
+  bool holds = true;
+  for (int poll = 0; holds && poll < kPollsMax; ++poll) {
+    if (poll != 0) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    reactor().Call([&] { holds = timer_ && broker().node().replay->shared() && !held_.empty(); });
+  }
   reactor().Call([this] {
     timer_.reset();
+    moves_timer_.reset();
     list_soon_.reset();
     for (const auto& [name, group] : groups_) group->NoteLosses();
     groups_.clear();
@@ -73,6 +85,7 @@ ErrorCode GroupHost::Submit(std::string_view encoded, std::string_view user, rig
   }
   // Unknown fields in the settings would otherwise be stored.
   request.DiscardUnknownFields();
+  request.clear_hops();
   const std::optional<ClientTopic> mailbox = ClientTopic::Parse(request.mailbox());
   if (!mailbox || mailbox->kind != ClientTopic::Kind::kMailbox || mailbox->owner != user) {
     return ErrorCode::kBadGroup;
@@ -170,7 +183,6 @@ void GroupHost::Route(v1::GroupRequest request, Origin origin) {
     }
     if (!rules_.keeps_state()) return SendNoGroup(request.mailbox(), request.group());
   }
-  const std::string_view node = NodeOf(request.group());
   // Workers that have joined need no error, because they keep sending requests.
   const bool awaits_reply = request.kind() != v1::GroupRequest::KIND_WORK &&
                             request.kind() != v1::GroupRequest::KIND_LEAVE;
@@ -179,17 +191,61 @@ void GroupHost::Route(v1::GroupRequest request, Origin origin) {
     return SendError(broker(), request.mailbox(), ErrorCode::kGroupUnavailable,
                      NoLeaderText(request.group()));
   }
+  // A request would bounce between nodes that disagree about the leader, so it waits at each.
+  const bool is_astray = origin == Origin::kPeer && NodeOf(request.group()) != context_.node_id;
+  if (!is_astray && !held_.Has(request.group()) && Pass(request)) return;
+  held_.Add(std::move(request), broker().now());
+  FollowMovesSoon();
+}
+
+bool GroupHost::Pass(v1::GroupRequest& request) {
+  constexpr uint32_t kHopsMax = 100;
+  const std::string_view node = NodeOf(request.group());
   if (node == context_.node_id) {
-    if (Group* const group = GroupNamed(request.group())) group->OnRequest(std::move(request));
-    return;
+    Group* const group = GroupNamed(request.group());
+    if (group == nullptr || group->frozen()) return false;
+    group->OnRequest(std::move(request));
+    return true;
   }
   Remove(request.group());
-  // Forward at most once. While the nodes disagree about the leader, the request is dropped and the
-  // client retries.
-  if (origin == Origin::kClient && !node.empty()) {
-    broker().PublishInternal(std::string(kGroupHostPrefix).append(node),
-                             request.SerializeAsString());
-  }
+  if (node.empty() || !broker().node().replay->Reaches(GroupStateTopic(request.group()))) return false;
+  if (request.hops() >= kHopsMax) return true;
+  request.set_hops(request.hops() + 1);
+  broker().PublishInternal(std::string(kGroupHostPrefix).append(node), request.SerializeAsString());
+  return true;
+}
+
+void GroupHost::PrepareMove(Moves moves, std::function<void()> saved) {
+  reactor().Post([this, moves = std::move(moves), saved = std::move(saved)] {
+    constexpr Duration kSavePatience = std::chrono::milliseconds(500);
+    PendingMove pending{{}, broker().now() + kSavePatience, saved};
+    for (const auto& [name, group] : groups_) {
+      if (!moves(GroupStateTopic(name))) continue;
+      for (v1::GroupRequest& request : group->Freeze()) held_.Add(std::move(request), broker().now());
+      pending.groups.push_back(group);
+    }
+    if (pending.groups.empty()) return saved();
+    pending_moves_.push_back(std::move(pending));
+    FollowMovesSoon();
+  });
+}
+
+void GroupHost::FollowMovesSoon() {
+  if (!moves_timer_->active()) moves_timer_->StartOnce(std::chrono::milliseconds(10));
+}
+
+void GroupHost::FollowMoves() {
+  held_.Release(broker().now(), [this](v1::GroupRequest& request) { return Pass(request); });
+  const auto is_saved = [](const std::weak_ptr<Group>& weak) {
+    const auto group = weak.lock();
+    return group == nullptr || group->is_saved();
+  };
+  std::erase_if(pending_moves_, [&](const PendingMove& move) {
+    if (broker().now() < move.until && !std::ranges::all_of(move.groups, is_saved)) return false;
+    move.saved();
+    return true;
+  });
+  if (!held_.empty() || !pending_moves_.empty()) FollowMovesSoon();
 }
 
 void GroupHost::SendNoGroup(const std::string& mailbox, const std::string& group) {
@@ -236,7 +292,7 @@ Group* GroupHost::GroupNamed(const std::string& name) {
   const auto found = groups_.find(name);
   if (found != groups_.end() && !found->second->ended()) return found->second.get();
   const uint64_t tenure = broker().node().replay->TenureOf(GroupStateTopic(name));
-  if (tenure == 0) return nullptr;
+  if (tenure == 0 || is_paused_) return nullptr;
   Remove(name);
   const std::shared_ptr<Group>& group = groups_[name] =
       std::make_shared<Group>(context_, name, tenure);

@@ -7,11 +7,11 @@
 //     client ─ "$g" ─▶ Submit (authorizes) ─▶ Route ─▶ Group
 //                                               └─ "$g.NODE" ─▶ that node's Route
 //
-// Briefly after a change of leader, two nodes may both deliver a group's messages. This causes
+// While a group moves, its requests are held, and then follow it. Briefly after a failover, two nodes may both deliver a group's messages. This causes
 // duplicates but no loss (see progress.h).
 //
 // Lifecycle: call Start and Stop on the main thread while the reactor runs.
-// Threads: Submit, is_setting_up and the status getters are Thread-safe; the rest is Confined to
+// Threads: Submit, PrepareMove, is_setting_up and the status getters are Thread-safe; the rest is Confined to
 // the reactor. Ownership: the constructor's arguments outlive the host.
 #pragma once
 
@@ -24,6 +24,7 @@
 
 #include "broker/core/node/group_requests.h"
 #include "broker/groups/group.h"
+#include "broker/groups/held_requests.h"
 #include "broker/groups/internal_sink.h"
 #include "broker/groups/loss_counters.h"
 #include "broker/groups/stored_filter.h"
@@ -38,12 +39,15 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
             const core::ReplayCatalog& logs, observability::Log& log);
 
   void Start();
-  // Waits up to a second in all for the results of in-flight messages and for the positions to be
-  // stored, then destroys the groups. Idempotent.
+  // Ends dispatching. Waits up to a second in all for the results of in-flight messages and for the
+  // positions to be stored. The groups can still move to other nodes.
+  void Pause();
+  // Forwards the requests that are held, and destroys the groups. Idempotent.
   void Stop();
 
   ErrorCode Submit(std::string_view encoded, std::string_view user, rights::Guard* guard) override;
   bool is_setting_up() const override { return is_setting_up_; }
+  void PrepareMove(Moves moves, std::function<void()> saved) override;
   // Returns the status of each group on this node as of the last tick, without the workers.
   std::vector<v1::GroupStatus> Statuses() const;
   // Returns the losses of the same groups, and of those that have just left this node.
@@ -66,6 +70,13 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
     std::vector<Submitted> waiting;
   };
 
+  // A call of PrepareMove whose groups are not saved yet.
+  struct PendingMove {
+    std::vector<std::weak_ptr<Group>> groups;
+    Instant until;
+    std::function<void()> saved;
+  };
+
   void OnSubmitted(Submitted submitted);
   void OnFilter(const std::string& group, ErrorCode error, const std::string& filter);
   void RouteWithFilter(Submitted submitted, const std::string& filter);
@@ -73,6 +84,11 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   // Receives a request that another node has forwarded.
   void OnRecord(Ref<const core::Record> record) override;
   void Route(v1::GroupRequest request, Origin origin);
+  // Gives the request to its group or to the group's node. Returns false if neither can take it now.
+  bool Pass(v1::GroupRequest& request);
+  // Runs every few milliseconds while requests are held or groups are being saved.
+  void FollowMoves();
+  void FollowMovesSoon();
   // Replies NO_GROUP, or GROUP_UNAVAILABLE if this node may have missed the topic settings that the
   // cluster's first group created.
   void SendNoGroup(const std::string& mailbox, const std::string& group);
@@ -105,6 +121,10 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   // Updates the statuses soon after a group is loaded, ahead of the next tick.
   std::optional<reactor::Timer> list_soon_;
   std::map<std::string, std::shared_ptr<Group>> groups_;
+  bool is_paused_ = false;
+  HeldRequests held_;
+  std::vector<PendingMove> pending_moves_;
+  std::optional<reactor::Timer> moves_timer_;
   LossCounters loss_counters_;
   std::map<std::string, FilterLookup> lookups_;
   // The subscription to "$g.NODE", on which peers forward requests.

@@ -18,6 +18,7 @@ namespace {
 constexpr core::Offset kPageOffsets = 256;
 // A position that encodes to more numbers than this starts to use pages.
 constexpr int kUnpagedNumbersMax = 300;
+constexpr int kNumbersPerAttempt = 4;
 
 }  // namespace
 
@@ -42,7 +43,39 @@ bool Progress::Decode(const v1::StoredPosition& stored, core::Offset from, Topic
     if (undone == topic.undone.end()) continue;
     undone->second.due_unix_ms = static_cast<int64_t>(stored.backoffs(i + 1));
   }
+  DecodeAttempts(stored, topic);
   return true;
+}
+
+void Progress::DecodeAttempts(const v1::StoredPosition& stored, Topic& topic) {
+  for (const v1::StoredPosition::Holder& holder : stored.holders()) {
+    for (const v1::StoredPosition::Attempt& attempt : holder.attempts()) {
+      if (attempt.receipt() == 0 || !topic.undone.contains(attempt.offset())) continue;
+      topic.attempts[attempt.offset()] = {.receipt = attempt.receipt(), .mailbox = holder.mailbox(), .pulled = holder.pulled(),
+         .sends_inventory = holder.sends_inventory(), .prefetched = attempt.prefetched(), .sent_unix_ms = attempt.sent_unix_ms(),
+         .extended_until_unix_ms = attempt.extended_until_unix_ms()};
+    }
+  }
+}
+
+void Progress::EncodeAttempts(const Topic& topic, core::Offset from, core::Offset to, v1::StoredPosition& stored) {
+  std::map<std::string_view, v1::StoredPosition::Holder*> holders;
+  for (auto at = topic.attempts.lower_bound(from); at != topic.attempts.end() && at->first < to; ++at) {
+    const Attempt& attempt = at->second;
+    v1::StoredPosition::Holder*& holder = holders[attempt.mailbox];
+    if (holder == nullptr) {
+      holder = stored.add_holders();
+      holder->set_mailbox(attempt.mailbox);
+      holder->set_pulled(attempt.pulled);
+      holder->set_sends_inventory(attempt.sends_inventory);
+    }
+    v1::StoredPosition::Attempt& out = *holder->add_attempts();
+    out.set_offset(at->first);
+    out.set_receipt(attempt.receipt);
+    out.set_sent_unix_ms(attempt.sent_unix_ms);
+    out.set_extended_until_unix_ms(attempt.extended_until_unix_ms);
+    out.set_prefetched(attempt.prefetched);
+  }
 }
 
 bool Progress::Load(const std::string& topic, const v1::StoredPosition& stored) {
@@ -85,6 +118,7 @@ v1::StoredPosition Progress::Encode(const Topic& topic, core::Offset first, core
     stored.add_backoffs(at->first);
     stored.add_backoffs(static_cast<uint64_t>(at->second.due_unix_ms));
   }
+  EncodeAttempts(topic, from, to, stored);
   return stored;
 }
 
@@ -94,7 +128,9 @@ v1::StoredPosition Progress::Store(Topic& topic, std::set<uint64_t>& pages) {
   if (first >= topic.paged_until) topic.paged_until = 0;
   v1::StoredPosition stored = Encode(topic, first, topic.paged_until, topic.end);
   const core::Offset last_page = topic.end - topic.end % kPageOffsets;
-  if (stored.undone_size() + stored.backoffs_size() > kUnpagedNumbersMax) {
+  int numbers = stored.undone_size() + stored.backoffs_size();
+  for (const auto& holder : stored.holders()) numbers += kNumbersPerAttempt * holder.attempts_size();
+  if (numbers > kUnpagedNumbersMax) {
     for (auto at = topic.undone.lower_bound(topic.paged_until);
          at != topic.undone.end() && at->first < last_page; ++at) {
       pages.insert(at->first / kPageOffsets);
@@ -162,6 +198,7 @@ std::optional<uint32_t> Progress::OnRead(std::string_view topic, const core::Pos
 void Progress::OnDone(std::string_view topic, const core::Position& position) {
   Topic* const known = Find(topic, position);
   if (known == nullptr || known->undone.erase(position.offset) == 0) return;
+  if (!known->attempts.empty()) known->attempts.erase(position.offset);
   MarkOffset(topic, *known, position.offset);
 }
 
@@ -170,6 +207,7 @@ void Progress::OnFailed(std::string_view topic, const core::Position& position, 
   Topic* const known = Find(topic, position);
   if (known == nullptr || !known->undone.contains(position.offset)) return;
   known->undone[position.offset] = {tries, due_unix_ms};
+  known->attempts.erase(position.offset);
   MarkOffset(topic, *known, position.offset);
 }
 
@@ -178,6 +216,32 @@ int64_t Progress::DueOf(std::string_view topic, const core::Position& position) 
   if (known == nullptr) return 0;
   const auto undone = known->undone.find(position.offset);
   return undone == known->undone.end() ? 0 : undone->second.due_unix_ms;
+}
+
+void Progress::SetAttempt(std::string_view topic, const core::Position& position, Attempt attempt) {
+  Topic* const known = Find(topic, position);
+  if (known == nullptr || !known->undone.contains(position.offset)) return;
+  known->attempts[position.offset] = std::move(attempt);
+  MarkOffset(topic, *known, position.offset);
+}
+
+void Progress::ClearAttempt(std::string_view topic, const core::Position& position) {
+  Topic* const known = Find(topic, position);
+  if (known == nullptr || known->attempts.erase(position.offset) == 0) return;
+  MarkOffset(topic, *known, position.offset);
+}
+
+const Progress::Attempt* Progress::AttemptOf(std::string_view topic, const core::Position& position) {
+  const Topic* const known = Find(topic, position);
+  if (known == nullptr) return nullptr;
+  const auto attempt = known->attempts.find(position.offset);
+  return attempt == known->attempts.end() ? nullptr : &attempt->second;
+}
+
+void Progress::ForEachAttempt(const AttemptVisitor& visit) const {
+  for (const auto& [name, topic] : topics_) {
+    for (const auto& [offset, attempt] : topic.attempts) visit(name, {topic.epoch, offset}, attempt);
+  }
 }
 
 core::Gap Progress::OnGap(core::Gap gap) {
@@ -199,6 +263,7 @@ core::Gap Progress::OnGap(core::Gap gap) {
     const uint64_t unread = lost.to - std::clamp(known.end, lost.from, lost.to);
     const uint64_t count = static_cast<uint64_t>(std::distance(first, last)) + unread;
     known.undone.erase(first, last);
+    known.attempts.erase(known.attempts.lower_bound(lost.from), known.attempts.lower_bound(lost.to));
     known.end = std::max(known.end, lost.to);
     if (!gap.count_known) continue;
     gap.count -= lost.count - count;
@@ -213,6 +278,7 @@ void Progress::Continue(std::string_view name, core::Epoch old, const core::Posi
   Topic& topic = found->second;
   MarkPages(name, topic, 0, topic.end);
   topic.undone.erase(topic.undone.lower_bound(next.offset), topic.undone.end());
+  topic.attempts.erase(topic.attempts.lower_bound(next.offset), topic.attempts.end());
   topic.epoch = next.epoch;
   topic.former = {old, next.offset};
   topic.end = std::min(topic.end, next.offset);

@@ -16,6 +16,7 @@
 #include <absl/container/btree_map.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -45,6 +46,17 @@ class Progress {
     std::map<uint64_t, std::optional<v1::StoredPosition>> pages{};
   };
 
+  // A delivery attempt in flight. See StoredPosition.Attempt and Holder.
+  struct Attempt {
+    uint64_t receipt = 0;
+    std::string mailbox{};
+    bool pulled = false;
+    bool sends_inventory = false;
+    bool prefetched = false;
+    int64_t sent_unix_ms = 0;
+    int64_t extended_until_unix_ms = 0;
+  };
+
   // Restores a topic's position. Returns false if `stored` is malformed.
   bool Load(const std::string& topic, const v1::StoredPosition& stored);
   // Restores a page; call Load first. Returns false if the page is malformed or does not belong to
@@ -62,6 +74,13 @@ class Progress {
   void OnFailed(std::string_view topic, const core::Position& position, uint32_t tries,
                 int64_t due_unix_ms = 0);
   int64_t DueOf(std::string_view topic, const core::Position& position);
+  // Stores who has an unacknowledged message, until ClearAttempt, OnDone or OnFailed.
+  void SetAttempt(std::string_view topic, const core::Position& position, Attempt attempt);
+  void ClearAttempt(std::string_view topic, const core::Position& position);
+  // Returns null if the message has no stored attempt.
+  const Attempt* AttemptOf(std::string_view topic, const core::Position& position);
+  using AttemptVisitor = std::function<void(const std::string& topic, const core::Position&, const Attempt&)>;
+  void ForEachAttempt(const AttemptVisitor& visit) const;
   // Moves past the lost messages. Returns `gap` without counting those already acknowledged.
   core::Gap OnGap(core::Gap gap);
   // Moves a position from epoch `old` to the epoch of `next`. The new log has the same messages as
@@ -118,6 +137,8 @@ class Progress {
     // After Continue, the previous epoch and its end. The dispatcher may still hold its messages.
     core::Position former{};
     absl::btree_map<core::Offset, UnacknowledgedMessage> undone{};
+    // For some offsets of `undone`.
+    absl::btree_map<core::Offset, Attempt> attempts{};
     // True once a position of this topic has been loaded or handed out by TakeChanges.
     bool is_stored = false;
   };
@@ -128,6 +149,8 @@ class Progress {
   void MarkOffset(std::string_view name, const Topic& topic, core::Offset offset);
   void MarkPages(std::string_view name, const Topic& topic, core::Offset from, core::Offset to);
   static bool Decode(const v1::StoredPosition& stored, core::Offset from, Topic& topic);
+  static void DecodeAttempts(const v1::StoredPosition& stored, Topic& topic);
+  static void EncodeAttempts(const Topic& topic, core::Offset from, core::Offset to, v1::StoredPosition& stored);
   // Encodes the unacknowledged offsets in [from, to), after one range [first, from) that stands for
   // the paged part.
   static v1::StoredPosition Encode(const Topic& topic, core::Offset first, core::Offset from,

@@ -5,6 +5,7 @@
 // Threads: Thread-safe; called on the publisher's reactor, and calls nothing there.
 #pragma once
 
+#include <functional>
 #include <string_view>
 
 #include "broker/rights/guard.h"
@@ -20,6 +21,10 @@ class GroupRequests {
                            rights::Guard* guard) = 0;
   // Requests wait while this node enables replay for the topics of groups, for the first group.
   virtual bool is_setting_up() const = 0;
+  // Prepares the groups on this node whose state topics are about to move. Calls `saved` when their
+  // next nodes can continue them, or after half a second. Both functions run on another reactor.
+  using Moves = std::function<bool(std::string_view state_topic)>;
+  virtual void PrepareMove(Moves moves, std::function<void()> saved) = 0;
 
  protected:
   ~GroupRequests() = default;
