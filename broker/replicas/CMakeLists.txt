@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_library(belfry_replicas
   SOURCES group_bootstrap.cc group_recovery.cc known_groups.cc leader_balancer.cc led_topics.cc lost_groups.cc stale_disk_detector.cc
-          member_tracker.cc node_members.cc raft_outbox.cc replica_host.cc shared_topics.cc
+          leader_transfers.cc member_tracker.cc node_members.cc raft_outbox.cc replica_host.cc shared_topics.cc
           remote/wanted_placement.cc moves/arriving_logs.cc moves/leaving_logs.cc moves/waiting_appends.cc
           settings/ballots.cc settings/change_effects.cc settings/change_rounds.cc
           settings/config_file_topics.cc settings/default_replicas.cc settings/bootstrap.cc

@@ -7,6 +7,7 @@
 #include <bit>
 #include <utility>
 
+#include "broker/core/node/group_requests.h"
 #include "broker/core/node/mutant.h"
 
 namespace belfry::replicas {
@@ -105,10 +106,25 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
                     options_.node_id));
   }
   lacking_since_.reset();
+  if (!hold) consumer_groups_saved_.reset();
+  if (hold && !SaveConsumerGroupsFor(rules)) return unfinished;
   if (groups() == nullptr) return {};
   if (hold) return arriving_.Hold(rules) ? Status() : unfinished;
   const Status prepared = arriving_.Prepare(rules);
   return prepared.ok() && !settled() ? unfinished : prepared;
+}
+
+bool ReplicaHost::SaveConsumerGroupsFor(const PlacementCache::Rules& next) {
+  core::GroupRequests* const consumer_groups = mesh_->node().groups;
+  if (consumer_groups == nullptr) return true;
+  if (consumer_groups_saved_ == nullptr) consumer_groups_saved_ = std::make_shared<std::atomic<bool>>(false);
+  // Each call keeps the groups frozen for longer.
+  consumer_groups->PrepareMove(
+      [now = options_.topics.rules(), next](std::string_view topic) {
+        return now->For(topic).settings.replicas != next->For(topic).settings.replicas;
+      },
+      [saved = consumer_groups_saved_] { *saved = true; });
+  return *consumer_groups_saved_;
 }
 
 bool ReplicaHost::is_preparing() const {
@@ -540,9 +556,47 @@ void ReplicaHost::BalanceLeaders() {
   const MembersByNode nodes = members_.all();
   for (const auto& [group, node_id] : balancer_.Plan(
            led, mesh_->membership().members(), *keepers_.map(), is_full, options_.clock.Now())) {
-    const auto node = nodes.find(node_id);
-    if (node != nodes.end()) driver().HandOver(group, node->second);
+    if (nodes.contains(node_id)) transfers_.Begin(group, node_id, options_.clock.Now());
   }
+}
+
+void ReplicaHost::SaveConsumerGroups(uint32_t group, std::function<void()> done) {
+  core::GroupRequests* const consumer_groups = mesh_->node().groups;
+  if (consumer_groups == nullptr) return done();
+  consumer_groups->PrepareMove(
+      [group, rules = options_.topics.rules()](std::string_view topic) {
+        return ShardMap::PlaceOf(topic, rules->For(topic).settings.replicas) == group;
+      },
+      [post = options_.post, done = std::move(done)] { post(done); });
+}
+
+void ReplicaHost::PauseAppends(uint32_t group, Duration time) { arriving_.Pause(group, time); }
+
+bool ReplicaHost::HasAppendsInFlight(uint32_t group) const {
+  const auto log = LedLog(group);
+  return log != nullptr && log->stats().under_way_bytes != 0;
+}
+
+void ReplicaHost::AwaitPeers(std::function<void()> done) {
+  // Posted, so that the announcement of the pause and the last commits go first.
+  options_.post([this, done = std::move(done)] {
+    const auto on_answer = [post = options_.post, done, missing = std::make_shared<int>(2)] {
+      if (--*missing == 0) post(done);
+    };
+    // The question follows the announcement on each connection.
+    mesh_->AskCounts(on_answer);
+    mesh_->AskArrival(on_answer);
+  });
+}
+
+void ReplicaHost::Transfer(uint32_t group, const std::string& node_id) {
+  const MembersByNode nodes = members_.all();
+  if (const auto node = nodes.find(node_id); node != nodes.end()) driver().HandOver(group, node->second);
+}
+
+bool ReplicaHost::Leads(uint32_t group) const {
+  MutexLock lock(mutex_);
+  return leads_.contains(group);
 }
 
 void ReplicaHost::StepDown() {

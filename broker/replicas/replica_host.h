@@ -35,6 +35,7 @@
 #include "broker/replicas/group_bootstrap.h"
 #include "broker/replicas/known_groups.h"
 #include "broker/replicas/leader_balancer.h"
+#include "broker/replicas/leader_transfers.h"
 #include "broker/replicas/led_topics.h"
 #include "broker/replicas/member_tracker.h"
 #include "broker/replicas/moves/arriving_logs.h"
@@ -54,7 +55,7 @@ namespace belfry::replicas {
 
 class ReplicaHost final : private Places,
                           public LocalCopies,
-                          private RaftHost::Owner,
+                          private RaftHost::Owner, private LeaderTransfers::Shards,
                           private GroupBootstrap::Listener {
  public:
   struct Options {
@@ -95,8 +96,9 @@ class ReplicaHost final : private Places,
   // Adds this node's member id and the shards that it leads to its next announcement.
   void FillService(peer::v1::Service& service) const;
   void Tick();
-  // Sends as many queued Raft messages as the connections accept.
+  // Advances leadership transfers, and sends as many queued Raft messages as the connections accept.
   void EndTurn() {
+    if (!transfers_.empty()) transfers_.Advance(options_.clock.Now());
     if (mesh_ != nullptr) outbox_.Flush(*mesh_);
   }
   // Returns null until a shard has started. The driver lives until Stop. Thread-safe.
@@ -163,6 +165,15 @@ class ReplicaHost final : private Places,
   // backup.
   std::string HomeOf(uint32_t place) const;
   void BalanceLeaders();
+  void SaveConsumerGroups(uint32_t group, std::function<void()> done) override;
+  void PauseAppends(uint32_t group, Duration time) override;
+  bool HasAppendsInFlight(uint32_t group) const override;
+  void AwaitPeers(std::function<void()> done) override;
+  void Transfer(uint32_t group, const std::string& node_id) override;
+  bool Leads(uint32_t group) const override;
+  // Prepares the consumer groups whose state topics move under `next`. Returns true once they are
+  // saved.
+  bool SaveConsumerGroupsFor(const PlacementCache::Rules& next);
   void Send(GroupId group, MemberId to, std::string_view message) override;
   void Receive(std::string_view message);
   void OnLeading(GroupId group, Term term, bool unheard) override;
@@ -213,6 +224,9 @@ class ReplicaHost final : private Places,
   std::optional<Instant> lacking_since_{};
   Instant reconciled_{};
   LeaderBalancer balancer_;
+  LeaderTransfers transfers_{*this};
+  // Set when the consumer groups are saved for the pending settings change.
+  std::shared_ptr<std::atomic<bool>> consumer_groups_saved_;
   std::atomic<bool> gives_logs_{false};
   std::atomic<bool> expects_arrivals_{false};
   // The last announced state: whether the disk is full, the number of shards with in-memory topics,

@@ -139,6 +139,7 @@ void ArrivingLogs::Lead(uint32_t place) {
 
 void ArrivingLogs::Depose(uint32_t place) {
   places_.at(place).led = false;
+  places_.at(place).paused_until = Instant();
   Serve(place, Served::kNot);
 }
 
@@ -184,6 +185,14 @@ bool ArrivingLogs::Hold(const PlacementCache::Rules& next) {
     if (const auto log = LogOf(group)) stored = stored && log->stats().under_way_bytes == 0;
   }
   return stored;
+}
+
+void ArrivingLogs::Pause(uint32_t group, Duration time) {
+  places_.at(group).paused_until = clock_.Now() + time;
+  Serve(group, Served::kNot);
+  // A turn ends the pause.
+  MutexLock lock(mutex_);
+  Wake();
 }
 
 void ArrivingLogs::Serve(uint32_t place, Served how) {

@@ -69,6 +69,9 @@ class ArrivingLogs {
   // seconds pass. Returns true once those shards have no writes in flight.
   bool Hold(const PlacementCache::Rules& next);
 
+  // Pauses a shard for a transfer of its leadership, until Depose or until `time` has passed.
+  void Pause(uint32_t group, Duration time);
+
   Served served(uint32_t place) const { return places_.at(place).served; }
   // Returns the fingerprint (WantedPlacement::places) of the settings for which the place is
   // complete.
@@ -94,8 +97,9 @@ class ArrivingLogs {
     // The settings fingerprint for which large logs were fetched in advance, and when.
     std::atomic<uint64_t> prepared{0};
     std::atomic<Instant> prepared_at{};
-    // The end of the pause that Hold imposed.
+    // The ends of the pauses that Hold and Pause imposed.
     std::atomic<Instant> held_until{};
+    std::atomic<Instant> paused_until{};
     // When fetching began to fail, and the last reason logged. Only Turn uses these two.
     std::optional<Instant> silent_since{};
     std::string warned_of{};
@@ -134,7 +138,11 @@ class ArrivingLogs {
   void OnFetchFailed(uint32_t place, uint32_t from, const std::string& why);
   void Serve(uint32_t place, Served how);
   uint64_t Wanted(uint32_t place) const;
-  bool held(uint32_t place) const { return clock_.Now() < places_.at(place).held_until.load(); }
+  bool held(uint32_t place) const {
+    const Place& one = places_.at(place);
+    const Instant now = clock_.Now();
+    return now < one.held_until.load() || now < one.paused_until.load();
+  }
 
   Places& cluster_;
   const store::TopicCatalog& topics_;

@@ -51,6 +51,10 @@ bool GroupRoutes::OnService(std::string_view node_id, const peer::v1::Service& s
     const bool next_term = said != leads.end() && said->term() > group.term;
     const bool again = said != leads.end() && said->term() == group.term &&
                        (!group.led || said->served() > group.served);
+    if (group.led && group.leader == &*node && (again || said == leads.end())) {
+      group.paused_by = &*node;
+      group.log->requests().OnPaused(now);
+    }
     if (next_term || again) {
       group.term = said->term();
       group.served = said->served();
@@ -97,6 +101,9 @@ void GroupRoutes::OnDown(std::string_view node_id, Instant now) {
   for (const auto& group : groups_) {
     if (group != nullptr && group->led && *group->leader.load() == node_id) {
       group->log->requests().OnDown(now);
+    }
+    if (group != nullptr && group->paused_by != nullptr && *group->paused_by == node_id) {
+      group->log->requests().StopAwaiting();
     }
   }
 }

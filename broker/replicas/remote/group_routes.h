@@ -65,6 +65,8 @@ class GroupRoutes {
     std::unique_ptr<RemoteLog> log;
     // Points into leaders_.
     std::atomic<const std::string*> leader{nullptr};
+    // The last leader that has paused the shard. Points into leaders_.
+    const std::string* paused_by = nullptr;
     uint64_t term = 0;
     // peer::v1::LedGroup::served
     uint64_t served = 0;

@@ -110,10 +110,28 @@ void LogRequests::OnUp(LogsAt at, const core::ReplayCatalog::Route& route) {
 
 void LogRequests::OnDown(Instant now) {
   if (!up()) return;
+  Disconnect(now);
+  if (!awaits_until_) GiveUpUnrepeatable();
+}
+
+void LogRequests::OnPaused(Instant now) {
+  if (!up()) return;
+  Disconnect(now);
+  if (!awaits_until_) awaits_until_ = now + std::chrono::seconds(2);
+}
+
+void LogRequests::StopAwaiting() {
+  if (std::exchange(awaits_until_, std::nullopt)) GiveUpUnrepeatable();
+}
+
+void LogRequests::Disconnect(Instant now) {
   at_.reset();
   asks_own_ = reached_ = false;
   tenure_ = 0;
   down_since_ = now;
+}
+
+void LogRequests::GiveUpUnrepeatable() {
   std::erase_if(open_, [](const auto& each) {
     const Open& open = each.second;
     const bool once = open.request.kind == LogRequest::Kind::kChangeOnce;
@@ -171,6 +189,14 @@ bool LogRequests::TakesRequests() const {
 }
 
 void LogRequests::EndTurn() {
+  if (awaits_until_) {
+    const auto is_in_flight = [](const auto& each) {
+      const Open& open = each.second;
+      return open.request.changes() && open.times_sent != 0 && !open.refused;
+    };
+    if (std::ranges::any_of(open_, is_in_flight)) return;
+    StopAwaiting();
+  }
   while (!unsent_.empty() && TakesRequests()) {
     const auto found = open_.find(unsent_.front());
     unsent_.pop_front();
@@ -207,6 +233,7 @@ void LogRequests::Send(Open& open) {
 }
 
 void LogRequests::Tick(Instant now) {
+  if (awaits_until_ && now >= *awaits_until_) StopAwaiting();
   std::vector<Open> refused;
   for (auto each = open_.begin(); each != open_.end();) {
     Open& open = each->second;

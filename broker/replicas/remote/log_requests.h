@@ -103,6 +103,11 @@ class LogRequests {
   // `route`: the leadership that the requests are for; of no group: none.
   void OnUp(LogsAt at, const core::ReplayCatalog::Route& route = {});
   void OnDown(Instant now);
+  // Like OnDown, for a leader that has stopped serving but still answers. Nothing more is sent,
+  // even after OnUp, until it has answered the changes in flight, two seconds have passed, or
+  // StopAwaiting reports that its connection is gone.
+  void OnPaused(Instant now);
+  void StopAwaiting();
   Status OnAnswer(std::string_view message);
   Status OnAnswer(peer::v1::LogsAnswer answer);
 
@@ -150,6 +155,9 @@ class LogRequests {
     return open.times_sent == 0 && places_ != nullptr && places_->HasMoved(*this, open.request);
   }
   bool TakesRequests() const;
+  void Disconnect(Instant now);
+  // Ends the requests that must not be sent again.
+  void GiveUpUnrepeatable();
   void Send(Open& open);
 
   const Duration patience_;
@@ -165,6 +173,8 @@ class LogRequests {
   // How often that was another one.
   uint64_t routes_ = 0;
   Instant down_since_;
+  // Set by OnPaused.
+  std::optional<Instant> awaits_until_;
   std::map<uint64_t, Open> open_;
   // Of those that the present connection has not been given.
   std::deque<uint64_t> unsent_;
