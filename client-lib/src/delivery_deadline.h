@@ -27,7 +27,9 @@ class DeliveryDeadline {
     due_ = due;
     group_ = &group;
   }
-  Instant due() const { return due_; }
+  Instant due() const { return std::min(due_.load(), voided_at_.load()); }
+  // Ends the attempt before its deadline, even if the handler extends it at the same time.
+  void Void(Instant now) { voided_at_ = std::min(now, due()); }
   bool extended() const { return extended_; }
 
   // None: by the group's deadline.
@@ -41,6 +43,7 @@ class DeliveryDeadline {
 
  private:
   std::atomic<Instant> due_{};
+  std::atomic<Instant> voided_at_{Instant::max()};
   std::atomic<bool> extended_{false};
   const Group* group_ = nullptr;
 };

@@ -8,6 +8,7 @@
 #include "client-lib/src/gap_convert.h"
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/put_fields.h"
+#include "common/topic/group_topics.h"
 #include "common/wire/wire_reader.h"
 
 namespace belfry::client {
@@ -85,6 +86,13 @@ void PutReceipts(std::string& out, uint32_t field, const std::vector<uint64_t>& 
   PutBytes(out, field, packed);
 }
 
+void PutFailure(std::string& out, uint32_t field, uint64_t id, std::string_view reason) {
+  std::string failure;
+  PutNumber(failure, 1, id);
+  PutBytes(failure, 2, reason);
+  PutBytes(out, field, failure);
+}
+
 bool ParseDelivery(std::string_view encoded, Instant now, WorkerReply::Delivery& delivery) {
   Record& record = delivery.record;
   record.arrived = now;
@@ -111,6 +119,26 @@ void WorkResults::Append(const WorkResults& more) {
   returned.insert(returned.end(), more.returned.begin(), more.returned.end());
 }
 
+void RecentResults::Add(uint64_t id, const std::optional<std::string>& failure, Instant sent, Instant now) {
+  // The group does not store attempts that end sooner.
+  constexpr Duration kSlow = std::chrono::milliseconds(50);
+  // Keeps a request below its limit of 1 MiB.
+  constexpr size_t kResultsMax = 2048;
+  if (now - sent < kSlow) return;
+  if (results_.size() == kResultsMax) results_.pop_front();
+  std::string& field = results_.emplace_back(now, "").second;
+  failure ? PutFailure(field, 3, id, ShortenReason(*failure)) : PutNumber(field, 2, id);
+}
+
+std::string RecentResults::Inventory(const std::vector<uint64_t>& held, Instant now) {
+  constexpr Duration kRepeatFor = std::chrono::seconds(10);
+  while (!results_.empty() && now - results_.front().first >= kRepeatFor) results_.pop_front();
+  std::string out;
+  PutReceipts(out, 1, held);
+  for (const auto& [time, field] : results_) out += field;
+  return out;
+}
+
 std::string Encode(const Membership& membership, const WorkerRequest& request,
                    const WorkResults& results) {
   std::string out;
@@ -125,12 +153,7 @@ std::string Encode(const Membership& membership, const WorkerRequest& request,
   PutNumber(out, 9, request.window);
   PutNumber(out, 10, request.held);
   PutReceipts(out, 11, results.done);
-  for (const auto& [id, reason] : results.failed) {
-    std::string failure;
-    PutNumber(failure, 1, id);
-    PutBytes(failure, 2, reason);
-    PutBytes(out, 12, failure);
-  }
+  for (const auto& [id, reason] : results.failed) PutFailure(out, 12, id, reason);
   PutNumber(out, 13, WholeMillis(request.now - kClockOrigin));
   if (!results.returned.empty()) PutReceipts(out, 14, results.returned);
   for (const auto& [id, due] : request.extended) {
@@ -140,6 +163,7 @@ std::string Encode(const Membership& membership, const WorkerRequest& request,
     PutBytes(out, 15, extension);
   }
   PutNumber(out, 18, 1);
+  if (request.inventory) PutBytes(out, 19, *request.inventory);
   return out;
 }
 
@@ -147,8 +171,7 @@ std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier, Inst
                                                     std::function<void()> on_extended) {
   auto reply = std::make_shared<WorkerReply>(WorkerReply{carrier});
   reply->group.on_extended = std::move(on_extended);
-  // The reply may have been held up on its way.
-  Instant sent = now;
+  Instant& sent = reply->sent = now;
   uint64_t code = 0;
   std::string_view text;
   const bool read = ReadFields(carrier.payload(), [&](uint32_t field, uint64_t number, auto bytes) {
@@ -159,6 +182,7 @@ std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier, Inst
     if (field == 8 && number != 0) sent = std::min(now, kClockOrigin + FromMillis(number));
     if (field == 9) reply->give_back = number != 0;
     if (field == 12) reply->gaps_receipt = number;
+    if (field == 13) reply->voided.push_back(number);
     if (field != 5) return true;
     v1::Gap gap;
     if (!gap.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;

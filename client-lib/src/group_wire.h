@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -42,6 +43,20 @@ struct WorkResults {
   void Append(const WorkResults& more);
 };
 
+// The results that a worker repeats in GroupRequest.Inventory, because a crash of the group's node
+// may have lost them.
+class RecentResults {
+ public:
+  // `sent` is when the group sent the message.
+  void Add(uint64_t id, const std::optional<std::string>& failure, Instant sent, Instant now);
+  // Returns an encoded Inventory.
+  std::string Inventory(const std::vector<uint64_t>& held, Instant now);
+
+ private:
+  // Each with its encoded field.
+  std::deque<std::pair<Instant, std::string>> results_;
+};
+
 struct WorkerRequest {
   // The numbers of GroupRequest.Kind.
   enum class Kind : uint8_t { kWork = 0, kJoin = 1, kLeave = 2 };
@@ -53,6 +68,7 @@ struct WorkerRequest {
   Instant now{};
   // Receipts, each with the deadline that its handler has asked for.
   std::vector<std::pair<uint64_t, Instant>> extended{};
+  std::optional<std::string> inventory{};
 };
 std::string Encode(const Membership& membership, const WorkerRequest& request,
                    const WorkResults& results);
@@ -73,6 +89,9 @@ struct WorkerReply {
   uint64_t gaps_receipt = 0;
   // Another worker is idle.
   bool give_back = false;
+  // When the group sent the reply, which may have been held up on its way.
+  Instant sent{};
+  std::vector<uint64_t> voided{};
 };
 // Null: malformed.
 std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier, Instant now,

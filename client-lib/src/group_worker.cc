@@ -147,8 +147,9 @@ void GroupWorker::OnReply(ClientCore& core, const Message& carrier) {
     if (joined) stage_ = Stage::kWorking;
     confirming_ = confirming_ || joined;
     last_notice_.clear();
+    for (const uint64_t receipt : reply->voided) Void(receipt, reply->sent);
     for (const WorkerReply::Delivery& delivery : reply->deliveries) {
-      queue_.push_back({delivery.id, Message({reply, &delivery.record}), &delivery.deadline});
+      queue_.push_back({delivery.id, Message({reply, &delivery.record}), delivery.record.deadline, reply->sent});
     }
     gives_back = stage_ != Stage::kWorking ||
                  (reply->give_back && running_.size() >= membership_.concurrency());
@@ -275,7 +276,7 @@ void GroupWorker::RunHandlers(ClientCore& core) {
     CallGuarded([&] { handler_(task->message); }, [&](std::string_view what) { failure = what; });
     const Duration took = std::chrono::steady_clock::now() - began;
     if (failure) core.OnThrew(*failure);
-    if (Finish(core, task->id, std::move(failure), took)) SendRequest(core);
+    if (Finish(core, *task, std::move(failure), began, took)) SendRequest(core);
   }
   {
     MutexLock lock(mutex_);
@@ -299,6 +300,22 @@ void GroupWorker::ReturnOverdue(Instant now) {
   }
 }
 
+void GroupWorker::Void(uint64_t receipt, Instant now) {
+  std::erase_if(queue_, [receipt](const Task& task) { return task.id == receipt; });
+  const auto task = std::ranges::find(running_, receipt, &Task::id);
+  if (task != running_.end()) task->deadline->Void(now);
+}
+
+std::string GroupWorker::Inventory(Instant now) {
+  std::vector<uint64_t> held;
+  const auto add = [&held](const Task& task) {
+    if (task.message.position()) held.push_back(task.id);
+  };
+  std::ranges::for_each(queue_, add);
+  std::ranges::for_each(running_, add);
+  return recent_results_.Inventory(held, now);
+}
+
 void GroupWorker::GiveBack() {
   std::vector<Message> declined;
   {
@@ -315,11 +332,12 @@ void GroupWorker::GiveBack() {
   for (const Message& request : declined) decline_(request);
 }
 
-bool GroupWorker::Finish(ClientCore& core, uint64_t id, std::optional<std::string> failure,
-                         Duration took) {
+bool GroupWorker::Finish(ClientCore& core, const Task& task, std::optional<std::string> failure, Instant began, Duration took) {
+  const uint64_t id = task.id;
   {
     MutexLock lock(mutex_);
-    std::erase_if(running_, [id](const Task& task) { return task.id == id; });
+    std::erase_if(running_, [id](const Task& other) { return other.id == id; });
+    if (task.message.position()) recent_results_.Add(id, failure, task.sent, began + took);
     ++handled_;
     // The estimate rises faster than it falls.
     handler_time_ += (took - handler_time_) / (took > handler_time_ ? 2 : 8);
@@ -352,6 +370,7 @@ void GroupWorker::Heartbeat(ClientCore& core) {
     MutexLock lock(mutex_);
     if (stage_ >= Stage::kLeaving) return;
     if (stage_ == Stage::kJoining) next = kJoinEvery;
+    inventory_due_ = true;
     // No handler may come for them.
     ReturnOverdue(std::chrono::steady_clock::now());
   }
@@ -382,6 +401,7 @@ void GroupWorker::SendRequest(ClientCore& core) {
       const Instant due = task.deadline->due();
       if (task.deadline->extended() && due > fields.now) fields.extended.emplace_back(task.id, due);
     }
+    if (std::exchange(inventory_due_, false) || kind != Kind::kWork) fields.inventory = Inventory(fields.now);
     request = Encode(membership_, fields, *sent_);
   }
   // Keeps the worker alive, so that it leaves also if the Worker is gone.

@@ -56,7 +56,8 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
     uint64_t id;
     Message message;
     // Lives as long as the message.
-    const DeliveryDeadline* deadline;
+    DeliveryDeadline* deadline;
+    Instant sent;
   };
 
   // A callback that calls `method` if the worker and its client are still there.
@@ -78,10 +79,12 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   void RunHandlers(ClientCore& core);
   std::optional<Task> NextTask(Instant now);
   void ReturnOverdue(Instant now) BELFRY_REQUIRES(mutex_);
+  void Void(uint64_t receipt, Instant now) BELFRY_REQUIRES(mutex_);
+  std::string Inventory(Instant now) BELFRY_REQUIRES(mutex_);
   // Empties the queue.
   void GiveBack();
   // True: the results are to be sent now.
-  bool Finish(ClientCore& core, uint64_t id, std::optional<std::string> failure, Duration took);
+  bool Finish(ClientCore& core, const Task& task, std::optional<std::string> failure, Instant began, Duration took);
   // False: the application has stopped the worker since the callback was posted.
   bool BeginCallback();
   void OnCallbackOver(ClientCore& core);
@@ -121,6 +124,8 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   std::optional<WorkResults> sent_ BELFRY_GUARDED_BY(mutex_);
   // Another request is to follow that one at once.
   bool request_due_ BELFRY_GUARDED_BY(mutex_) = false;
+  RecentResults recent_results_ BELFRY_GUARDED_BY(mutex_);
+  bool inventory_due_ BELFRY_GUARDED_BY(mutex_) = false;
   uint64_t handled_ BELFRY_GUARDED_BY(mutex_) = 0;
   Duration handler_time_ BELFRY_GUARDED_BY(mutex_){0};
 };

@@ -9,8 +9,8 @@ import { millisecondsOf } from './quantity.js';
 /** The second argument of a worker's handler. */
 export interface Attempt {
   /**
-   * Aborts with the code TIMEOUT when the deadline passes, or with CLIENT_CLOSED when `close()` stops waiting for the handler. The group
-   * then delivers the message again.
+   * Aborts with the code TIMEOUT when the deadline passes or the group voids the attempt, or with CLIENT_CLOSED when `close()` stops
+   * waiting for the handler. The group then delivers the message again.
    */
   readonly signal: AbortSignal;
   /**
@@ -33,6 +33,8 @@ export class Task implements Attempt {
   /** The receipt. */
   readonly id: number;
   readonly message: Message;
+  /** When the group sent the message, as `performance.now()`. */
+  readonly sent: number;
   /** As `performance.now()`. After that another worker may have the message. */
   deadline: number;
   extended = false;
@@ -41,6 +43,7 @@ export class Task implements Attempt {
   readonly #owner: TaskOwner;
   readonly #groupDeadline: number;
   #finished = false;
+  #voided = false;
   #controller: AbortController | undefined;
   #onOver: (() => void) | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -49,6 +52,7 @@ export class Task implements Attempt {
     this.#owner = owner;
     this.id = id;
     this.message = message;
+    this.sent = deadline - groupDeadline;
     this.deadline = deadline;
     this.#groupDeadline = groupDeadline;
   }
@@ -77,6 +81,10 @@ export class Task implements Attempt {
   // ---- for the worker
 
   get lateness(): BelfryError {
+    if (this.#voided) {
+      return new BelfryError('TIMEOUT', `group ${this.#owner.group} has voided an attempt for a message of ${this.message.topic}, ` +
+        'which another worker may have by now', { told: true });
+    }
     return new BelfryError('TIMEOUT', `the handler of group ${this.#owner.group} is past its deadline for a message of ${this.message.topic}; ` +
       'raise the deadline, or call extendDeadline()', { told: true });
   }
@@ -87,6 +95,14 @@ export class Task implements Attempt {
       this.#watch();
     });
   }
+  /** The group has ended the attempt before its deadline. */
+  void(now: number): void {
+    if (now >= this.deadline) return;
+    this.#voided = true;
+    this.deadline = now;
+    this.#watch();
+  }
+
   /** The client closes before the handler has returned. */
   abandon(): void {
     this.reported = true;

@@ -68,12 +68,15 @@ export const SetTopicRequest = { topic: 1, settings: 2, wildcard: 3, glob: 7 } a
 export const TopicSettings = { replay: 1, durability: 2, retainAge: 3, retainBytes: 4, retainMessages: 5, replicas: 6, keys: 7 } as const;
 export const GroupRequest = {
   kind: 1, group: 2, mailbox: 3, filter: 4, settings: 5, start: 6, worker: 7, parallel: 8, window: 9, held: 10, done: 11, failed: 12,
-  clockMs: 13, returned: 14, extend: 15, acknowledgesGaps: 18,
+  clockMs: 13, returned: 14, extend: 15, acknowledgesGaps: 18, inventory: 19,
 } as const;
 export const GroupRequestKind = { work: 0, join: 1, leave: 2 } as const;
+export const GroupInventory = { held: 1, done: 2, failed: 3 } as const;
 export const GroupFailure = { id: 1, reason: 2 } as const;
 export const GroupExtension = { id: 1, ms: 2 } as const;
 export const GroupSettings = { deadline: 1, tries: 2, backoff: 3, deadLetter: 4, orderByKey: 5, expireAfter: 6 } as const;
 export const GroupStart = { now: 1, timeUnixUs: 2, ageUs: 3 } as const;
-export const GroupReply = { errorCode: 1, errorText: 2, deadlineMs: 3, deliveries: 4, gaps: 5, clockMs: 8, giveBack: 9, gapsReceipt: 12 } as const;
+export const GroupReply = {
+  errorCode: 1, errorText: 2, deadlineMs: 3, deliveries: 4, gaps: 5, clockMs: 8, giveBack: 9, gapsReceipt: 12, voided: 13,
+} as const;
 export const GroupDelivery = { id: 1, tries: 2, epoch: 3, offset: 4, message: 5, waitedMs: 6 } as const;

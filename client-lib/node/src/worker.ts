@@ -11,6 +11,7 @@ import { Task, type Attempt, type TaskOwner } from './attempt.js';
 import { OwnTopic, type Link } from './client-topics.js';
 import { BelfryError, codeName, guard, isShortage, PublishError, reasonOf, SubscribeError, toError } from './errors.js';
 import { gapFrom, type Gap } from './gap.js';
+import { Inventory } from './inventory.js';
 import { Message, type Untyped } from './message.js';
 import { encode, Fields, type Field } from './protobuf.js';
 import { Turn } from './turn.js';
@@ -54,6 +55,8 @@ export class Worker implements AsyncDisposable {
   #results: Field[] = [];
   #request: Promise<void> | undefined;
   #requestDue = false;
+  readonly #inventory = new Inventory();
+  #inventoryDue = false;
   #heartbeat: NodeJS.Timeout | undefined;
   #resultsTimer: NodeJS.Timeout | undefined;
   #handled = 0;
@@ -176,6 +179,7 @@ export class Worker implements AsyncDisposable {
         this.#startHandlers();
       });
     }
+    if (reply.has(wire.GroupReply.voided)) this.#void(new Set(reply.numbers(wire.GroupReply.voided)));
     // First, because onGap may stop the worker.
     this.#enqueue(reply);
     if (reply.has(wire.GroupReply.gaps)) this.#reportGaps(reply);
@@ -184,6 +188,13 @@ export class Worker implements AsyncDisposable {
     if (!givesBack || this.#queue.length === 0) return;
     this.#giveBack();
     this.#send();
+  }
+
+  #void(receipts: Set<number>): void {
+    const now = performance.now();
+    this.#queue = this.#queue.filter(({ id }) => !receipts.has(id));
+    for (const task of this.#running) if (receipts.has(task.id)) task.void(now);
+    this.#reportLate(now);
   }
 
   #reportGaps(reply: Fields): void {
@@ -257,29 +268,31 @@ export class Worker implements AsyncDisposable {
         continue;
       }
       this.#running.add(task);
+      let reason: string | undefined;
       try {
         const result = this.#handler(task.message, task);
         if (result !== undefined) await Promise.resolve(result);
         this.#results.push([wire.GroupRequest.done, task.id]);
       } catch (thrown) {
         const cause = toError(thrown);
-        const reason = reasonOf(thrown).slice(0, FAILURE_LENGTH_MAX);
+        reason = reasonOf(thrown).slice(0, FAILURE_LENGTH_MAX);
         this.#results.push([wire.GroupRequest.failed, [[wire.GroupFailure.id, task.id], [wire.GroupFailure.reason, reason]]]);
         this.#link.connection.notices.report(
           new BelfryError('HANDLER_THREW', `the handler of group ${this.#membership.group} threw: ${reason}`, { cause, told: true }));
       }
-      this.#onResult(task, began);
+      this.#onResult(task, reason, began);
       if (this.#queue.length > 0 && this.#turn.isOver()) await this.#turn.next();
     }
     --this.#loopCount;
   }
 
-  #onResult(task: Task, began: number): void {
+  #onResult(task: Task, failure: string | undefined, began: number): void {
     const now = performance.now();
     const took = now - began;
     if (now >= task.deadline) this.#reportLate(now);
     this.#running.delete(task);
     task.finish(now);
+    this.#inventory.addResult(task, failure, now);
     ++this.#handled;
     // The estimate rises faster than it falls.
     this.#handlerTime += (took - this.#handlerTime) / (took > this.#handlerTime ? 2 : 8);
@@ -313,6 +326,7 @@ export class Worker implements AsyncDisposable {
     for (const task of this.#queue) if (now >= task.deadline) this.#return(task);
     this.#queue = this.#queue.filter(task => now < task.deadline);
     this.#reportLate(now);
+    this.#inventoryDue = true;
     this.#send();
   }
 
@@ -332,6 +346,10 @@ export class Worker implements AsyncDisposable {
     const results = this.#results;
     this.#results = [];
     const now = performance.now();
+    const inventory: Field[] = this.#inventoryDue || kind !== wire.GroupRequestKind.work
+      ? [[GroupRequest.inventory, this.#inventory.fields([...this.#queue, ...this.#running], now)]]
+      : [];
+    this.#inventoryDue = false;
     const request = encode([
       [GroupRequest.kind, kind],
       [GroupRequest.mailbox, this.#mailbox.name],
@@ -343,6 +361,7 @@ export class Worker implements AsyncDisposable {
       ...this.#membership.fields(),
       ...results,
       ...this.#extensions(now),
+      ...inventory,
     ]);
     try {
       const { publishes } = this.#link.connection;

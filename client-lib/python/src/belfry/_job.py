@@ -14,7 +14,7 @@ _EXTENSION_MAX = 86_400
 
 class Job(Message):
     """A message of a consumer group. Any thread may use it."""
-    __slots__ = ("tries", "_receipt", "_deadline", "_group_deadline", "_extended", "_on_extended")
+    __slots__ = ("tries", "_receipt", "_deadline", "_group_deadline", "_extended", "_on_extended", "_sent", "_voided")
 
     def __init__(self, delivery: Fields, deadline: float, group_deadline: float,
                  on_extended: Callable[["Job"], None]) -> None:
@@ -29,6 +29,7 @@ class Job(Message):
         self._receipt = delivery.number(field.id)
         self._deadline, self._group_deadline = deadline, group_deadline
         self._extended, self._on_extended = False, on_extended
+        self._sent, self._voided = deadline - group_deadline, False
 
     @property
     def attempt(self) -> int:
@@ -37,8 +38,8 @@ class Job(Message):
 
     @property
     def expired(self) -> bool:
-        """The deadline has passed, so another worker may have the message."""
-        return time.monotonic() >= self._deadline
+        """The deadline has passed or the group has voided the attempt, so another worker may have the message."""
+        return self._voided or time.monotonic() >= self._deadline
 
     def extend_deadline(self, duration: Duration | None = None) -> None:
         """Sets the deadline to `duration` from now: by default the group's deadline, and at most 1 day. It has no

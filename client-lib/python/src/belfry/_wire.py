@@ -179,7 +179,11 @@ class GroupRequest:
     kind, group, mailbox, filter, settings = 1, 2, 3, 4, 5
     start, worker, parallel, window, held = 6, 7, 8, 9, 10
     done, failed, clock_ms, returned, extend = 11, 12, 13, 14, 15
-    acknowledges_gaps = 18
+    acknowledges_gaps, inventory = 18, 19
+
+
+class Inventory:
+    held, done, failed = 1, 2, 3
 
 
 class Failure:
@@ -201,7 +205,7 @@ class GroupStart:
 
 class GroupReply:
     error_code, error_text, deadline_ms, deliveries, gaps = 1, 2, 3, 4, 5
-    clock_ms, give_back, gaps_receipt = 8, 9, 12
+    clock_ms, give_back, gaps_receipt, voided = 8, 9, 12, 13
 
 
 class GroupDelivery:

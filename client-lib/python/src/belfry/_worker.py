@@ -20,6 +20,7 @@ from ._client_topics import MAILBOX, OwnTopic
 from ._connection import Connection
 from ._errors import BelfryError, PublishError, SubscribeError, closed_error, code_name, describe, is_shortage, recast
 from ._events import gap_from
+from ._inventory import Inventory
 from ._job import Job
 from ._membership import PREFETCH_MAX, Membership
 from ._message import Message
@@ -67,6 +68,7 @@ class Worker(Resource):
         # Encoded fields of the next request.
         self._results: list[bytes] = []
         self._sending = self._send_due = self._paused = False
+        self._inventory, self._inventory_due = Inventory(), False
         self._handled, self._handler_time = 0, 0.0
         self._last_notice = ""
         # Of the last gaps that the application got, and the calls of on_gap that have not finished.
@@ -164,6 +166,8 @@ class Worker(Resource):
         if self._state == "joining":
             self._state = "working"
             settle(self._joined, None)  # The application has its worker before the first handler runs.
+        if reply.has(wire.GroupReply.voided):
+            self._void(set(reply.numbers(wire.GroupReply.voided)))
         self._enqueue(reply)
         if reply.has(wire.GroupReply.gaps):
             self._report_gaps(reply)
@@ -171,6 +175,16 @@ class Worker(Resource):
         if self._queue and (self._state == "stopping" or self._paused or reply.flag(wire.GroupReply.give_back)):
             self._give_back()
             self._send()
+
+    def _void(self, receipts: set[int]) -> None:
+        for job in [job for job in self._queue if job._receipt in receipts]:
+            self._queue.remove(job)
+            self._envelopes.pop(job, None)
+        for job in self._running:
+            if job._receipt in receipts and not job.expired:
+                job._voided = True
+                if job in self._timers:
+                    self._watch(job)
 
     def _report_gaps(self, reply: Fields) -> None:
         receipt, notices = reply.number(wire.GroupReply.gaps_receipt), self._connection.notices
@@ -260,6 +274,7 @@ class Worker(Resource):
                 check_not_generator(started)
             if job.expired:
                 self._on_late(job)
+            self._inventory.add_result(job)
         except Pause:
             result = {wire.GroupRequest.returned: job._receipt}
             self._paused = True
@@ -268,6 +283,7 @@ class Worker(Resource):
             result = {wire.GroupRequest.failed: {
                 wire.Failure.id: job._receipt,
                 wire.Failure.reason: reason[:_FAILURE_LENGTH_MAX].encode(errors="replace")}}
+            self._inventory.add_result(job, reason)
             if isinstance(error, EXITS):
                 raise
             if not isinstance(error, asyncio.CancelledError) or job not in self._late and self._state != "ended":
@@ -302,9 +318,14 @@ class Worker(Resource):
     def _on_late(self, job: Job) -> None:
         if job not in self._late:
             self._late.add(job)
-            self._connection.notices.report(BelfryError(
-                "TIMEOUT", f"the handler of group {self._membership.group} is past its deadline for a message of "
-                f"{job.topic}; raise the deadline, or call extend_deadline()"))
+            group = self._membership.group
+            if job._voided:
+                text = (f"group {group} has voided an attempt for a message of {job.topic}, which another worker may "
+                        "have by now")
+            else:
+                text = (f"the handler of group {group} is past its deadline for a message of {job.topic}; raise the "
+                        "deadline, or call extend_deadline()")
+            self._connection.notices.report(BelfryError("TIMEOUT", text))
 
     def _on_extended(self, job: Job) -> None:
         def apply() -> None:
@@ -322,6 +343,7 @@ class Worker(Resource):
                 self._report(job, {wire.GroupRequest.returned: job._receipt})
             else:
                 self._queue.append(job)
+        self._inventory_due = True
         self._send()
 
     def _send(self) -> None:
@@ -344,6 +366,9 @@ class Worker(Resource):
             # Each request has the extensions, because any request can be lost.
             field.extend: [{wire.Extension.id: job._receipt, wire.Extension.ms: math.ceil((job._deadline - now) * 1000)}
                            for job in self._running if job._extended and now < job._deadline]}) + b"".join(results)
+        if self._inventory_due or kind != _WORK:
+            self._inventory_due = False
+            request += encode({field.inventory: self._inventory.record((*self._queue, *self._running))})
         self._sending = True
         try:
             sent = self._connection.publishes.add("$g", request, hidden=True,
