@@ -139,14 +139,31 @@ std::string LeftText(std::chrono::steady_clock::time_point since, uint64_t came,
   return fmt::format(", about {} left", AgeText(static_cast<uint64_t>(left.count())));
 }
 
+// The clients that are still connected to a drained node.
+struct Remaining {
+  uint64_t sessions = 0;
+  // Plain Subscribe calls, which the node serves again when they return.
+  uint64_t streams = 0;
+};
+
 // How many are still there when all have left, or the time is over.
-StatusOr<uint64_t> AwaitLeaving(Admin& admin, Duration at_most, Duration patience) {
+StatusOr<Remaining> AwaitLeaving(Admin& admin, Duration at_most, Duration patience) {
   const auto end = std::chrono::steady_clock::now() + at_most;
   while (true) {
     const auto node = admin.GetNode(patience);
     if (!node.ok()) return node.status();
-    const uint64_t left = node->sessions() - std::min(node->sessions(), node->sessions_parked());
-    if (left == 0 || std::chrono::steady_clock::now() >= end) return left;
+    Remaining left;
+    for (const char* client : {"subscribe-call", "console"}) {
+      v1::ListSessionsRequest request;
+      request.set_client(client);
+      // Older nodes ignore the name.
+      const auto take = [&](const v1::SessionStatus& one) {
+ left.streams += one.client_id() == client ? 1 : 0;
+ return true; };
+      if (Status listed = admin.ListSessions(request, patience, take); !listed.ok()) return listed;
+    }
+    left.sessions = node->sessions() - std::min<uint64_t>(node->sessions(), node->sessions_parked() + left.streams);
+    if (left.sessions == 0 || std::chrono::steady_clock::now() >= end) return left;
     std::this_thread::sleep_for(kLook);
   }
 }
@@ -492,7 +509,8 @@ int RunNodeDrain(const GlobalOptions& global, const NodeDrainCommand& command) {
   if (!command.undrain) {
     const auto leaving = AwaitLeaving(**admin, *window + kLate, global.timeout);
     if (!leaving.ok()) return Fail(AdminProblem(leaving.status()));
-    left = *leaving;
+    left = leaving->sessions;
+    if (leaving->streams != 0) Remark(fmt::format("# plain gRPC subscribers that remain until the node stops: {}", leaving->streams));
   }
   if (global.json) {
     JsonObject json;

@@ -437,7 +437,7 @@ inline constexpr char kNodeDrainHelp[] =
     "Asks the node's clients to reconnect to other nodes, spread over session.drain_window.\n"
     "Clients that know only this node are rejected with NODE_DRAINED. The node remains in the\n"
     "cluster until you stop it. The command returns when all clients have left. The exit code\n"
-    "is 1 if some clients remain.\n"
+    "is 1 if some clients remain, other than plain gRPC subscribers, which the node still serves.\n"
     "\n"
     "Example:\n"
     "  belfry node drain belfry-1";

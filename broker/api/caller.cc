@@ -41,7 +41,7 @@ std::unique_ptr<core::Session> Caller::Open(core::SessionSink& sink, core::Sessi
 std::unique_ptr<core::Session> Caller::OpenStream(core::SessionSink& sink,
                                                   core::SessionOptions options,
                                                   ErrorCode* refused) {
-  *refused = broker_.leaving();
+  *refused = broker_.leaving() == ErrorCode::kNodeDrained ? ErrorCode::kNone : broker_.leaving();
   if (*refused != ErrorCode::kNone) return nullptr;
   std::unique_ptr<core::Session> session = Open(sink, std::move(options), refused);
   if (session != nullptr) session->set_listening(false);

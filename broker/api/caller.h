@@ -54,7 +54,7 @@ class Caller {
   std::unique_ptr<core::Session> Open(core::SessionSink& sink, core::SessionOptions options,
                                       ErrorCode* refused);
   // Like Open, for a receive-only client. Such a client cannot be asked to move, so a node that is
-  // leaving refuses it.
+  // stopping refuses it.
   std::unique_ptr<core::Session> OpenStream(core::SessionSink& sink, core::SessionOptions options,
                                             ErrorCode* refused);
   // Creates a history read, which the caller must Begin. Fails with PERMISSION_DENIED. The read

@@ -19,7 +19,8 @@ namespace {
 bool TryElsewhere(const FetchResult& result) {
   return result.messages == 0 && !result.next && result.found &&
          (result.error.code == Error::kConnectionLost || result.error.code == Error::kTimeout ||
-          result.error.code == Error::kShuttingDown);
+          result.error.code == Error::kShuttingDown || result.error.code == Error::kNodeDrained ||
+          result.error.code == Error::kNodeJoining);
 }
 
 // A run without messages: nothing is left before it. With a gap it stands before the first message.

@@ -28,6 +28,13 @@ Handler WhenOpen(const ServiceContext& context, rpc::Call& call, const Make& mak
   return rpc::RefuseCall(call, ToStatus(closed));
 }
 
+// A drained node serves reads, because a stock gRPC client stays with any address that accepts its
+// connection.
+template <class Make>
+Handler WhenReadable(const ServiceContext& context, rpc::Call& call, const Make& make) {
+  return context.shared.closed == ErrorCode::kNodeDrained ? make() : WhenOpen(context, call, make);
+}
+
 // Who knows no other node is told of some.
 Handler RefuseSession(const ServiceContext& context, rpc::Call& call, ErrorCode closed) {
   const v1::ServerFrame frame = GoAwayFrame(context, call.peer(), closed, 0, RandomId());
@@ -56,14 +63,14 @@ void AddBrokerService(rpc::ServiceTable& table, const ServiceContext& context) {
   rpc::AddServerStreaming<v1::SubscribeRequest>(
       table, "/belfry.v1.Broker/Subscribe", {.long_lived = true},
       [&context](const v1::SubscribeRequest& request, rpc::Call& call) {
-        return WhenOpen(context, call,
+        return WhenReadable(context, call,
                         [&] { return std::make_unique<SubscribeStream>(context, request, call); });
       });
   rpc::AddServerStreaming<v1::FetchRequest>(
       table, "/belfry.v1.Broker/Fetch", {},
       [&context](const v1::FetchRequest& request, rpc::Call& call) {
-        return WhenOpen(context, call,
-                        [&] { return std::make_unique<FetchCall>(context, request, call); });
+        return WhenReadable(context, call,
+                            [&] { return std::make_unique<FetchCall>(context, request, call); });
       });
 }
 

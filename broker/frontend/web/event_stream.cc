@@ -26,6 +26,9 @@ constexpr Duration kSilence = std::chrono::seconds(15);
 // Milliseconds until a browser reconnects.
 constexpr int kRetryMin = 1000;
 constexpr int kRetryMax = 4000;
+// After a planned stop or a drain in a cluster, whose other nodes are ready.
+constexpr int kMoveRetryMin = 50;
+constexpr int kMoveRetryMax = 250;
 // For all subscriptions to be in force; longer than a change of leader.
 constexpr Duration kStartPatience = std::chrono::seconds(2);
 // A longer id stands only beside the last of the messages that are sent together.
@@ -33,9 +36,9 @@ constexpr size_t kShortIdBytesMax = 512;
 // What the clocks of a cluster may differ by (peers/clock_problems.h).
 constexpr uint64_t kClockSkewUs = 5'000'000;
 
-int Retry() {
+int Retry(int min = kRetryMin, int max = kRetryMax) {
   thread_local std::minstd_rand random{std::random_device()()};
-  return std::uniform_int_distribution<int>(kRetryMin, kRetryMax)(random);
+  return std::uniform_int_distribution<int>(min, max)(random);
 }
 
 Response StreamHead() {
@@ -45,8 +48,8 @@ Response StreamHead() {
                       {"x-accel-buffering", "no"}}};
 }
 
-std::string LastLines(std::string_view why) {
-  return fmt::format(": {}\nretry: {}\n", why, Retry());
+std::string LastLines(std::string_view why, int retry = Retry()) {
+  return fmt::format(": {}\nretry: {}\n", why, retry);
 }
 
 std::string EventOf(const core::Gap& gap) {
@@ -397,7 +400,10 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
       return requester_.Answer(
           ResponseOf(reason, reason == ErrorCode::kPermissionDenied ? denial_ : std::string()));
     }
-    if (reason != ErrorCode::kNone) Write(LastLines(ErrorCodeName(reason)));
+    // A browser keeps its interval until it connects, so it would poll a single node that is down.
+    const core::ReplayCatalog* const catalog = requester_.broker().node().replay;
+    const bool moves = (reason == ErrorCode::kShuttingDown || reason == ErrorCode::kNodeDrained) && catalog != nullptr && catalog->shared();
+    if (reason != ErrorCode::kNone) Write(LastLines(ErrorCodeName(reason), moves ? Retry(kMoveRetryMin, kMoveRetryMax) : Retry()));
     requester_.EndStream();
   }
 

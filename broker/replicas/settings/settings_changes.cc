@@ -265,7 +265,7 @@ void SettingsChanges::Wait(const Pointer& change, const Status& why) {
   const bool may_come = why.code() == StatusCode::kUnavailable && !stopped_;
   if (may_come && node_.clock.Now() < change->wait_deadline) return;
   Finish(change,
-         may_come && change->kind != Kind::kFile ? FailedPrecondition(MessageOf(why)) : why);
+         may_come ? change->NotNow(MessageOf(why)) : why);
 }
 
 bool SettingsChanges::AnyOther(const Pointer& change,
@@ -361,7 +361,7 @@ Status SettingsChanges::Found(const SettingChange& change) {
       bootstrap_.Found();
       return undecided;
     }
-    return FailedPrecondition(fmt::format("no node stores replay topics yet; missing: {}",
+    return change.NotNow(fmt::format("no node stores replay topics yet; missing: {}",
                                           bootstrap_.founders().missing));
   }
   if (!change.nodes.has_add()) {
@@ -406,7 +406,7 @@ void SettingsChanges::Forward(const Pointer& change) {
               [this, coordinator, change](const peer::v1::LookAnswer* answer) {
                 if (answer == nullptr) {
                   return Finish(change,
-                                FailedPrecondition(fmt::format(
+                                change->NotNow(fmt::format(
                                     "node {}, which coordinates these changes, did not respond; "
                                     "check whether the change was made, and try again",
                                     coordinator)));
@@ -492,7 +492,10 @@ Status SettingsChanges::MayAsk(SettingChange& change) const {
   change.moves = moves;
   change.awaits_moves = moves || change.what.change().settings().has_replicas();
   if (!change.awaits_moves || logs_.settled()) return {};
-  if (!moves) return AwaitsNodes("nothing was changed");
+  if (!moves) {
+    const Status awaits = AwaitsNodes("nothing was changed");
+    return awaits.ok() ? awaits : change.NotNow(MessageOf(awaits));
+  }
   return Unavailable(
       "some shards have no leader, or are still receiving topics from an earlier change; see "
       "belfry cluster, and try again");

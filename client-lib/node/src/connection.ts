@@ -140,7 +140,7 @@ export class Connection {
   }
   /** Where a plain call finds a node: first the one that it is connected to. */
   get addresses(): string[] {
-    return [...new Set([...(this.#phase === 'live' ? [this.#endpoint] : []), ...this.#options.servers])];
+    return [...new Set([...(this.#phase === 'live' ? [this.#endpoint] : []), ...this.#options.servers, ...this.#otherNodes()])];
   }
 
   /** In ms: handlers that keep the event loop for longer put members and leases at risk. Infinity if there are none. */

@@ -38,6 +38,7 @@ const OPTIONS = new Set(['start', 'keys', 'to', 'limit', 'skipDamaged', 'onGap',
 
 // So long a node may take for the next messages.
 const PATIENCE = 10_000;
+const NODE_FAILED = ['CONNECTION_LOST', 'TIMEOUT', 'SHUTTING_DOWN', 'NODE_DRAINED', 'NODE_JOINING'];
 
 /** What all fetches of a client, or all its reads of values, have in common. */
 export interface FetchContext {
@@ -142,7 +143,7 @@ async function* fetchBatches(context: FetchContext, named: Topic, options: Fetch
       if (error instanceof BelfryError && error.code === 'BAD_START' && checked.kind === 'lastMatching') throw tooOldFor('history() and `lastMatching`');
       if (error instanceof BelfryError && error.code === 'NO_REPLAY' && checked.kind === 'state') throw withKeysAdvice(error, topic);
       // Another node may go on; of what this one says, no other would say otherwise.
-      if (!(error instanceof BelfryError) || !['CONNECTION_LOST', 'TIMEOUT', 'SHUTTING_DOWN'].includes(error.code)) throw error;
+      if (!(error instanceof BelfryError) || !NODE_FAILED.includes(error.code)) throw error;
       // A state cannot be continued: what follows in the log is not the rest of it. A page is read again as a whole.
       if ((checked.kind === 'state' || before !== undefined) && any) throw error;
       lost = error;

@@ -11,7 +11,7 @@ from ._tasks import settle
 # In seconds: how long a node may take for the next answer.
 _PATIENCE = 10
 # After these another node may continue.
-NODE_FAILED = ("CONNECTION_LOST", "TIMEOUT", "SHUTTING_DOWN")
+NODE_FAILED = ("CONNECTION_LOST", "TIMEOUT", "SHUTTING_DOWN", "NODE_DRAINED", "NODE_JOINING")
 
 
 class Reader:
