@@ -158,11 +158,13 @@ StatusOr<Remaining> AwaitLeaving(Admin& admin, Duration at_most, Duration patien
       request.set_client(client);
       // Older nodes ignore the name.
       const auto take = [&](const v1::SessionStatus& one) {
- left.streams += one.client_id() == client ? 1 : 0;
- return true; };
+        left.streams += one.client_id() == client ? 1 : 0;
+        return true;
+      };
       if (Status listed = admin.ListSessions(request, patience, take); !listed.ok()) return listed;
     }
-    left.sessions = node->sessions() - std::min<uint64_t>(node->sessions(), node->sessions_parked() + left.streams);
+    left.sessions = node->sessions() -
+                    std::min<uint64_t>(node->sessions(), node->sessions_parked() + left.streams);
     if (left.sessions == 0 || std::chrono::steady_clock::now() >= end) return left;
     std::this_thread::sleep_for(kLook);
   }
@@ -287,7 +289,8 @@ void TellWhoIsAwaited(const GlobalOptions& global, const std::vector<std::string
   }
 }
 
-// Returns what an operator must do before replicas can move off the node; empty if nothing is known.
+// Returns what an operator must do before replicas can move off the node; empty if nothing is
+// known.
 std::string RemovalObstacle(const GlobalOptions& global, const Cluster& cluster,
                             const std::string& node_id) {
   if (LeaderWatch::SomeLackLeaders(cluster.answer)) {
@@ -510,7 +513,9 @@ int RunNodeDrain(const GlobalOptions& global, const NodeDrainCommand& command) {
     const auto leaving = AwaitLeaving(**admin, *window + kLate, global.timeout);
     if (!leaving.ok()) return Fail(AdminProblem(leaving.status()));
     left = leaving->sessions;
-    if (leaving->streams != 0) Remark(fmt::format("# plain gRPC subscribers that remain until the node stops: {}", leaving->streams));
+    if (leaving->streams != 0)
+      Remark(fmt::format("# plain gRPC subscribers that remain until the node stops: {}",
+                         leaving->streams));
   }
   if (global.json) {
     JsonObject json;

@@ -145,8 +145,8 @@ constexpr Entry kEntries[] = {
      "or connect to another node",
      true},
     // After `belfry node drain`, the node asks sessions to leave with this reason, and plain calls
-    // fail with it. The rejection names the other nodes, and the client libraries move
-    // automatically.
+    // other than gRPC reads fail with it. The rejection names the other nodes, and the client
+    // libraries move automatically.
     {ErrorCode::kNodeDrained, "NODE_DRAINED",
      "an operator has taken the node out of service; connect to another node", true},
     // Also returned if the broker has users and the client sent no credentials. Plain calls fail

@@ -120,7 +120,9 @@ void Dispatcher::Move(TaskRef task, Queue& to, bool to_front) {
 
 std::optional<Dispatcher::TaskRef> Dispatcher::Find(uint64_t receipt) {
   const auto inherited = inherited_.find(receipt);
-  const auto found = by_id_.find(inherited != inherited_.end() ? inherited->second.task : receipt - receipt % kReceiptsPerTask);
+  const auto found =
+      by_id_.find(inherited != inherited_.end() ? inherited->second.task
+                                                : receipt - receipt % kReceiptsPerTask);
   return found == by_id_.end() ? std::nullopt : std::optional(found->second);
 }
 

@@ -31,9 +31,13 @@ void Dispatcher::StoreAttempt(Task& task) {
   };
   const Worker& worker = *task.queue->worker;
   progress_.SetAttempt(task.topic(), task.record->position(),
-      {.receipt = task.receipt, .mailbox = worker.mailbox, .pulled = worker.state == Worker::State::kPulled,
-       .sends_inventory = worker.sends_inventory, .prefetched = task.prefetched, .sent_unix_ms = unix_ms(task.sent_at),
-       .extended_until_unix_ms = unix_ms(task.extended_until)});
+                       {.receipt = task.receipt,
+                        .mailbox = worker.mailbox,
+                        .pulled = worker.state == Worker::State::kPulled,
+                        .sends_inventory = worker.sends_inventory,
+                        .prefetched = task.prefetched,
+                        .sent_unix_ms = unix_ms(task.sent_at),
+                        .extended_until_unix_ms = unix_ms(task.extended_until)});
   task.attempt_is_stored = true;
 }
 
@@ -82,7 +86,8 @@ std::vector<v1::GroupRequest> Dispatcher::IntroduceWorkers() const {
 // ---- inheriting
 
 void Dispatcher::InheritAttempts(Instant now) {
-  progress_.ForEachAttempt([&](const std::string& topic, const core::Position& position, const Progress::Attempt& attempt) {
+  progress_.ForEachAttempt([&](const std::string& topic, const core::Position& position,
+                               const Progress::Attempt& attempt) {
     inherited_.emplace(attempt.receipt, Inherited{topic, position, attempt.mailbox});
     HolderOf(attempt, now);
   });
@@ -114,22 +119,26 @@ void Dispatcher::ReturnUnread(const std::string& mailbox) {
 }
 
 void Dispatcher::ResumeAttempt(TaskRef task, Instant now) {
-  const Progress::Attempt* const stored = progress_.AttemptOf(task->topic(), task->record->position());
+  const Progress::Attempt* const stored =
+      progress_.AttemptOf(task->topic(), task->record->position());
   Inherited* const inherited = stored == nullptr ? nullptr : FindUnread(stored->receipt);
   if (inherited == nullptr) return;
   const auto instant = [&](int64_t unix_ms) {
     constexpr int64_t kDistanceMsMax = int64_t{365} * 24 * 3'600'000;
     const auto now_ms = static_cast<int64_t>(ToMilliseconds(now - wall_origin_));
-    return wall_origin_ + std::chrono::milliseconds(std::clamp(unix_ms, now_ms - kDistanceMsMax, now_ms + kDistanceMsMax));
+    return wall_origin_ + std::chrono::milliseconds(std::clamp(unix_ms, now_ms - kDistanceMsMax,
+                                                               now_ms + kDistanceMsMax));
   };
   inherited->task = task->id;
   task->receipt = task->inherited_receipt = stored->receipt;
   task->attempt_is_stored = true;
   task->prefetched = stored->prefetched;
   task->sent_at = std::min(instant(stored->sent_unix_ms), now);
-  task->extended_until = std::max({instant(stored->extended_until_unix_ms), inherited->extended_until, now + kInheritedGrace});
+  task->extended_until = std::max(
+      {instant(stored->extended_until_unix_ms), inherited->extended_until, now + kInheritedGrace});
   // The message was delivered before ordering was turned on.
-  if (Key* const key = KeyOf(*task->record); key != nullptr && task->queue == &key->behind) ++key->under_way;
+  if (Key* const key = KeyOf(*task->record); key != nullptr && task->queue == &key->behind)
+    ++key->under_way;
 
   // CheckWorker needs the worker's messages in the order of their delivery.
   Queue& open = HolderOf(*stored, now).open;
@@ -142,7 +151,8 @@ void Dispatcher::ResumeAttempt(TaskRef task, Instant now) {
 
 // ---- inventories
 
-void Dispatcher::CheckInventory(Worker& worker, const v1::GroupRequest::Inventory& inventory, Instant now) {
+void Dispatcher::CheckInventory(Worker& worker, const v1::GroupRequest::Inventory& inventory,
+                                Instant now) {
   worker.sends_inventory = true;
   worker.inventory_at = now;
   std::unordered_set<uint64_t> listed(inventory.held().begin(), inventory.held().end());

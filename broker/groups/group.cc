@@ -99,7 +99,8 @@ void Group::Pause() {
 
 std::vector<v1::GroupRequest> Group::Freeze() {
   // Live messages are not stored, so they are dispatched for as long as possible.
-  if (phase_ >= Phase::kDeleting || (dispatcher_ && context_.rules.IsLive(store_.group().filter()))) return {};
+  if (phase_ >= Phase::kDeleting || (dispatcher_ && context_.rules.IsLive(store_.group().filter())))
+    return {};
   if (std::exchange(frozen_until_, broker().now() + kFrozenFor)) return {};
   ScheduleStep();
   if (phase_ == Phase::kLoading) {

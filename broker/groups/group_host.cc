@@ -46,7 +46,8 @@ void GroupHost::Pause() {
       settled = is_paused_ = true;
       for (const auto& [name, group] : groups_) {
         group->Pause();
-        const bool waits_for_results = poll < kPollsForResults && !group->frozen() && group->has_messages_in_flight();
+        const bool waits_for_results =
+            poll < kPollsForResults && !group->frozen() && group->has_messages_in_flight();
         settled = settled && group->is_saved() && !waits_for_results;
       }
     });
@@ -208,7 +209,8 @@ bool GroupHost::Pass(v1::GroupRequest& request) {
     return true;
   }
   Remove(request.group());
-  if (node.empty() || !broker().node().replay->Reaches(GroupStateTopic(request.group()))) return false;
+  if (node.empty() || !broker().node().replay->Reaches(GroupStateTopic(request.group())))
+    return false;
   if (request.hops() >= kHopsMax) return true;
   request.set_hops(request.hops() + 1);
   broker().PublishInternal(std::string(kGroupHostPrefix).append(node), request.SerializeAsString());
@@ -221,7 +223,8 @@ void GroupHost::PrepareMove(Moves moves, std::function<void()> saved) {
     PendingMove pending{{}, broker().now() + kSavePatience, saved};
     for (const auto& [name, group] : groups_) {
       if (!moves(GroupStateTopic(name))) continue;
-      for (v1::GroupRequest& request : group->Freeze()) held_.Add(std::move(request), broker().now());
+      for (v1::GroupRequest& request : group->Freeze())
+        held_.Add(std::move(request), broker().now());
       pending.groups.push_back(group);
     }
     if (pending.groups.empty()) return saved();

@@ -7,12 +7,12 @@
 //     client ─ "$g" ─▶ Submit (authorizes) ─▶ Route ─▶ Group
 //                                               └─ "$g.NODE" ─▶ that node's Route
 //
-// While a group moves, its requests are held, and then follow it. Briefly after a failover, two nodes may both deliver a group's messages. This causes
-// duplicates but no loss (see progress.h).
+// While a group moves, its requests are held, and then follow it. Briefly after a failover, two
+// nodes may both deliver a group's messages. This causes duplicates but no loss (see progress.h).
 //
 // Lifecycle: call Start and Stop on the main thread while the reactor runs.
-// Threads: Submit, PrepareMove, is_setting_up and the status getters are Thread-safe; the rest is Confined to
-// the reactor. Ownership: the constructor's arguments outlive the host.
+// Threads: Submit, PrepareMove, is_setting_up and the status getters are Thread-safe; the rest is
+// Confined to the reactor. Ownership: the constructor's arguments outlive the host.
 #pragma once
 
 #include <atomic>
@@ -84,7 +84,8 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
   // Receives a request that another node has forwarded.
   void OnRecord(Ref<const core::Record> record) override;
   void Route(v1::GroupRequest request, Origin origin);
-  // Gives the request to its group or to the group's node. Returns false if neither can take it now.
+  // Gives the request to its group or to the group's node. Returns false if neither can take it
+  // now.
   bool Pass(v1::GroupRequest& request);
   // Runs every few milliseconds while requests are held or groups are being saved.
   void FollowMoves();

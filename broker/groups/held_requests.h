@@ -25,7 +25,8 @@ class HeldRequests {
   void Add(v1::GroupRequest request, Instant now) {
     if (bytes_ >= kBytesMax) return;
     const size_t bytes = request.ByteSizeLong() + sizeof(Held);
-    const bool has_results = request.done_size() + request.failed_size() + request.returned_size() != 0;
+    const bool has_results =
+        request.done_size() + request.failed_size() + request.returned_size() != 0;
     bytes_ += bytes;
     std::deque<Held>& held = by_group_[request.group()];
     held.push_back({std::move(request), bytes, now + (has_results ? kResultsLast : kOthersLast)});

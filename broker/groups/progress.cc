@@ -51,16 +51,23 @@ void Progress::DecodeAttempts(const v1::StoredPosition& stored, Topic& topic) {
   for (const v1::StoredPosition::Holder& holder : stored.holders()) {
     for (const v1::StoredPosition::Attempt& attempt : holder.attempts()) {
       if (attempt.receipt() == 0 || !topic.undone.contains(attempt.offset())) continue;
-      topic.attempts[attempt.offset()] = {.receipt = attempt.receipt(), .mailbox = holder.mailbox(), .pulled = holder.pulled(),
-         .sends_inventory = holder.sends_inventory(), .prefetched = attempt.prefetched(), .sent_unix_ms = attempt.sent_unix_ms(),
-         .extended_until_unix_ms = attempt.extended_until_unix_ms()};
+      topic.attempts[attempt.offset()] = {
+          .receipt = attempt.receipt(),
+          .mailbox = holder.mailbox(),
+          .pulled = holder.pulled(),
+          .sends_inventory = holder.sends_inventory(),
+          .prefetched = attempt.prefetched(),
+          .sent_unix_ms = attempt.sent_unix_ms(),
+          .extended_until_unix_ms = attempt.extended_until_unix_ms()};
     }
   }
 }
 
-void Progress::EncodeAttempts(const Topic& topic, core::Offset from, core::Offset to, v1::StoredPosition& stored) {
+void Progress::EncodeAttempts(const Topic& topic, core::Offset from, core::Offset to,
+                              v1::StoredPosition& stored) {
   std::map<std::string_view, v1::StoredPosition::Holder*> holders;
-  for (auto at = topic.attempts.lower_bound(from); at != topic.attempts.end() && at->first < to; ++at) {
+  for (auto at = topic.attempts.lower_bound(from); at != topic.attempts.end() && at->first < to;
+       ++at) {
     const Attempt& attempt = at->second;
     v1::StoredPosition::Holder*& holder = holders[attempt.mailbox];
     if (holder == nullptr) {
@@ -129,7 +136,8 @@ v1::StoredPosition Progress::Store(Topic& topic, std::set<uint64_t>& pages) {
   v1::StoredPosition stored = Encode(topic, first, topic.paged_until, topic.end);
   const core::Offset last_page = topic.end - topic.end % kPageOffsets;
   int numbers = stored.undone_size() + stored.backoffs_size();
-  for (const auto& holder : stored.holders()) numbers += kNumbersPerAttempt * holder.attempts_size();
+  for (const auto& holder : stored.holders())
+    numbers += kNumbersPerAttempt * holder.attempts_size();
   if (numbers > kUnpagedNumbersMax) {
     for (auto at = topic.undone.lower_bound(topic.paged_until);
          at != topic.undone.end() && at->first < last_page; ++at) {
@@ -231,7 +239,8 @@ void Progress::ClearAttempt(std::string_view topic, const core::Position& positi
   MarkOffset(topic, *known, position.offset);
 }
 
-const Progress::Attempt* Progress::AttemptOf(std::string_view topic, const core::Position& position) {
+const Progress::Attempt* Progress::AttemptOf(std::string_view topic,
+                                             const core::Position& position) {
   const Topic* const known = Find(topic, position);
   if (known == nullptr) return nullptr;
   const auto attempt = known->attempts.find(position.offset);
@@ -240,7 +249,8 @@ const Progress::Attempt* Progress::AttemptOf(std::string_view topic, const core:
 
 void Progress::ForEachAttempt(const AttemptVisitor& visit) const {
   for (const auto& [name, topic] : topics_) {
-    for (const auto& [offset, attempt] : topic.attempts) visit(name, {topic.epoch, offset}, attempt);
+    for (const auto& [offset, attempt] : topic.attempts)
+      visit(name, {topic.epoch, offset}, attempt);
   }
 }
 
@@ -263,7 +273,8 @@ core::Gap Progress::OnGap(core::Gap gap) {
     const uint64_t unread = lost.to - std::clamp(known.end, lost.from, lost.to);
     const uint64_t count = static_cast<uint64_t>(std::distance(first, last)) + unread;
     known.undone.erase(first, last);
-    known.attempts.erase(known.attempts.lower_bound(lost.from), known.attempts.lower_bound(lost.to));
+    known.attempts.erase(known.attempts.lower_bound(lost.from),
+                         known.attempts.lower_bound(lost.to));
     known.end = std::max(known.end, lost.to);
     if (!gap.count_known) continue;
     gap.count -= lost.count - count;

@@ -79,7 +79,8 @@ class Progress {
   void ClearAttempt(std::string_view topic, const core::Position& position);
   // Returns null if the message has no stored attempt.
   const Attempt* AttemptOf(std::string_view topic, const core::Position& position);
-  using AttemptVisitor = std::function<void(const std::string& topic, const core::Position&, const Attempt&)>;
+  using AttemptVisitor =
+      std::function<void(const std::string& topic, const core::Position&, const Attempt&)>;
   void ForEachAttempt(const AttemptVisitor& visit) const;
   // Moves past the lost messages. Returns `gap` without counting those already acknowledged.
   core::Gap OnGap(core::Gap gap);
@@ -150,7 +151,8 @@ class Progress {
   void MarkPages(std::string_view name, const Topic& topic, core::Offset from, core::Offset to);
   static bool Decode(const v1::StoredPosition& stored, core::Offset from, Topic& topic);
   static void DecodeAttempts(const v1::StoredPosition& stored, Topic& topic);
-  static void EncodeAttempts(const Topic& topic, core::Offset from, core::Offset to, v1::StoredPosition& stored);
+  static void EncodeAttempts(const Topic& topic, core::Offset from, core::Offset to,
+                             v1::StoredPosition& stored);
   // Encodes the unacknowledged offsets in [from, to), after one range [first, from) that stands for
   // the paged part.
   static v1::StoredPosition Encode(const Topic& topic, core::Offset first, core::Offset from,

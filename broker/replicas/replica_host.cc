@@ -117,7 +117,8 @@ Status ReplicaHost::Prepare(const store::TopicRules& next, bool hold) {
 bool ReplicaHost::SaveConsumerGroupsFor(const PlacementCache::Rules& next) {
   core::GroupRequests* const consumer_groups = mesh_->node().groups;
   if (consumer_groups == nullptr) return true;
-  if (consumer_groups_saved_ == nullptr) consumer_groups_saved_ = std::make_shared<std::atomic<bool>>(false);
+  if (consumer_groups_saved_ == nullptr)
+    consumer_groups_saved_ = std::make_shared<std::atomic<bool>>(false);
   // Each call keeps the groups frozen for longer.
   consumer_groups->PrepareMove(
       [now = options_.topics.rules(), next](std::string_view topic) {
@@ -591,7 +592,8 @@ void ReplicaHost::AwaitPeers(std::function<void()> done) {
 
 void ReplicaHost::Transfer(uint32_t group, const std::string& node_id) {
   const MembersByNode nodes = members_.all();
-  if (const auto node = nodes.find(node_id); node != nodes.end()) driver().HandOver(group, node->second);
+  if (const auto node = nodes.find(node_id); node != nodes.end())
+    driver().HandOver(group, node->second);
 }
 
 bool ReplicaHost::Leads(uint32_t group) const {

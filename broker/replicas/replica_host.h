@@ -55,7 +55,8 @@ namespace belfry::replicas {
 
 class ReplicaHost final : private Places,
                           public LocalCopies,
-                          private RaftHost::Owner, private LeaderTransfers::Shards,
+                          private RaftHost::Owner,
+                          private LeaderTransfers::Shards,
                           private GroupBootstrap::Listener {
  public:
   struct Options {
@@ -96,7 +97,8 @@ class ReplicaHost final : private Places,
   // Adds this node's member id and the shards that it leads to its next announcement.
   void FillService(peer::v1::Service& service) const;
   void Tick();
-  // Advances leadership transfers, and sends as many queued Raft messages as the connections accept.
+  // Advances leadership transfers, and sends as many queued Raft messages as the connections
+  // accept.
   void EndTurn() {
     if (!transfers_.empty()) transfers_.Advance(options_.clock.Now());
     if (mesh_ != nullptr) outbox_.Flush(*mesh_);

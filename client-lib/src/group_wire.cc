@@ -119,7 +119,8 @@ void WorkResults::Append(const WorkResults& more) {
   returned.insert(returned.end(), more.returned.begin(), more.returned.end());
 }
 
-void RecentResults::Add(uint64_t id, const std::optional<std::string>& failure, Instant sent, Instant now) {
+void RecentResults::Add(uint64_t id, const std::optional<std::string>& failure, Instant sent,
+                        Instant now) {
   // The group does not store attempts that end sooner.
   constexpr Duration kSlow = std::chrono::milliseconds(50);
   // Keeps a request below its limit of 1 MiB.

@@ -149,7 +149,8 @@ void GroupWorker::OnReply(ClientCore& core, const Message& carrier) {
     last_notice_.clear();
     for (const uint64_t receipt : reply->voided) Void(receipt, reply->sent);
     for (const WorkerReply::Delivery& delivery : reply->deliveries) {
-      queue_.push_back({delivery.id, Message({reply, &delivery.record}), delivery.record.deadline, reply->sent});
+      queue_.push_back(
+          {delivery.id, Message({reply, &delivery.record}), delivery.record.deadline, reply->sent});
     }
     gives_back = stage_ != Stage::kWorking ||
                  (reply->give_back && running_.size() >= membership_.concurrency());
@@ -332,7 +333,8 @@ void GroupWorker::GiveBack() {
   for (const Message& request : declined) decline_(request);
 }
 
-bool GroupWorker::Finish(ClientCore& core, const Task& task, std::optional<std::string> failure, Instant began, Duration took) {
+bool GroupWorker::Finish(ClientCore& core, const Task& task, std::optional<std::string> failure,
+                         Instant began, Duration took) {
   const uint64_t id = task.id;
   {
     MutexLock lock(mutex_);
@@ -401,7 +403,8 @@ void GroupWorker::SendRequest(ClientCore& core) {
       const Instant due = task.deadline->due();
       if (task.deadline->extended() && due > fields.now) fields.extended.emplace_back(task.id, due);
     }
-    if (std::exchange(inventory_due_, false) || kind != Kind::kWork) fields.inventory = Inventory(fields.now);
+    if (std::exchange(inventory_due_, false) || kind != Kind::kWork)
+      fields.inventory = Inventory(fields.now);
     request = Encode(membership_, fields, *sent_);
   }
   // Keeps the worker alive, so that it leaves also if the Worker is gone.

@@ -84,7 +84,8 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   // Empties the queue.
   void GiveBack();
   // True: the results are to be sent now.
-  bool Finish(ClientCore& core, const Task& task, std::optional<std::string> failure, Instant began, Duration took);
+  bool Finish(ClientCore& core, const Task& task, std::optional<std::string> failure, Instant began,
+              Duration took);
   // False: the application has stopped the worker since the callback was posted.
   bool BeginCallback();
   void OnCallbackOver(ClientCore& core);

@@ -10,6 +10,7 @@ import { ANY, Ledger } from './ledger.mjs';
 
 const SUBSCRIBERS = ['node', 'python', 'cpp', 'plain'];
 const RECEIVERS = { live: SUBSCRIBERS, stored: SUBSCRIBERS, counted: ['plain'], packet: ['ann', 'ben'], request: ANY, job: ANY, long: ANY };
+const SETTINGS = [`listen.redis=${HOST}:0`, `listen.web=${HOST}:0`, 'session.drain_window=4s'];
 // The sizes of the rounds, which repeat.
 const ROUNDS = [10, 10, 500, 10];
 
@@ -17,26 +18,48 @@ const script = file => [file.endsWith('.py') ? '/usr/bin/python3' : process.exec
 
 export class Fleet extends Stage {
   #applications = [];
-  #ledger = new Ledger(RECEIVERS);
+  #ledger;
+  #sessionsMove;
 
-  async begin() {
-    this.nodes = await this.cluster([`listen.redis=${HOST}:0`, `listen.web=${HOST}:0`]);
-    const [a, b, c] = this.nodes;
-    // A new cluster moves its leaders, which is an operation of its own.
-    await belfry(a, 'cluster', 'balance', '--timeout', '2m');
+  /**
+   * `layout` says where the applications connect. 'spread': to the storage nodes. 'edge': to a node that no operation touches.
+   * 'moving': the libraries' applications to the storage nodes, without sending requests, and the others to the edge.
+   */
+  async begin(layout = 'spread') {
+    this.#sessionsMove = layout === 'moving';
+    const { live, request, ...others } = RECEIVERS;
+    this.#ledger = new Ledger(this.#sessionsMove ? others : { ...others, live, request });
+    const storage = await this.cluster(SETTINGS);
+    this.nodes = { a: storage[0], b: storage[1], c: storage[2] };
+    const edge = layout === 'spread' ? undefined : await this.startNode('edge');
+    const [a, b, c] = storage.map(node => edge ?? node);
     const ports = await freePorts(2);
     await Promise.all([
       this.#launch(script('socketio_app.mjs'), 'web1', a.address, HOST, ports[0]),
       this.#launch(script('socketio_app.mjs'), 'web2', b.address, HOST, ports[1]),
     ]);
+    const addresses = (at, service) => (layout === 'moving' ? [storage[at].address, ''] : [[a, b, c][at].address, service]);
     await Promise.all([
       this.#launch(script('browser_app.mjs'), 'ann', `http://${HOST}:${ports[0]}`),
       this.#launch(script('browser_app.mjs'), 'ben', `http://${HOST}:${ports[1]}`),
-      this.#launch(script('library_app.mjs'), 'node', a.address, 'python'),
-      this.#launch(script('library_app.py'), 'python', b.address, 'cpp'),
-      this.#launch([join(bin, 'fleet_app')], 'cpp', c.address, 'node'),
+      this.#launch(script('library_app.mjs'), 'node', ...addresses(0, 'python')),
+      this.#launch(script('library_app.py'), 'python', ...addresses(1, 'cpp')),
+      this.#launch([join(bin, 'fleet_app')], 'cpp', ...addresses(2, 'node')),
       this.#launch(script('plain_app.mjs'), 'plain', `redis://${HOST}:${c.ports.redis}`, `http://${HOST}:${c.ports.web}`),
     ]);
+  }
+
+  /** Starts a new node, or one that has stopped. Another `data` is an empty disk. */
+  async startNode(name, data = `data-${name}`) {
+    const seeds = ['a', 'b', 'c'].map(seed => `"${HOST}:${this.nodes[seed].ports.peer}"`);
+    const node = await this.broker({ name, data, peer: this.nodes[name]?.ports.peer, sets: [...SETTINGS, `cluster.seeds=[${seeds}]`] });
+    await belfry(node, 'wait', '--replicas', '--timeout', '2m');
+    return (this.nodes[name] = node);
+  }
+
+  /** Runs the belfry command. */
+  operate(...words) {
+    return belfry(this.nodes.edge ?? this.nodes.a, ...words, '--timeout', '2m');
   }
 
   /** Runs traffic before, during and after the operation, while long jobs last throughout. Returns the ledger's result. */
@@ -53,7 +76,7 @@ export class Fleet extends Stage {
     await eventually('all messages have arrived', () => this.#ledger.isComplete).catch(() => {});
     await this.#command('release');
     await eventually('all jobs are acknowledged', async () => {
-      const group = JSON.parse(await belfry(this.nodes[0], 'group', 'show', 'workers', '--json'));
+      const group = JSON.parse(await this.operate('group', 'show', 'workers', '--json'));
       return group.lag === 0;
     });
     return this.#ledger.result();
@@ -75,8 +98,10 @@ export class Fleet extends Stage {
     let isDone = false;
     createInterface(child.stdout).on('line', line => {
       const [time, event, ...text] = line.split(' ');
+      // A session that moves gets a gap in its live subscriptions. A loss in any other stream still counts.
+      const isExcused = this.#sessionsMove && (text[0] === 'live' || (event === 'gap' && name !== 'plain'));
       if (event === 'done') isDone = true;
-      else this.#ledger.add(name, Number(time), event, text.join(' '));
+      else if (!isExcused) this.#ledger.add(name, Number(time), event, text.join(' '));
     });
     const finished = what => eventually(`${name} finishes ${what}`, () => {
       const status = child.exitCode ?? child.signalCode;

@@ -32,6 +32,7 @@ async function useValues() {
   assert.equal(await client.add('state.counters', name, 1), round);
 }
 async function request() {
+  if (service === '') return;
   const payload = next('request');
   assert.equal((await client.request(`echo.${service}`, payload, { timeout: '30s' })).text(), payload);
 }

@@ -62,7 +62,8 @@ def calls_of(client, command, count="0"):
             yield client.publish_nowait("log.events", next_payload("stored"), ack="stored")
             yield client.publish_nowait("log.jobs", next_payload("job"), ack="stored", key=NAME)
         yield use_values(client)
-        yield request(client)
+        if SERVICE:
+            yield request(client)
     elif command == "hold":
         yield client.publish("log.jobs", next_payload("long"), ack="stored", key=f"long {NAME}")
     elif command == "release":

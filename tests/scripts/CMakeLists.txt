@@ -114,6 +114,7 @@ belfry_python_tests(TIER extended
 belfry_script_timeout(900 belfry_sub_losses cluster_nodes)
 # The slowest start first, so that others run beside them.
 set_tests_properties(cluster_nodes moving_topics replicated_topics PROPERTIES COST 500)
+belfry_node_tests(tests/fleet js_fleet_ TIER extended planned)
 belfry_node_tests(tests/integration/pusher pusher_ TIER extended failover frames operation strained)
 belfry_node_tests(client-lib/node/test node_client_ TIER extended held-faults package)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_ TIER extended limits outages parity traffic)

@@ -87,7 +87,7 @@ belfry_sim_test(cluster_sim_test SEEDS ${seeds}/2 EXTENDED ClusterSimulation.Kee
   MUTANTS cluster_mutants_test.cc
   DEPS belfry_fake_peer_network)
 belfry_sim_test(groups_sim_test SEEDS ${seeds}/2 EXTENDED GroupSimulation.Keeps*
-  SOURCES groups_sim_test.cc
+  SOURCES group_moves_sim_test.cc groups_sim_test.cc
   DEPS belfry_group_dispatch)
 # Of RocksDB's stores only a share: `./dev sim --cluster` runs as many as one likes.
 belfry_sim_test(copies_sim_test SEEDS ${seeds}/20 EXTENDED Copies.Keep*

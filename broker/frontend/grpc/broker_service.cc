@@ -7,9 +7,9 @@
 #include "broker/frontend/grpc/publish_call.h"
 #include "broker/frontend/grpc/session_stream.h"
 #include "broker/frontend/grpc/subscribe_stream.h"
+#include "common/random_id.h"
 #include "net/rpc/refused_call.h"
 #include "net/rpc/typed_method.h"
-#include "common/random_id.h"
 
 namespace belfry::frontend::grpc {
 namespace {
@@ -63,8 +63,9 @@ void AddBrokerService(rpc::ServiceTable& table, const ServiceContext& context) {
   rpc::AddServerStreaming<v1::SubscribeRequest>(
       table, "/belfry.v1.Broker/Subscribe", {.long_lived = true},
       [&context](const v1::SubscribeRequest& request, rpc::Call& call) {
-        return WhenReadable(context, call,
-                        [&] { return std::make_unique<SubscribeStream>(context, request, call); });
+        return WhenReadable(context, call, [&] {
+          return std::make_unique<SubscribeStream>(context, request, call);
+        });
       });
   rpc::AddServerStreaming<v1::FetchRequest>(
       table, "/belfry.v1.Broker/Fetch", {},

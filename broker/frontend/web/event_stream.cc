@@ -402,8 +402,11 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     }
     // A browser keeps its interval until it connects, so it would poll a single node that is down.
     const core::ReplayCatalog* const catalog = requester_.broker().node().replay;
-    const bool moves = (reason == ErrorCode::kShuttingDown || reason == ErrorCode::kNodeDrained) && catalog != nullptr && catalog->shared();
-    if (reason != ErrorCode::kNone) Write(LastLines(ErrorCodeName(reason), moves ? Retry(kMoveRetryMin, kMoveRetryMax) : Retry()));
+    const bool moves = (reason == ErrorCode::kShuttingDown || reason == ErrorCode::kNodeDrained) &&
+                       catalog != nullptr && catalog->shared();
+    if (reason != ErrorCode::kNone)
+      Write(
+          LastLines(ErrorCodeName(reason), moves ? Retry(kMoveRetryMin, kMoveRetryMax) : Retry()));
     requester_.EndStream();
   }
 

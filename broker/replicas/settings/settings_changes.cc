@@ -264,8 +264,7 @@ void SettingsChanges::Finish(const Pointer& change, StatusOr<SettingChange::Answ
 void SettingsChanges::Wait(const Pointer& change, const Status& why) {
   const bool may_come = why.code() == StatusCode::kUnavailable && !stopped_;
   if (may_come && node_.clock.Now() < change->wait_deadline) return;
-  Finish(change,
-         may_come ? change->NotNow(MessageOf(why)) : why);
+  Finish(change, may_come ? change->NotNow(MessageOf(why)) : why);
 }
 
 bool SettingsChanges::AnyOther(const Pointer& change,
@@ -362,7 +361,7 @@ Status SettingsChanges::Found(const SettingChange& change) {
       return undecided;
     }
     return change.NotNow(fmt::format("no node stores replay topics yet; missing: {}",
-                                          bootstrap_.founders().missing));
+                                     bootstrap_.founders().missing));
   }
   if (!change.nodes.has_add()) {
     return FailedPrecondition(

@@ -62,7 +62,7 @@ class Play {
   // Ids of subscriptions to hidden topics.
   hidden = new Set();
   // Kinds of frames that no line needs to mention.
-  unmentioned = new Set(["ping"]);
+  unmentioned = new Set(["ping", "inventory"]);
   over = new AbortController();
 
   async begin(command) {
@@ -129,6 +129,7 @@ class Play {
     for (const id of done) this.frames.push({ what: "done", body: { id } });
     for (const body of failed) this.frames.push({ what: "failed", body });
     for (const id of returned) this.frames.push({ what: "returned", body: { id } });
+    if (request.inventory) this.frames.push({ what: "inventory", body: present(request.inventory) });
     if (kind === "KIND_LEAVE") this.frames.push({ what: "leave", body: {} });
   }
 
@@ -143,9 +144,11 @@ class Play {
     // Pings come when they come, and a client subscribes to its holder before or after the topic.
     const due = (frame) => {
       if (what === "ping" && frame.what === "ping") return (frame.body.frames_through ?? 0) === body.frames_through && !frame.body.topics === !body.topics;
+      if (what === "inventory") return frame.what === what && isSameInventory(frame.body, body);
       return !this.unmentioned.has(frame.what) && (frame.what === "holder") === (what === "holder");
     };
     const frame = await this.frames.take(due, this.over.signal);
+    if (what === "inventory") return;
     if (body.headers?.["belfry-timeout"] === undefined) delete frame.body.headers?.["belfry-timeout"];
     if (body.start?.checkpoints === undefined) delete frame.body.start?.checkpoints;
     if (body.abandoned_through === undefined) delete frame.body.abandoned_through;
@@ -213,6 +216,8 @@ class Play {
     return this.frames.items.filter(({ what }) => !this.unmentioned.has(what));
   }
 }
+
+const isSameInventory = (one, other) => ["held", "done"].every((list) => String([...(one[list] ?? [])].sort()) === String(other[list] ?? []));
 
 // Without fields that have their default: nobody can tell them from fields that were not sent.
 function present(value) {

@@ -9,8 +9,15 @@
 
 namespace belfry::sim {
 
-HostClient::HostClient(core::Broker& broker, std::string name, MessageTruth& truth)
-    : name_(std::move(name)), truth_(truth), session_(broker.session_host(), *this, {}) {
+HostClient::HostClient(core::Broker& broker, std::string name, MessageTruth& truth, Kind kind)
+    : name_(std::move(name)),
+      kind_(kind),
+      truth_(truth),
+      session_(broker.session_host(), *this, {}) {
+  if (kind == Kind::kPlain) {
+    session_.Subscribe(1, {FilterKind::kWildcard, "log.>"}, core::OverflowPolicy::kDropOldest);
+    return;
+  }
   BELFRY_CHECK(session_.TakeProducer(name_));
   session_.SubscribeReplay(1, {FilterKind::kWildcard, "log.>"}, core::OverflowPolicy::kDropOldest,
                            {.at = core::ReplayStart::At::kEarliest});
@@ -21,7 +28,7 @@ void HostClient::Fail(std::string_view what) {
 }
 
 std::string HostClient::Lacks() const {
-  if (open_.empty()) return truth_.Lacks(read_);
+  if (open_.empty()) return kind_ == Kind::kPlain ? "" : truth_.Lacks(read_);
   return fmt::format("the outcome of message {} {}", name_, *open_.begin());
 }
 
@@ -89,6 +96,7 @@ void HostClient::SendChunk(uint32_t, const Ref<const core::RecordBatch>& chunk) 
 }
 
 void HostClient::Read(std::string_view record, core::Offset offset) {
+  if (kind_ == Kind::kPlain) return;
   wire::MessageView message;
   BELFRY_CHECK(wire::MessageView::Parse(record, &message));
   const std::string topic(message.topic);

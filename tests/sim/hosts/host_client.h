@@ -19,7 +19,12 @@ namespace belfry::sim {
 
 class HostClient final : private core::SessionSink {
  public:
-  HostClient(core::Broker& broker, std::string name, MessageTruth& truth);
+  // kPlain has no producer id and subscribes live, like a client of the Redis listener. It reports
+  // only its outcomes and gaps.
+  enum class Kind : uint8_t { kLibrary, kPlain };
+
+  HostClient(core::Broker& broker, std::string name, MessageTruth& truth,
+             Kind kind = Kind::kLibrary);
 
   // One batch.
   void Publish(const std::string& topic, size_t messages);
@@ -47,6 +52,7 @@ class HostClient final : private core::SessionSink {
   void Close(ErrorCode) override { Fail("loses its session"); }
 
   const std::string name_;
+  const Kind kind_;
   MessageTruth& truth_;
   uint64_t last_ = 0;
   uint64_t abandoned_through_ = 0;

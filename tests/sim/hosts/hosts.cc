@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -73,6 +74,7 @@ class HostCluster {
     CheckNextChanges();
     ReadAgain();
     FailOver();
+    HandOver();
     result_.problem = truth_.problem().empty() ? rooms_.history().problem() : truth_.problem();
     result_.gaps = rooms_.gaps();
     result_.acknowledged = truth_.acknowledged();
@@ -342,6 +344,32 @@ class HostCluster {
       if (goes_on()) rooms_.EndRound([this] { Tick(); });
     }
   }
+  // A node gives up its shards, as before a planned stop. Even plain clients must not notice.
+  void HandOver() {
+    if (!(truth_.problem() + rooms_.history().problem()).empty()) return;
+    std::list<HostClient> clients;
+    for (const auto& [id, node] : nodes_) {
+      rooms_.OnBrokerEnds(node->broker());
+      clients.emplace_back(node->broker(), id + "-plain", truth_, HostClient::Kind::kPlain);
+    }
+    replicas::ReplicaHost& leaving = *nodes_.at(AnyId())->topics().replicas();
+    leaving.StepDown();
+    TickUntil([&]() -> std::string {
+      std::string lacks = leaving.leads_any() ? "a node keeps its shards" : "";
+      auto node = nodes_.begin();
+      for (HostClient& client : clients) {
+        client.KeepAlive((node++)->second->broker().now());
+        if (leaving.leads_any()) client.Publish(TopicOf(random_.Below(topics_)), 1);
+        lacks += client.Lacks();
+        if (const ErrorCode error = client.TakeError(); error != ErrorCode::kNone) {
+          truth_.Fail(
+              fmt::format("a publish fails with {} in a planned transfer", ErrorCodeName(error)));
+        }
+      }
+      return lacks.empty() ? Unfinished() : lacks;
+    });
+  }
+
   bool HasNewLeaders() {
     std::string leaders;
     for (const std::string& topic : rooms_.history().topics()) {

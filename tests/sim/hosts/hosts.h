@@ -9,7 +9,8 @@
 // The clients of resume/room_clients.h use topics that expire and are forgotten, some in memory.
 //
 // When the faults end, the cluster has to become healthy by itself, take every publish, and accept
-// the next changes of nodes and copies.
+// the next changes of nodes and copies. Last, a node hands its shards over, which no client may
+// notice.
 //
 // Threads: one run at a time. The same seed does the same each time.
 #pragma once

@@ -85,6 +85,28 @@ TEST_F(LogRequestsTest, AShortBreakCostsNothingButWhatMustNotBeDoneTwice) {
   EXPECT_THAT(Sent(next), ElementsAre("1", "2", "4"));
 }
 
+TEST_F(LogRequestsTest, APausedLeaderAnswersBeforeTheNextIsAsked) {
+  RecordingConnection connection;
+  requests_.OnUp(&connection);
+  Ask(1, Kind::kChangeOnce);
+  EXPECT_THAT(Sent(connection), ElementsAre("1"));
+  requests_.OnPaused(now_);
+  Ask(2, Kind::kChangeOnce);
+  RecordingConnection next;
+  requests_.OnUp(&next);
+  EXPECT_THAT(Sent(next), IsEmpty());
+  EXPECT_TRUE(requests_.OnAnswer(AnswerTo(1)).ok());
+  EXPECT_THAT(Sent(next), ElementsAre("2"));
+
+  // This leader falls silent.
+  requests_.OnPaused(now_);
+  Ask(3, Kind::kChangeOnce);
+  requests_.OnUp(&connection);
+  requests_.Tick(now_ + seconds(2));
+  EXPECT_THAT(Sent(connection), ElementsAre("3"));
+  EXPECT_THAT(done_, ElementsAre("1 NONE", "2 OWNER_LOST"));
+}
+
 TEST_F(LogRequestsTest, WhatALeaderRefusesGoesToTheNext) {
   LogRequests requests(seconds(3), now_, /*moves=*/true);
   std::vector<uint32_t> errors;
