@@ -296,6 +296,8 @@ Group* GroupHost::GroupNamed(const std::string& name) {
   if (found != groups_.end() && !found->second->ended()) return found->second.get();
   const uint64_t tenure = broker().node().replay->TenureOf(GroupStateTopic(name));
   if (tenure == 0 || is_paused_) return nullptr;
+  // The log is still moving to this node.
+  if (logs_.Find(GroupStateTopic(name)).error == ErrorCode::kOwnerAway) return nullptr;
   Remove(name);
   const std::shared_ptr<Group>& group = groups_[name] =
       std::make_shared<Group>(context_, name, tenure);

@@ -380,8 +380,11 @@ Instant SessionMachine::NextTry(Instant now, bool moved) {
     return moved ? now : DeadlineAfter(now, backoff_.Next());
   }
   // Sessions are not to begin too often; so the time that this one lasted counts as waited.
-  return std::max(DeadlineAfter(now, backoff_.Next()),
-                  DeadlineAfter(*live_since_, session_backoff_.Next()));
+  const Instant next = std::max(DeadlineAfter(now, backoff_.Next()),
+                                DeadlineAfter(*live_since_, session_backoff_.Next()));
+  // A worker that is away for a second loses its jobs.
+  constexpr Duration kMoveWaitMax = std::chrono::milliseconds(250);
+  return moved ? std::min(next, now + kMoveWaitMax) : next;
 }
 
 // A process that has had no session yet has just started: the one with a greater incarnation is

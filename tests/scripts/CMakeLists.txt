@@ -96,7 +96,7 @@ belfry_node_tests(tests/integration/pusher pusher_ api cluster libraries resume 
 # The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
 belfry_node_tests(client-lib/node/test node_client_
   backlogs bad-arguments broken-connections careless-program chat-page checkpoints close compression contact conveniences
-  deadlines ended-requests ended-sessions groups growth guide handlers history keys leases login lost-brokers lost-nodes
+  deadlines deploys ended-requests ended-sessions groups growth guide handlers history keys leases login lost-brokers lost-nodes
   mirror order partitions positions presence processes publishes readme refused-holds requests slow-clients testing tls
   unix-sockets values waiting wrong-servers)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_ order presence questions recovery rooms)

@@ -43,6 +43,8 @@ const MOVE_GRACE = 1000;
 const GOODBYE_GRACE = 500;
 // Sessions that end sooner have longer waits between them.
 const SETTLED_SESSION = 2000;
+// A worker that is away for a second loses its jobs.
+const MOVE_WAIT_MAX = 250;
 const BACKOFF = [50, 5000] as const;
 // A fetch stays open for as long as the application takes, and a broker allows 100 calls on a connection.
 const SHARED_FETCHES_MAX = 50;
@@ -261,6 +263,7 @@ export class Connection {
       if (lived >= SETTLED_SESSION) this.#sessions.reset();
       // Sessions are not to begin too often; the time that this one lasted counts as waited.
       else wait = Math.max(wait, this.#sessions.next() - lived);
+      if (this.#moving) wait = Math.min(wait, MOVE_WAIT_MAX);
     }
     // The broker does not change its mind by being asked.
     if (why.code === 'UNAUTHENTICATED' || why.code === 'PERMISSION_DENIED') wait = BACKOFF[1] * (0.5 + Math.random() / 2);

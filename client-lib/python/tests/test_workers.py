@@ -107,6 +107,22 @@ async def test_a_handler_that_never_returns_is_cancelled_at_its_deadline(stage, 
     assert (events, stage.codes()) == ([(1, True), (2, False)], ["TIMEOUT"])
 
 
+async def test_the_handler_of_a_void_attempt_is_cancelled(stage, broker):
+    client = await stage.connect(broker)
+    expired = []
+
+    async def handler(job):
+        try:
+            await asyncio.to_thread(command, broker, "group", "replay", "g", "--from", "now", "--yes")
+            await forever()
+        finally:
+            expired.append(job.expired)
+    async with client.work("g", "log.jobs", handler, deadline=3600):
+        await client.publish("log.jobs", "x", ack="stored")
+        await eventually("it is cancelled", lambda: expired)
+    assert (expired, stage.codes()) == ([True], ["TIMEOUT"])
+
+
 async def test_an_extended_deadline_outlasts_that_of_the_group(stage, broker):
     client = await stage.connect(broker)
     attempts, go_on = [], asyncio.Event()

@@ -43,6 +43,8 @@ _ANSWER_PATIENCE = 1
 _MOVE_GRACE, _GOODBYE_GRACE = 1, 0.5
 # Sessions that end sooner have longer waits between them.
 _SETTLED_SESSION = 2
+# A worker that is away for a second loses its jobs.
+_MOVE_WAIT_MAX = 0.25
 _BACKOFF = 0.05, 5
 # With these codes another attempt would end in the same way.
 _FINAL = ("UNAUTHENTICATED", "PERMISSION_DENIED", "VERSION_MISMATCH", "INVALID_OPTION")
@@ -256,7 +258,8 @@ class Connection:
         self._attempts.reset()
         wait = 0 if self._moving else self._attempts.next()
         if lived < _SETTLED_SESSION:
-            return max(wait, self._sessions.next() - lived)
+            wait = max(wait, self._sessions.next() - lived)
+            return min(wait, _MOVE_WAIT_MAX) if self._moving else wait
         self._sessions.reset()
         return wait
 

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// Nodes that are drained, restarted or killed, while jobs run and applications start.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:http2';
+import { test } from 'node:test';
+
+import { belfry, endOf, eventually, HOST, Stage } from './stage.mjs';
+
+async function clusterFor(t) {
+  const stage = new Stage();
+  t.after(() => stage.end());
+  return [stage, ...await stage.cluster([`listen.web=${HOST}:0`, 'session.drain_window=0s'])];
+}
+
+/** Resolves to the stream of a plain gRPC call once it has a response. `request` is encoded, and short. */
+async function callPlainly(t, node, method, request) {
+  const connection = connect(`http://${node.address}`).on('error', () => {});
+  t.after(() => connection.destroy());
+  const call = connection.request({ ':method': 'POST', ':path': `/belfry.v1.Broker/${method}`, 'content-type': 'application/grpc', te: 'trailers' });
+  call.on('error', () => {}).end(Buffer.from([0, 0, 0, 0, request.length, ...request]));
+  const [headers] = await once(call, 'response');
+  assert.equal(headers['grpc-message'], undefined);
+  return call.resume();
+}
+
+test('a drained node ends its streams once, and serves plain gRPC reads', async t => {
+  const [, a] = await clusterFor(t);
+  await belfry(a, 'pub', 'log.a', 'one', '--ack', 'stored');
+  const topic = [5, ...Buffer.from('log.a')];
+  const subscribe = () => callPlainly(t, a, 'Subscribe', [0x0a, 1 + topic.length, 0x12, ...topic]);
+  const ended = once(await subscribe(), 'trailers');
+  const events = await fetch(`http://${HOST}:${a.ports.web}/subscribe?topic=log.a`);
+  await belfry(a, 'node', 'drain', 'a');
+  assert.match((await ended)[0]['grpc-message'], /NODE_DRAINED/);
+  assert.ok(Number(/retry: (\d+)\n$/.exec(await events.text())[1]) <= 250);
+
+  await callPlainly(t, a, 'Fetch', [0x0a, ...topic, 0x12, 2, 0x10, 1]);
+  await subscribe();
+  assert.equal(await belfry(a, 'node', 'drain', 'a'), 'a is drained\n');
+});
+
+test('ensureTopics outwaits a node that restarts', async t => {
+  const [stage, a, , c] = await clusterFor(t);
+  const client = await stage.connect(a);
+  await c.end();
+  await assert.rejects(client.ensureTopics('new.>', { replay: 'disk', timeout: '4s' }), { retryable: true });
+  await Promise.all([
+    client.ensureTopics('new.>', { replay: 'disk', timeout: '2m' }),
+    stage.broker({ name: 'c', data: 'data-c', peer: c.ports.peer, sets: [`cluster.seeds=["${HOST}:${a.ports.peer}"]`] }),
+  ]);
+});
+
+test("a job stays with its worker when the group's node crashes, and a void attempt aborts", async t => {
+  const [stage, ...nodes] = await clusterFor(t);
+  await belfry(nodes[0], 'cluster', 'balance', '--timeout', '2m');
+  const creator = await stage.connect(nodes[0]);
+  await creator.work('jobs', 'log.jobs', () => {}, { deadline: '1h' });
+  await creator.close();
+  const { node } = JSON.parse(await belfry(nodes[0], 'group', 'show', 'jobs', '--json'));
+  const [host] = nodes.splice('abc'.indexOf(node), 1);
+  const client = await stage.connect(nodes[0], { onNotice() {} });
+  const started = [];
+  let longJob;
+  await client.work('jobs', 'log.jobs', (job, attempt) => {
+    started.push(job.text());
+    return job.text() === 'long' ? (longJob = endOf(attempt)) : undefined;
+  }, { concurrency: 4 });
+  await client.publish('log.jobs', 'long', { ack: 'stored' });
+  await eventually('the attempt is stored', () => client.get('belfry.group.jobs', 'at:log.jobs'));
+  await host.kill();
+  await eventually('a publish is stored', () => client.publish('log.jobs', 'short', { ack: 'stored' }).catch(() => false));
+  await eventually('the next job has started', () => started.includes('short'));
+  assert.deepEqual(started.slice(0, 2), ['long', 'short']);
+
+  await belfry(nodes[0], 'group', 'replay', 'jobs', '--from', 'now', '--yes');
+  assert.equal(await longJob, 'TIMEOUT');
+});
