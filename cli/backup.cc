@@ -138,8 +138,11 @@ Status Backup::TakeGroupState(Admin& admin) {
       clock_.Now() + std::max<Duration>(global_.timeout, std::chrono::seconds(10));
   while (true) {
     auto state = admin.BackupGroups(std::max(global_.timeout, kProgressPatience));
-    if (state.ok()) group_state_ = *std::move(state);
-    if (group_state_ || state.status().code() == StatusCode::kUnimplemented) return {};
+    if (state.ok()) {
+      group_state_ = *std::move(state);
+      return {};
+    }
+    if (state.status().code() == StatusCode::kUnimplemented) return {};
     if (state.status().code() != StatusCode::kUnavailable)
       return Unavailable(AdminProblem(state.status()));
     if (clock_.Now() >= deadline) {
