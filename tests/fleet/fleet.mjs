@@ -39,10 +39,11 @@ export class Fleet extends Stage {
       this.#launch(script('socketio_app.mjs'), 'web2', b.address, HOST, ports[1]),
     ]);
     const addresses = (at, service) => (layout === 'moving' ? [storage[at].address, ''] : [[a, b, c][at].address, service]);
+    // Workers that create a cluster's first group at the same time can get a notice before they join.
+    await this.#launch(script('library_app.mjs'), 'node', ...addresses(0, 'python'));
     await Promise.all([
       this.#launch(script('browser_app.mjs'), 'ann', `http://${HOST}:${ports[0]}`),
       this.#launch(script('browser_app.mjs'), 'ben', `http://${HOST}:${ports[1]}`),
-      this.#launch(script('library_app.mjs'), 'node', ...addresses(0, 'python')),
       this.#launch(script('library_app.py'), 'python', ...addresses(1, 'cpp')),
       this.#launch([join(bin, 'fleet_app')], 'cpp', ...addresses(2, 'node')),
       this.#launch(script('plain_app.mjs'), 'plain', `redis://${HOST}:${c.ports.redis}`, `http://${HOST}:${c.ports.web}`),
