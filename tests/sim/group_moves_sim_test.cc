@@ -6,7 +6,7 @@
 //   M1  Each job is acknowledged in the end, and no attempt is used up.
 //   M2  A job starts again only if a crash came within 100 ms of its delivery.
 //   M3  A handler starts only when the handlers of earlier jobs with its key have finished.
-//   M4  A handler whose job has started again is told with its next heartbeat.
+//   M4  An attempt whose job has started again is voided within one heartbeat.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
