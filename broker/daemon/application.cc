@@ -622,8 +622,8 @@ Status Application::StartHttp() {
   // A table of its own, so that the console cannot use up the limits of the command's calls.
   rpc::ServiceTable methods;
   frontend::grpc::AddServices(methods, services_);
-  console_ = std::make_unique<frontend::console::ConsoleApi>(std::move(methods), shared_.reactors,
-                                                             log_, config_.console.allow_anonymous);
+  console_ = std::make_unique<frontend::console::ConsoleApi>(
+      std::move(methods), shared_.reactors, log_, config_.console.allow_anonymous);
   frontend::http::HttpServer::Pages pages = Pages();
   pages.api = std::bind_front(&frontend::console::ConsoleApi::Answer, console_.get());
   http_server_ = std::make_unique<frontend::http::HttpServer>(std::move(pages), settings);
@@ -672,7 +672,9 @@ observability::Readiness Application::Readiness() const {
   return {};
 }
 
-bool Application::CatchesUp() const { return cluster_ != nullptr && !cluster_->view()->caught_up; }
+bool Application::CatchesUp() const {
+  return cluster_ != nullptr && !cluster_->view()->caught_up;
+}
 
 Status Application::Run() {
   // Once a second, or as often as systemd wants to hear from us.
@@ -807,7 +809,8 @@ void Application::Reload() {
       reactor->reactor().Post(
           [this, &reactor = *reactor, askers, bounds = LaneBoundsOf(config_.slow)] {
             reactor.SetLaneBounds(bounds);
-            for (const auto& listener : listeners_) listener->OnReloaded(reactor.reactor().index());
+            for (const auto& listener : listeners_)
+              listener->OnReloaded(reactor.reactor().index());
           });
     }
     warnings_.LogNews(log_);
