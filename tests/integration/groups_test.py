@@ -361,6 +361,13 @@ class StoredFormat(GroupCase):
         self.assertEqual((self.show()["tries"], self.show()["order_by_key"]), (9, True))
         self.assertEqual(sorted((each["payload"], each["tries"]) for each in self.pull()), [("failed", 2), ("open", 1)])
 
+    def test_a_stored_attempt_is_redelivered_when_its_worker_stays_away(self):
+        shutil.copytree(ROOT / "tests/integration/stores/groups-2", self.stage.folder, dirs_exist_ok=True)
+        self.start(self.stage.folder / "belfry.toml")
+        (message,) = self.post("/pull?group=billing&topic=shop.orders&wait=30s")["messages"]
+        expected = json.loads((self.stage.folder / "expected.json").read_text())
+        self.assertEqual((message["uid"], message["tries"]), (expected["uid"], 1))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
