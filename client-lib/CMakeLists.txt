@@ -62,6 +62,7 @@ belfry_library(belfry_client_core
     src/positions_json.cc
     src/publish_encoding.cc
     src/publish_queue.cc
+    src/publish_retries.cc
     src/record.cc
     src/released_work_options.cc
     src/replay_progress.cc

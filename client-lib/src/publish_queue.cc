@@ -17,6 +17,7 @@
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/publish_encoding.h"
 #include "common/check.h"
+#include "common/headers.h"
 #include "common/wire/wire_writer.h"
 
 namespace belfry::client {
@@ -103,6 +104,34 @@ void PublishQueue::Add(std::string_view topic, std::string_view payload,
                        const PublishOptions& options, Instant deadline, Completion done) {
   const size_t publish_size = PublishSize(topic, payload, options);
   const size_t field_size = BytesFieldSize(kPublishesField, publish_size);
+  const auto fill = [&](Pending& pending, std::string& buffer) {
+    pending.id = ++last_id_;
+    pending.deadline = deadline;
+    pending.offset = static_cast<uint32_t>(buffer.size());
+    pending.size = static_cast<uint32_t>(field_size);
+    pending.ack = AckOf(options);
+    pending.done = std::move(done);
+    AppendPublish(topic, payload, options, publish_size, &buffer);
+  };
+  const auto is_reply_to = [](const auto& header) { return header.first == kReplyToHeader; };
+  // A request is live on every topic, so it needs no leader.
+  if (const auto held = held_.find(topic);
+      held != held_.end() &&
+      std::none_of(options.headers.begin(), options.headers.end(), is_reply_to)) {
+    Retry retry;
+    fill(retry.pending, retry.field);
+    Hold(held->second, std::move(retry));
+  } else {
+    Chunk& chunk = ChunkFor(field_size);
+    fill(chunk.entries.emplace_back(), chunk.buffer);
+  }
+
+  bytes_ += field_size + kOverheadBytes;
+  next_deadline_ = std::min(next_deadline_, deadline);
+  ++counts_.published;
+}
+
+PublishQueue::Chunk& PublishQueue::ChunkFor(size_t field_size) {
   if (chunks_.empty() || chunks_.back().buffer.size() + field_size > kFrameBytesMax) {
     Chunk& chunk = chunks_.emplace_back();
     // What grows is copied again and again, and chunks are mostly as long as the one before.
@@ -110,18 +139,7 @@ void PublishQueue::Add(std::string_view topic, std::string_view payload,
     chunk.entries.reserve(last_chunk_entries_);
     chunk.buffer.resize(kHeadBytesMax);
   }
-  Chunk& chunk = chunks_.back();
-  Pending& pending = chunk.entries.emplace_back();
-  pending.id = ++last_id_;
-  pending.deadline = deadline;
-  pending.offset = static_cast<uint32_t>(chunk.buffer.size());
-  pending.size = static_cast<uint32_t>(field_size);
-  pending.ack = AckOf(options);
-  pending.done = std::move(done);
-  AppendPublish(topic, payload, options, publish_size, &chunk.buffer);
-  bytes_ += field_size + kOverheadBytes;
-  next_deadline_ = std::min(next_deadline_, deadline);
-  ++counts_.published;
+  return chunks_.back();
 }
 
 SettledPublish PublishQueue::Refuse(Completion done, Error error) {
@@ -282,7 +300,9 @@ void PublishQueue::OnWritten(std::vector<SettledPublish>* settled) {
   for (auto batch = in_flight_.rbegin(); batch != in_flight_.rend() && !batch->written; ++batch) {
     batch->written = true;
     for (Pending& pending : batch->entries) {
-      if (pending.ack == AckLevel::kNone && !pending.settled) SettleOk(pending, settled);
+      if (pending.ack != AckLevel::kNone || pending.settled) continue;
+      if (!held_.empty()) NotePassed(*batch, pending, settled);
+      SettleOk(pending, settled);
     }
   }
   PopSettled();
@@ -303,7 +323,9 @@ void PublishQueue::OnResults(const v1::PublishResults& results,
     while (batch.settled_prefix < batch.entries.size() &&
            batch.first_sequence + batch.settled_prefix <= results.ok_through()) {
       Pending& pending = batch.entries[batch.settled_prefix++];
-      if (!pending.settled) SettleOk(pending, settled);
+      if (pending.settled) continue;
+      if (!held_.empty()) NotePassed(batch, pending, settled);
+      SettleOk(pending, settled);
     }
   }
   PopSettled();
@@ -323,20 +345,25 @@ uint64_t PublishQueue::SettleRun(const v1::PublishOutcome& outcome, uint64_t mos
   for (uint64_t sequence = first; sequence < end; ++sequence) {
     while (sequence >= batch->end_sequence()) ++batch;
     if (sequence >= batch->first_sequence) {
-      SettleAs(batch->entries[sequence - batch->first_sequence], batch->again, told, settled);
+      SettleAs(*batch, batch->entries[sequence - batch->first_sequence], told, settled);
     }
     if (told.position) ++told.position->offset;
   }
   return end - first;
 }
 
-void PublishQueue::SettleAs(Pending& pending, bool again, const AddOutcome& told,
+void PublishQueue::SettleAs(const Batch& batch, Pending& pending, const AddOutcome& told,
                             std::vector<SettledPublish>* settled) {
   if (pending.settled) return;
   AddOutcome outcome = told;
   // This time it is certainly not there; of the time before nobody can say.
-  if (again && told.kind == PublishOutcome::Kind::kFailed && !IsOfTheValue(told.error)) {
+  if (batch.again && told.kind == PublishOutcome::Kind::kFailed && !IsOfTheValue(told.error)) {
     outcome.kind = PublishOutcome::Kind::kUnknown;
+  }
+  if (outcome.kind != PublishOutcome::Kind::kFailed) {
+    NotePassed(batch, pending, settled);
+  } else if (OnRejected(batch, pending, outcome.error)) {
+    return;
   }
   Settle(pending, std::move(outcome), settled);
 }
@@ -388,6 +415,7 @@ void PublishQueue::LoseInFlight(std::vector<SettledPublish>* settled) {
   for (auto batch = in_flight_.rbegin(); batch != in_flight_.rend(); ++batch) {
     for (Pending& pending : batch->entries) {
       if (!pending.settled && pending.ack < AckLevel::kStored) {
+        NotePassed(*batch, pending, settled);
         SettleNot(pending, PublishOutcome::Kind::kUnknown, error, settled);
       }
     }
@@ -398,6 +426,7 @@ void PublishQueue::LoseInFlight(std::vector<SettledPublish>* settled) {
 }
 
 void PublishQueue::Expire(Instant now, std::vector<SettledPublish>* settled, const Error& why) {
+  if (now >= next_retry_) AdvanceRetries(now, settled);
   if (now < next_deadline_) return;
   const Error error = why ? why : MakeError(ErrorCode::kTimeout);
   Instant next = Instant::max();
@@ -412,7 +441,9 @@ void PublishQueue::Expire(Instant now, std::vector<SettledPublish>* settled, con
   };
   for (auto* batches : {&in_flight_, &again_}) {
     for (Batch& batch : *batches) {
-      for (Pending& pending : batch.entries) visit(pending, PublishOutcome::Kind::kUnknown);
+      for (Pending& pending : batch.entries) {
+        if (visit(pending, PublishOutcome::Kind::kUnknown)) NotePassed(batch, pending, settled);
+      }
     }
   }
   std::erase_if(again_, [](const Batch& batch) { return !AnyUnsettled(batch); });
@@ -429,6 +460,9 @@ void PublishQueue::Expire(Instant now, std::vector<SettledPublish>* settled, con
 }
 
 void PublishQueue::CloseAll(std::vector<SettledPublish>* settled) {
+  for (auto& [name, topic] : std::exchange(held_, {})) {
+    for (auto& [id, retry] : topic.retries) Drop(topic, retry, settled);
+  }
   const Error error = MakeError(ErrorCode::kClientClosed);
   for (auto* batches : {&in_flight_, &again_}) {
     for (Batch& batch : *batches) {
@@ -445,10 +479,14 @@ void PublishQueue::CloseAll(std::vector<SettledPublish>* settled) {
   in_flight_.clear();
   again_.clear();
   chunks_.clear();
-  next_deadline_ = Instant::max();
+  next_deadline_ = next_retry_ = Instant::max();
 }
 
 bool PublishQueue::SettledThrough(uint64_t id) const {
+  return (retried_.empty() || *retried_.begin() > id) && PipelineSettledThrough(id);
+}
+
+bool PublishQueue::PipelineSettledThrough(uint64_t id) const {
   // The first unsettled one decides.
   for (const auto* batches : {&in_flight_, &again_}) {
     for (const Batch& batch : *batches) {
@@ -480,6 +518,7 @@ void PublishQueue::Settle(Pending& pending, AddOutcome outcome,
       break;
   }
   pending.settled = true;
+  if (pending.first_id != 0) retried_.erase(pending.first_id);
   const size_t cost = pending.size + kOverheadBytes;
   const bool calls_back = std::holds_alternative<PublishCallback>(pending.done);
   if (!calls_back) bytes_ -= cost;

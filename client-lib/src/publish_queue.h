@@ -21,12 +21,16 @@
 // Ownership: completions move out with their outcome; the caller runs them without the lock.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <future>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -122,7 +126,7 @@ class PublishQueue {
   size_t bytes() const { return bytes_; }
   const PublishCounts& counts() const { return counts_; }
   // Not later than the first deadline; max() if there is none.
-  Instant next_deadline() const { return next_deadline_; }
+  Instant next_deadline() const { return std::min(next_deadline_, next_retry_); }
   // The number of the last publish added, and whether all up to a number are settled.
   uint64_t last_id() const { return last_id_; }
   bool SettledThrough(uint64_t id) const;
@@ -130,6 +134,8 @@ class PublishQueue {
  private:
   struct Pending {
     uint64_t id = 0;
+    // A retry gets a new id. This is the id of its call, or 0 if it was never held.
+    uint64_t first_id = 0;
     // With which it was last sent.
     uint64_t sequence = 0;
     Instant deadline;
@@ -160,13 +166,41 @@ class PublishQueue {
     uint64_t end_sequence() const { return first_sequence + entries.size(); }
   };
 
+  struct Retry {
+    Pending pending;
+    // Encoded as a field of a PublishBatch.
+    std::string field;
+  };
+  // The publishes of a topic whose leader is unavailable. See publish_retries.cc.
+  struct HeldTopic {
+    Error error;
+    // Since the last retry.
+    bool was_rejected = true;
+    // No later id outside this list is of this topic.
+    uint64_t sent_through = 0;
+    // By the ids that they had first, which is the order of the calls.
+    std::map<uint64_t, Retry> retries{};
+  };
+
+  // Returns the chunk to which a field of this size is to be appended.
+  Chunk& ChunkFor(size_t field_size);
+  void Hold(HeldTopic& topic, Retry retry);
+  // Returns false if the publish cannot be retried.
+  bool OnRejected(const Batch& batch, Pending& pending, const Error& error);
+  // The publish may be stored, so a retry of an earlier one would be out of order.
+  void NotePassed(const Batch& batch, const Pending& pending, std::vector<SettledPublish>* settled);
+  void AdvanceRetries(Instant now, std::vector<SettledPublish>* settled);
+  void Resend(Retry retry);
+  void Drop(const HeldTopic& topic, Retry& retry, std::vector<SettledPublish>* settled);
+  // As SettledThrough, but without the held publishes.
+  bool PipelineSettledThrough(uint64_t id) const;
+
   void Settle(Pending& pending, AddOutcome outcome, std::vector<SettledPublish>* settled);
   // What the broker has told of a run of sequences, as far as they are in flight and `most` are
   // enough. Returns how many those are.
   uint64_t SettleRun(const v1::PublishOutcome& outcome, uint64_t most,
                      std::vector<SettledPublish>* settled);
-  // `again`: it was sent before, in another session.
-  void SettleAs(Pending& pending, bool again, const AddOutcome& told,
+  void SettleAs(const Batch& batch, Pending& pending, const AddOutcome& told,
                 std::vector<SettledPublish>* settled);
   void SettleOk(Pending& pending, std::vector<SettledPublish>* settled);
   void SettleNot(Pending& pending, PublishOutcome::Kind kind, const Error& error,
@@ -202,6 +236,12 @@ class PublishQueue {
   size_t bytes_ = 0;
   Instant next_deadline_ = Instant::max();
   PublishCounts counts_;
+
+  std::map<std::string, HeldTopic, std::less<>> held_;
+  size_t held_bytes_ = 0;
+  // The first ids of the unsettled publishes that were ever held.
+  std::set<uint64_t> retried_;
+  Instant next_retry_ = Instant::max();
 };
 
 }  // namespace belfry::client

@@ -14,7 +14,8 @@ import type { Frame } from './call.js';
 import { describe } from './arguments.js';
 import { BelfryError, errorFrom, InvalidOption, isShortage, PublishError } from './errors.js';
 import { idOfPosition, type Position } from './positions.js';
-import { encode, type Field, type Fields } from './protobuf.js';
+import { encode, type Field, Fields } from './protobuf.js';
+import { PublishRetries, type Retry } from './publish-retries.js';
 import { messagesOf, type PublishFrame, PublishWriter } from './publish-writer.js';
 import { timeoutOf } from './wait-limit.js';
 import * as wire from './wire.js';
@@ -78,6 +79,14 @@ interface Batch {
   again: boolean;
 }
 
+interface Retried extends Retry {
+  /** A belfry.v1.Publish. */
+  message: Uint8Array;
+  ack: Ack;
+  resolve: Resolve;
+  promise: Promise<Published>;
+}
+
 // With one more message, its key and its headers, a frame stays within what any broker reads. 11 bytes are for abandoned_through.
 const FRAME_BYTES = (32 << 10) - 11;
 // The log remembers 256 batches of a producer.
@@ -88,6 +97,8 @@ const GATHERING = 50;
 const OVERHEAD = 64;
 // Only the log decides these, after it has looked for an earlier attempt. It also refuses an earlier attempt that arrives later.
 const OF_THE_VALUE = ['CONDITION_FAILED', 'TOO_MANY_KEYS', 'NOT_A_NUMBER'];
+// Fields of a belfry.v1.Publish.
+const [TOPIC, PAYLOAD] = [1, 2];
 const OUTCOMES = ACKS.map((ack): Published => Object.freeze({ ack }));
 const TAILS = ACKS.map((_, ack) => encode([[wire.Publish.ack, ack]]));
 
@@ -120,6 +131,10 @@ export class Publishes {
   #bytes = 0;
   #flushes: { through: number; resolve: () => void }[] = [];
   #full: Promise<never> | undefined;
+  readonly #retries: PublishRetries<Retried>;
+  // Of the publishes that were given to #retries, until their results.
+  readonly #retried = new Set<Promise<Published>>();
+  readonly #decoded = new WeakMap<Batch, Buffer[]>();
   /** As the broker has said. */
   payloadMax = 64 << 20;
 
@@ -128,10 +143,16 @@ export class Publishes {
     this.#bytesMax = bytesMax;
     this.#wake = wake;
     this.#onFailure = onFailure;
+    this.#retries = new PublishRetries({
+      last: () => this.#sequence + this.#resolves.length,
+      isSettledThrough: sequence => this.#unsettled > sequence,
+      send: retry => this.#resend(retry),
+      fail: ({ ack, resolve, promise }, error) => this.#report(ack, resolve, promise, error),
+    }, bytesMax / 2);
   }
 
   get bytes(): number {
-    return this.#bytes + this.#gathered;
+    return this.#bytes + this.#gathered + this.#retries.bytes;
   }
   /** Further publishes are refused. */
   get isFull(): boolean {
@@ -158,6 +179,7 @@ export class Publishes {
   #gather(topic: string, payload: string | Uint8Array, options: PublishOptions | undefined): Promise<Published> {
     const ack = options?.ack ?? 'accepted';
     const timeout = options?.timeout === undefined ? 10_000 : timeoutOf(options.timeout);
+    if (this.#retries.has(topic)) return this.#queueBehindRetries(topic, payload, options ?? {}, ack, timeout);
     if (this.#resolves.length > 0 && (ack !== this.#ack || timeout !== this.#timeout)) this.#cut();
     this.#ack = ack;
     this.#timeout = timeout;
@@ -321,6 +343,7 @@ export class Publishes {
         if (error !== undefined) {
           // This attempt was not published, but an earlier attempt may have been.
           const unknown = kind === 2 || (batch.again && !OF_THE_VALUE.includes(error.code));
+          if (!unknown && error.code === 'OWNER_AWAY' && error.retryable) this.#retry(batch, index, new PublishError(false, error));
           this.#fail(batch, index, new PublishError(unknown ? 'unknown' : false, error, position && idOfPosition(positionFrom(position, sequence - first))));
           continue;
         }
@@ -333,6 +356,7 @@ export class Publishes {
           published.position = positionFrom(position, sequence - first);
         }
         if (outcome.has(PublishOutcome.sum)) published.sum = outcome.signed(PublishOutcome.sum);
+        this.#notePassed(batch, index);
         batch.resolves[index]?.(published);
         batch.resolves[index] = undefined;
       }
@@ -343,6 +367,7 @@ export class Publishes {
     for (let at = batch.settled; at < end; at++) {
       const resolve = resolves[at];
       if (resolve === undefined) continue;
+      this.#notePassed(batch, at);
       resolves[at] = undefined;
       resolve(outcome);
     }
@@ -362,6 +387,51 @@ export class Publishes {
     this.#finishFlushes();
     this.#wake();
   }
+
+  // ---- retries
+
+  #retry(batch: Batch, index: number, error: PublishError): void {
+    const resolve = batch.resolves[index];
+    if (resolve === undefined || batch.requests !== undefined) return;
+    batch.resolves[index] = undefined;
+    // A copy, which does not keep the frame's slab.
+    const message = Buffer.from(this.#messageOf(batch, index));
+    const retry = this.#track({ message, ack: batch.ack, deadline: batch.deadline, resolve, promise: batch.promises[index] });
+    this.#retries.onRejected(topicOf(message), batch.first + index, retry, error);
+    this.#wake();
+  }
+  #queueBehindRetries(topic: string, payload: string | Uint8Array, options: PublishOptions, ack: Ack, timeout: number): Promise<Published> {
+    const message = Buffer.concat([encode([[TOPIC, topic], [PAYLOAD, payload]]), tailOf(options, ack)]);
+    let resolve!: Resolve;
+    const promise = new Promise<Published>(settle => (resolve = settle));
+    this.#retries.queue(topic, this.#track({ message, ack, deadline: performance.now() + timeout, resolve, promise }));
+    return promise;
+  }
+  #track(retry: Omit<Retried, 'bytes'>): Retried {
+    const { promise } = retry;
+    const forget = (): void => void this.#retried.delete(promise);
+    if (!this.#retried.has(promise)) promise.then(forget, forget);
+    this.#retried.add(promise);
+    return { ...retry, bytes: retry.message.length + OVERHEAD };
+  }
+  #resend({ message, ack, deadline, bytes, resolve, promise }: Retried): void {
+    this.#cut();
+    const first = ++this.#sequence;
+    this.#writer.addEncoded(message);
+    const frame = this.#writer.take(first, this.#abandonedBefore(first));
+    this.#waiting.push({ frame, requests: undefined, first, ack, deadline, bytes, resolves: [resolve], promises: [promise], settled: 0, state: 'waiting', again: false });
+    this.#bytes += bytes;
+    this.#wake();
+  }
+  #notePassed(batch: Batch, index: number): void {
+    if (!this.#retries.isEmpty && batch.requests === undefined) this.#retries.onPassed(topicOf(this.#messageOf(batch, index)), batch.first + index);
+  }
+  #messageOf(batch: Batch, index: number): Buffer {
+    if (!this.#decoded.has(batch)) this.#decoded.set(batch, messagesOf(batch.frame!));
+    return this.#decoded.get(batch)![index];
+  }
+
+  // ---- sessions and time
 
   /** A session continues: the broker has taken in all up to this sequence. */
   onResumed(through: number): void {
@@ -414,7 +484,7 @@ export class Publishes {
 
   /** When to call expire() next; Infinity: nothing waits. */
   get nextDeadline(): number {
-    return Math.min(this.#soonest, this.#gatherEnd);
+    return Math.min(this.#soonest, this.#gatherEnd, this.#retries.due);
   }
   /** `why`: the broker cannot be reached, for this reason. */
   expire(now: number, why: BelfryError | undefined): void {
@@ -438,11 +508,13 @@ export class Publishes {
     this.#inFlight.forEach(late);
     this.#sweep();
     this.#finishFlushes();
+    this.#retries.advance(now);
     this.#soonest = Infinity;
     for (const { deadline } of this.#waiting) this.#soonest = Math.min(this.#soonest, deadline);
     for (const { deadline } of this.#inFlight) if (deadline > now) this.#soonest = Math.min(this.#soonest, deadline);
   }
   close(error: BelfryError): void {
+    this.#retries.close();
     this.#cut();
     for (const batch of this.#inFlight) this.#giveUp(batch, new PublishError('unknown', error));
     for (const batch of this.#waiting) this.#giveUp(batch, new PublishError(batch.again ? 'unknown' : false, error));
@@ -453,9 +525,10 @@ export class Publishes {
   }
 
   /** Resolves when all that was published so far has an outcome. */
-  flush(): Promise<void> {
+  async flush(): Promise<void> {
     const through = this.#sequence + this.#resolves.length;
-    return this.#unsettled > through ? Promise.resolve() : new Promise(resolve => this.#flushes.push({ through, resolve }));
+    if (this.#unsettled <= through) await new Promise<void>(resolve => this.#flushes.push({ through, resolve }));
+    if (this.#retried.size > 0) await Promise.allSettled(this.#retried);
   }
   #finishFlushes(): void {
     if (this.#flushes.length === 0) return;
@@ -470,16 +543,22 @@ export class Publishes {
   #giveUp(batch: Batch, error: PublishError): void {
     for (let at = batch.settled; at < batch.resolves.length; at++) this.#fail(batch, at, error);
   }
-  // A promise that nobody awaits must not end the process when it fails.
   #fail(batch: Batch, index: number, error: PublishError): void {
     const resolve = batch.resolves[index];
     if (resolve === undefined) return;
     batch.resolves[index] = undefined;
-    if (error.published === 'unknown') this.#abandoned = Math.max(this.#abandoned, batch.first + index);
-    batch.promises[index].catch(() => {});
+    if (error.published === 'unknown') {
+      this.#abandoned = Math.max(this.#abandoned, batch.first + index);
+      this.#notePassed(batch, index);
+    }
+    this.#report(batch.ack, resolve, batch.promises[index], error);
+  }
+  // A promise that nobody awaits must not end the process when it fails.
+  #report(ack: Ack, resolve: Resolve, promise: Promise<Published>, error: PublishError): void {
+    promise.catch(() => {});
     resolve(Promise.reject(error));
     // A program that asks for more than the usual outcome looks at it.
-    if ((batch.ack === 'none' || batch.ack === 'accepted') && !this.#unreported.has(batch.promises[index])) this.#onFailure(error);
+    if ((ack === 'none' || ack === 'accepted') && !this.#unreported.has(promise)) this.#onFailure(error);
   }
 }
 
@@ -489,6 +568,10 @@ function splitOff(batch: Batch, count: number): Batch {
   const bytes = requests.reduce((sum, request) => sum + request.bytes, 0);
   batch.bytes -= bytes;
   return { ...batch, requests, bytes, first: batch.first + count, resolves: batch.resolves.splice(count), promises: batch.promises.splice(count), settled: 0 };
+}
+
+function topicOf(publish: Buffer): string {
+  return new Fields(publish, 0, publish.length).text(TOPIC);
 }
 
 function withTimeout(tail: Uint8Array, milliseconds: number): Uint8Array {

@@ -23,6 +23,7 @@ from ._arguments import Headers, bytes_of, check_headers, check_topic
 from ._errors import BelfryError, InvalidOption, PublishError, error_from, recast
 from ._positions import Position, position_from
 from ._protobuf import Fields, encode, varint
+from ._publish_retries import PublishRetries
 from ._tasks import Timers, fail, settle
 
 Ack = Literal["none", "accepted", "stored", "replicated"]
@@ -88,7 +89,8 @@ _TAILS = [tail_of(ack) for ack in range(len(ACKS))]
 
 
 class _Batch:
-    __slots__ = ("kind", "deadline", "parts", "size", "results", "first", "body", "settled", "again", "stamp")
+    __slots__ = ("kind", "deadline", "parts", "size", "results", "first", "body", "settled", "again", "stamp",
+                 "_messages")
 
     def __init__(self, kind: tuple[int, float, bool]) -> None:
         self.kind = kind
@@ -106,10 +108,24 @@ class _Batch:
         """An earlier session may have taken it in."""
         self.stamp: Callable[[], bytes | None] | None = None
         """Of a request: returns its message as of now, or None if the request has ended."""
+        self._messages: list[bytes] | None = None
 
     @property
     def cost(self) -> int:
         return self.size + _OVERHEAD * len(self.results)
+
+    @property
+    def is_cancelled(self) -> bool:
+        return all(result.done() for _, result in self.unanswered())
+
+    def message(self, sequence: int) -> bytes:
+        """Returns the belfry.v1.Publish with this sequence."""
+        if self._messages is None:
+            self._messages = Fields(self.body).all(_MESSAGES)
+        return self._messages[sequence - self.first]
+
+    def topic(self, sequence: int) -> str:
+        return Fields(self.message(sequence)).text(wire.Publish.topic)
 
     def unanswered(self) -> "Iterator[tuple[int, asyncio.Future[Published]]]":
         """The sequences and futures of its messages without a result, including cancelled ones."""
@@ -166,6 +182,9 @@ class Publishes:
         self._bytes = 0
         self._flushes: dict[asyncio.Future[None], int] = {}
         self._closed: BelfryError | None = None
+        self._retries: PublishRetries[_Batch] = PublishRetries(self, bytes_max // 2)
+        self._retried: set[asyncio.Future[Published]] = set()
+        """Of the publishes that were given to `_retries`, until their results."""
 
     @property
     def has_unsent(self) -> bool:
@@ -173,7 +192,7 @@ class Publishes:
 
     def add(self, topic: str, payload: bytes, ack: int = ACCEPTED, tail: bytes | None = None,
             timeout: float = TIMEOUT, reported: bool = False, hidden: bool = False,
-            exempt: bool = False) -> "asyncio.Future[Published]":
+            exempt: bool = False, is_request: bool = False) -> "asyncio.Future[Published]":
         """Raises what is wrong at once. `reported`: a later failure is a notice. `hidden`: a topic of the library.
         `exempt`: a small message that is taken even if the buffer is full."""
         try:
@@ -184,14 +203,17 @@ class Publishes:
             raise self._refusal(len(payload))
         batch = self._gathering
         kind = ack, timeout, reported
+        message = b"".join((head, varint(len(payload)), payload, tail or _TAILS[ack]))
+        result: asyncio.Future[Published] = self._loop.create_future()
+        if topic in self._retries.topics and not is_request:
+            self._retries.queue(topic, self._retry_of(kind, message, result))
+            return result
         if batch is None or batch.kind != kind or batch.size >= _FRAME_BYTES or time.monotonic() > self._gather_end:
             batch = self._begin(kind)
-        # PublishBatch.messages, and Publish.payload within it.
-        message = b"".join((head, varint(len(payload)), payload, tail or _TAILS[ack]))
+        # PublishBatch.messages.
         batch.parts += b"\x1a", varint(len(message)), message
         batch.size += len(message) + 4
         self._bytes += len(message) + 4 + _OVERHEAD
-        result: asyncio.Future[Published] = self._loop.create_future()
         batch.results.append(result)
         return result
 
@@ -207,7 +229,7 @@ class Publishes:
                        + encode({wire.Publish.headers: header}) + tail)
             return b"\x1a" + varint(len(message)) + message
         self._cut()
-        result = self.add(topic, payload, ACCEPTED, tail, timeout, hidden=True)
+        result = self.add(topic, payload, ACCEPTED, tail, timeout, hidden=True, is_request=True)
         assert self._gathering is not None
         self._gathering.stamp = stamp
         self._cut()
@@ -309,13 +331,23 @@ class Publishes:
                     continue
                 place = position and Position(position.epoch, position.offset + sequence - first)
                 if error is None:
+                    self._note_passed(batch, sequence)
                     settle(result, Published(ack, place, subscribers, nodes, total))
                     continue
                 # This attempt was not published, but an earlier attempt may have been.
                 unknown = outcome.number(field.outcome) == 2 or batch.again and error.code not in _OF_THE_VALUE
-                self._fail(batch, sequence, result, _failure(error, unknown, place))
+                if error.code == "OWNER_AWAY" and error.retryable and not unknown and batch.stamp is None:
+                    retry = self._retry_of(batch.kind, batch.message(sequence), result)
+                    retry.first, retry.deadline = sequence, batch.deadline
+                    self._retries.on_rejected(batch.topic(sequence), retry, _failure(error, unknown=False))
+                else:
+                    self._fail(batch, sequence, result, _failure(error, unknown, place))
 
     def _settle(self, batch: _Batch, end: int) -> None:
+        if self._retries.topics:
+            for sequence, _ in batch.unanswered():
+                if sequence < batch.first + end:
+                    self._note_passed(batch, sequence)
         published = _RESULTS[batch.kind[0]]
         for result in batch.results[batch.settled:end]:
             if result is not None and not result.done():
@@ -324,6 +356,7 @@ class Publishes:
 
     def _fail(self, batch: _Batch, sequence: int, result: "asyncio.Future[Published]", error: PublishError) -> None:
         if error.published == "unknown":
+            self._note_passed(batch, sequence)
             self._abandoned = max(self._abandoned, sequence)
         if not result.done():
             fail(result, error)
@@ -357,6 +390,40 @@ class Publishes:
 
     def _forget(self, batch: _Batch) -> None:
         self._bytes -= batch.cost
+
+    # ---- retries
+
+    def _retry_of(self, kind: tuple[int, float, bool], message: bytes, result: "asyncio.Future[Published]") -> _Batch:
+        retry = _Batch(kind)
+        retry.body, retry.results = encode({_MESSAGES: [message]}), [result]
+        retry.size = len(retry.body)
+        self._bytes += retry.cost
+        if result not in self._retried:
+            self._retried.add(result)
+            result.add_done_callback(self._retried.discard)
+        return retry
+
+    def _note_passed(self, batch: _Batch, sequence: int) -> None:
+        if self._retries.topics and batch.stamp is None:
+            self._retries.on_passed(batch.topic(sequence), sequence)
+
+    def last_sequence(self) -> int:
+        return self._sequence + (len(self._gathering.results) if self._gathering else 0)
+
+    def is_settled_through(self, sequence: int) -> bool:
+        unsettled = self.in_flight or self._waiting
+        return sequence < (unsettled[0].first if unsettled else self._sequence + 1)
+
+    def resend(self, retry: _Batch) -> None:
+        self._cut()
+        self._sequence = retry.first = self._sequence + 1
+        self._waiting.append(retry)
+        self._watch(retry.deadline)
+        self._wake()
+
+    def drop(self, retry: _Batch, error: PublishError) -> None:
+        self._forget(retry)
+        self._give_up(retry, error, sent=False)
 
     # ---- sessions
 
@@ -395,6 +462,7 @@ class Publishes:
 
     def close(self, error: BelfryError) -> None:
         self._closed = error
+        self._retries.close()
         self._timers.clear_all()
         self._expire(math.inf, error)
 
@@ -402,17 +470,18 @@ class Publishes:
 
     async def flush(self) -> None:
         flushed = self._loop.create_future()
-        self._flushes[flushed] = self._sequence + (len(self._gathering.results) if self._gathering else 0)
+        self._flushes[flushed] = self.last_sequence()
         self._finish_flushes()
         try:
             await flushed
         finally:
             del self._flushes[flushed]
+        if self._retried:
+            await asyncio.wait(self._retried)
 
     def _finish_flushes(self) -> None:
         for flushed, through in self._flushes.items():
-            unsettled = self.in_flight or self._waiting
-            if through < (unsettled[0].first if unsettled else self._sequence + 1):
+            if self.is_settled_through(through):
                 settle(flushed, None)
 
     def _watch(self, deadline: float) -> None:
