@@ -8,12 +8,9 @@ namespace belfry::core {
 Broker::Broker(DestinationId self, Node& node, const Clock& clock, const BrokerLimits& limits,
                const LaneBounds& lane_bounds)
     : context_{self, node, clock, limits},
+      late_records_(node.replay),
       router_(
-          context_, [this](const PeerLoss& loss) { sessions_.OnUnknownLoss(loss); },
-          [this, &node](const Record& record) {
-            return node.replay != nullptr && node.replay->shared() &&
-                   late_records_.IsLate(record, *node.replay);
-          }),
+          context_, [this](const PeerLoss& loss) { sessions_.OnUnknownLoss(loss); }, late_records_),
       ingress_(context_, router_),
       replay_lanes_(context_),
       sessions_(context_, router_, ingress_, replay_lanes_, lane_bounds,

@@ -15,7 +15,8 @@ bool IsLedInMemory(const Record& record, const ReplayCatalog& catalog) {
 
 }  // namespace
 
-bool LateRecords::IsLate(const Record& record, const ReplayCatalog& catalog) {
+LateRecords::Verdict LateRecords::Check(const Record& record, uint64_t interest_version) {
+  if (catalog_ == nullptr || !catalog_->shared()) return {};
   if (recent_.size() == kTopicsMin) older_ = std::exchange(recent_, {});
   const uint64_t hash = TopicHash(record.topic());
   const auto [found, is_new] = recent_.try_emplace(hash);
@@ -24,15 +25,32 @@ bool LateRecords::IsLate(const Record& record, const ReplayCatalog& catalog) {
     delivered = known->second;
   }
   const Position& at = record.position();
+  Verdict verdict;
   if (at.epoch == delivered.next.epoch) {
-    if (at.offset < delivered.next.offset) return true;
-  } else if (record.time_unix_us() < delivered.first_unix_us && IsLedInMemory(record, catalog)) {
-    return true;
+    if (at.offset < delivered.next.offset) {
+      return {
+          .is_late = true, .lost = 1, .after = delivered.told_through, .through = interest_version};
+    }
+    if (const uint64_t skipped = at.offset - delivered.next.offset; skipped > delivered.reported) {
+      delivered.told_through = delivered.interest_version;
+      verdict = {.lost = skipped - delivered.reported, .through = delivered.told_through};
+    }
+  } else if (record.time_unix_us() < delivered.first_unix_us && IsLedInMemory(record, *catalog_)) {
+    return {.is_late = true, .lost = 1, .through = interest_version};
   } else {
-    delivered.first_unix_us = record.time_unix_us();
+    delivered = {.first_unix_us = record.time_unix_us()};
   }
   delivered.next = {at.epoch, at.offset + 1};
-  return false;
+  delivered.interest_version = interest_version;
+  delivered.reported = 0;
+  return verdict;
+}
+
+void LateRecords::OnReported(std::string_view topic, uint64_t count) {
+  for (Topics* const topics : {&recent_, &older_}) {
+    const auto found = topics->find(TopicHash(topic));
+    if (found != topics->end()) found->second.reported += count;
+  }
 }
 
 }  // namespace belfry::core

@@ -143,12 +143,13 @@ bool Fanout::ForEachMatch(std::string_view topic, size_t most,
   return parking_.All(topic, take) && count <= most;
 }
 
-void Fanout::Lose(std::string_view topic, uint64_t count, uint64_t interest_version) {
+void Fanout::Lose(std::string_view topic, uint64_t count, uint64_t interest_version,
+                  uint64_t told_through) {
   const uint64_t number = ++fanout_number_;
   parking_.UnparkAll(topic);
   index_.Match(topic, [&](SubscriptionList& list) {
     for (Subscription* s = list.first; s != nullptr; s = s->next_) {
-      if (s->since_ > interest_version) continue;
+      if (s->since_ > interest_version || s->since_ <= told_through) continue;
       Lane& lane = s->lane_;
       if (lane.FirstMatch(number)) lane.OnLoss(topic, count, number);
     }

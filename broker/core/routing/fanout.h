@@ -51,8 +51,9 @@ class Fanout {
   // topic, matched by one version of the interest table, and all have a position or none has.
   void Deliver(std::span<const RoutedParcel> run, Instant now);
   // So many messages of the topic, matched by that version of the interest table, were lost on the
-  // way here: tells each lane that matches, once.
-  void Lose(std::string_view topic, uint64_t count, uint64_t interest_version);
+  // way here: tells each lane that matches, once. Subscriptions up to `told_through` know already.
+  void Lose(std::string_view topic, uint64_t count, uint64_t interest_version,
+            uint64_t told_through = 0);
 
   // For operators: visits the subscriptions of open lanes that match. False: it has stopped,
   // because there are more than `most`.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/core/routing/router.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -83,10 +84,8 @@ void Router::Receive(RoutedParcel routed) {
     DeliverRun();
     return TellLoss(*routed.loss, routed.interest_version);
   }
-  if (IsLate(routed.parcel)) {
-    DeliverRun();
-    return fanout_.Lose(routed.parcel.topic(), 1, routed.interest_version);
-  }
+  const bool is_stored = !routed.parcel.is_group() && routed.parcel.record().has_position();
+  if (is_stored && !CheckOrder(routed)) return;
   const auto goes_with = [&routed](const RoutedParcel& last) {
     const Parcel& parcel = last.parcel;
     return !parcel.is_group() && !routed.parcel.is_group() &&
@@ -98,8 +97,14 @@ void Router::Receive(RoutedParcel routed) {
   run_.push_back(std::move(routed));
 }
 
-bool Router::IsLate(const Parcel& parcel) const {
-  return !parcel.is_group() && parcel.record().has_position() && is_late_(parcel.record());
+bool Router::CheckOrder(const RoutedParcel& routed) {
+  const uint64_t version = std::min(routed.interest_version, context_.node.interest.version());
+  const RecordOrder::Verdict verdict = order_.Check(routed.parcel.record(), version);
+  if (verdict.lost != 0) {
+    DeliverRun();
+    fanout_.Lose(routed.parcel.topic(), verdict.lost, verdict.through, verdict.after);
+  }
+  return !verdict.is_late;
 }
 
 void Router::DeliverRun() {
@@ -165,6 +170,7 @@ void Router::TellLoss(const PeerLoss& loss, uint64_t interest_version) {
   if (Mutated(Mutant::kPeerLossUntold)) return;
   for (const TopicGap& topic : loss.gap.topics) {
     fanout_.Lose(topic.topic, topic.count, interest_version);
+    order_.OnReported(topic.topic, topic.count);
   }
   if (!loss.gap.topics.empty()) return;
   // The peer counts subscriptions that it knows as members of the fan-out, though some may still

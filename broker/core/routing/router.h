@@ -33,6 +33,7 @@
 #include "broker/core/routing/match_cache.h"
 #include "broker/core/routing/outboxes.h"
 #include "broker/core/routing/pending_subscriptions.h"
+#include "broker/core/routing/record_order.h"
 #include "broker/core/routing/subscription.h"
 #include "common/ref_counted.h"
 #include "common/topic/filter.h"
@@ -43,12 +44,11 @@ namespace belfry::core {
 class Router {
  public:
   // `on_unknown_loss`: messages were lost on a peer's link, and nobody knows which.
-  // `is_late` is asked of each record with a position. Subscribers get a gap for a late one.
   Router(BrokerContext& context, std::function<void(const PeerLoss&)> on_unknown_loss,
-         std::function<bool(const Record&)> is_late)
+         RecordOrder& order)
       : context_(context),
         on_unknown_loss_(std::move(on_unknown_loss)),
-        is_late_(std::move(is_late)),
+        order_(order),
         matches_(context.node.interest),
         builder_(context.node.memory),
         outboxes_(context.counters.spills) {}
@@ -108,7 +108,8 @@ class Router {
   void SendGathered();
   void Send(const RoutedParcel& routed, const DestinationSet& destinations);
   void DeliverRun();
-  bool IsLate(const Parcel& parcel) const;
+  // Reports the offsets that a stored record has overtaken. Returns false if the record is late.
+  bool CheckOrder(const RoutedParcel& routed);
   void SendLoss(Gap gap, uint64_t known_through, uint64_t interest_version,
                 const DestinationSet& destinations);
   void TellLoss(const PeerLoss& loss, uint64_t interest_version);
@@ -121,7 +122,7 @@ class Router {
 
   BrokerContext& context_;
   const std::function<void(const PeerLoss&)> on_unknown_loss_;
-  const std::function<bool(const Record&)> is_late_;
+  RecordOrder& order_;
   Fanout fanout_;
   MatchCache matches_;
   Gathered gathered_;

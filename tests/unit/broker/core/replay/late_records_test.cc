@@ -13,6 +13,7 @@ namespace {
 // Topics whose names begin with "m" are in memory.
 class ReplicatedTopics final : public ReplayCatalog {
  public:
+  bool shared() const override { return true; }
   Entry Open(std::string_view topic) override { return Find(topic); }
   Entry Find(std::string_view topic) const override {
     return {.replay = true, .in_memory = topic.starts_with('m'), .replicas = 3};
@@ -30,13 +31,18 @@ class ReplicatedTopics final : public ReplayCatalog {
 class LateRecordsTest : public testing::Test {
  protected:
   bool IsLate(const std::string& topic, Position at, int64_t time_unix_us = 0) {
+    return Check(topic, at, time_unix_us).is_late;
+  }
+  RecordOrder::Verdict Check(const std::string& topic, Position at, int64_t time_unix_us = 0) {
     const Ref<Record> record = Record::Encode(test::Message(topic, "x"), {time_unix_us});
     record->Place(at);
-    return late_.IsLate(*record, catalog_);
+    return late_.Check(*record, interest_version_);
   }
 
   ReplicatedTopics catalog_;
-  LateRecords late_;
+  ReplayCatalog* const of_node_ = &catalog_;
+  LateRecords late_{of_node_};
+  uint64_t interest_version_ = 5;
 };
 
 TEST_F(LateRecordsTest, ARecordIsLateBehindAHigherOffsetOfItsOwnTopic) {
@@ -51,6 +57,24 @@ TEST_F(LateRecordsTest, ARecordOfAnEarlierLogInMemoryIsLate) {
   EXPECT_TRUE(IsLate("m", {1, 9}, 100));
   EXPECT_FALSE(IsLate("m", {2, 1}, 150));
   EXPECT_FALSE(IsLate("m", {3, 0}, 300));
+}
+
+TEST_F(LateRecordsTest, SkippedOffsetsAreReportedBeforeTheNextRecordAndOnlyOnce) {
+  EXPECT_EQ(Check("a", {7, 4}).lost, 0U);
+  interest_version_ = 9;
+  const RecordOrder::Verdict next = Check("a", {7, 8});
+  EXPECT_EQ(next.lost, 3U);
+  EXPECT_EQ(next.through, 5U);
+  const RecordOrder::Verdict late = Check("a", {7, 5});
+  EXPECT_EQ(late.after, 5U);
+  EXPECT_EQ(late.through, 9U);
+}
+
+TEST_F(LateRecordsTest, OffsetsThatALinkHasReportedGetNoSecondGap) {
+  Check("a", {7, 0});
+  late_.OnReported("a", 2);
+  EXPECT_EQ(Check("a", {7, 3}).lost, 0U);
+  EXPECT_EQ(Check("a", {7, 5}).lost, 1U);
 }
 
 TEST_F(LateRecordsTest, ARestoredLogMayHaveOldMessages) {
