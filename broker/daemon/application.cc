@@ -839,6 +839,8 @@ bool Application::SetDrained(bool drained) {
   // Asked for again, it is so already.
   if (!shared_.closed.compare_exchange_strong(before, after)) return before == after;
   log_.Info(drained ? "drained by an operator: asking clients to disconnect" : "back in service");
+  // Before the streams end, so that a client behind a load balancer dials again for its next call.
+  if (drained) grpc_server_->RetireConnections();
   for (const auto& reactor : reactors_) {
     reactor->reactor().Post([this, &broker = reactor->broker()] {
       // As it is by now: it may have been drained and taken back in one moment.

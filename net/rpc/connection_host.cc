@@ -64,6 +64,10 @@ void ConnectionHost::Drop(const std::string& peer_address) {
 
 void ConnectionHost::DrainAll() {
   draining_ = true;
+  RetireAll();
+}
+
+void ConnectionHost::RetireAll() {
   for (const auto& connection : connections_) connection->Drain();
 }
 

@@ -59,6 +59,8 @@ class ConnectionHost final : public Http2Connection::Host {
   // Takes a connected descriptor for which AssignOne was called.
   void Adopt(int fd, std::string peer_address);
   void DrainAll();
+  // Drains the open connections, but no later ones.
+  void RetireAll();
   void StopAll(const Status& how);
 
   const Http2Environment& environment() const override { return environment_; }

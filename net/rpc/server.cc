@@ -87,6 +87,11 @@ void Server::Drain() {
       [](ConnectionHost& host) { host.environment().reactor.Post([&host] { host.DrainAll(); }); });
 }
 
+void Server::RetireConnections() {
+  ForEachHost(
+      [](ConnectionHost& host) { host.environment().reactor.Post([&host] { host.RetireAll(); }); });
+}
+
 void Server::Stop() {
   if (stopped_.exchange(true)) return;
   // Each step leaves nothing queued for the next: posts are run in order.

@@ -59,6 +59,8 @@ class Server {
   // Stops accepting and tells every client, in two steps, to open no more calls here. Open calls go
   // on; a connection closes when its last one has ended.
   void Drain();
+  // Like Drain, but goes on accepting. Thread-safe.
+  void RetireConnections();
   // Closes everything, and returns when it is closed. Calls end with UNAVAILABLE.
   void Stop();
 
