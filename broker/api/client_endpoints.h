@@ -24,7 +24,7 @@ class ClientEndpoints {
     // "10.0.0.1:7450"; empty: this node does not know by which address clients reach it.
     std::string own;
     std::vector<std::string> others;
-    // Nodes of other regions, for a client that is sent away and finds none of `others`.
+    // Nodes of other regions, for a client that finds none of `others`.
     std::vector<std::string> fallbacks{};
     // That of this node, and the nodes of each other region.
     std::string region{};
@@ -33,11 +33,13 @@ class ClientEndpoints {
     bool operator==(const List&) const = default;
   };
 
-  void Set(List list) {
+  // Returns true if the list has changed.
+  bool Set(List list) {
     MutexLock lock(mutex_);
-    if (*list_ == list) return;
+    if (*list_ == list) return false;
     list_ = std::make_shared<const List>(std::move(list));
     version_.fetch_add(1, std::memory_order_release);
+    return true;
   }
   std::shared_ptr<const List> Get() const {
     MutexLock lock(mutex_);

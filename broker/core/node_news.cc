@@ -40,4 +40,14 @@ void TellLogsAway(const Node& node, const std::string& node_id) {
   }
 }
 
+void TellEndpointsChanged(const Node& node) {
+  for (DestinationId reactor = 0; reactor < node.interest.reactors(); ++reactor) {
+    node.control(reactor, [](Broker& broker) {
+      for (Session* const session : broker.sessions()) {
+        if (session->attended() && !session->retired()) session->sink().OnEndpointsChanged();
+      }
+    });
+  }
+}
+
 }  // namespace belfry::core

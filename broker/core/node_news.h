@@ -23,5 +23,7 @@ void SetRelayedInterest(Node& node, uint64_t version);
 void TellLogsBack(const Node& node, const std::string& node_id);
 // The node that keeps these logs is away: clients that read them, or may, get a notice.
 void TellLogsAway(const Node& node, const std::string& node_id);
+// The nodes that serve clients have changed. Every connected session is notified.
+void TellEndpointsChanged(const Node& node);
 
 }  // namespace belfry::core

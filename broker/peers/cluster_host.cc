@@ -11,6 +11,7 @@
 #include "broker/auth/tls_files.h"
 #include "broker/config/address.h"
 #include "broker/config/topic_tables.h"
+#include "broker/core/node_news.h"
 #include "broker/peers/clock_problems.h"
 #include "broker/peers/peer_limits.h"
 #include "broker/peers/regions.h"
@@ -425,7 +426,7 @@ void ClusterHost::AnnounceEndpoints() {
   }
   // Clients stay in their region while it has another node.
   if (list.others.empty()) list.others.swap(list.fallbacks);
-  endpoints_->Set(std::move(list));
+  if (endpoints_->Set(std::move(list))) core::TellEndpointsChanged(mesh_->node());
 }
 
 void ClusterHost::LogChanges(const View& before, const View& now) {

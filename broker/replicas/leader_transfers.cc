@@ -3,6 +3,8 @@
 
 #include <iterator>
 
+#include "broker/core/node/mutant.h"
+
 namespace belfry::replicas {
 
 std::function<void()> LeaderTransfers::Transfer::Enter(Step next, Instant now) {
@@ -35,7 +37,7 @@ bool LeaderTransfers::Advance(uint32_t group, Transfer& transfer, Instant now) {
   if (transfer.step == Step::kSaving && has_ended()) {
     transfer.Enter(Step::kCommitting, now);
     transfer.paused_until = now + kPause;
-    shards_.PauseAppends(group, kPause);
+    if (!core::Mutated(core::Mutant::kTransferWithoutPause)) shards_.PauseAppends(group, kPause);
   }
   if (transfer.step == Step::kCommitting && (has_ended() || !shards_.HasAppendsInFlight(group))) {
     shards_.AwaitPeers(transfer.Enter(Step::kAwaitingPeers, now));

@@ -138,7 +138,8 @@ bool ClientCore::OnSubscribed(std::string_view body) {
 bool ClientCore::OnGap(std::string_view body) {
   v1::Gap gap;
   if (!ParseBody(body, &gap)) return false;
-  fanout_.OnGap(gap.lane(), GapFromWire(gap));
+  fanout_.OnGap(gap.lane(), GapFromWire(gap),
+                {gap.subscriptions().begin(), gap.subscriptions().end()});
   return true;
 }
 

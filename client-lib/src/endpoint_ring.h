@@ -35,6 +35,10 @@ class EndpointRing {
       preferred_.pop_front();
       return last_;
     }
+    if (const size_t place = misses_++ % (size() + fallbacks_.size()); place >= size()) {
+      last_ = {fallbacks_[place - size()]};
+      return last_;
+    }
     std::string name = InTurn();
     // The node that was tried last may be here by another name.
     for (size_t passed = 1; passed < size() && Is(last_, name); ++passed) name = InTurn();
@@ -55,7 +59,11 @@ class EndpointRing {
   }
   // Where the cluster's nodes are now. Replaces what was learned before; those that were configured
   // stay.
-  void Learn(std::vector<std::string> endpoints) {
+  void Learn(std::vector<std::string> endpoints, std::vector<std::string> fallbacks = {}) {
+    misses_ = 0;
+    fallbacks_ = std::move(fallbacks);
+    std::shuffle(fallbacks_.begin(), fallbacks_.end(), random_);
+    if (fallbacks_.size() > kToldMax) fallbacks_.resize(kToldMax);
     std::shuffle(endpoints.begin(), endpoints.end(), random_);
     std::erase_if(endpoints,
                   [&](const std::string& endpoint) { return Has(configured_, endpoint); });
@@ -96,6 +104,9 @@ class EndpointRing {
   // A node tells only of the nodes that it reaches. If it is cut off, these are the ones to move
   // to.
   std::vector<std::string> former_;
+  // Nodes of other regions, which end each round, and the attempts in turn since Learn.
+  std::vector<std::string> fallbacks_;
+  size_t misses_ = 0;
   std::minstd_rand random_;
   size_t next_ = 0;
   std::deque<Endpoint> preferred_;

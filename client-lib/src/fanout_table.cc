@@ -259,7 +259,7 @@ void FanoutTable::Gather(Entry& entry, TopicRun run, size_t* gathered) {
   *gathered += entry.locals.size();
 }
 
-void FanoutTable::OnGap(uint32_t lane, const Gap& gap) {
+void FanoutTable::OnGap(uint32_t lane, const Gap& gap, const std::vector<uint32_t>& named) {
   if (lane >= kReplayLanesBegin) {
     if (const auto local = ReplayInLane(lane)) {
       Gap own = gap;
@@ -271,7 +271,12 @@ void FanoutTable::OnGap(uint32_t lane, const Gap& gap) {
   std::vector<Notice> notices;
   {
     MutexLock lock(mutex_);
-    if (gap.topics.empty()) {
+    if (!named.empty()) {
+      for (const uint32_t id : named) {
+        const auto found = entries_.find(id);
+        if (found != entries_.end()) GapFor(*found->second, gap, &notices);
+      }
+    } else if (gap.topics.empty()) {
       for (auto& [id, entry] : entries_) {
         if (!entry->replay && entry->lane == lane) GapFor(*entry, gap, &notices);
       }

@@ -61,7 +61,8 @@ class FanoutTable {
   // 0: it is not in the table.
   uint32_t IdOf(const std::shared_ptr<LocalSubscription>& local) const;
   // With topics: to the subscriptions that match them. Without: to all of the lane.
-  void OnGap(uint32_t lane, const Gap& gap);
+  // `named`: v1::Gap::subscriptions.
+  void OnGap(uint32_t lane, const Gap& gap, const std::vector<uint32_t>& named = {});
   void OnResult(const v1::SubscribeResult& result);
   // Refuses all subscriptions of that policy; returns those to end at the broker.
   std::vector<uint32_t> RefuseAll(OverflowPolicy policy, const Error& error);

@@ -245,7 +245,7 @@ std::optional<bool> SessionMachine::OnWelcome(const v1::Welcome& welcome, Instan
   unacknowledged_bytes_ = 0;
   resume_token_ = welcome.resume_token();
   node_address_ = IsEndpoint(welcome.endpoint()) ? welcome.endpoint() : "";
-  LearnEndpoints(welcome.endpoints());
+  LearnEndpoints(welcome);
   not_let_in_ = Error();
   NoteLoginEnd(welcome.login_ends_ms(), now);
 
@@ -283,13 +283,15 @@ void SessionMachine::OnGoAway(const v1::GoAway& go_away, Instant now) {
   endpoints_.Prefer(EndpointsAmong(go_away.targets()));
 }
 
-void SessionMachine::LearnEndpoints(const google::protobuf::RepeatedPtrField<std::string>& told) {
+template <class Frame>
+void SessionMachine::LearnEndpoints(const Frame& frame) {
   // A node that says nothing of the others does not take back what others said.
-  if (!told.empty()) endpoints_.Learn(EndpointsAmong(told));
+  if (frame.endpoints().empty()) return;
+  endpoints_.Learn(EndpointsAmong(frame.endpoints()), EndpointsAmong(frame.fallbacks()));
 }
 
 void SessionMachine::OnHeartbeat(const v1::Heartbeat& heartbeat, Instant now) {
-  LearnEndpoints(heartbeat.endpoints());
+  LearnEndpoints(heartbeat);
   if (in_session()) contact_.OnHeartbeat(now, heartbeat);
   if (heartbeat.login_ends_ms() > 0) NoteLoginEnd(heartbeat.login_ends_ms(), now);
 }

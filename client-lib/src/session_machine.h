@@ -153,7 +153,8 @@ class SessionMachine {
   void Change(Error reason, SessionEffects* effects);
   Endpoint SameNode() const;
   void RaiseIncarnation();
-  void LearnEndpoints(const google::protobuf::RepeatedPtrField<std::string>& told);
+  template <class Frame>
+  void LearnEndpoints(const Frame& frame);
   // 0: it does not end.
   void NoteLoginEnd(uint64_t ends_ms, Instant now);
   void PlanRenewal(Instant now);

@@ -48,7 +48,7 @@ void Gap::Add(std::string_view topic, uint64_t more) {
   // Something lost and no topic named: they were too many, or nobody knows them.
   const bool topics_told = !topics.empty() || empty();
   count += more;
-  from_upstream = false;
+  from_upstream = of_replicated_topics = false;
   if (!topics_told) return;
   // At most 64 entries, and losses come in runs of the same topic: look at the newest first.
   auto found = std::find_if(topics.rbegin(), topics.rend(),
@@ -87,6 +87,7 @@ void Gap::Merge(const Gap& other) {
     return;
   }
   from_upstream = (from_upstream || empty()) && other.from_upstream;
+  of_replicated_topics = (of_replicated_topics || empty()) && other.of_replicated_topics;
   topics.clear();
   count += other.count;
   count_known = count_known && other.count_known;

@@ -48,6 +48,8 @@ struct Gap {
   bool count_known = true;
   // Whether all lost messages were published on redis.upstream. Not sent to clients.
   bool from_upstream = false;
+  // Whether all lost messages belong to topics with replicas.
+  bool of_replicated_topics = false;
 
   static Gap OfUnknownCount(GapCause cause) { return Gap{cause, {}, 0, false}; }
 

@@ -142,7 +142,8 @@ enum class Mutant : uint8_t {
   // broker/replicas: lost_groups.cc, group_recovery.cc
   kRecoveredWithAnyCopy,
   kRecoveredTwice,
-  // broker/replicas: replica_host.cc, shared_topics.cc
+  // broker/replicas: replica_host.cc, shared_topics.cc, leader_transfers.cc
+  kTransferWithoutPause,
   kOneCopyWhileForming,
   kKeepersNotPassedOn,
   // broker/replicas/settings: ballots.cc

@@ -403,12 +403,35 @@ void Session::OnGap() {
   Touch();
 }
 
+std::optional<std::vector<uint32_t>> Session::ReplicatedSubscriptions(uint32_t lane) const {
+  constexpr size_t kSearchedMax = 10'000;
+  const ReplayCatalog* const catalog = host_.context.node.replay;
+  if (catalog == nullptr || subscriptions_.size() > kSearchedMax) return std::nullopt;
+  std::vector<uint32_t> ids;
+  for (const auto& subscription : subscriptions_) {
+    if (subscription->lane().id() != lane) continue;
+    const FilterView filter = subscription->filter();
+    if (ClientTopicOf(filter)) continue;
+    const ReplayCatalog::Placement placement = catalog->PlacementOf(filter);
+    const bool has_replicas = !placement.replicas.empty() && *placement.replicas.rbegin() > 1;
+    if (has_replicas || !placement.decided || !host_.context.IsInformed()) {
+      ids.push_back(subscription->id());
+    }
+  }
+  return ids;
+}
+
 void Session::OnUnknownLoss(const PeerLoss& loss) {
   if (subscriptions_.empty()) return;
   Gap gap = Gap::OfUnknownCount(GapCause::kPeerLink);
   gap.from_upstream = loss.gap.from_upstream;
+  gap.of_replicated_topics = loss.gap.of_replicated_topics;
   ForEachLane([&](LiveLane& lane) {
     if (lane.youngest_since() <= loss.known_through) return;
+    if (gap.of_replicated_topics) {
+      const auto affected = ReplicatedSubscriptions(lane.id());
+      if (affected && affected->empty()) return;
+    }
     lane.PushGap(gap);
     OnGap();
   });

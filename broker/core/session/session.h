@@ -20,6 +20,7 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -191,6 +192,9 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   void Enter();
   // Messages were lost on the link of a peer, and nobody knows which.
   void OnUnknownLoss(const PeerLoss& loss);
+  // Returns the ids of the live lane's subscriptions that can match a topic with replicas, or
+  // nullopt if the session has too many to search.
+  std::optional<std::vector<uint32_t>> ReplicatedSubscriptions(uint32_t lane) const;
   void Flush(Instant now);
   // It is no longer among the touched.
   void FlushTouched(Instant now) {

@@ -63,6 +63,8 @@ class SessionSink {
   virtual void SendGap(uint32_t lane, const Gap& gap) = 0;
   // Others.
   virtual void SendHeartbeat() = 0;
+  // The nodes that serve clients have changed.
+  virtual void OnEndpointsChanged() {}
   // Asked with each tick while Node::partitioned. True: the session ends with OWNER_AWAY.
   virtual bool LeavesPartition() { return false; }
   virtual void SendGoAway(ErrorCode reason, uint32_t after_ms) = 0;

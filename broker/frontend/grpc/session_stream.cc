@@ -130,7 +130,7 @@ void SessionStream::OnPing(const v1::Ping& ping) {
 v1::ServerFrame SessionStream::HeartbeatFrame() {
   v1::ServerFrame frame;
   frame.mutable_heartbeat()->set_partitioned(broker_->node().partitioned);
-  TellEndpoints(frame.mutable_heartbeat()->mutable_endpoints());
+  TellEndpoints(*frame.mutable_heartbeat());
   return frame;
 }
 
@@ -305,7 +305,7 @@ void SessionStream::SendWelcome(bool resumed) {
   welcome.mutable_limits()->set_topic_bytes(static_cast<uint32_t>(limits.topic_bytes_max));
   welcome.mutable_limits()->set_subscriptions(static_cast<uint32_t>(limits.subscriptions_max));
   welcome.mutable_limits()->set_frame_bytes(context_.frame_bytes_max);
-  TellEndpoints(welcome.mutable_endpoints());
+  TellEndpoints(welcome);
   google::protobuf::RepeatedPtrField<std::string> own;
   const auto nodes = context_.endpoints.Get();
   if (!nodes->others.empty() && !nodes->own.empty()) AddReachable(nodes->own, call_.peer(), &own);
@@ -313,14 +313,26 @@ void SessionStream::SendWelcome(bool resumed) {
   Send(answer);
 }
 
-void SessionStream::TellEndpoints(google::protobuf::RepeatedPtrField<std::string>* out) {
+template <class Frame>
+void SessionStream::TellEndpoints(Frame& frame) {
   const uint64_t version = context_.endpoints.version();
   if (std::exchange(endpoints_told_, version) == version) return;
   const auto list = context_.endpoints.Get();
   // To a node that is alone the client has found its way, perhaps through a proxy.
   if (list->others.empty()) return;
+  auto* const out = frame.mutable_endpoints();
   if (!list->own.empty()) AddReachable(list->own, call_.peer(), out);
   for (const std::string& endpoint : list->others) AddReachable(endpoint, call_.peer(), out);
+  for (const std::string& endpoint : list->fallbacks) {
+    AddReachable(endpoint, call_.peer(), frame.mutable_fallbacks());
+  }
+}
+
+void SessionStream::OnEndpointsChanged() {
+  // A stream that is full learns of the change with its next heartbeat.
+  if (!writable()) return;
+  const v1::ServerFrame frame = HeartbeatFrame();
+  if (!frame.heartbeat().endpoints().empty()) Send(frame);
 }
 
 void SessionStream::OnSubscribe(const v1::SubscribeBatch& batch) {
@@ -453,6 +465,11 @@ void SessionStream::SendAttached(uint32_t lane, const core::TopicAttached& attac
 void SessionStream::SendGap(uint32_t lane, const core::Gap& gap) {
   v1::ServerFrame frame;
   ToProto(lane, gap, frame.mutable_gap());
+  if (gap.of_replicated_topics) {
+    if (const auto ids = session_->ReplicatedSubscriptions(lane)) {
+      frame.mutable_gap()->mutable_subscriptions()->Assign(ids->begin(), ids->end());
+    }
+  }
   Send(frame);
 }
 

@@ -55,6 +55,7 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   void SendAttached(uint32_t lane, const core::TopicAttached& attached) override;
   void SendGap(uint32_t lane, const core::Gap& gap) override;
   void SendHeartbeat() override;
+  void OnEndpointsChanged() override;
   void SendGoAway(ErrorCode reason, uint32_t after_ms) override;
   void SendNotice(ErrorCode code, uint32_t lane) override;
   void Close(ErrorCode reason) override;
@@ -79,7 +80,8 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   std::unique_ptr<core::Session> Resume(const v1::Hello& hello, bool* moving);
   void SendWelcome(bool resumed);
   // Where clients reach the cluster, if it was not told since it has changed.
-  void TellEndpoints(google::protobuf::RepeatedPtrField<std::string>* out);
+  template <class Frame>
+  void TellEndpoints(Frame& frame);
   void OnFrame(const v1::ClientFrame& frame);
   // False: it was impossible, and the stream has ended.
   bool OnAcknowledged(uint64_t frames_through);

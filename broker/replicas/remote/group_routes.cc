@@ -62,7 +62,9 @@ bool GroupRoutes::OnService(std::string_view node_id, const peer::v1::Service& s
       group.led = true;
       if (next_term && said->unheard()) {
         node_.control(0, [](core::Broker& broker) {
-          broker.LoseFromPeer(core::Gap::OfUnknownCount(core::GapCause::kPeerLink));
+          core::Gap gap = core::Gap::OfUnknownCount(core::GapCause::kPeerLink);
+          gap.of_replicated_topics = true;
+          broker.LoseFromPeer(std::move(gap));
         });
       }
     } else if (said == leads.end() && group.led && group.leader == &*node) {

@@ -384,7 +384,7 @@ export class Connection {
     this.#resumeToken = Buffer.from(welcome.bytes(Welcome.resumeToken));
     this.user = welcome.has(Welcome.user) ? welcome.text(Welcome.user) : undefined;
     this.#nodeAddress = welcome.text(Welcome.endpoint);
-    this.#endpoints.learn(welcome.texts(Welcome.endpoints));
+    this.#endpoints.learn(welcome.texts(Welcome.endpoints), welcome.texts(Welcome.fallbacks));
     this.#login.endsIn(welcome.number(Welcome.loginEndsMs));
     this.#heartbeat = Math.max(10, welcome.number(Welcome.heartbeatMs) || 5000);
     this.#timers.set('heartbeat', this.#heartbeat, () => this.#beat());
@@ -397,7 +397,7 @@ export class Connection {
 
   #onHeartbeat(heartbeat: Fields): void {
     this.#probeAfterStandstill();
-    this.#endpoints.learn(heartbeat.texts(Heartbeat.endpoints));
+    this.#endpoints.learn(heartbeat.texts(Heartbeat.endpoints), heartbeat.texts(Heartbeat.fallbacks));
     const ends = heartbeat.number(Heartbeat.loginEndsMs);
     if (ends > 0) this.#login.endsIn(ends);
     const { contact } = this;

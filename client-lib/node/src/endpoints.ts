@@ -35,7 +35,11 @@ export class Endpoints {
   #told: string[] = [];
   // A node tells only of the nodes that it reaches. If it is cut off, these are the ones to move to. The latest come first.
   #former: string[] = [];
+  // Nodes of other regions.
+  #fallbacks: string[] = [];
   #next = 0;
+  // Attempts in turn since the last session.
+  #misses = 0;
   #preferred: string[] = [];
 
   constructor(named: string[]) {
@@ -51,7 +55,9 @@ export class Endpoints {
     return [...new Set([...shuffled(this.#told), ...this.#former, ...this.#named])].filter(address => !addresses.includes(address));
   }
   next(): string {
-    return this.#preferred.shift() ?? this.#all[this.#next++ % this.#all.length];
+    if (this.#preferred.length > 0) return this.#preferred.shift()!;
+    const place = this.#misses++ % (this.#all.length + this.#fallbacks.length);
+    return place < this.#all.length ? this.#all[this.#next++ % this.#all.length] : this.#fallbacks[place - this.#all.length];
   }
   /** These are tried next, once. */
   prefer(addresses: string[]): void {
@@ -62,12 +68,14 @@ export class Endpoints {
     this.prefer(unixPath(address) === undefined ? [nodeAddress, address] : [address]);
   }
   /** What a node says of its cluster. One that says nothing takes nothing back. */
-  learn(said: string[]): void {
+  learn(said: string[], fallbacks: string[] = []): void {
+    this.#misses = 0;
     const told = this.#allowed(said);
     if (told.length === 0) return;
     this.#all = [...new Set([...this.#named, ...told])];
     this.#former = [...this.#told, ...this.#former].filter(address => !this.#all.includes(address)).slice(0, FORMER_MAX);
     this.#told = told;
+    this.#fallbacks = shuffled(this.#allowed(fallbacks));
   }
 
   // Only the application names Unix sockets.

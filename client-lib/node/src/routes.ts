@@ -355,7 +355,9 @@ export class Routes {
       this.#byLane.get(lane)?.members[0]?.lose(gap);
       return;
     }
-    const routes = gap.topics.length === 0 ? [...this.#byId.values()] : new Set(gap.topics.flatMap(({ topic }) => this.#byFilter.matching(topic)));
+    const named = lost.numbers(wire.Gap.subscriptions);
+    const affected = (): Route[] => (named.length === 0 ? [...this.#byId.values()] : named.flatMap(id => this.#byId.get(id) ?? []));
+    const routes = gap.topics.length === 0 ? affected() : new Set(gap.topics.flatMap(({ topic }) => this.#byFilter.matching(topic)));
     for (const route of routes) {
       // Until they are confirmed, routes have no lane; but each policy has its own.
       if (OVERFLOWS.indexOf(route.overflow) !== lane) continue;

@@ -14,14 +14,14 @@ export const Hello = {
 } as const;
 export const Welcome = {
   resumeToken: 4, resumed: 5, publishesThrough: 6, limits: 7, heartbeatMs: 8, endpoints: 10, endpoint: 11, loginEndsMs: 12, user: 13,
-  partitioned: 14,
+  partitioned: 14, fallbacks: 15,
 } as const;
 export const Limits = { payloadBytes: 1, frameBytes: 4 } as const;
 export const Acknowledge = { framesThrough: 1 } as const;
 export const Ping = { nonce: 1, framesThrough: 2, topics: 3, queued: 4, dropped: 5 } as const;
 export const Auth = { token: 1 } as const;
 export const Goodbye = { reason: 1 } as const;
-export const Heartbeat = { nonce: 1, endpoints: 3, loginEndsMs: 4, partitioned: 5, unreachable: 6 } as const;
+export const Heartbeat = { nonce: 1, endpoints: 3, loginEndsMs: 4, partitioned: 5, unreachable: 6, fallbacks: 7 } as const;
 export const GoAway = { reason: 1, afterMs: 2, targets: 3 } as const;
 export const Error = { code: 1, text: 2, retryable: 3 } as const;
 
@@ -45,7 +45,7 @@ export const TopicAttached = {
   lane: 1, topic: 2, next: 3, floor: 4, verdict: 5, head: 6, passed: 7, valuesSent: 8, caughtUp: 9, checkpoint: 10,
 } as const;
 export const Checkpoint = { asOf: 1, forgotten: 2 } as const;
-export const Gap = { lane: 1, cause: 2, topics: 3, count: 4, countKnown: 5 } as const;
+export const Gap = { lane: 1, cause: 2, topics: 3, count: 4, countKnown: 5, subscriptions: 6 } as const;
 export const TopicGap = { topic: 1, count: 2, epoch: 3, fromOffset: 4, toOffset: 5 } as const;
 
 export const Message = { topic: 1, payload: 2, headers: 3, key: 4, timeUnixUs: 5, publisher: 6 } as const;

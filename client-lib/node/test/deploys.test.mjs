@@ -29,15 +29,44 @@ test('a drained node ends its streams once, and serves plain gRPC reads', async 
   await belfry(a, 'pub', 'log.a', 'one', '--ack', 'stored');
   const topic = [5, ...Buffer.from('log.a')];
   const subscribe = () => callPlainly(t, a, 'Subscribe', [0x0a, 1 + topic.length, 0x12, ...topic]);
-  const ended = once(await subscribe(), 'trailers');
+  const call = await subscribe();
+  const [ended, retired] = [once(call, 'trailers'), once(call.session, 'goaway')];
   const events = await fetch(`http://${HOST}:${a.ports.web}/subscribe?topic=log.a`);
   await belfry(a, 'node', 'drain', 'a');
   assert.match((await ended)[0]['grpc-message'], /NODE_DRAINED/);
+  await retired;
   assert.ok(Number(/retry: (\d+)\n$/.exec(await events.text())[1]) <= 250);
 
   await callPlainly(t, a, 'Fetch', [0x0a, ...topic, 0x12, 2, 0x10, 1]);
   await subscribe();
   assert.equal(await belfry(a, 'node', 'drain', 'a'), 'a is drained\n');
+});
+
+test('a client learns of a new node before its next heartbeat', async t => {
+  const stage = new Stage();
+  t.after(() => stage.end());
+  const old = await stage.cluster(['session.heartbeat=10m']);
+  const client = await stage.connect(old[0], { name: 'wanderer', onNotice() {} });
+  const added = await stage.broker({ name: 'd', data: 'data-d', sets: [`cluster.seeds=["${HOST}:${old[0].ports.peer}"]`] });
+  await belfry(added, 'wait', '--timeout', '2m');
+  await belfry(old[0], 'wait', '--replicas', '--timeout', '2m');
+  await client.publish('log.a', 'one', { ack: 'stored' });
+  for (const node of old.reverse()) await node.kill();
+  await eventually('the client has reached the new node', async () => (await belfry(added, 'sessions')).includes('wanderer'));
+});
+
+test('publishes outwait a lost quorum in order, and fail with OWNER_AWAY at their timeout', async t => {
+  const [stage, a, b, c] = await clusterFor(t);
+  const client = await stage.connect(a, { onNotice() {} });
+  await Promise.all([b.kill(), c.kill()]);
+  await eventually('a publish is rejected', () => client.publish('log.a', 'x', { ack: 'stored', timeout: '1s' }).catch(error => error.code === 'OWNER_AWAY'));
+  const offsets = [];
+  for (let i = 0; i < 500; i++) {
+    void client.publish('log.a', `${i}`, { ack: 'stored', timeout: '5m' }).then(({ position }) => (offsets[i] = position.offset));
+    await client.publish('live.a', 'passes', { ack: 'none' });
+  }
+  await Promise.all([client.flush(), stage.broker({ name: 'c', data: 'data-c', peer: c.ports.peer, sets: [`cluster.seeds=["${HOST}:${a.ports.peer}"]`] })]);
+  assert.deepEqual(offsets, Array.from({ length: 500 }, (_, i) => offsets[0] + i));
 });
 
 test('ensureTopics outwaits a node that restarts', async t => {

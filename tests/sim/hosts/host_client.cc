@@ -8,9 +8,17 @@
 #include "common/check.h"
 
 namespace belfry::sim {
+namespace {
+
+// Each policy has a lane of its own.
+constexpr auto kLiveOnLogs = core::OverflowPolicy::kDropNewest;
+constexpr auto kLiveOnly = core::OverflowPolicy::kConflate;
+
+}  // namespace
 
 HostClient::HostClient(core::Broker& broker, std::string name, MessageTruth& truth, Kind kind)
-    : name_(std::move(name)),
+    : broker_(broker),
+      name_(std::move(name)),
       kind_(kind),
       truth_(truth),
       session_(broker.session_host(), *this, {}) {
@@ -21,6 +29,8 @@ HostClient::HostClient(core::Broker& broker, std::string name, MessageTruth& tru
   BELFRY_CHECK(session_.TakeProducer(name_));
   session_.SubscribeReplay(1, {FilterKind::kWildcard, "log.>"}, core::OverflowPolicy::kDropOldest,
                            {.at = core::ReplayStart::At::kEarliest});
+  session_.Subscribe(2, {FilterKind::kWildcard, "log.>"}, kLiveOnLogs);
+  session_.Subscribe(3, {FilterKind::kWildcard, "live.>"}, kLiveOnly);
 }
 
 void HostClient::Fail(std::string_view what) {
@@ -47,7 +57,19 @@ void HostClient::Publish(const std::string& topic, size_t messages) {
   session_.EndPublishBatch(abandoned_through_);
 }
 
-void HostClient::SendGap(uint32_t, const core::Gap& gap) {
+void HostClient::SendGap(uint32_t lane, const core::Gap& gap) {
+  if (lane == static_cast<uint32_t>(kLiveOnLogs)) {
+    if (gap.topics.empty()) live_next_.clear();
+    for (const core::TopicGap& lost : gap.topics) live_next_.erase(lost.topic);
+    return;
+  }
+  if (lane == static_cast<uint32_t>(kLiveOnly)) {
+    const bool knows_settings =
+        broker_.node().IsInformed(broker_.clock()) &&
+        broker_.node().replay->PlacementOf({FilterKind::kWildcard, "live.>"}).decided;
+    if (gap.of_replicated_topics && knows_settings) Fail("gets a new leader's gap on live topics");
+    return;
+  }
   Fail(fmt::format("gets a gap of cause {} in {} topics", static_cast<int>(gap.cause),
                    gap.topics.size()));
 }
@@ -81,8 +103,16 @@ void HostClient::SendAttached(uint32_t, const core::TopicAttached& attached) {
   }
 }
 
-void HostClient::SendDeliver(uint32_t, std::span<const core::Parcel> parcels) {
-  core::ForEachRecord(parcels, [this](const core::Record& record) {
+void HostClient::ReadLive(const core::Record& record) {
+  const core::Offset offset = record.position().offset;
+  core::Offset& next = live_next_.try_emplace(std::string(record.topic()), offset).first->second;
+  if (std::exchange(next, offset + 1) == offset) return;
+  Fail(fmt::format("gets offset {} of {} live, with no gap before it", offset, record.topic()));
+}
+
+void HostClient::SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) {
+  core::ForEachRecord(parcels, [&](const core::Record& record) {
+    if (lane == static_cast<uint32_t>(kLiveOnLogs)) return ReadLive(record);
     Read(record.bytes(), record.position().offset);
   });
 }

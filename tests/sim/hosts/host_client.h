@@ -2,7 +2,7 @@
 //
 // A session that publishes to topics under "log.", and reads all of them from their beginning.
 // Reports what it observes to a MessageTruth. The topics keep all their messages, so a gap or a new
-// epoch is a loss.
+// epoch is a loss. It also subscribes live, where a gap must precede each jump in the offsets.
 //
 // Lifecycle: ends with the process of its node. Threads: Confined to the broker's thread.
 #pragma once
@@ -38,6 +38,7 @@ class HostClient final : private core::SessionSink {
  private:
   void Fail(std::string_view what);
   void Read(std::string_view record, core::Offset offset);
+  void ReadLive(const core::Record& record);
 
   bool writable() const override { return true; }
   void SendSubscribeResults(std::span<const core::SubscribeResult> results) override;
@@ -51,6 +52,7 @@ class HostClient final : private core::SessionSink {
   void SendNotice(ErrorCode, uint32_t) override {}
   void Close(ErrorCode) override { Fail("loses its session"); }
 
+  core::Broker& broker_;
   const std::string name_;
   const Kind kind_;
   MessageTruth& truth_;
@@ -60,6 +62,9 @@ class HostClient final : private core::SessionSink {
   std::set<uint64_t> open_;
   ErrorCode error_ = ErrorCode::kNone;
   MessageTruth::Lengths read_;
+  // The offsets that the live subscription expects, of topics without a gap since their last
+  // message.
+  MessageTruth::Lengths live_next_;
   core::Session session_;
 };
 

@@ -76,6 +76,7 @@ INSTANTIATE_TEST_SUITE_P(Each, HostsWithAMutant,
 
                                          BELFRY_BUG(KeepersNotPassedOn, 3),
                                          BELFRY_BUG(AckBeforeMajority, 2),
+                                         BELFRY_BUG(TransferWithoutPause),
                                          BELFRY_BUG(SettledWithoutSource, 15)),
                          [](const auto& info) { return info.param.name; });
 #endif

@@ -389,7 +389,7 @@ class Connection:
         self._resume_token = welcome.data(wire.Welcome.resume_token)
         self.user = welcome.text(wire.Welcome.user) if welcome.has(wire.Welcome.user) else None
         self._node_address = welcome.text(wire.Welcome.endpoint)
-        self._endpoints.learn(welcome.texts(wire.Welcome.endpoints))
+        self._endpoints.learn(welcome.texts(wire.Welcome.endpoints), welcome.texts(wire.Welcome.fallbacks))
         self.login.ends_in(welcome.number(wire.Welcome.login_ends_ms))
         self._heartbeat = max(10, welcome.number(wire.Welcome.heartbeat_ms) or 5000) / 1000
         self._timers.set("heartbeat", self._heartbeat, self._beat)
@@ -407,7 +407,7 @@ class Connection:
         self.flush()
 
     def _on_heartbeat(self, heartbeat: Fields) -> None:
-        self._endpoints.learn(heartbeat.texts(wire.Heartbeat.endpoints))
+        self._endpoints.learn(heartbeat.texts(wire.Heartbeat.endpoints), heartbeat.texts(wire.Heartbeat.fallbacks))
         if heartbeat.flag(wire.Heartbeat.login_ends_ms):
             self.login.ends_in(heartbeat.number(wire.Heartbeat.login_ends_ms))
         was_partitioned = self.contact.partitioned

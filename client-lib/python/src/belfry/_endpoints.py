@@ -56,6 +56,9 @@ class Endpoints:
         self._former: list[str] = []
         self._preferred: list[str] = []
         self._turn = -1
+        # Nodes of other regions, and the attempts in turn since the last session.
+        self._fallbacks: list[str] = []
+        self._misses = 0
 
     def __len__(self) -> int:
         return len(self._all) + len(self._former)
@@ -63,6 +66,10 @@ class Endpoints:
     def next(self) -> str:
         if self._preferred:
             return self._preferred.pop(0)
+        place = self._misses % (len(self._all) + len(self._fallbacks))
+        self._misses += 1
+        if place >= len(self._all):
+            return self._fallbacks[place - len(self._all)]
         self._turn += 1
         return self._all[self._turn % len(self._all)]
 
@@ -82,9 +89,11 @@ class Endpoints:
         """Only the application names Unix sockets."""
         return [each for each in addresses if each in self._named or unix_path(each) is None]
 
-    def learn(self, told: list[str]) -> None:
+    def learn(self, told: list[str], fallbacks: Iterable[str] = ()) -> None:
         """What a node says of its cluster. A node that says nothing takes nothing back."""
+        self._misses = 0
         if told := self._allowed(told):
             self._all = unique(self._named + told)
             self._former = [each for each in self._told + self._former if each not in self._all][:_FORMER_MAX]
             self._told = told
+            self._fallbacks = _shuffled(self._allowed(list(fallbacks)))

@@ -352,7 +352,7 @@ class Routes:
         if lane >= _REPLAY_LANES:
             return
         # Routes have no lane until they are confirmed, but each policy has its own.
-        for route, part in self._parts_of(gap, lane):
+        for route, part in self._parts_of(gap, lane, lost.numbers(wire.Gap.subscriptions)):
             if route.state != "confirmed":
                 route.lost = part if route.lost is None else merge_gaps(route.lost, part)
                 continue
@@ -363,8 +363,10 @@ class Routes:
 
     # ---- bookkeeping
 
-    def _parts_of(self, gap: Gap, lane: int) -> list[tuple[Route, Gap]]:
+    def _parts_of(self, gap: Gap, lane: int, named: list[int]) -> list[tuple[Route, Gap]]:
         """Who has lost what."""
+        if named:
+            return [(self._by_id[each], gap) for each in named if each in self._by_id]
         if not gap.topics:
             return [(route, gap) for route in self._by_id.values() if route.policy == lane]
         parts: dict[Route, list[TopicGap]] = {}

@@ -19,7 +19,7 @@ class Hello:
 
 class Welcome:
     resume_token, resumed, publishes_through, limits, heartbeat_ms = 4, 5, 6, 7, 8
-    endpoints, endpoint, login_ends_ms, user, partitioned = 10, 11, 12, 13, 14
+    endpoints, endpoint, login_ends_ms, user, partitioned, fallbacks = 10, 11, 12, 13, 14, 15
 
 
 class Limits:
@@ -43,7 +43,7 @@ class Goodbye:
 
 
 class Heartbeat:
-    nonce, endpoints, login_ends_ms, partitioned, unreachable = 1, 3, 4, 5, 6
+    nonce, endpoints, login_ends_ms, partitioned, unreachable, fallbacks = 1, 3, 4, 5, 6, 7
 
 
 class GoAway:
@@ -116,7 +116,7 @@ class Checkpoint:
 
 
 class Gap:
-    lane, cause, topics, count, count_known = 1, 2, 3, 4, 5
+    lane, cause, topics, count, count_known, subscriptions = 1, 2, 3, 4, 5, 6
 
 
 class TopicGap:
