@@ -101,7 +101,7 @@ belfry_sim_test(settings_sim_test SEEDS ${seeds}/20 EXTENDED Settings.ReachAll*
 belfry_sim_test(moves_sim_test SEEDS 25
   SOURCES holders_sim_test.cc moves/moves_sim_test.cc
   DEPS belfry_moves)
-belfry_sim_test(hosts_sim_test SEEDS 8 EXTENDED Hosts.Keep*
+belfry_sim_test(hosts_sim_test SEEDS 9 EXTENDED Hosts.Keep*
   SOURCES hosts/hosts_sim_test.cc
   DEPS belfry_hosts belfry_test_support)
 add_dependencies(hosts_sim_test belfry_sim)

@@ -356,7 +356,10 @@ void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id, Listin
   gathering.parts[node_id] = {.error = part.error, .coverage = part.coverage};
   if (--gathering.missing != 0) return;
   all.error = WhyIncomplete(gathering);
-  if (gathering.ups != ups_) all = {.error = ErrorCode::kOwnerAway};
+  if (gathering.ups != ups_) {
+    // The logs may be stale. A reader that begins now still needs commits to count losses from.
+    all = {.error = ErrorCode::kOwnerAway, .committed = std::move(all.committed)};
+  }
   // Otherwise readers hear of it when the missing node is back.
   if (all.error == ErrorCode::kOwnerAway && ReachesAll(gathering.placement.replicas)) {
     listings_to_repeat_ = true;
