@@ -288,7 +288,8 @@ void RemoteLog::List(FilterView filter, const core::ReplayCatalog::Query& query,
     store.set_id(position.store);
     store.set_committed(position.sequence);
   }
-  Ask(LogRequest::Kind::kList, std::move(request),
+  Ask(
+      LogRequest::Kind::kList, std::move(request),
       [this, all = std::make_shared<core::ReplayCatalog::Listing>(),
        done = std::move(done)](const LogsAnswer& answer) {
         const peer::v1::LogListing& part = answer.listing();
@@ -312,7 +313,9 @@ void RemoteLog::List(FilterView filter, const core::ReplayCatalog::Query& query,
         if (part.more()) return;
         TagOlderMemoryStore(all->committed);
         done(std::move(*all));
-      });
+      },
+      // With its topic, the request ends as soon as the log moves to another place.
+      filter.kind == FilterKind::kLiteral ? HandleOf(filter.text) : Ref<const ReplayTopic>());
 }
 
 void RemoteLog::Delete(std::string_view topic, std::function<void(Status)> done) {

@@ -65,6 +65,25 @@ class RemoteLogTest : public testing::Test, private core::AppendWaiter {
   std::vector<std::string> outcomes_;
 };
 
+// A read starts with this listing, which must not wait for a place that has given up the log.
+TEST_F(RemoteLogTest, TheListingOfOneTopicFollowsItsLog) {
+  struct Elsewhere final : LogRequests::Places {
+    void OnNewRequest() override {}
+    bool HasMoved(const LogRequests& /*from*/, const LogRequest& request) const override {
+      return static_cast<bool>(request.topic);
+    }
+    void Move(LogRequest request) override { topics.push_back(request.topic->name()); }
+    std::vector<std::string> topics;
+  } elsewhere;
+  log_.requests().MoveBy(elsewhere);
+  const core::ReplayCatalog::Query query(core::ReplayCatalog::Want::kForReader);
+  log_.List({FilterKind::kLiteral, "room.1"}, query, [](const auto&) {});
+  log_.List({FilterKind::kWildcard, "room.>"}, query, [](const auto&) {});
+  node_.Settle();
+  EXPECT_THAT(elsewhere.topics, ElementsAre("room.1"));
+  EXPECT_EQ(log_.requests().open(), 1u);
+}
+
 TEST_F(RemoteLogTest, TellsWhatTheOwnerSays) {
   LogsAnswer answer;
   answer.set_id(Append());
