@@ -85,7 +85,8 @@ class Top(CommandCase):
         """The terminal is as it was: its first page, its cursor, its echo."""
         self.await_shell()
         eventually("the first page is back", lambda: self.terminal.asks("#{alternate_on}") == "0")
-        self.terminal.shows("before")
+        # The shell's messages about its job may have scrolled that line off the screen.
+        eventually("the first page has its text", lambda: "before" in self.terminal.screen("-S", "-"))
         eventually("the cursor is back", lambda: self.terminal.asks("#{cursor_flag}") == "1")
         eventually("lines wrap again", lambda: self.terminal.asks("#{wrap_flag}") == "1")
         self.terminal.press("C-u")
