@@ -178,6 +178,7 @@ class PublishQueue {
     bool was_rejected = true;
     // No later id outside this list is of this topic.
     uint64_t sent_through = 0;
+    std::optional<Instant> retried_at{};
     // By the ids that they had first, which is the order of the calls.
     std::map<uint64_t, Retry> retries{};
   };

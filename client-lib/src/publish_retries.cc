@@ -18,8 +18,9 @@ namespace belfry::client {
 namespace {
 
 constexpr Duration kRetryInterval = std::chrono::milliseconds(200);
-// A publish with less time left is not retried, so that it ends with a known result.
-constexpr Duration kRetryTimeMin = std::chrono::milliseconds(300);
+// A publish must have this much more time left than the last retry took to be rejected, so that it
+// ends with a known result.
+constexpr Duration kRetryMargin = std::chrono::milliseconds(100);
 
 // Returns nothing for a request, which is not stored.
 std::string_view StoredTopicOf(std::string_view field) {
@@ -77,18 +78,22 @@ void PublishQueue::AdvanceRetries(Instant now, std::vector<SettledPublish>* sett
   for (auto held = held_.begin(); held != held_.end();) {
     HeldTopic& topic = held->second;
     auto& retries = topic.retries;
+    const bool is_settled = PipelineSettledThrough(topic.sent_through);
+    const bool is_measured = is_settled && topic.was_rejected && topic.retried_at;
+    const Instant answer_by =
+        now + (is_measured ? now - *topic.retried_at : kRetryInterval) + kRetryMargin;
     for (auto each = retries.begin(); each != retries.end();) {
       // Half of the buffer stays free for other topics.
-      const bool stays =
-          each->second.pending.deadline > now + kRetryTimeMin && held_bytes_ <= bytes_max_ / 2;
+      const bool stays = each->second.pending.deadline > answer_by && held_bytes_ <= bytes_max_ / 2;
       if (!stays) Drop(topic, each->second, settled);
       each = stays ? std::next(each) : retries.erase(each);
     }
-    if (!PipelineSettledThrough(topic.sent_through)) {
+    if (!is_settled) {
       ++held;
     } else if (std::exchange(topic.was_rejected, false) && !retries.empty()) {
       Resend(std::move(retries.extract(retries.begin()).mapped()));
       topic.sent_through = last_id_;
+      topic.retried_at = now;
       ++held;
     } else {
       for (auto& [id, retry] : retries) Resend(std::move(retry));

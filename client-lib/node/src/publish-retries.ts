@@ -6,8 +6,9 @@ import type { PublishError } from './errors.js';
 
 // In ms.
 const INTERVAL = 200;
-// A publish with less time left is not retried, so that it ends with a known result.
-const TIME_MIN = 300;
+// A publish must have this much more time left than the last retry took to be rejected, so that it ends with a known result.
+const MARGIN = 100;
+const TIME_MIN = INTERVAL + MARGIN;
 
 export interface Retry {
   bytes: number;
@@ -29,6 +30,7 @@ interface Topic<R> {
   wasRejected: boolean;
   /** No later sequence is of this topic. */
   sentThrough: number;
+  retriedAt?: number;
   rejected: { sequence: number; retry: R }[];
   /** These were published after all that is rejected or in flight. */
   queued: R[];
@@ -77,6 +79,8 @@ export class PublishRetries<R extends Retry> {
     for (const [name, topic] of this.#topics) {
       this.#expire(topic, now + TIME_MIN);
       if (!this.#pipeline.isSettledThrough(topic.sentThrough)) continue;
+      if (topic.wasRejected) this.#expire(topic, now + (now - (topic.retriedAt ?? now)) + MARGIN);
+      topic.retriedAt = now;
       topic.queued = topic.rejected.splice(0).sort((a, b) => a.sequence - b.sequence).map(each => each.retry).concat(topic.queued);
       if (!topic.wasRejected || topic.queued.length === 0) this.#topics.delete(name);
       for (const retry of topic.queued.splice(0, topic.wasRejected ? 1 : Infinity)) {

@@ -204,6 +204,25 @@ TEST_F(PublishQueueTest, ExpiryIsFailedBeforeWritingAndUnknownAfter) {
   EXPECT_TRUE(settled_.empty());
 }
 
+TEST_F(PublishQueueTest, NoRetryBeginsThatTheNodeWouldHoldPastTheTimeout) {
+  auto future = Add("t", "1", {}, Instant(std::chrono::seconds(10)));
+  for (const int rejected_at : {3, 6, 9}) {
+    const v1::PublishBatch batch = Take();
+    ASSERT_EQ(batch.messages_size(), 1);
+    v1::PublishResults results;
+    results.set_producer_id(kProducer);
+    results.set_ok_through(batch.first_sequence());
+    v1::PublishOutcome& outcome = *results.add_outcomes();
+    outcome.set_sequence(batch.first_sequence());
+    outcome.set_outcome(v1::OUTCOME_FAILED);
+    outcome.mutable_error()->set_code(Error::kOwnerAway);
+    outcome.mutable_error()->set_retryable(true);
+    queue_.OnResults(results, &settled_);
+    queue_.Expire(Instant(std::chrono::seconds(rejected_at)), &settled_);
+  }
+  EXPECT_EQ(SettledKinds(), std::vector<Kind>{Kind::kFailed});
+}
+
 TEST_F(PublishQueueTest, AckNoneIsSettledByTheWrite) {
   PublishOptions none;
   none.ack = AckLevel::kNone;

@@ -13,8 +13,10 @@ from ._errors import PublishError
 from ._tasks import Timers
 
 _INTERVAL = 0.2
-# A publish with less time left is not retried, so that it ends with a known result.
-_TIME_MIN = 0.3
+# A publish must have this much more time left than the last retry took to be rejected, so that it ends with a known
+# result.
+_MARGIN = 0.1
+_TIME_MIN = _INTERVAL + _MARGIN
 
 
 class Retry(Protocol):
@@ -52,6 +54,7 @@ class _Topic(Generic[R]):
     """No later sequence is of this topic."""
     was_rejected: bool = True
     """Since the last retry."""
+    retried_at: float | None = None
     rejected: list[R] = field(default_factory=list)
     queued: list[R] = field(default_factory=list)
     """These were published after all that is rejected or in flight."""
@@ -86,10 +89,14 @@ class PublishRetries(Generic[R]):
             self._expire(self.topics.popitem()[1], math.inf)
 
     def _advance(self) -> None:
+        now = time.monotonic()
         for name, topic in list(self.topics.items()):
-            self._expire(topic, time.monotonic() + _TIME_MIN)
+            self._expire(topic, now + _TIME_MIN)
             if not self._pipeline.is_settled_through(topic.sent_through):
                 continue
+            if topic.was_rejected and topic.retried_at is not None:
+                self._expire(topic, now + (now - topic.retried_at) + _MARGIN)
+            topic.retried_at = now
             due = sorted(topic.rejected, key=lambda retry: retry.first) + topic.queued
             if topic.was_rejected and due:
                 due, topic.queued, topic.rejected = due[:1], due[1:], []
