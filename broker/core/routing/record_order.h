@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Tells the router which stored records have arrived out of order.
+//
+// Threads: Confined to one reactor.
 #pragma once
 
 #include <cstdint>
