@@ -77,8 +77,10 @@ void Dispatcher::Add(Ref<const core::Record> record, Instant now, Source source)
   Task task{.id = NextId(), .record = std::move(record), .source = source, .added_at = now};
   const core::Record& message = *task.record;
   if (source == Source::kPickedLetters) {
-    picked_.insert(message.position().offset);
-  } else if (message.has_position()) {
+    if (finished_letters_.contains(message.position().offset)) return;
+    progress_.Reopen(kPickedTopic, message.position());
+  }
+  if (message.has_position()) {
     const std::optional<uint32_t> failed_attempts =
         progress_.OnRead(task.topic(), message.position());
     if (!failed_attempts) return;
@@ -172,9 +174,13 @@ void Dispatcher::ApplyOrdering() {
   if (!by_key_) keys_.clear();
 }
 
+void Dispatcher::RecordDone(std::string_view topic, const core::Position& position) {
+  progress_.OnDone(topic, position);
+  if (topic == kPickedTopic) finished_letters_.insert(position.offset);
+}
+
 void Dispatcher::Finish(TaskRef task) {
-  if (task->record->has_position()) progress_.OnDone(task->topic(), task->record->position());
-  if (task->source == Source::kPickedLetters) picked_.erase(task->record->position().offset);
+  if (task->record->has_position()) RecordDone(task->topic(), task->record->position());
   const Ref<const core::Record> record = std::move(task->record);
   const Key* const key = KeyOf(*record);
   const bool was_behind = key != nullptr && task->queue == &key->behind;

@@ -35,6 +35,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "belfry/v1/groups.pb.h"
@@ -72,8 +73,7 @@ class Dispatcher {
     // True if the message was a dead letter before, and an operator has retried it.
     bool is_retry = false;
   };
-  // Where a message comes from: GroupReader, RetryReader or PickedReader. Progress does not track
-  // picked letters.
+  // Where a message comes from: GroupReader, RetryReader or PickedReader.
   enum class Source : uint8_t { kTopics, kDeadLetters, kPickedLetters };
 
   // Call ApplyOrdering after changing `settings`. The dispatcher increments the counters in
@@ -105,8 +105,9 @@ class Dispatcher {
   bool wants_messages() const;
   void Add(Ref<const core::Record> record, Instant now = {}, Source source = Source::kTopics);
   void AddGap(const core::Gap& gap);
-  // Returns true until the picked letter at `offset` is acknowledged or dead-lettered again.
-  bool HasPicked(core::Offset offset) const { return picked_.contains(offset); }
+  // Returns the offsets of the picked letters that were acknowledged or dead-lettered again since
+  // the last call.
+  std::set<core::Offset> TakeFinishedLetters() { return std::exchange(finished_letters_, {}); }
 
   // Returns the replay topics with messages that were added by `before` and wait for a worker.
   std::set<std::string> WaitingTopics(Instant before) const;
@@ -182,9 +183,9 @@ class Dispatcher {
     // Why the last attempt failed. Set when the task becomes a dead letter.
     std::string reason{};
 
-    // Returns the name under which Progress tracks the message; empty for a picked letter.
+    // Returns the name under which Progress tracks the message.
     std::string_view topic() const {
-      if (source == Source::kPickedLetters) return {};
+      if (source == Source::kPickedLetters) return kPickedTopic;
       return source == Source::kTopics ? record->topic() : kRetryTopic;
     }
   };
@@ -284,6 +285,7 @@ class Dispatcher {
   void MakeReady(TaskRef task);
   // Removes a task for good, records that in Progress, and releases its key.
   void Finish(TaskRef task);
+  void RecordDone(std::string_view topic, const core::Position& position);
   // Returns null if ordering is off, or no message with this key is held.
   Key* KeyOf(const core::Record& record);
   void ReleaseKey(const core::Record& record);
@@ -356,8 +358,7 @@ class Dispatcher {
 
   Mailboxes& mailboxes_;
   Progress& progress_;
-  // Offsets of the picked letters held here.
-  std::set<core::Offset> picked_;
+  std::set<core::Offset> finished_letters_;
   const v1::GroupSettings& settings_;
   bool by_key_;
   v1::GroupStatus& totals_;

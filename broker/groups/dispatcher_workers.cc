@@ -108,7 +108,7 @@ uint32_t Dispatcher::TakeResults(const v1::GroupRequest& request, Worker* sender
 // A late acknowledgement counts too: the work is done and need not be repeated.
 bool Dispatcher::TakeDone(uint64_t receipt, Worker* sender) {
   if (const Inherited* const unread = FindUnread(receipt)) {
-    progress_.OnDone(unread->topic, unread->position);
+    RecordDone(unread->topic, unread->position);
     inherited_.erase(receipt);
     return true;
   }

@@ -22,7 +22,13 @@ namespace {
 constexpr uint32_t kStoredFormat = 1;
 constexpr std::string_view kPositionKey = "at:";
 constexpr std::string_view kPageKey = "page:";
+// Version 0.5 would take a key with kPositionKey for one of the group's topics.
+constexpr std::string_view kPickedKey = "picked";
 constexpr size_t kPositionsPerWrite = 10'000;
+
+std::string PositionKeyOf(const std::string& topic) {
+  return topic == kPickedTopic ? std::string(kPickedKey) : std::string(kPositionKey) + topic;
+}
 
 }  // namespace
 
@@ -63,8 +69,10 @@ GroupStore::State GroupStore::TakeValues() {
     return State::kFailed;
   }
   for (const auto& [key, value] : values_) {
-    if (!key.starts_with(kPositionKey)) continue;
-    const std::string topic = key.substr(kPositionKey.size());
+    const bool is_picked = key == kPickedKey;
+    if (!is_picked && !key.starts_with(kPositionKey)) continue;
+    const std::string topic =
+        is_picked ? std::string(kPickedTopic) : key.substr(kPositionKey.size());
     v1::StoredPosition position;
     const bool counts = exists && position.ParseFromString(value) &&
                         position.generation() == group_.generation() &&
@@ -174,7 +182,7 @@ void GroupStore::Save(uint64_t tenure) {
       add_position(fmt::format("{}{}:{}", kPageKey, page, change.topic), stored);
       entries.emplace_back(change.topic, page);
     }
-    add_position(std::string(kPositionKey) + change.topic, change.position);
+    add_position(PositionKeyOf(change.topic), change.position);
     entries.emplace_back(std::move(change.topic), std::nullopt);
   }
   writer_.Send([this, version = version_, entries = std::move(entries)](

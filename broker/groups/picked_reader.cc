@@ -14,13 +14,19 @@ uint64_t PickedReader::Behind() const {
   return static_cast<uint64_t>(std::ranges::count_if(store_.group().picked_letters(), is_unread));
 }
 
+bool PickedReader::IsPicked(core::Offset offset) const {
+  return std::ranges::count(store_.group().picked_letters(), offset) != 0;
+}
+
+void PickedReader::Remove(core::Offset offset) {
+  read_.erase(offset);
+  auto& picked = *store_.Change().mutable_picked_letters();
+  picked.erase(std::remove(picked.begin(), picked.end(), offset), picked.end());
+  if (picked.empty()) store_.progress().Forget(kPickedTopic);
+}
+
 void PickedReader::Step() {
-  std::erase_if(read_, [this](core::Offset offset) {
-    if (dispatcher_.HasPicked(offset)) return false;
-    auto& picked = *store_.Change().mutable_picked_letters();
-    picked.erase(std::remove(picked.begin(), picked.end(), offset), picked.end());
-    return true;
-  });
+  for (const core::Offset offset : dispatcher_.TakeFinishedLetters()) Remove(offset);
   if (reading_ || broker_.now() < begin_at_) return;
   if (!dispatcher_.in_use() || !dispatcher_.wants_messages()) return;
   const auto& picked = store_.group().picked_letters();
@@ -40,7 +46,8 @@ void PickedReader::Step() {
 void PickedReader::OnChunk(const Ref<const core::RecordBatch>& chunk) {
   const core::ReplayTopic& log = chunk->topic();
   const core::Epoch epoch = store_.group().retry_epoch();
-  if (!reading_ || (log.epoch() != epoch && *reading_ >= log.EndOf(epoch).value_or(0))) return;
+  if (!reading_ || !IsPicked(*reading_)) return;
+  if (log.epoch() != epoch && *reading_ >= log.EndOf(epoch).value_or(0)) return;
   core::Offset at = chunk->base();
   core::ForEachFramedRecord(chunk->bytes(), [&](std::string_view bytes) {
     if (at++ != reading_) return true;
@@ -58,9 +65,8 @@ void PickedReader::OnChunk(const Ref<const core::RecordBatch>& chunk) {
 void PickedReader::OnEnd(ErrorCode error) {
   const bool is_final = error == ErrorCode::kNone || error == ErrorCode::kBadPosition ||
                         error == ErrorCode::kNoReplay;
-  const auto& picked = store_.group().picked_letters();
-  if (is_final && reading_ && std::ranges::count(picked, *reading_) != 0 && !is_delivered_) {
-    read_.insert(*reading_);
+  if (is_final && reading_ && IsPicked(*reading_) && !is_delivered_) {
+    Remove(*reading_);
     dispatcher_.AddGap(core::Gap::OfUnknownCount(core::GapCause::kRetention));
   }
   if (!is_final) begin_at_ = broker_.now() + std::chrono::seconds(1);

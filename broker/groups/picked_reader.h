@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Redelivers the dead letters that an operator has retried by id (StoredGroup.picked_letters), and
-// removes each from that list once it is acknowledged or dead-lettered again. Their delivery
-// attempts are not stored, so the count restarts when the group moves to another node.
+// removes each from that list once it is acknowledged or dead-lettered again. Progress stores
+// their delivery attempts under kPickedTopic.
 //
 // Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive the
 // reader.
@@ -39,13 +39,15 @@ class PickedReader final : private core::History::Reader {
                  const std::optional<core::Gap>& /*gap*/) override {}
   void OnNoLog() override { OnEnd(ErrorCode::kNone); }
   void OnEnd(ErrorCode error) override;
+  bool IsPicked(core::Offset offset) const;
+  void Remove(core::Offset offset);
 
   core::Broker& broker_;
   GroupReader::Owner& owner_;
   const std::string& name_;
   GroupStore& store_;
   Dispatcher& dispatcher_;
-  // Offsets of the letters that were passed to the dispatcher or are no longer in the log.
+  // Offsets of the letters that were passed to the dispatcher.
   std::set<core::Offset> read_;
   std::optional<core::Offset> reading_;
   // True once the letter at reading_ has been passed to the dispatcher.

@@ -20,6 +20,10 @@ constexpr core::Offset kPageOffsets = 256;
 constexpr int kUnpagedNumbersMax = 300;
 constexpr int kNumbersPerAttempt = 4;
 
+bool IsOfDeadLetters(std::string_view topic) {
+  return topic == kRetryTopic || topic == kPickedTopic;
+}
+
 }  // namespace
 
 // ---- stored format
@@ -153,7 +157,7 @@ v1::StoredPosition Progress::Store(Topic& topic, std::set<uint64_t>& pages) {
 std::vector<core::ReplayStart::TopicNext> Progress::Resume() const {
   std::vector<core::ReplayStart::TopicNext> resume;
   for (const auto& [name, topic] : topics_) {
-    if (name != kRetryTopic) resume.push_back({name, *ResumeOf(name)});
+    if (!IsOfDeadLetters(name)) resume.push_back({name, *ResumeOf(name)});
   }
   return resume;
 }
@@ -201,6 +205,12 @@ std::optional<uint32_t> Progress::OnRead(std::string_view topic, const core::Pos
   const auto undone = known.undone.find(position.offset);
   if (undone != known.undone.end()) return undone->second.failed_attempts;
   return Mutated(Mutant::kDoneReadAgain) ? std::optional(0U) : std::nullopt;
+}
+
+void Progress::Reopen(std::string_view topic, const core::Position& position) {
+  Topic& known = FindOrBegin(topic, position);
+  known.end = std::max(known.end, position.offset + 1);
+  known.undone.try_emplace(position.offset);
 }
 
 void Progress::OnDone(std::string_view topic, const core::Position& position) {
@@ -324,7 +334,7 @@ void Progress::ForgetAll() {
   for (const auto& [name, topic] : topics_) MarkPages(name, topic, 0, topic.end);
   for (auto at = topics_.begin(); at != topics_.end();) {
     const auto one = at++;
-    if (one->first != kRetryTopic) topics_.erase(one);
+    if (!IsOfDeadLetters(one->first)) topics_.erase(one);
   }
 }
 

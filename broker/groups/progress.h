@@ -34,6 +34,9 @@ namespace belfry::groups {
 
 // The pseudo-topic under which Progress tracks the dead letters that RetryReader redelivers.
 inline constexpr std::string_view kRetryTopic = "$retry";
+// The same for PickedReader. This position holds only attempts, and StoredGroup.picked_letters says
+// which letters are unacknowledged.
+inline constexpr std::string_view kPickedTopic = "$picked";
 
 class Progress {
  public:
@@ -69,6 +72,8 @@ class Progress {
   // Records that a message was read. Returns its number of failed attempts, or nullopt if it is
   // already acknowledged.
   std::optional<uint32_t> OnRead(std::string_view topic, const core::Position& position);
+  // Makes a message unacknowledged wherever it lies, and keeps its attempts if it has any.
+  void Reopen(std::string_view topic, const core::Position& position);
   void OnDone(std::string_view topic, const core::Position& position);
   // Records a message's failed attempts and the end of its backoff. Zero means no backoff.
   void OnFailed(std::string_view topic, const core::Position& position, uint32_t tries,
@@ -96,7 +101,7 @@ class Progress {
   // Returns the topic's first unacknowledged message if its epoch is not `epoch`.
   std::optional<core::Position> FirstUnacknowledgedOfOtherEpoch(std::string_view topic,
                                                                 core::Epoch epoch) const;
-  // Forgets all positions except that of kRetryTopic.
+  // Forgets all positions except those of dead letters.
   void ForgetAll();
 
   // Keeps a gap until a worker acknowledges it. Returns false if it was merged into an unsent gap

@@ -361,12 +361,14 @@ class StoredFormat(GroupCase):
         self.assertEqual((self.show()["tries"], self.show()["order_by_key"]), (9, True))
         self.assertEqual(sorted((each["payload"], each["tries"]) for each in self.pull()), [("failed", 2), ("open", 1)])
 
-    def test_a_stored_attempt_is_redelivered_when_its_worker_stays_away(self):
+    def test_stored_attempts_are_redelivered_when_their_worker_stays_away(self):
         shutil.copytree(ROOT / "tests/integration/stores/groups-2", self.stage.folder, dirs_exist_ok=True)
         self.start(self.stage.folder / "belfry.toml")
-        (message,) = self.post("/pull?group=billing&topic=shop.orders&wait=30s")["messages"]
+        for_one = "/pull?group=billing&topic=shop.orders&limit=1&wait=30s"
+        messages = [self.post(for_one)["messages"][0] for _ in range(2)]
         expected = json.loads((self.stage.folder / "expected.json").read_text())
-        self.assertEqual((message["uid"], message["tries"]), (expected["uid"], 1))
+        self.assertEqual(sorted((each["uid"], each["tries"]) for each in messages),
+                         [(uid, 1) for uid in expected["uids"]])
 
 
 if __name__ == "__main__":

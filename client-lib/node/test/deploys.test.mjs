@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Nodes that are drained, restarted or killed, while jobs run and applications start.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { connect } from 'node:http2';
 import { test } from 'node:test';
 
@@ -78,6 +78,31 @@ test('ensureTopics outwaits a node that restarts', async t => {
     client.ensureTopics('new.>', { replay: 'disk', timeout: '2m' }),
     stage.broker({ name: 'c', data: 'data-c', peer: c.ports.peer, sets: [`cluster.seeds=["${HOST}:${a.ports.peer}"]`] }),
   ]);
+});
+
+test('a dead letter that is retried by ID stays with its worker through a restart', async t => {
+  const [stage, ...nodes] = await clusterFor(t);
+  const group = async () => JSON.parse(await belfry(nodes[0], 'group', 'show', 'jobs', '--json'));
+  await belfry(nodes[0], 'cluster', 'balance', '--timeout', '2m');
+  await belfry(nodes[0], 'group', 'set', 'jobs', '--filter', 'log.jobs', '--max-attempts', '1', '--deadline', '1h');
+  const [host] = nodes.splice('abc'.indexOf((await group()).node), 1);
+  const client = await stage.connect(nodes[0], { onNotice() {} });
+  const started = [];
+  const letter = new EventEmitter();
+  await client.work('jobs', 'log.jobs', job => {
+    if (started.push(job.text()) === 1) throw new Error('declined');
+    return job.text() === 'letter' ? once(letter, 'finish') : undefined;
+  }, { concurrency: 4 });
+  await client.publish('log.jobs', 'letter', { ack: 'stored' });
+  await eventually('the job is a dead letter', async () => (await group()).dead_waiting === 1);
+  await belfry(nodes[0], 'group', 'retry', 'jobs', '0');
+  await eventually('the retry has started', () => started.length === 2);
+  await host.end();
+  await client.publish('log.jobs', 'next', { ack: 'stored' });
+  await eventually('the next node has read both', async () => started.includes('next') && (await group()).open === 1);
+  letter.emit('finish');
+  await eventually('the letter is acknowledged', async () => (await group()).lag === 0);
+  assert.deepEqual(started, ['letter', 'letter', 'next']);
 });
 
 test("a job stays with its worker when the group's node crashes, and a void attempt aborts", async t => {
