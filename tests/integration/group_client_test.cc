@@ -230,6 +230,21 @@ TEST_F(Groups, AnotherWorkerGetsTheMessageOfOneThatIsStuckOrGone) {
   }
 }
 
+TEST_F(Groups, ARunningHandlerIsPastItsDeadlineOnceItsAttemptIsVoid) {
+  std::promise<bool> signalled;
+  const auto wait = [&](const Message& message) {
+    handled_.Add(message);
+    signalled.set_value(WaitFor([&] { return message.past_deadline(); }));
+  };
+  const Worker worker = Join(*client_, wait, {.settings = {.deadline = milliseconds(3'600'000)}});
+  Publish("a");
+  handled_.Await(1);
+  const ProgramResult replay = RunProgram(
+      {"belfry", "group", "replay", "g", "--from", "now", "--yes", "--server", broker_->address()});
+  EXPECT_EQ(replay.exit_status, 0) << replay.err;
+  EXPECT_TRUE(signalled.get_future().get());
+}
+
 TEST_F(Groups, AWorkerThatStopsGivesItsMessagesBackWithoutATry) {
   for (const char* payload : {"a", "b", "c"}) Publish(payload);
   std::promise<Worker*> made;
