@@ -47,12 +47,16 @@ export async function ensureTopics(context: FetchContext, topics: Topic, options
   const { signal } = options;
   checkSignal(signal);
   const backoff = new Backoff(50, 1000);
+  let refusal: BelfryError | undefined;
   for (let attempt = 0; ; attempt++) {
     const { addresses } = context.connection;
     const error = await ask(context, addresses[attempt % addresses.length], request, Math.min(PATIENCE, deadline - performance.now()), signal);
     if (error === undefined) return;
     const wait = backoff.next();
-    if (!error.retryable || performance.now() + wait >= deadline) throw error;
+    if (!error.retryable) throw error;
+    // The deadline usually cuts the last attempt short, and an earlier one has the reason.
+    if (error.code !== 'TIMEOUT') refusal = error;
+    if (performance.now() + wait >= deadline) throw refusal ?? error;
     await sleep(wait, undefined, { signal: context.closed }).catch(() => {});
   }
 }

@@ -73,7 +73,7 @@ test('ensureTopics outwaits a node that restarts', async t => {
   const [stage, a, , c] = await clusterFor(t);
   const client = await stage.connect(a);
   await c.end();
-  await assert.rejects(client.ensureTopics('new.>', { replay: 'disk', timeout: '4s' }), { retryable: true });
+  await assert.rejects(client.ensureTopics('new.>', { replay: 'disk', timeout: '10s' }), { retryable: true, message: /no link to c/ });
   await Promise.all([
     client.ensureTopics('new.>', { replay: 'disk', timeout: '2m' }),
     stage.broker({ name: 'c', data: 'data-c', peer: c.ports.peer, sets: [`cluster.seeds=["${HOST}:${a.ports.peer}"]`] }),
