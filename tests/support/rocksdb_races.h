@@ -7,4 +7,6 @@
 
 #if defined(__SANITIZE_THREAD__)
 extern "C" const char* __tsan_default_suppressions() { return "race:librocksdb.so\n"; }
+// The suppression matches RocksDB's write only while the writer's history still has its stack.
+extern "C" const char* __tsan_default_options() { return "history_size=7"; }
 #endif
