@@ -49,13 +49,15 @@ class Cluster final : private CopyNode::Network {
     size_t spare = 0;
     // A majority may lose its disks.
     bool loses_majority = false;
+    // All lose their disks, and the node on which a recovery has restarted a shard is cut off.
+    bool strands_recovery = false;
   };
   Cluster(const Conditions& conditions, uint64_t seed) : conditions_(conditions), random_(seed) {
-    const auto& [nodes, spare, _] = conditions;
+    const size_t nodes = conditions.nodes;
     const auto library = replicas::RaftLibrary::Load();
     BELFRY_CHECK(library.ok());
     (*library)->seed(static_cast<int64_t>(seed));
-    while (nodes_.size() < nodes + spare) {
+    while (nodes_.size() < nodes + conditions.spare) {
       const std::string name = fmt::format("n{}", nodes_.size());
       nodes_.push_back(std::make_unique<CopyNode>(
           CopyNode::Around{.name = name,
@@ -125,7 +127,10 @@ class Cluster final : private CopyNode::Network {
     CopyNode& node = *nodes_[at];
     // Its disk takes its time: messages wait.
     if (busy_until_[at] > step_) return;
-    const size_t dice = random_.Below(1000);
+    // A recovery takes seconds, so other faults would nearly always end it first.
+    const bool strands = conditions_.strands_recovery && asked_ && !asked_->is_over();
+    if (strands) StrandIfLeader(node);
+    const size_t dice = random_.Below(strands ? 840 : 1000);
     if (dice < 580) {
       Deliver(node, random_.Between(1, 4));
       node.Turn();
@@ -169,6 +174,14 @@ class Cluster final : private CopyNode::Network {
       Start(node);
     }
     for (size_t works = random_.Below(4); works > 0; --works) node.Work();
+  }
+
+  void StrandIfLeader(CopyNode& node) {
+    Start(node);
+    if (request_.give_up().empty() || apart_ != 0 || &node == &asked_->node()) return;
+    if (node.runs() && node.copy(streams_.front().group).led() != nullptr) {
+      apart_ = uint64_t{1} << (node.name().back() - '0');
+    }
   }
 
   // All are there, and hear each other.
@@ -295,7 +308,7 @@ class Cluster final : private CopyNode::Network {
     for (const auto& node : nodes_) {
       if (IsKeeper(*node)) keepers.push_back(node.get());
     }
-    lost_all_ = random_.OneIn(8);
+    lost_all_ = random_.OneIn(8) || conditions_.strands_recovery;
     const size_t lost = lost_all_ ? keepers.size() : keepers.size() / 2 + 1;
     for (size_t i = 0; i < lost; ++i) {
       std::swap(keepers[i], keepers[random_.Between(i, keepers.size() - 1)]);
@@ -530,9 +543,11 @@ class Cluster final : private CopyNode::Network {
 }  // namespace
 
 CopiesResult RunCopies(uint64_t seed) {
-  return Cluster(
-             {.nodes = seed % 4 == 0 ? 5u : 3u, .spare = seed % 2, .loses_majority = seed % 5 == 0},
-             seed)
+  return Cluster({.nodes = seed % 4 == 0 ? 5U : 3U,
+                  .spare = seed % 2,
+                  .loses_majority = seed % 5 == 0,
+                  .strands_recovery = seed % 50 == 45},
+                 seed)
       .Run();
 }
 

@@ -85,7 +85,7 @@ INSTANTIATE_TEST_SUITE_P(
                     BELFRY_PLANTED(RecoveredWithoutLog, 370, 5),
                     BELFRY_PLANTED(RecoveredInOldEpoch, 910, 5),
                     BELFRY_PLANTED(RecoveredWithAnyCopy, 140, 20),
-                    BELFRY_PLANTED(RecoveredTwice, 2595, 5)),
+                    BELFRY_PLANTED(RecoveredTwice, 395, 50)),
     [](const auto& info) { return info.param.name; });
 #endif
 
