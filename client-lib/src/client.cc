@@ -181,7 +181,8 @@ Error Client::EnsureTopics(std::string_view filter, const TopicOptions& options,
 Error Client::EnsureTopicsMatching(const TopicFilter& filter, const TopicOptions& options,
                                    std::chrono::milliseconds patience) {
   if (core_->forked()) return ForkedError();
-  return client::EnsureTopics(*history_, *core_, filter, options, patience);
+  const auto endpoint = [this] { return core_->BeginRead(); };
+  return client::EnsureTopics(*history_, endpoint, filter, options, patience);
 }
 
 std::future<PublishOutcome> Client::Publish(std::string_view topic, std::string_view payload,

@@ -3,8 +3,8 @@
 
 #include <string>
 #include <thread>
+#include <utility>
 
-#include "client-lib/src/client_core.h"
 #include "client-lib/src/deadline.h"
 #include "client-lib/src/filter_convert.h"
 #include "client-lib/src/history_reader.h"
@@ -34,8 +34,9 @@ std::string EncodeTopicOptions(const TopicOptions& options) {
 
 }  // namespace
 
-Error EnsureTopics(HistoryReader& calls, const ClientCore& core, const TopicFilter& filter,
-                   const TopicOptions& options, std::chrono::milliseconds patience) {
+Error EnsureTopics(HistoryReader& calls, const std::function<std::string()>& endpoint,
+                   const TopicFilter& filter, const TopicOptions& options,
+                   std::chrono::milliseconds patience) {
   constexpr std::chrono::milliseconds kEnsureAgain{200};
   const Status valid = ValidateFilter(ViewOf(filter), kTopicBytesMax);
   if (!valid.ok()) return MakeError(ErrorCode::kBadFilter, MessageOf(valid));
@@ -45,12 +46,16 @@ Error EnsureTopics(HistoryReader& calls, const ClientCore& core, const TopicFilt
   PutBytes(request, 2, EncodeTopicOptions(options));
   PutNumber(request, 3, filter.kind == TopicFilter::Kind::kWildcard ? 1 : 0);
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), patience);
+  Error refusal;
   while (true) {
-    Error error = calls.Call("/belfry.v1.Admin/EnsureTopics", request, patience, core.BeginRead());
+    Error error = calls.Call("/belfry.v1.Admin/EnsureTopics", request, patience, endpoint());
     patience = std::chrono::floor<std::chrono::milliseconds>(
         until - std::chrono::steady_clock::now() - kEnsureAgain);
     const bool may_pass = error.retryable || error.code == Error::kConnectionLost;
-    if (error.ok() || !may_pass || patience < kEnsureAgain) return error;
+    if (error.ok() || !may_pass) return error;
+    // The deadline usually cuts the last attempt short, and an earlier one has the reason.
+    if (refusal.ok() || error.code != Error::kTimeout) refusal = std::move(error);
+    if (patience < kEnsureAgain) return refusal;
     std::this_thread::sleep_for(kEnsureAgain);
   }
 }

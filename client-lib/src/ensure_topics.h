@@ -6,7 +6,8 @@
 #pragma once
 
 #include <chrono>
-#include <string_view>
+#include <functional>
+#include <string>
 
 #include "belfry/error.h"
 #include "belfry/topic_filter.h"
@@ -14,10 +15,11 @@
 
 namespace belfry::client {
 
-class ClientCore;
 class HistoryReader;
 
-Error EnsureTopics(HistoryReader& calls, const ClientCore& core, const TopicFilter& filter,
-                   const TopicOptions& options, std::chrono::milliseconds patience);
+// `endpoint` returns the node that each attempt tries first.
+Error EnsureTopics(HistoryReader& calls, const std::function<std::string()>& endpoint,
+                   const TopicFilter& filter, const TopicOptions& options,
+                   std::chrono::milliseconds patience);
 
 }  // namespace belfry::client

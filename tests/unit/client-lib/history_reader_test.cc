@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client-lib/src/history_reader.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <deque>
@@ -10,6 +11,9 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "client-lib/src/ensure_topics.h"
+#include "client-lib/src/make_error.h"
 
 namespace belfry::client {
 namespace {
@@ -45,6 +49,10 @@ class ScriptedFetcher final : public Fetcher {
     calls.pop_front();
     return std::make_shared<ScriptedCall>(std::move(next), &cancels,
                                           has_idle && connection != Connection::kNew);
+  }
+  std::shared_ptr<FetchCall> CreateOther(const std::string& endpoint, std::string_view /*method*/,
+                                         const std::string& /*request*/, Error* error) override {
+    return Create(endpoint, {}, Connection::kNew, error);
   }
 
   std::vector<std::string> asked;
@@ -101,6 +109,15 @@ TEST_F(HistoryReaderTest, AVisitorThatThrowsEndsTheCall) {
   EXPECT_EQ(fetcher_->cancels, 1);
   reader_->Close();
   EXPECT_EQ(fetcher_->cancels, 1) << "the call is no longer among those that run";
+}
+
+TEST_F(HistoryReaderTest, EnsureTopicsReportsTheRefusalWhenItsLastAttemptTimesOut) {
+  fetcher_->calls = {{End(MakeError(ErrorCode::kOwnerAway, "no link to c"))},
+                     {End(MakeError(ErrorCode::kTimeout))}};
+  const auto endpoint = [] { return std::string("x:1"); };
+  const Error error =
+      EnsureTopics(*reader_, endpoint, Literal("a"), {}, std::chrono::milliseconds(500));
+  EXPECT_THAT(error.text, testing::HasSubstr("no link to c"));
 }
 
 TEST_F(HistoryReaderTest, VisitsAllInOrder) {
