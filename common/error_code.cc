@@ -83,7 +83,8 @@ constexpr Entry kEntries[] = {
     {ErrorCode::kStoreDamaged, "STORE_DAMAGED",
      "part of the topic's log is corrupt on disk; read from a later offset, or set skip_damaged",
      false},
-    // The log no longer remembers this sequence of the producer.
+    // The log no longer remembers this sequence of the producer. Also: the publish was delayed
+    // while the log moved, and a later one is already stored.
     {ErrorCode::kSequenceTooOld, "SEQUENCE_TOO_OLD",
      "the retry is too old for the log to deduplicate; read the topic to check whether the message "
      "was stored",

@@ -38,6 +38,17 @@ void AddSequence(std::vector<core::SequenceRun>& runs, uint64_t sequence) {
   }
 }
 
+ProducerWindow::Answer Judge(const core::Append& append, const ProducerWindow* window,
+                             uint64_t sequence) {
+  if (window == nullptr) return {};
+  ProducerWindow::Answer known = window->Find(sequence);
+  const bool is_overtaken = append.rerouted && sequence < window->highest();
+  if (is_overtaken && known.verdict == ProducerWindow::Verdict::kNew) {
+    known.verdict = ProducerWindow::Verdict::kTooOld;
+  }
+  return known;
+}
+
 }  // namespace
 
 AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset base,
@@ -51,7 +62,7 @@ AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset 
     for (uint32_t i = 0; i < run.count; ++i, ++index) {
       BELFRY_CHECK(index < append.records.size());
       const uint64_t sequence = run.first + i;
-      const auto known = window == nullptr ? ProducerWindow::Answer{} : window->Find(sequence);
+      const ProducerWindow::Answer known = Judge(append, window, sequence);
       switch (known.verdict) {
         case ProducerWindow::Verdict::kStored:
           Tell(plan.settled.parts, sequence,

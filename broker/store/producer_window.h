@@ -54,6 +54,8 @@ class ProducerWindow {
 
   // 0: nothing was pushed out yet; sequences begin at 1.
   uint64_t pushed_out() const { return pushed_out_; }
+  // The highest sequence that was stored or pushed out.
+  uint64_t highest() const { return highest_; }
   // How many batches were ever added.
   uint64_t added() const { return added_; }
   size_t memory_bytes() const { return sizeof(ProducerWindow) + runs_.capacity() * sizeof(Run); }

@@ -53,6 +53,8 @@ struct Node {
   WallHistory wall_history;
   // Topics in the ledgers of all its brokers (topic_ledger.h).
   std::atomic<size_t> topics_tracked{0};
+  // Numbers the requests to logs, so that they keep their order when a log moves (RemoteLog).
+  std::atomic<uint64_t> log_requests{0};
   // See ReplayPace.
   std::atomic<Instant> live_at{};
   // For a second or more, this node has not reached the leaders of some replay topics.

@@ -63,6 +63,9 @@ struct Append {
   // The producer may have sent these sequences before, through another session, and that attempt
   // may still be on its way. The log therefore makes its refusals final (PlanAppend).
   bool may_be_resent = false;
+  // It was first sent to the log's former place, so the producer's later appends may have overtaken
+  // it. The log then refuses it, to preserve the producer's order (PlanAppend).
+  bool rerouted = false;
   // See PublishBatch.abandoned_through. Below all of `sequences`.
   uint64_t abandoned_through = 0;
 

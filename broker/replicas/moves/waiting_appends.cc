@@ -61,6 +61,7 @@ void WaitingAppends::Retry() {
     for (core::Append& append : waiting.appends) {
       if (entry.topic) {
         append.topic = entry.topic;
+        if (entry.replicas != 1) append.rerouted = true;
         entry.topic->log().Append(std::move(append));
       } else {
         const bool is_live = entry.error == ErrorCode::kNone;

@@ -31,6 +31,7 @@ void LogRequest::Encode() {
   asked.set_topic(topic->name());
   asked.set_producer_id(append.producer_id);
   asked.set_may_be_resent(append.may_be_resent);
+  asked.set_rerouted(append.rerouted);
   asked.set_abandoned_through(append.abandoned_through);
   for (const core::SequenceRun& run : append.sequences) {
     peer::v1::LogSequences& sequences = *asked.add_sequences();

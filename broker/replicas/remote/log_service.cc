@@ -135,6 +135,7 @@ Status LogService::OnAppend(const peer::v1::LogsRequest& request) {
   core::Append wanted;
   wanted.producer_id = append.producer_id();
   wanted.may_be_resent = append.may_be_resent();
+  wanted.rerouted = append.rerouted();
   wanted.abandoned_through = append.abandoned_through();
   uint64_t count = 0;
   for (const peer::v1::LogSequences& run : append.sequences()) {
@@ -163,6 +164,8 @@ void LogService::Append(uint64_t id, core::Append append, ReplayCatalog::Route r
   std::unique_ptr<Appending>& waiter = appending_[id];
   waiter = std::make_unique<Appending>(*this, id, route.copies && !entry.in_memory);
   append.topic = entry.topic;
+  // A former home forwards it to the leader.
+  if (!route.copies && entry.replicas != 1) append.rerouted = true;
   append.owner = {broker_.self(), waiter->key()};
   entry.topic->log().Append(std::move(append));
 }

@@ -77,7 +77,13 @@ void TagOlderMemoryStore(std::vector<core::StorePosition>& stores) {
 
 }  // namespace
 
-uint64_t RemoteLog::NextId() { return last_id_.fetch_add(1, std::memory_order_relaxed) + 1; }
+uint64_t RemoteLog::IdOf(uint64_t number) const {
+  return uint64_t{group_} << kGroupShift | (number & ((uint64_t{1} << kGroupShift) - 1));
+}
+
+uint64_t RemoteLog::NextId() {
+  return IdOf(node_.log_requests.fetch_add(1, std::memory_order_relaxed) + 1);
+}
 
 void RemoteLog::Add(LogRequest request) {
   const auto shared = std::make_shared<LogRequest>(std::move(request));
@@ -93,12 +99,14 @@ void RemoteLog::Ask(LogRequest::Kind kind, LogsRequest request,
 }
 
 void RemoteLog::TakeOver(LogRequest request) {
-  // Before all that this log was asked for itself: it is older.
-  request.id = ++last_taken_over_;
+  // The request keeps its number, and so its place among the others.
+  request.id = IdOf(request.id);
+  request.append.rerouted = true;
   if (!request.bytes.empty()) {
     LogsRequest asked;
     BELFRY_CHECK(asked.ParseFromString(request.bytes));
     asked.set_id(request.id);
+    if (asked.has_append()) asked.mutable_append()->set_rerouted(true);
     request.bytes = asked.SerializeAsString();
   }
   requests_.Add(std::move(request), clock_.Now());

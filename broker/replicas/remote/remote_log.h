@@ -55,8 +55,6 @@ class RemoteLog final : public core::MessageLog {
         clock_(clock),
         group_(group),
         copies_(copies),
-        last_taken_over_(uint64_t{group} << kGroupShift),
-        last_id_(last_taken_over_ + kTakenOverMax),
         requests_(patience, clock.Now(), /*moves=*/group != 0) {}
 
   // What another log was asked for, and this one has by now. On the mesh.
@@ -91,10 +89,9 @@ class RemoteLog final : public core::MessageLog {
 
  private:
   static constexpr int kGroupShift = 48;
-  // More than a node ever takes over in one life.
-  static constexpr uint64_t kTakenOverMax = uint64_t{1} << 40;
 
   void ReadThere(core::ReadRequest request, std::function<void(core::ReadAnswer)> done);
+  uint64_t IdOf(uint64_t number) const;
   uint64_t NextId();
   void Add(LogRequest request);
   void Ask(LogRequest::Kind kind, peer::v1::LogsRequest request,
@@ -109,8 +106,6 @@ class RemoteLog final : public core::MessageLog {
   const Clock& clock_;
   const uint32_t group_;
   LocalCopies* const copies_;
-  uint64_t last_taken_over_ = 0;
-  std::atomic<uint64_t> last_id_{0};
   std::atomic<size_t> append_bytes_{0};
   LogRequests requests_;
 };

@@ -72,5 +72,18 @@ TEST(AppendPlan, WhatTheProducerHasAbandonedIsNotStoredAfterItsNextMessage) {
   EXPECT_EQ(window.Find(3).verdict, Verdict::kNew);
 }
 
+TEST(AppendPlan, AReroutedAppendIsNotStoredBehindALaterOne) {
+  ProducerWindow window;
+  window.Add({.sequences = {{1, 1}, {3, 1}}, .base = 40});
+  core::Append append = AppendOf({{1, 2}, {4, 1}});
+  EXPECT_EQ(PlanAppend(append, &window, 42).records.size(), 2u) << "a client may resend 2";
+  append.rerouted = true;
+  const AppendPlan plan = PlanAppend(append, &window, 42);
+  ASSERT_EQ(plan.settled.parts.size(), 3u);
+  EXPECT_EQ(plan.settled.parts[0].base, 40u);
+  EXPECT_EQ(plan.settled.parts[1].error, ErrorCode::kSequenceTooOld);
+  EXPECT_EQ(plan.settled.parts[2].base, 42u);
+}
+
 }  // namespace
 }  // namespace belfry::store

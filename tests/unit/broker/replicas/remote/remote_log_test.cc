@@ -84,6 +84,39 @@ TEST_F(RemoteLogTest, TheListingOfOneTopicFollowsItsLog) {
   EXPECT_EQ(log_.requests().open(), 1u);
 }
 
+TEST_F(RemoteLogTest, AppendsKeepTheirOrderAtTheNewPlace) {
+  struct Elsewhere final : LogRequests::Places {
+    explicit Elsewhere(test::HandDrivenNode& node)
+        : log(node.node, node.clock, std::chrono::seconds(3), /*group=*/1) {}
+    void OnNewRequest() override {}
+    bool HasMoved(const LogRequests& /*from*/, const LogRequest& /*request*/) const override {
+      return true;
+    }
+    void Move(LogRequest request) override { log.TakeOver(std::move(request)); }
+    RemoteLog log;
+  } elsewhere(node_);
+  const uint64_t first = Append();
+  const uint64_t second = Append();
+  log_.requests().MoveBy(elsewhere);
+  for (const uint64_t id : {second, first}) {
+    LogsAnswer away;
+    away.set_id(id);
+    away.set_error(static_cast<uint32_t>(ErrorCode::kOwnerAway));
+    EXPECT_TRUE(OutcomesAfter(away).empty());
+  }
+  elsewhere.log.requests().OnUp(&connection_);
+  elsewhere.log.requests().EndTurn();
+  std::vector<uint32_t> numbers;
+  for (const std::string& bytes : connection_.Take(cluster::PeerStream::kLogs)) {
+    peer::v1::LogsRequest request;
+    ASSERT_TRUE(request.ParseFromString(bytes));
+    EXPECT_TRUE(request.append().rerouted());
+    EXPECT_EQ(RemoteLog::GroupOf(request.id()), 1u);
+    numbers.push_back(static_cast<uint32_t>(request.id()));
+  }
+  EXPECT_THAT(numbers, ElementsAre(first, second));
+}
+
 TEST_F(RemoteLogTest, TellsWhatTheOwnerSays) {
   LogsAnswer answer;
   answer.set_id(Append());
