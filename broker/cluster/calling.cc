@@ -162,7 +162,7 @@ Status Mesh::Calling::OnRecords(std::string_view frame) {
     return status;
   }
   if (peer_->receiving.state() != LinkState::kLeft) return {};
-  mesh_.membership_.OnGoodbye(node_id_);
+  mesh_.OnGoodbye(node_id_);
   peer_->sending.OnGoodbye(mesh_.clock_.Now());
   End({});
   return {};

@@ -93,7 +93,7 @@ Status Mesh::Dialled::OnControl(const peer::v1::ControlFrame& frame) {
   } else if (frame.has_clock_answer()) {
     mesh_.PeerOf(dial_.node_id).clock.OnAnswer(frame.clock_answer(), mesh_.clock_);
   } else if (frame.has_goodbye()) {
-    mesh_.membership_.OnGoodbye(dial_.node_id);
+    mesh_.OnGoodbye(dial_.node_id);
     link_->OnGoodbye(now);
     End({});
   }

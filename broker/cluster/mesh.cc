@@ -78,11 +78,16 @@ void Mesh::OnNobodyThere(const std::string& node_id) {
   }
 }
 
+void Mesh::OnGoodbye(std::string_view node_id) {
+  membership_.OnGoodbye(node_id);
+  if (logs_ != nullptr) logs_->OnGoodbye(node_id);
+}
+
 void Mesh::GiveUp(const std::string& node_id) {
   const auto& members = membership_.members();
   const auto member = members.find(node_id);
   if (member == members.end() || member->second.connected()) return;
-  membership_.OnGoodbye(node_id);
+  OnGoodbye(node_id);
   const auto peer = peers_.find(node_id);
   if (peer != peers_.end()) peer->second->sending.OnGoodbye(clock_.Now());
 }

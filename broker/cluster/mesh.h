@@ -165,6 +165,7 @@ class Mesh final : private core::Intake {
   Peer& PeerOf(const std::string& node_id);
   // Its process is gone, and no connection of it is left: new subscriptions need not wait for it.
   void OnNobodyThere(const std::string& node_id);
+  void OnGoodbye(std::string_view node_id);
   // Those that are no members any more.
   void ForgetGone();
   void Dial();

@@ -51,12 +51,28 @@ void History::Begin() {
   if ((reads_values() || request_.count_values) && !entry.keeps_values)
     return End(ErrorCode::kNoKeys);
   if (entry.IsFinal()) return BeginIn(entry.topic);
-  catalog->List(
+  LookUp(&History::BeginIn);
+}
+
+void History::LookUp(TakeLog take) {
+  broker_.node().replay->List(
       {FilterKind::kLiteral, request_.topic}, ReplayCatalog::Want::kForReader,
-      AtHome([](History& history, const ReplayCatalog::Listing& listing) {
-        if (listing.error != ErrorCode::kNone) return history.End(listing.error);
-        history.BeginIn(listing.topics.empty() ? Ref<const ReplayTopic>() : listing.topics.front());
+      AtHome([take](History& history, const ReplayCatalog::Listing& listing) {
+        if (listing.error != ErrorCode::kNone) return history.OnFailed(listing.error, take);
+        (history.*take)(listing.topics.empty() ? Ref<const ReplayTopic>() : listing.topics.front());
       }));
+}
+
+void History::OnFailed(ErrorCode error, TakeLog take) {
+  if (error != ErrorCode::kOwnerAway || std::exchange(has_failed_, true)) return End(error);
+  LookUp(take);
+}
+
+void History::ContinueIn(const Ref<const ReplayTopic>& topic) {
+  if (!topic || topic->epoch() != topic_->epoch()) return End(ErrorCode::kOwnerAway);
+  topic_ = topic;
+  reading_ = false;
+  ReadOn();
 }
 
 void History::BeginIn(const Ref<const ReplayTopic>& topic) {
@@ -106,11 +122,11 @@ void History::BeginIn(const Ref<const ReplayTopic>& topic) {
     case ReplayStart::At::kTime: {
       const Landmark time = {Landmark::Kind::kTime, start.value};
       if (floor == head) return BeginAtTime(time, head);
-      return topic_->log().Locate(topic_, time,
-                                  AtHome([time](History& history, ErrorCode error, Offset offset) {
-                                    if (error != ErrorCode::kNone) return history.End(error);
-                                    history.BeginAtTime(time, offset);
-                                  }));
+      const auto begin = [time](History& history, ErrorCode error, Offset offset) {
+        if (error != ErrorCode::kNone) return history.OnFailed(error, &History::BeginIn);
+        history.BeginAtTime(time, offset);
+      };
+      return topic_->log().Locate(topic_, time, AtHome(begin));
     }
     case ReplayStart::At::kResume:
       return End(ErrorCode::kBadStart);
@@ -130,7 +146,8 @@ void History::BeginAtLastMatching() {
             .asker = self_,
             .on_progress = AtHome([](History& history) { history.reader_.OnRecords({}); })},
            AtHome([](History& history, ErrorCode error, Offset offset) {
-             error == ErrorCode::kNone ? history.BeginAt(offset) : history.End(error);
+             error == ErrorCode::kNone ? history.BeginAt(offset)
+                                       : history.OnFailed(error, &History::BeginIn);
            }));
 }
 
@@ -173,8 +190,8 @@ void History::ReadOn() {
 }
 
 void History::OnRead(const ReadAnswer& answer) {
-  reading_ = false;
-  if (answer.error != ErrorCode::kNone) return End(answer.error);
+  if (answer.error != ErrorCode::kNone) return OnFailed(answer.error, &History::ContinueIn);
+  reading_ = has_failed_ = false;
   if (reads_values()) {
     next_ = answer.through;
     if (answer.chunk) TakeValues(*answer.chunk, answer.offsets);

@@ -87,7 +87,14 @@ class History {
 
  private:
   // `topic`: its log, which may be on another node; null if it has none yet.
+  using TakeLog = void (History::*)(const Ref<const ReplayTopic>& topic);
+
+  void LookUp(TakeLog take);
+  // A log that has moved refuses with kOwnerAway, so it is looked up once more before the history
+  // ends with that error.
+  void OnFailed(ErrorCode error, TakeLog take);
   void BeginIn(const Ref<const ReplayTopic>& topic);
+  void ContinueIn(const Ref<const ReplayTopic>& topic);
   void BeginAtLastMatching();
   // At the first message since `time` that the log still has.
   void BeginAtTime(const Landmark& time, Offset from);
@@ -135,6 +142,8 @@ class History {
   uint64_t messages_left_ = 0;
   uint64_t bytes_left_ = 0;
   bool reading_ = true;
+  // Since the last successful read.
+  bool has_failed_ = false;
   bool ended_ = false;
   // Late answers of the log see by it that this object is gone.
   const std::shared_ptr<History*> self_ = std::make_shared<History*>(this);

@@ -57,6 +57,9 @@ class PrefixCatalog final : public core::ReplayCatalog {
     if (!HasReplay(topic)) return {};
     if (offline_) return {.error = ErrorCode::kStoreOffline, .replay = true};
     if (finds_until_offline_ != 0 && --finds_until_offline_ == 0) offline_ = true;
+    if (finds_until_away_ != 0 && --finds_until_away_ == 0) {
+      return {.error = ErrorCode::kOwnerAway, .replay = true};
+    }
     return {.topic = log_.Find(topic),
             .replay = true,
             .in_memory = true,
@@ -64,6 +67,11 @@ class PrefixCatalog final : public core::ReplayCatalog {
   }
   // The store goes offline after so many more lookups.
   void GoOfflineAfter(int finds) { finds_until_offline_ = finds; }
+  // This lookup from now is refused, as by the place that a log has just left.
+  void RefuseLookup(int number) { finds_until_away_ = number; }
+  // Listings count on shards, of which there are none.
+  void PlaceInShards() { replicas_ = 3; }
+  Placement PlacementOf(FilterView) const override { return {.replicas = {replicas_}}; }
   bool OnlyReplay(FilterView filter) const override { return HasReplay(filter.text); }
   void List(FilterView filter, Query query, std::function<void(Listing)> done) const override {
     lists_([this, filter = Filter(filter), want = query.want, done = std::move(done)] {
@@ -106,6 +114,8 @@ class PrefixCatalog final : public core::ReplayCatalog {
   core::TopicSettings settings_{.replay = core::ReplayKind::kMemory};
   mutable bool offline_ = false;
   mutable int finds_until_offline_ = 0;
+  mutable int finds_until_away_ = 0;
+  uint64_t replicas_ = 1;
   bool live_ = false;
   size_t opened_ = 0;
 };

@@ -315,7 +315,13 @@ void SharedLogs::List(FilterView filter, Query query, std::function<void(Listing
   gathering->ups = ups_;
   gathering->placement = own_.PlacementOf(filter);
   gathering->checkpoint = query.after;
-  const auto others = OtherKeepers();
+  auto others = OtherKeepers();
+  if (!gathering->placement.replicas.contains(1)) {
+    const MutexLock lock(mutex_);
+    std::erase_if(others, [&stopped = stopped_](const auto& other) {
+      return stopped.contains(other.second) && !other.second->requests().reached();
+    });
+  }
   gathering->missing = others.size() + 1;
   gathering->done = std::move(done);
   const auto gather = [this, gathering](const std::string& node_id, Listing part) {
@@ -464,8 +470,18 @@ void SharedLogs::OnUp(std::string_view node_id, LogsAt at, Instant now) {
   RemoteLog* const other = FindOther(node_id);
   if (other == nullptr) return;
   other->requests().OnUp(at);
+  {
+    const MutexLock lock(mutex_);
+    stopped_.erase(other);
+  }
   ++ups_;
   TellLogsBack(node_, std::string(node_id));
+}
+
+void SharedLogs::OnGoodbye(std::string_view node_id) {
+  const RemoteLog* const other = FindOther(node_id);
+  const MutexLock lock(mutex_);
+  if (other != nullptr) stopped_.insert(other);
 }
 
 void SharedLogs::OnDown(std::string_view node_id, Instant now) {

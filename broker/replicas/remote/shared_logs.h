@@ -93,6 +93,8 @@ class SharedLogs final : public core::ReplayCatalog,
   // That node answers for its logs.
   void OnUp(std::string_view node_id, LogsAt at, Instant now);
   void OnDown(std::string_view node_id, Instant now);
+  // That node stops as planned, so listings of replicated topics do not wait for its return.
+  void OnGoodbye(std::string_view node_id);
   void OnForgotten(const std::string& node_id) { arrivals_.erase(node_id); }
   bool Answers(std::string_view node_id) const;
   Status OnAnswer(std::string_view node_id, std::string_view message);
@@ -178,6 +180,8 @@ class SharedLogs final : public core::ReplayCatalog,
   // Those that are to keep none any more; and those of them that have gone.
   std::set<std::string> leaving_;
   std::set<std::string> removed_ BELFRY_GUARDED_BY(mutex_);
+  // From a node's Goodbye until it answers again.
+  std::set<const RemoteLog*> stopped_ BELFRY_GUARDED_BY(mutex_);
   // This node is a home or keeps copies. Otherwise listings leave its stores out.
   std::atomic<bool> keeps_logs_{false};
   // version(), when what waits was looked through last.

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "broker/core/history.h"
 #include "broker/replicas/remote/shared_logs.h"
 #include "tests/support/replay_node.h"
 #include "tests/unit/broker/cluster/mesh_fixture.h"
@@ -178,6 +179,56 @@ TEST_F(MeshLogsTest, ALogThatGoesAwayDuringAListingIsNotReportedAsMissing) {
                             [&](const auto& listing) { error = listing.error; });
   town_.Run(seconds(1));
   EXPECT_EQ(error, ErrorCode::kStoreOffline);
+}
+
+TEST_F(MeshLogsTest, AFetchLooksAgainForALogThatHasMoved) {
+  struct Counter final : core::History::Reader {
+    bool writable() const override { return true; }
+    void OnChunk(const Ref<const core::RecordBatch>& chunk) override { messages += chunk->count(); }
+    void OnRecords(std::span<const core::Parcel> /*records*/) override {}
+    void OnRemoved(const core::ReplayTopic& /*topic*/, core::Offset /*through*/,
+                   const std::optional<core::Gap>& /*gap*/) override {}
+    void OnNoLog() override {}
+    void OnEnd(ErrorCode error) override { end = error; }
+    uint64_t messages = 0;
+    std::optional<ErrorCode> end;
+  };
+  town_.StartTogether({"a", "b", "c"});
+  const std::string topic = TopicOf("b");
+  const auto ann = ClientOf("a");
+  Publish(*ann, topic, "0");
+  town_.Settle();
+  for (const At at : {At::kEarliest, At::kTime}) {
+    for (int lookup = 1; lookup <= 4; ++lookup) {
+      logs_["b"]->own().RefuseLookup(lookup);
+      Counter counter;
+      core::History history(node("c").core.broker(), counter, {.topic = topic, .start = {.at = at}});
+      history.Begin();
+      town_.Run(seconds(1));
+      EXPECT_EQ(counter.end, ErrorCode::kNone) << lookup;
+      EXPECT_EQ(counter.messages, 1U) << lookup;
+    }
+  }
+}
+
+TEST_F(MeshLogsTest, AListingOfReplicatedTopicsWaitsOnlyForANodeThatHasNotSaidGoodbye) {
+  town_.StartTogether({"a", "b", "c"});
+  logs_["c"]->own().PlaceInShards();
+  const auto is_answered_at_once = [&] {
+    const auto is_answered = std::make_shared<bool>();
+    logs_["c"]->shared().List(Wildcard("log.>"), core::ReplayCatalog::Want::kForReader,
+                              [is_answered](const auto&) { *is_answered = true; });
+    town_.Settle();
+    return *is_answered;
+  };
+  node("b").mesh->Stop();
+  town_.Run(milliseconds(100));
+  town_.KillProcess("b");
+  town_.Settle();
+  EXPECT_TRUE(is_answered_at_once());
+  town_.KillProcess("a");
+  town_.Settle();
+  EXPECT_FALSE(is_answered_at_once());
 }
 
 TEST_F(MeshLogsTest, TheStoreOfAShardWithoutALeaderIsNotReportedAsReplaced) {
