@@ -7,6 +7,16 @@
 #include <vector>
 
 namespace belfry::store {
+namespace {
+
+// Whether a disk that no longer keeps a reader's topics may have done so since its checkpoint. The
+// checkpoint of a wildcard lacks the stores that were new, or unavailable, when its reader began.
+bool MayHaveKept(uint64_t store, bool is_literal,
+                 const std::vector<core::StorePosition>& checkpoint) {
+  return is_literal ? core::SequenceOf(checkpoint, store).has_value() : !checkpoint.empty();
+}
+
+}  // namespace
 
 void AddToListing(const TopicStore& store, const StoreShare& share, const TopicRules& rules,
                   FilterView filter, const core::ReplayCatalog::Query& query,
@@ -27,8 +37,7 @@ void AddToListing(const TopicStore& store, const StoreShare& share, const TopicR
     const bool may_be_async = marks.of_async > marks.of_all && rules.AnyWithin(filter, is_async);
     const uint64_t mark = may_be_async ? marks.of_async : marks.of_all;
     if (mark != 0) listing.forgotten.push_back({.store = id, .last = {.commit = mark}});
-  } else if (is_in_memory ? is_literal : !core::SequenceOf(query.after, id)) {
-    // A disk has kept these topics since the reader's checkpoint only if that names it.
+  } else if (is_in_memory ? is_literal : !MayHaveKept(id, is_literal, query.after)) {
     return;
   }
   if (query.want == Want::kPositions) return;

@@ -19,7 +19,8 @@ belfry_test(disk_log_test
   LABELS unit TIMEOUT 600)
 
 belfry_test(topic_catalog_test
-  SOURCES crash_counter_test.cc offline_rules_test.cc persistent_map_test.cc settings_file_test.cc topic_rules_test.cc
+  SOURCES crash_counter_test.cc offline_rules_test.cc persistent_map_test.cc settings_file_test.cc
+          store_listing_test.cc topic_rules_test.cc
   THREADS log_continuity_test.cc topic_catalog_test.cc
   DEPS belfry_store_catalog belfry_store_memory rapidcheck rapidcheck_gtest
   LABELS unit)
