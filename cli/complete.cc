@@ -52,6 +52,7 @@ std::vector<std::string> NamesFor(const Completions& completions, const std::str
   }
   v1::ListTopicsRequest request;
   request.set_cluster(true);
+  request.set_limit(kCompletedTopicsMax);
   request.set_glob(typed.substr(0, typed.find_first_of("*?[\\")) + "*");
   // Without an answer there are no names to offer.
   (void)admin->ListTopics(request, kCompletionPatience, [&](const v1::TopicStatus& topic) {

@@ -7,6 +7,7 @@
 #include "cli/disk_report.h"
 #include "cli/list_printer.h"
 #include "cli/printer.h"
+#include "cli/topic_report.h"
 
 namespace belfry::cli {
 
@@ -16,9 +17,11 @@ int RunDisk(const GlobalOptions& global) {
   const auto use = (*admin)->GetDiskUse(global.timeout);
   if (!use.ok()) return Fail(AdminProblem(use.status()));
   TopicSizes sizes;
+  bool lacks_topics = false;
   const Status listed =
       (*admin)->ListTopics(TopicsMatching(""), global.timeout, [&](const v1::TopicStatus& topic) {
-        sizes.Add(topic);
+        lacks_topics = lacks_topics || topic.replay_incomplete();
+        if (topic.missing_nodes().empty()) sizes.Add(topic);
         return true;
       });
   if (!listed.ok()) return Fail(AdminProblem(listed));
@@ -27,7 +30,7 @@ int RunDisk(const GlobalOptions& global) {
     return Fail(kCannotWrite);
   }
   TellMissing("files", use->missing_nodes());
-  return 0;
+  return lacks_topics ? Fail(kListLacksTopics) : 0;
 }
 
 }  // namespace belfry::cli

@@ -61,6 +61,27 @@ std::string StoreText(const v1::StoreStatus& store, bool shared, const Style& st
   return text;
 }
 
+std::string MemoryUseText(const v1::NodeStatus& node) {
+  if (!node.has_memory_use()) return "";
+  const v1::MemoryUse& use = node.memory_use();
+  return fmt::format(
+      "memory use    messages {}, in-memory topics {}, connections {}, storage {}, replication {}, "
+      "other {}\n",
+      BytesText(use.messages()), BytesText(use.in_memory_topics()), BytesText(use.connections()),
+      BytesText(use.storage()), BytesText(use.replication()), BytesText(use.other()));
+}
+
+std::string MemoryUseJson(const v1::MemoryUse& use) {
+  return JsonObject()
+      .Number("messages", use.messages())
+      .Number("in_memory_topics", use.in_memory_topics())
+      .Number("connections", use.connections())
+      .Number("storage", use.storage())
+      .Number("replication", use.replication())
+      .Number("other", use.other())
+      .Line();
+}
+
 std::string StoreJson(const v1::StoreStatus& store) {
   return JsonObject()
       .Text("state", store.state())
@@ -127,6 +148,11 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
   text += fmt::format("memory        {}, {}\n",
                       UsedPart(node) >= kSheddingFrom ? style.Red(memory) : memory,
                       Loss(node.shed(), "messages shed", style));
+  text += MemoryUseText(node);
+  if (node.evictions() != 0) {
+    text += fmt::format("evicted       {}, to free memory; see belfry sessions\n",
+                        style.Yellow(Plural(node.evictions(), "client")));
+  }
   text += StoreText(node.store(), copies != nullptr, style) + HoldersText(node.store());
   if (copies != nullptr) {
     const std::string groups = CopiesText(*copies);
@@ -172,6 +198,8 @@ std::string NodeJson(const v1::NodeStatus& node, const std::string& server,
       .Number("cpu_us", node.cpu_us())
       .Number("memory_used", node.memory_used())
       .Number("memory_limit", node.memory_limit())
+      .Raw("memory_use", node.has_memory_use() ? MemoryUseJson(node.memory_use()) : "null")
+      .Number("evictions", node.evictions())
       .Number("topics_tracked", node.topics_tracked())
       .Number("messages_untracked", node.messages_untracked())
       .Raw("store", StoreJson(node.store()));

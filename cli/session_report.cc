@@ -46,6 +46,14 @@ void AddTo(Table& table, const v1::SessionStatus& session) {
       session.slow());
 }
 
+std::string EvictionText(const std::string& node_id, const v1::Eviction& eviction) {
+  const std::string client = eviction.client_id().empty() ? "a client" : eviction.client_id();
+  const std::string user = eviction.principal().empty() ? "" : ", user " + eviction.principal();
+  return TerminalText(fmt::format("# node {} evicted {} ({}{}) {} ago: it held {} (NODE_MEMORY)",
+                                  node_id, client, eviction.address(), user,
+                                  AgeText(eviction.age_ms()), BytesText(eviction.bytes())));
+}
+
 std::string SessionText(const v1::SessionStatus& session, const Style& style) {
   std::string text =
       fmt::format("session         {}, {}\n", TerminalText(session.session_id()),

@@ -21,6 +21,9 @@ std::string StateText(const v1::SessionStatus& session);
 std::vector<Table::Column> SessionColumns();
 void AddTo(Table& table, const v1::SessionStatus& session);
 
+// One line, for a remark.
+std::string EvictionText(const std::string& node_id, const v1::Eviction& eviction);
+
 // Several lines, each with its line break.
 std::string SessionText(const v1::SessionStatus& session, const Style& style);
 std::string SessionJson(const v1::SessionStatus& session);

@@ -59,6 +59,26 @@ StatusOr<std::vector<v1::SessionStatus>> FindSessions(Admin& admin, const std::s
   return found;
 }
 
+// Evicted clients have no session any more, so the list lacks them.
+void TellEvictions(Admin& admin, const SessionsCommand& command, Duration patience) {
+  const auto own = admin.GetNode(patience);
+  if (!own.ok()) return;
+  std::vector<v1::NodeStatus> nodes = {*own};
+  if (!command.local && own->cluster_nodes() > 1) {
+    const v1::Overview cluster = admin.GetClusterOverview(patience).value_or(v1::Overview());
+    for (const v1::NodeStatus& other : cluster.statuses()) {
+      if (other.node_id() != own->node_id()) nodes.push_back(other);
+    }
+  }
+  for (const v1::NodeStatus& node : nodes) {
+    for (const v1::Eviction& one : node.recent_evictions()) {
+      const bool is_wanted = command.client.empty() || command.client == one.client_id() ||
+                             command.client == one.principal();
+      if (is_wanted) Remark(EvictionText(node.node_id(), one));
+    }
+  }
+}
+
 }  // namespace
 
 int RunSessions(const GlobalOptions& global, const SessionsCommand& command) {
@@ -82,6 +102,7 @@ int RunSessions(const GlobalOptions& global, const SessionsCommand& command) {
     Remark(command.slow_only ? "# no slow sessions" : "# no sessions");
   }
   TellMissing("sessions", missing.missing_nodes());
+  TellEvictions(**admin, command, global.timeout);
   return 0;
 }
 

@@ -30,6 +30,9 @@ std::string TopicJson(const v1::TopicStatus& topic);
 
 // What to say when a list holds incomplete numbers.
 extern const char kTopicsIncomplete[];
+inline constexpr char kListLacksTopics[] =
+    "the list is incomplete, because some shards have no leader or some storage nodes are "
+    "unavailable; see belfry cluster";
 
 std::vector<Table::Column> RuleColumns();
 void AddTo(Table& table, const v1::TopicRuleStatus& rule);

@@ -48,9 +48,6 @@ void TellAbsentNodes(Admin& admin, Duration patience, const v1::TopicStatus& mis
     const bool told = std::find(absent.begin(), absent.end(), node.node_id()) != absent.end();
     if (!told && !node.node_id().empty()) TellNotCounted(node);
   }
-  if (missing.replay_incomplete() && absent.empty()) {
-    Remark("# some shards have no leader, so the list may lack replay topics");
-  }
   if (absent.empty()) return;
   Remark(
       fmt::format("# unavailable nodes: {}; topics that exist only on these nodes are not listed "
@@ -94,14 +91,14 @@ int RunTopics(const GlobalOptions& global, const TopicsCommand& command) {
   }
   if (!list.End()) return Fail(kCannotWrite);
   if (!status.ok()) return Fail(AdminProblem(status));
-  if (!global.json && list.count() == 0) {
+  if (!global.json && list.count() == 0 && !missing.replay_incomplete()) {
     Remark(command.filter.empty()
                ? "# no topics"
                : "# no topics match this filter; belfry topics lists all topics");
   }
   if (incomplete) WarnOfIncomplete();
   if (!command.local) TellAbsentNodes(**admin, global.timeout, missing);
-  return 0;
+  return missing.replay_incomplete() ? Fail(kListLacksTopics) : 0;
 }
 
 int RunTopicShow(const GlobalOptions& global, const TopicShowCommand& command) {

@@ -76,10 +76,11 @@ void Subscriber::Deliver(uint32_t lane, const wire::MessageView& message,
 
 void Subscriber::SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) {
   core::ForEachRecord(parcels, [&](const core::Record& record) {
-    if (!is_broad_ && OnRecord(lane, record)) return;
+    if (is_broad_ && !Shows(record.topic(), lane >= core::kLiveLanes)) return;
     wire::MessageView message;
-    if (wire::MessageView::Parse(record.bytes(), &message))
-      Deliver(lane, message, record.position());
+    if (!OnRecord(lane, record) && wire::MessageView::Parse(record.bytes(), &message)) {
+      OnMessage(lane, message, record.position());
+    }
   });
   OnDelivered();
 }
@@ -110,7 +111,7 @@ void Subscriber::SendGap(uint32_t lane, const core::Gap& gap) {
 }
 
 void Subscriber::Close(ErrorCode reason) {
-  if (!ended_) caller_.Cut(session_->client_id(), reason);
+  if (!ended_ && session_ != nullptr) caller_.Cut(session_->client_id(), reason);
   End(reason);
 }
 

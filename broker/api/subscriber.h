@@ -42,6 +42,8 @@ class Subscriber : private core::SessionSink {
   void GoOn();
   // Ends the session and calls OnClosed. Further calls do nothing.
   void End(ErrorCode reason);
+  // Like End, and logs that the broker has cut the client.
+  void Close(ErrorCode reason) final;
   bool ended() const { return ended_; }
   Caller& caller() const { return caller_; }
   // Returns true if the session ended with kOwnerAway because NeedsOtherNode() stayed true for
@@ -89,7 +91,6 @@ class Subscriber : private core::SessionSink {
   void SendHeartbeat() final { OnIdle(); }
   void SendNotice(ErrorCode /*code*/, uint32_t /*lane*/) final {}
   void SendGoAway(ErrorCode reason, uint32_t /*after_ms*/) final { OnGoAway(reason); }
-  void Close(ErrorCode reason) final;
 
   Caller& caller_;
   std::unique_ptr<core::Session> session_;

@@ -55,9 +55,20 @@ void Mesh::Dialled::OnMessage(PeerStream stream, std::string_view message) {
   } else if (stream == PeerStream::kLooks) {
     status = mesh_.looks_.OnAnswer(dial_.node_id, message);
   } else if (stream == PeerStream::kLogs && mesh_.logs_ != nullptr) {
+    const uint64_t parts = mesh_.logs_->long_listing_parts();
     status = OnLogsAnswer(message);
+    if (status.ok() && mesh_.logs_->long_listing_parts() != parts) PauseLogsForATurn();
   }
   if (!status.ok()) End(status);
+}
+
+void Mesh::Dialled::PauseLogsForATurn() {
+  connection_->SetReading(PeerStream::kLogs, false);
+  mesh_.node_.control(0, [weak = std::weak_ptr(self_)](core::Broker&) {
+    const auto self = weak.lock();
+    if (self != nullptr && !(*self)->over_)
+      (*self)->connection_->SetReading(PeerStream::kLogs, true);
+  });
 }
 
 Status Mesh::Dialled::OnLogsAnswer(std::string_view message) {

@@ -50,6 +50,8 @@ class Mesh::Dialled final : public PeerConnectionHandler {
   Status OnAnswer(const peer::v1::Hello& hello);
   void OnService(const peer::v1::Service& service);
   Status OnLogsAnswer(std::string_view message);
+  // So that the parts of a long listing are decoded one in a turn.
+  void PauseLogsForATurn();
 
   Mesh& mesh_;
   const Membership::Dial dial_;
@@ -62,6 +64,8 @@ class Mesh::Dialled final : public PeerConnectionHandler {
   // Its logs can be asked.
   bool logs_up_ = false;
   bool over_ = false;
+  // Expires with this object.
+  const std::shared_ptr<Dialled*> self_ = std::make_shared<Dialled*>(this);
 };
 
 }  // namespace belfry::cluster

@@ -26,12 +26,13 @@ void Broker::EndTurn() {
   if (Mutated(Mutant::kShedsBeforeFlush) && memory.excess() != 0) sessions_.ShedMemory();
   replay_lanes_.pace().Share();
   if (replay_lanes_.pace().next_wake()) replay_lanes_.GoOnReading();
-  sessions_.Flush();
+  replay_lanes_.gate().EndTurn();
+  const bool has_flushed_all = sessions_.Flush();
   // After the flush: what is queued now is what its readers did not take.
   context_.memory_level = memory.level();
   context_.informed.reset();
-  const bool short_of_memory = context_.memory_level != MemoryLevel::kCalm;
-  if (short_of_memory && !Mutated(Mutant::kBudgetIgnored)) sessions_.ShedMemory();
+  const bool sheds = context_.memory_level != MemoryLevel::kCalm && has_flushed_all;
+  if (sheds && !Mutated(Mutant::kBudgetIgnored)) sessions_.ShedMemory();
 }
 
 void Broker::Tick() {

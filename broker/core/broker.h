@@ -16,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -77,6 +78,9 @@ class Broker {
   uint64_t AddWaiter(AppendWaiter& waiter) { return ingress_.AddWaiter(waiter); }
   void RemoveWaiter(uint64_t waiter) { ingress_.RemoveWaiter(waiter); }
   void OnSettled(const SettledAppend& settled) { ingress_.OnSettled(settled); }
+  // Too many publishes wait for their logs, and this waiter has many of them. Its client should not
+  // be read until the next of them is settled.
+  bool IsBacklogged(uint64_t waiter) const { return ingress_.IsBacklogged(waiter); }
 
   // For this reactor's sessions, from another reactor or a log.
   void Receive(RoutedParcel routed) { router_.Receive(std::move(routed)); }
@@ -148,6 +152,9 @@ class Broker {
 
   // Sends what this turn gathered: records to other destinations, frames to touched sessions.
   void EndTurn();
+  // See SessionHost::write_out.
+  void WriteOutBy(std::function<bool()> write) { sessions_.host().write_out = std::move(write); }
+  ReadGate& read_gate() { return replay_lanes_.gate(); }
   // A turn must come by then, whatever else happens. None: it need not.
   std::optional<Instant> next_turn() const { return replay_lanes_.pace().next_wake(); }
   // About once a second: ages, heartbeats, the grace of parked sessions.

@@ -83,6 +83,7 @@ void CommitDispatcher::Take(Commit& commit, std::vector<Way>& ways) const {
       }
     }
     ways[settled.owner.reactor].settled.push_back({.waiter = settled.owner.waiter,
+                                                   .bytes = settled.owner.bytes,
                                                    .epoch = commit.topic->epoch(),
                                                    .stored = commit.stored,
                                                    .subscribers = match.subscribers,

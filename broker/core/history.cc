@@ -176,17 +176,26 @@ void History::ReadOn() {
   if (ended_ || reading_ || !reader_.writable()) return;
   if (next_ >= end_ || messages_left_ == 0 || bytes_left_ == 0) return Finish();
   reading_ = true;
+  ReadGate& gate = broker_.read_gate();
+  if (!gate.is_open()) {
+    return gate.Wait([self = std::weak_ptr<History*>(self_)] {
+      const auto history = self.lock();
+      if (history == nullptr) return;
+      (*history)->reading_ = false;
+      (*history)->ReadOn();
+    });
+  }
   const bool selects = reads_values() || !request_.keys.empty();
   const Offset to = !selects && end_ - next_ > messages_left_ ? next_ + messages_left_ : end_;
   const uint64_t read_bytes = topic_->log().far() ? kFarReadBytes : kHistoryReadBytes;
-  ReadLog({.topic = topic_,
-           .from = next_,
-           .to = to,
-           .bytes_max = selects ? read_bytes : std::min(read_bytes, bytes_left_),
-           .skip_damaged = request_.start.skip_damaged,
-           .values = reads_values(),
-           .keys = reads_values() ? request_.keys : std::vector<std::string>()},
-          AtHome([](History& history, const ReadAnswer& answer) { history.OnRead(answer); }));
+  gate.Read({.topic = topic_,
+             .from = next_,
+             .to = to,
+             .bytes_max = selects ? read_bytes : std::min(read_bytes, bytes_left_),
+             .skip_damaged = request_.start.skip_damaged,
+             .values = reads_values(),
+             .keys = reads_values() ? request_.keys : std::vector<std::string>()},
+            AtHome([](History& history, const ReadAnswer& answer) { history.OnRead(answer); }));
 }
 
 void History::OnRead(const ReadAnswer& answer) {

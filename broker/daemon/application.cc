@@ -36,6 +36,7 @@
 #include "broker/peers/cluster_metrics.h"
 #include "broker/replicas/settings/shared_settings_file.h"
 #include "broker/store/disk_log.h"
+#include "broker/store/rocks_store.h"
 #include "common/check.h"
 #include "common/random_id.h"
 #include "common/topic/group_topics.h"
@@ -138,7 +139,8 @@ Application::Application(CommandLine command_line, config::Config config)
       logins_(log_, clock_),
       stores_(config_, dispatcher_, clock_, log_, node_, &store::DiskLog::Open),
       meter_(clock_),
-      memory_watch_(node_.memory),
+      memory_report_(node_.memory, reactors_, stores_, log_, clock_),
+      memory_watch_(node_.memory, clock_),
       overview_(services_, &frontend::admin::GatherLists),
       cluster_overview_(
           services_,
@@ -153,6 +155,7 @@ Application::Application(CommandLine command_line, config::Config config)
                                      .resume_window_bytes = config_.session.resume_window,
                                      .parked_max = WantedConnections(config_),
                                      .topics_max = config_.limits.topics};
+  store::RocksStore::LimitMemory(core::MemoryPools(node_.memory.limit()));
   RaiseOpenFileLimit(config_);  // before the reactors take their descriptors
   for (size_t i = 0; i < ReactorCount(config_); ++i) {
     reactors_.push_back(std::make_unique<reactors::BrokerReactor>(
@@ -177,6 +180,7 @@ Application::Application(CommandLine command_line, config::Config config)
 }
 
 Application::~Application() {
+  memory_watch_.Stop();
   stores_.holders().Stop();
   if (reactors_started_) groups_->Stop();
   if (http_server_ != nullptr) http_server_->Stop();
@@ -235,6 +239,7 @@ Status Application::Start() {
   if (const Status status = StartListeners(accept); !status.ok()) return status;
   if (const Status status = StartCluster(); !status.ok()) return status;
   StartReactors();
+  WatchMemory();
   if (const Status status = StartHttp(); !status.ok()) return status;
   WatchCertificates();
   Ports ports;
@@ -252,7 +257,6 @@ Status Application::Start() {
     std::fputs(AddressesOf(config_, ports).c_str(), stdout);
     std::fflush(stdout);
   }
-  memory_watch_.Observe();
   if (const Status status = reload_socket_.Open(); !status.ok()) {
     log_.Warn("systemctl reload will fail", {{"why", MessageOf(status)}});
   }
@@ -265,6 +269,15 @@ Status Application::Start() {
     TellJoining();
   }
   return Status();
+}
+
+void Application::WatchMemory() {
+  std::vector<reactors::BrokerReactor*> all;
+  all.reserve(reactors_.size());
+  for (const auto& reactor : reactors_) all.push_back(reactor.get());
+  reactors::Evictor evictor(node_.memory, std::move(all),
+                            std::bind_front(&MemoryReport::OnEviction, &memory_report_));
+  memory_watch_.Start([evictor = std::move(evictor)]() mutable { return evictor.Run(); });
 }
 
 void Application::WatchCertificates() {
@@ -338,6 +351,8 @@ reactor::Acceptor::Options Application::AcceptOptions() {
   accept.accepts_per_second = static_cast<double>(config_.limits.accept_rate);
   accept.accept_burst = 2 * accept.accepts_per_second;
   accept.socket_mode = static_cast<mode_t>(std::stoul(config_.listen.socket_mode, nullptr, 8));
+  accept.lacks_memory = [this] { return memory_watch_.exhausted(); };
+  accept.unsent_bytes_max = core::MemoryPools(node_.memory.limit()).unsent_in_socket;
   accept.on_full = [this](const reactor::Acceptor::Full& full) { connection_limits_.OnFull(full); };
   return accept;
 }
@@ -354,6 +369,7 @@ Status Application::StartGrpc(const reactor::Acceptor::Options& accept) {
   // A session is dead after three heartbeats, its connection not before.
   options.limits.AllowSilence(3 * config_.session.heartbeat);
   options.limits.idle_connections = true;
+  options.limits.has_accounts = true;
   // Returned on receipt, so it holds no memory; it only must not limit a grown stream window.
   options.limits.connection_window_bytes = 2 * reactors::BrokerReactor::kBacklogBytesMax;
   options.limits.window_allowance = std::make_shared<rpc::GrowingWindow::Allowance>(
@@ -516,6 +532,7 @@ void Application::FillServices() {
   };
   services_.count = [this](v1::NodeStatus& status) {
     meter_.Count(node_, Connections(), status);
+    memory_report_.Fill(status);
     if (web_ != nullptr) status.set_websockets(web_->websockets());
     if (cluster_ != nullptr) status.set_replicas_problem(cluster_->view()->replicas_problem);
   };
@@ -536,6 +553,7 @@ void Application::FillServices() {
 
 void Application::FillMetrics() {
   AddNodeMetrics(metrics_, meter_, node_, *grpc_server_);
+  memory_report_.AddMetrics(metrics_);
   AddStoreMetrics(metrics_, stores_);
   groups::AddGroupMetrics(metrics_, *groups_);
   metrics_.AddCounter("belfry_daemon_log_lines_dropped_total",
@@ -712,7 +730,6 @@ void Application::LookAround() {
     warnings_.TakeRenewed(config_, table);
   }
   warnings_.LogNews(log_);
-  memory_watch_.Observe();
   memory_watch_.OnTopics(stores_.MemoryStats().topics + stores_.DiskStats().topics +
                          stores_.CopiesStats().topics);
   meter_.Observe(node_.memory.used());

@@ -24,6 +24,7 @@
 #include "broker/daemon/connection_limit_watch.h"
 #include "broker/daemon/data_dir_guard.h"
 #include "broker/daemon/logins.h"
+#include "broker/daemon/memory_report.h"
 #include "broker/daemon/memory_watch.h"
 #include "broker/daemon/metrics_listener.h"
 #include "broker/daemon/node_meter.h"
@@ -71,6 +72,7 @@ class Application {
   void StartReactors();
   Status StartCluster();
   Status StartHttp();
+  void WatchMemory();
   void WatchCertificates();
   void FillMetrics();
   frontend::http::HttpServer::Pages Pages();
@@ -132,6 +134,7 @@ class Application {
   Logins logins_;
   StoreHost stores_;
   NodeMeter meter_;
+  MemoryReport memory_report_;
   MemoryWatch memory_watch_;
   Watchdog watchdog_;
   api::Context shared_{logins_.authenticator(), log_, clock_};

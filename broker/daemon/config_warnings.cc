@@ -12,6 +12,7 @@
 #include "broker/config/environment.h"
 #include "broker/config/ignored_settings.h"
 #include "broker/config/validate.h"
+#include "broker/core/message/memory_pools.h"
 #include "broker/daemon/machine_share.h"
 #include "broker/daemon/service_paths.h"
 #include "common/quantity.h"
@@ -29,6 +30,18 @@ std::vector<std::string> DoubtsAboutMachine(const config::Config& config, const 
         "limits.memory = \"{}\" is never reached, because the machine or container has {} MiB; "
         "lower it, or set it to 0",
         FormatSize(config.limits.memory), AvailableMemory() >> 20));
+  } else if (config.limits.memory > AvailableMemory() / 3 * 2) {
+    doubts.push_back(fmt::format(
+        "limits.memory = \"{}\" is more than two thirds of the {} MiB of the machine or container, "
+        "and a node may use 1.5 times its limit; lower it, or set it to 0",
+        FormatSize(config.limits.memory), AvailableMemory() >> 20));
+  }
+  if (MemoryLimit(config) < core::kPromisedMemoryMin) {
+    doubts.push_back(fmt::format(
+        "the memory limit of {} MiB is below 128 MiB, so the node may use more than 1.5 times as "
+        "much; raise {}",
+        MemoryLimit(config) >> 20,
+        config.limits.memory != 0 ? "limits.memory" : "the memory of the machine or container"));
   }
   const bool has_async = std::ranges::any_of(config.topics, [](const config::TopicRule& rule) {
     return rule.settings.durability == Durability::kAsync;

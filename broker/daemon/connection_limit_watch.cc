@@ -24,6 +24,8 @@ std::string TextOf(const reactor::Acceptor::Full& full) {
           reactor::HostOf(full.peer_address), full.most);
     case reactor::Acceptor::Limit::kDescriptors:
       return "new clients are refused: the process is out of file descriptors; raise LimitNOFILE";
+    case reactor::Acceptor::Limit::kMemory:
+      return "new clients are refused: the node is near limits.memory; raise it, or add a node";
   }
   return {};
 }

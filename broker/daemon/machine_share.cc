@@ -30,7 +30,9 @@ rlimit OpenFileLimit() {
 size_t ReactorCount(const config::Config& config) {
   if (config.io.threads != 0) return config.io.threads;
   const size_t processors = std::min<size_t>(AllowedProcessors(), ControlGroup().processors());
-  return std::clamp<size_t>(processors, 1, core::MemoryBudget::kReactorsMax);
+  constexpr size_t kBytesEach = 32 << 20;
+  return std::clamp<size_t>(std::min(processors, MemoryLimit(config) / kBytesEach), 1,
+                            core::MemoryBudget::kReactorsMax);
 }
 
 size_t AvailableMemory() {

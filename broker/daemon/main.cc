@@ -25,6 +25,7 @@
 #include "broker/daemon/command_line.h"
 #include "broker/daemon/config_warnings.h"
 #include "broker/daemon/dev_mode.h"
+#include "broker/daemon/machine_share.h"
 #include "broker/daemon/reload_socket.h"
 #include "broker/daemon/service_paths.h"
 #include "broker/daemon/signals.h"
@@ -34,7 +35,6 @@
 #include "broker/replicas/settings/shared_settings_file.h"
 #include "broker/store/restoring.h"
 #include "common/clock.h"
-#include "common/freed_memory.h"
 
 namespace {
 
@@ -151,7 +151,7 @@ int main(int argc, char** argv) {
     std::puts("configuration ok");
     return 0;
   }
-  KeepFreedMemory();
+  daemon::KeepFreedMemoryWithin(daemon::MemoryLimit(*config));
   static const std::terminate_handler abort_with_reason = std::set_terminate([] {
     EndIfAtALimit();
     abort_with_reason();

@@ -67,6 +67,9 @@ inline constexpr NodeNumber kNodeNumbers[] = {
     {&core::BrokerCounters::sessions_cut, "belfry_core_sessions_cut_total",
      "Sessions closed by the node because they were too slow, unresponsive or kicked, or because "
      "it shut down."},
+    {&core::BrokerCounters::evictions, "belfry_core_evictions_total",
+     "Connections, streams and sessions closed with NODE_MEMORY because they held the most memory.",
+     &v1::NodeStatus::set_evictions},
     {&core::BrokerCounters::sessions, "belfry_core_sessions",
      "Current sessions, including disconnected (parked) sessions and plain Subscribe calls.",
      &v1::NodeStatus::set_sessions},

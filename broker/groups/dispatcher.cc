@@ -68,7 +68,7 @@ void Dispatcher::SetWallClock(Instant now, int64_t unix_us) {
 
 bool Dispatcher::wants_messages() const {
   // Even over the budget, a group keeps reading at the pace of its workers.
-  const bool has_room = budget_.used < budget_.limit || by_id_.size() == open();
+  const bool has_room = !is_over_budget() || by_id_.size() == open();
   return has_room && by_id_.size() < kTasksMax && bytes_ < kTaskBytesMax &&
          ready_.tasks.size() < kReadyMax && ready_.bytes < kReadyBytesMax;
 }

@@ -103,6 +103,7 @@ class Dispatcher {
   // Readers pass messages and gaps in log order, and pause while wants_messages() is false. Add
   // ignores a message that is already acknowledged.
   bool wants_messages() const;
+  bool is_over_budget() const { return budget_.used >= budget_.limit; }
   void Add(Ref<const core::Record> record, Instant now = {}, Source source = Source::kTopics);
   void AddGap(const core::Gap& gap);
   // Returns the offsets of the picked letters that were acknowledged or dead-lettered again since

@@ -3,7 +3,8 @@
 // A consumer group's single subscription to its topics, which feeds the dispatcher. The reader is
 // an ordinary session, so it follows new topics, log moves and changes of leader like any
 // subscriber. It reads only while the dispatcher wants more. Without workers, it reads just enough
-// to know the oldest unacknowledged message.
+// to know the oldest unacknowledged message, and nothing while the node's groups are over their
+// budget.
 //
 // Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive the
 // reader.
@@ -52,6 +53,7 @@ class GroupReader final : private InternalSink {
 
  private:
   bool writable() const override { return !dispatcher_.in_use() || dispatcher_.wants_messages(); }
+  bool is_full() const override { return dispatcher_.is_over_budget(); }
   void OnRecord(Ref<const core::Record> record) override;
   void SendSubscribeResults(std::span<const core::SubscribeResult> results) override;
   void SendChunk(uint32_t lane, const Ref<const core::RecordBatch>& chunk) override;

@@ -20,9 +20,10 @@ BrokerReactor::BrokerReactor(int index, core::Node& node, const Clock& clock,
       broker_(static_cast<core::DestinationId>(index), node, clock, limits, lane_bounds),
       inbox_(reactor_, kInboxCapacity,
              [this](core::RoutedParcel&& routed) { broker_.Receive(std::move(routed)); }),
-      tick_(reactor_, [this] { broker_.Tick(); }),
+      tick_(reactor_, [this] { Tick(); }),
       wake_(reactor_, [this] { wake_at_.reset(); }) {
   SetLaneBounds(lane_bounds);
+  broker_.WriteOutBy([this] { return WriteOut(); });
   reactor_.AddProducer(this);
   reactor_.WriteBy(reactor::OpenUringWrites());
 }
@@ -50,6 +51,21 @@ void BrokerReactor::OnTurnEnd() {
   if (!next || (wake_at_ && *wake_at_ <= *next)) return;
   wake_at_ = next;
   wake_.StartOnce(std::max(Duration(0), *next - broker_.now()));
+}
+
+bool BrokerReactor::WriteOut() {
+  reactor_.TransmitNow();
+  if (!reactor_.accounts().paused()) return true;
+  reactor_.RequestTurn();
+  return false;
+}
+
+void BrokerReactor::Tick() {
+  broker_.Tick();
+  constexpr size_t kAccountsPerTick = 2000;
+  if (++ticks_since_count_ * kAccountsPerTick < reactor_.accounts().size()) return;
+  ticks_since_count_ = 0;
+  connection_bytes_.store(reactor_.accounts().held_bytes(), std::memory_order_relaxed);
 }
 
 void BrokerReactor::Start() {

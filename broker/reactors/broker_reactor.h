@@ -7,6 +7,7 @@
 // Threads: broker() is Confined to the reactor, but for its counters.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -38,9 +39,14 @@ class BrokerReactor final : private reactor::TurnEnd {
   core::Broker& broker() { return broker_; }
   const core::Broker& broker() const { return broker_; }
   RecordInbox& inbox() { return inbox_; }
+  // What its connections held a moment ago (reactor::Accounts). Thread-safe.
+  size_t connection_bytes() const { return connection_bytes_.load(std::memory_order_relaxed); }
 
  private:
   void OnTurnEnd() override;
+  void Tick();
+  // See core::SessionHost::write_out.
+  bool WriteOut();
 
   reactor::Reactor reactor_;
   core::Broker broker_;
@@ -50,6 +56,8 @@ class BrokerReactor final : private reactor::TurnEnd {
   // Of the turn that the broker needs next.
   reactor::Timer wake_;
   std::optional<Instant> wake_at_;
+  std::atomic<size_t> connection_bytes_{0};
+  size_t ticks_since_count_ = 0;
 };
 
 }  // namespace belfry::reactors

@@ -38,6 +38,12 @@ void AddSequence(std::vector<core::SequenceRun>& runs, uint64_t sequence) {
   }
 }
 
+bool RemovesEntry(const core::Record& record) {
+  wire::MessageView message;
+  return wire::MessageView::Parse(record.bytes(), &message) &&
+         core::IsRemoval(message.payload, message.headers);
+}
+
 ProducerWindow::Answer Judge(const core::Append& append, const ProducerWindow* window,
                              uint64_t sequence) {
   if (window == nullptr) return {};
@@ -52,7 +58,7 @@ ProducerWindow::Answer Judge(const core::Append& append, const ProducerWindow* w
 }  // namespace
 
 AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset base,
-                      LatestValues* values) {
+                      LatestValues* values, bool lacks_memory) {
   AppendPlan plan;
   plan.settled.owner = append.owner;
   plan.batch.base = base;
@@ -73,6 +79,10 @@ AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset 
           Tell(plan.settled.parts, sequence, {.error = ErrorCode::kSequenceTooOld});
           break;
         case ProducerWindow::Verdict::kNew:
+          if (lacks_memory && (values == nullptr || !RemovesEntry(*append.records[index]))) {
+            Tell(plan.settled.parts, sequence, {.error = ErrorCode::kNodeMemory});
+            break;
+          }
           if (window != nullptr && append.abandoned_through > window->pushed_out()) {
             plan.batch.refused_through =
                 std::max(plan.batch.refused_through, append.abandoned_through);

@@ -23,9 +23,9 @@ struct AppendPlan {
 };
 
 // `base` is the topic's next offset. Window none: nothing is known about the producer. Values none:
-// the topic keeps none.
+// the topic keeps none. `lacks_memory`: new messages are refused, except for removals of entries.
 AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, core::Offset base,
-                      LatestValues* values = nullptr);
+                      LatestValues* values = nullptr, bool lacks_memory = false);
 
 // All of it ends with this error: certainly nothing of it is stored.
 core::Settled RefuseAppend(const core::Append& append, ErrorCode error);

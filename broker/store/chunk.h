@@ -10,8 +10,10 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "broker/core/message/memory_budget.h"
+#include "broker/core/replay/message_log.h"
 #include "broker/core/replay/record_batch.h"
 
 namespace belfry::store {
@@ -42,5 +44,14 @@ class ChunkBuilder {
   std::string bytes_{};
   bool malformed_ = false;
 };
+
+// Passes the answer of a read to `done`, and paces the reader thread (MemoryBudget::PaceReading).
+// `budget` may be null.
+template <class Done>
+void AnswerRead(core::ReadAnswer answer, const Done& done, const core::MemoryBudget* budget) {
+  const size_t bytes = answer.chunk ? answer.chunk->bytes().size() : 0;
+  done(std::move(answer));
+  if (budget != nullptr) budget->PaceReading(bytes);
+}
 
 }  // namespace belfry::store

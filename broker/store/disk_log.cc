@@ -3,10 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <atomic>
 #include <future>
 #include <utility>
 
+#include "broker/store/chunk.h"
 #include "broker/store/disk_keeper.h"
 #include "broker/store/disk_reader.h"
 #include "broker/store/disk_values.h"
@@ -189,7 +191,9 @@ void RocksLog::Begin() {
       [&rocks] { return rocks.BytesInMemory(); }, &rocks.merges());
   times_ = std::make_unique<StorageTimes>(clock_, std::move(store_.times), store_.sequence);
   recent_ = std::make_unique<RecentValues>(
-      rocks, options_.recent_values_bytes / (group_ == nullptr ? 1 : RocksStore::kStoresPerNode));
+      rocks,
+      std::min(options_.recent_values_bytes, core::MemoryPools::Of(options_.budget).recent_values) /
+          (group_ == nullptr ? 1 : RocksStore::kStoresPerNode));
   for (const std::string& name : recent_->Load(topics_)) {
     DiskCounters::Add(counters_.damaged_reads);
     log_.Warn(
@@ -248,7 +252,7 @@ void RocksLog::Read(core::ReadRequest request, std::function<void(ReadAnswer)> d
     ReadAnswer answer = request.values ? ReadValuesNow(request) : reader_->Read(request);
     // The log may have moved, and been deleted here, during the read.
     if (request.topic->moved_away()) answer = {.error = ErrorCode::kOwnerAway};
-    done(std::move(answer));
+    AnswerRead(std::move(answer), done, options_.budget);
   });
 }
 

@@ -168,8 +168,8 @@ void MemoryLog::Store(Topic& topic, core::Append append, Commit* commit) {
   if (topic.head == 0 && topic.settings.keys != 0) topic.time_unix_us = gone_time_us_;
   std::optional<ChangingValues> values;
   if (topic.settings.keys != 0) values.emplace(*this, topic);
-  AppendPlan plan =
-      PlanAppend(std::move(append), window, topic.head, values ? &*values : nullptr);
+  AppendPlan plan = PlanAppend(std::move(append), window, topic.head, values ? &*values : nullptr,
+                               LacksMemoryFor(topic));
   commit->settled.push_back(std::move(plan.settled));
   stats_.duplicates += wanted - plan.records.size();
   CountValues(topic);
@@ -242,6 +242,33 @@ void MemoryLog::RaiseFloor(Topic& topic, Offset floor) {
   }
   topic.pieces.ShrinkIfSparse();
   topic.handle->SetBytes(topic.bytes);
+  CountBytes(topic);
+}
+
+void MemoryLog::CountBytes(Topic& topic) {
+  // With its handle, its name, and a producer's window.
+  constexpr size_t kTopicBytes = 512;
+  uint64_t bytes = topic.bytes + topic.pieces.size() * (sizeof(Piece) + sizeof(core::RecordBatch));
+  if (topic.values != nullptr && topic.values->count() != 0) bytes += topic.values->memory_bytes();
+  if (bytes != 0) bytes += kTopicBytes;
+  if (topic.handle->dead()) bytes = 0;
+  filled_topics_ +=
+      static_cast<uint64_t>(bytes != 0) - static_cast<uint64_t>(topic.held_bytes != 0);
+  stats_.held_bytes += bytes - std::exchange(topic.held_bytes, bytes);
+}
+
+bool MemoryLog::LacksMemoryFor(const Topic& topic) const {
+  const core::MemoryBudget* const budget = options_.budget;
+  if (budget == nullptr || budget->level() < core::MemoryLevel::kEvict) return false;
+  const core::TopicSettings& settings = topic.settings;
+  const bool has_all_messages = settings.retain_messages != 0 &&
+                                topic.head - topic.handle->floor() >= settings.retain_messages;
+  // Whole pieces go, so a topic at this limit stays somewhat below it.
+  const bool has_all_bytes = settings.retain_bytes != 0 && topic.handle->floor() != 0 &&
+                             topic.bytes >= settings.retain_bytes / 2;
+  return budget->RefusesGrowth(
+      stats_.held_bytes, {.is_large = topic.held_bytes * filled_topics_ >= stats_.held_bytes,
+                          .is_steady = settings.keys == 0 && (has_all_messages || has_all_bytes)});
 }
 
 int64_t MemoryLog::NowMicros() const {
@@ -318,14 +345,16 @@ void MemoryLog::ForgetEmptyLogs() {
       continue;
     }
     log.Forget();
+    CountBytes(*topic);
     due_.Remove(topic);
     gone_time_us_ = std::max(gone_time_us_, topic->time_unix_us);
   }
 }
 
 void MemoryLog::Read(core::ReadRequest request, std::function<void(ReadAnswer)> done) {
-  options_.readers(
-      [this, request = std::move(request), done = std::move(done)] { done(ReadNow(request)); });
+  options_.readers([this, request = std::move(request), done = std::move(done)] {
+    AnswerRead(ReadNow(request), done, options_.budget);
+  });
 }
 
 ReadAnswer MemoryLog::ReadNow(const core::ReadRequest& request) {
@@ -456,6 +485,7 @@ bool MemoryLog::Delete(std::string_view name, Done done) {
     topic->pieces = {};
     topic->values.reset();
     CountValues(*topic);
+    CountBytes(*topic);
     topic->handle->SetBytes(0);
   }
   if (done) options_.dispatcher(std::move(done));

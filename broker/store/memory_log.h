@@ -11,7 +11,7 @@
 // Lifecycle: whoever runs the executors has run all of it before the log goes. Threads: Thread-safe
 // as MessageLog says; commits are handed on by the one executor, reads answered by the other, which
 // may be the same. Both may be drained by hand, and then nothing here uses a thread. Errors:
-// kStoreBusy, also for topics that were deleted.
+// kStoreBusy, also for topics that were deleted; kNodeMemory if the budget lets a topic not grow.
 #pragma once
 
 #include <atomic>
@@ -101,6 +101,8 @@ class MemoryLog : public TopicStore {
     core::TopicSettings settings;
     RingQueue<Piece, 1> pieces{};
     uint64_t bytes = 0;
+    // Its part of StoreStats::held_bytes.
+    uint64_t held_bytes = 0;
     core::Offset head = 0;
     int64_t time_unix_us = 0;
     int64_t due = DueTopics<Topic>::kNever;
@@ -116,6 +118,8 @@ class MemoryLog : public TopicStore {
   void ForgetEmptyLogs();
   // The topic may have more or fewer values now.
   void CountValues(const Topic& topic) BELFRY_REQUIRES(mutex_);
+  void CountBytes(Topic& topic) BELFRY_REQUIRES(mutex_);
+  bool LacksMemoryFor(const Topic& topic) const BELFRY_REQUIRES(mutex_);
   // By the clock that values expire by.
   int64_t NowMicros() const;
   // Trim comes back to it when its oldest message is too old, or a value expires.
@@ -150,6 +154,8 @@ class MemoryLog : public TopicStore {
   // The latest time, and so the greatest fencing token, of any log that is gone.
   int64_t gone_time_us_ BELFRY_GUARDED_BY(mutex_) = 0;
   uint64_t sequence_ BELFRY_GUARDED_BY(mutex_) = 0;
+  // Topics that hold any bytes.
+  uint64_t filled_topics_ BELFRY_GUARDED_BY(mutex_) = 0;
   ProducerCache producers_ BELFRY_GUARDED_BY(mutex_);
   StoreStats stats_ BELFRY_GUARDED_BY(mutex_);
 };

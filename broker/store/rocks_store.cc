@@ -28,11 +28,7 @@
 namespace belfry::store {
 namespace {
 
-// The memory of a store, beside what its readers hold: tables being filled and the cache of rows.
-constexpr uint64_t kMemtableBytes = 32 << 20;
 constexpr int kMemtables = 3;
-constexpr uint64_t kManyMemtablesBytes = 96 << 20;
-constexpr size_t kCacheBytes = 32 << 20;
 // What has to be read again at a start; well under a second's worth.
 constexpr uint64_t kLogBytesMax = 128 << 20;
 constexpr uint64_t kTableBytes = 64 << 20;
@@ -71,13 +67,20 @@ class LogBridge final : public rocksdb::Logger {
   observability::Log& log_;
 };
 
+core::MemoryPools& PoolsOfProcess() {
+  static core::MemoryPools pools(/*limit=*/0);
+  return pools;
+}
+
 // On small disks smaller ones. What is merged at once, some four memtables with the first level or
 // eleven tables, then finds room beneath what appends leave free (5 %, or 256 MiB).
 struct Sizes {
   Sizes(uint64_t disk, uint64_t stores)
-      : memtable(std::clamp(disk / 64, kMemtableBytesMin, kMemtableBytes)),
+      : memtable(std::min<uint64_t>(
+            std::max(disk / 64, kMemtableBytesMin),
+            stores == 1 ? PoolsOfProcess().memtable : PoolsOfProcess().replica_memtable)),
         table(std::clamp(disk / 512, kTableBytesMin, kTableBytes)),
-        cache(kCacheBytes / stores),
+        cache(PoolsOfProcess().block_cache / stores),
         log(kLogBytesMax / stores) {}
   const uint64_t memtable;
   const uint64_t table;
@@ -103,7 +106,8 @@ std::string Pin(const std::string& directory, std::optional<PinnedDirectory>& pi
 // What is not in tables yet, of all stores that are many. One that is written to may have nearly
 // all.
 std::shared_ptr<rocksdb::WriteBufferManager> MemoryOfMany() {
-  static const auto memory = std::make_shared<rocksdb::WriteBufferManager>(kManyMemtablesBytes);
+  static const auto memory =
+      std::make_shared<rocksdb::WriteBufferManager>(PoolsOfProcess().replica_memtables);
   return memory;
 }
 
@@ -152,7 +156,8 @@ rocksdb::ColumnFamilyOptions FamilyOptions(const std::shared_ptr<rocksdb::Cache>
   options.paranoid_file_checks = true;
   options.compression = rocksdb::kLZ4Compression;
   options.target_file_size_base = sizes.table;
-  options.max_bytes_for_level_base = 4 * sizes.table;
+  // Each merge of level 0 rewrites this level, so it shrinks with the memtables.
+  options.max_bytes_for_level_base = std::min(4 * sizes.table, 8 * sizes.memtable);
   options.level0_stop_writes_trigger = kWaitingTablesMax;
   options.level_compaction_dynamic_level_bytes = true;
   rocksdb::BlockBasedTableOptions table;
@@ -363,6 +368,15 @@ uint64_t RocksStore::BufferBytes() {
   uint64_t bytes = 0;
   db_->GetAggregatedIntProperty(rocksdb::DB::Properties::kSizeAllMemTables, &bytes);
   return bytes + cache_->GetUsage();
+}
+
+void RocksStore::LimitMemory(const core::MemoryPools& pools) { PoolsOfProcess() = pools; }
+
+size_t RocksStore::MemtableBytesOfMany() { return MemoryOfMany()->memory_usage(); }
+
+size_t RocksStore::FlushingBytesOfMany() {
+  const size_t all = MemtableBytesOfMany();
+  return all - std::min(all, MemoryOfMany()->mutable_memtable_memory_usage());
 }
 
 void RocksStore::AdaptEach(Adapt adapt) { AdaptOfEach() = std::move(adapt); }

@@ -25,6 +25,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/core/message/memory_pools.h"
 #include "broker/observability/logging.h"
 #include "broker/store/merge_room.h"
 #include "broker/store/pinned_directory.h"
@@ -60,6 +61,13 @@ class RocksStore {
   // until it is in tables.
   enum class Size { kOnlyOne, kOneOfMany };
   static constexpr uint64_t kStoresPerNode = 16;
+
+  // Sizes the memtables and caches of all stores of the process. Call it before the first opens.
+  static void LimitMemory(const core::MemoryPools& pools);
+  // The memtables of all stores that are one of many.
+  static size_t MemtableBytesOfMany();
+  // Those of them that are full, and wait to be flushed.
+  static size_t FlushingBytesOfMany();
 
   // Makes an empty store at `path`, whole or not at all. There is none yet.
   static Status Create(const std::string& path, uint64_t store_id, observability::Log& log,

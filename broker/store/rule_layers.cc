@@ -11,20 +11,27 @@ namespace {
 
 using Layer = RuleLayers::Layer;
 
-// The whole levels that all topics of the filter begin with, each with its dot.
+// What all topics of the filter begin with. Of a wildcard filter only whole levels, each with its
+// dot.
 std::string_view StemOf(FilterView filter) {
   const std::string_view prefix = PrefixOf(filter);
-  return prefix.substr(0, prefix.rfind('.') + 1);
+  return filter.kind == FilterKind::kWildcard ? prefix.substr(0, prefix.rfind('.') + 1) : prefix;
 }
 
 // Visits the lists whose layers may meet the filter.
-void ForEachList(auto& by_stem, FilterView filter, const auto& visit) {
+void ForEachList(auto& by_stem, const std::set<size_t>& glob_stem_sizes, FilterView filter,
+                 const auto& visit) {
   const std::string_view stem = StemOf(filter);
-  for (size_t size = 0;; size = stem.find('.', size) + 1) {
+  const auto visit_prefix = [&](size_t size) {
     if (const auto list = by_stem.find(stem.substr(0, size)); list != by_stem.end()) {
       visit(list->second);
     }
-    if (size == stem.size()) break;
+  };
+  visit_prefix(0);
+  for (size_t size = 0; (size = stem.find('.', size) + 1) != 0;) visit_prefix(size);
+  for (const size_t size : glob_stem_sizes) {
+    if (size > stem.size()) break;
+    if (stem[size - 1] != '.') visit_prefix(size);
   }
   if (filter.kind == FilterKind::kLiteral) return;
   for (auto list = by_stem.upper_bound(stem);
@@ -66,8 +73,9 @@ RuleLayers::RuleLayers(const std::vector<FilterSettings>& configuration,
 
 void RuleLayers::Add(Layer layer) {
   layer.rank = ++ranks_;
-  std::vector<Layer>& list = by_stem_[std::string(StemOf(RuleFilter::Of(layer.match).widest()))];
-  list.push_back(std::move(layer));
+  const std::string stem(StemOf(RuleFilter::Of(layer.match).widest()));
+  if (!stem.empty() && stem.back() != '.') glob_stem_sizes_.insert(stem.size());
+  by_stem_[stem].push_back(std::move(layer));
 }
 
 void RuleLayers::Lay(const FilterPart& part) {
@@ -89,7 +97,7 @@ void RuleLayers::Lay(const FilterPart& part) {
     });
     if (!is_hidden) laid.push_back(std::move(layer));
   }
-  ForEachList(by_stem_, filter.widest(), [&](std::vector<Layer>& list) {
+  ForEachList(by_stem_, glob_stem_sizes_, filter.widest(), [&](std::vector<Layer>& list) {
     std::erase_if(list, [&](const Layer& layer) {
       return layer.of_run_time && filter.Covers(RuleFilter::Of(layer.match));
     });
@@ -99,17 +107,19 @@ void RuleLayers::Lay(const FilterPart& part) {
 
 const Layer& RuleLayers::Of(std::string_view topic) const {
   const Layer* first = &default_;
-  ForEachList(by_stem_, {FilterKind::kLiteral, topic}, [&](const std::vector<Layer>& list) {
-    for (auto layer = list.rbegin(); layer != list.rend() && layer->rank > first->rank; ++layer) {
-      if (RuleFilter::Of(layer->match).Matches(topic)) first = &*layer;
-    }
-  });
+  ForEachList(by_stem_, glob_stem_sizes_, {FilterKind::kLiteral, topic},
+              [&](const std::vector<Layer>& list) {
+                for (auto layer = list.rbegin(); layer != list.rend() && layer->rank > first->rank;
+                     ++layer) {
+                  if (RuleFilter::Of(layer->match).Matches(topic)) first = &*layer;
+                }
+              });
   return *first;
 }
 
 std::vector<const Layer*> RuleLayers::Below(const RuleFilter& filter) const {
   std::vector<const Layer*> below;
-  ForEachList(by_stem_, filter.widest(), [&](const std::vector<Layer>& list) {
+  ForEachList(by_stem_, glob_stem_sizes_, filter.widest(), [&](const std::vector<Layer>& list) {
     for (const Layer& layer : list) {
       if (RuleFilter::Of(layer.match).Meets(filter)) below.push_back(&layer);
     }

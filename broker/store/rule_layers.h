@@ -2,8 +2,8 @@
 //
 // The filter rules from the configuration and from runtime changes, flattened into *layers*. Each
 // layer has all fields, and each intersection of filters has a layer. The first layer that matches
-// a topic gives its settings. Layers are indexed by the levels before their first wildcard, so a
-// lookup examines only the rules that can match.
+// a topic gives its settings. Layers are indexed by their stem, the text before the first wildcard,
+// so a lookup examines only the rules that can match.
 //
 // Threads: Immutable once shared. Errors: none; the filters passed ValidateRule.
 #pragma once
@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -84,8 +85,10 @@ class RuleLayers {
   void Add(Layer layer);
 
   Layer default_{">"};
-  // Layers by the levels before their first wildcard, each list in ascending rank.
+  // Layers by their stem, each list in ascending rank.
   std::map<std::string, std::vector<Layer>, std::less<>> by_stem_;
+  // Of the stems that end within a level.
+  std::set<size_t> glob_stem_sizes_;
   size_t ranks_ = 0;
   std::vector<FilterSettings> run_time_;
   std::vector<FilterSettings> tables_;

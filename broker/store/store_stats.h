@@ -44,6 +44,8 @@ struct StoreStats {
   uint64_t topics = 0;
   // Held in memory by the database below, whatever the number of topics.
   uint64_t buffer_bytes = 0;
+  // Of a store in memory: its messages and entries.
+  uint64_t held_bytes = 0;
   // Of the file system, as seen last; below `free_min` appends are refused (full).
   uint64_t free_bytes = 0;
   uint64_t free_min = 0;

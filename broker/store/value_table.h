@@ -52,6 +52,7 @@ class ValueTable {
   ~ValueTable();
 
   uint64_t count() const { return index_.size(); }
+  size_t memory_bytes() const { return bytes_ + index_.capacity() * sizeof(Slot); }
   std::optional<Entry> Find(std::string_view key) const;
   // Calls `visit` with the index and entry of each key that has one. Faster than a Find per key.
   void FindAll(std::span<const std::string_view> keys,

@@ -25,6 +25,8 @@ class Responder {
   virtual void Answer(const Response& response) = 0;
   virtual void BeginStream(const Response& response) = 0;
   virtual void Stream(std::string_view part) = 0;
+  // Like Stream, for bytes that many responses send.
+  virtual void StreamShared(const Ref<const rpc::SharedBytes>& part) { Stream(part->view()); }
   virtual void EndStream() = 0;
   // Whether the output has room for more.
   virtual bool writable() const = 0;
@@ -48,6 +50,8 @@ class Handler {
   virtual void GoAway() = 0;
   // Called when the client has stopped sending. It may still wait for the response.
   virtual void OnInputEnd() = 0;
+  // Called when the response is cut off because the node is short of memory.
+  virtual void OnEvicted() {}
 };
 
 class HandlerFactory {

@@ -39,15 +39,19 @@ void Http1Client::Take(std::string_view& bytes) {
     }
     if (reader_.refused()) {
       bytes = {};
-      keep_alive_ = false;
-      Write(reader_.builder().Refusal(*handlers_), false, false, connection_.output());
-      return connection_.Send();
+      return SendRefusal();
     }
     if (reader_.has_request()) Begin();
     if (successor_ != nullptr) {
       return connection_.GoOnWith(std::move(successor_), std::string(std::exchange(bytes, {})));
     }
   }
+}
+
+void Http1Client::SendRefusal() {
+  keep_alive_ = false;
+  Write(reader_.builder().Refusal(*handlers_), false, false, connection_.output());
+  connection_.Send();
 }
 
 void Http1Client::Begin() {
@@ -82,10 +86,17 @@ void Http1Client::Answer(const Response& response) {
 void Http1Client::BeginStream(const Response& response) {
   if (!takes_chunks_) keep_alive_ = false;
   http::BeginStream(response, keep_alive_, takes_chunks_, connection_.output());
+  is_streaming_ = true;
   is_head_ ? Finish() : connection_.Send();
 }
 
 void Http1Client::Stream(std::string_view part) {
+  if (is_head_) return;
+  WriteChunk(part, takes_chunks_, connection_.output());
+  connection_.Send();
+}
+
+void Http1Client::StreamShared(const Ref<const rpc::SharedBytes>& part) {
   if (is_head_) return;
   WriteChunk(part, takes_chunks_, connection_.output());
   connection_.Send();
@@ -107,6 +118,7 @@ bool Http1Client::Upgrade(const Response& response, const Opener& open) {
 }
 
 void Http1Client::Finish() {
+  is_streaming_ = false;
   connection_.Send();
   if (keep_alive_) connection_.LeaveBy(connection_.reactor().now() + kIdleTime);
   if (one_request_) connection_.LeaveBy(connection_.reactor().now() + request_time_);
@@ -127,10 +139,27 @@ bool Http1Client::writable() const {
 }
 
 bool Http1Client::OnRoom() {
-  if (handler_ == nullptr || !was_full_ || !writable()) return false;
+  if (state_ != State::kPending || !was_full_ || !writable()) return false;
   was_full_ = false;
   handler_->OnRoom();
   return true;
+}
+
+void Http1Client::OnGone() {
+  if (!is_streaming_) return;
+  keep_alive_ = false;
+  Finish();
+}
+
+bool Http1Client::Evict() {
+  if (handler_ != nullptr) {
+    handler_->OnEvicted();
+  } else if (reader_.in_request() && !reader_.refused()) {
+    reader_.Evict();
+    SendRefusal();
+  }
+  keep_alive_ = false;
+  return false;
 }
 
 void Http1Client::GoAway() {

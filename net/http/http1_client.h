@@ -26,6 +26,9 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   bool behind() const override { return !input_.empty() && !busy() && reading_; }
   void EndInput() override;
   bool OnRoom() override;
+  void OnGone() override;
+  size_t held_bytes() const override { return input_.size() + reader_.builder().held_bytes(); }
+  bool Evict() override;
   void GoAway() override;
   bool ending() const override { return !busy() && (!keep_alive_ || (input_ended_ && !behind())); }
 
@@ -45,10 +48,12 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   void Take(std::string_view& bytes);
   void Begin();
   void Finish();
+  void SendRefusal();
 
   void Answer(const Response& response) override;
   void BeginStream(const Response& response) override;
   void Stream(std::string_view part) override;
+  void StreamShared(const Ref<const rpc::SharedBytes>& part) override;
   void EndStream() override;
   bool writable() const override;
   bool Upgrade(const Response& response, const Opener& open) override;
@@ -63,6 +68,7 @@ class Http1Client final : public stream::Talk, private Throttle, private Respond
   // Properties of the request that is being answered.
   bool is_head_ = false;
   bool takes_chunks_ = true;
+  bool is_streaming_ = false;
   // Whether another request may follow.
   bool keep_alive_ = true;
 

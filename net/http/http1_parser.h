@@ -37,6 +37,11 @@ class RequestReader {
   Request Take();
   // Returns true once if the client waits for "100 Continue" before it sends the body.
   bool TakeExpectation() { return std::exchange(expects_, false); }
+  // See RequestBuilder.
+  void Evict() {
+    builder_.Evict();
+    refused_ = true;
+  }
   // Whether the request was refused. builder() has the reason.
   bool refused() const { return refused_; }
   const RequestBuilder& builder() const { return builder_; }

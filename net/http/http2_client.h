@@ -27,6 +27,11 @@ class Http2Client final : public stream::Talk, private rpc::Http2Session::Owner,
   void EndInput() override;
   bool OnRoom() override;
   void OnTurnEnd() override;
+  size_t held_bytes() const override { return session_.held_bytes(); }
+  bool Evict() override {
+    session_.EvictLargestStream();
+    return true;
+  }
   void GoAway() override;
   bool ending() const override { return input_ended_ || session_.finished(); }
 

@@ -125,6 +125,16 @@ void Http2Request::BeginStream(const Response& response) {
 void Http2Request::Stream(std::string_view part) {
   if (finished_) return;
   chain_.Append(part);
+  OnStreamed();
+}
+
+void Http2Request::StreamShared(const Ref<const rpc::SharedBytes>& part) {
+  if (finished_) return;
+  chain_.AppendShared(part);
+  OnStreamed();
+}
+
+void Http2Request::OnStreamed() {
   if (chain_.size() >= rpc::kHighWaterBytes) unwritable_ = true;
   Resume();
 }
@@ -142,6 +152,23 @@ void Http2Request::Finish() {
   SetFinishing(true);
   Resume();
   // The handler may be what calls.
+  Queue();
+}
+
+void Http2Request::Evict() {
+  if (state_ != State::kBegun && !finished_) {
+    builder_.Evict();
+    Refuse();
+    builder_.Take();
+    return;
+  }
+  if (handler_ != nullptr) handler_->OnEvicted();
+  finished_ = true;
+  chain_.Clear();
+  builder_.Take();
+  SetFinishing(false);
+  // Not the end of the stream, which would make a response that is cut off look complete.
+  Reset(NGHTTP2_ENHANCE_YOUR_CALM);
   Queue();
 }
 

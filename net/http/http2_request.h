@@ -38,6 +38,8 @@ class Http2Request final : public rpc::Http2Stream, private Responder {
   void Close(const Status& how) override;
   void Deliver() override;
   bool over() const override { return wire_closed_ && handler_ == nullptr && !queued_; }
+  size_t held_bytes() const override { return chain_.held_bytes() + builder_.held_bytes(); }
+  void Evict() override;
 
  private:
   enum class State : uint8_t {
@@ -49,11 +51,13 @@ class Http2Request final : public rpc::Http2Stream, private Responder {
   void Refuse();
   void Hold(size_t body_bytes);
   void SendHead(const Response& response, std::string_view length, bool ends);
+  void OnStreamed();
   void Finish();
 
   void Answer(const Response& response) override;
   void BeginStream(const Response& response) override;
   void Stream(std::string_view part) override;
+  void StreamShared(const Ref<const rpc::SharedBytes>& part) override;
   void EndStream() override;
   bool writable() const override;
 

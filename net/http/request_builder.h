@@ -35,6 +35,12 @@ class RequestBuilder {
   bool AddBody(std::string_view part);
   bool Refuse(int status, std::string_view why);
 
+  // Refuses the request because the node is short of memory.
+  void Evict() { Refuse(503, rpc::kEvicted); }
+
+  size_t held_bytes() const {
+    return request_.target.size() + headers_bytes_ + request_.body.size();
+  }
   const Request& request() const { return request_; }
   bool refused() const { return refusal_.has_value(); }
   // Requires refused().

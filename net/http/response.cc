@@ -41,13 +41,24 @@ void BeginStream(const Response& response, bool keep_alive, bool chunked, rpc::B
   WriteHead(response, chunked ? "transfer-encoding: chunked\r\n" : "", keep_alive && chunked, out);
 }
 
-void WriteChunk(std::string_view part, bool chunked, rpc::ByteChain& out) {
+namespace {
+
+void FrameChunk(size_t size, bool chunked, rpc::ByteChain& out, const auto& append) {
   // An empty one would be the end.
-  if (part.empty()) return;
-  if (!chunked) return out.Append(part);
-  out.Append(fmt::format("{:x}\r\n", part.size()));
-  out.Append(part);
-  out.Append("\r\n");
+  if (size == 0) return;
+  if (chunked) out.Append(fmt::format("{:x}\r\n", size));
+  append();
+  if (chunked) out.Append("\r\n");
+}
+
+}  // namespace
+
+void WriteChunk(std::string_view part, bool chunked, rpc::ByteChain& out) {
+  FrameChunk(part.size(), chunked, out, [&] { out.Append(part); });
+}
+
+void WriteChunk(const Ref<const rpc::SharedBytes>& part, bool chunked, rpc::ByteChain& out) {
+  FrameChunk(part->view().size(), chunked, out, [&] { out.AppendShared(part); });
 }
 
 void EndStream(bool chunked, rpc::ByteChain& out) {

@@ -29,6 +29,7 @@ void Write(const Response& response, bool keep_alive, bool head, rpc::ByteChain&
 // Begins a response of unknown length: its parts follow, each by WriteChunk.
 void BeginStream(const Response& response, bool keep_alive, bool chunked, rpc::ByteChain& out);
 void WriteChunk(std::string_view part, bool chunked, rpc::ByteChain& out);
+void WriteChunk(const Ref<const rpc::SharedBytes>& part, bool chunked, rpc::ByteChain& out);
 void EndStream(bool chunked, rpc::ByteChain& out);
 
 }  // namespace belfry::http

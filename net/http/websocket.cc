@@ -21,6 +21,7 @@ namespace {
 constexpr Duration kClosingTime = std::chrono::seconds(5);
 // Beyond what a handler sends while writable(), which may be one message of any size.
 constexpr size_t kOutputBytesMax = 4 << 20;
+constexpr uint16_t kTryAgainLater = 1013;
 
 bool HeaderNames(const Request& request, std::string_view header, std::string_view token) {
   const std::string_view value = request.Header(header);
@@ -83,6 +84,7 @@ struct WebSocket::Callbacks {
     }
     std::memcpy(to, socket.input_.data(), size);
     socket.input_.remove_prefix(size);
+    socket.message_bytes_ += size;
     return static_cast<ssize_t>(size);
   }
   static ssize_t Send(wslay_event_context* /*wslay*/, const uint8_t* bytes, size_t size,
@@ -100,6 +102,12 @@ struct WebSocket::Callbacks {
   static void OnMessage(wslay_event_context* /*wslay*/, const wslay_event_on_msg_recv_arg* message,
                         void* self) {
     WebSocket& socket = Of(self);
+    if (!wslay_is_ctrl_frame(message->opcode)) {
+      socket.message_bytes_ = 0;
+    } else {
+      // The frame's header, with its mask.
+      socket.message_bytes_ -= std::min(socket.message_bytes_, message->msg_length + 6);
+    }
     if (socket.closed_) return;
     if (message->opcode == WSLAY_BINARY_FRAME) {
       socket.Close(WSLAY_CODE_UNSUPPORTED_DATA, "only text messages are supported");
@@ -166,15 +174,18 @@ std::string WebSocket::FrameOf(std::string_view text) {
 }
 
 void WebSocket::SendFrame(std::string_view frame) {
-  constexpr uint16_t kTryAgainLater = 1013;
-  if (closed_) return;
-  rpc::ByteChain& output = connection_.output();
-  if (output.size() > kOutputBytesMax + largest_frame_) {
-    return Close(kTryAgainLater, "the client does not read");
+  if (Admit(frame.size())) connection_.output().Append(frame);
+}
+
+bool WebSocket::Admit(size_t frame_bytes) {
+  if (closed_) return false;
+  if (connection_.output().size() > kOutputBytesMax + largest_frame_) {
+    Close(kTryAgainLater, "the client does not read");
+    return false;
   }
-  largest_frame_ = std::max(largest_frame_, frame.size());
-  output.Append(frame);
+  largest_frame_ = std::max(largest_frame_, frame_bytes);
   connection_.Send();
+  return true;
 }
 
 bool WebSocket::writable() const {
@@ -192,6 +203,12 @@ bool WebSocket::OnRoom() {
 }
 
 // ---- the end
+
+bool WebSocket::Evict() {
+  if (!closed_) handler_->OnEvicted();
+  Close(kTryAgainLater, "NODE_MEMORY");
+  return false;
+}
 
 void WebSocket::GoAway() {
   if (!closed_) handler_->OnLeave();

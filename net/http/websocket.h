@@ -39,6 +39,8 @@ class WebSocket final : public stream::Talk {
     virtual void OnRoom() = 0;
     // Called when the server drains its clients.
     virtual void OnLeave() = 0;
+    // Called when the socket is about to be closed because the node is short of memory.
+    virtual void OnEvicted() {}
   };
   struct Limits {
     size_t message_bytes_max = 0;
@@ -60,6 +62,9 @@ class WebSocket final : public stream::Talk {
   static std::string FrameOf(std::string_view text);
   // Sends a frame from FrameOf. Closes the socket if the client has left megabytes unread.
   void SendFrame(std::string_view frame);
+  void SendFrame(const Ref<const rpc::SharedBytes>& frame) {
+    if (Admit(frame->view().size())) connection_.output().AppendShared(frame);
+  }
   void SendText(std::string_view text) { SendFrame(FrameOf(text)); }
   bool writable() const;
   // Nothing is sent or received afterwards. The handler is not called, and is destroyed later.
@@ -73,12 +78,16 @@ class WebSocket final : public stream::Talk {
   bool behind() const override { return false; }
   void EndInput() override { End(); }
   bool OnRoom() override;
+  size_t held_bytes() const override { return message_bytes_; }
+  bool Evict() override;
   void GoAway() override;
   bool ending() const override { return closed_; }
 
  private:
   struct Callbacks;
 
+  // Returns true if a frame of this size may be appended to the output.
+  bool Admit(size_t frame_bytes);
   void OnSilence();
   void End();
 
@@ -92,6 +101,8 @@ class WebSocket final : public stream::Talk {
   Instant heard_at_;
   reactor::Timer silence_timer_;
   size_t largest_frame_ = 0;
+  // Received since the last whole message.
+  size_t message_bytes_ = 0;
   mutable bool was_full_ = false;
   bool closed_ = false;
   // Declared last, because the handler uses the other members until it is destroyed.

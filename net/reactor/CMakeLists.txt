@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_library(belfry_reactor
   SOURCES acceptor.cc
+          accounts.cc
           context.cc
           dialer.cc
           host_port.cc

@@ -3,6 +3,8 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -101,6 +103,11 @@ Status Acceptor::ListenOn(const HostPort& address) {
   if (!error && address.v6 && !options_.dual_stack)
     socket.set_option(asio::ip::v6_only(true), error);
   if (error) return failed("socket");
+  if (options_.unsent_bytes_max != 0 && !address.is_unix) {
+    // Accepted sockets inherit it.
+    const auto bytes = static_cast<int>(options_.unsent_bytes_max);
+    setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes));
+  }
   socket.bind(endpoint, error);
   if (error) return failed("bind");
   if (address.is_unix) {
@@ -214,6 +221,11 @@ Acceptor::Accepted Acceptor::AcceptOne(Listener& listener) {
 
 void Acceptor::Admit(int fd, std::string peer_address) {
   const size_t of_host = counters_.OpenFrom(peer_address);
+  if (options_.lacks_memory && options_.lacks_memory()) {
+    affordable_ = std::min<size_t>(affordable_.value_or(SIZE_MAX), counters_.open);
+  } else {
+    affordable_.reset();
+  }
   std::optional<Full> full = Reached(of_host, 0);
   if (full) {
     full->fd = fd;
@@ -241,6 +253,7 @@ std::optional<Acceptor::Full> Acceptor::Reached(size_t of_host, size_t spare) co
   }
   const size_t most = options_.connections_per_address_max;
   if (most != 0 && of_host >= most + spare) return Full{.limit = Limit::kPerAddress, .most = most};
+  if (affordable_ && counters_.open >= *affordable_ + spare) return Full{.limit = Limit::kMemory};
   return std::nullopt;
 }
 

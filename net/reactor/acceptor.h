@@ -40,11 +40,11 @@ class Acceptor final {
   // A connected, non-blocking, close-on-exec descriptor that now belongs to the receiver, and where
   // it comes from ("10.0.0.7:51234"; of a Unix socket, that socket's address).
   using OnAccept = std::function<void(int fd, std::string peer_address)>;
-  enum class Limit : uint8_t { kConnections, kPerAddress, kDescriptors };
+  enum class Limit : uint8_t { kConnections, kPerAddress, kDescriptors, kMemory };
   // A connection that came when a limit was reached.
   struct Full {
     Limit limit = Limit::kConnections;
-    // The limit; of descriptors: 0.
+    // The limit; of descriptors and memory: 0.
     size_t most = 0;
     // What is written to it is the last that the client gets, unless it has a spare place.
     int fd = -1;
@@ -61,6 +61,10 @@ class Acceptor final {
     double accepts_per_second = 1'000;            // 0: no limit
     double accept_burst = 2'000;
     Duration exhausted_pause = std::chrono::milliseconds(100);
+    // While this returns true, the node counts as full. Thread-safe.
+    std::function<bool()> lacks_memory{};
+    // TCP_NOTSENT_LOWAT of the connections. 0: the system's default.
+    size_t unsent_bytes_max = 0;
     // So many connections beyond either limit go to on_spare instead.
     size_t spare_places = 0;
     OnAccept on_spare{};
@@ -127,6 +131,8 @@ class Acceptor final {
   Timer rest_;
   bool paused_ = false;   // by Pause()
   bool resting_ = false;  // by ourselves, until rest_ fires
+  // The connections that were open when memory ran out, or have been since, if fewer.
+  std::optional<size_t> affordable_;
   Counters& counters_;
 };
 

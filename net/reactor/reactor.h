@@ -31,6 +31,7 @@
 
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "net/reactor/accounts.h"
 #include "net/reactor/read_budget.h"
 #include "net/reactor/turn_end.h"
 #include "net/reactor/write_batch.h"
@@ -101,9 +102,12 @@ class Reactor {
   // Once, at the end of the current turn; again is harmless.
   void ScheduleTransmit(TurnEnd* transmitter);
   void CancelTransmit(TurnEnd* transmitter);
+  // For a producer: runs the transmitters that are scheduled so far.
+  void TransmitNow() { RunTransmitters(); }
   // For turns with several transmitters. Null: each one writes by itself.
   void WriteBy(std::unique_ptr<WriteBatch> batch);
   ReadBudget& read_budget() { return read_budget_; }
+  Accounts& accounts() { return accounts_; }
   // Whether a connection reads again in this turn.
   bool ReadsAgain(const ReadBudget::Read& read) {
     return read_budget_.ReadsAgain(read, clock_, now());
@@ -208,6 +212,7 @@ class Reactor {
   std::unique_ptr<WriteBatch> batch_;
   std::vector<SocketWrite> writes_;
   ReadBudget read_budget_;
+  Accounts accounts_;
 
   // Of the last turn that had any. Other reactors read it.
   std::atomic<size_t> recent_transmitters_{0};

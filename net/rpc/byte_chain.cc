@@ -14,8 +14,6 @@ namespace {
 constexpr size_t kFirstBlockBytes = 256;
 constexpr size_t kLargestBlockBytes = 64 * 1024;
 constexpr size_t kKeptBlockBytes = 4 * 1024;
-// Below this a copy is cheaper than an iovec of its own and a block that cannot be used again yet.
-constexpr size_t kCopyBelowBytes = 4 * 1024;
 
 }  // namespace
 
@@ -122,8 +120,10 @@ void ByteChain::Consume(size_t bytes) {
     if (bytes < segment.size) {
       segment.data += bytes;
       segment.size -= bytes;
+      front_consumed_ += bytes;
       return;
     }
+    front_consumed_ = 0;
     bytes -= segment.size;
     segment.owner = Ref<const RefCounted>();
     ++front_;

@@ -34,6 +34,11 @@ namespace belfry::rpc {
 // the end of the connection.
 inline constexpr std::string_view kClientClosed = "the client closed the connection";
 
+// The message of a call that the server has ended to free memory (reactor::Account::Evict).
+inline constexpr std::string_view kEvicted =
+    "NODE_MEMORY: the node is near its memory limit, and this client held the most in unread "
+    "messages or unfinished requests; connect again, or raise limits.memory";
+
 // Above the first a Call is not writable, at or below the second it is again. 256 KiB is a few
 // milliseconds of a fast link and one Deliver of the largest usual size.
 inline constexpr size_t kHighWaterBytes = 256 * 1024;

@@ -143,6 +143,13 @@ void CallStream::CompleteMessage() {
   promised_bytes_ = chain_.size();
 }
 
+void CallStream::DropBuffers() {
+  CompleteMessage();
+  chain_.Clear();
+  promised_bytes_ = 0;
+  if (reader_) reader_->Discard();
+}
+
 void CallStream::AppendPrefix(bool compressed, size_t bytes) {
   const auto length = static_cast<uint32_t>(bytes);
   const char prefix[5] = {static_cast<char>(compressed), static_cast<char>(length >> 24),

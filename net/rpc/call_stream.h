@@ -59,6 +59,9 @@ class CallStream : public Http2Stream, public Call {
   void Close(const Status& how) final;
   void Deliver() final;
   bool over() const final { return wire_closed_ && handler_ == nullptr && !queued_; }
+  size_t held_bytes() const final {
+    return chain_.held_bytes() + (reader_ ? reader_->held_bytes() : 0);
+  }
 
  protected:
   // Before the first message.
@@ -82,6 +85,8 @@ class CallStream : public Http2Stream, public Call {
   bool uses_gzip() const { return plain_ != nullptr; }
   // The handler has written all of the message that it has begun.
   void CompleteMessage();
+  // Frees all input and output, even in the middle of a message.
+  void DropBuffers();
 
   std::unique_ptr<CallHandler> handler_;
   std::optional<MessageReader> reader_;

@@ -35,6 +35,8 @@ struct ConnectionLimits {
   // Streams get equal shares of the connection, and the client's priorities are ignored: with those
   // of a browser, one stream waits until another has nothing to send.
   bool equal_streams = false;
+  // The connections are among their reactor's accounts, so they can be evicted.
+  bool has_accounts = false;
 
   Duration tls_handshake_timeout = std::chrono::seconds(5);
   // From accept (or the end of the TLS handshake) to the first request; with idle_connections to

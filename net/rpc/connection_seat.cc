@@ -8,9 +8,13 @@
 namespace belfry::rpc {
 
 std::shared_ptr<ConnectionSeat> ConnectionSeat::Take(reactor::Reactor& reactor, int fd,
-                                                     Occupant& occupant) {
+                                                     Occupant& occupant,
+                                                     reactor::Account* account) {
   auto seat = std::make_shared<ConnectionSeat>(reactor, occupant);
-  return seat->watch_.Begin(fd) ? seat : nullptr;
+  if (!seat->watch_.Begin(fd)) return nullptr;
+  seat->account_ = account;
+  if (account != nullptr) reactor.accounts().Add(*account);
+  return seat;
 }
 
 ConnectionSeat::ConnectionSeat(reactor::Reactor& reactor, Occupant& occupant)
@@ -33,6 +37,7 @@ void ConnectionSeat::TickBy(Instant due) {
 
 void ConnectionSeat::Leave() {
   occupant_ = nullptr;
+  if (account_ != nullptr) reactor_.accounts().Remove(*std::exchange(account_, nullptr));
   tick_.Cancel();
   watch_.End();
 }

@@ -32,8 +32,9 @@ class ConnectionSeat final : public std::enable_shared_from_this<ConnectionSeat>
     ~Occupant() = default;
   };
 
-  static std::shared_ptr<ConnectionSeat> Take(reactor::Reactor& reactor, int fd,
-                                              Occupant& occupant);
+  // `account`, if any, is among the reactor's accounts until Leave.
+  static std::shared_ptr<ConnectionSeat> Take(reactor::Reactor& reactor, int fd, Occupant& occupant,
+                                              reactor::Account* account = nullptr);
   ConnectionSeat(reactor::Reactor& reactor, Occupant& occupant);
   ConnectionSeat(const ConnectionSeat&) = delete;
   ConnectionSeat& operator=(const ConnectionSeat&) = delete;
@@ -47,6 +48,12 @@ class ConnectionSeat final : public std::enable_shared_from_this<ConnectionSeat>
   void Unmute(bool readable) { watch_.Unmute(readable); }
   // OnReadable without asking the descriptor.
   void ReadNextTurn();
+  // Returns true if the connection must not read now (Accounts::Pause). OnReadable follows.
+  bool PostponesReading() {
+    if (!reactor_.accounts().paused() || account_ == nullptr) return false;
+    ReadNextTurn();
+    return true;
+  }
 
   // OnTick not later than at `due` (a millisecond from now at the earliest). It may come earlier,
   // for an instant named before.
@@ -62,6 +69,7 @@ class ConnectionSeat final : public std::enable_shared_from_this<ConnectionSeat>
 
   reactor::Reactor& reactor_;
   Occupant* occupant_;  // null once left
+  reactor::Account* account_ = nullptr;
   reactor::Watch watch_;
   reactor::Timer tick_;
   Instant tick_at_;

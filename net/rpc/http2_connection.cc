@@ -46,7 +46,9 @@ Http2Connection::~Http2Connection() {
 }
 
 bool Http2Connection::TakeSeat() {
-  seat_ = ConnectionSeat::Take(reactor(), fd_, *this);
+  reactor::Account* const account = this;
+  seat_ = ConnectionSeat::Take(reactor(), fd_, *this,
+                               environment().limits.has_accounts ? account : nullptr);
   return seat_ != nullptr;
 }
 
@@ -143,6 +145,7 @@ void Http2Connection::ReturnInput(bool readable) {
 
 void Http2Connection::Read() {
   const std::span<char> buffer = environment().read_buffer;
+  if (seat_->PostponesReading()) return;
   for (int number = 1;; ++number) {
     const IoResult result = transport_->Read(buffer);
     if (result.outcome != IoOutcome::kDone) {
@@ -267,6 +270,25 @@ void Http2Connection::Transmit() {
   if (state_ == State::kLinger && output_.empty() && !std::exchange(write_shut_, true)) {
     transport_->ShutdownWrite();
   }
+}
+
+// ---- memory ----
+
+size_t Http2Connection::held_bytes() const {
+  if (state_ == State::kHandshake) return kHandshakeBytes;
+  return state_ == State::kMoving ? 0 : output_.held_bytes() + session_->held_bytes();
+}
+
+size_t Http2Connection::Evict() {
+  const auto self = shared_from_this();
+  if (state_ != State::kOpen || session_->held_bytes() < reactor::Accounts::kSmallBytes) {
+    Close(ResourceExhausted(kEvicted));
+    return 0;
+  }
+  session_->EvictLargestStream();
+  output_.Detach();
+  // The output stays for now, because the call's status follows it.
+  return session_->held_bytes();
 }
 
 // ---- time ----

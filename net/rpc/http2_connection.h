@@ -43,6 +43,7 @@ namespace belfry::rpc {
 class Http2Connection final : public reactor::TurnEnd,
                               private Http2Session::Owner,
                               private ConnectionSeat::Occupant,
+                              private reactor::Account,
                               public std::enable_shared_from_this<Http2Connection> {
  public:
   // Who made the connection: a server's host on one reactor, or a client.
@@ -90,7 +91,7 @@ class Http2Connection final : public reactor::TurnEnd,
   void Resume();
 
   const PeerInfo& peer() const { return peer_; }
-  const std::string& peer_address() const { return peer_.address; }
+  const std::string& peer_address() const override { return peer_.address; }
   std::optional<Duration> round_trip() const { return timeouts_.round_trip(); }
   // Null before the handshake is done.
   Http2Session* session() { return session_.has_value() ? &*session_ : nullptr; }
@@ -108,6 +109,8 @@ class Http2Connection final : public reactor::TurnEnd,
   void OnReadable() override;
   void OnWritable() override;
   void OnTick() override;
+  size_t held_bytes() const override;
+  size_t Evict() override;
 
   void Handshake();
   void Open();

@@ -181,6 +181,17 @@ void Http2Session::EndStalledFinishes(Instant before) {
   for (const auto& stream : streams_) stream->EndIfFinishStalled(before);
 }
 
+size_t Http2Session::held_bytes() const {
+  size_t bytes = 0;
+  for (const auto& stream : streams_) bytes += stream->held_bytes();
+  return bytes;
+}
+
+void Http2Session::EvictLargestStream() {
+  const auto largest = std::ranges::max_element(streams_, {}, &Http2Stream::held_bytes);
+  if (largest != streams_.end() && !closed_ && !silent_) (*largest)->Evict();
+}
+
 bool Http2Session::MoveTo(reactor::Reactor& target) {
   if (silent_ || broken_ || closed_ || streams_.size() != 1) return false;
   silent_ = owner_.MoveTo(target);

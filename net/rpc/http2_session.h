@@ -111,6 +111,9 @@ class Http2Session {
   void EndStalledMessages(Instant before);
   // Resets the finished calls whose output has not moved since `before`.
   void EndStalledFinishes(Instant before);
+  // Of all its streams; see reactor::Account.
+  size_t held_bytes() const;
+  void EvictLargestStream();
   // Lets go of the old reactor; from here on the session may go to another thread.
   void Leave();
   // On the new reactor: OnMoved, and all that waited, is due.

@@ -57,6 +57,9 @@ class Http2Stream {
   virtual void Deliver() = 0;
   virtual bool over() const = 0;
   size_t unsent_bytes() const { return chain_.size(); }
+  // See reactor::Account. Only a server's streams are evicted.
+  virtual size_t held_bytes() const { return chain_.held_bytes(); }
+  virtual void Evict() {}
 
   // For DirectFrames.
   int32_t id() const { return id_; }

@@ -161,6 +161,17 @@ void ServerStream::OnDeadline() {
 
 // ---- the end ----
 
+void ServerStream::Evict() {
+  DropBuffers();
+  const Status status = ResourceExhausted(kEvicted);
+  Fail(status);
+  // A call that had finished must not look complete.
+  status_ = status;
+  // The status takes no memory, so it waits for the client as long as the connection does.
+  SetFinishing(false);
+  if (headers_sent_ && !wire_closed_) Resume();
+}
+
 void ServerStream::OnFinishStalled() {
   if (handler_ != nullptr && !close_due_) {
     status_ = Cancelled("the client did not read the rest of the call");

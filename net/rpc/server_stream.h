@@ -27,6 +27,7 @@ class ServerStream final : public CallStream {
   void OnHeaders() override;
   void OnEndSent() override;
   void OnWireClosed(uint32_t error_code) override;
+  void Evict() override;
 
  private:
   void SendHeaders() override;

@@ -17,6 +17,9 @@
 
 namespace belfry::rpc {
 
+// About what OpenSSL holds during a handshake.
+inline constexpr size_t kHandshakeBytes = 48 << 10;
+
 enum class IoOutcome { kDone, kWantRead, kWantWrite, kEnd, kFailed };
 
 struct IoResult {

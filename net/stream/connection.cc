@@ -41,7 +41,7 @@ Connection::~Connection() {
 }
 
 void Connection::Start() {
-  seat_ = rpc::ConnectionSeat::Take(host_.reactor(), fd_, *this);
+  seat_ = rpc::ConnectionSeat::Take(host_.reactor(), fd_, *this, this);
   // The kernel watches no more descriptors: nothing would ever come.
   if (seat_ == nullptr) return Close();
   LeaveBy(host_.reactor().now() + kHandshakeTime);
@@ -76,6 +76,7 @@ void Connection::OnReadable() {
 }
 
 void Connection::Read() {
+  if (seat_->PostponesReading()) return;
   for (int number = 1;; ++number) {
     if (Holds() || input_ended_) return;
     const rpc::IoResult result = transport_->Read(host_.read_buffer());
@@ -147,12 +148,13 @@ bool Connection::Goes(rpc::IoOutcome outcome) {
 }
 
 void Connection::EndInput(bool gone) {
-  gone_ = gone_ || gone;
+  const bool has_just_gone = gone && !std::exchange(gone_, true);
   if (gone_) output_.Clear();
   if (!std::exchange(input_ended_, true)) {
     LeaveBy(host_.reactor().now() + kLastCommandsTime);
     talk_->EndInput();
   }
+  if (has_just_gone) talk_->OnGone();
   if (output_.empty() && talk_->ending()) return Close();
   if (!gone_) return;
   // What it left unread does not hold up the upstream any more.
@@ -213,6 +215,33 @@ void Connection::Transmit() {
   state_ = State::kFarewell;
   LeaveBy(host_.reactor().now() + kFarewellTime);
   AwaitInput();
+}
+
+// ---- memory
+
+size_t Connection::held_bytes() const {
+  if (state_ == State::kHandshake) return rpc::kHandshakeBytes;
+  return output_.held_bytes() + (talk_ == nullptr ? 0 : talk_->held_bytes());
+}
+
+size_t Connection::Evict() {
+  const auto self = shared_from_this();
+  if (state_ != State::kOpen || evicted_) {
+    Close();
+    return 0;
+  }
+  // Last words would wait behind output that the client does not read.
+  const bool is_stalled = output_.held_bytes() > talk_->held_bytes();
+  evicted_ = !talk_->Evict();
+  if (is_stalled) {
+    Close();
+    return 0;
+  }
+  output_.Detach();
+  if (!evicted_) return talk_->held_bytes();
+  LeaveBy(host_.reactor().now() + kFarewellTime);
+  Send();
+  return 0;
 }
 
 // ---- the end

@@ -32,6 +32,7 @@ namespace belfry::stream {
 
 class Connection final : public reactor::TurnEnd,
                          private rpc::ConnectionSeat::Occupant,
+                         private reactor::Account,
                          public std::enable_shared_from_this<Connection> {
  public:
   // The connections of one reactor.
@@ -95,6 +96,9 @@ class Connection final : public reactor::TurnEnd,
   void OnReadable() override;
   void OnWritable() override;
   void OnTick() override;
+  size_t held_bytes() const override;
+  const std::string& peer_address() const override { return peer_.address; }
+  size_t Evict() override;
 
   void Handshake();
   void Read();
@@ -128,6 +132,7 @@ class Connection final : public reactor::TurnEnd,
   // The client sends no more; it does not read either.
   bool input_ended_ = false;
   bool gone_ = false;
+  bool evicted_ = false;
   // When it must be gone, or have got on.
   std::optional<Instant> until_;
   std::optional<Instant> goes_away_at_;

@@ -7,6 +7,7 @@
 // connection. Threads: Confined to the connection's reactor.
 #pragma once
 
+#include <cstddef>
 #include <string_view>
 
 namespace belfry::stream {
@@ -28,6 +29,13 @@ class Talk {
   virtual bool OnRoom() = 0;
   // Called just before the output is written, so that the Talk can add what it has held back.
   virtual void OnTurnEnd() {}
+  // Called when the client is gone altogether. Further output is discarded.
+  virtual void OnGone() {}
+  // The memory that it holds beside the connection's output (reactor::Account).
+  virtual size_t held_bytes() const { return 0; }
+  // The node is short of memory: says so, and ends. Returns true if it has ended only one of
+  // several streams.
+  virtual bool Evict() { return false; }
   // Asks the client to move to another node.
   virtual void GoAway() = 0;
   // Whether the connection should close once the output is written.

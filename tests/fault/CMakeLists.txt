@@ -22,6 +22,7 @@ belfry_test(fault_test
           p7_damaged_start_test.cc p8_application_test.cc
   DEPS belfry_replay_traffic belfry_test_support
   LABELS fault TIMEOUT 300 EXTENDED *)
+add_dependencies(belfry_scripted belfry_disk_fault_shim)
 add_dependencies(fault_test belfryd belfry_cli belfry_disk_fault_shim)
 
 # Clusters, in networks of the test's own: all that these processes start is in there.

@@ -90,6 +90,7 @@ if(BELFRY_INSTALL)
 endif()
 
 belfry_node_tests(tests/fleet js_ fleet ledger)
+belfry_node_tests(tests/memory memory_ short)
 # Of this directory's npm packages, the quick tier has only the `dependencies`.
 belfry_node_tests(tests/integration/node js_ grpc_js_smoke transcripts)
 belfry_node_tests(tests/integration/pusher pusher_ api cluster libraries resume webhooks)
@@ -115,6 +116,9 @@ belfry_script_timeout(900 belfry_sub_losses cluster_nodes)
 # The slowest start first, so that others run beside them.
 set_tests_properties(cluster_nodes moving_topics replicated_topics PROPERTIES COST 500)
 belfry_node_tests(tests/fleet js_fleet_ TIER extended planned)
+belfry_node_tests(tests/memory memory_ TIER extended table)
+belfry_script_timeout(1200 memory_table)
+set_tests_properties(memory_table PROPERTIES COST 500)
 belfry_node_tests(tests/integration/pusher pusher_ TIER extended failover frames operation strained)
 belfry_node_tests(client-lib/node/test node_client_ TIER extended held-faults package)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_ TIER extended limits outages parity traffic)
@@ -196,7 +200,7 @@ set_tests_properties(lint_workflows PROPERTIES SKIP_RETURN_CODE 77)
 belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
   --config client-lib/node/eslint.config.js --max-warnings 0 bench/growth bench/node bench/socketio bench/websocket
   broker/frontend/http/page deploy/npm examples tests/fleet tests/integration/node tests/integration/pusher
-  tests/integration/runtimes)
+  tests/integration/runtimes tests/memory)
 belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
 belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)
 

@@ -91,7 +91,7 @@ belfry_sim_test(groups_sim_test SEEDS ${seeds}/2 EXTENDED GroupSimulation.Keeps*
   DEPS belfry_group_dispatch)
 # Of RocksDB's stores only a share: `./dev sim --cluster` runs as many as one likes.
 belfry_sim_test(copies_sim_test SEEDS ${seeds}/20 EXTENDED Copies.Keep*
-  SOURCES copies_sim_test.cc
+  SOURCES catch_up_sim_test.cc copies_sim_test.cc
   DEPS belfry_copies)
 belfry_sim_test(settings_sim_test SEEDS ${seeds}/20 EXTENDED Settings.ReachAll*
   SOURCES settings/ballots_test.cc settings/first_copies_test.cc settings/settings_cases_test.cc

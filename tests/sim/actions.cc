@@ -163,7 +163,7 @@ void Simulation::HalfOpen() {
 }
 
 void Simulation::MemoryPressure() {
-  static constexpr size_t kPercent[] = {0, 0, 50, 72, 83, 95};
+  static constexpr size_t kPercent[] = {0, 0, 50, 72, 95, 125};
   const size_t percent = kPercent[prng_.Below(std::size(kPercent))];
   trace_.Add("the process uses # percent of its memory", percent);
   node_.node.memory.ObserveOther(swarm_.memory_limit / 100 * percent);

@@ -136,7 +136,7 @@ Members IdsOf(const Seats& seats) {
 class Cluster {
  public:
   Cluster(size_t nodes, uint64_t seed, AgreementFlaw flaw = AgreementFlaw::kNone)
-      : flaw_(flaw), random_(seed) {
+      : flaw_(flaw), has_little_memory_(seed % 3 == 0), random_(seed) {
     Library().seed(static_cast<int64_t>(seed));
     for (size_t i = 0; i < nodes; ++i) first_.push_back(++last_member_);
     for (size_t i = 0; i < nodes; ++i) {
@@ -267,8 +267,12 @@ class Cluster {
     void Start() {
       if (replicas != nullptr) return;
       now = kept;
-      replicas = std::make_unique<MultiRaft>(
-          Library(), *disk, *this, RaftOptions{.message_bytes_max = 100, .cache_bytes = 50});
+      RaftOptions options{.message_bytes_max = 100, .cache_bytes = 50};
+      if (cluster.has_little_memory_) {
+        options.kept_bytes_max = 300;
+        options.pass_bytes_max = options.catching_up_max = 1;
+      }
+      replicas = std::make_unique<MultiRaft>(Library(), *disk, *this, options);
       Do([&] {
         for (const GroupId group : kGroups) {
           replicas->Open(group, id, IdsOf(MembersOf(group)), now[group].last);
@@ -485,6 +489,7 @@ class Cluster {
   }
 
   const AgreementFlaw flaw_;
+  const bool has_little_memory_;
   std::mt19937_64 random_;
   int64_t last_member_ = 0;
   Seats first_;

@@ -70,9 +70,11 @@ ErrorCode Model::PredictPublish(const ModelSession& s, const SentMessage& messag
   if (message.topic >= swarm_.topics.size()) return ErrorCode::kBadTopic;
   if (PayloadBytes(message) > swarm_.limits.payload_bytes_max) return ErrorCode::kPayloadTooLarge;
   if (message.ack > 1) return ErrorCode::kNoReplay;
-  return node_.broker(s.reactor).memory_level() == core::MemoryLevel::kRefusePublishes
-             ? ErrorCode::kNodeMemory
-             : ErrorCode::kNone;
+  const bool lacks_memory =
+      PayloadBytes(message) > core::kSmallPayloadBytesMax
+          ? node_.node.memory.level() >= core::MemoryLevel::kRefuseLargePublishes
+          : node_.broker(s.reactor).memory_level() == core::MemoryLevel::kRefusePublishes;
+  return lacks_memory ? ErrorCode::kNodeMemory : ErrorCode::kNone;
 }
 
 void Model::Publish(ModelSession& s, uint64_t sequence, uint64_t id) {
@@ -359,22 +361,23 @@ std::vector<Model::Reader> Model::Readers(SimNode::Reactor reactor) {
 }
 
 // Those that live may not end for this any more. Each time that the process has been looked at and
-// is not at ease, some of what is queued must go; and when it is worse, half of the parked.
+// is not at ease, queues beyond their guaranteed part must shrink; and when it is worse, half of
+// the parked must go.
 void Model::CheckShed(SimNode::Reactor reactor, uint64_t shed, uint64_t parked_before) {
   const core::MemoryBudget& memory = node_.node.memory;
   const core::Broker& broker = node_.broker(reactor);
-  uint64_t queued = 0;
+  size_t queued = 0;
   for (auto& [id, s] : sessions_) {
     if (!s->alive || s->reactor != reactor) continue;
     s->forgotten_through = s->frames.size();
     if (s->may_end == "memory") s->may_end = {};
-    queued += s->session->queued_messages();
+    queued += s->session->queued_bytes();
   }
   if (broker.memory_level() == core::MemoryLevel::kCalm) return;
   if (std::exchange(observations_seen_[reactor], memory.observations()) == memory.observations()) {
     return;
   }
-  if (queued != 0 && shed == 0) {
+  if (queued > memory.guaranteed() && shed == 0) {
     Check(Violation{"I16", "nothing of what is queued is given up while memory is short"});
   }
   if (memory.level() >= core::MemoryLevel::kRefuseSubscribers) {

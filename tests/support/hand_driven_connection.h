@@ -26,6 +26,10 @@ class HandDrivenConnection : protected stream::Connection::Host {
   // Waits that long for input.
   void Turn(std::chrono::seconds patience = {}) { reactor_.RunTurn(clock_.Now() + patience); }
   void GoAway() { connection_->GoAwayAt(reactor_.now()); }
+  // As the node does when it is short of memory.
+  void Evict() {
+    reactor::Accounts::Evict(reactor_.accounts().Survey(reactor_.now()), 1, [](const auto&) {});
+  }
   int client() const { return client_; }
 
  protected:

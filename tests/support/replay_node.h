@@ -54,6 +54,7 @@ class PrefixCatalog final : public core::ReplayCatalog {
     return {.topic = log_.Create(topic, settings_), .replay = true, .keeps_values = settings_.keys != 0};
   }
   Entry Find(std::string_view topic) const override {
+    ++found_;
     if (!HasReplay(topic)) return {};
     if (offline_) return {.error = ErrorCode::kStoreOffline, .replay = true};
     if (finds_until_offline_ != 0 && --finds_until_offline_ == 0) offline_ = true;
@@ -105,6 +106,7 @@ class PrefixCatalog final : public core::ReplayCatalog {
   core::TopicSettings& settings() { return settings_; }
   // How often it was asked to.
   size_t opened() const { return opened_; }
+  size_t found() const { return found_; }
 
  private:
   bool HasReplay(std::string_view topic) const { return !live_ && topic.substr(0, 4) == "log."; }
@@ -118,6 +120,7 @@ class PrefixCatalog final : public core::ReplayCatalog {
   uint64_t replicas_ = 1;
   bool live_ = false;
   size_t opened_ = 0;
+  mutable size_t found_ = 0;
 };
 
 class ReplayNode {

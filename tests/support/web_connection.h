@@ -23,9 +23,9 @@ class WebConnection final : public HandDrivenConnection {
   // To the first reactor of the node.
   explicit WebConnection(HandDrivenNode& node)
       : api_(node),
-        context_{
-            {web_.body_bytes_max, std::bind_front(&frontend::web::OpenClient, std::cref(web_))},
-            {reactor(), &no_methods_, limits_, counters_, callbacks_, {}}} {
+        context_{{web_.body_bytes_max,
+                  std::bind_front(&frontend::web::OpenClient, std::cref(web_), std::ref(lines_))},
+                 {reactor(), &no_methods_, limits_, counters_, callbacks_, {}}} {
     Start();
   }
   ~WebConnection() { Close(); }
@@ -45,6 +45,7 @@ class WebConnection final : public HandDrivenConnection {
   ApiContext api_;
   std::optional<frontend::pusher::Service> pusher_;
   frontend::web::WebContext web_{api_.context};
+  frontend::web::SharedEventLines lines_{reactor()};
   const rpc::ServiceTable no_methods_;
   const rpc::ConnectionLimits limits_;
   rpc::ConnectionCounters counters_;

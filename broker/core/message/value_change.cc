@@ -9,6 +9,10 @@
 
 namespace belfry::core {
 
+bool IsRemoval(std::string_view payload, const wire::HeadersView& headers) {
+  return payload.empty() && !ValueChange::Of(headers).value_or(ValueChange()).add;
+}
+
 std::optional<int64_t> ParseSum(std::string_view payload) {
   int64_t number = 0;
   // from_chars knows no plus sign.

@@ -67,6 +67,9 @@ inline bool ChangesValue(std::string_view header) {
           header == kHoldHeader || header == kLeaseHeader);
 }
 
+// Whether this message to a key-value topic removes its key's entry, or a holder of it.
+bool IsRemoval(std::string_view payload, const wire::HeadersView& headers);
+
 // A whole number as a payload has it.
 std::optional<int64_t> ParseSum(std::string_view payload);
 

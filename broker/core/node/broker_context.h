@@ -14,6 +14,7 @@
 
 #include "broker/core/message/delivery_timer.h"
 #include "broker/core/message/memory_budget.h"
+#include "broker/core/message/memory_pools.h"
 #include "broker/core/node/broker_limits.h"
 #include "broker/core/node/counter.h"
 #include "broker/core/node/destination.h"
@@ -27,6 +28,7 @@ struct BrokerContext {
   Node& node;
   const Clock& clock;
   const BrokerLimits limits;
+  const MemoryPools pools{node.memory.limit()};
   BrokerCounters counters{};
   DeliverySampler sampler{node.delivery_delays, clock};
   // As of the last turn.

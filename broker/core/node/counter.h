@@ -41,6 +41,8 @@ struct BrokerCounters {
   Counter sessions_given_up;
   // By the node, for one that was too slow, silent or kicked.
   Counter sessions_cut;
+  // Connections, streams and sessions that were closed to free memory.
+  Counter evictions;
   // Published to topics that the ledger did not track, for limits.topics.
   Counter messages_untracked;
   // By clients, as they report it.

@@ -139,6 +139,9 @@ enum class Mutant : uint8_t {
   kMarkForgotten,
   kRecoveredWithoutLog,
   kRecoveredInOldEpoch,
+  // broker/replicas/raft: catch_up_pacer.cc
+  kCatchUpTurnNeverEnds,
+  kCatchUpUnpaced,
   // broker/replicas: lost_groups.cc, group_recovery.cc
   kRecoveredWithAnyCopy,
   kRecoveredTwice,

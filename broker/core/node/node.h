@@ -55,6 +55,8 @@ struct Node {
   std::atomic<size_t> topics_tracked{0};
   // Numbers the requests to logs, so that they keep their order when a log moves (RemoteLog).
   std::atomic<uint64_t> log_requests{0};
+  // The bytes of its clients' publishes that wait for their logs.
+  std::atomic<size_t> pending_append_bytes{0};
   // See ReplayPace.
   std::atomic<Instant> live_at{};
   // For a second or more, this node has not reached the leaders of some replay topics.

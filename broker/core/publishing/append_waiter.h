@@ -18,6 +18,8 @@ namespace belfry::core {
 // The outcome of one Append, on its way to the reactor that made it.
 struct SettledAppend {
   uint64_t waiter = 0;
+  // See AppendOwner.
+  size_t bytes = 0;
   Epoch epoch = 0;
   bool stored = false;
   // On a majority of the nodes that keep copies.

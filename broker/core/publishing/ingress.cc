@@ -45,7 +45,9 @@ ErrorCode Ingress::CheckPublish(const wire::PublishView& publish, const Publishe
   // What the topic supports may be unknown.
   if (topic != nullptr && topic->error != ErrorCode::kNone) return topic->error;
   if (publish.ack > AckMax(topic)) return ErrorCode::kNoReplay;
-  if (context_.memory_level == MemoryLevel::kRefusePublishes) return ErrorCode::kNodeMemory;
+  const bool may_lack_memory = publish.payload.size() > kSmallPayloadBytesMax ||
+                               context_.memory_level == MemoryLevel::kRefusePublishes;
+  if (may_lack_memory && LacksMemoryFor(publish, topic)) return ErrorCode::kNodeMemory;
   const size_t extra = publisher.guard == nullptr ? kOwnHeadersBytesMax : 0;
   if (publish.key.size() + publish.headers.bytes() > context_.limits.attributes_bytes_max + extra) {
     return ErrorCode::kBadHeader;
@@ -68,6 +70,24 @@ ErrorCode Ingress::CheckPublish(const wire::PublishView& publish, const Publishe
     }
   }
   return headers_ok ? ErrorCode::kNone : ErrorCode::kBadHeader;
+}
+
+bool Ingress::LacksMemoryFor(const wire::PublishView& publish,
+                             const ReplayCatalog::Entry* topic) const {
+  if (publish.payload.size() <= kSmallPayloadBytesMax) {
+    return topic == nullptr || !topic->keeps_values || !IsRemoval(publish.payload, publish.headers);
+  }
+  // Not the level of the last turn: large messages can fill the node within one.
+  const MemoryLevel level = context_.node.memory.level();
+  // A log copies a message several times before it is stored.
+  const bool has_backlog = topic != nullptr && pending_bytes() > 4 * context_.pools.pending_appends;
+  return level >= (has_backlog ? MemoryLevel::kShed : MemoryLevel::kRefuseLargePublishes);
+}
+
+bool Ingress::HasManyPending(uint64_t waiter) const {
+  constexpr size_t kFewBytes = 64 << 10;
+  const auto found = waiters_.find(waiter);
+  return found != waiters_.end() && found->second.pending_bytes > kFewBytes;
 }
 
 void Ingress::TurnTo(std::string_view topic) {
@@ -278,12 +298,20 @@ Append& Ingress::AppendFor(const Ref<const ReplayTopic>& topic) {
 
 void Ingress::SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure,
                           bool may_be_resent, uint64_t abandoned_through) {
+  size_t bytes = 0;
+  for (Append& append : appends_) {
+    append.owner = {context_.self, waiter, append.bytes()};
+    bytes += append.owner.bytes;
+  }
+  context_.node.pending_append_bytes.fetch_add(bytes, std::memory_order_relaxed);
+  if (const auto found = waiters_.find(waiter); found != waiters_.end()) {
+    found->second.pending_bytes += bytes;
+  }
   for (Append& append : appends_) {
     append.tenure = tenure;
     append.may_be_resent = may_be_resent;
     append.abandoned_through = abandoned_through;
     append.producer_id = producer_id;
-    append.owner = {context_.self, waiter};
     MessageLog& log = append.topic->log();
     log.Append(std::move(append));
   }
@@ -292,13 +320,16 @@ void Ingress::SendAppends(uint64_t waiter, std::string_view producer_id, uint64_
 }
 
 uint64_t Ingress::AddWaiter(AppendWaiter& waiter) {
-  waiters_.emplace(next_waiter_, &waiter);
+  waiters_.emplace(next_waiter_, Waiting{&waiter});
   return next_waiter_++;
 }
 
 void Ingress::OnSettled(const SettledAppend& settled) {
+  context_.node.pending_append_bytes.fetch_sub(settled.bytes, std::memory_order_relaxed);
   const auto found = waiters_.find(settled.waiter);
-  if (found != waiters_.end()) found->second->OnSettled(settled);
+  if (found == waiters_.end()) return;
+  found->second.pending_bytes -= settled.bytes;
+  found->second.waiter->OnSettled(settled);
 }
 
 }  // namespace belfry::core

@@ -48,6 +48,10 @@ class Ingress {
   uint64_t AddWaiter(AppendWaiter& waiter);
   void RemoveWaiter(uint64_t waiter) { waiters_.erase(waiter); }
   void OnSettled(const SettledAppend& settled);
+  // See Broker.
+  bool IsBacklogged(uint64_t waiter) const {
+    return pending_bytes() > context_.pools.pending_appends && HasManyPending(waiter);
+  }
 
   const TopicLedger& topics() {
     NoteLast();
@@ -69,6 +73,11 @@ class Ingress {
   // Of one whose topic is one.
   ErrorCode CheckPublish(const wire::PublishView& publish, const Publisher& publisher,
                          const ReplayCatalog::Entry* topic) const;
+  bool LacksMemoryFor(const wire::PublishView& publish, const ReplayCatalog::Entry* topic) const;
+  size_t pending_bytes() const {
+    return context_.node.pending_append_bytes.load(std::memory_order_relaxed);
+  }
+  bool HasManyPending(uint64_t waiter) const;
   // The next message is of this topic.
   void TurnTo(std::string_view topic);
   // Tells the ledger of what has come since.
@@ -93,6 +102,11 @@ class Ingress {
     uint32_t messages = 0;
   };
 
+  struct Waiting {
+    AppendWaiter* waiter = nullptr;
+    size_t pending_bytes = 0;
+  };
+
   BrokerContext& context_;
   Router& router_;
   TopicLedger topics_;
@@ -102,7 +116,7 @@ class Ingress {
   std::vector<Append> appends_;
   int64_t gathered_unix_us_ = 0;
   absl::flat_hash_map<const ReplayTopic*, size_t> append_places_;
-  absl::flat_hash_map<uint64_t, AppendWaiter*> waiters_;
+  absl::flat_hash_map<uint64_t, Waiting> waiters_;
   uint64_t next_waiter_ = 1;
 };
 

@@ -43,6 +43,8 @@ inline constexpr Offset kNoOffset = std::numeric_limits<Offset>::max();
 struct AppendOwner {
   DestinationId reactor = 0;
   uint64_t waiter = 0;
+  // What the append counts for in Node::pending_append_bytes until it is settled.
+  size_t bytes = 0;
 };
 
 // What one PublishBatch has for one topic.

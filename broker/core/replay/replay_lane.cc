@@ -483,6 +483,10 @@ void ReplayLane::Pump() {
     // Its log was replaced meanwhile.
     const bool is_there = cursor != nullptr && cursor->topic.get() == topic.get();
     const bool is_behind = is_there && cursor->next < cursor->head_seen;
+    if (is_behind && !lanes_.gate().is_open()) {
+      resting_ = true;
+      return lanes_.WaitAtGate(key_);
+    }
     if (is_behind && owner_.gives_way() && Rest(*cursor)) return;
     behind_.pop_front();
     if (is_there) cursor->waiting = false;
@@ -491,20 +495,20 @@ void ReplayLane::Pump() {
     DropAside();
     if (Mutated(Mutant::kReadSkipsOne) && cursor->next + 1 < cursor->head_seen) ++cursor->next;
     const Offset from = cursor->next;
-    ReadLog({.topic = topic,
-             .from = from,
-             .to = cursor->reads_values() ? cursor->values_end : std::numeric_limits<Offset>::max(),
-             .bytes_max = ahead == ReadAhead::kLittle
-                              ? kLittleBytes
-                              : lanes_.ReadBytes(topic->log(), owner_.gives_way()),
-             .skip_damaged = start_.skip_damaged,
-             .values = cursor->reads_values(),
-             .keys = cursor->reads_values() ? KeysToLookUp() : std::vector<std::string>()},
-            lanes_.AtHome(
-                key_, [topic, from, counted = topic->log().far() ? lanes_.CountFarRead() : nullptr](
-                          ReplayLane& lane, const ReadAnswer& answer) {
-                  lane.OnRead(topic, from, answer);
-                }));
+    lanes_.gate().Read(
+        {.topic = topic,
+         .from = from,
+         .to = cursor->reads_values() ? cursor->values_end : std::numeric_limits<Offset>::max(),
+         .bytes_max = ahead == ReadAhead::kLittle
+                          ? kLittleBytes
+                          : lanes_.ReadBytes(topic->log(), owner_.gives_way()),
+         .skip_damaged = start_.skip_damaged,
+         .values = cursor->reads_values(),
+         .keys = cursor->reads_values() ? KeysToLookUp() : std::vector<std::string>()},
+        lanes_.AtHome(
+            key_,
+            [topic, from, counted = topic->log().far() ? lanes_.CountFarRead() : nullptr](
+                ReplayLane& lane, const ReadAnswer& answer) { lane.OnRead(topic, from, answer); }));
     return;
   }
 }

@@ -158,6 +158,12 @@ class ReplayLane final : public KeyedLane {
   void OnPositionDue();
   // How many the last listing had.
   size_t logs_listed() const { return logs_listed_; }
+  // An estimate of what it holds beside its queue.
+  size_t state_bytes() const {
+    constexpr size_t kTopicBytes = 256;
+    const size_t unworked = listings_under_way_ == 0 ? 0 : logs_listed_;
+    return sizeof(*this) + std::max(cursors_.size() + resume_at_.size(), unworked) * kTopicBytes;
+  }
   // Nothing comes from the logs of that node for now; or there may be more there than was told.
   void OnLogsAway(std::string_view node_id);
   void OnLogsBack(std::string_view node_id) {

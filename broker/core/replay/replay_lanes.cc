@@ -8,8 +8,6 @@
 namespace belfry::core {
 namespace {
 
-// All that the replay lanes of one reactor may have read and not sent, about.
-constexpr size_t kReadBudget = 64 << 20;
 constexpr size_t kReadBytesMin = 16 << 10;
 constexpr size_t kReadBytesMax = 256 << 10;
 
@@ -54,6 +52,7 @@ void ReplayLanes::PlanPosition(uint64_t key) {
 }
 
 void ReplayLanes::Tick() {
+  gate_.Tick();
   for (; !positions_.empty() && positions_.front().first <= now(); positions_.pop_front()) {
     if (ReplayLane* const lane = Find(positions_.front().second)) lane->OnPositionDue();
   }
@@ -77,7 +76,14 @@ size_t ReplayLanes::ReadBytes(const MessageLog& log, bool gives_way) const {
   // A lane that waits for a far log leaves the processor to live messages anyway.
   const size_t readers =
       log.far() ? static_cast<size_t>(far_reads_.use_count()) : std::max<size_t>(lanes_.size(), 1);
-  return std::clamp(kReadBudget / readers, kReadBytesMin, log.far() ? kFarReadBytes : near);
+  return std::clamp(context_.pools.read_ahead / readers, kReadBytesMin,
+                    log.far() ? kFarReadBytes : near);
+}
+
+void ReplayLanes::WaitAtGate(uint64_t key) {
+  gate_.Wait([this, key] {
+    if (ReplayLane* const lane = Find(key)) lane->OnRested();
+  });
 }
 
 void ReplayLanes::GoOnReading() {

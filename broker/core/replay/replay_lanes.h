@@ -20,6 +20,7 @@
 
 #include "broker/core/node/broker_context.h"
 #include "broker/core/node/session_directory.h"
+#include "broker/core/replay/read_gate.h"
 #include "broker/core/replay/replay_catalog.h"
 #include "broker/core/replay/replay_pace.h"
 #include "common/clock.h"
@@ -31,7 +32,7 @@ class ReplayLane;
 class ReplayLanes {
  public:
   explicit ReplayLanes(const BrokerContext& context)
-      : context_(context), pace_(context.node.live_at) {}
+      : context_(context), pace_(context.node.live_at), gate_(context) {}
   ReplayLanes(const ReplayLanes&) = delete;
   ReplayLanes& operator=(const ReplayLanes&) = delete;
 
@@ -62,6 +63,9 @@ class ReplayLanes {
   MemoryBudget* memory() const { return &context_.node.memory; }
   ReplayPace& pace() { return pace_; }
   const ReplayPace& pace() const { return pace_; }
+  ReadGate& gate() { return gate_; }
+  // Calls the lane's OnRested when the gate is open.
+  void WaitAtGate(uint64_t key);
   // How much one read of a log may bring: less, the more lanes may read.
   size_t ReadBytes(const MessageLog& log, bool gives_way) const;
   // While what it returns lives, a read of a far log is under way.
@@ -99,6 +103,7 @@ class ReplayLanes {
   size_t listed_ = 0;
   uint64_t next_key_ = 1;
   ReplayPace pace_;
+  ReadGate gate_;
   // Each far read holds a copy.
   const std::shared_ptr<void> far_reads_ = std::make_shared<char>();
 };

@@ -38,7 +38,7 @@ void Sessions::ShedMemory() {
   };
   std::make_heap(longest.begin(), longest.end(), shorter);
   size_t given = 0;
-  while (!longest.empty() && given < queued / 2 && memory.charged() + part > charged) {
+  while (part != 0 && !longest.empty() && given < queued / 2 && memory.charged() + part > charged) {
     std::pop_heap(longest.begin(), longest.end(), shorter);
     Session& session = *longest.back();
     const size_t before = session.queued_bytes();

@@ -86,6 +86,16 @@ size_t Session::queued_messages() const {
   return messages;
 }
 
+size_t Session::state_bytes() const {
+  // With its place in the router and in the interest table.
+  constexpr size_t kSubscriptionBytes = 256;
+  size_t bytes = subscriptions_.size() * kSubscriptionBytes + sent_.kept_bytes();
+  if (replay_ != nullptr) {
+    replay_->ForEach([&bytes](const ReplayLane& lane) { bytes += lane.state_bytes(); });
+  }
+  return bytes;
+}
+
 uint64_t Session::dropped() const {
   uint64_t dropped = 0;
   ForEachLane([&](const LiveLane& lane) { dropped += lane.dropped_total(); });
@@ -368,6 +378,7 @@ void Session::EndPublishBatch(uint64_t abandoned_through) {
 
 void Session::OnSettled(const SettledAppend& settled) {
   if (publishes_.Settle(settled)) Touch();
+  if (sink_ != nullptr && !listening_) sink_->OnPublishesSettled();
 }
 
 bool Session::Acknowledge(uint64_t frames_through) { return sent_.Acknowledge(frames_through); }
@@ -508,8 +519,10 @@ void Session::FlushLanes(Instant now) {
 }
 
 bool Session::FlushReplayOnce() {
+  const size_t bytes_before = queued_for_replay().bytes;
   const auto sent = replay_->SendNext(sent_, *sink_, host_.scratch);
   if (!sent) return false;
+  host_.unwritten_bytes += bytes_before - std::min(bytes_before, queued_for_replay().bytes);
   delivered_ += sent->messages;
   host_.context.counters.deliveries_out.Add(sent->messages);
   host_.context.counters.gaps_out.Add(sent->gaps);
@@ -529,8 +542,10 @@ bool Session::FlushOnce(LiveLane& lane) {
     host_.context.counters.gaps_out.Add();
   }
   const size_t before = lane.queued_messages();
+  const size_t bytes_before = lane.queued_bytes();
   lane.TakeParcels(kFrameRecordBytesMax, &parcels);
   if (parcels.empty()) return true;
+  host_.unwritten_bytes += bytes_before - lane.queued_bytes();
   const size_t messages = before - lane.queued_messages();
   delivered_ += messages;
   host_.context.counters.deliveries_out.Add(messages);

@@ -102,6 +102,8 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   const SessionTrail& trail() const { return trail_; }
   size_t queued_bytes() const;
   size_t queued_messages() const;
+  // An estimate of what it holds beside its queues: subscriptions, cursors and the resume window.
+  size_t state_bytes() const;
   uint64_t dropped() const;
   uint64_t lost_on_links() const;
   uint64_t delivered() const { return delivered_; }
@@ -142,6 +144,8 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   }
   const std::string& producer_id() const { return publishes_.producer_id(); }
   uint64_t publishes_through() const { return publishes_.through(); }
+  // See Broker::IsBacklogged. While it is not listening, SessionSink::OnPublishesSettled follows.
+  bool backlogged() const { return waiter_ != 0 && host_.ingress.IsBacklogged(waiter_); }
   // The client has so many numbered frames. False: more than it was sent.
   [[nodiscard]] bool Acknowledge(uint64_t frames_through);
 
@@ -174,7 +178,10 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   void set_read_ahead(ReadAhead how) {
     if (std::exchange(read_ahead_, how) < how && replay_ != nullptr) replay_->PumpAll();
   }
-  ReadAhead read_ahead() const override { return read_ahead_; }
+  ReadAhead read_ahead() const override {
+    const bool has_no_room = read_ahead_ == ReadAhead::kLittle && attended() && sink_->is_full();
+    return has_no_room ? ReadAhead::kNothing : read_ahead_;
+  }
   bool attended() const override { return sink_ != nullptr; }
   // It has no connection and waits for one: routed, but not active any more.
   void Park(Instant now);

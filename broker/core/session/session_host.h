@@ -8,6 +8,7 @@
 
 #include <absl/container/btree_map.h>
 
+#include <functional>
 #include <vector>
 
 #include "broker/core/message/parcel.h"
@@ -44,6 +45,11 @@ struct SessionHost {
   std::vector<Session*> flushing{};
   // Of a frame that is being made; kept for its capacity.
   std::vector<Parcel> scratch{};
+  // Writes the sinks' output to their sockets, in the midst of a large flush. If it returns false,
+  // the other sessions wait for the next turn, which it has requested. Unset: nothing is written.
+  std::function<bool()> write_out{};
+  // Delivered since the flush began, or since write_out.
+  size_t unwritten_bytes = 0;
 };
 
 }  // namespace belfry::core

@@ -63,6 +63,10 @@ class SessionSink {
   virtual void SendGap(uint32_t lane, const Gap& gap) = 0;
   // Others.
   virtual void SendHeartbeat() = 0;
+  // True: with ReadAhead::kLittle, not even one message is read.
+  virtual bool is_full() const { return false; }
+  // See Session::backlogged.
+  virtual void OnPublishesSettled() {}
   // The nodes that serve clients have changed.
   virtual void OnEndpointsChanged() {}
   // Asked with each tick while Node::partitioned. True: the session ends with OWNER_AWAY.

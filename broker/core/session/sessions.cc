@@ -117,16 +117,28 @@ bool Sessions::End(SessionId id, ErrorCode reason) {
 
 // ---- the turn
 
-void Sessions::Flush() {
+bool Sessions::Flush() {
   host_.flushing.swap(host_.touched);
+  host_.unwritten_bytes = 0;
   const Instant now = context_.now();
-  for (Session* session : host_.flushing) {
+  const size_t unwritten_max = context_.pools.unwritten_deliveries;
+  for (auto next = host_.flushing.begin(); next != host_.flushing.end(); ++next) {
+    if (host_.unwritten_bytes > unwritten_max) {
+      host_.unwritten_bytes = 0;
+      if (host_.write_out && !host_.write_out()) {
+        host_.touched.insert(host_.touched.begin(), next, host_.flushing.end());
+        host_.flushing.clear();
+        return false;
+      }
+    }
+    Session* const session = *next;
     if (session == nullptr) continue;
     session->FlushTouched(now);
     // An overflow has ended it while it waited.
     if (session->retired() && session->parked()) Unpark(session->id());
   }
   host_.flushing.clear();
+  return true;
 }
 
 void Sessions::Tick() {

@@ -56,8 +56,8 @@ class Sessions {
   Session* Find(SessionId id) const;
   void set_lane_bounds(const LaneBounds& bounds);
 
-  // Those that were touched in this turn send what they have.
-  void Flush();
+  // Those that were touched in this turn send what they have. False: some wait for the next turn.
+  bool Flush();
   // About once a second.
   void Tick();
   void OnUnknownLoss(const PeerLoss& loss);

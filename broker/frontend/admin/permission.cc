@@ -48,6 +48,8 @@ void Permission::LeaveOutHidden(v1::Overview& overview) {
   Keep(*overview.mutable_groups(), sees);
   Keep(*overview.mutable_slowest_sessions(), sees);
   if (SeesOthers()) return;
+  LeaveOutHidden(*overview.mutable_node());
+  for (v1::NodeStatus& node : *overview.mutable_statuses()) LeaveOutHidden(node);
   // How many others there are is not for it, either.
   overview.set_topics_total(static_cast<uint64_t>(overview.busiest_topics_size()));
   overview.set_replay_topics_total(static_cast<uint64_t>(overview.replay_topics_size()));

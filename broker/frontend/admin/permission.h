@@ -40,6 +40,9 @@ class Permission {
   bool SeesTopic(std::string_view topic);
   // Removes the topic's slowest reader, unless the caller may see other users' sessions.
   void LeaveOutHidden(v1::TopicStatus& topic);
+  void LeaveOutHidden(v1::NodeStatus& node) {
+    if (!SeesOthers()) node.clear_recent_evictions();
+  }
   bool SeesOthers() { return guard_.Shows(Right::kOperate, kEveryTopic); }
   bool SeesUser(std::string_view user) { return SeesOthers() || user == guard_.access()->user(); }
   // Whether the caller may see the permission rules of other users.

@@ -240,7 +240,9 @@ void AddAdminService(rpc::ServiceTable& table, const ServiceContext& context) {
   rpc::AddUnary<v1::GetNodeRequest, v1::NodeStatus>(
       table, "/belfry.v1.Admin/GetNode", {},
       [&context](const v1::GetNodeRequest&, const rpc::Responder<v1::NodeStatus>& responder) {
-        responder.Answer(admin::NodeStatusOf(context));
+        v1::NodeStatus status = admin::NodeStatusOf(context);
+        admin::Permission(responder.call()->peer().login).LeaveOutHidden(status);
+        responder.Answer(status);
       });
   if (context.overview != nullptr) {
     rpc::AddUnary<v1::GetOverviewRequest, v1::Overview>(

@@ -31,8 +31,10 @@ void AddServicesOfFullNode(rpc::ServiceTable& table, const ServiceContext& conte
   for (const char* method : {"Session", "Publish", "Subscribe", "Fetch"}) {
     table.Add(std::string("/belfry.v1.Broker/") + method, {}, [](rpc::Call& call) {
       return rpc::RefuseCall(
-          call, Unavailable("too many connections: the node has reached limits.connections or "
-                            "limits.connections_per_address; its log says which"));
+          call,
+          Unavailable(
+              "too many connections: the node has reached limits.connections or "
+              "limits.connections_per_address, or is near limits.memory; its log says which"));
     });
   }
   AddServicesOfOperators(table, context);

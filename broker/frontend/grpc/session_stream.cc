@@ -407,6 +407,9 @@ void SessionStream::OnWritable() {
 
 void SessionStream::OnClosed(const Status& how) {
   if (relay_ != nullptr) return relay_->OnClosed(how);
+  if (!ended_ && session_ != nullptr && MessageOf(how) == rpc::kEvicted) {
+    Close(ErrorCode::kNodeMemory);
+  }
   const bool may_return = session_ != nullptr && !session_->retired();
   LogDebug(may_return ? "session parked" : "session closed", MessageOf(how));
   if (may_return) {
@@ -535,7 +538,8 @@ void SessionStream::End(const Status& status) {
 
 void SessionStream::UpdateReading() {
   if (ended_ || moving_hello_) return;
-  const bool reading = intake_open_ && call_.writable();
+  const bool reading =
+      intake_open_ && call_.writable() && (session_ == nullptr || !session_->backlogged());
   if (reading == reading_) return;
   reading_ = reading;
   if (session_ != nullptr) session_->set_listening(reading);

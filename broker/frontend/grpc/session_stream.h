@@ -11,8 +11,8 @@
 // through a relay.
 // When the stream breaks, the session is parked for its client to come back.
 //
-// Reading stops while the stream's output is full or while the reactor's intake is closed, so that
-// back-pressure reaches the client.
+// Reading stops while the stream's output is full, the reactor's intake is closed or the session is
+// backlogged, so that back-pressure reaches the client.
 //
 // Threads: Confined to the call's reactor. Ownership: by the connection, as every CallHandler.
 #pragma once
@@ -55,6 +55,7 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   void SendAttached(uint32_t lane, const core::TopicAttached& attached) override;
   void SendGap(uint32_t lane, const core::Gap& gap) override;
   void SendHeartbeat() override;
+  void OnPublishesSettled() override { UpdateReading(); }
   void OnEndpointsChanged() override;
   void SendGoAway(ErrorCode reason, uint32_t after_ms) override;
   void SendNotice(ErrorCode code, uint32_t lane) override;

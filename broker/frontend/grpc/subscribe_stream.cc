@@ -62,7 +62,8 @@ void SubscribeStream::OnWritable() {
   if (session_ != nullptr) session_->Touch();
 }
 
-void SubscribeStream::OnClosed(const Status&) {
+void SubscribeStream::OnClosed(const Status& how) {
+  if (session_ != nullptr && MessageOf(how) == rpc::kEvicted) Close(ErrorCode::kNodeMemory);
   ended_ = true;
   session_.reset();
 }

@@ -57,6 +57,12 @@ void TopicList::Later(void (TopicList::*step)()) {
 
 // ---- looking
 
+void TopicList::ForgetLogs() {
+  auto log = elsewhere_.begin();
+  for (size_t i = 0; i < kTopicsPerStep && log != elsewhere_.end(); ++i) elsewhere_.erase(log++);
+  elsewhere_.empty() ? GatherLiterals() : Later(&TopicList::ForgetLogs);
+}
+
 void TopicList::GatherLiterals() {
   const core::InterestTable& interest = home().node().interest;
   size_t looks = 0;
@@ -82,7 +88,6 @@ void TopicList::GatherLiterals() {
 }
 
 void TopicList::AskCatalog() {
-  elsewhere_.clear();
   const core::ReplayCatalog* const catalog = home().node().replay;
   if (catalog == nullptr || catalog->version() == 0) return OnLogs({});
   const std::string& filter = batch_.range().filter;
@@ -199,7 +204,10 @@ void TopicList::Write() {
       if (!permission_.SeesTopic(name)) continue;
       admin::TopicSums sums{.published = published, .incomplete = incomplete_};
       const auto log = elsewhere_.find(name);
-      if (log != elsewhere_.end()) sums.elsewhere = log->second;
+      if (log != elsewhere_.end()) {
+        sums.elsewhere = log->second;
+        elsewhere_.erase(log);
+      }
       v1::TopicStatus status = admin::StatusOf(context_, name, sums);
       permission_.LeaveOutHidden(status);
       rpc::WriteMessage(call_, status);
@@ -208,7 +216,7 @@ void TopicList::Write() {
       // The names were long, or the caller may see few of them.
       batch_.set_bytes_max(std::min(batch_bytes_max_, 2 * batch_.bytes_max()));
       part_ = 0;
-      return Later(&TopicList::GatherLiterals);
+      return Later(&TopicList::ForgetLogs);
     } else {
       ended_ = true;
       if (lacks_logs_ && others_.missing.empty()) {

@@ -49,6 +49,8 @@ class TopicList final : public rpc::CallHandler {
  private:
   // Runs the step in another turn, if the list is still there.
   void Later(void (TopicList::*step)());
+  // Frees the handles that the last round has left, and begins the next round.
+  void ForgetLogs();
   void GatherLiterals();
   void AskCatalog();
   void OnLogs(std::vector<Ref<const core::ReplayTopic>> logs);

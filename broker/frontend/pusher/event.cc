@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <chrono>
 #include <utility>
 
 #include "broker/frontend/pusher/channel.h"
@@ -64,7 +63,7 @@ Event Event::Of(const wire::MessageView& message) {
   Event event = {.except = std::string(headers.except), .time_unix_us = message.time_unix_us};
   if (!IsUtf8(message.payload)) {
     event.kind = Kind::kNotText;
-    event.frame = GapFrame(kGapEvent, channel, "not-utf8", "1");
+    event.bytes = rpc::SharedBytes::Of(GapFrame(kGapEvent, channel, "not-utf8", "1"));
     return event;
   }
   const bool of_client = parts->area == Area::kClient;
@@ -82,26 +81,13 @@ Event Event::Of(const wire::MessageView& message) {
     AppendJsonString(message.payload, text);
   }
   if (of_client && !headers.user.empty()) AppendJsonString(headers.user, text += R"(,"user_id":)");
-  event.frame = belfry::http::WebSocket::FrameOf(text += '}');
+  event.bytes = rpc::SharedBytes::Of(belfry::http::WebSocket::FrameOf(text += '}'));
   return event;
 }
 
-const Event& SharedEvents::Of(const core::Record& record) {
-  constexpr size_t kBytesMax = 8 << 20;
-  constexpr Duration kKeptFor = std::chrono::milliseconds(100);
-  if (const auto known = events_.find(&record); known != events_.end()) return known->second.event;
-  if (bytes_ > kBytesMax) Clear();
-  if (!expiry_.active()) expiry_.StartOnce(kKeptFor);
+Event Event::Of(const core::Record& record) {
   wire::MessageView message;
-  Entry entry = {Ref<const core::Record>::Share(record),
-                 wire::MessageView::Parse(record.bytes(), &message) ? Event::Of(message) : Event()};
-  bytes_ += sizeof entry + record.memory_bytes() + entry.event.frame.size();
-  return events_.emplace(&record, std::move(entry)).first->second.event;
-}
-
-void SharedEvents::Clear() {
-  events_.clear();
-  bytes_ = 0;
+  return wire::MessageView::Parse(record.bytes(), &message) ? Of(message) : Event();
 }
 
 }  // namespace belfry::frontend::pusher

@@ -6,16 +6,15 @@
 // Threads: SharedEvents is Confined to its reactor; the rest are values and pure functions.
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
-
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "broker/api/encoded_records.h"
 #include "broker/core/message/record.h"
 #include "common/wire/message_view.h"
-#include "net/reactor/timer.h"
+#include "net/rpc/byte_chain.h"
 
 namespace belfry::frontend::pusher {
 
@@ -42,9 +41,11 @@ struct Event {
     kTerminate,  // has no frame, and closes the socket
   };
   static Event Of(const wire::MessageView& message);
+  static Event Of(const core::Record& record);
 
   Kind kind = Kind::kUncounted;
-  std::string frame{};
+  // The frame. Null if there is none.
+  Ref<const rpc::SharedBytes> bytes{};
   // The id of the socket that is excluded from the event.
   std::string except{};
   int64_t time_unix_us = 0;
@@ -55,24 +56,6 @@ std::string GapFrame(std::string_view name, std::string_view channel, std::strin
                      std::string_view count);
 inline constexpr std::string_view kGapEvent = "pusher:gap";
 
-class SharedEvents {
- public:
-  explicit SharedEvents(reactor::Reactor& reactor) : expiry_(reactor, [this] { Clear(); }) {}
-  // Returns the record's event from a short-lived cache. The result is valid until the next call.
-  const Event& Of(const core::Record& record);
-
- private:
-  struct Entry {
-    // Keeps the record alive, so that no other record reuses its address as a key.
-    Ref<const core::Record> record;
-    Event event;
-  };
-
-  void Clear();
-
-  absl::flat_hash_map<const core::Record*, Entry> events_;
-  size_t bytes_ = 0;
-  reactor::Timer expiry_;
-};
+using SharedEvents = api::EncodedRecords<Event>;
 
 }  // namespace belfry::frontend::pusher

@@ -381,7 +381,8 @@ void Socket::OnSubscribed(const core::SubscribeResult& result) {
 }
 
 bool Socket::OnRecord(uint32_t lane, const core::Record& record) {
-  Deliver(lane, hall_.events.Of(record), record.position());
+  Deliver(lane, hall_.events.Of(record, [&record] { return Event::Of(record); }),
+          record.position());
   return true;
 }
 
@@ -396,8 +397,8 @@ void Socket::Deliver(uint32_t lane, const Event& event, const core::Position& po
     if (channel != by_lane_.end()) channel->second->OnEvent(event, position);
   } else if (event.kind == Event::Kind::kTerminate) {
     CloseWith(wire_, Code::kUnauthorized, "the app has terminated this user's connections");
-  } else if (!IsOwnId(event.except)) {
-    wire_.SendFrame(event.frame);
+  } else if (event.bytes && !IsOwnId(event.except)) {
+    wire_.SendFrame(event.bytes);
   }
 }
 

@@ -115,6 +115,7 @@ class Socket final : public belfry::http::WebSocket::Handler,
   void OnText(std::string_view text) override;
   void OnRoom() override;
   void OnLeave() override;
+  void OnEvicted() override { Close(ErrorCode::kNodeMemory); }
   void Submit(Delayed request);
   void TakeDelayed();
   Duration DelayOf(const Delayed& request);

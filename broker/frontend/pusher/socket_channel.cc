@@ -252,7 +252,9 @@ void Socket::Channel::OnEvent(const Event& event, const core::Position& position
   if (!is_sent && type_.caches) cache_ = Cache::kStale;
   const bool is_counted = is_sent && event.kind == Event::Kind::kCounted;
   if (is_counted) SendPosition(position);
-  if (is_sent) Send(event.frame);
+  if (is_sent && event.bytes) {
+    subscribed() ? socket_.wire_.SendFrame(event.bytes) : Send(event.bytes->view());
+  }
   if (is_counted) client_position_ = next;
   SendPosition(next);
 }

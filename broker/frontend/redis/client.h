@@ -36,6 +36,11 @@ class Client final : public stream::Talk, private Conversation::Owner {
   bool behind() const override { return conversation_.behind(); }
   void EndInput() override { conversation_.EndInput(); }
   bool OnRoom() override { return conversation_.OnRoom(); }
+  size_t held_bytes() const override { return conversation_.held_bytes(); }
+  bool Evict() override {
+    conversation_.Evict();
+    return false;
+  }
   void GoAway() override { conversation_.GoAway(); }
   bool ending() const override { return conversation_.ending(); }
 

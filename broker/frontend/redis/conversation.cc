@@ -277,7 +277,8 @@ size_t Conversation::RepliesBytesMax() const {
 
 bool Conversation::TakesReplies() const {
   return intake_open_ && unread_bytes() < RepliesBytesMax() && line_.parts() < kWaitingMax &&
-         (forwarding_ == nullptr || !forwarding_->full());
+         (forwarding_ == nullptr || !forwarding_->full()) &&
+         (waiter_ == 0 || !broker_.IsBacklogged(waiter_));
 }
 
 // What the client does not take yet the upstream can keep. But many clients send everything before
@@ -351,6 +352,21 @@ void Conversation::GoAway() {
   DeliverFirst();
   EndSession();
   Leave(kLastWordsPatience);
+  owner_.OnOutput();
+}
+
+size_t Conversation::held_bytes() const {
+  return requests_.held_bytes() + line_.waiting_bytes() + message_bytes_elsewhere_ +
+         (transaction_ == nullptr ? 0 : transaction_->bytes);
+}
+
+void Conversation::Evict() {
+  if (ending_) return;
+  if (session_ != nullptr) session_->NoteLeaving(ErrorCode::kNodeMemory);
+  EndSession();
+  transaction_ = nullptr;
+  if (!RepliesToCome()) Push().Error(fmt::format("OOM {}", rpc::kEvicted));
+  Cut(ErrorCode::kNodeMemory, "limits.memory is almost reached, and it held the most");
   owner_.OnOutput();
 }
 

@@ -123,6 +123,10 @@ class Conversation final : public core::SessionSink,
   // RedisContext::queue_bytes has changed, or the broker has given its sessions other bounds.
   void TakeLaneBounds();
 
+  // See stream::Talk.
+  size_t held_bytes() const;
+  void Evict();
+
   // False while it takes no replies, or publishers have to wait.
   bool reading() const;
   // There are commands that Continue would come to now.

@@ -4,11 +4,26 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base64.h"
 #include "common/topic/topic.h"
 
 namespace belfry::frontend::web {
+
+const Ref<const rpc::SharedBytes>& SharedEventLines::Of(const EventFormat& format,
+                                                        const core::Record& record,
+                                                        const wire::MessageView& message) {
+  const auto encode = [&] {
+    // Room for the field names of a message with few lines, so that the string is not doubled.
+    constexpr size_t kFieldsBytes = 256;
+    std::string lines;
+    lines.reserve(record.bytes().size() + kFieldsBytes);
+    format.Append(message, record.position(), lines);
+    return Lines{rpc::SharedBytes::Of(std::move(lines))};
+  };
+  return by_kind_.at(static_cast<size_t>(format.kind())).Of(record, encode).bytes;
+}
 
 void AppendData(std::string_view text, std::string& out) {
   while (true) {

@@ -5,10 +5,12 @@
 // Threads: Confined to the stream's reactor. Ownership: owned by its EventStream.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "broker/api/encoded_records.h"
 #include "broker/core/message/position.h"
 #include "broker/core/replay/replay_start.h"
 #include "broker/core/session/session_sink.h"
@@ -19,8 +21,12 @@ namespace belfry::frontend::web {
 
 class EventFormat {
  public:
+  // Formats of one kind give a message the same lines.
+  enum class Kind : uint8_t { kText, kJson, kMercure };
+
   virtual ~EventFormat() = default;
 
+  virtual Kind kind() const = 0;
   // Adds headers to the response. `is_seamless` is true if the stream resumes without a gap.
   virtual void AddHeaders(bool /*is_seamless*/, Response& /*response*/) const {}
   // Called when a subscription starts or is refused, and when it loses its permission.
@@ -35,6 +41,25 @@ class EventFormat {
   // Appends the lines of the message's event, except for the id.
   virtual void Append(const wire::MessageView& message, const core::Position& position,
                       std::string& out) const = 0;
+};
+
+// The lines of large messages, which all streams of a reactor share.
+class SharedEventLines {
+ public:
+  explicit SharedEventLines(reactor::Reactor& reactor)
+      : by_kind_{Cache(reactor), Cache(reactor), Cache(reactor)} {}
+
+  // `message` is the content of `record`.
+  const Ref<const rpc::SharedBytes>& Of(const EventFormat& format, const core::Record& record,
+                                        const wire::MessageView& message);
+
+ private:
+  struct Lines {
+    Ref<const rpc::SharedBytes> bytes;
+  };
+  using Cache = api::EncodedRecords<Lines>;
+
+  std::array<Cache, 3> by_kind_;
 };
 
 // Appends one "data:" line for each line of `text`.

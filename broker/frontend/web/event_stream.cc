@@ -84,6 +84,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
   void OnRoom() override { GoOn(); }
   void GoAway() override { End(ErrorCode::kShuttingDown); }
   void OnInputEnd() override { End(ErrorCode::kNone); }
+  void OnEvicted() override { Close(ErrorCode::kNodeMemory); }
 
  private:
   enum class Stage : uint8_t {
@@ -319,15 +320,31 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
   bool writable() const override {
     return !ended() && stage_ != Stage::kWaiting && requester_.writable();
   }
+  bool OnRecord(uint32_t lane, const core::Record& record) override {
+    if (record.bytes().size() < rpc::ByteChain::kCopyBelowBytes) return false;
+    wire::MessageView message;
+    if (wire::MessageView::Parse(record.bytes(), &message) &&
+        BeginEvent(lane, message, record.position())) {
+      Write(std::exchange(events_, "\n"));
+      requester_.StreamShared(requester_.shared_lines().Of(*request_.format, record, message));
+    }
+    return true;
+  }
   void OnMessage(uint32_t lane, const wire::MessageView& message,
                  const core::Position& position) override {
+    if (!BeginEvent(lane, message, position)) return;
+    request_.format->Append(message, position, events_);
+    events_ += '\n';
+  }
+  // Appends the event's id, if it has one. Returns false if the client does not get the message.
+  bool BeginEvent(uint32_t lane, const wire::MessageView& message, const core::Position& position) {
     BeginResponse();
     if (members_) members_->OnMessage(message);
     const bool has_place = lane >= core::kLiveLanes;
     if (has_place) position_.OnMessage(lane, message.topic, position);
     if (!request_.format->Takes(lane, message, position)) {
       has_skipped_ = has_skipped_ || has_place;
-      return;
+      return false;
     }
     if (has_place && has_long_id_) {
       owes_id_ = true;
@@ -339,8 +356,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
         events_ += fmt::format("id: {}\n", is_named_ ? name : kLiveId);
       }
     }
-    request_.format->Append(message, position, events_);
-    events_ += '\n';
+    return true;
   }
   void OnDelivered() override {
     if (std::exchange(owes_id_, false)) events_.insert(events_.size() - 1, IdLine());

@@ -17,6 +17,8 @@
 
 namespace belfry::frontend::web {
 
+class SharedEventLines;
+
 class Exchange {
  public:
   virtual ~Exchange() = default;
@@ -26,6 +28,8 @@ class Exchange {
   virtual void GoAway() {}
   // Called when the client has stopped sending. It may still wait for the response.
   virtual void OnInputEnd() {}
+  // Called when the response is cut off because the node is short of memory.
+  virtual void OnEvicted() {}
 };
 
 // The sender of a request: its identity, and the means to answer it.
@@ -34,6 +38,7 @@ class Requester {
   virtual api::Caller& caller() = 0;
   core::Broker& broker() { return caller().broker(); }
   virtual reactor::Reactor& reactor() = 0;
+  virtual SharedEventLines& shared_lines() = 0;
   // Returns this node's origin as the client sees it, such as "https://hub.example".
   virtual std::string Origin() const = 0;
 
@@ -41,6 +46,7 @@ class Requester {
   // Starts a streamed response. Stream sends each part, and EndStream ends it.
   virtual void BeginStream(Response response) = 0;
   virtual void Stream(std::string_view part) = 0;
+  virtual void StreamShared(const Ref<const rpc::SharedBytes>& part) = 0;
   virtual void EndStream() = 0;
   // Whether the output has room for more.
   virtual bool writable() const = 0;

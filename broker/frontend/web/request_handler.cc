@@ -52,8 +52,10 @@ bool IsOfEventSource(const Request& request) {
 // What the requests of a connection share.
 class Client final : public belfry::http::HandlerFactory, private core::Intake {
  public:
-  Client(const WebContext& web, const stream::Connection& on, belfry::http::Throttle& throttle)
+  Client(const WebContext& web, SharedEventLines& shared_lines, const stream::Connection& on,
+         belfry::http::Throttle& throttle)
       : context(web),
+        lines(shared_lines),
         connection(on),
         broker(web.shared.broker(on.reactor())),
         throttle_(throttle) {}
@@ -71,6 +73,7 @@ class Client final : public belfry::http::HandlerFactory, private core::Intake {
   }
 
   const WebContext& context;
+  SharedEventLines& lines;
   const stream::Connection& connection;
   core::Broker& broker;
 
@@ -99,6 +102,9 @@ class RequestHandler final : public belfry::http::Handler, private Requester {
   void OnInputEnd() override {
     if (exchange_ != nullptr) exchange_->OnInputEnd();
   }
+  void OnEvicted() override {
+    if (exchange_ != nullptr) exchange_->OnEvicted();
+  }
 
  private:
   using Result = api::LoginAttempt::Result;
@@ -115,10 +121,14 @@ class RequestHandler final : public belfry::http::Handler, private Requester {
 
   api::Caller& caller() override { return *caller_; }
   reactor::Reactor& reactor() override { return client_.connection.reactor(); }
+  SharedEventLines& shared_lines() override { return client_.lines; }
   std::string Origin() const override;
   void Answer(Response response) override;
   void BeginStream(Response response) override;
   void Stream(std::string_view part) override { responder_.Stream(part); }
+  void StreamShared(const Ref<const rpc::SharedBytes>& part) override {
+    responder_.StreamShared(part);
+  }
   void EndStream() override { responder_.EndStream(); }
   bool writable() const override { return responder_.writable(); }
 
@@ -317,9 +327,10 @@ void RequestHandler::BeginStream(Response response) {
 }  // namespace
 
 std::unique_ptr<belfry::http::HandlerFactory> OpenClient(const WebContext& context,
+                                                         SharedEventLines& lines,
                                                          const stream::Connection& connection,
                                                          belfry::http::Throttle& throttle) {
-  return std::make_unique<Client>(context, connection, throttle);
+  return std::make_unique<Client>(context, lines, connection, throttle);
 }
 
 }  // namespace belfry::frontend::web

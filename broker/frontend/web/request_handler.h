@@ -9,6 +9,7 @@
 
 #include <memory>
 
+#include "broker/frontend/web/event_format.h"
 #include "broker/frontend/web/web_context.h"
 #include "net/http/handler.h"
 #include "net/stream/connection.h"
@@ -16,6 +17,7 @@
 namespace belfry::frontend::web {
 
 std::unique_ptr<belfry::http::HandlerFactory> OpenClient(const WebContext& context,
+                                                         SharedEventLines& lines,
                                                          const stream::Connection& connection,
                                                          belfry::http::Throttle& throttle);
 

@@ -34,6 +34,7 @@ class MessageFormat final : public EventFormat {
     }
   }
 
+  Kind kind() const override { return is_json_ ? Kind::kJson : Kind::kText; }
   void OnResult(const core::SubscribeResult& result) override {
     if (!lanes_.empty()) lanes_[result.id] = result.lane;
   }

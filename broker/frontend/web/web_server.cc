@@ -34,8 +34,10 @@ WebServer::WebServer(stream::Server::Options options, const WebContext& context)
       http2_limits_(Http2Limits()),
       server_(WithLimits(std::move(options)), context.shared.reactors, *this) {
   for (reactor::Reactor* const reactor : context.shared.reactors) {
+    SharedEventLines& lines = shared_lines_.emplace_back(*reactor);
     connection_contexts_.push_back(
-        {{context.body_bytes_max, std::bind_front(&OpenClient, std::cref(context))},
+        {{context.body_bytes_max,
+          std::bind_front(&OpenClient, std::cref(context), std::ref(lines))},
          {*reactor, &no_methods_, http2_limits_, http2_counters_, http2_callbacks_, {}}});
   }
 }

@@ -7,10 +7,12 @@
 // Stop and the counters are Thread-safe. Fails: Listen names the address and the cause.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "broker/frontend/web/event_format.h"
 #include "broker/frontend/web/web_context.h"
 #include "net/http/connection_context.h"
 #include "net/stream/server.h"
@@ -45,7 +47,9 @@ class WebServer final : private stream::Server::Service {
   const rpc::Http2Callbacks http2_callbacks_{http2_limits_};
   // Stays empty, because these requests are not gRPC calls.
   const rpc::ServiceTable no_methods_;
-  std::vector<belfry::http::ConnectionContext> connection_contexts_;  // one per reactor
+  // One of each per reactor.
+  std::deque<SharedEventLines> shared_lines_;
+  std::vector<belfry::http::ConnectionContext> connection_contexts_;
   stream::Server server_;
 };
 

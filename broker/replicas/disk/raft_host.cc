@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
+#include "broker/store/chunk.h"
 #include "broker/store/file_bytes.h"
 #include "broker/store/store_bytes.h"
 #include "broker/store/store_seal.h"
@@ -40,6 +41,9 @@ constexpr uint64_t kSnapshotRetryTicks = 80;
 // Ticks between a leader's checks of which nodes lack entries.
 constexpr uint64_t kReportTicks = 5;
 constexpr int kReclaimTicks = 8;
+// Entries wait for flushes for at most this long at a time, because a full disk makes no progress.
+constexpr int kFlushWaitTicks = 4;
+constexpr Duration kFlushCheckEvery = std::chrono::milliseconds(5);
 // Entries by which a member may lag and still count as caught up.
 constexpr LogIndex kCaughtUpEntries = 100;
 constexpr std::string_view kOutdatedNote = "outdated";
@@ -54,6 +58,15 @@ RaftHost::Options Completed(RaftHost::Options options, store::DiskCounters* coun
   options.directory = std::filesystem::absolute(options.directory).string();
   if (!options.disk.random) options.disk.random = RandomId;
   options.disk.counters = counters;
+  const auto pools = core::MemoryPools::Of(options.disk.budget);
+  RaftOptions& raft = options.raft;
+  raft.message_bytes_max = std::min(raft.message_bytes_max, pools.raft_message);
+  raft.messages_in_flight_max =
+      std::min(raft.messages_in_flight_max, pools.raft_messages_in_flight);
+  raft.cache_bytes = std::min(raft.cache_bytes, pools.raft_cache);
+  raft.kept_bytes_max = std::min(raft.kept_bytes_max, pools.raft_buffers);
+  raft.pass_bytes_max = std::min(raft.pass_bytes_max, pools.raft_output);
+  raft.catching_up_max = std::min(raft.catching_up_max, pools.catching_up);
   return options;
 }
 
@@ -69,6 +82,7 @@ uint64_t StoreIdOf(const RaftHost::Group& group) {
 
 RaftHost::RaftHost(Options options, const store::GroupThreads& threads)
     : options_(Completed(std::move(options), &counters_)),
+      pools_(core::MemoryPools::Of(options_.disk.budget)),
       threads_(threads),
       space_(options_.directory, options_.disk.free_min, /*ballast=*/0, options_.log),
       exchange_({.owner = *this,
@@ -101,6 +115,7 @@ Status RaftHost::Open() {
 void RaftHost::Start(const std::vector<Group>& groups, std::function<void(const Status&)> done) {
   const auto library = RaftLibrary::Load();
   if (!library.ok()) return done(library.status());
+  (*library)->LimitMemory(pools_.go_heap);
   auto stores = std::make_shared<std::vector<std::unique_ptr<ReplicaStore>>>();
   for (const Group& group : groups) {
     SnapshotTransfer::Tidy(FolderOf(group.id));
@@ -210,7 +225,10 @@ bool RaftHost::ReadCopy(GroupId group, const core::ReadRequest& request,
   ReplicaStore* const store = Find(group);
   MutexLock lock(mutex_);
   if (store == nullptr || ended_) return false;
-  threads_.read([store, request, done = std::move(done)] { done(store->ReadCopy(request)); });
+  threads_.read([store, request, done = std::move(done), budget = options_.disk.budget] {
+    std::optional<core::ReadAnswer> answer = store->ReadCopy(request);
+    answer ? store::AnswerRead(*std::move(answer), done, budget) : done(std::nullopt);
+  });
   return true;
 }
 
@@ -224,6 +242,8 @@ void RaftHost::Receive(GroupId group, MemberId from, std::string message) {
       exchange_.Receive(group, from, std::move(message));
       return;
     }
+    if (message_bytes_ > pools_.raft_input && IsAppend(message)) return;
+    message_bytes_ += message.size();
     messages_.emplace_back(group, std::move(message));
   }
   threads_.wake();
@@ -453,9 +473,10 @@ void RaftHost::HandOver(GroupId group, MemberId to) {
 // ---- turns
 
 void RaftHost::Turn() {
-  TakeInput();
+  const bool takes_entries = !WaitsForFlushes();
+  TakeInput(takes_entries);
   if (raft_ == nullptr) return;
-  Propose();
+  if (takes_entries) Propose();
   for (auto& [group, replica] : replicas_) {
     if (const auto round = replica.reads.Begin()) raft_->Confirm(group, *round);
   }
@@ -472,7 +493,17 @@ void RaftHost::SendDueCommitNotices() {
                             : Instant::max();
 }
 
-void RaftHost::TakeInput() {
+bool RaftHost::WaitsForFlushes() {
+  const Instant now = threads_.clock.Now();
+  const size_t backlog_max = std::max(pools_.replica_memtables / 4, 2 * pools_.replica_memtable);
+  const bool waits =
+      store::RocksStore::FlushingBytesOfMany() > backlog_max && now < flushes_awaited_until_;
+  if (!waits) flushes_awaited_until_ = now + kFlushWaitTicks * options_.tick;
+  flush_check_due_ = waits ? now + kFlushCheckEvery : Instant::max();
+  return waits;
+}
+
+void RaftHost::TakeInput(bool takes_entries) {
   std::vector<std::pair<GroupId, std::string>> messages;
   std::vector<std::function<void()>> tasks;
   std::vector<std::pair<GroupId, ReadRounds::Done>> reads;
@@ -480,6 +511,16 @@ void RaftHost::TakeInput() {
     MutexLock lock(mutex_);
     reads.swap(reads_);
     messages.swap(messages_);
+    message_bytes_ = 0;
+    if (!takes_entries) {
+      const auto appends =
+          std::ranges::stable_partition(messages, [](auto& one) { return !IsAppend(one.second); });
+      for (auto& [group, append] : appends) {
+        message_bytes_ += append.size();
+        messages_.emplace_back(group, std::move(append));
+      }
+      messages.erase(appends.begin(), appends.end());
+    }
     tasks.swap(tasks_);
     for (const GroupId group : std::exchange(leaving_, {})) {
       replicas_.at(group).snapshot_hold_until = ticks_ + kSnapshotHoldTicks;
@@ -508,7 +549,8 @@ void RaftHost::TakeInput() {
     next_tick_ = now + options_.tick;
     if (raft_ != nullptr) Tick();
   }
-  for (const auto& [group, message] : messages) raft_->Step(group, message);
+  // Step copies the message, so each is freed at once.
+  for (auto& [group, message] : messages) raft_->Step(group, std::string(std::move(message)));
 }
 
 void RaftHost::DoubtLeadership() {

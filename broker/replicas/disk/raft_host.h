@@ -32,6 +32,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/core/message/memory_pools.h"
 #include "broker/replicas/disk/member_list.h"
 #include "broker/replicas/disk/read_rounds.h"
 #include "broker/replicas/disk/replica_store.h"
@@ -51,10 +52,6 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
  public:
   // Ticks without hearing from the leader, after which a member may elect another one.
   static constexpr int kElectionTicks = 4;
-  // Unacknowledged appends per follower, so a lagging follower gets a few MiB at a time.
-  static constexpr int kMessagesInFlight = 8;
-  // Size of each shard's cache of its newest entries.
-  static constexpr uint64_t kCacheBytes = 2 << 20;
   // How long followers may wait to hear of a commit when no other entry follows (multi_raft.h).
   static constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
 
@@ -107,11 +104,9 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
     // A log that fills slowly is truncated once in this many ticks, so that the space and the
     // memtables of messages that have expired do not wait for `log_bytes`.
     uint64_t log_ticks = 480;
-    // Heartbeats go out only every second tick, because idle shards use CPU for each one.
-    RaftOptions raft{.election_ticks = kElectionTicks,
-                     .heartbeat_ticks = 2,
-                     .messages_in_flight_max = kMessagesInFlight,
-                     .cache_bytes = kCacheBytes};
+    // Heartbeats go out only every second tick, because idle shards use CPU for each one. The
+    // memory limit of `disk.budget` lowers the sizes.
+    RaftOptions raft{.election_ticks = kElectionTicks, .heartbeat_ticks = 2};
     Owner& owner;
     core::CommitListener& listener;
     const Clock& clock;
@@ -141,7 +136,9 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
   // Processes pending messages, tasks, appends and ticks.
   void Turn();
   // Returns when the next turn is due if no input arrives.
-  Instant next_turn() const { return std::min(next_tick_, commit_notices_due_); }
+  Instant next_turn() const {
+    return std::min({next_tick_, commit_notices_due_, flush_check_due_});
+  }
   void End();
 
   // Returns null if the shard has not been started.
@@ -151,7 +148,8 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
   // Returns false, without calling `done`, if the shard has not been started or after End.
   bool ReadCopy(GroupId group, const core::ReadRequest& request,
                 std::function<void(std::optional<core::ReadAnswer>)> done);
-  // Queues a Raft message or a snapshot message from another member.
+  // Queues a Raft message or a snapshot message from another member. While too many bytes are
+  // queued, appends are dropped, and the leaders send them again.
   void Receive(GroupId group, MemberId from, std::string message);
   // Sets the storage nodes of each shard. Leaders add the new nodes at once. They remove the old
   // ones when all new nodes have caught up, but only if `agreed`: until then, nodes may know of
@@ -282,8 +280,11 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
   // replica that a crash interrupted.
   Status Check(GroupId group, const ReplicaStore& store);
   void Add(const Group& group, std::unique_ptr<ReplicaStore> store);
+  // A replica whose memtables are full blocks the turn, and with it all heartbeats. So while many
+  // flushes are pending, turns take no new entries.
+  bool WaitsForFlushes();
   // Processes the messages, tasks and reads that arrived since the last turn, and a tick if due.
-  void TakeInput();
+  void TakeInput(bool takes_entries);
   // Returns true if the disk has no space even for Raft entries. The node then steps down and drops
   // all Raft messages until it has space again.
   bool IsOutOfSpace();
@@ -351,6 +352,7 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
 
   store::DiskCounters counters_;
   const Options options_;
+  const core::MemoryPools pools_;
   const store::GroupThreads& threads_;
   std::unique_ptr<StoredRaftLog> raft_log_;
   // Used only in turns.
@@ -362,6 +364,7 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
 
   Mutex mutex_;
   std::vector<std::pair<GroupId, std::string>> messages_ BELFRY_GUARDED_BY(mutex_);
+  size_t message_bytes_ BELFRY_GUARDED_BY(mutex_) = 0;
   std::vector<std::pair<GroupId, ReadRounds::Done>> reads_ BELFRY_GUARDED_BY(mutex_);
   std::vector<std::function<void()>> tasks_ BELFRY_GUARDED_BY(mutex_);
   std::set<GroupId> leaving_ BELFRY_GUARDED_BY(mutex_);
@@ -377,6 +380,8 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
   Instant next_tick_{};
   Instant reclaim_at_{};
   Instant commit_notices_due_ = Instant::max();
+  Instant flush_check_due_ = Instant::max();
+  Instant flushes_awaited_until_{};
   uint64_t ticks_ = 0;
   bool storage_nodes_agreed_ = false;
   // A shard whose leader has disconnected. From the next tick on, when all members have noticed,

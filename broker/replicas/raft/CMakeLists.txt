@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_library(belfry_replicas_raft
-  SOURCES raft_core.cc raft_library.cc multi_raft.cc
+  SOURCES catch_up_pacer.cc raft_core.cc raft_library.cc multi_raft.cc
   DEPS belfry_common fmt::fmt ${CMAKE_DL_LIBS})
 
 # Go's runtime would start with every program that links it, so it is a library that the broker opens when it needs it.

@@ -29,6 +29,7 @@ void MultiRaft::Open(GroupId group, MemberId self, const Members& members, RaftL
 void MultiRaft::Reopen(GroupId group, MemberId self, const Members& members, RaftLog::Run applied) {
   std::erase_if(touched_, [group](const Member* member) { return member->group == group; });
   members_.erase(group);
+  pacer_.Forget(group);
   Open(group, self, members, applied);
 }
 
@@ -44,6 +45,7 @@ MultiRaft::Member* MultiRaft::Touch(GroupId group) {
 }
 
 void MultiRaft::Tick() {
+  pacer_.Tick();
   for (auto& [group, member] : members_) {
     if (member.paused) continue;
     member.core.Tick();
@@ -110,11 +112,17 @@ void MultiRaft::Drive() {
   working_.clear();
   changes_.clear();
   sync_ = false;
+  size_t bytes = 0;
   for (Member* const member : std::exchange(touched_, {})) {
+    if (bytes >= options_.pass_bytes_max) {
+      touched_.push_back(member);
+      continue;
+    }
     member->touched = false;
     const LogIndex forget_through = std::exchange(member->forget_through, 0);
     if (forget_through != 0) member->core.Forget(forget_through);
     const RaftOutput& output = member->core.Drive();
+    bytes += member->core.driven_bytes();
     if (forget_through != 0) log_.Forget(member->group, forget_through);
     member->output = &output;
     member->state = {output.role,          output.ballot.term, output.leader,
@@ -144,6 +152,11 @@ void MultiRaft::Send(GroupId group, const RaftOutput::Message& message) {
     commit_notices_[{group, message.to}] = message.bytes;
     return;
   }
+  if (message.kind == Kind::kLaggingAppendResponse ||
+      message.kind == Kind::kLaggingHeartbeatResponse || message.kind == Kind::kKeepAlive) {
+    return pacer_.Pace(group, message);
+  }
+  if (!pacer_.idle()) pacer_.Forget(group);
   // Keep the original order, so that a follower knows the commit index before it becomes leader.
   const auto notice = commit_notices_.extract({group, message.to});
   if (notice && message.kind != Kind::kAppend) owner_.Send(group, message.to, notice.mapped());

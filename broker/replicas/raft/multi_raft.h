@@ -16,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -23,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/replicas/raft/catch_up_pacer.h"
 #include "broker/replicas/raft/raft_core.h"
 #include "broker/replicas/raft/raft_log.h"
 
@@ -47,7 +49,11 @@ class MultiRaft {
   };
 
   MultiRaft(const RaftLibrary& library, RaftLog& log, Owner& owner, const RaftOptions& options)
-      : library_(library), log_(log), owner_(owner), options_(options) {}
+      : library_(library),
+        log_(log),
+        owner_(owner),
+        options_(options),
+        pacer_(options.catching_up_max, std::bind_front(&Owner::Send, &owner)) {}
 
   // Starts this node's member of a shard. `applied` is the last entry that the owner has applied,
   // with term 0 if the term is unknown, and `members` is as in RaftCore. If the log lacks that
@@ -127,7 +133,8 @@ class MultiRaft {
   // Schedules the shard's member for the next Drive. Returns null if it is unknown or paused.
   Member* Touch(GroupId group);
   void Touch(Member& member);
-  // Drives each touched member, sends its early messages, and collects its writes in `changes_`.
+  // Drives the touched members, sends their early messages, and collects their writes in
+  // `changes_`. Members beyond RaftOptions::pass_bytes_max stay touched.
   void Drive();
   void SendMessages(const Member& member, bool early);
   void Send(GroupId group, const RaftOutput::Message& message);
@@ -136,6 +143,7 @@ class MultiRaft {
   RaftLog& log_;
   Owner& owner_;
   const RaftOptions options_;
+  CatchUpPacer pacer_;
   std::map<GroupId, Member> members_;
   std::vector<Member*> touched_;
   // Held-back commit notices, by shard and follower.

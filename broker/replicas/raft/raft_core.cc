@@ -66,7 +66,7 @@ std::optional<std::string_view> ReadMemberChange(std::string_view data) {
 RaftCore::RaftCore(const RaftLibrary& library, RaftLog& log, GroupId group,
                    const RaftLog::Stored& stored, MemberId self, const Members& members,
                    LogIndex applied, const RaftOptions& options)
-    : library_(library), log_(log), group_(group) {
+    : library_(library), log_(log), group_(group), kept_bytes_max_(options.kept_bytes_max) {
   std::vector<belfry_raft_run> runs;
   for (const RaftLog::Run& run : stored.runs) runs.push_back({run.first, run.term});
   belfry_raft_options out{};
@@ -106,6 +106,20 @@ void RaftCore::Tick() {
     peak_bytes_ = 0;
     shrinks_ = true;
   }
+}
+
+void RaftCore::Advance() {
+  if (peak_bytes_ > kept_bytes_max_) {
+    // Until it has the Advance, the core makes no new output.
+    const uint8_t shrink = kBelfryRaftShrink;
+    const uint8_t* unused = nullptr;
+    size_t unused_size = 0;
+    library_.drive(core_, &shrink, sizeof(shrink), &unused, &unused_size);
+    input_.shrink_to_fit();
+    std::string().swap(read_);
+    peak_bytes_ = recent_bytes_ = 0;
+  }
+  Put<uint8_t>(kBelfryRaftAdvance);
 }
 
 void RaftCore::Propose(std::string_view data, uint64_t token) {
@@ -155,7 +169,8 @@ const RaftOutput& RaftCore::Drive() {
   size_t size = 0;
   library_.drive(core_, reinterpret_cast<const uint8_t*>(input_.data()), input_.size(), &bytes,
                  &size);
-  recent_bytes_ = std::max(recent_bytes_, input_.size() + size);
+  driven_bytes_ = input_.size() + size;
+  recent_bytes_ = std::max(recent_bytes_, driven_bytes_);
   peak_bytes_ = std::max(peak_bytes_, recent_bytes_);
   input_.clear();
   if (std::exchange(shrinks_, false)) {

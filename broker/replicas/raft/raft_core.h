@@ -33,6 +33,9 @@ enum class MemberChange : uint8_t {
 // must therefore never begin with kBelfryRaftChanged.
 std::optional<std::string_view> ReadMemberChange(std::string_view data);
 
+// Returns true for an encoded raftpb.Message whose first field says MsgApp.
+inline bool IsAppend(std::string_view message) { return message.starts_with("\x08\x03"); }
+
 struct RaftOptions {
   // A member campaigns after one to two times this many ticks without hearing from a leader.
   int election_ticks = 5;
@@ -43,6 +46,12 @@ struct RaftOptions {
   uint64_t uncommitted_bytes_max = 64 << 20;
   // Size of the in-memory cache of the newest entries.
   uint64_t cache_bytes = 16 << 20;
+  // A member frees its buffers at once after a Drive that has needed more.
+  size_t kept_bytes_max = SIZE_MAX;
+  // MultiRaft drives no further member in a pass whose output has reached this size.
+  size_t pass_bytes_max = SIZE_MAX;
+  // How many shards catch up at once (catch_up_pacer.h).
+  size_t catching_up_max = SIZE_MAX;
 };
 
 // The result of RaftCore::Drive. Its views are valid until the next Drive.
@@ -78,6 +87,9 @@ struct RaftOutput {
       kHeartbeat = kBelfryRaftHeartbeat,
       kAppend = kBelfryRaftAppend,
       kCommitNotice = kBelfryRaftCommitNotice,
+      kLaggingAppendResponse = kBelfryRaftLaggingAppendResponse,
+      kLaggingHeartbeatResponse = kBelfryRaftLaggingHeartbeatResponse,
+      kKeepAlive = kBelfryRaftKeepAlive,
     };
     MemberId to = 0;
     Kind kind = Kind::kOther;
@@ -85,7 +97,9 @@ struct RaftOutput {
 
     // Returns true if the message may be sent before the write, provided that term and vote are
     // unchanged (section 10.2.1 of the Raft thesis).
-    bool early() const { return kind != Kind::kOther; }
+    bool early() const {
+      return kind == Kind::kHeartbeat || kind == Kind::kAppend || kind == Kind::kCommitNotice;
+    }
   };
   // Messages to send after the write, unless they are early().
   std::vector<Message> messages{};
@@ -137,11 +151,13 @@ class RaftCore {
   // Reports that the owner has installed a snapshot from member `from`. The snapshot ends with
   // entry `at`, and `members` is its membership.
   void Install(MemberId from, RaftLog::Run at, const Members& members);
-  // Reports that the last output has been stored, sent and applied.
-  void Advance() { Put<uint8_t>(kBelfryRaftAdvance); }
+  // Reports that the last output has been stored, sent and applied. Its views end here.
+  void Advance();
 
   // Passes all queued inputs to the core in one call, and returns what to do next.
   const RaftOutput& Drive();
+  // The input and output of the last Drive.
+  size_t driven_bytes() const { return driven_bytes_; }
 
  private:
   static int Read(void* self, uint64_t from, uint64_t to, uint64_t bytes_max,
@@ -163,6 +179,7 @@ class RaftCore {
   const RaftLibrary& library_;
   RaftLog& log_;
   const GroupId group_;
+  const size_t kept_bytes_max_;
   uintptr_t core_ = 0;
   std::string input_;
   // Tokens of the proposals in `input_`, in order.
@@ -174,6 +191,7 @@ class RaftCore {
   // since the last tick.
   size_t peak_bytes_ = 0;
   size_t recent_bytes_ = 0;
+  size_t driven_bytes_ = 0;
   // True if the next Drive frees the buffers.
   bool shrinks_ = false;
 };

@@ -6,6 +6,7 @@
 #include <sys/prctl.h>
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 #include <system_error>
 
@@ -13,11 +14,12 @@ namespace belfry::replicas {
 namespace {
 
 constexpr int kProcessors = 2;
-// A soft limit: near it Go collects garbage more often, but no allocation fails.
-constexpr int64_t kBytes = int64_t{512} << 20;
 // Go's monitor thread polls every 20 µs while Go code is being called. Timer slack makes it wake
 // less often. Threads inherit their slack from the one that loads the library.
 constexpr unsigned long kRuntimeTimerSlackNs = 1'000'000;
+
+// Null until the library is loaded.
+std::atomic<belfry_raft_memory_fn> loaded_memory_function{nullptr};
 
 template <class Function>
 bool Find(void* library, const char* name, Function& function) {
@@ -40,16 +42,27 @@ StatusOr<RaftLibrary> Open() {
       !Find(handle, "belfry_raft_drive", library.drive) ||
       !Find(handle, "belfry_raft_enter", library.enter) ||
       !Find(handle, "belfry_raft_limit", library.limit) ||
+      !Find(handle, "belfry_raft_memory", library.memory) ||
       !Find(handle, "belfry_raft_seed", library.seed)) {
     return FailedPrecondition(fmt::format(
         "cannot load the library for replicated topics: {}; reinstall the belfry package",
         dlerror()));
   }
-  library.limit(kProcessors, kBytes);
+  library.LimitMemory(INT64_MAX);
+  loaded_memory_function = library.memory;
   return library;
 }
 
 }  // namespace
+
+size_t RaftLibrary::MemoryBytes() {
+  const belfry_raft_memory_fn function = loaded_memory_function;
+  return function == nullptr ? 0 : function();
+}
+
+void RaftLibrary::LimitMemory(size_t bytes) const {
+  limit(kProcessors, static_cast<int64_t>(bytes));
+}
 
 StatusOr<const RaftLibrary*> RaftLibrary::Load() {
   static const StatusOr<RaftLibrary> library = Open();

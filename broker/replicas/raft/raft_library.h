@@ -19,6 +19,10 @@ namespace belfry::replicas {
 struct RaftLibrary {
   // Loads the library once, from ../lib/belfry relative to the program's directory.
   static StatusOr<const RaftLibrary*> Load();
+  // Returns the memory of the Go runtime, or 0 if the library is not loaded.
+  static size_t MemoryBytes();
+  // Sets a soft limit: near it Go collects garbage more often, but no allocation fails.
+  void LimitMemory(size_t bytes) const;
 
   // Runs `work` on this thread inside one Go callback, which makes calls of the functions below
   // cheap. `work` must make those calls within about 20 KiB of stack from here.
@@ -33,6 +37,7 @@ struct RaftLibrary {
   belfry_raft_drive_fn drive = nullptr;
   belfry_raft_enter_fn enter = nullptr;
   belfry_raft_limit_fn limit = nullptr;
+  belfry_raft_memory_fn memory = nullptr;
   belfry_raft_seed_fn seed = nullptr;
 };
 

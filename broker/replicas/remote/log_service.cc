@@ -15,7 +15,7 @@ using peer::v1::LogsAnswer;
 
 // Enough to keep the disk busy while the last chunk is on the wire.
 constexpr size_t kReadsAtOnce = 4;
-// Of a listing: some 500 KiB with long names.
+// Of a listing, and of one turn: some 500 KiB with long names.
 constexpr size_t kLogsPerPart = 1024;
 
 // `topic`: its floor was read before.
@@ -112,15 +112,22 @@ void LogService::Refuse(uint64_t id, ErrorCode error) {
 }
 
 void LogService::EndTurn() {
-  while (asker_.takes_answers() && !(answers_.empty() && lists_.empty())) {
+  size_t listed = 0;
+  const auto may_list = [&] { return !lists_.empty() && listed < kLogsPerPart; };
+  while (asker_.takes_answers() && (!answers_.empty() || may_list())) {
     // In turn: an outcome does not wait for the end of a long list, nor that for all outcomes.
     if (!answers_.empty()) {
       LogsAnswer answer = std::move(answers_.front());
       answers_.pop_front();
       asker_.OnAnswer(std::move(answer));
     }
-    if (!lists_.empty()) asker_.OnAnswer(NextPart());
+    if (!may_list()) continue;
+    LogsAnswer part = NextPart();
+    listed += static_cast<size_t>(part.listing().logs_size());
+    asker_.OnAnswer(std::move(part));
   }
+  // The rest follows in another turn.
+  if (!lists_.empty() && !may_list()) broker_.node().control(broker_.self(), [](core::Broker&) {});
   while (answers_.empty() && reading_ < kReadsAtOnce && !reads_.empty()) {
     const auto [id, read] = std::move(reads_.front());
     reads_.pop_front();
@@ -143,6 +150,14 @@ Status LogService::OnAppend(const peer::v1::LogsRequest& request) {
     count += run.count();
   }
   if (count != static_cast<uint64_t>(append.records_size()) || count == 0) return Malformed();
+  const auto is_large = [](const std::string& bytes) {
+    return bytes.size() > core::kSmallPayloadBytesMax;
+  };
+  if (broker_.memory_level() >= core::MemoryLevel::kRefuseLargePublishes &&
+      std::ranges::any_of(append.records(), is_large)) {
+    Refuse(request.id(), ErrorCode::kNodeMemory);
+    return {};
+  }
   for (const std::string& bytes : append.records()) {
     Ref<core::Record> record = core::Record::Copy(bytes, {.budget = &broker_.node().memory});
     if (!record || record->topic() != append.topic()) return Malformed();

@@ -120,6 +120,7 @@ Ref<const ReplayTopic> RemoteLog::HandleOf(std::string_view topic) {
 
 void RemoteLog::Settle(const core::AppendOwner& owner, core::SettledAppend settled) {
   settled.waiter = owner.waiter;
+  settled.bytes = owner.bytes;
   node_.control(owner.reactor, [settled = std::move(settled)](core::Broker& broker) {
     broker.OnSettled(settled);
   });

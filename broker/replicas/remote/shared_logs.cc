@@ -325,9 +325,7 @@ void SharedLogs::List(FilterView filter, Query query, std::function<void(Listing
   gathering->missing = others.size() + 1;
   gathering->done = std::move(done);
   const auto gather = [this, gathering](const std::string& node_id, Listing part) {
-    node_.control(0, [this, gathering, node_id, part = std::move(part)](core::Broker&) mutable {
-      OnPart(*gathering, node_id, std::move(part));
-    });
+    TakeLogs(gathering, node_id, std::move(part), 0);
   };
   own_.List(filter, query, std::bind_front(gather, options_.node_id));
   for (const auto& [node_id, other] : others) {
@@ -335,7 +333,34 @@ void SharedLogs::List(FilterView filter, Query query, std::function<void(Listing
   }
 }
 
-void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id, Listing part) const {
+void SharedLogs::TakeLogs(const std::shared_ptr<Gathering>& gathering, const std::string& node_id,
+                          Listing part, size_t first) const {
+  node_.control(0,
+                [this, gathering, node_id, part = std::move(part), first](core::Broker&) mutable {
+                  const size_t end = std::min(first + kLogsPerTurn, part.topics.size());
+                  for (size_t next = first; next < end; ++next) {
+                    TakeLog(node_id, std::move(part.topics[next]), gathering->all);
+                  }
+                  if (end < part.topics.size())
+                    return TakeLogs(gathering, node_id, std::move(part), end);
+                  OnPart(*gathering, node_id, part);
+                });
+}
+
+void SharedLogs::TakeLog(const std::string& node_id, Ref<const core::ReplayTopic> log,
+                         Listing& all) const {
+  const Entry entry = own_.Find(log->name());
+  // A node that stood still may not know yet that another one leads.
+  if (OwnerOf(log->name()) != node_id) {
+    if (entry.in_memory && log->head() != 0) all.forgotten.push_back(core::SummaryOf(*log));
+    return;
+  }
+  if (entry.replicas != 1) log = groups_.Of(log->name(), entry.replicas).Adopt(*log);
+  all.topics.push_back(std::move(log));
+}
+
+void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id,
+                        const Listing& part) const {
   Listing& all = gathering.all;
   // The restart of a node that keeps no logs must not look like the loss of a store.
   if (node_id != options_.node_id || keeps_logs_ || homes_.get() == nullptr) {
@@ -346,17 +371,6 @@ void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id, Listin
       all.AddMemorySince(part.memory_since_unix_us);
     }
     all.forgotten.insert(all.forgotten.end(), part.forgotten.begin(), part.forgotten.end());
-  }
-  for (Ref<const core::ReplayTopic>& topic : part.topics) {
-    const Entry entry = own_.Find(topic->name());
-    const uint64_t replicas = entry.replicas;
-    // A node that stood still may not know yet that another one leads.
-    if (OwnerOf(topic->name()) != node_id) {
-      if (entry.in_memory && topic->head() != 0) all.forgotten.push_back(core::SummaryOf(*topic));
-      continue;
-    }
-    if (replicas != 1) topic = groups_.Of(topic->name(), replicas).Adopt(*topic);
-    all.topics.push_back(std::move(topic));
   }
   all.EndPageAt(part.page_through);
   gathering.parts[node_id] = {.error = part.error, .coverage = part.coverage};
@@ -507,6 +521,7 @@ void SharedLogs::OnAnswer(peer::v1::LogsAnswer answer) {
 }
 
 Status SharedLogs::OnAnswer(std::string_view node_id, peer::v1::LogsAnswer answer) {
+  if (answer.listing().more()) ++long_listing_parts_;
   if (RemoteLog::GroupOf(answer.id()) != 0) return groups_.OnAnswer(std::move(answer));
   RemoteLog* const other = node_id == options_.node_id ? here_.get() : FindOther(node_id);
   if (other == nullptr) return InvalidArgument("log response from a node that stores no logs");

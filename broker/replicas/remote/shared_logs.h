@@ -48,6 +48,9 @@ class SharedLogs final : public core::ReplayCatalog,
                          private LogService::Asker,
                          private LogRequests::Places {
  public:
+  // Of one node's listing, because reactor 0 also carries the links and Raft.
+  static constexpr size_t kLogsPerTurn = 512;
+
   SharedLogs(core::Node& node, core::ReplayCatalog& own, const Clock& clock,
              SharedLogsOptions options);
 
@@ -98,6 +101,8 @@ class SharedLogs final : public core::ReplayCatalog,
   void OnForgotten(const std::string& node_id) { arrivals_.erase(node_id); }
   bool Answers(std::string_view node_id) const;
   Status OnAnswer(std::string_view node_id, std::string_view message);
+  // Counts the answers that were a part of a long listing, other than its last.
+  uint64_t long_listing_parts() const { return long_listing_parts_; }
   void EndTurn();
   void Tick(Instant now);
   // Why topics with these numbers of copies are unavailable, for people.
@@ -135,7 +140,11 @@ class SharedLogs final : public core::ReplayCatalog,
   // The stores of the nodes that answer which may have had this topic, and their evidence for it.
   void ListFormerStores(const Filter& topic, const Query& query,
                         std::function<void(Listing)> done) const;
-  void OnPart(Gathering& gathering, const std::string& node_id, Listing part) const;
+  // Takes one node's logs from `first` on, in later turns, and then calls OnPart. Thread-safe.
+  void TakeLogs(const std::shared_ptr<Gathering>& gathering, const std::string& node_id,
+                Listing part, size_t first) const;
+  void TakeLog(const std::string& node_id, Ref<const core::ReplayTopic> log, Listing& all) const;
+  void OnPart(Gathering& gathering, const std::string& node_id, const Listing& part) const;
   // The numbers of replicas whose places a complete listing covers.
   std::set<uint64_t> ReplicasToCover(const Gathering& gathering) const;
   // kNone: each place that may have such logs was listed by the node that serves it.
@@ -197,6 +206,7 @@ class SharedLogs final : public core::ReplayCatalog,
   std::optional<Instant> unreached_since_;
   // Bit N: OthersMayReach holds for some topics with N replicas.
   std::atomic<uint32_t> cut_off_from_{0};
+  uint64_t long_listing_parts_ = 0;
   mutable bool listings_to_repeat_ = false;
   Instant repeated_at_{};
   Duration repeat_after_{0};

@@ -27,14 +27,14 @@ keys = 100000
 
 export class Stage extends Programs {
   /** `data`: the name of its folder. Another one is another broker. */
-  async broker({ name = 'belfryd', port = 0, peer = 0, data = 'data', config = '', sets = [] } = {}) {
+  async broker({ name = 'belfryd', port = 0, peer = 0, data = 'data', config = '', sets = [], env } = {}) {
     const file = join(this.folder, `${name}.toml`);
     writeFileSync(file, config + TOPICS);
     const all = [
       `listen.grpc=${HOST}:${port}`, `listen.peer=${HOST}:${peer}`, 'listen.http=', `node.id=${name}`,
       `node.data_dir=${join(this.folder, data)}`, ...sets,
     ];
-    const broker = await this.start(name, 'belfryd', ['--config', file, ...all.flatMap(set => ['--set', set])]);
+    const broker = await this.start(name, 'belfryd', ['--config', file, ...all.flatMap(set => ['--set', set])], env);
     broker.address = `${HOST}:${broker.ports.grpc}`;
     return broker;
   }

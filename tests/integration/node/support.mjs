@@ -57,7 +57,7 @@ export class Stage {
   }
 
   // Starts a program that writes a ports file; returns { ports, end, kill, log }.
-  async start(name, program, args) {
+  async start(name, program, args, env = {}) {
     const portsFile = join(this.folder, `${name}.ports`);
     const logFile = join(this.folder, `${name}.log`);
     rmSync(portsFile, { force: true });
@@ -65,6 +65,7 @@ export class Stage {
     const child = spawn(join(bin, program), [...args, "--ports-file", portsFile], {
       stdio: ["ignore", log, log],
       cwd: this.folder,
+      env: { ...process.env, ...env },
     });
     closeSync(log);
     const exited = new Promise((done) => {

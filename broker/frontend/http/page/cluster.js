@@ -116,6 +116,29 @@ export const clusterPage = () => [
   }),
 ];
 
+const MEMORY_PARTS = [
+  ["messages", "Messages", "queued for subscribers and peers, or waiting to be stored"],
+  ["in_memory_topics", "In-memory topics", "their messages and entries"],
+  ["connections", "Connections", "unsent output and unfinished requests"],
+  ["storage", "Storage", "write buffers and caches of persistent topics"],
+  ["replication", "Replication", "the heap of the Raft library"],
+  ["other", "Other", "subscriptions, topics, and the fixed cost of each connection"],
+];
+
+const memorySection = ({ memory_use: use, evictions, recent_evictions: recent }) => section(
+  { id: "memory", title: "Memory", remark: evictions > 0 && `${plural(evictions, "client")} evicted since startup` },
+  table([
+    { label: "Part", kind: "name", show: ([, label]) => label },
+    { label: "Size", show: ([field]) => bytes(use[field]) },
+    { label: "Holds", kind: "text", show: ([, , text]) => text, tone: () => "faint" },
+  ], MEMORY_PARTS, ([field]) => field),
+  recent.length > 0 && table([
+    { label: "Evicted client", kind: "name", show: (e) => visible(e.client_id || e.address) },
+    { label: "User", kind: "text", show: (e) => visible(e.principal) },
+    { label: "Held", show: (e) => bytes(e.bytes) },
+    { label: "When", show: (e) => `${age(e.age_ms)} ago` },
+  ], recent.map((eviction, place) => ({ ...eviction, place })).reverse(), (e) => e.place));
+
 function nodeView(node, status) {
   const { status: own, copies, sending, receiving } = node;
   const isHere = ({ node_id }) => node_id === node.node_id;
@@ -140,6 +163,7 @@ function nodeView(node, status) {
       ["Link out", sending && `${sending.state} for ${age(sending.since_ms)}; ${count(sending.sent)} sent, ${count(sending.queued_messages)} queued, ${count(sending.lost)} lost`],
       ["Link in", receiving && `${receiving.state} for ${age(receiving.since_ms)}; ${count(receiving.received)} received`],
     ])),
+    own?.memory_use && memorySection(own),
     sessions.length > 0 && section({ id: "sessions", title: "Clients", remark: sessions.length < own?.sessions && `${sessions.length} of ${count(own.sessions)}` }, sessionTable(sessions)),
     groups.length > 0 && section({ id: "groups", title: "Consumer groups" }, groupTable(groups.slice(0, 100))),
     isUp(node) && diskSection(node.node_id),

@@ -79,6 +79,14 @@ std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& req
   if (update->data.size() > broker.limits().payload_bytes_max) {
     return Refuse(requester, ErrorCode::kPayloadTooLarge);
   }
+  // The update is copied for each topic, so it may be far larger than its request.
+  const size_t memory_limit = broker.node().memory.limit();
+  if (memory_limit != 0 && update->data.size() * update->topics.size() > memory_limit / 4 &&
+      update->topics.size() > 1) {
+    return Refuse(requester, 413,
+                  "the update's data, once for each of its topics, exceeds a quarter of "
+                  "limits.memory; name fewer topics, or raise the limit");
+  }
   if (update->type.size() + update->retry.size() + update->id.size() >
       broker.limits().attributes_bytes_max) {
     return Refuse(requester, ErrorCode::kBadHeader);

@@ -81,6 +81,7 @@ class UpdateFormat final : public EventFormat {
   UpdateFormat(std::vector<Matcher> matchers, std::string last_id)
       : matchers_(std::move(matchers)), lanes_(matchers_.size()), last_id_(std::move(last_id)) {}
 
+  Kind kind() const override { return Kind::kMercure; }
   void AddHeaders(bool is_seamless, Response& response) const override {
     if (last_id_.empty()) return;
     // 0.x has the second name.

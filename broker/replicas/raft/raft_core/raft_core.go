@@ -29,6 +29,7 @@ import (
 	"runtime"
 	"runtime/cgo"
 	"runtime/debug"
+	"runtime/metrics"
 	"sort"
 	"unsafe"
 
@@ -181,6 +182,13 @@ func (s *storage) append(entries []pb.Entry) {
 	s.keep(s.tail[begin:])
 }
 
+// Empties a cache that a single large entry overfills.
+func (s *storage) dropOversized(applied uint64) {
+	if s.tailBytes > s.tailMax && applied >= s.last {
+		s.keep(nil)
+	}
+}
+
 func (s *storage) keep(entries []pb.Entry) {
 	s.tail = append([]pb.Entry(nil), entries...)
 	s.tailBytes = 0
@@ -257,7 +265,7 @@ func (out *output) grow(more int) {
 	if len(out.bytes)+more <= cap(out.bytes) {
 		return
 	}
-	size := 2 * (len(out.bytes) + more)
+	size := (len(out.bytes)+more)*5/4 + 1024
 	host := C.malloc(C.size_t(size))
 	bytes := unsafe.Slice((*byte)(host), size)[:len(out.bytes)]
 	copy(bytes, out.bytes)
@@ -305,8 +313,12 @@ func (out *output) entries(entries []pb.Entry) {
 		out.raw(change.Context)
 	}
 }
-func kindOf(message *pb.Message) byte {
+func kindOf(message *pb.Message, lags bool) byte {
 	switch {
+	case lags && message.Type == pb.MsgAppResp:
+		return C.kBelfryRaftLaggingAppendResponse
+	case lags && message.Type == pb.MsgHeartbeatResp:
+		return C.kBelfryRaftLaggingHeartbeatResponse
 	case message.Type == pb.MsgHeartbeat:
 		return C.kBelfryRaftHeartbeat
 	case message.Type != pb.MsgApp:
@@ -316,9 +328,29 @@ func kindOf(message *pb.Message) byte {
 	}
 	return C.kBelfryRaftAppend
 }
-func (out *output) message(message *pb.Message) {
+
+// The responses of a follower that `lags` make the leader send more entries.
+func (out *output) messages(messages []pb.Message, lags bool) {
+	place := len(out.bytes)
+	out.u32(0)
+	count := len(messages)
+	for i := range messages {
+		message := &messages[i]
+		kind := kindOf(message, lags)
+		out.message(message, kind)
+		if kind == C.kBelfryRaftLaggingHeartbeatResponse {
+			// Every follower has the entries up to index 0.
+			alive := pb.Message{Type: pb.MsgAppResp, From: message.From, To: message.To, Term: message.Term}
+			out.message(&alive, C.kBelfryRaftKeepAlive)
+			count++
+		}
+	}
+	le.PutUint32(out.bytes[place:], uint32(count))
+}
+
+func (out *output) message(message *pb.Message, kind byte) {
 	out.u64(message.To)
-	out.u8(kindOf(message))
+	out.u8(kind)
 	size := message.Size()
 	out.u32(size)
 	out.grow(size)
@@ -344,6 +376,8 @@ type core struct {
 	isNew bool
 	// The leader that offers the snapshot which this member needs, and that leader's term.
 	lacks, lacksTerm uint64
+	// The highest commit index that an append has carried.
+	leaderCommit uint64
 	// The value of `ticks` at the last offer.
 	offeredAt int
 	ticks     int
@@ -457,6 +491,7 @@ func (self *core) take(in input) (dropped []int) {
 			self.elections.tick(self.node)
 			self.ticks++
 			self.remind()
+			self.storage.dropOversized(self.node.BasicStatus().Applied)
 			if self.ticks-self.offeredAt > offerTicks {
 				self.lacks = 0
 			}
@@ -539,6 +574,9 @@ func (self *core) step(bytes []byte) {
 	}
 	if message.Type == pb.MsgApp {
 		self.lacks = 0
+		if message.Commit > self.leaderCommit {
+			self.leaderCommit = message.Commit
+		}
 	}
 	if fromLeader && message.Term >= status.Term {
 		self.elections.heardFromLeader()
@@ -628,10 +666,8 @@ func (self *core) tell(dropped []int) {
 	out.u64(ready.Snapshot.Metadata.Index)
 	out.u64(ready.Snapshot.Metadata.Term)
 	out.entries(ready.Entries)
-	out.u32(len(ready.Messages))
-	for i := range ready.Messages {
-		out.message(&ready.Messages[i])
-	}
+	// A member that waits for a snapshot gets no entries.
+	out.messages(ready.Messages, status.Commit < self.leaderCommit && self.lacks == 0)
 	out.entries(ready.CommittedEntries)
 	out.u32(len(ready.ReadStates))
 	for i := range ready.ReadStates {
@@ -683,6 +719,15 @@ func belfry_raft_limit(processors C.int, bytes C.int64_t) {
 	debug.SetMemoryLimit(int64(bytes))
 	// Entries cause megabytes of garbage while the live heap is small, so collect less often.
 	debug.SetGCPercent(400)
+}
+
+// Returns the memory that the runtime has taken from the system and has not returned.
+//
+//export belfry_raft_memory
+func belfry_raft_memory() C.uint64_t {
+	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
+	metrics.Read(samples)
+	return C.uint64_t(samples[0].Value.Uint64() - samples[1].Value.Uint64())
 }
 
 // Seeds the election timeouts of all cores, so that simulations are repeatable.

@@ -58,7 +58,7 @@ typedef struct {
 /* The callback that belfry_raft_enter runs. */
 typedef void (*belfry_raft_work)(void* argument);
 
-/* The types of the six exported functions: belfry_raft_open has the type belfry_raft_open_fn, and
+/* The types of the exported functions: belfry_raft_open has the type belfry_raft_open_fn, and
  * so on. They are not prototypes, because cgo generates its own, without `const`. Keep them in step
  * with the functions marked "export" in raft_core.go; no compiler compares the two. */
 
@@ -73,6 +73,8 @@ typedef void (*belfry_raft_drive_fn)(uintptr_t core, const uint8_t* in, size_t i
 typedef void (*belfry_raft_enter_fn)(belfry_raft_work work, void* argument);
 /* Sets the number of CPUs and the soft memory limit for all cores together. */
 typedef void (*belfry_raft_limit_fn)(int processors, int64_t bytes);
+/* Returns the memory that the Go runtime has taken from the system and has not returned. */
+typedef uint64_t (*belfry_raft_memory_fn)(void);
 /* Seeds the election timeouts of all cores, so that simulations are repeatable. */
 typedef void (*belfry_raft_seed_fn)(int64_t seed);
 
@@ -121,12 +123,18 @@ enum {
   kBelfryRaftShrink = 11,
 };
 
-/* Kinds of messages. A commit notice is an append without entries. */
+/* Kinds of messages. A commit notice is an append without entries. A follower is lagging if it
+ * knows that it lacks committed entries; its responses make the leader send more of them. Each of
+ * its heartbeat responses is followed by a keep-alive, which the host may send in its place: the
+ * leader then counts the follower as active, but sends nothing. */
 enum {
   kBelfryRaftOtherMessage = 0,
   kBelfryRaftHeartbeat = 1,
   kBelfryRaftAppend = 2,
   kBelfryRaftCommitNotice = 3,
+  kBelfryRaftLaggingAppendResponse = 4,
+  kBelfryRaftLaggingHeartbeatResponse = 5,
+  kBelfryRaftKeepAlive = 6,
 };
 
 /* The values of raftpb.ConfChangeType. A learner receives all entries, but does not vote. */

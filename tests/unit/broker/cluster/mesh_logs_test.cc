@@ -231,6 +231,31 @@ TEST_F(MeshLogsTest, AListingOfReplicatedTopicsWaitsOnlyForANodeThatHasNotSaidGo
   EXPECT_FALSE(is_answered_at_once());
 }
 
+TEST_F(MeshLogsTest, ALongListingIsTakenInSlices) {
+  constexpr size_t kSlices = 8;
+  town_.StartTogether({"a", "b", "c"});
+  const replicas::ShardMap homes({"a", "b", "c"});
+  for (size_t i = 0, made = 0; made < kSlices * replicas::SharedLogs::kLogsPerTurn; ++i) {
+    const std::string topic = "log." + std::to_string(i);
+    if (homes.OwnerOf(topic) == "a" && logs_["a"]->own().Open(topic).topic) ++made;
+  }
+  size_t listed = 0;
+  logs_["a"]->shared().List(Wildcard("log.>"), core::ReplayCatalog::Want::kLogs,
+                            [&](const auto& listing) { listed = listing.topics.size(); });
+  logs_["a"]->Run();
+  auto& controls = node("a").core.controls[0];
+  size_t most_lookups = 0;
+  while (!controls.empty()) {
+    const size_t before = logs_["a"]->own().found();
+    for (const auto& step : std::exchange(controls, {})) step(node("a").core.broker());
+    most_lookups = std::max(most_lookups, logs_["a"]->own().found() - before);
+  }
+  town_.Settle();
+  EXPECT_EQ(listed, kSlices * replicas::SharedLogs::kLogsPerTurn);
+  EXPECT_GT(most_lookups, 0U);
+  EXPECT_LE(most_lookups, 2 * replicas::SharedLogs::kLogsPerTurn);
+}
+
 TEST_F(MeshLogsTest, TheStoreOfAShardWithoutALeaderIsNotReportedAsReplaced) {
   town_.StartTogether({"a", "b", "c"});
   replicas::SharedLogs& logs = logs_["c"]->shared();

@@ -14,15 +14,40 @@ TEST(MemoryBudget, LevelsFollowWhatIsUsed) {
   EXPECT_EQ(budget.level(), MemoryLevel::kCalm);
   budget.Charge(600);
   EXPECT_EQ(budget.level(), MemoryLevel::kCalm);
-  budget.ObserveOther(200);
-  EXPECT_EQ(budget.used(), 800u);
-  EXPECT_EQ(budget.level(), MemoryLevel::kShed);
-  budget.Charge(100);
-  EXPECT_EQ(budget.level(), MemoryLevel::kRefuseSubscribers);
-  budget.Charge(300);
+  budget.ObserveOther(150);
+  EXPECT_EQ(budget.used(), 750u);
+  for (const MemoryLevel level :
+       {MemoryLevel::kShed, MemoryLevel::kEvict, MemoryLevel::kRefuseSubscribers}) {
+    EXPECT_EQ(budget.level(), level);
+    budget.Charge(100);
+  }
+  EXPECT_EQ(budget.level(), MemoryLevel::kRefuseLargePublishes);
+  budget.Charge(200);
   EXPECT_EQ(budget.level(), MemoryLevel::kRefusePublishes);
-  budget.Release(1000);
+  budget.Release(1100);
   EXPECT_EQ(budget.level(), MemoryLevel::kCalm);
+}
+
+TEST(MemoryBudget, ExemptMemoryIsReportedButRaisesNoLevel) {
+  MemoryBudget budget(1000, 1);
+  budget.ObserveOther(950, /*exempt=*/300);
+  EXPECT_EQ(budget.used(), 950u);
+  EXPECT_EQ(budget.level(), MemoryLevel::kCalm);
+}
+
+TEST(MemoryBudget, LargeTopicsStopGrowingFirstAndSteadyOnesLast) {
+  MemoryBudget budget(1000, 1);
+  const auto refusals = [&](size_t used, size_t stored) {
+    budget.ObserveOther(used);
+    return std::vector<bool>{budget.RefusesGrowth(stored, {.is_large = true}),
+                             budget.RefusesGrowth(stored, {}),
+                             budget.RefusesGrowth(stored, {.is_large = true, .is_steady = true})};
+  };
+  EXPECT_EQ(refusals(810, 500), std::vector<bool>({false, false, false}));
+  EXPECT_EQ(refusals(830, 500), std::vector<bool>({true, false, false}));
+  EXPECT_EQ(refusals(860, 500), std::vector<bool>({true, true, false}));
+  EXPECT_EQ(refusals(910, 500), std::vector<bool>({true, true, true}));
+  EXPECT_EQ(refusals(910, budget.guaranteed()), std::vector<bool>({false, false, false}));
 }
 
 TEST(MemoryBudget, WithoutALimitAllIsCalm) {

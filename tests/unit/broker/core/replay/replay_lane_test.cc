@@ -1019,7 +1019,7 @@ TEST(ReplayMemoryTest, AQueueThatCannotBeGivenUpDoesNotHoldTheBrokerUp) {
   session.SubscribeReplay(1, kA, OverflowPolicy::kDropOldest, {.at = At::kNow});
   node.Settle();
   sink.set_writable(false);
-  publish(std::string(20'000, 'x'));
+  publish(std::string(40'000, 'x'));
   node.log().Delete("log.a", {});
   node.catalog().RaiseVersion();
   publish("anew");

@@ -97,11 +97,21 @@ TEST_F(MemorySheddingTest, WhatQueuesCannotMendEmptiesThemOnlyBitByBit) {
   RecordingSink sink;
   const auto session = Subscriber(sink, "t");
   sink.set_writable(false);
-  for (int i = 0; i < 16; ++i) ASSERT_TRUE(Publish("t", 100).ok());
+  for (int i = 0; i < 16; ++i) ASSERT_TRUE(Publish("t", 2000).ok());
   node_.node.memory.ObserveOther(79'000);
   for (int i = 0; i < 10; ++i) node_.Settle();
   // Half of it, until the next look at what the process uses.
   EXPECT_EQ(session->queued_messages(), 8u);
+}
+
+TEST_F(MemorySheddingTest, ShortQueuesDoNotPayForOtherAccounts) {
+  RecordingSink sink;
+  const auto session = Subscriber(sink, "t");
+  sink.set_writable(false);
+  for (int i = 0; i < 16; ++i) ASSERT_TRUE(Publish("t", 100).ok());
+  node_.node.memory.ObserveOther(95'000);
+  node_.Settle();
+  EXPECT_EQ(session->queued_messages(), 16u);
 }
 
 TEST(MemoryShedding, AReactorGivesUpItsPartAndNotThatOfOthers) {
@@ -133,7 +143,7 @@ TEST(MemoryShedding, AReactorGivesUpItsPartAndNotThatOfOthers) {
 TEST_F(MemorySheddingTest, RefusesSubscribersThenPublishersAndTakesThemAgain) {
   RecordingSink sink;
   const auto session = Subscriber(sink, "t");
-  node_.node.memory.ObserveOther(85'000);
+  node_.node.memory.ObserveOther(95'000);
   node_.Settle();
   EXPECT_TRUE(Publish("t", 10).ok());
   session->Subscribe(2, {FilterKind::kLiteral, "u"}, OverflowPolicy::kDropOldest);
@@ -143,7 +153,12 @@ TEST_F(MemorySheddingTest, RefusesSubscribersThenPublishersAndTakesThemAgain) {
   node_.Settle();
   EXPECT_THAT(sink.Take(), testing::Contains("refused 2 NODE_MEMORY"));
 
-  node_.node.memory.ObserveOther(95'000);
+  node_.node.memory.ObserveOther(105'000);
+  node_.Settle();
+  EXPECT_EQ(Publish("t", kSmallPayloadBytesMax + 1).error, ErrorCode::kNodeMemory);
+  EXPECT_TRUE(Publish("t", 10).ok());
+
+  node_.node.memory.ObserveOther(125'000);
   node_.Settle();
   EXPECT_EQ(Publish("t", 10).error, ErrorCode::kNodeMemory);
 
@@ -158,7 +173,7 @@ TEST_F(MemorySheddingTest, RefusesSubscribersThenPublishersAndTakesThemAgain) {
 TEST_F(MemorySheddingTest, WhatSubscribesAgainIsNoNewLoad) {
   RecordingSink sink;
   const auto session = Subscriber(sink, "t");
-  node_.node.memory.ObserveOther(85'000);
+  node_.node.memory.ObserveOther(95'000);
   node_.Settle();
   session->Subscribe(1, kShedTopic, OverflowPolicy::kDropOldest);
   node_.Settle();
@@ -178,7 +193,7 @@ TEST_F(MemorySheddingTest, WhenItIsWorseParkedSessionsGoTheOlderFirst) {
   node_.node.memory.ObserveOther(75'000);
   node_.Settle();
   EXPECT_EQ(node_.interest.size(), 4u);
-  node_.node.memory.ObserveOther(85'000);
+  node_.node.memory.ObserveOther(95'000);
   node_.Settle();
   EXPECT_EQ(node_.interest.size(), 2u);
   EXPECT_TRUE(node_.interest.Find("a").destinations.empty());

@@ -246,6 +246,20 @@ TEST_F(RaftWrapper, MalformedMessagesAndThoseForAnotherMemberAreDropped) {
   EXPECT_EQ(At(2).state(kGroup).term, 0u);
 }
 
+TEST_F(RaftWrapper, AnAppendIsToldFromOtherMessages) {
+  std::vector<bool> are_appends;
+  nodes_.at(1).on_send = [&](MemberId to, std::string_view message) {
+    if (to == 3) are_appends.push_back(IsAppend(message));
+  };
+  At(1).SendCommitNotices();
+  are_appends.clear();
+  At(1).Tick();
+  At(1).Turn();
+  At(1).Propose(kGroup, "entry", 5);
+  At(1).Turn();
+  EXPECT_THAT(are_appends, testing::ElementsAre(false, true));
+}
+
 TEST_F(RaftWrapper, ALeaderCountsOnlyWhatItHasStored) {
   std::vector<LogIndex> counted;
   nodes_.at(1).on_send = [&](MemberId /*to*/, std::string_view /*message*/) {

@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: Apache-2.0
+belfry_test(reactors_test
+  SOURCES evictor_test.cc
+  DEPS belfry_reactors
+  LABELS unit)
