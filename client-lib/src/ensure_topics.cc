@@ -11,6 +11,7 @@
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/put_fields.h"
 #include "common/topic/filter.h"
+#include "common/topic/topic.h"
 
 namespace belfry::client {
 namespace {
