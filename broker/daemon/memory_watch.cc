@@ -22,7 +22,7 @@ namespace {
 using std::chrono::milliseconds;
 
 // About as fast as a node can read from its clients.
-constexpr size_t kGrowthPerMillisecond = 2 << 20;
+constexpr size_t kGrowthPerMillisecond = 4 << 20;
 constexpr Duration kLookEveryMin = milliseconds(5);
 constexpr Duration kLookEveryMax = milliseconds(1000);
 // While memory is short. Stalled connections are found by these observations.
@@ -85,22 +85,30 @@ Duration MemoryWatch::Look() {
   const size_t limit = budget_.limit();
   const size_t anonymous = AnonymousBytes();
   const Instant now = clock_.Now();
-  const bool has_grown =
-      anonymous - std::min(anonymous, anonymous_observed_) >= limit / kGrowthShare;
+  const size_t growth = anonymous - std::min(anonymous, anonymous_observed_);
+  const bool may_walk = now >= exact_after_;
   if (anonymous < limit / 2) {
     // No level is near, and the alert BelfryMemoryHigh begins at 60 %.
     Observe(anonymous, 0);
     anonymous_observed_ = anonymous;
     exhausted_ = false;
     relieve_();
-  } else if (now >= exact_after_ && (has_grown || now >= exact_by_)) {
-    ObserveExactly(anonymous);
+  } else if (growth >= limit / kGrowthShare || (may_walk && now >= exact_by_)) {
+    if (may_walk) {
+      ObserveExactly(anonymous);
+    } else {
+      // malloc takes new memory when it has little that is free.
+      Observe(in_use_ + growth, replicas::RaftLibrary::MemoryBytes());
+      anonymous_observed_ = anonymous;
+    }
     const core::MemoryLevel level = budget_.level();
     const bool has_freed = relieve_();
     exhausted_ = !has_freed && budget_.level() >= core::MemoryLevel::kRefuseSubscribers;
     exact_by_ = now + (level == core::MemoryLevel::kCalm ? kLookEveryMax : kObserveEveryWhenShort);
-    if (has_freed) exact_by_ = now;
-    if (has_freed) return Duration(0);
+    if (has_freed) {
+      exact_after_ = exact_by_ = now;
+      return Duration(0);
+    }
   }
   const size_t room = limit - std::min(limit, anonymous);
   const Duration longest =
@@ -130,6 +138,7 @@ void MemoryWatch::ObserveExactly(size_t anonymous) {
 }
 
 void MemoryWatch::Observe(size_t in_use, size_t go_bytes) {
+  in_use_ = in_use;
   // The Go runtime alone would take a third of a smaller node, which would then refuse its clients.
   const size_t exempt = budget_.limit() < core::kPromisedMemoryMin ? go_bytes : 0;
   budget_.ObserveOther(in_use - std::min(in_use, budget_.charged()), exempt);

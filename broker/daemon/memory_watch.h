@@ -56,8 +56,9 @@ class MemoryWatch {
   const int statm_;
   Relieve relieve_;
   std::atomic<bool> exhausted_{false};
-  // Of the last exact observation. The next is due when the process has grown, or at `exact_by_`,
-  // and never before `exact_after_`.
+  // Of the last observation. The next is due when the process has grown, or at `exact_by_`. Before
+  // `exact_after_`, it is an estimate.
+  size_t in_use_ = 0;
   size_t anonymous_observed_ = 0;
   Instant exact_by_{};
   Instant exact_after_{};

@@ -78,12 +78,12 @@ std::vector<size_t> QuotasFor(std::vector<Claim> claims, size_t reactors, size_t
 
 bool Evictor::Run() {
   const MemoryLevel level = budget_.level();
-  if (level < MemoryLevel::kEvict) {
-    // The survey also gives each reactor a turn, which ends with shedding.
-    ThrottleReads(level == MemoryLevel::kShed &&
-                  BytesOf(SurveyConnections(/*is_urgent=*/false)) > budget_.guaranteed());
+  if (level == MemoryLevel::kCalm) {
+    ThrottleReads(false);
     return false;
   }
+  // Below kEvict a round evicts nothing, but it gives each reactor a turn, which ends with
+  // shedding.
   const bool is_urgent = level >= MemoryLevel::kRefuseSubscribers;
   Pause(true);
   const bool has_evicted = EvictConnections(is_urgent) || (is_urgent && EvictSessions());
@@ -91,18 +91,14 @@ bool Evictor::Run() {
   return has_evicted;
 }
 
-std::vector<Claim> Evictor::SurveyConnections(bool is_urgent) {
-  return SurveyAll([is_urgent](size_t index, BrokerReactor& own) {
-    std::vector<Claim> claims;
-    for (const Accounts::Holding& one : own.reactor().accounts().Survey(own.reactor().now())) {
-      claims.push_back({index, one.bytes, MayEvict(one, is_urgent) ? one.rank() : 0});
-    }
-    return claims;
-  });
-}
-
 bool Evictor::EvictConnections(bool is_urgent) {
-  std::vector<Claim> claims = SurveyConnections(is_urgent);
+  std::vector<Claim> claims = SurveyAll([is_urgent](size_t index, BrokerReactor& own) {
+    std::vector<Claim> found;
+    for (const Accounts::Holding& one : own.reactor().accounts().Survey(own.reactor().now())) {
+      found.push_back({index, one.bytes, MayEvict(one, is_urgent) ? one.rank() : 0});
+    }
+    return found;
+  });
   ThrottleReads(BytesOf(claims) > budget_.guaranteed());
   return Round(std::move(claims), [this, is_urgent](BrokerReactor& own, size_t quota) {
     std::vector<Accounts::Holding> holdings = own.reactor().accounts().Survey(own.reactor().now());

@@ -56,7 +56,6 @@ class Evictor {
   using Work = std::function<void(size_t index, BrokerReactor& reactor)>;
   using Survey = std::function<std::vector<Claim>(size_t index, BrokerReactor& reactor)>;
 
-  std::vector<Claim> SurveyConnections(bool is_urgent);
   bool EvictConnections(bool is_urgent);
   bool EvictSessions();
   std::vector<Claim> SurveyAll(const Survey& survey);

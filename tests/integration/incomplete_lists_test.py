@@ -128,6 +128,7 @@ class IncompleteLists(ShardsCase):
         self.assertIn("the list may lack consumer groups", groups)
         self.assertNotIn("no consumer groups", groups)
         self.assertNotRegex(topics, "# no ")
+        self.assertEqual(self.ask("a", "topics").returncode, 1)
         eventually("a topic has a problem", lambda: self.show("a", TOPICS[0]).get("problem"))
         self.assertNotRegex(self.ask("a", "topic", "show", TOPICS[0]).stdout.decode(), r"entries +0")
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A bare client of each listener. `subscribe` resolves to a stream of TOPIC's messages once the node has confirmed it, or
 // has refused it. `upload` sends all but the last byte of a request of this size, as far as the node takes it.
-import { readFileSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -10,7 +9,7 @@ import { HOST } from '../../client-lib/node/test/stage.mjs';
 const CHANNEL = 'news';
 export const TOPIC = `1.events.${CHANNEL}`;
 
-const trust = site => site.certificate && { ca: readFileSync(site.certificate) };
+const trust = site => site.certificate && { secureContext: site.secureContext };
 const zeros = Buffer.alloc(8 << 20);
 
 export function dial(site, listener) {

@@ -24,15 +24,15 @@ async function each(count, atOnce, step) {
 }
 
 /** Resolves to false if the call is worth repeating. A culprit may be refused. */
-const isTaken = call => call.then(() => true, error => (error.retryable || error.outcome === 'unknown' ? false : Promise.reject(error)));
+const isTaken = call => call.then(() => true, error => (error.retryable || error.published === 'unknown' ? false : Promise.reject(error)));
 const insist = call => eventually('the node takes the write', () => isTaken(call()));
 
 /** Stores messages and entries in persistent topics, twice the limit in all. */
-const writes = (bytes, atOnce) => async site => {
-  const client = await site.client();
+const writes = (bytes, atOnce, publishers = 1) => async site => {
+  const clients = await each(publishers, publishers, () => site.client());
   await each(2 * site.limit / bytes, atOnce, number => insist(() => (number % 7 === 0
-    ? client.put(`state.${number % 64}`, `k${number}`, payloadOf(number, bytes), PATIENT)
-    : client.publish(`log.${number % 64}`, payloadOf(number, bytes), STORED))));
+    ? clients[number % publishers].put(`state.${number % 64}`, `k${number}`, payloadOf(number, bytes), PATIENT)
+    : clients[number % publishers].publish(`log.${number % 64}`, payloadOf(number, bytes), STORED))));
 };
 
 async function catchUp(site) {
@@ -94,7 +94,7 @@ async function wildcardReaders(site) {
   const client = await site.client();
   await each(20_000, 500, number => client.publish(`log.${number}`, 'x', STORED));
   // A stream is confirmed once it has a position in each topic.
-  await each(site.limit / 2 / MiB, 64, () => eventStream(site, '/subscribe?topic=log.%3E&from=earliest'));
+  await each(site.limit / 2 / MiB, 64, async () => (await eventStream(site, '/subscribe?topic=log.%3E&from=earliest')).pause());
 }
 
 /** Readers that take all they get must have to wait, at the worst. */
@@ -141,7 +141,7 @@ const TLS = { tls: true };
 export const PRESSURES = {
   'sustained writes': [{}, writes(64 << 10, 50)],
   'messages of 3 MiB': [{}, writes(3 * MiB - 1024, 32)],
-  'a slow disk': [{ slowDisk: true }, writes(64 << 10, 4000)],
+  'a slow disk': [{ slowDisk: true }, writes(256 << 10, 768, 48)],
   'in-memory writes': [{}, inMemoryWrites],
   'wildcard readers': [{}, wildcardReaders],
   'concurrent fetches': [{}, concurrentFetches],
@@ -165,6 +165,11 @@ for (const [name, listener] of Object.entries(LISTENERS)) {
 
 // The rows of the quick tier.
 export const SHORT = ['sustained writes', 'in-memory writes', 'a broadcast over WebSocket', 'stalled readers over HTTP/1.1', 'half-sent uploads over gRPC'];
+
+/** Tests the other rows whose site has these options. */
+export function testPressures(wanted) {
+  for (const [name, [options]] of Object.entries(PRESSURES)) if (!SHORT.includes(name) && wanted(options)) testPressure(name);
+}
 
 export function testPressure(name) {
   test(name, async t => {

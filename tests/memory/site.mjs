@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
 import { promisify } from 'node:util';
 import { belfry, eventually, HOST, Stage } from '../../client-lib/node/test/stage.mjs';
 import { bin, freePorts, PATIENCE_MS } from '../integration/node/support.mjs';
@@ -133,6 +134,7 @@ export class Site extends Stage {
     const words = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 -subj /CN=a -addext subjectAltName=IP:${HOST} -keyout a.key -out a.pem`;
     execFileSync('openssl', words.split(' '), { cwd: this.folder, stdio: 'ignore' });
     this.certificate = join(this.folder, 'a.pem');
+    this.secureContext = createSecureContext({ ca: readFileSync(this.certificate) });
     return ['security.tls.cert=a.pem', 'security.tls.key=a.key'];
   }
 
