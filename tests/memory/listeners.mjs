@@ -22,12 +22,12 @@ function request(site, listener, headers) {
   return site.culprit(site.culprit(connection).request(headers));
 }
 
-/** Writes `text`, and resolves once `answer` has arrived or the stream has ended. */
+/** Writes `text`, and resolves once `answer` or a refusal has arrived, or the stream has ended. */
 function ask(stream, text, answer) {
   return new Promise(resolve => {
     let heard = '';
     const end = () => resolve(stream.off('data', hear).off('close', end).off('end', end));
-    const hear = data => (heard += data.toString('latin1')).includes(answer) && end();
+    const hear = data => ((heard += data.toString('latin1')).includes(answer) || heard.includes('NODE_MEMORY')) && end();
     stream.on('data', hear).on('close', end).on('end', end);
     if (stream.destroyed) end();
     else if (text) stream.write(text);

@@ -12,8 +12,13 @@
 namespace belfry::core {
 namespace {
 
-// Of a long list: others have their turn in between.
-constexpr size_t kTopicsPerTurn = 256;
+// Of a long list: others have their turn in between. Lanes differ, so that those that began
+// together do not double their tables in the same turn. While memory is short, evictions must keep
+// up.
+size_t TopicsPerTurn(uint64_t lane_key, const MemoryBudget& memory) {
+  const size_t topics = 256 - lane_key * 37 % 128;
+  return memory.level() == MemoryLevel::kCalm ? topics : topics / 8;
+}
 
 Verdict Worse(Verdict a, Verdict b) { return std::max(a, b); }
 
@@ -160,7 +165,7 @@ bool ReplayLane::IsWanted(const ReplayTopic& topic) {
 
 void ReplayLane::OnListed(Topics topics) {
   if (refused_ != ErrorCode::kNone) return;
-  for (size_t left = kTopicsPerTurn; left > 0 && !topics.empty(); --left) {
+  for (size_t left = TopicsPerTurn(key_, *lanes_.memory()); left > 0 && !topics.empty(); --left) {
     const Ref<const ReplayTopic> topic = std::move(topics.back());
     topics.pop_back();
     if (!IsWanted(*topic)) continue;
