@@ -62,7 +62,7 @@ const broadcast = listener => async site => {
   await eventually('all subscribers have the message', () => received.every(count => count >= bytes));
 };
 
-/** Reads these streams, and waits until one of them is told NODE_MEMORY. */
+/** Reads these streams, and waits until one of them receives a NODE_MEMORY error. */
 function learnsOfEviction(streams) {
   let isTold = false;
   const hear = said => (isTold ||= (Buffer.isBuffer(said) ? said : said['grpc-message'] ?? '').includes('NODE_MEMORY'));
@@ -97,7 +97,7 @@ async function wildcardReaders(site) {
   await each(site.limit / 2 / MiB, 64, async () => (await eventStream(site, '/subscribe?topic=log.%3E&from=earliest')).pause());
 }
 
-/** Readers that take all they get must have to wait, at the worst. */
+/** Clients that read promptly may be delayed, but must not be evicted. */
 async function concurrentFetches(site) {
   await (await site.client()).publish('log.large', 'x'.repeat(2.5 * MiB), STORED);
   const count = site.limit / MiB;
