@@ -86,7 +86,7 @@ class History {
   Position first_head() const { return {topic_ ? topic_->epoch() : 0, head_}; }
 
  private:
-  // `topic`: its log, which may be on another node; null if it has none yet.
+  // Receives the topic's log, which may be on another node, or null if it has none yet.
   using TakeLog = void (History::*)(const Ref<const ReplayTopic>& topic);
 
   void LookUp(TakeLog take);

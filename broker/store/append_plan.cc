@@ -71,6 +71,7 @@ AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset 
       const ProducerWindow::Answer known = Judge(append, window, sequence);
       switch (known.verdict) {
         case ProducerWindow::Verdict::kStored:
+          ++plan.duplicates;
           Tell(plan.settled.parts, sequence,
                values == nullptr ? AppendPart{.base = known.offset}
                                  : values->Repeat(*append.records[index], known.offset));

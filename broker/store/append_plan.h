@@ -20,6 +20,8 @@ struct AppendPlan {
   std::vector<Ref<core::Record>> records{};
   // For the producer's window. Without sequences, the window does not change.
   ProducerWindow::Batch batch{};
+  // Messages that the log has stored before.
+  size_t duplicates = 0;
 };
 
 // `base` is the topic's next offset. Window none: nothing is known about the producer. Values none:

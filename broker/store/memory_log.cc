@@ -159,7 +159,6 @@ void MemoryLog::HandOn() {
 }
 
 void MemoryLog::Store(Topic& topic, core::Append append, Commit* commit) {
-  const size_t wanted = append.records.size();
   const ProducerWindow* window = nullptr;
   if (!append.producer_id.empty()) {
     window =
@@ -171,7 +170,7 @@ void MemoryLog::Store(Topic& topic, core::Append append, Commit* commit) {
   AppendPlan plan = PlanAppend(std::move(append), window, topic.head, values ? &*values : nullptr,
                                LacksMemoryFor(topic));
   commit->settled.push_back(std::move(plan.settled));
-  stats_.duplicates += wanted - plan.records.size();
+  stats_.duplicates += plan.duplicates;
   CountValues(topic);
   if (!plan.batch.sequences.empty()) producers_.Add(plan.batch);
   producers_.Shrink();

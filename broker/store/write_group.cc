@@ -112,7 +112,6 @@ void WriteGroup::Append(core::Append append) {
     // It may be a repetition, so that it may be stored: not FAILED.
     if (window == nullptr) return Refuse(std::move(append), ErrorCode::kSequenceTooOld);
   }
-  const size_t wanted = append.records.size();
   std::optional<DiskValues> values;
   if (settings->keys != 0) {
     values.emplace(around_.store, *topic, settings->keys, around_.clock.WallUnixMicros(),
@@ -120,7 +119,7 @@ void WriteGroup::Append(core::Append append) {
   }
   AppendPlan plan =
       PlanAppend(std::move(append), window, topic->end.head, values ? &*values : nullptr);
-  DiskCounters::Add(around_.counters.duplicates, wanted - plan.records.size());
+  DiskCounters::Add(around_.counters.duplicates, plan.duplicates);
 
   const size_t bytes = core::FramedBytesOf(plan.records);
   const bool sync = topic->durability == core::Durability::kSync;

@@ -118,14 +118,18 @@ async function idleGroups(site) {
   await belfry(node, 'group', 'delete', 'g0', '--yes');
 }
 
-/** One update for 100 topics, each with a subscriber. */
+/** Updates for 100 topics, each with a subscriber: one that is too large, and then eight at once that are not. */
 async function mercureFanOut(site) {
   const hub = '/.well-known/mercure';
   const streams = await each(100, 20, number => eventStream(site, `${hub}?match=topic${number}`));
-  const body = new URLSearchParams([...streams.map((_, number) => ['topic', `topic${number}`]), ['data', 'x'.repeat(2.5 * MiB)]]);
-  const response = await fetch(`http://${HOST}:${site.nodes[0].ports.web}${hub}`, { method: 'POST', body });
-  assert.ok([200, 413].includes(response.status), await response.text());
-  if (response.ok) await eventually('all subscribers have the update', () => streams.every(stream => stream.bytesRead > 2.5 * MiB));
+  const update = async bytes => {
+    const body = new URLSearchParams([...streams.map((_, number) => ['topic', `topic${number}`]), ['data', 'x'.repeat(bytes)]]);
+    return (await fetch(`http://${HOST}:${site.nodes[0].ports.web}${hub}`, { method: 'POST', body })).status;
+  };
+  assert.equal(await update(2.5 * MiB), 413);
+  const bytes = 300_000;
+  await each(8, 8, () => eventually('the node takes the update', async () => (await update(bytes)) === 200));
+  await eventually('all subscribers have an update, or were closed', () => streams.every(stream => stream.destroyed || stream.bytesRead > bytes));
 }
 
 /** Connections that have each sent most of the largest request header. */

@@ -51,6 +51,7 @@ TEST_F(FullNodeTest, TheLargestTopicStopsGrowingAndOthersGoOn) {
   FillLargeTopic();
   EXPECT_TRUE(Put("log.small", 0, 1000));
   EXPECT_TRUE(Put("live", 0, 1000));
+  EXPECT_EQ(node_.log().stats().duplicates, 0u);
 }
 
 TEST_F(FullNodeTest, RemovalsAlwaysPass) {
