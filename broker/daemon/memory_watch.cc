@@ -16,6 +16,10 @@
 #include "broker/replicas/raft/raft_library.h"
 #include "common/freed_memory.h"
 
+#ifdef __SANITIZE_ADDRESS__
+extern "C" size_t __sanitizer_get_current_allocated_bytes();
+#endif
+
 namespace belfry::daemon {
 namespace {
 
@@ -31,6 +35,16 @@ constexpr Duration kObserveEveryWhenShort = milliseconds(250);
 constexpr size_t kGrowthShare = 64;
 // Walks through malloc's free blocks take at most this share of the time.
 constexpr int kWalkTimeShare = 10;
+
+// 0: another allocator has replaced malloc, and tells nothing.
+size_t AllocatedBytes() {
+#ifdef __SANITIZE_ADDRESS__
+  return __sanitizer_get_current_allocated_bytes();
+#else
+  const struct mallinfo2 heap = mallinfo2();
+  return heap.uordblks + heap.hblkhd;
+#endif
+}
 
 }  // namespace
 
@@ -118,11 +132,9 @@ Duration MemoryWatch::Look() {
 
 void MemoryWatch::ObserveExactly(size_t anonymous) {
   const Instant began = clock_.Now();
-  const struct mallinfo2 heap = mallinfo2();
+  const size_t allocated = AllocatedBytes();
   const Instant walked = clock_.Now();
   exact_after_ = began + std::min(kWalkTimeShare * (walked - began), kLookEveryMax);
-  // A sanitizer's allocator tells nothing.
-  const size_t allocated = heap.uordblks + heap.hblkhd;
   const size_t go_bytes = replicas::RaftLibrary::MemoryBytes();
   const size_t in_use = std::min(allocated + go_bytes, anonymous);
   Observe(in_use, go_bytes);
